@@ -36,11 +36,11 @@ use web_sys::Element;
 pub fn start() {
     // assets/boot.js tells the user. It also sees errors that a panic hook can't see.
     console_error_panic_hook::set_once();
-    if web_sys::window().is_none() {
+    if browser::page::window().is_none() {
         return search::worker::serve();
     }
     browser::preferences::recall();
-    let Some(document) = web_sys::window().and_then(|window| window.document()) else {
+    let Some(document) = browser::page::window().and_then(|window| window.document()) else {
         return;
     };
     let root = document.get_element_by_id("app").or_else(|| document.body().map(Element::from));
@@ -54,5 +54,9 @@ pub fn start() {
 }
 
 fn mount(root: Element) {
-    yew::Renderer::<app::App>::with_root_and_props(root, app::Props { keeps: true }).render();
+    yew::Renderer::<app::App>::with_root_and_props(
+        root,
+        app::Props { keeps: true, ..Default::default() },
+    )
+    .render();
 }

@@ -3,10 +3,12 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::thread;
 use std::time::SystemTime;
 
-use anyhow::Result;
+use anyhow::{Result, anyhow};
 
+use crate::picture;
 use crate::seal::SEALED;
 use crate::split;
 use crate::tools::needs;
@@ -14,7 +16,7 @@ use crate::tools::{Toolbox, WASM_TARGET, run as run_command};
 use crate::voice::{Shown, Voice};
 
 /// What a release page is made of beside the sources of its program.
-const MADE_OF: [&str; 8] = [
+const MADE_OF: [&str; 9] = [
     "Cargo.lock",
     "Cargo.toml",
     "Trunk.toml",
@@ -22,6 +24,7 @@ const MADE_OF: [&str; 8] = [
     "assets",
     "styles",
     "docs/kvorum-light.png",
+    "page/tests/picture.rs",
     "xtask/src",
 ];
 
@@ -31,12 +34,18 @@ pub(crate) fn run(root: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Builds the release page into dist/.
+/// Builds the release page into dist/, with its first picture.
 pub(crate) fn release_page(toolbox: &Toolbox) -> Result<()> {
-    run_command(&mut trunk(toolbox, &["build", "--release", "--locked"])?)
+    // One core links the program while the other compiles what draws the picture.
+    let picture = thread::scope(|scope| {
+        let picture = scope.spawn(|| picture::draw(toolbox));
+        run_command(&mut trunk(toolbox, &["build", "--release", "--locked"])?)?;
+        picture.join().unwrap_or_else(|_| Err(anyhow!("A thread panicked.")))
+    })?;
+    picture::hang(toolbox.root(), &picture)
 }
 
-/// Builds the release page while other steps run.
+/// Builds the release page while other steps run. It gets its picture when these have compiled what draws it.
 pub(crate) fn release_page_beside(toolbox: &Toolbox, voice: &Voice) -> Result<()> {
     voice.run(&mut trunk(toolbox, &["build", "--release", "--locked"])?, Shown::All)
 }

@@ -17,6 +17,7 @@ mod class;
 mod etcd;
 mod fuzz;
 mod monkey;
+mod picture;
 mod probe;
 mod release;
 mod screenshots;

@@ -12,7 +12,6 @@ use crate::state::keys::Shortcut;
 use crate::state::notice::Notice;
 use crate::state::page::middle::{MiddleMessage, Opened};
 use crate::state::page::panels::Sheet;
-use crate::state::screen::Mode;
 use crate::widgets::awaited::{AwaitedDialog, awaited};
 
 impl App {
@@ -39,13 +38,19 @@ impl App {
     }
 
     /// Loads the rest once a leader was elected, or when something of it is asked for.
-    pub(super) fn load_the_rest(&self) {
-        let is_asked_for = self.panels.has_dialog()
-            || !self.middle.view_mode().is_stage()
-            || self.appearance.screen().mode != Mode::Watch;
-        if is_asked_for || self.snapshot.leader().is_some() {
+    pub(super) fn load_the_rest(&mut self) {
+        self.has_panels |=
+            self.panels.has_dialog() || !self.appearance.screen().shows_large_cards();
+        let is_stage = self.middle.view_mode().is_stage();
+        if self.has_panels || !is_stage || self.snapshot.leader().is_some() {
             later::ask();
         }
+    }
+
+    /// Whether the panels and dialogs are rendered. Where there is only the stage to watch, the styles would hide them, and a
+    /// phone would stop for half a second when they arrive.
+    pub(super) fn shows_panels(&self) -> bool {
+        later::is_here() && self.has_panels
     }
 
     /// Lets a message wait for the rest of the program, if it is about that. Else returns it.

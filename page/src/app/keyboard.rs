@@ -22,7 +22,7 @@ pub(super) fn listen(ctx: &Context<App>, keys: &Keys) -> Vec<EventListener> {
 
 /// A browser presses a button when the space bar goes up. Where the space bar plays or pauses, it must not.
 fn listen_up(keys: Keys) -> Option<EventListener> {
-    let document = web_sys::window()?.document()?;
+    let document = page::window()?.document()?;
     let options = EventListenerOptions::enable_prevent_default();
     Some(EventListener::new_with_options(&document, "keyup", options, move |event| {
         let Some(event) = event.dyn_ref::<KeyboardEvent>().filter(|event| event.key() == " ")
@@ -38,7 +38,7 @@ fn listen_up(keys: Keys) -> Option<EventListener> {
 }
 
 fn listen_down(ctx: &Context<App>, keys: Keys) -> Option<EventListener> {
-    let document = web_sys::window()?.document()?;
+    let document = page::window()?.document()?;
     let link = ctx.link().clone();
     let options = EventListenerOptions::enable_prevent_default();
     Some(EventListener::new_with_options(&document, "keydown", options, move |event| {
@@ -89,7 +89,7 @@ fn is_late_answer(key: &str) -> bool {
 }
 
 fn is_dialog_open() -> bool {
-    let document = web_sys::window().and_then(|window| window.document());
+    let document = page::window().and_then(|window| window.document());
     document.is_some_and(|document| {
         document.query_selector("dialog[open]").is_ok_and(|found| found.is_some())
     })

@@ -77,7 +77,7 @@ impl App {
         let overlay =
             Overlay { opened, revision: if lists_messages { session.revision() } else { 0 } };
         html! {
-            <Stage session={session.clone()} frame={self.handles.frame.clone()} view={StageView::new(view, nodes)}
+            <Stage session={session.clone()} frame={self.handles.frame.clone()} unmeasured={self.unmeasured} view={StageView::new(view, nodes)}
                 {marked} {overlay} large={is_large} callbacks={self.callbacks.on_stage.clone()}>
                 if opened == Some(Opened::Request) && !self.appearance.screen().has_request_panel() {
                     { if later::is_here() { self.request(true) } else { awaited() } }

@@ -91,6 +91,9 @@ pub struct Props {
     /// Whether runs are kept in the browser, and links opened from the address.
     #[prop_or_default]
     pub keeps: bool,
+    /// The size of the stage until it is measured.
+    #[prop_or_default]
+    pub stage: (i32, i32),
 }
 
 /// The page.
@@ -119,7 +122,12 @@ pub struct App {
     held: Vec<u64>,
     /// Watches a real cluster, where the hub has one.
     _observer: Option<Observer>,
-    _background: Background,
+    /// Whether something beside the stage was asked for. From then on it is rendered.
+    has_panels: bool,
+    /// The size of the stage until it is measured.
+    unmeasured: (i32, i32),
+    /// Begins once the page is shown.
+    background: Option<Background>,
 }
 
 impl Component for App {
@@ -167,7 +175,9 @@ impl Component for App {
             remark: 0,
             held: Vec::new(),
             _observer: observer,
-            _background: Background::start(ctx, &handles, kept_run.autosave(), appearance.styles()),
+            has_panels: false,
+            unmeasured: ctx.props().stage,
+            background: None,
             appearance,
             kept_run,
             handles,
@@ -183,6 +193,7 @@ impl Component for App {
         if later::is_here() {
             app.guide.begin_what_is_due();
             app.take_snapshot();
+            app.load_the_rest();
         }
         if app.guide.has_lesson() {
             let asked = page::parameter("mode").as_deref().and_then(Mode::named);
@@ -244,6 +255,13 @@ impl Component for App {
             }
         }
         true
+    }
+
+    fn rendered(&mut self, ctx: &Context<Self>, is_first: bool) {
+        if is_first {
+            let (autosave, styles) = (self.kept_run.autosave(), self.appearance.styles());
+            self.background = Some(Background::start(ctx, &self.handles, autosave, styles));
+        }
     }
 
     fn view(&self, _ctx: &Context<Self>) -> Html {

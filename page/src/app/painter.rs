@@ -52,7 +52,7 @@ pub struct Painter {
 impl Painter {
     /// Reads the styles in the first frame, and again after each change of the styles.
     pub fn new(handles: Handles, styles: StyleChanges) -> Option<Self> {
-        let document = web_sys::window()?.document()?;
+        let document = page::window()?.document()?;
         let probes = Probes::new(&document);
         Some(Self {
             handles,

@@ -7,7 +7,7 @@ use kvorum::playground::view::MessageEnd;
 use yew::prelude::{Html, html};
 
 use crate::app::{App, projector};
-use crate::browser::{later, offline};
+use crate::browser::offline;
 use crate::class::panel::ClassButton;
 use crate::course::contents::Contents;
 use crate::course::guide;
@@ -43,12 +43,12 @@ impl App {
             <div class="page" data-sheet={self.panels.sheet().map(|_| "open")} data-projector={screen.projector.then_some("")}
                 data-mode={screen.mode_of_styles()} data-view={self.middle.view_mode().is_stage().then_some("stage")} data-embed={screen.embed.clone()} data-guided={shown.map(Shown::kind).or(follows.then_some("class"))} data-tour={guide::act(shown)} data-follows={follows.then_some("")} data-observed={self.observed_key()}>
                 { self.header() }
-                { if later::is_here() { self.controls() } else { self.awaited_controls() } }
+                { if self.shows_panels() { self.controls() } else { self.awaited_controls() } }
                 { self.bar() }
                 <ViewModes is_observed={self.observed_key().is_some()} view_mode={self.middle.view_mode()} on_view_mode={callbacks.view_mode.clone()} />
                 { self.middle() }
                 { note(&self.handles.session, self.middle.note()) }
-                { if later::is_here() { self.side() } else { self.awaited_side() } }
+                { if self.shows_panels() { self.side() } else { self.awaited_side() } }
                 <Drawers mode={screen.mode} on_mode={callbacks.mode.clone()} on_sheet={callbacks.show_sheet.clone()} />
                 <SheetButtons open={self.panels.sheet()} on_sheet={callbacks.sheet.clone()} mode={screen.mode} {with_lesson} on_mode={callbacks.mode.clone()} />
                 { self.caption() }
@@ -57,7 +57,7 @@ impl App {
                 { self.transport() }
                 <Notices session={self.handles.session.clone()} notice={self.notice()} progress={self.snapshot.view.progress} script={self.snapshot.view.script} is_waiting={self.handles.session.is_waiting()} on_save={callbacks.save.clone()} />
                 <p class="hidden" role="status" aria-live="polite">{ self.narrator.spoken() }</p>
-                { if later::is_here() { self.dialogs() } else { self.awaited_dialog() } }
+                { if self.shows_panels() { self.dialogs() } else { self.awaited_dialog() } }
                 <WordLines />
             </div>
         }

@@ -43,7 +43,7 @@ pub fn spotlight(screen: &Screen) -> Html {
 
 /// Lets the spotlight follow the pointer, for as long as the listener is kept.
 pub fn follow_pointer() -> Option<EventListener> {
-    let document = web_sys::window()?.document()?;
+    let document = page::window()?.document()?;
     let home = document.clone();
     Some(EventListener::new(&document, "pointermove", move |event| {
         let light = home.query_selector(".spotlight:not([hidden])").ok().flatten();

@@ -26,7 +26,7 @@ pub struct FocusGuard {
 impl FocusGuard {
     /// Watches the whole document; `None` where there is none.
     pub fn watch() -> Option<Self> {
-        let document = web_sys::window()?.document()?;
+        let document = page::window()?.document()?;
         let last = Last::default();
         let gained = EventListener::new(&document, "focusin", {
             let last = Rc::clone(&last);
@@ -82,6 +82,6 @@ fn can_have_focus(element: &Element) -> bool {
 
 /// Whether the styles show it: a sheet that is closed keeps its place and hides what is in it.
 fn is_visible(element: &Element) -> bool {
-    let style = web_sys::window().and_then(|it| it.get_computed_style(element).ok().flatten());
+    let style = page::window().and_then(|it| it.get_computed_style(element).ok().flatten());
     style.is_none_or(|it| it.get_property_value("visibility").is_ok_and(|it| it == "visible"))
 }

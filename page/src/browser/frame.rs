@@ -11,6 +11,8 @@ use std::rc::Rc;
 use wasm_bindgen::JsCast;
 use wasm_bindgen::prelude::Closure;
 
+use crate::browser::page;
+
 type Frame = Rc<RefCell<Option<Closure<dyn FnMut(f64)>>>>;
 
 /// Runs for as long as it is kept.
@@ -37,7 +39,7 @@ impl FrameLoop {
 
 impl Drop for FrameLoop {
     fn drop(&mut self) {
-        if let (Some(window), Some(request)) = (web_sys::window(), self.request.get()) {
+        if let (Some(window), Some(request)) = (page::window(), self.request.get()) {
             // A frame that is over needs no cancelling.
             let _ = window.cancel_animation_frame(request);
         }
@@ -49,5 +51,5 @@ impl Drop for FrameLoop {
 fn ask(frame: &Frame) -> Option<i32> {
     let frame = frame.borrow();
     let callback = frame.as_ref()?.as_ref().unchecked_ref();
-    web_sys::window()?.request_animation_frame(callback).ok()
+    page::window()?.request_animation_frame(callback).ok()
 }

@@ -14,10 +14,12 @@
 use std::cell::{Cell, RefCell};
 
 use gloo_timers::callback::Timeout;
-use js_sys::{Object, Reflect, Uint8Array, WebAssembly};
+use js_sys::{Object, Promise, Reflect, Uint8Array, WebAssembly};
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{Response, UrlSearchParams, WorkerGlobalScope, XmlHttpRequest};
+
+use crate::browser::page;
 
 /// How far the rest of the program is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,17 +51,20 @@ thread_local! {
 }
 
 pub fn arrival() -> Arrival {
-    if cfg!(not(target_arch = "wasm32")) {
-        // Tests that run without a browser have the whole program.
-        return Arrival::Here;
-    }
     let known = ARRIVAL.get();
-    let arrival = known.unwrap_or_else(|| match address() {
-        Some(_) => Arrival::NotAsked,
-        None => Arrival::Here,
+    let arrival = known.unwrap_or_else(|| match () {
+        // Tests that run without a browser have the whole program.
+        () if cfg!(not(target_arch = "wasm32")) => Arrival::Here,
+        () if address().is_some() => Arrival::NotAsked,
+        () => Arrival::Here,
     });
     ARRIVAL.set(Some(arrival));
     arrival
+}
+
+/// From now on, the page is rendered as if the rest had yet to come: for the picture that a release begins with.
+pub fn leave_out() {
+    ARRIVAL.set(Some(Arrival::NotAsked));
 }
 
 pub fn is_here() -> bool {
@@ -73,7 +78,7 @@ pub fn on_change(changed: impl Fn() + 'static) {
 
 /// Says in the place of the page that it can't begin, if the rest did not arrive.
 pub fn say_if_missing() {
-    let document = web_sys::window().and_then(|window| window.document());
+    let document = page::window().and_then(|window| window.document());
     let line = document.and_then(|document| document.get_element_by_id("boot"));
     if let Some(line) = line.filter(|_| arrival() == Arrival::Failed) {
         line.set_text_content(Some(
@@ -123,10 +128,12 @@ fn load() {
     let Some(address) = address().filter(|_| is_needed) else { return };
     IS_LOADING.set(true);
     spawn_local(async move {
-        let linked = match fetch(&address).await {
-            Ok(module) => link(&module),
-            Err(why) => Err(why),
-        };
+        let linked = async {
+            let module = fetch(&address).await?;
+            dress().await?;
+            link(&module)
+        }
+        .await;
         IS_LOADING.set(false);
         if linked.is_ok() {
             return arrived();
@@ -152,13 +159,35 @@ fn tell() {
 }
 
 async fn fetch(address: &str) -> Result<WebAssembly::Module, JsValue> {
-    let window = web_sys::window().ok_or(JsValue::NULL)?;
+    let window = page::window().ok_or(JsValue::NULL)?;
     let response: Response = JsFuture::from(window.fetch_with_str(address)).await?.dyn_into()?;
     if !response.ok() {
         return Err(JsValue::NULL);
     }
     let bytes = JsFuture::from(response.array_buffer()?).await?;
     JsFuture::from(WebAssembly::compile(&bytes)).await?.dyn_into()
+}
+
+/// Takes up the styles of the whole page in place of those for its beginning.
+async fn dress() -> Result<(), JsValue> {
+    let [Some(whole), Some(first)] =
+        ["kvorum-styles", "kvorum-first-styles"].map(|id| page::find(&format!("#{id}")))
+    else {
+        return Ok(());
+    };
+    let loaded = Promise::new(&mut |done, failed| {
+        // A document can always be listened to.
+        let _ = whole.add_event_listener_with_callback("load", &done);
+        let _ = whole.add_event_listener_with_callback("error", &failed);
+    });
+    whole.set_attribute("rel", "stylesheet")?;
+    let loaded = JsFuture::from(loaded).await;
+    match loaded {
+        Ok(_) => first.remove(),
+        // It is tried again.
+        Err(_) => whole.set_attribute("rel", "alternate")?,
+    }
+    loaded.map(drop)
 }
 
 /// Connects the rest with the beginning, once.
@@ -200,7 +229,7 @@ fn fetch_now(address: &str) -> Result<WebAssembly::Module, JsValue> {
 
 /// Where the rest lies, if it is a file of its own.
 fn address() -> Option<String> {
-    let Some(window) = web_sys::window() else {
+    let Some(window) = page::window() else {
         let worker: WorkerGlobalScope = js_sys::global().dyn_into().ok()?;
         let query = UrlSearchParams::new_with_str(&worker.location().search()).ok()?;
         return query.get("later").filter(|address| !address.is_empty());

@@ -81,12 +81,12 @@ pub fn take_new_version() {
 
 fn reload() {
     // A page can always be loaded again.
-    let _ = web_sys::window().map(|window| window.location().reload());
+    let _ = page::window().map(|window| window.location().reload());
 }
 
 /// What keeps pages in this browser: absent without a secure context, and refused to some frames.
 fn container() -> Option<ServiceWorkerContainer> {
-    let navigator = web_sys::window()?.navigator();
+    let navigator = page::window()?.navigator();
     Reflect::get(&navigator, &"serviceWorker".into()).ok()?.dyn_into().ok()
 }
 

@@ -9,13 +9,18 @@ use gloo_timers::future::TimeoutFuture;
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::spawn_local;
 use web_sys::{
-    Document, Element, HtmlElement, HtmlInputElement, MouseEvent, Node, VisibilityState,
+    Document, Element, HtmlElement, HtmlInputElement, MouseEvent, Node, VisibilityState, Window,
 };
 
 use kvorum::course::homework_in;
 use kvorum::format::address;
 pub use kvorum::format::address::{Beginning, MOST_NODES};
 use kvorum::playground::MARK;
+
+/// The window. There is none in a worker, and none where the page is rendered without a browser.
+pub fn window() -> Option<Window> {
+    if cfg!(target_arch = "wasm32") { web_sys::window() } else { None }
+}
 
 /// Whether the address asks for something of its own: such a page is no place for an offer.
 pub fn is_asked_for() -> bool {
@@ -44,13 +49,13 @@ pub fn draw_id() -> String {
 
 /// The link to a run in the address of this page, if there is one.
 pub fn link() -> Option<String> {
-    let hash = web_sys::window()?.location().hash().ok()?;
+    let hash = window()?.location().hash().ok()?;
     hash.contains(MARK).then_some(hash)
 }
 
 /// Whether this page was reloaded, or is here by *Back* or *Forward*: not by a link or its address.
 pub fn is_loaded_again() -> bool {
-    let performance = web_sys::window().and_then(|window| window.performance());
+    let performance = window().and_then(|window| window.performance());
     let entries = performance.map(|it| it.get_entries_by_type("navigation"));
     let kind = entries.and_then(|it| js_sys::Reflect::get(&it.get(0), &"type".into()).ok());
     kind.and_then(|kind| kind.as_string()).is_some_and(|kind| kind != "navigate")
@@ -58,7 +63,7 @@ pub fn is_loaded_again() -> bool {
 
 /// The link to an assignment or an answer in the address of this page, if there is one.
 pub fn homework_link() -> Option<String> {
-    let hash = web_sys::window()?.location().hash().ok()?;
+    let hash = window()?.location().hash().ok()?;
     // A first visit has none, and must not wait for the part of the program that reads it.
     let may_have = ["assignment", "answer"].iter().any(|name| hash.contains(name));
     may_have.then(|| homework_in(&hash)).flatten()
@@ -66,7 +71,7 @@ pub fn homework_link() -> Option<String> {
 
 /// Opens the fragment of a link as if it was put into the address: who listens to that opens it.
 pub fn open_here(fragment: &str) {
-    if let Some(window) = web_sys::window() {
+    if let Some(window) = window() {
         // The same fragment once more would be no change. An address can always have another fragment.
         let _ = window.location().set_hash("");
         let _ = window.location().set_hash(fragment);
@@ -76,14 +81,14 @@ pub fn open_here(fragment: &str) {
 /// Names the window after what it shows; empty for nothing of its own.
 pub fn name_window(title: &str) {
     let name = if title.is_empty() { "Kvorum".to_string() } else { format!("{title} · Kvorum") };
-    if let Some(document) = web_sys::window().and_then(|window| window.document()) {
+    if let Some(document) = window().and_then(|window| window.document()) {
         document.set_title(&name);
     }
 }
 
 /// The query of the address, with its `?`.
 pub fn query() -> String {
-    let location = web_sys::window().map(|window| window.location());
+    let location = window().map(|window| window.location());
     location.and_then(|location| location.search().ok()).unwrap_or_default()
 }
 
@@ -99,7 +104,7 @@ pub fn has_parameter(query: &str, name: &str) -> bool {
 
 /// The address of this page without its query and its fragment.
 pub fn address() -> String {
-    let location = web_sys::window().map(|window| window.location());
+    let location = window().map(|window| window.location());
     let part = |get: fn(&web_sys::Location) -> Result<String, JsValue>| {
         location.as_ref().and_then(|location| get(location).ok()).unwrap_or_default()
     };
@@ -136,7 +141,7 @@ pub fn release_build() -> Option<String> {
 
 /// Takes what follows `name` in the fragment out of the address, so that it is seen and kept nowhere.
 pub fn take_fragment(name: &str) -> Option<String> {
-    let window = web_sys::window()?;
+    let window = window()?;
     let hash = window.location().hash().ok()?;
     let value = hash.strip_prefix('#')?.strip_prefix(name)?.to_owned();
     let bare = format!("{}{}", address(), query());
@@ -148,7 +153,7 @@ pub fn take_fragment(name: &str) -> Option<String> {
 /// Opens this page in another window, with this query. Returns whether the browser lets it.
 pub fn open_window(query: &str) -> bool {
     let address = format!("{}{query}", address());
-    let opened = web_sys::window().map(|window| {
+    let opened = window().map(|window| {
         window.open_with_url_and_target_and_features(
             &address,
             "_blank",
@@ -160,12 +165,12 @@ pub fn open_window(query: &str) -> bool {
 
 /// What this tab has remembered, also over a reload.
 pub fn recall(name: &str) -> Option<String> {
-    web_sys::window()?.session_storage().ok()??.get_item(name).ok()?
+    window()?.session_storage().ok()??.get_item(name).ok()?
 }
 
 /// Remembers something in this tab, where that is possible.
 pub fn remember(name: &str, value: &str) {
-    let storage = web_sys::window().and_then(|window| window.session_storage().ok().flatten());
+    let storage = window().and_then(|window| window.session_storage().ok().flatten());
     if let Some(storage) = storage {
         // A full or forbidden storage only means that it is forgotten.
         let _ = storage.set_item(name, value);
@@ -174,7 +179,7 @@ pub fn remember(name: &str, value: &str) {
 
 /// Forgets it again.
 pub fn forget(name: &str) {
-    let storage = web_sys::window().and_then(|window| window.session_storage().ok().flatten());
+    let storage = window().and_then(|window| window.session_storage().ok().flatten());
     if let Some(storage) = storage {
         // A storage that can't be reached has nothing to forget.
         let _ = storage.remove_item(name);
@@ -184,7 +189,7 @@ pub fn forget(name: &str) {
 /// What the browser keeps for this page; `None` where it keeps nothing, as when the user blocks it. (`gloo-storage` panics
 /// then.)
 fn local_storage() -> Option<web_sys::Storage> {
-    web_sys::window()?.local_storage().ok().flatten()
+    window()?.local_storage().ok().flatten()
 }
 
 /// What this browser was told to keep under a name.
@@ -199,42 +204,42 @@ pub fn keep(name: &str, value: &str) -> bool {
 }
 
 /// Whether this is the first visit, as far as the browser remembers; the next call says no. Where the browser remembers
-/// nothing, no visit is the first, so that nobody is asked twice.
+/// nothing, no visit is the first, so that nobody is asked twice. Without a browser, the page is rendered for a first visit.
 pub fn is_first_visit() -> bool {
     const MEMORY: &str = "kvorum-visited";
-    let Some(storage) = local_storage() else { return false };
+    let Some(storage) = local_storage() else { return cfg!(not(target_arch = "wasm32")) };
     let is_first = storage.get_item(MEMORY).is_ok_and(|visited| visited.is_none());
     is_first && storage.set_item(MEMORY, "yes").is_ok()
 }
 
 /// Milliseconds since the page began.
 pub fn now() -> f64 {
-    let performance = web_sys::window().and_then(|window| window.performance());
+    let performance = window().and_then(|window| window.performance());
     performance.map_or(0.0, |performance| performance.now())
 }
 
 /// How many cores the machine has, as far as the browser tells.
 pub fn cores() -> u32 {
-    let navigator = web_sys::window().map(|window| window.navigator());
+    let navigator = window().map(|window| window.navigator());
     // A small whole number.
     navigator.map_or(1, |navigator| navigator.hardware_concurrency().max(1.0) as u32)
 }
 
 /// Whether nobody can see the page.
 pub fn is_hidden() -> bool {
-    let document = web_sys::window().and_then(|window| window.document());
+    let document = window().and_then(|window| window.document());
     document.is_some_and(|document| document.visibility_state() == VisibilityState::Hidden)
 }
 
 /// Whether a query about the screen and the system holds.
 pub fn media_matches(query: &str) -> bool {
-    let list = web_sys::window().and_then(|window| window.match_media(query).ok().flatten());
+    let list = window().and_then(|window| window.match_media(query).ok().flatten());
     list.is_some_and(|list| list.matches())
 }
 
 /// The width of the window in CSS pixels.
 pub fn width() -> f64 {
-    let width = web_sys::window().and_then(|window| window.inner_width().ok());
+    let width = window().and_then(|window| window.inner_width().ok());
     width.and_then(|width| width.as_f64()).unwrap_or_default()
 }
 
@@ -270,7 +275,7 @@ pub fn focus(selector: &str) {
 
 /// The element that has the focus, if an element of the page does.
 pub fn focused() -> Option<HtmlElement> {
-    let focused = web_sys::window()?.document()?.active_element()?;
+    let focused = window()?.document()?.active_element()?;
     focused.dyn_into().ok().filter(|focused: &HtmlElement| focused.tag_name() != "BODY")
 }
 
@@ -378,7 +383,7 @@ pub fn is_seen(selector: &str) -> bool {
 
 /// Moves the focus to the next button inside of what a selector finds, or to the one before.
 pub fn focus_next(within: &str, forward: bool) {
-    let document = web_sys::window().and_then(|window| window.document());
+    let document = window().and_then(|window| window.document());
     let Some(document) = document else { return };
     let Ok(buttons) = document.query_selector_all(&format!("{within} button:enabled")) else {
         return;
@@ -406,5 +411,5 @@ pub fn text_of(document: &Document, id: &str) -> Option<Node> {
 }
 
 pub fn find(selector: &str) -> Option<Element> {
-    web_sys::window()?.document()?.query_selector(selector).ok().flatten()
+    window()?.document()?.query_selector(selector).ok().flatten()
 }

@@ -118,5 +118,5 @@ pub fn wants_less_motion() -> bool {
 }
 
 fn root() -> Option<Element> {
-    web_sys::window()?.document()?.document_element()
+    page::window()?.document()?.document_element()
 }

@@ -5,6 +5,8 @@ use std::rc::Rc;
 
 use gloo_events::EventListener;
 
+use crate::browser::page;
+
 /// The settings of the system that the styles depend on.
 const MEDIA: [&str; 3] =
     ["(prefers-color-scheme: dark)", "(forced-colors: active)", "(prefers-reduced-motion: reduce)"];
@@ -23,7 +25,7 @@ impl StyleChanges {
     pub fn listen() -> Self {
         let is_due = Rc::new(Cell::new(true));
         let listener = |query: &str| {
-            let list = web_sys::window()?.match_media(query).ok().flatten()?;
+            let list = page::window()?.match_media(query).ok().flatten()?;
             let is_due = Rc::clone(&is_due);
             Some(EventListener::new(&list, "change", move |_| is_due.set(true)))
         };

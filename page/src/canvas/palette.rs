@@ -9,6 +9,8 @@ use web_sys::{CssStyleDeclaration, Document, Element, HtmlElement};
 pub use kvorum::drawing::colors::{TERM_HUES, hue};
 use kvorum::geometry::signs::Color;
 
+use crate::browser::page;
+
 /// Colours as the canvas takes them.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Palette {
@@ -119,5 +121,5 @@ fn color(probe: &HtmlElement) -> String {
 }
 
 fn style(probe: &HtmlElement) -> Option<CssStyleDeclaration> {
-    web_sys::window()?.get_computed_style(probe).ok().flatten()
+    page::window()?.get_computed_style(probe).ok().flatten()
 }

@@ -3,6 +3,8 @@
 use wasm_bindgen::JsCast;
 use web_sys::{CanvasRenderingContext2d, Document, Element, HtmlCanvasElement};
 
+use crate::browser::page;
+
 /// A canvas as large as its element, in device pixels.
 #[derive(Default)]
 pub struct Surface {
@@ -61,7 +63,7 @@ impl Surface {
 fn measure(element: &Element) -> (f64, f64, f64) {
     let (width, height) = (f64::from(element.client_width()), f64::from(element.client_height()));
     let zoom = element.get_bounding_client_rect().width() / width.max(1.0);
-    let device = web_sys::window().map_or(1.0, |window| window.device_pixel_ratio());
+    let device = page::window().map_or(1.0, |window| window.device_pixel_ratio());
     (width, height, (device * zoom).clamp(1.0, 3.0))
 }
 

@@ -124,7 +124,7 @@ impl Host {
             let inner = Rc::downgrade(&inner);
             EventListener::new(target, event, move |_| with(&inner, act))
         };
-        let window = web_sys::window();
+        let window = page::window();
         let document = window.as_ref().and_then(|window| window.document());
         let hidden = document.map(|document| on(&document, "visibilitychange", Inner::hide));
         let left = window.map(|window| {

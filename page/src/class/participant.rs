@@ -171,14 +171,14 @@ impl Participant {
             .session
             .on_request(Callback::from(move |request| with(&asking, |it| it.ask(&request))));
         let timer = Interval::new(AGAIN_MS, move || with(&trying, Inner::try_again));
-        let document = web_sys::window().and_then(|window| window.document());
+        let document = page::window().and_then(|window| window.document());
         let listener = document.map(|document| {
             // A phone that slept comes back at once.
             EventListener::new(&document, "visibilitychange", move |_| {
                 with(&looking, Inner::try_again);
             })
         });
-        let window = web_sys::window();
+        let window = page::window();
         let left = window.map(|window| {
             EventListener::new(&window, "pagehide", move |_| with(&leaving, |it| it.keep_copy()))
         });

@@ -19,6 +19,7 @@ use yew::TargetCast;
 use yew::prelude::{Callback, Html, NodeRef, Properties, component, html};
 use yew::{use_effect_with, use_force_update, use_mut_ref, use_node_ref};
 
+use crate::browser::page;
 use crate::state::handles::Keys;
 use crate::state::homework::Homework;
 use crate::state::keys::keymap::Keymap;
@@ -220,7 +221,7 @@ fn closed(on_close: &Callback<()>) -> Callback<yew::Event> {
 
 /// The row that is chosen is always seen.
 fn show_row(row: usize) {
-    let document = web_sys::window().and_then(|window| window.document());
+    let document = page::window().and_then(|window| window.document());
     let row = document.and_then(|document| document.get_element_by_id(&format!("command-{row}")));
     let Some(row) = row.and_then(|row| row.dyn_into::<HtmlElement>().ok()) else {
         return;

@@ -166,9 +166,8 @@ impl Autosave {
         };
         let (ticking, leaving, going) = (weak.clone(), weak.clone(), weak.clone());
         let (coming, hiding) = (weak.clone(), weak);
-        let interval = Interval::new(EVERY_MS, move || with(&ticking, Self::save_in_turn));
         self.0.session.on_leave(Callback::from(move |()| with(&leaving, Self::save)));
-        let window = web_sys::window();
+        let window = page::window();
         let document = window.as_ref().and_then(|window| window.document());
         if let (Some(window), Some(document)) = (window, document) {
             let listeners = [
@@ -184,6 +183,7 @@ impl Autosave {
                     }
                 }),
             ];
+            let interval = Interval::new(EVERY_MS, move || with(&ticking, Self::save_in_turn));
             *self.0.timers.borrow_mut() = Some((interval, listeners));
         }
     }

@@ -130,7 +130,7 @@ fn run_script(session: &Session, text: &str) {
 
 /// Listens for files that are dropped on the page, and for links that are put into its address.
 pub fn listen(session: &Session, autosave: Option<Autosave>) -> Vec<EventListener> {
-    let Some(window) = web_sys::window() else { return Vec::new() };
+    let Some(window) = page::window() else { return Vec::new() };
     let options = EventListenerOptions::enable_prevent_default();
     let over = EventListener::new_with_options(&window, "dragover", options, |event| {
         if event.dyn_ref::<DragEvent>().is_some_and(has_files) {

@@ -11,6 +11,7 @@ use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{TargetCast, UseStateSetter, use_state};
 
 use crate::browser::download::{download, download_from};
+use crate::browser::page;
 use crate::runs::files::file_name;
 use crate::runs::film::FilmRow;
 use crate::state::handles::Handles;
@@ -109,7 +110,7 @@ pub(super) async fn drawn(
     let data = String::from(js_sys::encode_uri_component(svg));
     image.set_src(&format!("data:image/svg+xml,{data}"));
     JsFuture::from(image.decode()).await?;
-    let document = web_sys::window().and_then(|window| window.document()).ok_or(JsValue::NULL)?;
+    let document = page::window().and_then(|window| window.document()).ok_or(JsValue::NULL)?;
     let canvas: HtmlCanvasElement = document.create_element("canvas")?.dyn_into()?;
     let size = |side: u32| f64::from(side) * scale;
     let (width, height) = (size(image.natural_width()), size(image.natural_height()));

@@ -213,7 +213,7 @@ fn now() -> RealTime {
 
 /// The worker's script, told where the program is.
 fn address() -> Option<String> {
-    let document = web_sys::window()?.document()?;
+    let document = page::window()?.document()?;
     let href = |id: &str| document.get_element_by_id(id)?.get_attribute("href");
     let encoded = |id: &str| href(id).map(|href| String::from(js_sys::encode_uri_component(&href)));
     let (glue, program) = (encoded("kvorum-js")?, encoded("kvorum-wasm")?);

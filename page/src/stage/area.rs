@@ -43,6 +43,8 @@ pub struct Props {
     pub callbacks: StageCallbacks,
     /// Whether the cards are read from far.
     pub large: bool,
+    /// The size of the stage until it is measured.
+    pub unmeasured: (i32, i32),
     /// The form for requests, while it is open on the stage.
     pub children: Html,
 }
@@ -58,7 +60,7 @@ pub fn Stage(props: &Props) -> Html {
         let timer = problem.as_ref().map(|_| Timeout::new(READ_MS, forget));
         move || drop(timer)
     });
-    let layout = use_layout(&stage, &view.nodes);
+    let layout = use_layout(&stage, &view.nodes, props.unmeasured);
     frame.change(|rendered| rendered.layout = Rc::clone(&layout));
     let on_act = {
         let problem = problem.setter();
@@ -289,10 +291,10 @@ fn client_place(
     }
 }
 
-/// Lays the nodes out on a stage, whenever it has another size or other nodes.
+/// Lays the nodes out on a stage, whenever it has another size or other nodes. `unmeasured` is its size until it is measured.
 #[yew::hook]
-pub fn use_layout(stage: &NodeRef, nodes: &[Rc<NodeView>]) -> Rc<Layout> {
-    let size = use_state_eq(|| (0_i32, 0_i32));
+pub fn use_layout(stage: &NodeRef, nodes: &[Rc<NodeView>], unmeasured: (i32, i32)) -> Rc<Layout> {
+    let size = use_state_eq(|| unmeasured);
     use_size(stage, size.setter());
     let ids: Vec<NodeId> = nodes.iter().map(|node| node.id).collect();
     use_memo((*size, ids), |((width, height), ids)| {

@@ -185,7 +185,7 @@ impl Ground {
 }
 
 fn listen_for_escape(ground: Rc<Ground>) -> Option<EventListener> {
-    let document = web_sys::window()?.document()?;
+    let document = page::window()?.document()?;
     Some(EventListener::new(&document, "keydown", move |event| {
         if event.dyn_ref::<KeyboardEvent>().is_some_and(|event| event.key() == "Escape") {
             ground.cancel();

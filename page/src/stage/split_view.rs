@@ -177,7 +177,7 @@ fn Onlooker(props: &Props) -> Html {
     let stage = use_node_ref();
     let Other { view, nodes } = &props.other;
     let view = StageView::new(view, nodes);
-    let layout = area::use_layout(&stage, nodes);
+    let layout = area::use_layout(&stage, nodes, (0, 0));
     props.frame.change(|rendered| rendered.other = Some(Rc::clone(&layout)));
     use_leaving(&stage, &props.frame);
     let lines = view.lines(&layout);

@@ -50,8 +50,8 @@ struct Drawn {
     parting: Option<Time>,
 }
 
-const BAR_TOP: f64 = 30.0;
-const BAR_HEIGHT: f64 = 18.0;
+pub const BAR_TOP: f64 = 30.0;
+pub const BAR_HEIGHT: f64 = 18.0;
 
 impl Strip {
     /// Draws it if anything about it has changed.

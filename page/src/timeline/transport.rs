@@ -3,7 +3,7 @@
 use kvorum::format::clock::clock_text;
 use kvorum::geometry::span::Span;
 use kvorum::playground::view::BranchView;
-use kvorum::playground::{Input, Landmark, Speed};
+use kvorum::playground::{Input, Landmark, Speed, Time};
 use web_sys::HtmlSelectElement;
 use yew::TargetCast;
 use yew::prelude::{Callback, Html, Properties, component, html};
@@ -75,7 +75,7 @@ pub fn Transport(props: &Props) -> Html {
             </div>
             { landmarks(props) }
             <div class="transport-time">
-                <span class="clock" id="clock" role="timer" aria-live="off" aria-label="Cluster time" />
+                <span class="clock" id="clock" role="timer" aria-live="off" aria-label="Cluster time">{ clock_text(Time::ZERO) }</span>
                 <div class="speed">
                     <span class="speed-name" aria-hidden="true">{ "Speed " }<b>{ words.clone() }</b></span>
                     <Slider name="Speed" stops={SPEEDS} value={u64::from(fixed.get())} {words} on_change={on_speed} />

@@ -9,6 +9,7 @@ use yew::prelude::{Callback, Html, NodeRef, Properties, component, html};
 use yew::{TargetCast, UseStateSetter, use_effect_with, use_node_ref, use_state};
 
 use crate::browser::download::download;
+use crate::browser::page;
 use crate::widgets::dialog::use_dialog;
 
 /// A longer link is cut by too many of the programs that it goes through.
@@ -108,7 +109,7 @@ pub fn copy(what: &'static str, text: String, field: NodeRef, said: UseStateSett
 
 /// Missing where the page is no secure context, whatever its type says.
 fn clipboard() -> Option<web_sys::Clipboard> {
-    let clipboard = web_sys::window()?.navigator().clipboard();
+    let clipboard = page::window()?.navigator().clipboard();
     clipboard.is_truthy().then_some(clipboard)
 }
 
@@ -117,7 +118,7 @@ fn copy_selected(field: &NodeRef) -> bool {
     // If the field can't have the focus, nothing is copied, and the user is told so.
     let _ = field.focus();
     field.select();
-    let document = web_sys::window().and_then(|window| window.document());
+    let document = page::window().and_then(|window| window.document());
     let document = document.and_then(|document| document.dyn_into::<web_sys::HtmlDocument>().ok());
     document.is_some_and(|document| document.exec_command("copy").unwrap_or(false))
 }

@@ -4,6 +4,7 @@ mod class;
 mod etcd;
 mod later;
 mod offline;
+mod picture;
 mod release;
 mod start;
 mod terminal;

@@ -14,7 +14,7 @@ use crate::tools::{Toolbox, run as run_command};
 ///
 /// One is missing, or esbuild can't read it.
 pub(crate) fn release(toolbox: &Toolbox, folder: &Path, page: &str) -> Result<String> {
-    texts(page).into_iter().try_fold(page.to_owned(), |page, (stem, name, kind)| {
+    texts(page).into_iter().try_fold(without_comments(page), |page, (stem, name, kind)| {
         let (from, to) = (folder.join(name), folder.join(format!("{stem}.{kind}")));
         let mut command = toolbox.command("esbuild")?;
         command.args(["--minify", "--log-level=warning"]).arg(&from);
@@ -26,6 +26,18 @@ pub(crate) fn release(toolbox: &Toolbox, folder: &Path, page: &str) -> Result<St
         fs::rename(&to, folder.join(&new))?;
         changed(&page, name, &new)
     })
+}
+
+/// The page without its comments, and without spaces at the beginnings of lines.
+fn without_comments(page: &str) -> String {
+    let parts = page.split("<!--").enumerate();
+    let texts = parts.map(|(number, part)| match part.split_once("-->") {
+        Some((_, text)) if number > 0 => text,
+        _ => part,
+    });
+    let lines = texts.collect::<String>();
+    let lines = lines.lines().map(str::trim_start).filter(|line| !line.is_empty());
+    lines.flat_map(|line| [line, "\n"]).collect()
 }
 
 /// The styles and scripts that the page names by their content: the word before that, the whole name, and the kind.
@@ -42,6 +54,12 @@ fn texts(page: &str) -> Vec<(&str, &str, &str)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn comments_are_for_those_who_read_the_source() {
+        let page = "<p>\n  <!-- One\n  line -->\n  <b>a</b> <!-- two --> c\n\n</p>\n";
+        assert_eq!(without_comments(page), "<p>\n<b>a</b>  c\n</p>\n");
+    }
 
     #[test]
     fn what_the_page_begins_with_is_found() {

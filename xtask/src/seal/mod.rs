@@ -78,8 +78,8 @@ pub(crate) fn release(root: &Path, folder: &Path, page: &str, shrinks: Shrinks) 
     };
     let toolbox = Toolbox::of(root, tools.iter())?;
     let mut page = changed(page, INERT, SEALED)?;
-    page = styles::gathered(folder, &page)?;
     page = split::release(&toolbox, shrinks, folder, &page)?;
+    page = styles::gathered(folder, &page)?;
     if shrinks == Shrinks::Yes {
         page = minify::release(&toolbox, folder, &page)?;
     }

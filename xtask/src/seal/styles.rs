@@ -1,4 +1,7 @@
-//! The styles of a release are one file: thirty would be asked for one by one, and are larger when each is compressed alone.
+//! The styles of a release: thirty files would be asked for one by one, and are larger when each is compressed alone.
+//!
+//! A page whose program is cut in two (`split`) begins with one file of those for its beginning. The other file has all, so that
+//! the order of the rules is the same as in one file, and takes the place of the first (`page/src/browser/later.rs`).
 
 use std::fs;
 use std::path::Path;
@@ -7,13 +10,36 @@ use anyhow::{Context, Result, ensure};
 
 use super::fingerprint;
 
-/// Gathers the styles that the page links into one file, in the order of their links.
+/// The styles of what comes with the rest of the program, by the names of their files.
+const LATER: [&str; 19] = [
+    "branches",
+    "charts",
+    "choices",
+    "class",
+    "clients",
+    "commands",
+    "dialog-contents",
+    "difference",
+    "embed",
+    "events",
+    "homework",
+    "laboratory",
+    "lessons",
+    "observed",
+    "request",
+    "split-view",
+    "tabs",
+    "verdicts",
+    "views",
+];
+
+/// Gathers the styles that the page links, in the order of their links.
 ///
 /// # Errors
 ///
 /// A style can't be read or written, or the page links none.
 pub(crate) fn gathered(folder: &Path, page: &str) -> Result<String> {
-    let (mut all, mut rest) = (String::new(), String::new());
+    let (mut all, mut first, mut rest) = (String::new(), String::new(), String::new());
     for line in page.split_inclusive('\n') {
         let Some(name) = linked(line) else {
             rest.push_str(line);
@@ -25,13 +51,27 @@ pub(crate) fn gathered(folder: &Path, page: &str) -> Result<String> {
         if all.is_empty() {
             rest.push_str("@styles@");
         }
+        if !name.rsplit_once('-').is_some_and(|(stem, _)| LATER.contains(&stem)) {
+            first.push_str(&style);
+        }
         all.push_str(&style);
     }
     ensure!(!all.is_empty(), "index.html links no styles.");
-    let name = format!("kvorum-{}.css", fingerprint(all.as_bytes()));
-    fs::write(folder.join(&name), all)?;
-    let link = format!("<link rel=\"stylesheet\" href=\"./{name}\">\n");
-    Ok(rest.replace("@styles@", &link))
+    let write = |stem: &str, styles: &str| -> Result<String> {
+        let name = format!("{stem}-{}.css", fingerprint(styles.as_bytes()));
+        fs::write(folder.join(&name), styles)?;
+        Ok(name)
+    };
+    let links = if page.contains("id=\"kvorum-later\"") {
+        let (first, all) = (write("kvorum", &first)?, write("later", &all)?);
+        format!(
+            "<link rel=\"stylesheet\" id=\"kvorum-first-styles\" href=\"./{first}\">\n\
+            <link rel=\"alternate\" id=\"kvorum-styles\" href=\"./{all}\">\n"
+        )
+    } else {
+        format!("<link rel=\"stylesheet\" href=\"./{}\">\n", write("kvorum", &all)?)
+    };
+    Ok(rest.replace("@styles@", &links))
 }
 
 /// The file of a style, if a line links one.
@@ -62,6 +102,20 @@ mod tests {
         let linked = format!("<link rel=\"stylesheet\" href=\"./{name}\">\n");
         assert_eq!(page, format!("<head>\n{linked}<meta>\n</head>"));
         assert!(gathered(&folder, "<head></head>").is_err());
+
+        // Where the program is cut, the page begins without those for the rest.
+        for (name, style) in [("card-1", "a{}"), ("charts-2", "b{}"), ("modes-3", "c{}")] {
+            fs::write(folder.join(format!("{name}.css")), style).unwrap();
+        }
+        let later = "<link id=\"kvorum-later\">";
+        let page = format!("{}{}{}{later}", link("card-1"), link("charts-2"), link("modes-3"));
+        let page = gathered(&folder, &page).unwrap();
+        let read = |stem: &str| {
+            let (_, rest) = page.split_once(&format!("href=\"./{stem}-")).unwrap();
+            let name = format!("{stem}-{}", rest.split('"').next().unwrap());
+            fs::read_to_string(folder.join(name)).unwrap()
+        };
+        assert_eq!([read("kvorum"), read("later")], ["a{}c{}", "a{}b{}c{}"]);
         fs::remove_dir_all(&folder).unwrap();
     }
 }

@@ -28,6 +28,7 @@ use self::step::Step;
 use self::tally::Extent;
 use self::targets::Target;
 use crate::build::{is_outdated, release_page_beside};
+use crate::picture;
 use crate::probe::Probe;
 use crate::steps::{Steps, both};
 use crate::times;
@@ -82,6 +83,9 @@ impl<'a> Run<'a> {
             let page = page.join();
             both(native, page.unwrap_or_else(|_| Err(anyhow!("A step of the page panicked."))))
         })?;
+        if self.choice.contains_key(&Step::Page) {
+            picture::hang(self.toolbox.root(), &picture::draw(&self.toolbox)?)?;
+        }
         self.some(&[Step::EndToEnd, Step::Engines])?;
         self.steps.finish();
         Ok(())

@@ -72,7 +72,7 @@ async fn ask(address: &str, body: &[u8]) -> Result<Vec<u8>, Option<String>> {
     let init = RequestInit::new();
     init.set_method("POST");
     init.set_body(&Uint8Array::from(body));
-    let window = web_sys::window().ok_or(None)?;
+    let window = page::window().ok_or(None)?;
     let answer =
         JsFuture::from(window.fetch_with_str_and_init(address, &init)).await.map_err(lost)?;
     let answer: Response = answer.dyn_into().map_err(lost)?;

@@ -11,6 +11,8 @@ use web_sys::{BinaryType, CloseEvent, MessageEvent, WebSocket};
 
 use super::{ConnectionEvent, OnEvent};
 
+use crate::browser::page;
+
 /// It ends when this is dropped.
 pub(super) struct Socket {
     socket: WebSocket,
@@ -20,7 +22,7 @@ pub(super) struct Socket {
 impl Socket {
     /// Connects to a path of the host that this page is from. `None` where the browser refuses.
     pub(super) fn connect(path: &str, on_event: &OnEvent) -> Option<Self> {
-        let location = web_sys::window()?.location();
+        let location = page::window()?.location();
         let scheme = if location.protocol().ok()? == "https:" { "wss:" } else { "ws:" };
         let socket = WebSocket::new(&format!("{scheme}//{}{path}", location.host().ok()?)).ok()?;
         socket.set_binary_type(BinaryType::Arraybuffer);

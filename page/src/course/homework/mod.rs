@@ -92,7 +92,7 @@ pub fn HomeworkDialogs(props: &Props) -> Html {
                 on_key.emit(Shortcut::Homework(Homework::Grade));
             }));
             page::homework_link().into_iter().for_each(|link| follow.emit(link));
-            let listens = web_sys::window().map(|window| {
+            let listens = page::window().map(|window| {
                 EventListener::new(&window, "hashchange", move |_| {
                     page::homework_link().into_iter().for_each(|link| follow.emit(link));
                 })

@@ -1,0 +1,196 @@
+// Shows the first state of the cluster until the program has arrived, and passes on to it what is pressed meanwhile.
+//
+// A release has that state in a template, as the page's own components have rendered it (`page/tests/picture.rs`): the whole
+// page, with a stage for each form that cards can have. Where the page begins with anything else, as with a link, a kept run
+// or another mode, the line that Kvorum is being loaded stays.
+
+const SIZES = [
+  [216, 132, 44, 0], [204, 130, 34, 0], [192, 128, 24, 0], [182, 126, 14, 0],
+  [156, 116, 12, 1], [140, 114, 12, 1], [128, 112, 10, 1],
+  [112, 84, 8, 2], [100, 80, 8, 2], [80, 70, 5, 2],
+  [112, 60, 8, 3], [100, 56, 8, 3], [84, 50, 6, 3], [68, 46, 5, 3], [60, 44, 4, 3], [54, 40, 4, 3],
+];
+const RINGS = [[2, false], [2, true], [2.6, true], [3.6, true], [6, true]];
+const SHIFTS = [0, 0.03, -0.03, 0.06, -0.06, 0.1];
+const SPOTS = [[0.5, 1], [0, 1], [1, 1], [0.5, 0.8], [0.5, 0.72], [0.5, 0.3], [0.5, 0.22], [0, 0], [1, 0]];
+const HALF = 360;
+
+// A box is [the middle across, the middle down, width, height].
+const crowds = (a, b, gap) =>
+  Math.abs(a[0] - b[0]) < (a[2] + b[2]) / 2 + gap && Math.abs(a[1] - b[1]) < (a[3] + b[3]) / 2 + gap;
+
+// Half a ring, which is a circle that is drawn towards a square as its power grows: [sin, cos, and both to that power].
+const POWERS = new Map();
+for (const power of [2, 2.6, 3.6, 6]) {
+  const of = (sample) => (sample / HALF) * Math.PI;
+  const samples = (part) => Float64Array.from({ length: HALF + 1 }, (_, sample) => part(of(sample)));
+  const toPower = (part) => samples((angle) => Math.abs(part(angle)) ** power);
+  POWERS.set(power, [samples(Math.sin), samples(Math.cos), toPower(Math.sin), toPower(Math.cos)]);
+}
+
+function ring(width, height, [wide, high, gap], [power, byCard]) {
+  const radiusY = Math.max((height - high) / 2 - 14, 1);
+  const radiusX = Math.max(Math.min((width - wide) / 2 - 14, radiusY * 2 + 60), 1);
+  const scaleX = radiusX ** -power;
+  const scaleY = radiusY ** -power;
+  const unitX = byCard ? wide + gap : 1;
+  const unitY = byCard ? high + gap : 1;
+  const [sin, cos, across, down] = POWERS.get(power);
+  const [xs, ys, lengths] = [0, 0, 0].map(() => new Float64Array(HALF + 1));
+  for (let i = 0; i <= HALF; i++) {
+    const far = (across[i] * scaleX + down[i] * scaleY) ** (-1 / power);
+    xs[i] = far * sin[i];
+    ys[i] = far * cos[i];
+    if (i === 0) continue;
+    const stepX = (xs[i] - xs[i - 1]) / unitX;
+    const stepY = (ys[i] - ys[i - 1]) / unitY;
+    lengths[i] = lengths[i - 1] + Math.sqrt(stepX * stepX + stepY * stepY);
+  }
+  return [0, 0.4, 0.8, -0.8, -0.4].map((part) => {
+    const wanted = Math.abs(part) * lengths[HALF] - 1e-6;
+    let i = 0;
+    while (lengths[i] < wanted) i++;
+    return [Math.round(width / 2 + xs[i] * Math.sign(part)), Math.round(height / 2 - ys[i]), wide, high];
+  });
+}
+
+function middle(width, height, cards) {
+  for (let rows = 8; rows >= (width < 250 ? 1 : 2); rows--) {
+    const tall = 42 + 22 * rows;
+    for (const shift of rows <= 3 || tall < height * 0.3 ? SHIFTS : []) {
+      const place = [width / 2, height * (0.5 + shift), width < 500 ? 132 : 184, tall];
+      if (!cards.some((card) => crowds(card, place, 5))) return place;
+    }
+  }
+}
+
+function corners(width, height, taken) {
+  const at = ([across, down]) => [40 + across * (width - 80), 32 + down * (height - 64), 64, 48];
+  const free = SPOTS.map(at).filter((place) => !taken.some((other) => crowds(other, place, 6)));
+  for (const first of free) {
+    const second = free.find((second) => !crowds(second, first, 6));
+    if (second) return [first, second];
+  }
+}
+
+// The places of five cards, of what they agree on and of the clients, and the form of the cards: exactly those of
+// `toolkit/src/geometry/layout.rs`, as a test checks. That itself would be a program of 13 KB, ten times as much as this.
+export function layout(width, height) {
+  // Where all together are larger than the stage, no ring has room for them.
+  const fits = ([wide, high, gap]) => 5 * (wide + gap) * (high + gap) <= (width - 28 + gap) * (height - 28 + gap);
+  for (const size of SIZES.filter(fits)) {
+    for (const kind of RINGS) {
+      const cards = ring(width, height, size, kind);
+      if (cards.some((a, i) => cards.some((b, j) => i < j && crowds(a, b, size[2])))) continue;
+      const centre = middle(width, height, cards);
+      const clients = centre && corners(width, height, [...cards, centre]);
+      if (clients) return { form: size[3], cards, centre, clients };
+    }
+  }
+}
+
+function place(element, [x, y, width, height]) {
+  element.style.cssText = `left:${x - width / 2}px;top:${y - height / 2}px;width:${width}px;height:${height}px`;
+}
+
+// Puts the stage into the page whose cards have the form that fits, with everything in its place.
+function arrange(page, stages) {
+  const shown = page.querySelector("main");
+  const { clientWidth: width, clientHeight: height } = shown;
+  const found = layout(width, height);
+  const stage = stages[found?.form ?? 0];
+  shown.replaceWith(stage);
+  // So small a stage has rows of cards, which come with the program.
+  for (const part of stage.children) part.style.visibility = found ? "" : "hidden";
+  if (!found) return;
+  const { cards, centre, clients } = found;
+  const boxes = stage.querySelectorAll(".card, .committed, .client");
+  [centre, ...clients, ...cards].forEach((box, i) => place(boxes[i], box));
+  const links = stage.querySelector("svg");
+  links.setAttribute("width", width);
+  links.setAttribute("height", height);
+  const pairs = cards.flatMap((a, i) => cards.slice(i + 1).map((b) => [a, b]));
+  links.querySelectorAll("line").forEach((line, i) => {
+    const [[x1, y1], [x2, y2]] = pairs[i];
+    Object.entries({ x1, y1, x2, y2 }).forEach(([name, value]) => line.setAttribute(name, value));
+  });
+}
+
+// Whether the page begins as the template has it: with a new cluster to watch. Where a browser keeps nothing, it does.
+function isPlain() {
+  if (location.search || location.hash || !document.querySelector("meta[name=kvorum-hub][content=none]")) return false;
+  try {
+    const chosen = ["mode", "speed", "size"].map((name) => localStorage.getItem(`kvorum-${name}`));
+    const isUsual = chosen.every((value) => [null, "watch", "auto", "normal"].includes(value));
+    return isUsual && !Object.keys(sessionStorage).some((name) => name.startsWith("kvorum"));
+  } catch {
+    return true;
+  }
+}
+
+function recall(name) {
+  try {
+    return localStorage.getItem(`kvorum-${name}`);
+  } catch {
+    return "";
+  }
+}
+
+const PRESSED = "button, input, .card";
+
+const nameOf = (element) =>
+  element.id || element.getAttribute("aria-label") || (element.closest("label") ?? element).textContent;
+
+function show(template) {
+  const app = document.getElementById("app");
+  const page = template.content.firstElementChild;
+  const stages = [...page.querySelectorAll("main")];
+  stages.slice(1).forEach((stage) => stage.remove());
+  document.documentElement.dataset.theme = recall("theme") ?? "auto";
+  if (recall("visited") !== null) {
+    page.querySelector(".guide").remove();
+    delete page.dataset.guided;
+  }
+  // Over the page that the program is going to draw, so that nobody sees how it does.
+  document.body.append(page);
+  const fit = () => arrange(page, stages);
+  fit();
+  addEventListener("resize", fit);
+
+  const done = [];
+  let focused;
+  const find = (name) => [...app.querySelectorAll(PRESSED)].find((element) => nameOf(element) === name);
+  const onKey = (event) => {
+    const { key, code, shiftKey, ctrlKey, altKey, metaKey } = event;
+    if (ctrlKey || altKey || metaKey || (key.length > 1 && !key.startsWith("Arrow"))) return;
+    event.preventDefault();
+    const again = { key, code, shiftKey, bubbles: true, cancelable: true };
+    done.push(() => document.activeElement.dispatchEvent(new KeyboardEvent("keydown", again)));
+  };
+  page.addEventListener("click", ({ target }) => {
+    const pressed = target.closest(PRESSED);
+    if (pressed) done.push(() => find(nameOf(pressed))?.click());
+  });
+  page.addEventListener("focusin", ({ target }) => (focused = target));
+  addEventListener("keydown", onKey);
+
+  const look = () => {
+    const hasFailed = document.getElementById("boot-failure");
+    if (!page.inert && app.querySelector(".page")) {
+      page.inert = true;
+      removeEventListener("keydown", onKey);
+    }
+    // The program has drawn its first frame when the handle of its timeline has a place.
+    if (!hasFailed && !app.querySelector("#scrubber[aria-valuetext]")) return requestAnimationFrame(look);
+    page.remove();
+    removeEventListener("resize", fit);
+    removeEventListener("keydown", onKey);
+    if (hasFailed) return;
+    if (focused) find(nameOf(focused))?.focus();
+    done.forEach((again) => again());
+  };
+  look();
+}
+
+const template = document.getElementById("picture");
+if (template && isPlain()) show(template);

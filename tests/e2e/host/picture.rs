@@ -1,0 +1,116 @@
+//! The picture that a release begins with: it is there before the program, which takes over without a jump.
+
+use std::iter::repeat_with;
+
+use driver::{Held, Outcome, Page, Site, Window};
+use kvorum::geometry::layout::Layout;
+use kvorum::playground::NodeId;
+use serde_json::{Value, json};
+use thirtyfour::error::WebDriverResult;
+
+/// How the name of the program's first file begins.
+const PROGRAM: &str = "page-";
+
+/// Each part of the page with its place and its text. The buttons at the bottom change with a pause.
+const PARTS: &str = "return [...document.querySelectorAll('.top, .guide, .card, .client, .committed, .caption')].map(it => {
+        const { x, y, width, height } = it.getBoundingClientRect();
+        return [it.className, ...[x, y, width, height].map(Math.round), it.innerText];
+    })";
+
+async fn parts(page: &Page) -> WebDriverResult<Vec<Value>> {
+    Ok(page.script(PARTS).await?.as_array().cloned().unwrap_or_default())
+}
+
+#[tokio::test]
+async fn the_program_takes_over_without_a_jump_and_does_what_was_pressed() -> Outcome {
+    for window in [Window::LAPTOP, Window::PHONE] {
+        let site = Site::open_holding(PROGRAM, Held::Back).await;
+        window
+            .visit(&site.blank(), async |page| {
+                page.load(&site.url()).await?;
+                page.click("button", "Pause").await?;
+                page.click("group", "n3").await?;
+                let before = parts(page).await?;
+                assert_eq!(before.len(), 11, "{before:?}");
+                site.hold(Held::Not);
+                page.find("button", "Play").await?;
+                page.find("group", "Actions of n3").await?;
+                assert_eq!(parts(page).await?, before);
+                Ok(())
+            })
+            .await?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn what_begins_otherwise_has_no_picture() -> Outcome {
+    let site = Site::open_holding(PROGRAM, Held::Not).await;
+    Window::LAPTOP
+        .visit(&site.blank(), async |page| {
+            page.load(&site.url()).await?;
+            page.click("button", "New cluster").await?;
+            let kept = "return sessionStorage.getItem('kvorum-run')";
+            page.until("a kept run", async || Ok(page.script(kept).await?.as_str().map(|_| ())))
+                .await?;
+            site.hold(Held::Back);
+            for rest in ["", "?seed=42&nodes=7", "?projector", "?lesson=split-vote", "#run=abc"] {
+                page.load(&site.blank()).await?;
+                page.load(&format!("{}{rest}", site.url())).await?;
+                page.sees("Loading Kvorum").await?;
+                let cards = page.script("return document.querySelectorAll('.card').length").await?;
+                assert_eq!(cards, 0, "{rest}");
+            }
+            Ok(())
+        })
+        .await
+}
+
+/// The script that draws the picture has the places of five cards from code of its own.
+#[tokio::test]
+async fn five_cards_are_where_the_layout_puts_them() -> Outcome {
+    let mut number = 7_u32;
+    let mut draw = |from: u32, to: u32| {
+        number = number.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
+        from + (number >> 8) % (to - from)
+    };
+    let sizes: Vec<(u32, u32)> =
+        repeat_with(|| (draw(300, 1_900), draw(180, 1_000))).take(400).collect();
+    let site = Site::open().await;
+    Window::LAPTOP
+        .visit(&site.url(), async |page| {
+            let ask = "const [sizes, done] = arguments;
+                import(document.querySelector('script[src*=picture]').src)
+                    .then(({ layout }) => done(sizes.map(size => layout(...size) ?? null)));";
+            let found = page.driver().execute_async(ask, vec![json!(sizes)]).await?;
+            let found = found.json().as_array().cloned().unwrap_or_default();
+            assert_eq!(found.len(), sizes.len());
+            for ((width, height), found) in sizes.iter().zip(found) {
+                let five: Vec<NodeId> = (1..=5).map(NodeId).collect();
+                let layout = Layout::new(f64::from(*width), f64::from(*height), &five);
+                let boxes = [layout.centre, layout.you, layout.clients];
+                let boxes = boxes.iter().chain(layout.nodes.values());
+                let wanted: Vec<_> =
+                    boxes.map(|it| [it.x, it.y, it.width, it.height].map(rounded)).collect();
+                let wanted = if layout.in_rows { Value::Null } else { json!(wanted) };
+                assert_eq!(boxes_of(&found), wanted, "{width} x {height}");
+            }
+            Ok(())
+        })
+        .await
+}
+
+/// In hundredths of a pixel: the answer was written and read as text.
+fn rounded(value: f64) -> i64 {
+    (value * 100.0).round() as i64
+}
+
+/// The places in an answer of the script, in the order of the page; `null` where it has none.
+fn boxes_of(found: &Value) -> Value {
+    let list = |name: &str| found[name].as_array().cloned();
+    let boxes = || Some([vec![found["centre"].clone()], list("clients")?, list("cards")?].concat());
+    let exact = |it: &Value| -> Option<Vec<i64>> {
+        it.as_array()?.iter().map(|it| it.as_f64().map(rounded)).collect()
+    };
+    boxes().map_or(Value::Null, |boxes| json!(boxes.iter().map(exact).collect::<Vec<_>>()))
+}
