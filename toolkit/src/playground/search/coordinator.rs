@@ -9,6 +9,7 @@
 use std::ops::Range;
 
 use crate::playground::formats::Archive;
+use crate::playground::search::order::{Order, Program};
 use crate::playground::search::shard::{Find, Search, Shard, Size, WorkerReport};
 use crate::time::RealTime;
 
@@ -25,6 +26,7 @@ pub struct Coordinator {
     status: Status,
     /// The parameters of the last search.
     search: Option<Search>,
+    program: Option<Program>,
     /// The number of searches begun so far; it makes worker ids unique.
     before: u64,
     at_work: Vec<WorkerId>,
@@ -89,6 +91,18 @@ impl Coordinator {
     /// Whether this worker is still active.
     pub fn is_at_work(&self, worker: WorkerId) -> bool {
         self.at_work.contains(&worker)
+    }
+
+    /// Sets the program for the next searches; `None` for Kvorum's own Raft. With another program, a search is another one.
+    pub fn set_program(&mut self, program: Option<Program>) {
+        if self.program != program {
+            (self.program, self.search) = (program, None);
+        }
+    }
+
+    /// The message for the worker of this shard.
+    pub fn order(&self, shard: Shard) -> Order {
+        Order { shard, program: self.program.clone() }
     }
 
     /// The first seed of a search for which the user asked for `asked`: repeating the same search

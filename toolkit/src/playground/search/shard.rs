@@ -7,11 +7,12 @@
 use std::fmt;
 
 use crate::check::Property;
+use crate::cluster::Action;
 use crate::playground::formats::{Archive, Bookmark};
 use crate::playground::projection::rules::RuleView;
 use crate::playground::view::Speed;
 use crate::raft::Rule;
-use crate::recording::Instant;
+use crate::recording::{Instant, Recording};
 use crate::swarm::{Effort, Finding, Shrunk, shrink};
 use crate::time::{RealTime, Time};
 
@@ -67,24 +68,34 @@ pub struct Find {
 
 impl Shard {
     /// Tries the seeds of its share, and reports through `tell`.
-    pub fn run(mut self, tell: &mut dyn FnMut(&WorkerReport)) {
+    pub fn run(self, tell: &mut dyn FnMut(&WorkerReport)) {
+        self.run_with(&[], (TELLING, EFFORT), tell);
+    }
+
+    /// The same with actions that begin each run, another number of events between two reports, and another effort for shrinking.
+    pub(super) fn run_with(
+        mut self,
+        first: &[Action],
+        (telling, effort): (u64, Effort),
+        tell: &mut dyn FnMut(&WorkerReport),
+    ) {
         let (mut runs, mut events) = (0, 0);
         while self.first < self.end {
             let seed = self.first;
             self.first += self.stride.max(1);
-            let report = self.search.run(seed);
+            let (report, recording) = self.search.record_after(seed, first);
             runs += 1;
             events += report.events;
             let found = match report.finding {
                 Some(Finding::Broken(_, violation)) => Some(violation.property),
                 Some(Finding::Stuck) | None => None,
             };
-            if events >= TELLING || found.is_some() || self.first >= self.end {
+            if events >= telling || found.is_some() || self.first >= self.end {
                 tell(&WorkerReport::Ran { runs, events });
                 (runs, events) = (0, 0);
             }
             if let Some(property) = found
-                && self.shrink_find(seed, property, tell)
+                && Self::shrink_find((seed, &recording), property, effort, tell)
             {
                 return;
             }
@@ -95,14 +106,13 @@ impl Shard {
     /// Shrinks the run of a seed. Returns whether the run breaks the property when it is replayed:
     /// the original break may have been found only by the audit at its end.
     fn shrink_find(
-        &self,
-        seed: u64,
+        (seed, recording): (u64, &Recording),
         property: Property,
+        effort: Effort,
         tell: &mut dyn FnMut(&WorkerReport),
     ) -> bool {
-        let (_, recording) = self.search.record(seed);
         let mut is_told = false;
-        let small = shrink(&recording, property, EFFORT, |size| {
+        let small = shrink(recording, property, effort, |size| {
             if !std::mem::replace(&mut is_told, true) {
                 tell(&WorkerReport::Found { seed });
             }

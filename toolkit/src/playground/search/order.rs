@@ -1,0 +1,58 @@
+//! The message that starts a worker: its share of a search, and the program that the nodes run.
+
+use std::fmt;
+
+use crate::cluster::Action;
+use crate::playground::search::shard::{Shard, WorkerReport};
+use crate::program::Source;
+use crate::raft::NodeId;
+use crate::swarm::Effort;
+
+/// The effort for shrinking a run of programs, in events: a few seconds in a browser.
+const EFFORT: Effort = Effort(60_000);
+
+/// A program and the nodes that run it, as in [`Action::Program`]: no nodes means all.
+pub type Program = (Vec<NodeId>, Source);
+
+/// A worker's task.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Order {
+    /// With [`Search::for_programs`](crate::swarm::Search::for_programs), a program meets the storms of `kvorum swarm --program`.
+    pub shard: Shard,
+    /// `None` for Kvorum's own Raft.
+    pub program: Option<Program>,
+}
+
+impl Order {
+    /// Whether the worker must install an engine before it [runs](Self::run) this.
+    pub fn needs_engine(&self) -> bool {
+        self.program.is_some()
+    }
+
+    /// Tries the seeds of its share, and reports through `tell`. Storms of programs are slow, so each of them is reported.
+    pub fn run(self, tell: &mut dyn FnMut(&WorkerReport)) {
+        let Some((nodes, source)) = self.program else { return self.shard.run(tell) };
+        self.shard.run_with(&[Action::Program { nodes, source }], (0, EFFORT), tell);
+    }
+
+    /// Reads what [`Display`](fmt::Display) has written.
+    pub fn parse(text: &str) -> Option<Self> {
+        let mut lines = text.splitn(3, '\n');
+        let shard = Shard::parse(lines.next()?)?;
+        let Some(nodes) = lines.next() else { return Some(Self { shard, program: None }) };
+        let nodes = nodes.strip_prefix("program")?.split_whitespace();
+        let nodes = nodes.map(|number| number.parse().ok().map(NodeId)).collect::<Option<_>>()?;
+        Some(Self { shard, program: Some((nodes, Source::new(lines.next()?))) })
+    }
+}
+
+/// The line of the shard. A line such as `program 1 3` and the text of the program may follow.
+impl fmt::Display for Order {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.shard.fmt(f)?;
+        let Some((nodes, source)) = &self.program else { return Ok(()) };
+        f.write_str("\nprogram")?;
+        nodes.iter().try_for_each(|node| write!(f, " {}", node.0))?;
+        write!(f, "\n{}", source.text())
+    }
+}
