@@ -4,10 +4,12 @@ use std::rc::Rc;
 
 use kvorum::geometry::layout::{Density, Rect};
 use kvorum::playground::view::{
-    DiskState, EntryText, EntryView, NodeView, RoleView, Safety, Status,
+    DiskState, EntryText, EntryView, NodeView, Part, Parts, ProgramView, RoleView, Safety, Status,
+    Summary,
 };
 use kvorum::playground::{Duration, Input, NodeId, Playground};
 use kvorum::raft::Config;
+use page::panels::header;
 use page::stage::card;
 use page::stage::card::Card;
 use roxmltree::{Document, Node};
@@ -74,6 +76,7 @@ fn node() -> NodeView {
         blocked: None,
         memory: None,
         failure: None,
+        program: None,
         clock_rate: 1_000_000,
         cpu: Duration::ZERO,
         digest: Some("a41f".to_string()),
@@ -164,5 +167,61 @@ async fn a_read_only_card_names_its_branch_and_has_no_buttons() {
             assert!(!is_pressed, "{part:?} on {density:?}");
         }
         assert!(card.descendants().any(|part| part.attribute("data-ring") == Some("other-1")));
+    }
+}
+
+fn with_program(parts: Parts, is_mixed: bool) -> NodeView {
+    let card = vec![("ballot".to_string(), "<b>7".to_string())];
+    let program = Some(ProgramView { parts, is_mixed, card, saved: None, timers: Vec::new() });
+    NodeView { program, votes: None, digest: None, ..node() }
+}
+
+async fn words(node: NodeView) -> String {
+    text(Document::parse(&markup(card_props(node, Density::Full)).await).expect("markup").root())
+}
+
+#[tokio::test]
+async fn the_card_of_a_program_has_only_the_parts_that_the_program_has() {
+    assert_eq!(words(with_program(Parts::ALL, true)).await, "n1term 4Candidate123ballot<b>7JS");
+    let bare = NodeView {
+        role: Some(RoleView::Running),
+        ..with_program(Parts::of(|part| part == Part::Store), false)
+    };
+    assert_eq!(words(bare.clone()).await, "n1Runningballot<b>7");
+    let failure = Some("line 3: `x` is not declared".to_string());
+    let failed = NodeView { status: Status::Down, role: None, failure, ..bare };
+    assert_eq!(words(failed).await, "n1FailedLine 3: x is not declared.");
+}
+
+#[tokio::test]
+async fn the_header_misses_no_leader_of_a_program_without_roles() {
+    for (parts, is_raft) in [(Parts::ALL, true), (Parts::of(|_| false), false)] {
+        let summary = Summary {
+            parts,
+            has_programs: true,
+            members: 3,
+            quorum: 2,
+            running: 1,
+            ..Summary::default()
+        };
+        let props = header::Props {
+            summary,
+            engine: None,
+            sides: Vec::new(),
+            chaos: 0,
+            past: None,
+            children: yew::Html::default(),
+            on_new: Callback::noop(),
+            on_share: Callback::noop(),
+            on_runs: None,
+            on_help: Callback::noop(),
+            on_key: Callback::noop(),
+            projector: false,
+            has_verdicts: true,
+        };
+        let markup = LocalServerRenderer::<header::Header>::with_props(props).render().await;
+        for words in ["No leader", "Term", "No quorum"] {
+            assert_eq!(markup.contains(words), is_raft, "{words}");
+        }
     }
 }

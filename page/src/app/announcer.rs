@@ -40,6 +40,7 @@ impl Announcer {
         if self.leader != summary.leader {
             self.leader = summary.leader;
             self.waiting.push(match summary.leader {
+                Some(leader) if summary.term == 0 => format!("{leader} leads."),
                 Some(leader) => format!("{leader} leads term {}.", summary.term),
                 None => "There is no leader.".to_string(),
             });

@@ -1,7 +1,7 @@
 //! The line at the top: what the cluster is at this moment, and the page's own buttons.
 
 use kvorum::format::clock::clock_text;
-use kvorum::playground::view::{Broken, Modified, Summary};
+use kvorum::playground::view::{Broken, Modified, Part, Summary};
 use kvorum::playground::{NodeId, Time};
 use yew::prelude::{Callback, Html, Properties, component, html};
 
@@ -36,8 +36,9 @@ pub struct Props {
 
 #[component]
 pub fn Header(props: &Props) -> Html {
-    let Summary { leader, rivals, term, quorum, members, running, modified, violation } =
-        &props.summary;
+    let Summary {
+        leader, rivals, term, quorum, members, running, modified, violation, parts, ..
+    } = &props.summary;
     html! {
         <header class="top">
             { icons::logo() }
@@ -46,12 +47,21 @@ pub fn Header(props: &Props) -> Html {
                 if let Some(engine) = &props.engine {
                     <li class="chip chip-engine" title="A real cluster, seen through its messages">{ engine }</li>
                 }
-                { leader_chip(*leader, rivals) }
-                <li class="chip chip-term">{ word("Term", "term") }{ " " }<b>{ term }</b></li>
-                { quorum_chip(*quorum, *running, *members) }
+                if parts.has(Part::Role) {
+                    { leader_chip(*leader, rivals) }
+                }
+                if parts.has(Part::Term) {
+                    <li class="chip chip-term">{ word("Term", "term") }{ " " }<b>{ term }</b></li>
+                }
+                // A protocol without votes may need no majority.
+                if parts.has(Part::Vote) {
+                    { quorum_chip(*quorum, *running, *members) }
+                } else {
+                    <li class="chip"><b>{ running }</b>{ format!(" of {members} running") }</li>
+                }
                 { modified_chip(modified) }
                 { fault_chips(&props.sides, props.chaos) }
-                { verdict_chip(violation.as_ref(), props.engine.is_some(), props.has_verdicts.then(|| props.on_key.reform(|_| Shortcut::Verdicts))) }
+                { verdict_chip(violation.as_ref(), props, props.has_verdicts.then(|| props.on_key.reform(|_| Shortcut::Verdicts))) }
                 { past_chip(props.past) }
             </ul>
             <div class="top-buttons">
@@ -166,17 +176,23 @@ fn past_chip(end: Option<Time>) -> Html {
 /// event log. `on_open` shows the verdicts, where the page has them.
 fn verdict_chip(
     violation: Option<&Broken>,
-    is_observed: bool,
+    props: &Props,
     on_open: Option<Callback<yew::MouseEvent>>,
 ) -> Html {
+    let checked = match props.summary.has_programs {
+        true => "All properties that can be checked for this program, after every event",
+        false => {
+            "All properties, from the five of the Raft paper to linearizability and liveness, checked after every event"
+        }
+    };
     match violation {
-        None if is_observed => html! {
+        None if props.engine.is_some() => html! {
             <li class="chip" data-tone="good" title="Election safety, terms and commits, and linearizability, checked against what the page sees">
                 { "✓ " }<span class="long">{ "no violation seen" }</span><span class="short">{ "holds" }</span>
             </li>
         },
         None => html! {
-            <li class="chip" data-tone="good" title="All properties, from the five of the Raft paper to linearizability and liveness, checked after every event">
+            <li class="chip" data-tone="good" title={checked}>
                 { "✓ " }<span class="long">{ "all properties hold" }</span><span class="short">{ "holds" }</span>
             </li>
         },

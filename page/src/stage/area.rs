@@ -96,7 +96,9 @@ pub fn Stage(props: &Props) -> Html {
             <Links layout={Rc::clone(&layout)} cuts={view.cuts.clone()} links={view.links.clone()} latency={view.network.latency.1}
                 sides={sides.clone()} {is_preview} down={view.down()} {lines} opened={opened_link} />
             if layout.width > 0.0 {
-                <Centre layout={Rc::clone(&layout)} committed={view.committed.clone()} name="What is committed" />
+                if view.has_store() {
+                    <Centre layout={Rc::clone(&layout)} committed={view.committed.clone()} name="What is committed" />
+                }
                 <Clients layout={Rc::clone(&layout)} are_others={view.network.has_other_clients()} on_request={Some(callbacks.on_request.clone())} />
             }
             <canvas id="stage-canvas" class="stage-canvas" aria-hidden="true" data-in-rows={layout.in_rows.then_some("true")} />

@@ -9,7 +9,7 @@ use kvorum::counts::counted;
 use kvorum::format::words::{blocked_words, role_words, shown_vote};
 use kvorum::geometry::layout::{Density, Rect};
 use kvorum::geometry::signs;
-use kvorum::playground::view::{DiskState, NodeView, RoleView, Status};
+use kvorum::playground::view::{DiskState, NodeView, Part, RoleView, Status};
 use kvorum::playground::{Action, NodeId};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement, KeyboardEvent};
@@ -18,6 +18,7 @@ use yew::{MouseEvent, TargetCast, use_memo, use_mut_ref};
 
 use crate::canvas::palette::hue;
 use crate::stage::blocks::{Room, log};
+use crate::stage::program;
 use crate::stage::renderer::{OTHER, RING_LENGTH};
 use crate::state::keys::{NodeKey, node_key};
 use crate::state::page::slots::Slots;
@@ -89,9 +90,10 @@ pub fn Card(props: &Props) -> Html {
             { disk(node) }
             { blocked(node, props.density) }
             <Head node={Rc::clone(node)} density={props.density} large={props.large} {is_mine} on_inspect={props.on_inspect.clone()} />
-            if props.density != Density::Compact {
+            if props.density != Density::Compact && node.has(Part::Log) && node.failure.is_none() {
                 { log(node, &props.name(), props.room(), &mut blocks.borrow_mut()) }
             }
+            { node.program.as_ref().map(|program| program::parts(node, program)) }
             if !props.density.is_small() {
                 { foot(props) }
             } else {
@@ -192,7 +194,7 @@ fn role_key(node: &NodeView) -> &'static str {
         (_, Some(RoleView::Follower)) => "follower",
         (_, Some(RoleView::Learner)) => "learner",
         (_, Some(RoleView::Joining)) => "joining",
-        (_, Some(RoleView::Unknown)) => "none",
+        (_, Some(RoleView::Unknown | RoleView::Running)) => "none",
     }
 }
 
@@ -217,7 +219,8 @@ struct HeadProps {
 impl PartialEq for HeadProps {
     fn eq(&self, other: &Self) -> bool {
         let said = |Self { node, density, large, is_mine, .. }: &Self| {
-            let who = (node.id, node.status, node.role, node.votes);
+            let who =
+                (node.id, node.status, node.role, node.votes, node.parts(), node.failure.is_some());
             (who, node.term, node.voted_for, node.settled, (*density, *large), *is_mine)
         };
         said(self) == said(other) && self.on_inspect == other.on_inspect
@@ -248,11 +251,13 @@ fn Head(props: &HeadProps) -> Html {
                     <button type="button" class="card-name" onclick={on_inspect}
                         aria-label={format!("Inspect {name}")} title={format!("Inspect {name}")}>{ name.clone() }</button>
                 }
-                <span class="card-term" data-hue={hue(node.term)} title={format!("{name} is in term {}", node.term)}>{ term }</span>
+                if node.has(Part::Term) {
+                    <span class="card-term" data-hue={hue(node.term)} title={format!("{name} is in term {}", node.term)}>{ term }</span>
+                }
                 </div>
                 <div class="card-title">
                     <span class="card-role" title={words.clone()}>{ if is_full && !is_long { words } else { short_words(node) } }</span>
-                    if is_full { { vote(node) } }
+                    if is_full && node.has(Part::Vote) { { vote(node) } }
                 </div>
             </div>
         </div>
@@ -278,7 +283,7 @@ fn badge(props: &HeadProps) -> Html {
 fn foot(props: &Props) -> Html {
     let node = &props.node;
     // That of a real node may not be known.
-    let none = if node.status == Status::Down { "off" } else { "" };
+    let none = if node.status == Status::Down && node.program.is_none() { "off" } else { "" };
     let digest =
         node.digest.as_ref().map_or_else(|| none.to_string(), |digest| format!("#{digest}"));
     html! {
@@ -345,6 +350,7 @@ fn short_words(node: &NodeView) -> String {
 
 fn vote_title(node: &NodeView) -> String {
     match (node.voted_for, node.settled) {
+        _ if !node.has(Part::Term) => String::new(),
         (Some(vote), true) => {
             format!("Voted for {vote} in term {}; the vote is on disk", node.term)
         }

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use kvorum::geometry::layout::Layout;
 use kvorum::geometry::message_path;
 use kvorum::playground::NodeId;
-use kvorum::playground::view::{Committed, LinkView, NetworkView, NodeView, Status, View};
+use kvorum::playground::view::{Committed, LinkView, NetworkView, NodeView, Part, Status, View};
 use yew::prelude::Callback;
 
 use crate::state::page::middle::Opened;
@@ -41,6 +41,11 @@ impl StageView {
 
     pub fn node(&self, id: NodeId) -> Option<&Rc<NodeView>> {
         self.nodes.iter().find(|node| node.id == id)
+    }
+
+    /// Whether any node has a store, so that committed data can be shown.
+    pub fn has_store(&self) -> bool {
+        self.nodes.iter().any(|node| node.has(Part::Store))
     }
 
     /// The nodes that are down.

@@ -38,6 +38,11 @@ pub fn Menu(props: &Props) -> Html {
     let items = items(&props.node, props.layout.density);
     let count = f64::from(u32::try_from(items.len() + 3).unwrap_or(u32::MAX));
     let (style, _) = beside(&props.layout, &card, (WIDTH, 12.0 + ITEM * count));
+    let explains = if props.node.program.is_some() {
+        "what led to the values in its memory"
+    } else {
+        "what led to its role, term, vote, log or keys"
+    };
     let on_key = keys(&props.on_close);
     let on_links = props.on_open.reform(move |_| Some(Opened::Links(id)));
     let on_inspect = {
@@ -62,7 +67,7 @@ pub fn Menu(props: &Props) -> Html {
                 if props.layout.nodes.len() > 1 {
                     <button type="button" class="menu-item" onclick={on_links}>{ format!("Links of {id}…") }<small>{ "cut, slow or lossy" }</small></button>
                 }
-                <button type="button" class="menu-item" aria-description="what led to its role, term, vote, log or keys" onclick={on_why.reform(|_| ())}>{ format!("Explain {id}…") }<small aria-hidden="true">{ "what led to its role, term, vote, log or keys" }</small></button>
+                <button type="button" class="menu-item" aria-description={explains} onclick={on_why.reform(|_| ())}>{ format!("Explain {id}…") }<small aria-hidden="true">{ explains }</small></button>
                 <button type="button" class="menu-item" onclick={on_inspect.reform(|_| ())}>{ format!("Inspect {id}…") }<small>{ "all details; its disk, clock and processor" }</small></button>
             </div>
         </>
@@ -75,6 +80,7 @@ type Item = (&'static str, &'static str, Action);
 fn items(node: &NodeView, density: Density) -> Vec<Item> {
     let (status, id) = (node.status, node.id);
     let mut items = Vec::new();
+    let crash = ("Crash", "in the middle of a write to its disk", Action::KillTorn(id));
     let own_buttons = density == Density::Full;
     match status {
         Status::Down => items.push(("Restart", "with what is on its disk", Action::Restart(id))),
@@ -87,6 +93,13 @@ fn items(node: &NodeView, density: Density) -> Vec<Item> {
             items.push(("Kill", "the process ends at once", Action::Kill(id)));
             items.push(("Resume", "it continues", Action::Resume(id)));
         }
+    }
+    if let Some(program) = &node.program {
+        if status == Status::Running && !program.timers.is_empty() {
+            items.push(("Time out", "its next timer runs out now", Action::Timeout(id)));
+        }
+        items.extend((status != Status::Down).then_some(crash));
+        return items;
     }
     if status == Status::Running && node.role != Some(RoleView::Leader) {
         items.push(("Time out", "its election timer runs out now", Action::Timeout(id)));
@@ -102,7 +115,7 @@ fn items(node: &NodeView, density: Density) -> Vec<Item> {
             "it replaces the older entries of the log",
             Action::Snapshot(id),
         ));
-        items.push(("Crash", "in the middle of a write to its disk", Action::KillTorn(id)));
+        items.push(crash);
     }
     items.push(if node.is_learner {
         ("Promote", "once it has the log", Action::Add(id))

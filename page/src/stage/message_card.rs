@@ -45,7 +45,7 @@ const LISTED: usize = 40;
 
 #[component]
 pub fn MessageCard(props: &Props) -> Html {
-    let MessageDetail { id, kind, from, to, .. } = &props.message;
+    let MessageDetail { id, from, to, .. } = &props.message;
     let id = *id;
     let delay = use_node_ref();
     let place = use_memo((id, Rc::clone(&props.layout)), |(id, layout)| {
@@ -69,16 +69,16 @@ pub fn MessageCard(props: &Props) -> Html {
     html! {
         <section class="menu fault-card" role="dialog" aria-label={format!("Message m{id}")} {style}
             onkeydown={keys(&props.on_close)}>
-            <h3>{ *kind }<small>{ format!("m{id}: {from} → {to}") }</small></h3>
+            <h3>{ props.message.title() }<small>{ format!("m{id}: {from} → {to}") }</small></h3>
             { passage(&props.message) }
-            <dl class="facts">{ for props.message.fields.iter().map(field) }</dl>
+            <dl class="facts">{ for props.message.rows().iter().map(field) }</dl>
             { buttons(props, &delay) }
         </section>
     }
 }
 
-fn field((name, value): &(&'static str, String)) -> Html {
-    html! { <div key={*name}><dt>{ *name }</dt><dd>{ value }</dd></div> }
+fn field((name, value): &(String, String)) -> Html {
+    html! { <div><dt>{ name }</dt><dd>{ value }</dd></div> }
 }
 
 /// How far it has come. The painter moves the bar.
@@ -151,7 +151,7 @@ pub fn MessageList(props: &ListProps) -> Html {
     let (messages, count) = playground.messages(LISTED);
     let now = props.session.now();
     let item = |message: &MessageDetail| {
-        let MessageDetail { id, kind, from, to, arrives_at, .. } = message;
+        let MessageDetail { id, from, to, arrives_at, .. } = message;
         let opened = Opened::Message(*id);
         let there = span(arrives_at.since(now));
         let arrival = match message.is_held() {
@@ -160,7 +160,7 @@ pub fn MessageList(props: &ListProps) -> Html {
         };
         html! {
             <button key={*id} type="button" class="menu-item" onclick={on_open.reform(move |_| Some(opened))}>
-                { format!("{kind} {from} → {to}") }<small>{ arrival }</small>
+                { format!("{} {from} → {to}", message.title()) }<small>{ arrival }</small>
             </button>
         }
     };

@@ -10,5 +10,6 @@ pub mod links;
 pub mod menu;
 pub mod message_card;
 pub mod partition_drawing;
+mod program;
 pub mod renderer;
 pub mod split_view;

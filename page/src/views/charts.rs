@@ -87,13 +87,15 @@ pub fn Diagrams(props: &Props) -> Html {
         })
     };
     let playground = session.shown();
+    let parts = playground.parts();
+    let (has_commits, has_elections) = (charts.has_commits(parts), charts.has_elections(parts));
     html! {
         <div class="charts">
             <p class="charts-when">{ when(interval.as_ref(), pointed.is_some()) }</p>
             <div class="charts-plots">
-                { throughput(&plots, interval.as_ref()) }
-                { latency(&plots, interval.as_ref()) }
-                { elections(&plots, interval.as_ref(), at) }
+                { throughput(&plots, interval.as_ref(), has_commits) }
+                if has_commits { { latency(&plots, interval.as_ref()) } }
+                if has_elections { { elections(&plots, interval.as_ref(), at) } }
                 { marks(&plots, playground.timeline()) }
                 <p class="charts-axis" aria-hidden="true">{ for (0..=4).map(|part| axis(*span, part)) }</p>
                 <div class="charts-over" onmousemove={on_move} onmouseleave={on_leave} onclick={on_click}>
@@ -103,7 +105,7 @@ pub fn Diagrams(props: &Props) -> Html {
             </div>
             <details class="diagram-table" ontoggle={on_toggle}>
                 <summary>{ "The intervals as a table" }</summary>
-                if *is_table_open { { table(session, &charts) } }
+                if *is_table_open { { table(session, &charts, (has_commits, has_elections)) } }
             </details>
         </div>
     }
@@ -134,7 +136,7 @@ fn axis(span: Span, part: u64) -> Html {
 /// A line of a legend: how it is drawn, what it means, what it is in the interval.
 type Series<'a> = (&'static str, &'a str, String);
 
-fn throughput(plots: &Plots, interval: Option<&Interval>) -> Html {
+fn throughput(plots: &Plots, interval: Option<&Interval>, has_commits: bool) -> Html {
     let rate = |count: fn(&Interval) -> u64| {
         move |interval: &Interval| plots.charts.rate(interval, count(interval))
     };
@@ -145,7 +147,8 @@ fn throughput(plots: &Plots, interval: Option<&Interval>) -> Html {
     let now = |value: &dyn Fn(&Interval) -> Option<u64>| told(interval.and_then(value));
     let legend =
         [("solid", "answered", now(&answers)), ("dashed", "committed entries", now(&commits))];
-    let (answers, commits) = (plots.steps(answers), plots.steps(commits));
+    let (answers, commits) =
+        (plots.steps(answers), if has_commits { plots.steps(commits) } else { Vec::new() });
     let most = most([&answers, &commits], 1_000);
     let area = plots.bars(&answers, most, HEIGHT);
     let y = |rate| HEIGHT - rate * HEIGHT / most;
@@ -157,8 +160,10 @@ fn throughput(plots: &Plots, interval: Option<&Interval>) -> Html {
         </>
     };
     let ticks = [format!("{}/s", decimal(most)), decimal(most / 2), "0".to_string()];
-    let about = format!("up to {}, for answered requests and committed entries", ticks[0]);
-    plot(("throughput", "Throughput"), &about, &legend, &ticks, lines, nothing())
+    let (legend, more) =
+        if has_commits { (&legend[..], " and committed entries") } else { (&legend[..1], "") };
+    let about = format!("up to {}, for answered requests{more}", ticks[0]);
+    plot(("throughput", "Throughput"), &about, legend, &ticks, lines, nothing())
 }
 
 fn latency(plots: &Plots, interval: Option<&Interval>) -> Html {
@@ -191,6 +196,7 @@ fn elections(plots: &Plots, interval: Option<&Interval>, at: Time) -> Html {
     let candidacies = plots.steps(|interval| Some(interval.candidacies));
     let most = most([&candidacies, &[]], 1).max(2);
     let (line, leader) = match plots.charts.reign(at) {
+        Some(reign) if reign.term == 0 => ("band", format!("{} leads", reign.node)),
         Some(reign) => ("band", format!("{} leads in term {}", reign.node, reign.term)),
         None => ("nobody", "nobody leads".to_string()),
     };
@@ -241,7 +247,7 @@ fn names(plots: &Plots) -> Html {
 fn name(plots: &Plots, reign: &Reign, to: Time) -> Option<Html> {
     let (left, right) = (plots.x(reign.from), plots.x(to));
     let share = right.saturating_sub(left) * 100 / WIDTH;
-    let term = format!(" · term {}", reign.term);
+    let term = if reign.term == 0 { String::new() } else { format!(" · term {}", reign.term) };
     let (term, small) = match share {
         0..4 => return None,
         4..9 => (None, "nothing"),
@@ -337,7 +343,7 @@ fn plot(
 }
 
 /// The latest intervals in which something happened.
-fn table(session: &Session, charts: &Charts) -> Html {
+fn table(session: &Session, charts: &Charts, (has_commits, has_elections): (bool, bool)) -> Html {
     let now = session.now();
     let is_busy = |interval: &&Interval| {
         interval.answers + interval.commits + interval.candidacies > 0 && interval.from <= now
@@ -350,13 +356,21 @@ fn table(session: &Session, charts: &Charts) -> Html {
         html! {
             <tr key={at.as_micros().to_string()}>
                 <td>{ moment(session, at) }</td>
-                <td>{ rate(interval.answers) }</td><td>{ rate(interval.commits) }</td>
-                <td>{ latency.map(|latency| took(latency.median)) }</td><td>{ latency.map(|latency| took(latency.worst)) }</td>
-                <td>{ interval.candidacies }</td><td>{ leader.map(|reign| reign.node.to_string()) }</td>
+                <td>{ rate(interval.answers) }</td>
+                if has_commits {
+                    <td>{ rate(interval.commits) }</td>
+                    <td>{ latency.map(|latency| took(latency.median)) }</td><td>{ latency.map(|latency| took(latency.worst)) }</td>
+                }
+                if has_elections {
+                    <td>{ interval.candidacies }</td><td>{ leader.map(|reign| reign.node.to_string()) }</td>
+                }
             </tr>
         }
     };
-    let heads = ["From", "Answered/s", "Committed/s", "Median", "Worst", "Elections", "Leader"];
+    let heads = ["From", "Answered/s"]
+        .into_iter()
+        .chain(["Committed/s", "Median", "Worst"].into_iter().filter(|_| has_commits))
+        .chain(["Elections", "Leader"].into_iter().filter(|_| has_elections));
     html! {
         <table aria-label="The latest intervals">
             <thead><tr>{ for heads.map(|name| html! { <th key={name} scope="col">{ name }</th> }) }</tr></thead>

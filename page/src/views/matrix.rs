@@ -10,11 +10,11 @@
 use std::ops::{Range, RangeInclusive};
 use std::rc::Rc;
 
-use kvorum::format::words::{log_words, safety_key, safety_words};
+use kvorum::format::words::{NO_LOGS, log_words, safety_key, safety_words};
 use kvorum::geometry::signs;
 use kvorum::geometry::signs::Sign;
 use kvorum::playground::NodeId;
-use kvorum::playground::view::{EntryView, NodeView, RoleView};
+use kvorum::playground::view::{self, EntryView, NodeView, RoleView};
 use kvorum::sorted::SortedMap;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, Event, KeyboardEvent};
@@ -25,6 +25,7 @@ use crate::browser::page;
 use crate::canvas::palette::hue;
 use crate::widgets::icons;
 use crate::widgets::size::use_size;
+use crate::widgets::text::marked_text::text_with_marks;
 
 #[derive(Properties, PartialEq)]
 pub struct Props {
@@ -57,6 +58,9 @@ pub fn Matrix(props: &Props) -> Html {
         })
     };
     let pointed = use_state_eq(|| None::<(NodeId, u64)>);
+    if !props.nodes.is_empty() && !props.nodes.iter().any(|node| node.has(view::Part::Log)) {
+        return html! { <div class="matrix"><div class="matrix-scroll" ref={scroller} hidden=true /><p class="matrix-words">{ text_with_marks(NO_LOGS, &[]) }</p></div> };
+    }
     let indexes = indexes(&props.nodes);
     let on_point = {
         let pointed = pointed.setter();

@@ -28,6 +28,7 @@ pub use event::Upcoming;
 pub use facts::blocked::{Awaited, Blocked, BlockedOn, Obstacle, ObstacleKind};
 pub use facts::fact::{Fact, Fault, MailKind, Topic, What};
 pub use facts::fields::{Field, Value as FieldValue, what};
+pub use facts::programs::Shift;
 pub use machine::clock::{Clock, Offset, Rate};
 pub use machine::disk::{Disk, DiskState, Recovered};
 pub use machine::program_step::ProgramStep;

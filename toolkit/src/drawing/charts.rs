@@ -9,6 +9,7 @@ use crate::geometry::plots::{BANDS, Plots};
 use crate::geometry::scale::{Decades, HEIGHT, most};
 use crate::geometry::span::Span;
 use crate::playground::history::charts::{Charts, Interval};
+use crate::playground::view::Parts;
 
 const LEFT: f64 = 90.0;
 const RIGHT: f64 = 20.0;
@@ -20,29 +21,36 @@ const LINES: f64 = 130.0;
 type Drawn = (String, String);
 
 /// Draws what of a branch is in the span.
-pub(super) fn charts(charts: &Charts, span: Span, title: &str) -> String {
-    let mut svg = Svg::new((WIDTH, 3.0 * (NAME + LINES) + 40.0), title);
+pub(super) fn charts(charts: &Charts, parts: Parts, span: Span, title: &str) -> String {
+    let (has_commits, has_elections) = (charts.has_commits(parts), charts.has_elections(parts));
+    let height = f64::from(1 + u8::from(has_commits) + u8::from(has_elections)) * (NAME + LINES);
+    let mut svg = Svg::new((WIDTH, height + 40.0), title);
     let plots = Plots { span, charts };
-    draw_throughput(&mut svg, &plots, 0.0);
-    draw_latency(&mut svg, &plots, NAME + LINES);
-    draw_elections(&mut svg, &plots, 2.0 * (NAME + LINES));
+    draw_throughput(&mut svg, &plots, has_commits);
+    if has_commits {
+        draw_latency(&mut svg, &plots, NAME + LINES);
+    }
+    if has_elections {
+        draw_elections(&mut svg, &plots, height - (NAME + LINES));
+    }
     let faint = svg.colors.get("ink-faint");
     for part in 0_u8..=4 {
         let x = LEFT + (WIDTH - LEFT - RIGHT) * f64::from(part) / 4.0;
         let anchor = ["start", "middle", "middle", "middle", "end"][usize::from(part)];
         let words = seconds(span.from + span.width / 4 * u64::from(part));
-        let at = (x, 3.0 * (NAME + LINES) + 22.0);
+        let at = (x, height + 22.0);
         svg.text(at, Type::mono(12.0).at(anchor), faint, &words);
     }
     svg.finish()
 }
 
-fn draw_throughput(svg: &mut Svg, plots: &Plots<'_>, top: f64) {
+fn draw_throughput(svg: &mut Svg, plots: &Plots<'_>, has_commits: bool) {
     let rate = |count: fn(&Interval) -> u64| {
         move |interval: &Interval| plots.charts.rate(interval, count(interval))
     };
     let answers = plots.steps(rate(|interval| interval.answers));
-    let commits = plots.steps(rate(|interval| interval.commits));
+    let commits =
+        if has_commits { plots.steps(rate(|interval| interval.commits)) } else { Vec::new() };
     let most = most([&answers, &commits], 1_000);
     let y = |rate| HEIGHT - rate * HEIGHT / most;
     let color = svg.colors.get("message-client");
@@ -52,8 +60,8 @@ fn draw_throughput(svg: &mut Svg, plots: &Plots<'_>, top: f64) {
         (plots.line(&answers, y), line(color, "none")),
     ];
     let ticks = [format!("{}/s", decimal(most)), decimal(most / 2), "0".to_string()];
-    let name = "Throughput: answered requests, and committed entries (dashed)";
-    draw_chart(svg, top, name, &ticks, &paths);
+    let more = if has_commits { ", and committed entries (dashed)" } else { "" };
+    draw_chart(svg, 0.0, &format!("Throughput: answered requests{more}"), &ticks, &paths);
 }
 
 fn draw_latency(svg: &mut Svg, plots: &Plots<'_>, top: f64) {

@@ -6,9 +6,11 @@ use super::stage::{PICTURE, stage};
 use super::svg::Svg;
 use super::{charts, differences, logs, operations, spacetime};
 use crate::format::clock::clock_text;
+use crate::format::words::NO_LOGS;
 use crate::geometry::operations::known_span;
 use crate::geometry::spacetime::SHOWN;
 use crate::geometry::span::Span;
+use crate::playground::view::Part;
 use crate::playground::{Duration, Playground, With};
 use crate::raft::NodeId;
 
@@ -106,6 +108,7 @@ impl Picture {
                 svg.picture(&theirs, (width, 0.0));
                 svg.finish()
             }
+            Self::Logs if !view.summary.parts.has(Part::Log) => return Err(NO_LOGS),
             Self::Logs => logs::logs(&view, title),
             Self::Spacetime => {
                 spacetime::spacetime(&playground.spacetime(), chosen.spacetime, title)
@@ -117,7 +120,7 @@ impl Picture {
             }
             Self::Charts => {
                 let span = chosen.charts.unwrap_or_else(|| Span::new(now, playground.end(), None));
-                charts::charts(&playground.charts(), span, title)
+                charts::charts(&playground.charts(), view.summary.parts, span, title)
             }
             Self::States => {
                 let (node, with) = chosen.compared;

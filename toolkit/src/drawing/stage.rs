@@ -11,7 +11,7 @@ use crate::format::words::{
 use crate::geometry::layout::{Density, Layout, Rect};
 use crate::geometry::message_path::Point;
 use crate::geometry::signs;
-use crate::playground::view::{DiskState, Motion, NodeView, RoleView, Status, View};
+use crate::playground::view::{DiskState, Motion, NodeView, Part, RoleView, Status, View};
 
 /// The size of a picture of the stage alone, in pixels.
 pub const PICTURE: (f64, f64) = (1120.0, 760.0);
@@ -59,7 +59,7 @@ fn draw_tag(svg: &mut Svg, (x, y): (f64, f64), words: &str, (ground, ink): (&str
 /// What is committed, as the page shows it in the middle.
 fn draw_centre(svg: &mut Svg, view: &View, layout: &Layout) {
     let (place, rows) = (&layout.centre, layout.centre_rows);
-    if rows == 0 || layout.nodes.is_empty() {
+    if rows == 0 || layout.nodes.is_empty() || !view.summary.parts.has(Part::Store) {
         return;
     }
     let color = |name| svg.colors.get(name);
@@ -130,7 +130,15 @@ impl Card<'_> {
         let paint =
             format!("fill=\"{}\" stroke=\"{}\" {style}{opacity}", color(ground), color(border));
         svg.rect(place, 12.0, &paint);
-        if self.density.is_small() { self.draw_small(svg) } else { self.draw_whole(svg) }
+        if self.density.is_small() {
+            self.draw_small(svg)
+        } else {
+            self.draw_whole(svg)
+        }
+        if node.program.as_ref().is_some_and(|program| program.is_mixed) {
+            let colors = (svg.colors.get("surface"), svg.colors.get("accent"));
+            draw_tag(svg, (place.left() + place.width - 38.0, place.top() - 3.0), "JS", colors);
+        }
     }
 
     /// The colour of the words for the role.
@@ -172,6 +180,9 @@ impl Card<'_> {
 
     /// The term, on its colour, with its right end at this point.
     fn draw_term(&self, svg: &mut Svg, (right, top): (f64, f64), words: &str, style: Type) {
+        if !self.node.has(Part::Term) {
+            return;
+        }
         let letters = f64::from(u32::try_from(words.len()).unwrap_or(20));
         let (width, height) = (letters * style.letter() + 10.0, style.size + 7.0);
         let place = Rect::around(right - width / 2.0, top + height / 2.0, (width, height));
@@ -228,8 +239,13 @@ impl Card<'_> {
         if let Some(vote) = vote {
             svg.text((right, top + 44.0), mono.at("end"), soft, &vote);
         }
-        self.draw_log(svg, (left, top + 56.0));
-        let digest = node.digest.as_ref().map_or("off".to_string(), |digest| format!("#{digest}"));
+        let has_log = node.has(Part::Log) && node.failure.is_none();
+        if has_log {
+            self.draw_log(svg, (left, top + 56.0));
+        }
+        self.draw_program(svg, (left, top + if has_log { 92.0 } else { 64.0 }));
+        let none = if node.program.is_some() { "" } else { "off" };
+        let digest = node.digest.as_ref().map_or(none.to_string(), |digest| format!("#{digest}"));
         let bottom = top + place.height;
         svg.text((left, bottom - 14.0), mono, soft, &digest);
         if let Some(blocked) = &node.blocked {
@@ -237,6 +253,39 @@ impl Card<'_> {
             draw_tag(svg, (left, bottom), &words, (surface, waiting));
         } else if node.disk != DiskState::Good {
             draw_tag(svg, (left, bottom), &format!("disk {}", node.disk), (surface, fault));
+        }
+    }
+
+    /// Why its program has failed, or else the fields for its card: as many lines as fit from this point down.
+    fn draw_program(&self, svg: &mut Svg, (left, mut y): Point) {
+        let Self { node, place, .. } = self;
+        let Some(program) = &node.program else { return };
+        let (style, room) = (Type::mono(11.0), place.width - 24.0);
+        let (words, gap, color): (Vec<String>, _, _) = match &node.failure {
+            Some(failure) => (failure.split(' ').map(String::from).collect(), " ", "fault"),
+            None => (
+                program.card.iter().map(|(name, value)| format!("{name} {value}")).collect(),
+                " · ",
+                "ink",
+            ),
+        };
+        let mut lines: Vec<String> = Vec::new();
+        for word in words {
+            match lines.last_mut() {
+                Some(line)
+                    if (line.len() + gap.len() + word.len()) as f64 * style.letter() <= room =>
+                {
+                    *line += &format!("{gap}{word}")
+                }
+                _ => lines.push(word),
+            }
+        }
+        let end = place.top() + place.height - if node.digest.is_some() { 25.0 } else { 8.0 };
+        for line in lines {
+            if y <= end {
+                svg.text((left, y), style, svg.colors.get(color), &cut(&line, style, room));
+            }
+            y += 14.0;
         }
     }
 

@@ -2,7 +2,7 @@
 
 use crate::counts::counted;
 use crate::playground::view::{
-    Awaited, BlockedOn, Committed, NodeView, RoleView, Safety, Shape, Status,
+    Awaited, BlockedOn, Committed, NodeView, Part, RoleView, Safety, Shape, Status,
 };
 use crate::raft::NodeId;
 
@@ -27,7 +27,9 @@ pub const MESSAGES: [(Shape, &str); 13] = [
 pub fn role_words(node: &NodeView) -> String {
     let role = node.role.map_or("Down".to_string(), |role| role.to_string());
     match (node.status, node.votes) {
+        (Status::Down, _) if node.failure.is_some() => "Failed".to_string(),
         (Status::Down, _) => "Down".to_string(),
+        (Status::Paused, _) if !node.has(Part::Role) => "Paused".to_string(),
         (Status::Paused, _) => format!("Paused · {}", role.to_ascii_lowercase()),
         (Status::Running, Some((votes, needed))) if node.role == Some(RoleView::Candidate) => {
             format!("Candidate {votes}/{needed}")
@@ -69,6 +71,9 @@ pub fn empty_log_words(node: &NodeView) -> &'static str {
         Status::Running | Status::Paused => "no entries yet",
     }
 }
+
+/// The text that replaces the logs of a cluster without any.
+pub const NO_LOGS: &str = "No node has a log. A program shows one in its field `log`, as a list of entries `{ term, … }`.";
 
 /// The text beside a log: the role of the node, or the leader's `match_index` and `next_index` for it.
 pub fn log_words(node: &NodeView, follower: Option<(u64, u64)>) -> String {

@@ -187,6 +187,8 @@ pub const fn role(status: Status, role: Option<RoleView>) -> Sign {
         (_, Some(RoleView::Unknown)) => {
             &[Line("m-3.4-3a3.4 3.4 0 1 1 4.6 3.2c-.8.3-1.2.9-1.2 1.8m0 3.4v.4", Own, 2.4)]
         }
+        // Angle brackets, as in source code.
+        (_, Some(RoleView::Running)) => &[Line("m-2.5-4l-4 4 4 4m5-8l4 4-4 4", Own, 2.2)],
         (_, Some(RoleView::Follower)) => &[Line(DOT, Own, 8.8)],
     }
 }

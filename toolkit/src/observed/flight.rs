@@ -83,6 +83,7 @@ impl Flight {
             arrives_at,
             lost: None,
             fields,
+            data: None,
         }
     }
 }

@@ -33,7 +33,7 @@ impl Cluster {
             }),
             committed: self.committed(),
             request_traces: traces
-                .map(|trace| request_trace::request_trace(trace, now, &copies))
+                .map(|trace| request_trace::request_trace(trace, now, Some(&copies)))
                 .collect(),
             network: NetworkView {
                 latency: (self.about.latency, self.about.latency),

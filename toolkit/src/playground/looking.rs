@@ -7,10 +7,10 @@ use super::history::message_trace::Spacetime;
 use super::history::operation_history::{Operations, Version};
 use super::projection::difference::{Pin, of_clusters, of_nodes};
 use super::projection::rules::{self, RuleView};
-use super::projection::{With, cluster, inspection, motion};
+use super::projection::{With, cluster, inspection, motion, program};
 use super::view::{
-    ClockView, ConsoleLine, MessageDetail, Motion, NodeDifference, PinView, Sentence, TimeScale,
-    Timeline, Verdict, View,
+    ClockView, ConsoleLine, MessageDetail, Motion, NodeDifference, Parts, PinView, Sentence,
+    TimeScale, Timeline, Verdict, View,
 };
 use super::{Playground, Problem};
 use crate::check::WrongStep;
@@ -52,6 +52,16 @@ impl Playground {
             },
             ..cluster::of_playback(&run.playback)
         }
+    }
+
+    /// Whether any node runs a program at this instant.
+    pub fn has_programs(&self) -> bool {
+        self.run().cluster().has_programs()
+    }
+
+    /// The parts of Raft's state that any node has at this instant.
+    pub fn parts(&self) -> Parts {
+        program::parts(self.run().cluster())
     }
 
     /// The timeline of this branch.
@@ -130,9 +140,8 @@ impl Playground {
     pub fn completions(&self, line: &str) -> Vec<String> {
         let cluster = self.run().cluster();
         let nodes: Vec<String> = cluster.servers().map(|server| server.id().to_string()).collect();
-        let stores = cluster.servers().filter_map(crate::cluster::Server::store);
-        let mut keys: Vec<String> =
-            stores.flat_map(|store| store.entries().map(|(key, _)| key.to_string())).collect();
+        let stores = cluster.servers().filter_map(program::store_of);
+        let mut keys: Vec<String> = stores.flatten().map(|(key, _)| key.to_string()).collect();
         keys.sort_unstable();
         keys.dedup();
         crate::script::complete(line, &nodes, &keys)
@@ -141,12 +150,10 @@ impl Playground {
     /// The keys in the store of the running server that has executed most.
     pub fn keys(&self) -> Vec<String> {
         let servers = self.run().cluster().servers();
-        let stores =
-            servers.filter_map(|server| Some((server.node()?.last_applied(), server.store()?)));
-        let latest = stores.max_by_key(|(last_applied, _)| *last_applied);
-        let keys =
-            latest.map(|(_, store)| store.entries().map(|(key, _)| key.as_str().to_string()));
-        keys.map_or_else(Vec::new, Iterator::collect)
+        let stores = servers
+            .filter_map(|server| Some((server.known_committed(), program::store_of(server)?)));
+        let latest = stores.max_by_key(|(committed, store)| (*committed, store.len()));
+        latest.iter().flat_map(|(_, store)| store).map(|(key, _)| key.to_string()).collect()
     }
 
     /// Pins the instant that is shown.
@@ -178,6 +185,11 @@ impl Playground {
         };
         differences.retain(is_meant);
         differences
+    }
+
+    /// How many bytes of the programs' data this branch keeps for going back in time, at most.
+    pub fn kept_program_bytes(&self) -> usize {
+        self.history().program_bytes()
     }
 
     /// Charts of this branch.

@@ -44,6 +44,7 @@ pub use view_source::ViewSource;
 use crate::check::Run;
 use crate::cluster::{RequestId, RequestTrace};
 use history::branch::BranchHistory;
+use history::playback::WORK_OF_PROGRAMS;
 use history::run::ShownRun;
 use jobs::Job;
 use reducer::automatic_speed::AutomaticSpeed;
@@ -294,7 +295,8 @@ impl Playground {
         let target = self.run().cluster().now() + Duration::from_micros(scaled / 1_000);
         self.leftover = scaled % 1_000;
         let until = if self.speed == Speed::UNBOUNDED { Time::END } else { target };
-        for _ in 0..self.events_per_advance {
+        let weight = if self.run().cluster().has_programs() { WORK_OF_PROGRAMS } else { 1 };
+        for _ in 0..u64::from(self.events_per_advance) / weight {
             if !self.go_on(until)? {
                 // Without a bound this means that no event is left; time passes nevertheless.
                 let target = target.max(self.run().cluster().now());

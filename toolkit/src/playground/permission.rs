@@ -4,9 +4,10 @@
 //! `Permit` (`page/src/widgets/permit.rs`), which disables it.
 
 use std::fmt;
+use std::sync::LazyLock;
 
 use super::{Playground, Problem};
-use crate::cluster::Action;
+use crate::cluster::{Action, Cluster};
 
 /// The actions that may be done in a run, by the first word of each as it is written.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,10 +56,38 @@ fn word(line: &str) -> &str {
     if first == "as" { words.nth(1).unwrap_or_default() } else { first }
 }
 
+/// Everything except the actions that only Kvorum's own Raft has. In a mixed cluster, rules and timing still apply to its nodes.
+#[inline(never)]
+fn for_programs(cluster: &Cluster) -> &'static Permission {
+    fn all_but(words: &str, why: &str) -> Permission {
+        Permission::Impossible {
+            words: words.split(' ').map(String::from).collect(),
+            why: why.to_string(),
+        }
+    }
+    static MIXED: LazyLock<Permission> = LazyLock::new(|| {
+        all_but(
+            "add remove demote members transfer snapshot",
+            "this needs Kvorum's own Raft on all nodes, and some run a program",
+        )
+    });
+    static ALONE: LazyLock<Permission> = LazyLock::new(|| {
+        all_but(
+            "add remove demote members transfer snapshot rule timing",
+            "this is a part of Kvorum's own Raft, and the nodes run a program instead",
+        )
+    });
+    if cluster.servers().all(|server| server.program().is_some()) { &ALONE } else { &MIXED }
+}
+
 impl Playground {
     /// What may be done in this run; `None` where everything may.
     pub fn permission(&self) -> Option<&Permission> {
-        self.shown.permission.as_ref()
+        let cluster = self.run().cluster();
+        self.shown
+            .permission
+            .as_ref()
+            .or_else(|| cluster.has_programs().then(|| for_programs(cluster)))
     }
 
     /// Checks whether an action may be done in this run.
@@ -66,7 +95,7 @@ impl Playground {
     /// # Errors
     /// [`Problem::NotPermitted`] with what may be done.
     pub(super) fn check_permission(&self, action: &Action) -> Result<(), Problem> {
-        match &self.shown.permission {
+        match self.permission() {
             Some(permission) if !permission.allows(action) => {
                 Err(Problem::NotPermitted(permission.clone()))
             }

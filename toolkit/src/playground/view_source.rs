@@ -5,7 +5,8 @@ use super::history::event_log::LogLine;
 use super::history::message_trace::Spacetime;
 use super::history::operation_history::{Operations, Version};
 use super::view::{
-    ConsoleLine, Contradiction, MessageDetail, Motion, Remark, TimeScale, Timeline, Verdict, View,
+    ConsoleLine, Contradiction, MessageDetail, Motion, Parts, Remark, TimeScale, Timeline, Verdict,
+    View,
 };
 use super::{Permission, Playground};
 use crate::cluster::Action;
@@ -52,6 +53,11 @@ pub trait ViewSource {
         None
     }
 
+    /// The parts of Raft's state that any node has.
+    fn parts(&self) -> Parts {
+        Parts::ALL
+    }
+
     fn remark(&self) -> Option<&Remark> {
         None
     }
@@ -95,6 +101,7 @@ impl ViewSource for Playground {
         message(id: u64) -> Option<MessageDetail>;
         messages(most: usize) -> (Vec<MessageDetail>, usize);
         parting() -> Option<Time>;
+        parts() -> Parts;
         remark() -> Option<&Remark>;
         is_broken() -> bool;
     }

@@ -23,6 +23,8 @@ pub enum Question {
     Entry(u32, u64),
     /// Why the key has this value in its store.
     Key(u32, String),
+    /// Why this field of its program's memory has its value.
+    Field(u32, String),
     /// That this property is broken.
     Broken(&'static str),
 }
@@ -36,6 +38,7 @@ impl Question {
             | Self::Role(node)
             | Self::Commit(node)
             | Self::Entry(node, _)
+            | Self::Field(node, _)
             | Self::Key(node, _) => Some(*node),
             Self::Broken(_) => None,
         }
@@ -52,6 +55,7 @@ impl fmt::Display for Question {
             Self::Commit(node) => write!(f, "the commit index of n{node}"),
             Self::Entry(node, index) => write!(f, "entry {index} of n{node}"),
             Self::Key(node, key) => write!(f, "key {key} on n{node}"),
+            Self::Field(node, name) => write!(f, "field {name} of n{node}"),
             Self::Broken(property) => write!(f, "{property} is broken"),
         }
     }

@@ -34,13 +34,14 @@ const SHOWN: usize = 160;
 /// The least height of a row, in pixels.
 const ROW: usize = 24;
 
-const TOPICS: [(Topic, &str); 6] = [
+const TOPICS: [(Topic, &str); 7] = [
     (Topic::Election, "Elections"),
     (Topic::Replication, "Replication"),
     (Topic::Commit, "Commits"),
     (Topic::Membership, "Members"),
     (Topic::Fault, "Faults"),
     (Topic::Client, "Clients"),
+    (Topic::Program, "Program"),
 ];
 
 #[component]
@@ -71,11 +72,15 @@ pub fn Events(props: &Props) -> Html {
     let slots = use_mut_ref(Slots::default);
     let numbers: Vec<_> = newest.iter().map(|sentence| sentence.id).collect();
     let slots = slots.borrow_mut().of(&numbers);
+    // The last topic is offered once a program has logged something.
+    let has_logged = left_out.contains(&Topic::Program)
+        || playground.lines(0).any(|line| line.topic() == Topic::Program);
+    let topics = &TOPICS[..TOPICS.len() - usize::from(!has_logged)];
     let result = result_words(&search, newest.len());
     html! {
         <div class="events">
             { search_field(search.setter(), result) }
-            { filter(&left_out, &details) }
+            { filter(topics, &left_out, &details) }
             // The list is not a live region: the announcer says what matters.
             <div class="event-list" ref={list} role="log" aria-live="off" aria-label="Events, newest first" tabindex="0" onkeydown={walk}
                 onscroll={on_read.reform(|_| ())} onfocusin={on_read.reform(|_| ())} onfocusout={on_read.reform(|_| ())}
@@ -115,17 +120,21 @@ fn search_field(search: UseStateSetter<String>, result: Option<String>) -> Html 
 }
 
 /// Which topics are shown, and whether details are.
-fn filter(left_out: &UseStateHandle<Vec<Topic>>, details: &UseStateHandle<bool>) -> Html {
+fn filter(
+    topics: &[(Topic, &'static str)],
+    left_out: &UseStateHandle<Vec<Topic>>,
+    details: &UseStateHandle<bool>,
+) -> Html {
     let on_details = {
         let details = details.clone();
         Callback::from(move |_: yew::Event| details.set(!*details))
     };
     html! {
         <details class="event-filter">
-            <summary>{ filter_words(left_out, **details) }</summary>
+            <summary>{ filter_words(topics.len(), left_out, **details) }</summary>
             <fieldset class="choices">
                 <legend class="hidden">{ "Show" }</legend>
-                { for TOPICS.iter().map(|topic| topic_choice(topic, left_out)) }
+                { for topics.iter().map(|topic| topic_choice(topic, left_out)) }
                 <label class="choice"><input type="checkbox" checked={**details} onchange={on_details} /><span>{ "Details" }</span></label>
             </fieldset>
         </details>
@@ -158,10 +167,10 @@ fn reads(list: &Element) -> bool {
     list.scroll_top() > 0 || list.matches(":focus-within").unwrap_or(false)
 }
 
-fn filter_words(left_out: &[Topic], details: bool) -> String {
+fn filter_words(all: usize, left_out: &[Topic], details: bool) -> String {
     let topics = match left_out.len() {
         0 => "All topics".to_string(),
-        count => format!("{} of {} topics", TOPICS.len() - count, TOPICS.len()),
+        count => format!("{} of {all} topics", all - count),
     };
     format!("{topics}, {}", if details { "with details" } else { "without details" })
 }

@@ -4,18 +4,20 @@ use std::rc::Rc;
 
 use kvorum::counts::counted;
 use kvorum::format::durations::span;
+use kvorum::format::sentences::sentence;
 use kvorum::format::words::{role_words, safety_key, safety_words};
 use kvorum::playground::view::{
-    EntryView, Explanation, FollowerView, NodeView, ProgressStateView, Status,
+    EntryView, Explanation, FollowerView, NodeView, Part, ProgressStateView, Status,
 };
 use kvorum::playground::{NodeId, Question, Time};
 use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::canvas::palette::hue;
-use crate::panels::tabs::machine;
 use crate::panels::tabs::reason::{Reason, why};
+use crate::panels::tabs::{machine, program};
 use crate::state::highlight::Pointer;
 use crate::state::session::Session;
+use crate::widgets::text::marked_text::text_with_marks;
 use crate::widgets::text::word::name_with_word;
 
 #[derive(Properties, PartialEq)]
@@ -52,11 +54,15 @@ pub fn Inspector(props: &Props) -> Html {
             <fieldset class="choices"><legend class="hidden">{ "Node to inspect" }</legend>{ for props.nodes.iter().map(choice) }</fieldset>
             <h3>{ node.id.to_string() }</h3>
             { reason(props, node.id) }
+            if let Some(failure) = &node.failure {
+                <p class="problem">{ text_with_marks(&sentence(failure), &[]) }</p>
+            }
             { facts(&props.session, node) }
+            { node.program.as_ref().map(|program| program::tables(&props.session, node, program)) }
             { machine::sliders(&props.session, node) }
             { followers(node) }
-            { log(&props.session, node) }
-            { store(&props.session, node) }
+            if node.has(Part::Log) { { log(&props.session, node) } }
+            if node.has(Part::Store) { { store(&props.session, node) } }
         </div>
     }
 }
@@ -95,35 +101,43 @@ fn facts(session: &Session, node: &NodeView) -> Html {
     let ask = |question, fact, what: String| reasoned(session, question, fact, &what);
     let (role, term) = (role_words(node), node.term.to_string());
     let (vote, commit) = (named(node.voted_for), or_none(node.commit_index));
-    let mut facts = vec![
-        ask(Question::Role(id), ("Role", role.clone(), ""), format!("{role} on n{id}")),
-        ask(
+    let is_ours = node.program.is_none();
+    // A program's fields keep their own names.
+    let part = |part: Part, question, (name, value, note): Fact, what| {
+        node.has(part)
+            .then(|| ask(question, (if is_ours { name } else { part.field() }, value, note), what))
+    };
+    let role_name = if node.has(Part::Role) { "Role" } else { "Program" };
+    let digest =
+        node.digest.as_ref().map_or_else(|| no_digest.to_string(), |digest| format!("#{digest}"));
+    let facts = [
+        Some(ask(Question::Role(id), (role_name, role.clone(), ""), format!("{role} on n{id}"))),
+        part(
+            Part::Term,
             Question::Term(id),
             ("current_term", term, unsettled),
             format!("term {} on n{id}", node.term),
         ),
-        ask(
+        part(
+            Part::Vote,
             Question::Vote(id),
             ("voted_for", vote.clone(), unsettled),
             format!("vote for {vote} on n{id}"),
         ),
-        fact("Known leader", named(node.leader), ""),
-        fact("Log", counted(node.log_len, "entry", "entries"), ""),
-        ask(
+        is_ours.then(|| fact("Known leader", named(node.leader), "")),
+        node.has(Part::Log).then(|| fact("Log", counted(node.log_len, "entry", "entries"), "")),
+        part(
+            Part::Commit,
             Question::Commit(id),
             ("commit_index", commit.clone(), ""),
             format!("commit index {commit} on n{id}"),
         ),
-        fact("last_applied", or_none(node.last_applied), ""),
-        fact("Store", counted(node.store_len as u64, "key", "keys"), ""),
-        fact(
-            "Digest",
-            node.digest
-                .as_ref()
-                .map_or_else(|| no_digest.to_string(), |digest| format!("#{digest}")),
-            "",
-        ),
+        is_ours.then(|| fact("last_applied", or_none(node.last_applied), "")),
+        node.has(Part::Store)
+            .then(|| fact("Store", counted(node.store_len as u64, "key", "keys"), "")),
+        (is_ours || node.digest.is_some()).then(|| fact("Digest", digest, "")),
     ];
+    let mut facts: Vec<Html> = facts.into_iter().flatten().collect();
     facts.extend(rare_facts(node));
     if let Some((votes, needed)) = node.votes {
         facts.insert(1, fact("Votes", format!("{votes} of {needed} needed"), ""));
@@ -177,7 +191,8 @@ fn or_none(index: u64) -> String {
 }
 
 fn followers(node: &NodeView) -> Html {
-    if node.followers.is_empty() {
+    // A program has these numbers in its memory.
+    if node.followers.is_empty() || node.program.is_some() {
         return html! { <div hidden=true /> };
     }
     let row = |follower: &FollowerView| {

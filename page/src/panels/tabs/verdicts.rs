@@ -217,6 +217,9 @@ fn asks(
             if is_played {
                 <button type="button" class="button" aria-expanded={is_open.to_string()} aria-label={format!("Why is {property} broken?")}
                     onclick={on_open.reform(move |_| property)}>{ "Why?" }</button>
+            }
+            // Programs have no rules that could be restored.
+            if is_played && !props.session.look().has_programs() {
                 <button type="button" class="button" aria-label={format!("Back to where it became unavoidable: {property}")} onclick={on_avoid}>{ "Back to where it became unavoidable" }</button>
             }
             if property == ORDERED {

@@ -147,7 +147,10 @@ impl Cluster {
         server.paused = false;
         server.inbox.clear();
         let lost = server.disk.crash(Some(&mut self.disk_rng).filter(|_| torn));
-        server.known_committed = committed.min(server.disk.durable().log.last_index());
+        server.known_committed = match server.program {
+            Some(_) => committed,
+            None => committed.min(server.disk.durable().log.last_index()),
+        };
         // Void what was scheduled for this life.
         server.incarnation += 1;
         if let Some((applied, store)) =

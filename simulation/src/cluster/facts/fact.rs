@@ -10,11 +10,12 @@ use super::super::machine::disk::{DiskState, Recovered};
 use super::super::machine::shown::Stance;
 use super::super::network::{Body, Endpoint, Loss};
 use super::blocked::Blocked;
+use super::programs::Shift;
 use super::requests::{Who, write_answer, write_station};
 use super::sentences;
 use crate::counts::{counted, noun};
 use crate::program::Failure;
-use crate::raft::{MessageKind, NodeId, Note, RefusedVote, Rule, Term};
+use crate::raft::{MessageKind, NodeId, Note, RefusedVote, Rule};
 use crate::store::ClientId;
 use crate::time::Time;
 
@@ -30,8 +31,8 @@ pub struct Fact {
 pub enum What {
     /// A server did or decided something.
     Server(NodeId, Note),
-    /// A program's node is so in the term, as it says itself.
-    Became { node: NodeId, stance: Stance, term: Term },
+    /// The memory of a program has changed.
+    Shifted(NodeId, Shift),
     /// A program has said something, in this line.
     Said { node: NodeId, line: u32, words: Arc<str> },
     /// A program has ended by itself.
@@ -204,7 +205,7 @@ impl What {
             Self::Fault(_) | Self::Lost { .. } | Self::Handled { .. } | Self::Switched(..) => {
                 Topic::Fault
             }
-            Self::Became { .. } => Topic::Election,
+            Self::Shifted(_, shift) => shift.topic(),
             Self::Said { .. } => Topic::Program,
             Self::Failed(..) => Topic::Fault,
             Self::Blocked(blocked) => blocked.on.topic(),
@@ -229,6 +230,7 @@ impl What {
                     | Note::ConfirmedRead { .. }
                     | Note::LearnedCommit { .. }
             ),
+            Self::Shifted(node, shift) => shift.is_detail(*node),
             Self::Lost { loss, .. } => *loss != Loss::Dropped,
             _ => false,
         }
@@ -239,7 +241,7 @@ impl What {
         matches!(
             self,
             Self::Server(_, Note::BecameLeader { .. })
-                | Self::Became { stance: Stance::Leader, .. }
+                | Self::Shifted(_, Shift::Became { stance: Stance::Leader, .. })
         )
     }
 
@@ -249,7 +251,7 @@ impl What {
             Self::Server(node, _)
             | Self::Started(node)
             | Self::SwitchedOff(node)
-            | Self::Became { node, .. }
+            | Self::Shifted(node, _)
             | Self::Said { node, .. }
             | Self::Failed(node, _) => Some(*node),
             Self::Blocked(blocked) => Some(blocked.node),
@@ -276,13 +278,8 @@ impl fmt::Display for What {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Server(node, note) => sentences::write_note(f, *node, note),
-            Self::Became { node, stance: Stance::Leader, term } => {
-                write!(f, "{node} leads term {term}.")
-            }
-            Self::Became { node, stance, term } => {
-                write!(f, "{node} is a {stance} in term {term}.")
-            }
-            Self::Said { node, words, .. } => write!(f, "{node}: {words}"),
+            Self::Shifted(node, shift) => shift.write(f, *node),
+            Self::Said { node, line, words } => write!(f, "{node}, line {line}: {words}"),
             Self::Failed(node, failure) => write!(f, "The program of {node} has ended: {failure}."),
             Self::Blocked(blocked) => blocked.fmt(f),
             Self::Fault(fault) => fault.fmt(f),

@@ -4,6 +4,8 @@
 //! as all other writes are. What a program sends or answers after a save waits until the disk has it, also if a later step
 //! sends it: else a node could promise in a later step what a crash makes it forget.
 
+mod watch;
+
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -30,6 +32,7 @@ use crate::time::Time;
 pub(in crate::cluster) struct Hosted {
     source: Source,
     memory: Option<Plain>,
+    watch: watch::Watch,
     /// When each timer runs out, by the machine's own clock.
     timers: SortedMap<Arc<str>, Time>,
     rng: Rng,
@@ -48,6 +51,7 @@ impl Hosted {
         Self {
             source,
             memory: None,
+            watch: watch::Watch::default(),
             timers: SortedMap::new(),
             rng,
             askers: SortedMap::new(),
@@ -128,6 +132,7 @@ impl Cluster {
             self.stop_program(id, failure);
         } else {
             hosted.shown.follow(&memory);
+            hosted.watch.note(&step);
             hosted.memory = Some(memory);
             step.after = hosted.shown.clone();
             self.tell_changes(id, &step);
@@ -278,7 +283,9 @@ impl Cluster {
 
     /// Tells what has changed in the state that a program shows, in the words for our own nodes.
     fn tell_changes(&mut self, id: NodeId, step: &ProgramStep) {
-        step.after.changes_since(&step.before, id).for_each(|change| self.tell(change));
+        if !self.is_quiet {
+            step.shifts().into_iter().for_each(|shift| self.tell(What::Shifted(id, shift)));
+        }
     }
 }
 

@@ -215,7 +215,10 @@ impl Server {
 
     /// The last entry that it knows to be committed; of a machine that is down, the last that it knew.
     pub fn known_committed(&self) -> Option<Index> {
-        self.node().map_or(self.known_committed, Node::commit_index)
+        match self.shown() {
+            Some(shown) => shown.commit_index,
+            None => self.node().map_or(self.known_committed, Node::commit_index),
+        }
     }
 
     /// Whether it has to be looked at what it is blocked on: its disk hangs, or it was blocked before.
@@ -247,7 +250,10 @@ impl Server {
 
     /// When its election timer was set and when it runs out, in true time; `None` where it has none.
     pub fn election_timer(&self) -> Option<(Time, Time)> {
-        let (set_at, deadline) = self.node()?.election_timer()?;
+        let (set_at, deadline) = match &self.hosted {
+            Some(hosted) => hosted.election_timer()?,
+            None => self.node()?.election_timer()?,
+        };
         Some((self.clock.true_time(set_at), self.clock.true_time(deadline)))
     }
 

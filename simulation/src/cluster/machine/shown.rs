@@ -11,9 +11,8 @@
 use std::fmt;
 use std::sync::Arc;
 
-use super::super::facts::fact::What;
 use crate::program::Plain;
-use crate::raft::{Data, Entry, Index, MessageKind, NodeId, Note, Payload, Term};
+use crate::raft::{Data, Entry, Index, MessageKind, NodeId, Payload, Term};
 
 /// The paper's three states of a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -81,27 +80,6 @@ impl Shown {
     /// Whether the program says that it leads.
     pub fn is_leader(&self) -> bool {
         self.stance == Some(Stance::Leader)
-    }
-
-    /// What has changed since then on this node, for people who watch.
-    pub(in crate::cluster) fn changes_since(
-        &self,
-        before: &Self,
-        node: NodeId,
-    ) -> impl Iterator<Item = What> {
-        let term = self.current_term.unwrap_or_default();
-        let is_new_term = self.current_term != before.current_term;
-        let is_new =
-            self.stance != before.stance || (is_new_term && self.stance != Some(Stance::Follower));
-        let stance = self.stance.filter(|_| is_new && before.stance.is_some());
-        let vote = self.voted_for.filter(|_| is_new_term || self.voted_for != before.voted_for);
-        let commit = self.commit_index.filter(|_| self.commit_index > before.commit_index);
-        let changes = [
-            vote.map(|candidate| What::Server(node, Note::GaveVote { candidate, term })),
-            stance.map(|stance| What::Became { node, stance, term }),
-            commit.map(|last| What::Server(node, Note::LearnedCommit { last })),
-        ];
-        changes.into_iter().flatten()
     }
 }
 

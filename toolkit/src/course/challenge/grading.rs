@@ -265,7 +265,7 @@ impl Grading {
         if let Some(permission) = &challenge.permission
             && let Some(timed) = own.iter().find(|timed| !permission.allows(&timed.action))
         {
-            return Err(Ungradable::NotPermitted(timed.action.to_string()));
+            return Err(Ungradable::NotPermitted(timed.action.label()));
         }
         if end.instant.events > MOST_EVENTS {
             return Err(Ungradable::TooLong);

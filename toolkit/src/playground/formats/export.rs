@@ -3,11 +3,12 @@
 //! The tests read all these files with independent libraries. Nobody has opened them in a spreadsheet program, in
 //! Jepsen or in ShiViz yet.
 
+use std::borrow::Cow;
 use std::fmt;
 
 use super::{event_list, jepsen, shiviz};
-use crate::cluster::{CallEvent, Flight};
-use crate::playground::view::{MessageEnd, Sentence};
+use crate::cluster::{Body, CallEvent, Flight};
+use crate::playground::view::{MessageEnd, Sentence, type_of};
 use crate::raft::NodeId;
 use crate::time::Time;
 
@@ -126,18 +127,19 @@ pub(crate) struct Told {
 }
 
 /// A message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Mail {
     pub(crate) id: u64,
     /// `AppendEntries`, `request`.
-    pub(crate) kind: &'static str,
+    pub(crate) kind: Cow<'static, str>,
     pub(crate) from: MessageEnd,
     pub(crate) to: MessageEnd,
 }
 
 impl Mail {
     pub(crate) fn of(flight: &Flight) -> Self {
-        let kind = flight.body.kind().name();
+        let own = if let Body::Program(message) = &flight.body { type_of(message) } else { None };
+        let kind = own.map_or(flight.body.kind().name().into(), Cow::Owned);
         Self { id: flight.id.0, kind, from: flight.from.into(), to: flight.to.into() }
     }
 }

@@ -41,7 +41,7 @@ impl MessageLog {
 
     /// Adds a step: first what was received, then what the servers did, then what was sent.
     pub(crate) fn take(&mut self, step: &Step<'_>) {
-        if let Some(Mail { id, kind, from, to }) = step.received {
+        if let Some(Mail { id, kind, from, to }) = step.received.clone() {
             let seen = self.under_way.remove(&id).unwrap_or_default();
             self.write(step.at, to, &seen, &format!("receives {kind} {id} from {from}"));
         }

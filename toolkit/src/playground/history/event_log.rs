@@ -21,6 +21,8 @@ pub(crate) struct EventLog {
     violation: Option<(Time, Violation)>,
     /// The number of broken properties that were reported.
     broken: usize,
+    /// Whether nodes run programs, so that sentences must not presume Raft.
+    pub(crate) has_programs: bool,
 }
 
 /// An item of the event log.
@@ -35,6 +37,7 @@ enum LogItem {
 pub struct LogLine<'a> {
     id: u64,
     item: &'a LogItem,
+    has_programs: bool,
 }
 
 impl EventLog {
@@ -106,7 +109,11 @@ impl EventLog {
         let first = from.saturating_sub(base).clamp(numbers.start, numbers.end);
         // At most as many as are kept.
         let items = self.latest.range((first - numbers.start) as usize..);
-        items.enumerate().map(move |(at, item)| LogLine { id: first + at as u64 + base, item })
+        items.enumerate().map(move |(at, item)| LogLine {
+            id: first + at as u64 + base,
+            item,
+            has_programs: self.has_programs,
+        })
     }
 }
 
@@ -133,7 +140,13 @@ impl LogLine<'_> {
 
     /// The line as a sentence.
     pub fn sentence(self) -> Sentence {
-        self.item.sentence(self.id)
+        let mut sentence = self.item.sentence(self.id);
+        if let (true, LogItem::Fact(fact)) = (self.has_programs, self.item)
+            && let Some(words) = fact.what.in_general_words()
+        {
+            (sentence.text, sentence.plain) = (words.clone(), words);
+        }
+        sentence
     }
 }
 

@@ -20,6 +20,9 @@ pub(crate) const MAX_REQUEST_TRACES: usize = 5;
 const WORK_OF_SERVERS: u64 = 8;
 const WORK_OF_FLIGHTS: u64 = 16;
 
+/// The additional work of a step of a program.
+pub(crate) const WORK_OF_PROGRAMS: u64 = 10;
+
 /// Whether an action may drop messages in flight.
 fn takes_away(action: &Action) -> bool {
     matches!(action, Action::Mail { handling: Handling::Drop, .. })
@@ -81,6 +84,7 @@ impl Playback {
             + cluster.servers().len() as u64 / WORK_OF_SERVERS
             + in_flight.len() as u64 / WORK_OF_FLIGHTS;
         let request = self.run.apply(action)?;
+        self.event_log.has_programs |= matches!(action, Action::Program { .. });
         self.message_traces.acted(self.run.cluster(), in_flight);
         self.operation_history.happened(&self.run);
         Ok(request)
@@ -89,8 +93,8 @@ impl Playback {
     /// Handles the next event.
     pub(crate) fn step(&mut self) {
         let touch = Touch::ahead(self.run.cluster_mut());
-        self.work += 1;
         self.run.step();
+        self.work += 1 + WORK_OF_PROGRAMS * self.run.cluster().program_steps().len() as u64;
         self.message_traces.happened(self.run.cluster(), touch);
         self.operation_history.happened(&self.run);
     }
@@ -102,6 +106,11 @@ impl Playback {
         mut event_index: Option<&mut EventIndex>,
     ) -> Vec<RequestTrace> {
         let position = self.position();
+        for step in self.run.cluster().program_steps() {
+            if let (None, Some(event_index)) = (&step.memory, &mut event_index) {
+                event_index.started(position, step.node());
+            }
+        }
         for fact in self.run.cluster_mut().take_facts() {
             if let Some(event_index) = &mut event_index {
                 event_index.note(position, &fact);

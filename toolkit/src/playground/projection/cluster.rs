@@ -1,19 +1,17 @@
 //! Builds the view of a cluster.
 
 use crate::check::{Property, Run};
-use crate::cluster::{
-    Clock, Cluster, DiskState, Link, Offset, Rate, RequestTrace, Server, Stance, Status,
-};
+use crate::cluster::{Clock, Cluster, DiskState, Link, Offset, Rate, RequestTrace, Server, Status};
 use crate::digest::Digest;
 use crate::playground::history::playback::{MAX_REQUEST_TRACES, Playback};
-use crate::playground::projection::request_trace;
+use crate::playground::projection::{program, request_trace};
 use crate::playground::view::{
     Broken, Committed, EntryText, EntryView, FollowerView, LinkView, Modified, NetworkView,
     NodeView, ProgressStateView, RoleView, Safety, StoreHead, Summary, Verdict, View,
 };
 use crate::playground::view::{LONG, cut};
 use crate::raft::{
-    Entry, Index, Log, Node, NodeId, Payload, ProgressState, Role, Rule, Snapshot, count, majority,
+    Entry, Index, Log, Node, NodeId, ProgressState, Role, Rule, Snapshot, count, majority,
 };
 use crate::rng::Chance;
 use crate::sorted::SortedSet;
@@ -21,16 +19,16 @@ use crate::store::Store;
 use crate::time::Duration;
 
 /// The number of last log entries in a card's data.
-const LOG_TAIL: usize = 64;
+pub(super) const LOG_TAIL: usize = 64;
 
 /// The number of store entries that are shown.
-const STORE_HEAD: usize = 100;
+pub(super) const STORE_HEAD: usize = 100;
 
 /// The part of a view that belongs to an instant of one branch.
 pub(crate) fn of_playback(playback: &Playback) -> View {
     let cluster = playback.run.cluster();
     let mut heads = Heads::default();
-    View {
+    let mut view = View {
         summary: summary(cluster, playback.event_log.violation()),
         nodes: nodes(cluster, &mut heads),
         cuts: cluster.network().cuts().collect(),
@@ -40,10 +38,15 @@ pub(crate) fn of_playback(playback: &Playback) -> View {
         request_traces: request_traces(playback),
         network: network(cluster),
         ..View::default()
+    };
+    if cluster.has_programs() {
+        program::summarize(&mut view.summary, &view.nodes);
+        view.committed = program::committed(cluster, &view.nodes);
     }
+    view
 }
 
-/// The judges' verdict on each property.
+/// The judges' verdict on each property that they can check.
 pub(crate) fn verdicts(run: &Run) -> Vec<Verdict> {
     let verdict = |property: &Property| {
         let broken = run.violation_of(*property);
@@ -51,8 +54,21 @@ pub(crate) fn verdicts(run: &Run) -> Vec<Verdict> {
         let (means, section) = (property.means(), property.section());
         Verdict { property: property.name(), title: property.title(), means, section, broken }
     };
-    let of_programs = run.cluster().has_programs().then_some(&Property::Program);
-    Property::ALL.iter().chain(of_programs).map(verdict).collect()
+    if !run.cluster().has_programs() {
+        return Property::ALL.iter().map(verdict).collect();
+    }
+    let parts = program::parts(run.cluster());
+    let is_listed = |property: &&Property| {
+        program::is_judged(**property, parts) || run.violation_of(**property).is_some()
+    };
+    let general = |property: &Property| match property {
+        Property::Liveness => Verdict {
+            means: "While a majority is connected, clients get answers within a bounded time.",
+            ..verdict(property)
+        },
+        _ => verdict(property),
+    };
+    Property::ALL.iter().chain(&[Property::Program]).filter(is_listed).map(general).collect()
 }
 
 /// Adds to a broken property that a disk may be the cause, if it lost writes that it had reported
@@ -72,10 +88,8 @@ fn blamed(cluster: &Cluster, mut broken: Broken) -> Broken {
 fn summary(cluster: &Cluster, violation: Option<Broken>) -> Summary {
     let members = cluster.members();
     // Those that are down have theirs on disk.
-    let term = |server: &Server| match (server.node(), server.shown()) {
-        (Some(node), _) => node.current_term().0,
-        (_, Some(shown)) => shown.current_term.unwrap_or_default().0,
-        _ => server.disk().durable().current_term.0,
+    let term = |server: &Server| {
+        server.node().map_or(server.disk().durable().current_term, Node::current_term).0
     };
     let terms = || cluster.servers().map(term);
     let is_up = |id: &&NodeId| {
@@ -99,6 +113,7 @@ fn summary(cluster: &Cluster, violation: Option<Broken>) -> Summary {
         running: members.voters().iter().filter(is_up).count(),
         modified: modified(cluster),
         violation: violation.map(|broken| blamed(cluster, broken)),
+        ..Summary::default()
     }
 }
 
@@ -121,7 +136,7 @@ fn modified(cluster: &Cluster) -> Modified {
 }
 
 pub(crate) fn nodes(cluster: &Cluster, heads: &mut Heads) -> Vec<NodeView> {
-    let view = |server| node_view(server, heads);
+    let view = |server| node_view(cluster, server, heads);
     let mut nodes: Vec<NodeView> = cluster.servers().map(view).collect();
     for node in &mut nodes {
         node.is_learner = cluster.members().is_learner(node.id);
@@ -135,46 +150,13 @@ pub(crate) fn nodes(cluster: &Cluster, heads: &mut Heads) -> Vec<NodeView> {
     nodes
 }
 
-fn node_view(server: &Server, heads: &mut Heads) -> NodeView {
+fn node_view(cluster: &Cluster, server: &Server, heads: &mut Heads) -> NodeView {
     match (server.node(), server.store()) {
         (Some(node), Some(store)) => {
             NodeView { store: heads.of(store), ..running_view(server, node, store) }
         }
-        _ if server.program().is_some() => program_view(server),
+        _ if server.program().is_some() => program::node_view(cluster, server, blank_view(server)),
         _ => down_view(server),
-    }
-}
-
-/// A server that runs a program, or ran one: what its memory shows in the paper's words, and the memory itself.
-fn program_view(server: &Server) -> NodeView {
-    let failure = server.failure().map(ToString::to_string);
-    let blank = NodeView { failure, ..blank_view(server) };
-    let Some(shown) = server.shown() else { return blank };
-    let committed = count(shown.commit_index);
-    let skip = shown.log.len().saturating_sub(LOG_TAIL);
-    let entry = |(at, entry): (usize, &Entry)| {
-        let index = at as u64 + 1;
-        let what = match &entry.payload {
-            Payload::Command(text) => String::from_utf8_lossy(text.as_bytes()).into(),
-            _ => "".into(),
-        };
-        let safety = if index <= committed { Safety::Committed } else { Safety::InMemory };
-        EntryView { index, term: entry.term.0, safety, what: EntryText::Told(what) }
-    };
-    NodeView {
-        role: Some(match shown.stance {
-            Some(Stance::Leader) => RoleView::Leader,
-            Some(Stance::Candidate) => RoleView::Candidate,
-            Some(Stance::Follower) => RoleView::Follower,
-            None => RoleView::Unknown,
-        }),
-        term: shown.current_term.unwrap_or_default().0,
-        voted_for: shown.voted_for,
-        log: shown.log.iter().enumerate().skip(skip).map(entry).collect(),
-        log_len: shown.log.len() as u64,
-        commit_index: committed,
-        memory: server.memory().cloned(),
-        ..blank
     }
 }
 
@@ -320,7 +302,7 @@ impl Heads {
     }
 }
 
-fn short(digest: Digest) -> String {
+pub(super) fn short(digest: Digest) -> String {
     let mut text = digest.to_string();
     text.truncate(4);
     text
@@ -409,9 +391,11 @@ fn request_traces(playback: &Playback) -> Vec<crate::playground::view::RequestTr
     });
     request_traces.truncate(MAX_REQUEST_TRACES);
     let copies = |leader, index| copies(cluster, leader, index);
+    let copies: Option<request_trace::Copies> =
+        if cluster.has_programs() { None } else { Some(&copies) };
     request_traces
         .into_iter()
-        .map(|request_trace| request_trace::request_trace(request_trace, cluster.now(), &copies))
+        .map(|request_trace| request_trace::request_trace(request_trace, cluster.now(), copies))
         .collect()
 }
 

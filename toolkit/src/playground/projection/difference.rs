@@ -6,14 +6,16 @@
 //! another instant, the user pins that instant first: its cluster is stored, so that no replay is
 //! needed.
 
+mod programs;
+
 use crate::cluster::{Cluster, Server, what};
 use crate::playground::projection::cluster::{Heads, nodes};
+use crate::playground::projection::program::{Pairs, store_of};
 use crate::playground::view::Spot;
 use crate::playground::view::cut;
 use crate::playground::view::{NodeDifference, NodeView};
 use crate::raft::{Index, Log, NodeId, count};
 use crate::sorted::SortedSet;
-use crate::store::{Key, Store};
 
 /// The maximum number of log entries or keys in one row.
 const MOST: usize = 4;
@@ -77,10 +79,6 @@ impl<'a> State<'a> {
         self.server.node().map_or(&self.server.disk().durable().log, |node| node.log())
     }
 
-    fn store(self) -> Option<&'a Store> {
-        self.server.store()
-    }
-
     /// The rows of a single word or number.
     fn words(self) -> [(&'static str, String); 8] {
         let Self { view, .. } = self;
@@ -126,12 +124,15 @@ fn rows(one: Option<State>, other: Option<State>) -> Vec<Row> {
             return vec![("state", words(one), words(other))];
         }
     };
+    if one.view.program.is_some() || other.view.program.is_some() {
+        return programs::rows(one, other);
+    }
     let words = one.words().into_iter().zip(other.words());
     let mut rows: Vec<Row> = words.map(|((what, one), (_, other))| (what, one, other)).collect();
     // The log's row goes before the rows that depend on it.
     let before = rows.len() - 2;
     rows.splice(before..before, log_row(one.log(), other.log()));
-    rows.extend(store_row(one.store(), other.store()));
+    rows.extend(store_row(one, other));
     let digest = |state: State| state.view.digest.clone().unwrap_or("none".to_string());
     rows.push(("digest", digest(one), digest(other)));
     rows.push(("disk", one.disk(), other.disk()));
@@ -164,21 +165,21 @@ fn entries(log: &Log, from: u64) -> String {
 }
 
 /// The keys whose values differ.
-fn store_row(one: Option<&Store>, other: Option<&Store>) -> Option<Row> {
-    let stores = [one, other].into_iter().flatten();
-    let keys: SortedSet<&Key> =
-        stores.flat_map(|store| store.entries().map(|(key, _)| key)).collect();
-    let is_same = |key: &&Key| {
-        let [one, other] = [one, other].map(|store| store.and_then(|store| store.get(key)));
-        one == other
-    };
-    let keys: Vec<&Key> = keys.into_iter().filter(|key| !is_same(key)).collect();
-    let words = |store: Option<&Store>| match store {
+fn store_row(one: State, other: State) -> Option<Row> {
+    fn get<'a>(store: Option<&Pairs<'a>>, key: &str) -> Option<&'a str> {
+        let place = store?.binary_search_by_key(&key, |(key, _)| key).ok()?;
+        Some(store?[place].1)
+    }
+    let stores = [one, other].map(|state| store_of(state.server));
+    let [one, other] = stores.each_ref().map(Option::as_ref);
+    let keys: SortedSet<&str> = stores.iter().flatten().flatten().map(|(key, _)| *key).collect();
+    let keys: Vec<&str> = keys.into_iter().filter(|key| get(one, key) != get(other, key)).collect();
+    let words = |store: Option<&Pairs>| match store {
         None => "not in memory".to_string(),
-        Some(store) if store.entries().len() == 0 => "empty".to_string(),
-        Some(store) => {
-            let pair = |key: &&Key| match store.get(key) {
-                Some(value) => cut(format!("{key} = {}", value.as_str())),
+        Some(store) if store.is_empty() => "empty".to_string(),
+        Some(_) => {
+            let pair = |key: &&str| match get(store, key) {
+                Some(value) => cut(format!("{key} = {value}")),
                 None => cut(format!("without {key}")),
             };
             list(keys.iter().map(pair).take(MOST), keys.len() as u64)

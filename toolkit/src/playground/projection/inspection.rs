@@ -5,21 +5,26 @@
 
 use crate::cluster::Action;
 use crate::cluster::{
-    ClockChange, Cluster, Disk, DiskState, Flight, LinkChange, Offset, Rate, Server, Status,
+    Body, ClientAnswer, ClockChange, Cluster, Disk, DiskState, Flight, LinkChange, Offset, Rate,
+    Reply, Server, Status,
 };
-use crate::playground::view::MessageDetail;
+use crate::playground::view::{MessageDetail, excerpt};
 use crate::time::Duration;
 
 /// The details of a message in flight; `None` once it has arrived or is lost.
 pub(crate) fn message(cluster: &Cluster, id: u64) -> Option<MessageDetail> {
-    cluster.network().flights().find(|flight| flight.id.0 == id).map(detail)
+    cluster
+        .network()
+        .flights()
+        .find(|flight| flight.id.0 == id)
+        .map(|flight| detail(cluster, flight))
 }
 
 /// The oldest messages in flight, at most `most` and the oldest first, and the number of all.
 pub(crate) fn messages(cluster: &Cluster, most: usize) -> (Vec<MessageDetail>, usize) {
     let mut flights: Vec<&Flight> = cluster.network().flights().collect();
     tiny_sort::unstable::sort_by_key(&mut flights, |flight| flight.id);
-    (flights.iter().take(most).map(|flight| detail(flight)).collect(), flights.len())
+    (flights.iter().take(most).map(|flight| detail(cluster, flight)).collect(), flights.len())
 }
 
 /// The actions that repair everything broken or slow in the environment: links, processes, disks,
@@ -56,8 +61,24 @@ fn repair(server: &Server) -> impl Iterator<Item = Action> {
     [writes, process, clock, disk, cpu].into_iter().flatten()
 }
 
-fn detail(flight: &Flight) -> MessageDetail {
-    let fields = flight.body.fields();
+fn detail(cluster: &Cluster, flight: &Flight) -> MessageDetail {
+    let data = if let Body::Program(data) = &flight.body { Some(data.clone()) } else { None };
+    let mut fields: Vec<_> = match &data {
+        Some(data) => vec![("message", excerpt(data, MessageDetail::LONGEST))],
+        None => flight
+            .body
+            .fields()
+            .into_iter()
+            .map(|(name, value)| (name, value.to_string()))
+            .collect(),
+    };
+    // A program can redirect to a node that is no leader.
+    if let Body::Answer(ClientAnswer { reply: Reply::Redirect(to), .. }) = &flight.body
+        && cluster.has_programs()
+        && let Some((_, reply)) = fields.last_mut()
+    {
+        *reply = to.map_or("ask another node".to_string(), |to| format!("ask {to}"));
+    }
     MessageDetail {
         id: flight.id.0,
         kind: flight.body.kind().name(),
@@ -66,6 +87,7 @@ fn detail(flight: &Flight) -> MessageDetail {
         sent_at: flight.sent_at,
         arrives_at: flight.arrives_at,
         lost: flight.lost.map(|loss| loss.to_string()),
-        fields: fields.into_iter().map(|(name, value)| (name, value.to_string())).collect(),
+        fields,
+        data,
     }
 }

@@ -4,6 +4,7 @@ pub(crate) mod cluster;
 pub(crate) mod difference;
 pub(crate) mod inspection;
 pub(crate) mod motion;
+pub(crate) mod program;
 pub(crate) mod request_trace;
 pub mod rules;
 

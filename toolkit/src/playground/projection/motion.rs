@@ -1,7 +1,7 @@
 //! The moving parts: messages in flight and election timers.
 
 use crate::cluster::{Body, Cluster, Flight, Status};
-use crate::playground::view::{MessageView, Motion, Shape, TimeScale, term_of};
+use crate::playground::view::{MessageView, Motion, Shape, TimeScale, excerpt, term_of, type_of};
 use crate::program::Plain;
 use crate::raft::Message;
 use crate::time::{Duration, RealTime, Time};
@@ -47,7 +47,7 @@ fn message(flight: &Flight, now: Time, readable: Duration) -> MessageView {
 fn label(body: &Body) -> String {
     let envelope = match body {
         Body::Raft(envelope) => envelope,
-        Body::Program(message) => return label_of_program(message),
+        Body::Program(message) => return label_of_program(Shape::of(body), message),
         Body::Request(_) | Body::Answer(_) => return String::new(),
     };
     match &envelope.message {
@@ -63,19 +63,19 @@ fn label(body: &Body) -> String {
 }
 
 /// The numbers of the entries that a program's message brings, if it says so in the paper's words, or else its type.
-fn label_of_program(message: &Plain) -> String {
+#[inline(never)]
+fn label_of_program(shape: Shape, message: &Plain) -> String {
     let entries = message.get("entries").and_then(Plain::as_list).map_or(0, <[Plain]>::len) as u64;
     let before = message.get("prevLogIndex").and_then(Plain::as_whole);
-    match (before, entries) {
-        (Some(before), 1) => (before + 1).to_string(),
-        (Some(before), 2..) => format!("{}-{}", before + 1, before + entries),
-        _ => message
-            .get("type")
-            .and_then(Plain::as_str)
-            .unwrap_or_default()
-            .chars()
-            .take(12)
-            .collect(),
+    match (shape, before, entries) {
+        (Shape::Append, Some(before), 1) => (before + 1).to_string(),
+        (Shape::Append, Some(before), _) => format!("{}-{}", before + 1, before + entries),
+        // A sign has room for 12 letters.
+        (Shape::Message, ..) => match type_of(message).unwrap_or_default() {
+            name if name.chars().count() > 12 => excerpt(&name, 11),
+            name => name,
+        },
+        _ => String::new(),
     }
 }
 

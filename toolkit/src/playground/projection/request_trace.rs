@@ -7,17 +7,17 @@ use crate::store::Outcome;
 use crate::time::Time;
 
 /// How many servers have an entry of a leader, and how many it needs; `None` where nobody knows it.
-type Copies<'a> = &'a dyn Fn(NodeId, u64) -> Option<(usize, usize)>;
+pub(crate) type Copies<'a> = &'a dyn Fn(NodeId, u64) -> Option<(usize, usize)>;
 
-/// The view of a request as of `now`.
+/// The view of a request as of `now`. `copies` is `None` for programs, which may need neither a leader nor a majority.
 pub(crate) fn request_trace(
     request_trace: &RequestTrace,
     now: Time,
-    copies: Copies,
+    copies: Option<Copies>,
 ) -> RequestTraceView {
     let began = request_trace.hops.first().map_or(now, |(at, _)| *at);
     let ended = request_trace.answer.as_ref().map(|(at, _)| *at);
-    let mut hops = passed(request_trace, began);
+    let mut hops = passed(request_trace, began, copies.is_some());
     match &request_trace.answer {
         Some((at, answer)) => hops.push(HopView {
             label: "answer".to_string(),
@@ -37,7 +37,7 @@ pub(crate) fn request_trace(
     }
 }
 
-fn passed(request_trace: &RequestTrace, began: Time) -> Vec<HopView> {
+fn passed(request_trace: &RequestTrace, began: Time, is_raft: bool) -> Vec<HopView> {
     let client = request_trace.client;
     let (asks, gives_up) = match client {
         YOU => ("You ask".to_string(), "You give up.".to_string()),
@@ -51,6 +51,12 @@ fn passed(request_trace: &RequestTrace, began: Time) -> Vec<HopView> {
             Hop::Sent { to, attempt: 1 } => (client.to_string(), format!("{asks} {to}."), false),
             Hop::Sent { to, .. } => ("again".to_string(), format!("{asks} {to}."), false),
             Hop::Received { by } => (by.to_string(), format!("{by} receives the request."), false),
+            Hop::Redirected { by, leader } if !is_raft => {
+                let to = leader.map_or("another node".to_string(), |to| to.to_string());
+                replace_last(&mut hops, &format!("{by} redirects to {to}."));
+                sent_on = leader.is_some();
+                continue;
+            }
             Hop::Redirected { by, leader: Some(leader) } => {
                 replace_last(&mut hops, &format!("{by} does not lead and redirects to {leader}."));
                 sent_on = true;
@@ -108,17 +114,18 @@ fn replace_last(hops: &mut [HopView], title: &str) {
 }
 
 /// The hops that will follow if nothing fails.
-fn ahead(request_trace: &RequestTrace, copies: Copies) -> Vec<HopView> {
+fn ahead(request_trace: &RequestTrace, copies: Option<Copies>) -> Vec<HopView> {
     let future = |label: String, title: String| HopView { label, title, at: None, failed: false };
-    let stale = matches!(
-        request_trace.operation,
-        Operation::Read { consistency: Consistency::Stale | Consistency::Leader, .. }
-    );
+    let is_direct = copies.is_none()
+        || matches!(
+            request_trace.operation,
+            Operation::Read { consistency: Consistency::Stale | Consistency::Leader, .. }
+        );
     let last = request_trace.hops.last().map(|(_, hop)| *hop);
     let mut hops = Vec::new();
     match last {
         Some(Hop::Appended { by, position }) => {
-            let known = copies(by, position.index.get());
+            let known = copies.and_then(|copies| copies(by, position.index.get()));
             let words = known.map(|(have_it, needed)| format!("{have_it} of {needed}"));
             hops.push(future(words.unwrap_or("majority".into()), "Waits for a majority.".into()));
         }
@@ -129,11 +136,11 @@ fn ahead(request_trace: &RequestTrace, copies: Copies) -> Vec<HopView> {
         }
         Some(Hop::Sent { to, .. }) => {
             hops.push(future(to.to_string(), format!("On its way to {to}.")));
-            if !stale {
+            if !is_direct {
                 hops.push(future("majority".into(), "A majority has to agree.".into()));
             }
         }
-        _ if !stale => {
+        _ if !is_direct => {
             hops.push(future("leader".into(), "The leader has to decide.".into()));
             hops.push(future("majority".into(), "A majority has to agree.".into()));
         }

@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 use crate::cluster::{Action, Answer, RequestId, RequestTrace, YOU};
 use crate::counts::counted;
 use crate::playground::input::Class;
-use crate::playground::view::{ConsoleKind, ConsoleLine, Explanation};
+use crate::playground::view::{ConsoleKind, ConsoleLine, Explanation, cut};
 use crate::playground::{Playground, Problem};
 use crate::script::{Answers, Command, Curl, CurlAnswer, GRAMMAR, parse_line, parse_script};
 use crate::sorted::SortedMap;
@@ -112,7 +112,18 @@ impl Console {
 
     /// Prints what was typed.
     pub(in crate::playground) fn echoes(&mut self, line: &str) {
-        self.print(ConsoleKind::Input, line.to_string());
+        // The command `program` contains the whole text of a program.
+        let shorten = |line: &str| {
+            let words = line.split('"').next().unwrap_or_default();
+            let command = words
+                .split(' ')
+                .find(|word| *word != "at" && word.starts_with(char::is_alphabetic));
+            if command == Some("program") { cut(line.to_string()) } else { line.to_string() }
+        };
+        self.print(
+            ConsoleKind::Input,
+            line.split('\n').map(shorten).collect::<Vec<_>>().join("\n"),
+        );
     }
 
     /// Prints an output.
@@ -204,7 +215,7 @@ impl Playground {
         let request = self.act(action)?;
         match request {
             Some(id) => self.console.awaits(id, Style::Plain),
-            None => self.console.says(format!("done: {action}")),
+            None => self.console.says(format!("done: {}", action.label())),
         }
         Ok(request)
     }

@@ -3,11 +3,13 @@
 //! A [`View`] changes with events, [`Motion`] with every frame. Neither holds anything of the
 //! cluster itself, so a page can compare two of them and draw only what differs.
 //!
-//! Motion, branches with their timeline, and verdicts with their reasons have files of their own.
+//! Nodes, programs, motion, branches with their timeline, and verdicts with their reasons have files of their own.
 
 mod branch;
 mod landmark;
 mod motion;
+mod node;
+mod program;
 mod speed;
 mod spot;
 mod storyboard;
@@ -16,10 +18,8 @@ mod verdict;
 use std::fmt;
 use std::sync::Arc;
 
-use crate::cluster::what;
 pub use crate::cluster::{Awaited, Blocked, BlockedOn, DiskState, Status, Topic};
-use crate::program::Plain;
-use crate::raft::{Config, NodeId, Payload};
+use crate::raft::NodeId;
 use crate::time::{Duration, Time};
 pub use branch::{
     BranchView, ComparisonView, JobProgress, MarkKind, MarkView, NodeDifference, Parting,
@@ -28,6 +28,9 @@ pub use branch::{
 pub use landmark::Landmark;
 pub(crate) use motion::term_of;
 pub use motion::{MessageDetail, MessageEnd, MessageView, Motion, Shape};
+pub use node::{EntryText, EntryView, FollowerView, NodeView, ProgressStateView, RoleView, Safety};
+pub(crate) use program::type_of;
+pub use program::{Part, Parts, ProgramView, excerpt, fields};
 pub use speed::{Speed, TimeScale};
 pub use spot::{RunId, Spot};
 pub use storyboard::{Frame, KeyInstant, Storyboard};
@@ -133,6 +136,10 @@ pub struct Summary {
     pub modified: Modified,
     /// `None` while all properties hold.
     pub violation: Option<Broken>,
+    /// The parts that any node has.
+    pub parts: Parts,
+    /// Whether any node runs a program.
+    pub has_programs: bool,
 }
 
 /// The broken properties, for the summary.
@@ -142,203 +149,6 @@ pub struct Broken {
     pub what: String,
     /// What broke last, and how.
     pub sentence: String,
-}
-
-/// The role of a server, as the page names it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RoleView {
-    Follower,
-    /// Asks in a pre-vote whether it could win an election, without starting a new term.
-    PreCandidate,
-    Candidate,
-    Leader,
-    /// Believes that it is the leader, but another server leads a later term.
-    OldLeader,
-    /// Receives the log and has no vote.
-    Learner,
-    /// Runs, but is not a member of the configuration that it knows.
-    Joining,
-    /// Of a cluster that is only observed: nothing was seen yet that tells it.
-    Unknown,
-}
-
-/// `Leader`, `Old leader`, as a card shows it.
-impl fmt::Display for RoleView {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Leader => "Leader",
-            Self::OldLeader => "Old leader",
-            Self::PreCandidate => "Asking",
-            Self::Candidate => "Candidate",
-            Self::Follower => "Follower",
-            Self::Learner => "Learner",
-            Self::Joining => "Joining",
-            Self::Unknown => "Unknown",
-        })
-    }
-}
-
-/// The card of a server.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NodeView {
-    pub id: NodeId,
-    pub status: Status,
-    /// `None` while the server is down: the disk stores no role.
-    pub role: Option<RoleView>,
-    /// Whether it has no vote in the cluster's configuration, also while it is down.
-    pub is_learner: bool,
-    pub term: u64,
-    pub voted_for: Option<NodeId>,
-    /// For a candidate: the votes it has and the votes it needs.
-    pub votes: Option<(usize, usize)>,
-    /// Whether the current term and vote are on disk.
-    pub settled: bool,
-    /// The leader that this server knows of.
-    pub leader: Option<NodeId>,
-    /// The last entries of its log, oldest first; `log_len` counts all.
-    pub log: Vec<EntryView>,
-    pub log_len: u64,
-    pub commit_index: u64,
-    pub last_applied: u64,
-    /// The last entry in its latest snapshot, 0 for none; the log may keep some of what is in it.
-    pub snapshot: u64,
-    /// The snapshot that is being received: the index of its last entry, and the bytes received so
-    /// far.
-    pub incoming: Option<(u64, u64)>,
-    /// The configuration in force on this server, if it has one.
-    pub config: Option<Config>,
-    /// For a leader: its progress for each other member.
-    pub followers: Vec<FollowerView>,
-    /// For a leader: when its lease ends, in true time.
-    pub lease_end: Option<Time>,
-    /// For a leader: the server it transfers leadership to.
-    pub transfer: Option<NodeId>,
-    /// The number of client sessions in its store.
-    pub sessions: usize,
-    /// The error of its clock in words; empty for an exact clock.
-    pub clock: String,
-    /// The scale of its clock, in millionths of the true scale.
-    pub clock_rate: u32,
-    /// The processing time of each input.
-    pub cpu: Duration,
-    /// The digest of its store, four hexadecimal digits; `None` while it is down.
-    pub digest: Option<String>,
-    /// The first entries of its store, in the order of keys; `store_len` counts all.
-    pub store: StoreHead,
-    pub store_len: usize,
-    /// The number of messages that wait while it is paused.
-    pub waiting: usize,
-    /// The latency of an fsync.
-    pub fsync: Duration,
-    /// The state of its disk.
-    pub disk: DiskState,
-    /// The reason why the node waits, if it does.
-    pub blocked: Option<Blocked>,
-    /// What its program remembers, if it runs one.
-    pub memory: Option<Plain>,
-    /// Why its program has ended by itself.
-    pub failure: Option<String>,
-}
-
-impl NodeView {
-    /// A server of which nothing is known but its process.
-    pub(crate) fn blank(id: NodeId, status: Status) -> Self {
-        Self {
-            id,
-            status,
-            role: None,
-            is_learner: false,
-            term: 0,
-            voted_for: None,
-            votes: None,
-            settled: true,
-            leader: None,
-            log: Vec::new(),
-            log_len: 0,
-            commit_index: 0,
-            last_applied: 0,
-            snapshot: 0,
-            incoming: None,
-            config: None,
-            followers: Vec::new(),
-            lease_end: None,
-            transfer: None,
-            sessions: 0,
-            clock: String::new(),
-            clock_rate: 1_000_000,
-            cpu: Duration::ZERO,
-            digest: None,
-            store: StoreHead::default(),
-            store_len: 0,
-            waiting: 0,
-            fsync: Duration::ZERO,
-            disk: DiskState::Good,
-            blocked: None,
-            memory: None,
-            failure: None,
-        }
-    }
-}
-
-/// A leader's progress for another member.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct FollowerView {
-    pub id: NodeId,
-    /// The index of the last entry it is known to have, 0 for none.
-    pub match_index: u64,
-    /// The index of the next entry to send.
-    pub next_index: u64,
-    /// How the leader replicates to it.
-    pub pace: ProgressStateView,
-}
-
-/// How a leader replicates to a follower.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ProgressStateView {
-    /// The leader searches for the index up to which the logs agree.
-    Probing,
-    /// The leader sends entries without waiting for responses.
-    Streaming,
-    /// The leader sends a snapshot, of which `bytes` have arrived.
-    Snapshot { bytes: u64 },
-}
-
-/// How safe an entry is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Safety {
-    /// Only in this server's memory.
-    InMemory,
-    /// On this server's disk.
-    OnDisk,
-    /// This server knows it to be committed, or knew it before it went down.
-    Committed,
-}
-
-/// An entry of a log.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct EntryView {
-    pub index: u64,
-    pub term: u64,
-    pub safety: Safety,
-    pub what: EntryText,
-}
-
-/// The content of an entry: `set color blue`, `empty`, `members n1 n2 n3`. It is formatted only
-/// when it is displayed, since most entries of a log never are.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum EntryText {
-    Payload(Payload),
-    /// As it was read from the wire of a cluster that is only observed.
-    Told(Arc<str>),
-}
-
-impl fmt::Display for EntryText {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Payload(payload) => f.write_str(&cut(what(payload))),
-            Self::Told(text) => f.write_str(&cut(text.to_string())),
-        }
-    }
 }
 
 /// The committed data, as the server that has executed most of it knows it.

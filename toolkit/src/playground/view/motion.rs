@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use super::{excerpt, fields, type_of};
 use crate::cluster::{Body, Endpoint, YOU};
 use crate::program::Plain;
 use crate::raft::{Appended, Message, MessageKind, NodeId};
@@ -95,11 +96,41 @@ pub struct MessageDetail {
     /// Why it will be lost, if it will.
     pub lost: Option<String>,
     pub fields: Vec<(&'static str, String)>,
+    /// The message itself, if a program has sent it.
+    pub data: Option<Plain>,
 }
 
 impl MessageDetail {
     /// The name of the field that a held message has.
     pub(crate) const HELD: &str = "held";
+
+    /// The longest value of a program's message that is shown, in characters.
+    pub(crate) const LONGEST: usize = 240;
+
+    /// Its heading: the `type` of a program's message, or else its kind.
+    pub fn title(&self) -> String {
+        self.data.as_ref().and_then(type_of).unwrap_or_else(|| self.kind.to_string())
+    }
+
+    /// The names and values on its card: the first fields of a program's message, or else `fields`.
+    pub fn rows(&self) -> Vec<(String, String)> {
+        const MOST: usize = 20;
+        let own = self.data.as_ref().map_or(&[][..], fields);
+        if own.is_empty() {
+            return self
+                .fields
+                .iter()
+                .map(|(name, value)| (name.to_string(), value.clone()))
+                .collect();
+        }
+        let rows = own
+            .iter()
+            .take(MOST)
+            .map(|(name, value)| (excerpt(name, 40), excerpt(value, Self::LONGEST)));
+        let more =
+            (own.len() > MOST).then(|| ("…".to_string(), format!("{} more", own.len() - MOST)));
+        rows.chain(more).collect()
+    }
 
     /// Whether a user holds it on its way, until it is released or, at the latest, arrives.
     pub fn is_held(&self) -> bool {

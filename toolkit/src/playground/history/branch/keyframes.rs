@@ -9,7 +9,9 @@
 use std::rc::Rc;
 
 use super::{BranchHistory, Destination};
+use crate::cluster::{Body, Cluster};
 use crate::playground::history::playback::Playback;
+use crate::program::Plain;
 use crate::recording::{Instant, RunPosition};
 
 /// The initial number of events between two keyframes.
@@ -21,6 +23,12 @@ const MAX_KEYFRAMES: usize = 256;
 /// The maximum number of servers in all keyframes, since a keyframe of a large cluster needs as much
 /// memory as several of a small one.
 const MAX_KEPT_SERVERS: usize = 4_096;
+
+/// Programs replay more slowly, so their keyframes are this many times closer to each other.
+const CLOSER_FOR_PROGRAMS: u64 = 32;
+
+/// The maximum size of the programs' data in all keyframes, in bytes. A single memory can have 5 MB.
+const MAX_PROGRAM_BYTES: usize = 64 << 20;
 
 /// A keyframe keeps its recent past where rebuilding that would take more than this part of the
 /// distance.
@@ -35,13 +43,15 @@ pub(super) struct Keyframe {
     /// From this instant on, a replay from this keyframe has the complete recent past. It is the
     /// keyframe's own instant as long as the keyframe has its recent past.
     pub(super) whole_from: Instant,
+    /// The size of the programs' data in it.
+    program_bytes: usize,
 }
 
 impl Keyframe {
     pub(super) fn new(mut playback: Playback) -> Self {
         playback.run.share();
         let instant = playback.instant();
-        Self { instant, whole_from: instant, playback: Rc::new(playback) }
+        Self { instant, whole_from: instant, playback: Rc::new(playback), program_bytes: 0 }
     }
 
     /// Drops its recent past, which a replay has replaced at this instant.
@@ -59,16 +69,33 @@ impl BranchHistory {
     pub(super) fn played(&mut self, playback: &Playback) {
         self.end = self.end.max(playback.instant());
         let kept = self.keyframes.last().map_or(0, |last| last.instant.events);
-        if playback.instant().events >= kept + self.distance {
+        if playback.instant().events >= kept + self.distance_at(playback) {
             self.keep(playback);
         }
     }
 
+    /// The number of events between two keyframes.
+    fn distance_at(&self, playback: &Playback) -> u64 {
+        if playback.event_log.has_programs {
+            self.distance.div_ceil(CLOSER_FOR_PROGRAMS)
+        } else {
+            self.distance
+        }
+    }
+
+    /// The size of the programs' data in all keyframes, in bytes.
+    pub(crate) fn program_bytes(&self) -> usize {
+        self.keyframes.iter().map(|kept| kept.program_bytes).sum()
+    }
+
     #[inline(never)]
     fn keep(&mut self, playback: &Playback) {
-        self.keyframes.push(Keyframe::new(playback.clone()));
+        let program_bytes = program_bytes(playback.run.cluster());
+        self.keyframes.push(Keyframe { program_bytes, ..Keyframe::new(playback.clone()) });
         let servers = playback.run.cluster().servers().len().max(1);
-        if self.keyframes.len() > MAX_KEYFRAMES.min(MAX_KEPT_SERVERS / servers) {
+        while self.keyframes.len() > MAX_KEYFRAMES.min(MAX_KEPT_SERVERS / servers)
+            || self.program_bytes() > MAX_PROGRAM_BYTES
+        {
             self.distance *= 2;
             let mut at = 0;
             self.keyframes.retain(|_| {
@@ -81,9 +108,10 @@ impl BranchHistory {
     /// Drops the recent past of the last keyframe, if `playback` is now near enough after it and
     /// has replaced all of it.
     pub(super) fn lighten(&mut self, playback: &Playback) {
+        let distance = self.distance_at(playback);
         if let [.., _, last] = self.keyframes.as_mut_slice()
             && last.whole_from == last.instant
-            && playback.instant().events <= last.whole_from.events + self.distance / DETOUR
+            && playback.instant().events <= last.whole_from.events + distance / DETOUR
             && playback.has_left_behind(&last.playback)
         {
             last.lighten(playback.instant());
@@ -123,4 +151,25 @@ impl BranchHistory {
     pub(crate) fn kept_after(&self, to: Destination) -> Option<Instant> {
         self.keyframes.get(self.kept_before(to)).map(|kept| kept.instant)
     }
+}
+
+/// The size of the programs' memories, saved data and messages in flight, as if they shared nothing.
+fn program_bytes(cluster: &Cluster) -> usize {
+    let kept = cluster.servers().flat_map(|server| [server.memory().cloned(), server.saved()]);
+    let sent = cluster.network().flights().map(|flight| match &flight.body {
+        Body::Program(message) => Some(message.clone()),
+        _ => None,
+    });
+    kept.chain(sent).flatten().fold(0, |sum, data| (sum + bytes(&data)).min(2 * MAX_PROGRAM_BYTES))
+}
+
+fn bytes(data: &Plain) -> usize {
+    let inside = match data {
+        Plain::Null | Plain::Bool(_) | Plain::Number(_) => 0,
+        Plain::Text(text) => text.len(),
+        Plain::List(items) | Plain::Set(items) => items.iter().map(bytes).sum(),
+        Plain::Record(fields) => fields.iter().map(|(name, value)| name.len() + bytes(value)).sum(),
+        Plain::Map(entries) => entries.iter().map(|(key, value)| bytes(key) + bytes(value)).sum(),
+    };
+    size_of::<Plain>() + inside
 }

@@ -8,7 +8,8 @@
 
 use std::collections::VecDeque;
 
-use crate::cluster::{Fact, Fault, What};
+use crate::cluster::{Fact, Fault, Shift, Stance, What};
+use crate::playground::view::{Part, Parts};
 use crate::raft::{NodeId, Note};
 use crate::recording::RunPosition;
 use crate::sorted::SortedMap;
@@ -76,6 +77,17 @@ pub struct Reign {
 }
 
 impl Charts {
+    /// Whether commits are shown for nodes with these parts: they are counted in the logs of leaders.
+    pub fn has_commits(&self, parts: Parts) -> bool {
+        [Part::Role, Part::Log, Part::Commit].into_iter().all(|part| parts.has(part))
+            || self.intervals.iter().any(|interval| interval.commits > 0)
+    }
+
+    /// Whether elections are shown for nodes with these parts.
+    pub fn has_elections(&self, parts: Parts) -> bool {
+        parts.has(Part::Role) || !self.reigns.is_empty()
+    }
+
     /// The interval that contains this instant.
     pub fn interval(&self, at: Time) -> Option<&Interval> {
         if self.width == Duration::ZERO {
@@ -156,9 +168,14 @@ impl Tally {
             What::Answered { answer, .. } if answer.has_come() => {
                 self.bucket(at).answers += 1;
             }
-            What::Fault(Fault::Killed { node, .. }) | What::SwitchedOff(node) => {
+            What::Fault(
+                Fault::Killed { node, .. } | Fault::Stopped { node, .. } | Fault::Wiped(node),
+            )
+            | What::SwitchedOff(node)
+            | What::Failed(node, _) => {
                 self.reign_ends(*node, at);
             }
+            What::Shifted(node, shift) => self.shifted(*node, *shift, at),
             What::Server(node, note) => match note {
                 Note::StoodForElection { .. } => self.bucket(at).candidacies += 1,
                 Note::BecameLeader { term, .. } => self.reign_begins(*node, term.0, at),
@@ -172,6 +189,30 @@ impl Tally {
             },
             _ => return,
         }
+        self.last = at;
+    }
+
+    #[inline(never)]
+    fn shifted(&mut self, node: NodeId, shift: Shift, at: RunPosition) {
+        match shift {
+            Shift::Became { stance: Stance::Leader, term } => self.reign_begins(node, term.0, at),
+            Shift::Became { stance, .. } => {
+                self.reign_ends(node, at);
+                self.bucket(at).candidacies += u64::from(stance == Stance::Candidate);
+            }
+            Shift::Appended { first, last, leads: true } => {
+                for index in first..=last {
+                    push(&mut self.open, Proposal { leader: node, index, at }, FOLLOWED);
+                }
+            }
+            Shift::Committed { last, leads: true } => self.committed(node, last, at),
+            _ => {}
+        }
+    }
+
+    /// Ends the reign of a node whose program has started.
+    pub(crate) fn started(&mut self, at: RunPosition, node: NodeId) {
+        self.reign_ends(node, at);
         self.last = at;
     }
 

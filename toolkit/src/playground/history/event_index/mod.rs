@@ -4,9 +4,9 @@ use std::collections::VecDeque;
 
 use super::changes::Changes;
 use super::charts::{Charts, Tally};
-use crate::cluster::{DiskState, Fact, Fault, What};
+use crate::cluster::{DiskState, Fact, Fault, Shift, Stance, What};
 use crate::playground::view::{Landmark, MarkKind, MarkView, TermView, Timeline};
-use crate::raft::Note;
+use crate::raft::{NodeId, Note};
 use crate::recording::{Instant, RunPosition};
 use crate::time::Time;
 
@@ -34,7 +34,8 @@ impl EventIndex {
         let terms = &mut self.timeline.terms;
         match &fact.what {
             What::Server(_, Note::StoodForElection { term, .. })
-                if terms.back().is_none_or(|last| last.term < term.0) =>
+            | What::Shifted(_, Shift::Became { term, .. })
+                if terms.back().map_or(0, |last| last.term) < term.0 =>
             {
                 if terms.len() == MARKS {
                     terms.pop_front();
@@ -43,14 +44,29 @@ impl EventIndex {
                 terms.push_back(TermView { term: term.0, from: fact.at });
                 self.terms.push_back(position);
             }
-            What::Server(_, Note::BecameLeader { .. }) => self.mark(position, MarkKind::Elected),
-            What::Server(_, Note::Committed { .. }) => self.mark(position, MarkKind::Commit),
+            _ => {}
+        }
+        match &fact.what {
+            What::Failed(..) => self.mark(position, MarkKind::Fault),
+            What::Server(_, Note::BecameLeader { .. })
+            | What::Shifted(_, Shift::Became { stance: Stance::Leader, .. }) => {
+                self.mark(position, MarkKind::Elected)
+            }
+            What::Server(_, Note::Committed { .. })
+            | What::Shifted(_, Shift::Committed { leads: true, .. }) => {
+                self.mark(position, MarkKind::Commit)
+            }
             What::Answered { client, .. } if client.is_by_hand() => {
                 self.mark(position, MarkKind::Answer)
             }
             What::Fault(fault) => self.mark(position, kind_of(fault)),
             _ => {}
         }
+    }
+
+    /// Notes that the program of a node has started, which ends the reign of the process before it.
+    pub(crate) fn started(&mut self, position: RunPosition, node: NodeId) {
+        self.tally.started(position, node);
     }
 
     /// Adds the mark of a broken property.

@@ -7,7 +7,7 @@
 
 use std::collections::VecDeque;
 
-use crate::cluster::{Cluster, Flight, Loss, Server, Status, Upcoming};
+use crate::cluster::{Cluster, Flight, Loss, Server, Stance, Status, Upcoming};
 use crate::playground::view::{MessageEnd, MessageView, Shape, term_of};
 use crate::raft::{ByNode, NodeId, Role, count};
 use crate::time::{Duration, Time};
@@ -318,6 +318,15 @@ fn take(lines: &mut ByNode<LineState>, turn: Turn) {
 fn line(server: &Server, before: Option<&LineState>) -> LineState {
     let status = server.status();
     let Some(node) = server.node() else {
+        if let Some(shown) = server.shown() {
+            return LineState {
+                status,
+                term: shown.current_term.unwrap_or_default().0,
+                leads: shown.is_leader(),
+                stands: shown.stance == Some(Stance::Candidate),
+                commit_index: count(shown.commit_index),
+            };
+        }
         let (term, commit_index) =
             before.map_or((0, 0), |before| (before.term, before.commit_index));
         return LineState { status, term, leads: false, stands: false, commit_index };

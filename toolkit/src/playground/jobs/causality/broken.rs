@@ -8,7 +8,9 @@ use super::happening::{Detail, Why};
 use super::replay::{Answered, CausalReplay, Refused, Vote};
 use crate::check::{Evidence, Property, Violation};
 use crate::cluster::{Operation, RequestId, Server, what};
-use crate::raft::{Index, Log, Node, NodeId, Payload, Role, Rule, Term};
+use crate::playground::projection::program::log_in;
+use crate::playground::view::EntryText;
+use crate::raft::{Entry, Index, Log, Node, NodeId, Payload, Role, Rule, Term};
 use crate::recording::Instant;
 
 /// A property that broke.
@@ -100,6 +102,10 @@ impl CausalReplay {
             }
             Evidence::TransferGoesOn { leader, to, .. } => self.hands_over(leader, to),
             Evidence::LeftBehind { node, leader, .. } => self.behind(node, leader),
+            Evidence::Failed { node, .. } => {
+                let failed = self.servers.get(&node).and_then(|notes| notes.stopped.as_ref());
+                vec![contrary(format!("the program of {node} fails"), failed)]
+            }
             evidence => self.clients_contradiction(evidence),
         };
         let mut facts: Vec<Contrary> = facts.into_iter().flatten().collect();
@@ -208,12 +214,17 @@ impl CausalReplay {
 
     /// Two servers with the same entry at `index`, and different ones at an earlier index.
     fn mismatch(&self, node: NodeId, index: Index, term: Term) -> Vec<Option<Contrary>> {
-        let Some(own) = self.log(node) else { return Vec::new() };
         let differs = |other: NodeId| {
-            let log = self.log(other).filter(|log| log.term_at(index) == Some(term))?;
-            let first = own.first_index().max(log.first_index());
-            let places = (first.get()..=index.get()).filter_map(Index::new);
-            places.into_iter().find(|place| own.get(*place) != log.get(*place))
+            let last = self
+                .entry(other, index)
+                .map(|entry| entry.term)
+                .or_else(|| self.log(other)?.term_at(index));
+            last.filter(|last| *last == term)?;
+            let first =
+                [node, other].into_iter().filter_map(|id| self.log(id)).map(Log::first_index).max();
+            let mut places =
+                (first.unwrap_or(Index::FIRST).get()..=index.get()).filter_map(Index::new);
+            places.find(|place| self.entry(node, *place) != self.entry(other, *place))
         };
         let others = self.servers.keys().copied().filter(|other| *other != node);
         let Some((other, place)) =
@@ -380,7 +391,9 @@ impl CausalReplay {
     /// The last entry of a server's log, and what brought it there.
     fn log_ends(&self, node: NodeId) -> Option<Contrary> {
         let notes = self.servers.get(&node)?;
-        let Some(last) = self.log(node)?.last_index() else {
+        let last =
+            self.log(node).map_or(notes.entries.keys().next_back().copied(), Log::last_index);
+        let Some(last) = last else {
             return contrary(format!("the log of {node} is empty"), Some(&notes.role));
         };
         let title = format!("the log of {node} ends with entry {last}{}", self.which(node, last));
@@ -408,15 +421,29 @@ impl CausalReplay {
         vec![before.map(told), Some(told(answered))]
     }
 
+    /// An entry of a node of either kind.
+    fn entry(&self, node: NodeId, index: Index) -> Option<&Entry> {
+        match self.run.cluster().server(node)?.shown() {
+            Some(shown) => shown.log.get(usize::try_from(index.get() - 1).ok()?),
+            None => self.log(node)?.get(index),
+        }
+    }
+
+    /// The log of a node that runs Kvorum's own Raft.
     fn log(&self, node: NodeId) -> Option<&Log> {
-        let server = self.run.cluster().server(node)?;
+        let server = self.run.cluster().server(node).filter(|server| server.program().is_none())?;
         Some(server.node().map_or(&server.disk().durable().log, |node| node.log()))
     }
 
     /// The entry in words: `set b two` of term 2.
     fn entry_words(&self, node: NodeId, index: Index) -> Option<String> {
-        let entry = self.log(node)?.get(index)?;
-        Some(format!("`{}` of term {}", what(&entry.payload), entry.term))
+        let entry = self.entry(node, index)?;
+        let own = self.run.cluster().server(node)?.memory().and_then(log_in);
+        let words = match own.and_then(|log| log.get(usize::try_from(index.get() - 1).ok()?)) {
+            Some(own) => EntryText::Program(own.clone()).to_string(),
+            None => what(&entry.payload),
+        };
+        Some(format!("`{words}` of term {}", entry.term))
     }
 }
 

@@ -55,9 +55,9 @@ impl CausalReplay {
                 self.past.ended(Answered { id, operation, answer, began, why: Rc::clone(&why) });
                 why
             }
-            What::SwitchedOff(_) | What::Became { .. } | What::Failed(..) => {
-                self.tell_of(event, fact, event.causes())
-            }
+            What::SwitchedOff(_) => self.tell_of(event, fact, event.causes()),
+            // They are added with their steps.
+            What::Shifted(..) | What::Failed(..) => return,
             What::Said { .. } | What::Lost { .. } | What::Request { .. } | What::Blocked(_) => {
                 return;
             }

@@ -40,7 +40,7 @@ impl CausalReplay {
             | Fault::Ended { .. } => {
                 notes.stopped = Some(Rc::clone(&why));
             }
-            Fault::Restarted { .. } | Fault::Relaunched { .. } => notes.boot(server, &why),
+            Fault::Restarted { .. } => notes.boot(server, &why),
             Fault::Resumed(_) => notes.stopped = None,
             _ => {}
         }
@@ -53,7 +53,7 @@ impl CausalReplay {
         let Trigger::Fsync(id) = trigger else { return };
         let Some(server) = self.run.cluster().server(*id) else { return };
         let Some(notes) = self.servers.get_mut(id) else { return };
-        if !notes.look_at_disk(server) {
+        if server.program().is_some() || !notes.look_at_disk(server) {
             return;
         }
         let (term, vote) = (notes.disk.term.0, notes.disk.vote.as_ref().map(|(vote, _)| *vote));

@@ -1,7 +1,7 @@
 //! An event of the causal graph, and the slice of the graph that leads to it.
 
 use std::cell::OnceCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
 use std::rc::Rc;
 
@@ -27,6 +27,20 @@ pub(crate) struct Happening {
     pub(crate) kind: CauseKind,
     pub(crate) causes: Vec<Why>,
 }
+
+/// Programs can answer each other forever, and a recursion along such a chain would overflow the stack.
+impl Drop for Happening {
+    fn drop(&mut self) {
+        while let Some(cause) = self.causes.pop() {
+            if let Some(mut cause) = Rc::into_inner(cause) {
+                self.causes.append(&mut cause.causes);
+            }
+        }
+    }
+}
+
+/// The most steps of programs whose causes an answer follows: the nearest ones.
+const MOST_STEPS: usize = 40;
 
 /// The most causal events of one event or action of the cluster.
 const NUMBERED: u32 = 24;
@@ -133,6 +147,12 @@ pub(crate) enum Detail {
         by: NodeId,
         operation: Operation,
     },
+    /// A step of a program, with its sentence.
+    Step {
+        node: NodeId,
+        is_timer: bool,
+        words: String,
+    },
     Broken(Violation),
     Earlier(Earlier),
 }
@@ -147,6 +167,10 @@ impl Detail {
                 | Note::StoodForElection { .. }
                 | Note::SteppedDown { .. },
             )) if uncaused => CauseKind::Timer,
+            Self::Step { is_timer: true, .. } => CauseKind::Timer,
+            Self::Step { .. } | Self::Told(What::Shifted(..) | What::Failed(..)) => {
+                CauseKind::Server
+            }
             Self::Founded(_) | Self::Earlier(_) => CauseKind::Beginning,
             Self::Told(What::Server(_, Note::Persisted { .. })) | Self::Kept { .. } => {
                 CauseKind::Disk
@@ -173,6 +197,7 @@ impl Detail {
         match self {
             Self::Told(what) => what.node(),
             Self::TookTerm { node, .. }
+            | Self::Step { node, .. }
             | Self::Kept { node, .. }
             | Self::Executed { node, .. }
             | Self::Skipped { node, .. } => Some(*node),
@@ -195,7 +220,8 @@ impl fmt::Display for Detail {
                 write!(f, "The cluster begins with {nodes}, all followers in term 0.")
             }
             Self::Told(what) => what.fmt(f),
-            Self::Did(action) => write!(f, "The action `{action}` takes effect."),
+            Self::Did(action) => write!(f, "The action `{}` takes effect.", action.label()),
+            Self::Step { words, .. } => f.write_str(words),
             Self::TookTerm { node, term, from } => {
                 write!(f, "{node} moves to term {term}, which it learns from {from} (§5.1).")
             }
@@ -254,11 +280,18 @@ fn found(why: &Why) -> &Why {
 /// order of time. An event that several replays have found is there several times.
 fn all_causes(end: &Why) -> Vec<(u64, String, Why)> {
     let (mut seen, mut all) = (BTreeSet::new(), Vec::new());
-    let mut open = vec![Rc::clone(found(end))];
-    while let Some(next) = open.pop() {
+    let (mut open, mut steps) = (VecDeque::from([Rc::clone(found(end))]), 0);
+    while let Some(next) = open.pop_front() {
         if seen.insert(Rc::as_ptr(&next)) {
-            open.extend(next.causes.iter().map(found).cloned());
-            all.push((next.number, next.detail.to_string(), next));
+            let mut text = next.detail.to_string();
+            let is_step = matches!(next.detail, Detail::Step { .. });
+            steps += usize::from(is_step);
+            if is_step && steps > MOST_STEPS && !next.causes.is_empty() {
+                text += " Earlier causes are left out.";
+            } else {
+                open.extend(next.causes.iter().map(found).cloned());
+            }
+            all.push((next.number, text, next));
         }
     }
     all.sort_by(|one, other| (one.0, &one.1).cmp(&(other.0, &other.1)));

@@ -22,6 +22,8 @@ pub(crate) struct SentMessage {
     pub(crate) commit: Option<Why>,
     /// The keys in the snapshot that the message carries.
     pub(crate) keys: Option<Rc<Keys>>,
+    /// The line of the program that sent it.
+    pub(crate) line: Option<u32>,
 }
 
 impl CausalReplay {
@@ -35,22 +37,27 @@ impl CausalReplay {
         let is_new = |flight: &&Flight| flight.id.0 > sent;
         let mut fresh: Vec<Flight> = network.flights().filter(is_new).cloned().collect();
         fresh.sort_unstable_by_key(|flight| flight.id);
-        for Flight { id, to, body, .. } in fresh {
+        for Flight { id, from, to, body, .. } in fresh {
             let sent_message = match copied.and_then(|copied| self.sent_messages.get(&copied)) {
                 Some(original) => original.clone(),
-                None => self.sent_message(event, to, body),
+                None => self.sent_message(event, (from, to), body),
             };
             self.sent_messages.insert(id, sent_message);
         }
     }
 
     /// The causes of a message that was just sent.
-    fn sent_message(&mut self, event: &Event, to: Endpoint, body: Body) -> SentMessage {
+    fn sent_message(
+        &mut self,
+        event: &Event,
+        (from, to): (Endpoint, Endpoint),
+        body: Body,
+    ) -> SentMessage {
         match body {
             Body::Raft(envelope) => self.server_message(event, envelope),
-            // What a program was told in this event.
-            Body::Program(_) => {
-                SentMessage { main: event.causes().into_iter().next(), ..SentMessage::default() }
+            Body::Program(message) => {
+                let sent = || self.servers.get(&from.node()?)?.program.sent(to.node()?, &message);
+                sent().unwrap_or_default()
             }
             Body::Request(request) => {
                 let what = (request.id, request.client, request.attempt);
@@ -58,7 +65,7 @@ impl CausalReplay {
                 SentMessage { main, ..SentMessage::default() }
             }
             Body::Answer(answer) => {
-                let main = self.answer_sent(event, answer);
+                let main = self.answer_sent(event, from, answer);
                 SentMessage { main, ..SentMessage::default() }
             }
         }
@@ -125,10 +132,16 @@ impl CausalReplay {
         Some(self.tell(Detail::Sent { by, to, first, last }, causes, false))
     }
 
-    fn answer_sent(&mut self, event: &Event, answer: ClientAnswer) -> Option<Why> {
+    fn answer_sent(&mut self, event: &Event, from: Endpoint, answer: ClientAnswer) -> Option<Why> {
         let ClientAnswer { id, reply, .. } = answer;
         let Reply::Done(answer) = reply else { return event.causes().into_iter().next() };
         let (operation, ..) = self.asked.get(&id)?.clone();
+        if let Some(by) = from.node()
+            && let Some(notes) = self.servers.get_mut(&by)
+            && let Some(causes) = notes.program.replies.remove(&id)
+        {
+            return Some(self.tell(Detail::Answers { by, operation, answer }, causes, false));
+        }
         let by = match (&event.trigger, &event.last) {
             (Trigger::Mail { to: Endpoint::Node(by), .. }, _) | (Trigger::Fsync(by), _) => *by,
             (_, last) => last.as_ref().and_then(|why| why.detail.node())?,

@@ -76,6 +76,7 @@ impl SentMessage {
             entries: entries.iter().map(|entry| EntryNote::earlier(entry, earlier)).collect(),
             commit: some(),
             keys: None,
+            line: None,
         }
     }
 }

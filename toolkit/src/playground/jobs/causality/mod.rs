@@ -5,7 +5,7 @@
 //! pieces (`replay.rs`), each from a keyframe (`midway.rs`), and records the cause of everything that a server knows
 //! (`notes.rs`), from the cluster's facts (`facts.rs`) and from the causes of messages (`messages.rs`). The answer is
 //! what can be reached from one event (`happening.rs`). `broken.rs` finds the facts that contradict each other
-//! according to a judge.
+//! according to a judge, and `programs.rs` follows the steps of programs.
 //!
 //! Causes are what the protocol counts: a leadership is caused by the votes counted, a commit by
 //! the copies counted. That something did *not* happen (a message was lost, a server was down) is
@@ -18,6 +18,7 @@ mod happening;
 mod messages;
 mod midway;
 mod notes;
+mod programs;
 mod replay;
 mod settled;
 mod stretch;
@@ -227,16 +228,18 @@ impl CausalReplay {
         let gone = || format!("There is no {id} at this instant.");
         let notes = self.servers.get(&id).ok_or_else(gone)?;
         let server = self.run.cluster().server(id).ok_or_else(gone)?;
+        if let Some(refusal) = programs::refusal(server, question) {
+            return Err(refusal);
+        }
+        let is_down = server.status() == Status::Down;
         let found = match question {
-            Question::Term(_) if server.node().is_none() => Some(&notes.disk.term.1),
+            Question::Term(_) if is_down => Some(&notes.disk.term.1),
             Question::Term(_) => Some(&notes.term.1),
-            Question::Vote(_) if server.node().is_none() => {
-                notes.disk.vote.as_ref().map(|(_, why)| why)
-            }
+            Question::Vote(_) if is_down => notes.disk.vote.as_ref().map(|(_, why)| why),
             Question::Vote(_) => notes.vote.as_ref().map(|(_, why)| why),
             Question::Role(_) => Some(notes.stopped.as_ref().unwrap_or(&notes.role)),
             Question::Commit(_) => {
-                let index = server.node().and_then(Node::commit_index);
+                let index = server.known_committed().filter(|_| !is_down);
                 index.and_then(|index| notes.commit_of(index))
             }
             Question::Entry(_, index) => Index::new(*index).and_then(|index| notes.entry(index)),
@@ -244,6 +247,7 @@ impl CausalReplay {
                 let key = Key::new(key.as_str()).ok();
                 key.and_then(|key| notes.keys.get(&key)).map(|note| &note.why)
             }
+            Question::Field(_, name) => notes.program.fields.get(name.as_str()),
             Question::Broken(_) => None,
         };
         // What was in a log or a store only before this replay is not known.
@@ -255,6 +259,9 @@ impl CausalReplay {
             Question::Vote(_) => format!("{id} has not voted in term {}.", notes.term.0),
             Question::Commit(_) => format!("{id} knows of no committed entry."),
             Question::Entry(_, index) => format!("{id} has no entry {index} in its log."),
+            Question::Key(_, key) if server.program().is_some() => {
+                format!("{id} has not had the key {key} since it started.")
+            }
             Question::Key(_, key) => {
                 format!("{id} has executed no entry that changes {key} since it started.")
             }

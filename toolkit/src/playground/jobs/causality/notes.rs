@@ -7,6 +7,7 @@ use std::rc::Rc;
 
 use crate::cluster::Server;
 use crate::playground::jobs::causality::happening::Why;
+use crate::playground::jobs::causality::programs::ProgramNotes;
 use crate::raft::{Entry, Index, NodeId, Payload, Term};
 use crate::store::{Command, Key, Request, Value};
 
@@ -91,6 +92,7 @@ pub(crate) struct Notes {
     pub(crate) disk: DiskNotes,
     /// The first index whose entries have changed since the last look at its disk.
     pub(super) dirty_from: Option<Index>,
+    pub(super) program: ProgramNotes,
 }
 
 impl Notes {
@@ -121,6 +123,7 @@ impl Notes {
             stopped: None,
             disk: DiskNotes { term, vote: None, entries: BTreeMap::new() },
             dirty_from: None,
+            program: ProgramNotes::default(),
         }
     }
 

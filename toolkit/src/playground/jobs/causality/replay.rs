@@ -13,6 +13,7 @@ use crate::cluster::{
     Action, Answer, Body, CallEvent, Cluster, Endpoint, Flight, Handling, MessageId, Operation,
     RequestId, Server, ServerEvent, Status, Touched, Upcoming, What, Which,
 };
+use crate::playground::history::playback::WORK_OF_PROGRAMS;
 use crate::playground::jobs::causality::broken::Broken;
 use crate::playground::jobs::causality::happening::{Detail, Happening, Why, number};
 use crate::playground::jobs::causality::messages::SentMessage;
@@ -195,7 +196,7 @@ impl CausalReplay {
             if !self.go_on(recording, to) {
                 return true;
             }
-            steps += 1;
+            steps += 1 + WORK_OF_PROGRAMS * self.run.cluster().program_steps().len() as u64;
         }
         false
     }
@@ -303,6 +304,7 @@ impl CausalReplay {
         for fact in facts {
             self.take_in(event, fact);
         }
+        self.look_at_programs(event);
         let touched: Vec<NodeId> = match touched {
             Touched::Nobody => Vec::new(),
             Touched::Server(node) => vec![node],

@@ -12,11 +12,12 @@ use crate::recording::RunPosition;
 use crate::script::Question;
 use crate::store::Key;
 
-/// Whether an answer needs the branch from its beginning: with a rule off, or after a broken
+/// Whether an answer needs the branch from its beginning: with a rule off, with a program, or after a broken
 /// property, anything may be a cause.
 pub(crate) fn needs_all(history: &BranchHistory, until: RunPosition, is_broken: bool) -> bool {
     let mut done = history.recording.actions.iter().take(until.done);
-    is_broken || done.any(|timed| matches!(timed.action, Action::Rule { .. }))
+    is_broken
+        || done.any(|timed| matches!(timed.action, Action::Rule { .. } | Action::Program { .. }))
 }
 
 /// The earliest known position as of which a question has the same answer as at `until`, where the

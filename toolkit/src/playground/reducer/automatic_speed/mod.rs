@@ -148,10 +148,7 @@ fn attention(cluster: &Cluster) -> Attention {
 fn is_followed(flight: &Flight, cluster: &Cluster, is_busy: bool) -> bool {
     let envelope = match &flight.body {
         Body::Raft(envelope) => envelope,
-        Body::Program(_) => {
-            let is_calm = matches!(Shape::of(&flight.body), Shape::Heartbeat | Shape::AppendOk);
-            return !is_busy && !is_calm;
-        }
+        Body::Program(_) => return is_followed_of_program(flight, cluster, is_busy),
         Body::Request(_) | Body::Answer(_) => {
             return [flight.from, flight.to].iter().any(is_by_hand);
         }
@@ -167,6 +164,20 @@ fn is_followed(flight: &Flight, cluster: &Cluster, is_busy: bool) -> bool {
         Message::AppendEntriesResponse { result, .. } => {
             !is_busy && is_news(result, envelope.from, envelope.to, cluster)
         }
+    }
+}
+
+/// The same for the message of a program. Acknowledgments and messages with unknown names may be heartbeats, so they are followed only
+/// while the user waits for an answer.
+#[inline(never)]
+fn is_followed_of_program(flight: &Flight, cluster: &Cluster, is_busy: bool) -> bool {
+    match Shape::of(&flight.body) {
+        Shape::VoteRequest | Shape::VoteGranted | Shape::VoteRefused | Shape::Handover => true,
+        Shape::Heartbeat => false,
+        Shape::AppendOk | Shape::Message => {
+            !is_busy && cluster.request_traces().any(|request| request.client.is_by_hand())
+        }
+        _ => !is_busy,
     }
 }
 

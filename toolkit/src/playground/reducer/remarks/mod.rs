@@ -3,7 +3,7 @@
 
 use crate::cluster::{Body, Flight, Upcoming};
 use crate::counts::grouped;
-use crate::playground::view::Remark;
+use crate::playground::view::{Remark, type_of};
 use crate::playground::{Playground, Problem};
 use crate::raft::Message;
 
@@ -50,7 +50,7 @@ impl Playground {
     pub(in crate::playground) fn say_undone(&mut self, action: usize, from: usize) {
         let branch = &self.shown.run.branches[from];
         let undone = branch.history.recording.actions.get(action);
-        let what = undone.map_or(String::new(), |timed| format!("`{}` is ", timed.action));
+        let what = undone.map_or(String::new(), |timed| format!("`{}` is ", timed.action.label()));
         let text = format!("{what}undone. Branch {} keeps it.", branch.name);
         self.say(text, Some(from));
     }
@@ -100,8 +100,8 @@ fn what_comes(upcoming: &Upcoming<'_>) -> String {
     }
 }
 
-fn mail(flight: &Flight) -> &'static str {
-    match &flight.body {
+fn mail(flight: &Flight) -> String {
+    let words = match &flight.body {
         Body::Raft(envelope) => match &envelope.message {
             Message::AppendEntries { entries, .. } if entries.is_empty() => "A heartbeat",
             Message::AppendEntries { .. } => "An AppendEntries",
@@ -114,10 +114,14 @@ fn mail(flight: &Flight) -> &'static str {
             Message::InstallSnapshotResponse { .. } => "An answer to a part of a snapshot",
             Message::TimeoutNow => "A TimeoutNow",
         },
-        Body::Program(_) => "A message",
+        Body::Program(message) => match type_of(message) {
+            Some(name) => return format!("The message `{name}`"),
+            None => "A message",
+        },
         Body::Request(_) => "A request",
         Body::Answer(_) => "An answer",
-    }
+    };
+    words.to_string()
 }
 
 #[cfg(test)]

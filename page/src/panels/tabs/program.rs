@@ -1,0 +1,73 @@
+//! The inspector's tables for a node that runs a program: its memory, its saved data and its timers.
+
+use std::sync::Arc;
+
+use kvorum::counts::counted;
+use kvorum::format::clock::clock_text;
+use kvorum::playground::view::{NodeView, ProgramView, excerpt, fields};
+use kvorum::playground::{Question, Time};
+use kvorum::program::Plain;
+use yew::prelude::{Html, html};
+
+use crate::panels::tabs::reason::why;
+use crate::state::session::Session;
+
+/// The most rows of a table.
+const ROWS: usize = 100;
+
+/// The most characters of a name, and of a value.
+const NAME: usize = 40;
+const VALUE: usize = 300;
+
+pub(super) fn tables(session: &Session, node: &NodeView, program: &ProgramView) -> Html {
+    let id = node.id;
+    // The inspector shows the parts of Raft's state in their usual places.
+    let memory =
+        node.memory.iter().flat_map(fields).filter(|(name, _)| !program.parts.covers(name));
+    let memory = memory.map(|(name, data)| {
+        let ask = why(
+            session,
+            Question::Field(id.0, name.to_string()),
+            &format!("{} on {id}", excerpt(name, NAME)),
+        );
+        row(name, html! { <>{ value(data) }{ ask }</> })
+    });
+    let saved: Vec<(&str, &Plain)> = match &program.saved {
+        Some(data) if fields(data).is_empty() => vec![("data", data)],
+        saved => saved.iter().flat_map(fields).map(|(name, data)| (&**name, data)).collect(),
+    };
+    let timer = |(name, at): &(Arc<str>, Time)| {
+        row(name, html! { { format!("runs out at {}", clock_text(*at)) } })
+    };
+    html! {
+        <>
+            if node.memory.is_some() {
+                { table("Memory", "no other fields", &mut { memory }) }
+                { table("Timers", "none is set", &mut program.timers.iter().map(timer)) }
+            }
+            { table("Saved on disk", "nothing", &mut saved.iter().map(|(name, data)| row(name, value(data)))) }
+        </>
+    }
+}
+
+fn table(name: &'static str, none: &'static str, rows: &mut dyn Iterator<Item = Html>) -> Html {
+    let first: Vec<Html> = rows.take(ROWS).collect();
+    html! {
+        <table class="program-data">
+            <caption>{ name }{ rows.next().map(|_| format!(": the first {ROWS}")) }</caption>
+            <tbody>
+                if first.is_empty() { <tr><td>{ none }</td></tr> } else { { for first } }
+            </tbody>
+        </table>
+    }
+}
+
+fn row(name: &str, value: Html) -> Html {
+    html! { <tr><th scope="row"><code>{ excerpt(&name, NAME) }</code></th><td>{ value }</td></tr> }
+}
+
+fn value(data: &Plain) -> Html {
+    let text = excerpt(data, VALUE);
+    let cut = data.as_list().filter(|_| text.ends_with('…'));
+    html! { <><code>{ text }</code>{ cut.map(|items| html! { <small>{ counted(items.len() as u64, "element", "elements") }</small> }) }</> }
+}

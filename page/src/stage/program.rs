@@ -1,0 +1,27 @@
+//! The parts of a card that only a node with a program has.
+
+use kvorum::format::sentences::sentence;
+use kvorum::playground::view::{NodeView, ProgramView};
+use yew::prelude::{Html, html};
+
+use crate::widgets::text::marked_text::text_with_marks;
+
+/// Why the program has failed, or else its fields; and its mark in a mixed cluster.
+#[inline(never)]
+pub(super) fn parts(node: &NodeView, program: &ProgramView) -> Html {
+    let field = |(name, value): &(String, String)| {
+        html! { <div title={format!("{name}: {value}")}><dt>{ name }</dt><dd>{ value }</dd></div> }
+    };
+    html! {
+        <>
+            if let Some(failure) = node.failure.as_deref().map(sentence) {
+                <p class="card-failure" title={failure.clone()}>{ text_with_marks(&failure, &[]) }</p>
+            } else if !program.card.is_empty() {
+                <dl class="card-fields">{ for program.card.iter().map(field) }</dl>
+            }
+            if program.is_mixed {
+                <span class="card-program" role="img" aria-label="Runs a program" title="Runs a program; the nodes without this mark run Kvorum's own Raft">{ "JS" }</span>
+            }
+        </>
+    }
+}

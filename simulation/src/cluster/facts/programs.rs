@@ -1,0 +1,131 @@
+//! The facts about nodes that run a program. Kvorum sees only their memories, so a fact says what changed and never why.
+
+use std::fmt;
+
+use super::super::{Action, Hop, ProgramStep, Shown, Stance};
+use super::fact::{Fault, Topic, What};
+use crate::counts::counted;
+use crate::raft::{NodeId, Term, count};
+
+/// A change of the fields that have the paper's names. The term is 0 for a program without terms.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Shift {
+    Became { stance: Stance, term: Term },
+    Voted { candidate: NodeId, term: Term },
+    Deleted { first: u64, last: u64 },
+    Appended { first: u64, last: u64, leads: bool },
+    Committed { last: u64, leads: bool },
+}
+
+impl ProgramStep {
+    /// The changes that the step made. The state that a node reads from its disk at a start is no change.
+    #[inline(never)]
+    pub fn shifts(&self) -> Vec<Shift> {
+        let Self { before, after, .. } = self;
+        let (term, leads) = (after.current_term.unwrap_or_default(), after.is_leader());
+        let became = after.stance.map(|stance| Shift::Became { stance, term });
+        let follows = after.stance == Some(Stance::Follower);
+        if self.memory.is_none() {
+            return became.filter(|_| !follows).into_iter().collect();
+        }
+        let is_new_term = after.current_term != before.current_term;
+        let vote = after.voted_for.filter(|_| is_new_term || after.voted_for != before.voted_for);
+        let first = same_entries(before, after) + 1;
+        let (had, has) = (before.log.len() as u64, after.log.len() as u64);
+        let last = count(after.commit_index);
+        let shifts = [
+            became.filter(|_| after.stance != before.stance || (is_new_term && !follows)),
+            vote.map(|candidate| Shift::Voted { candidate, term }),
+            (first <= had).then_some(Shift::Deleted { first, last: had }),
+            (first <= has).then_some(Shift::Appended { first, last: has, leads }),
+            (after.commit_index > before.commit_index).then_some(Shift::Committed { last, leads }),
+        ];
+        shifts.into_iter().flatten().collect()
+    }
+}
+
+/// The number of entries with which both logs begin.
+fn same_entries(one: &Shown, other: &Shown) -> u64 {
+    let (one, other) = (&one.log[..], &other.log[..]);
+    if std::ptr::eq(one, other) {
+        return one.len() as u64;
+    }
+    one.iter().zip(other).take_while(|(one, other)| one == other).count() as u64
+}
+
+impl Shift {
+    pub(super) fn topic(self) -> Topic {
+        match self {
+            Self::Became { .. } | Self::Voted { .. } => Topic::Election,
+            Self::Deleted { .. } | Self::Appended { .. } => Topic::Replication,
+            Self::Committed { .. } => Topic::Commit,
+        }
+    }
+
+    pub(super) fn is_detail(self, node: NodeId) -> bool {
+        match self {
+            Self::Voted { candidate, .. } => candidate == node,
+            Self::Committed { leads, .. } => !leads,
+            _ => false,
+        }
+    }
+
+    /// Writes its sentence.
+    #[inline(never)]
+    pub(super) fn write(self, f: &mut fmt::Formatter<'_>, node: NodeId) -> fmt::Result {
+        let with = |word: &str, term: Term| match term.0 {
+            0 => String::new(),
+            _ => format!(" {word} term {term}"),
+        };
+        let entries = |first: u64, last: u64| match first == last {
+            true => format!("entry {first}"),
+            false => format!("entries {first} to {last}"),
+        };
+        let words = match self {
+            Self::Became { stance: Stance::Leader, term } => {
+                format!("becomes leader{}", with("of", term))
+            }
+            Self::Became { stance: Stance::Candidate, term } => {
+                format!("starts an election{}", with("for", term))
+            }
+            Self::Became { term, .. } => format!("becomes a follower{}", with("in", term)),
+            Self::Voted { candidate, term } if candidate == node => {
+                format!("votes for itself{}", with("in", term))
+            }
+            Self::Voted { candidate, term } => format!("votes for {candidate}{}", with("in", term)),
+            Self::Deleted { first, last } => format!("deletes its {}", entries(first, last)),
+            Self::Appended { first, last, .. } => {
+                format!("appends {} to its log", entries(first, last))
+            }
+            Self::Committed { last, .. } => format!("considers entry {last} committed"),
+        };
+        write!(f, "{node} {words}.")
+    }
+}
+
+impl What {
+    /// The sentence for a cluster with programs, which may have no leaders, terms or logs; `None` if the usual one is true there.
+    #[inline(never)]
+    pub fn in_general_words(&self) -> Option<String> {
+        Some(match self {
+            Self::Request { hop: Hop::Redirected { by, leader }, .. } => match leader {
+                Some(to) => format!("{by} redirects the client to {to}."),
+                None => format!("{by} tells the client to ask another node."),
+            },
+            Self::Fault(Fault::Wiped(node)) => {
+                format!("The disk of {node} is wiped: everything that it had saved is lost.")
+            }
+            _ => return None,
+        })
+    }
+}
+
+impl Action {
+    /// Its text for labels and sentences: the command, but only the length of a program, as in `program n1 (234 lines)`.
+    pub fn label(&self) -> String {
+        let Self::Program { nodes, source } = self else { return self.to_string() };
+        let nodes: String = nodes.iter().map(|node| format!(" {node}")).collect();
+        let lines = counted(source.text().lines().count() as u64, "line", "lines");
+        format!("program{nodes} ({lines})")
+    }
+}

@@ -1,0 +1,60 @@
+//! What viewers see of a program besides its memory: its timers and its saved data. No run depends on it.
+
+use std::sync::Arc;
+
+use super::{Hosted, ProgramStep, Server, on_disk};
+use crate::program::{Does, Event, Plain};
+use crate::time::Time;
+
+/// The name of the timer that a card shows as a ring.
+const ELECTION: &str = "election";
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Watch {
+    /// When the election timer was set, by the machine's own clock.
+    election_set: Time,
+    /// The data that was saved last, so that not every frame has to decode the disk.
+    saved: Option<Plain>,
+}
+
+impl Watch {
+    pub(super) fn note(&mut self, step: &ProgramStep) {
+        if let Event::Start { saved } = &step.event {
+            self.saved.clone_from(saved);
+        }
+        for effect in &step.effects {
+            match &effect.does {
+                Does::SetTimer { name, .. } if **name == *ELECTION => {
+                    self.election_set = step.context.now
+                }
+                Does::Save(data) => self.saved = Some(data.clone()),
+                _ => {}
+            }
+        }
+    }
+}
+
+impl Hosted {
+    /// When its election timer was set and when it runs out, by the machine's own clock.
+    pub(in crate::cluster) fn election_timer(&self) -> Option<(Time, Time)> {
+        let (_, deadline) = self.timers.iter().find(|(name, _)| ***name == *ELECTION)?;
+        Some((self.watch.election_set, *deadline))
+    }
+}
+
+impl Server {
+    /// The data of its program that the disk has confirmed.
+    pub fn saved(&self) -> Option<Plain> {
+        self.program()?;
+        match &self.hosted {
+            Some(hosted) if hosted.saved == hosted.durable => hosted.watch.saved.clone(),
+            _ => on_disk(self),
+        }
+    }
+
+    /// The timers of its program, and when each runs out, in true time.
+    pub fn timers(&self) -> Vec<(Arc<str>, Time)> {
+        let timers = self.hosted.iter().flat_map(|hosted| hosted.timers.iter());
+        timers.map(|(name, at)| (Arc::clone(name), self.clock.true_time(*at))).collect()
+    }
+}

@@ -1,0 +1,338 @@
+//! The causes of what programs do.
+//!
+//! Each step is an event, caused by its message, its request, or the step that set its timer. Which fields a step has read is not known.
+//! But where a memory has the paper's names, the paper tells what counts: votes for a leadership, copies for a commit.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::rc::Rc;
+use std::sync::Arc;
+
+use super::happening::{Detail, Why};
+use super::messages::SentMessage;
+use super::notes::{EntryNote, KeyNote, Notes, first_covering};
+use super::replay::{CausalReplay, Event};
+use crate::cluster::{ProgramStep, RequestId, Server, Shift, Stance, What};
+use crate::playground::projection::program::{index_for, parts_of, store_in};
+use crate::playground::view::{LONG, Part, excerpt, fields, type_of};
+use crate::program::{self, Does, Plain, Wanted};
+use crate::raft::{Index, MessageKind, NodeId};
+use crate::script::Question;
+use crate::store::{Command, Key, Value};
+
+/// The maximum number of a node's latest messages, and of its answers, whose causes are kept while they may wait for its disk.
+const HELD: usize = 512;
+
+/// The additional notes on a node that runs a program.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ProgramNotes {
+    /// The step that last changed each field of the memory.
+    pub(super) fields: BTreeMap<Arc<str>, Why>,
+    /// The step that set each timer. A timer that sets itself again keeps its first cause.
+    timers: BTreeMap<Arc<str>, Why>,
+    sent: VecDeque<(NodeId, Plain, SentMessage)>,
+    /// The causes of its answers.
+    pub(super) replies: BTreeMap<RequestId, Vec<Why>>,
+}
+
+impl ProgramNotes {
+    /// The causes of a message that leaves the node now.
+    pub(super) fn sent(&self, to: NodeId, message: &Plain) -> Option<SentMessage> {
+        let equal = || self.sent.iter().rev().filter(|sent| sent.0 == to && sent.1 == *message);
+        let same = equal().find(|sent| std::ptr::eq(fields(&sent.1), fields(message)));
+        same.or_else(|| equal().next()).map(|sent| sent.2.clone())
+    }
+}
+
+impl CausalReplay {
+    /// Adds the steps that programs made in this event.
+    pub(super) fn look_at_programs(&mut self, event: &Event) {
+        let steps = self.run.cluster().program_steps().to_vec();
+        for step in &steps {
+            if let Some(mut notes) = self.servers.remove(&step.node()) {
+                self.take_step_in(event, step, &mut notes);
+                self.servers.insert(step.node(), notes);
+            }
+        }
+    }
+
+    fn take_step_in(&mut self, event: &Event, step: &ProgramStep, notes: &mut Notes) {
+        let node = step.node();
+        let memory =
+            self.run.cluster().server(node).and_then(Server::memory).cloned().unwrap_or_default();
+        let before = step.memory.clone().unwrap_or_default();
+        let changed =
+            fields(&memory).iter().filter(|(name, value)| before.get(name) != Some(value));
+        let changed: Vec<Arc<str>> = changed.map(|(name, _)| Arc::clone(name)).collect();
+        let is_timer = matches!(step.event, program::Event::Timer { .. });
+        let detail = Detail::Step { node, is_timer, words: words(event, step, &changed) };
+        let why = self.tell(detail, causes_of(event, step, notes), false);
+        if step.memory.is_none() {
+            notes.start_program(step, &why);
+        }
+        if let Some(failure) = &step.failed {
+            notes.stopped =
+                Some(self.tell_of(event, What::Failed(node, failure.clone()), vec![why]));
+            return;
+        }
+        notes.program.fields.extend(changed.into_iter().map(|name| (name, Rc::clone(&why))));
+        notes.count(step, (&before, &memory), &why);
+        let mut last = Rc::clone(&why);
+        for shift in step.shifts() {
+            last = self.take_shift_in(event, (step, &why), shift, notes).unwrap_or(last);
+        }
+        self.note_effects(step, notes, &last);
+        if before.get("store") != memory.get("store") {
+            notes.note_keys((&before, &memory), &last);
+        }
+    }
+
+    /// Adds a change that the step `by` has made.
+    fn take_shift_in(
+        &mut self,
+        event: &Event,
+        (step, by): (&ProgramStep, &Why),
+        shift: Shift,
+        notes: &mut Notes,
+    ) -> Option<Why> {
+        let (node, sent) = (step.node(), event.sent_message.as_ref());
+        let tell = |replay: &mut Self, mut causes: Vec<Why>| {
+            causes.push(Rc::clone(by));
+            replay.tell_of(event, What::Shifted(node, shift), causes)
+        };
+        match shift {
+            Shift::Became { stance, term } => {
+                let leads = stance == Stance::Leader;
+                let why = tell(self, if leads { notes.grants.clone() } else { Vec::new() });
+                notes.takes_role(&why, leads);
+                if leads {
+                    self.past.led(term, node, &why);
+                }
+                Some(why)
+            }
+            Shift::Voted { candidate, term } => {
+                // A second vote in a term: the first one, and a restart between them.
+                let first = self.past.other_vote(node, term, candidate).cloned();
+                let is_between =
+                    |why: &&Why| first.as_ref().is_some_and(|first| first.number < why.number);
+                let causes = notes.began.iter().filter(is_between).chain(&first).cloned().collect();
+                let why = tell(self, causes);
+                notes.vote = Some((candidate, Rc::clone(&why)));
+                self.past.voted(node, term, candidate, &why);
+                (candidate != node).then_some(why)
+            }
+            Shift::Deleted { first, .. } => {
+                notes.truncate(Index::new(first)?);
+                notes.truncated = Some(tell(self, Vec::new()));
+                notes.truncated.clone()
+            }
+            Shift::Appended { first, last, .. } => {
+                // The last entry that was sent is the last one that is appended.
+                let mut origins = sent.iter().flat_map(|sent| sent.entries.iter().rev());
+                for (index, entry) in (first..=last).rev().zip(step.after.log.iter().rev()) {
+                    let why = tell(
+                        self,
+                        origins.next().iter().map(|origin| Rc::clone(&origin.why)).collect(),
+                    );
+                    notes.add(
+                        Index::new(index)?,
+                        EntryNote { term: entry.term, why, command: None },
+                    );
+                }
+                notes.entry(Index::new(last)?).cloned()
+            }
+            Shift::Committed { last, .. } => {
+                let last = Index::new(last)?;
+                let copies = notes.acks.values().filter_map(|acks| first_covering(acks, last));
+                let told = sent.and_then(|sent| sent.commit.as_ref());
+                let why =
+                    tell(self, copies.chain(told).chain(notes.entry(last)).cloned().collect());
+                for (index, entry) in
+                    notes.entries.range(Index::after(step.before.commit_index)..=last)
+                {
+                    self.past.committed(*index, node, &why, Some(Rc::clone(&entry.why)));
+                }
+                notes.commits.insert(last, Rc::clone(&why));
+                notes.committed(last);
+                Some(why)
+            }
+        }
+    }
+
+    /// Keeps the causes of the step's timers, messages and answers.
+    fn note_effects(&self, step: &ProgramStep, notes: &mut Notes, why: &Why) {
+        for effect in &step.effects {
+            match &effect.does {
+                Does::SetTimer { name, .. } if !matches!(&step.event, program::Event::Timer { name: own } if own == name) =>
+                {
+                    notes.program.timers.insert(Arc::clone(name), Rc::clone(why));
+                }
+                Does::Send { to, message } => {
+                    let sent = SentMessage {
+                        line: Some(effect.line),
+                        ..notes.causes_of_message(message, why)
+                    };
+                    notes.program.sent.push_back((*to, message.clone(), sent));
+                    if notes.program.sent.len() > HELD {
+                        notes.program.sent.pop_front();
+                    }
+                }
+                Does::Reply { id, .. } => {
+                    let Some((operation, _, asked)) = self.asked.get(&RequestId(*id)) else {
+                        continue;
+                    };
+                    let read =
+                        operation.key().and_then(|key| notes.keys.get(key)).map(|key| &key.why);
+                    let causes = [why].into_iter().chain(asked).chain(read).cloned().collect();
+                    notes.program.replies.insert(RequestId(*id), causes);
+                    if notes.program.replies.len() > HELD {
+                        notes.program.replies.pop_first();
+                    }
+                }
+                _ => {}
+            }
+        }
+    }
+}
+
+fn causes_of(event: &Event, step: &ProgramStep, notes: &mut Notes) -> Vec<Why> {
+    match &step.event {
+        program::Event::Start { .. } => {
+            let started = event.last.clone().or_else(|| event.causes().pop());
+            notes.stopped.take().into_iter().chain(started).collect()
+        }
+        // An election starts because nothing has arrived, so the step that set its timer explains nothing.
+        program::Event::Timer { name } => {
+            let set = notes
+                .program
+                .timers
+                .get(name)
+                .filter(|_| step.after.stance != Some(Stance::Candidate));
+            set.cloned().into_iter().chain(notes.pushed.take()).collect()
+        }
+        _ => event.causes(),
+    }
+}
+
+/// The sentence of a step.
+fn words(event: &Event, step: &ProgramStep, changed: &[Arc<str>]) -> String {
+    let node = step.node();
+    let begin = match &step.event {
+        program::Event::Start { .. } => return format!("The program of {node} starts."),
+        program::Event::Timer { name } => {
+            format!("{node} handles its timer `{}`", excerpt(name, LONG))
+        }
+        program::Event::Receive { from, message } => {
+            let name = type_of(message).unwrap_or_else(|| excerpt(message, LONG));
+            let line = event.sent_message.as_ref().and_then(|sent| sent.line);
+            let line = line.map_or(String::new(), |line| format!(" (sent in line {line})"));
+            format!("{node} receives `{name}` from {from}{line}")
+        }
+        program::Event::Request { wanted: Wanted::Read(key), .. } => {
+            format!("{node} receives `get {key}`")
+        }
+        program::Event::Request { wanted: Wanted::Write(command), .. } => {
+            format!("{node} receives `{command}`")
+        }
+    };
+    match changed {
+        [] => format!("{begin}."),
+        _ => format!("{begin}, and changes `{}`.", excerpt(&changed.join(", "), LONG)),
+    }
+}
+
+impl Notes {
+    /// Registers a start: only the term, the vote and the entries that the program has restored keep their causes.
+    fn start_program(&mut self, step: &ProgramStep, why: &Why) {
+        let mut old = std::mem::replace(self, Self::new(why));
+        if !matches!(step.event, program::Event::Start { saved: Some(_) }) {
+            old = Self::new(why);
+        }
+        let shown = &step.after;
+        self.term.0 = shown.current_term.unwrap_or_default();
+        self.vote = shown.voted_for.map(|vote| (vote, Rc::clone(why)));
+        if old.term.0 == self.term.0 {
+            self.term = old.term;
+            self.vote =
+                old.vote.filter(|(vote, _)| Some(*vote) == shown.voted_for).or(self.vote.take());
+        }
+        for (index, entry) in (1..).filter_map(Index::new).zip(shown.log.iter()) {
+            let known = old.entries.remove(&index).filter(|known| known.term == entry.term);
+            self.add(
+                index,
+                known.unwrap_or(EntryNote { term: entry.term, why: Rc::clone(why), command: None }),
+            );
+        }
+        self.commits.extend(shown.commit_index.map(|index| (index, Rc::clone(why))));
+    }
+
+    /// Registers a new term, and a vote or a copy that the step has received.
+    fn count(&mut self, step: &ProgramStep, (before, after): (&Plain, &Plain), why: &Why) {
+        let term = step.after.current_term.unwrap_or_default();
+        if term != self.term.0 {
+            self.enters(term, why);
+        }
+        self.vote.take_if(|_| step.after.voted_for.is_none());
+        let Some((kind, from, message)) = step.received() else { return };
+        let is_granted = kind == MessageKind::RequestVoteResponse
+            && message.get("voteGranted") == Some(&Plain::Bool(true));
+        if is_granted && before != after {
+            self.grants.push(Rc::clone(why));
+        }
+        let [had, has] = [before, after].map(|memory| index_for(memory, "matchIndex", from));
+        if let Some(last) = has.filter(|_| has > had).and_then(Index::new) {
+            self.acks.entry(from).or_default().push((last, Rc::clone(why)));
+        }
+    }
+
+    /// Registers the keys whose values differ between two memories.
+    fn note_keys(&mut self, (before, after): (&Plain, &Plain), why: &Why) {
+        let [before, after] = [before, after].map(|memory| store_in(memory).unwrap_or_default());
+        let gone = before.iter().filter(|pair| after.binary_search(pair).is_err());
+        let gone = gone.filter_map(|(key, _)| Some(Command::Delete { key: Key::new(*key).ok()? }));
+        let new = after.iter().filter(|pair| before.binary_search(pair).is_err());
+        let new = new.filter_map(|(key, value)| {
+            Some(Command::Set { key: Key::new(*key).ok()?, value: Value::new(*value).ok()? })
+        });
+        for command in gone.chain(new) {
+            let key = command.key().clone();
+            Rc::make_mut(&mut self.keys)
+                .insert(key, KeyNote { why: Rc::clone(why), command: Rc::new(command) });
+        }
+    }
+
+    fn causes_of_message(&self, message: &Plain, why: &Why) -> SentMessage {
+        let index = |name| message.get(name).and_then(Plain::as_whole).and_then(Index::new);
+        let count = message.get("entries").and_then(Plain::as_list).map_or(0, <[Plain]>::len);
+        let entries = self.entries.range(Index::after(index("prevLogIndex"))..).take(count);
+        SentMessage {
+            main: Some(Rc::clone(why)),
+            term: Some(Rc::clone(&self.term.1)),
+            leads: self.leads.then(|| Rc::clone(&self.role)),
+            entries: entries.map(|(_, entry)| entry.clone()).collect(),
+            commit: index("leaderCommit").and_then(|index| self.commit_of(index)).cloned(),
+            ..SentMessage::default()
+        }
+    }
+}
+
+/// Why a question about a node with a program has no answer, if it asks for something that the node does not have.
+pub(super) fn refusal(server: &Server, question: &Question) -> Option<String> {
+    server.program()?;
+    let (node, part) = (
+        server.id(),
+        match question {
+            Question::Role(_) | Question::Broken(_) => return None,
+            Question::Field(..) => None,
+            Question::Term(_) => Some(Part::Term),
+            Question::Vote(_) => Some(Part::Vote),
+            Question::Commit(_) => Some(Part::Commit),
+            Question::Entry(..) => Some(Part::Log),
+            Question::Key(..) => Some(Part::Store),
+        },
+    );
+    if server.memory().is_none() {
+        return Some(format!("{node} is down, so its program has no memory."));
+    }
+    let missing = part.filter(|part| !parts_of(server).has(*part))?;
+    Some(format!("The program of {node} has no `{}`.", missing.field()))
+}

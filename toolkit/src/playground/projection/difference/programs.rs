@@ -1,0 +1,103 @@
+//! Differences between two states of which at least one is a program's.
+
+use super::{MOST, Row, State, list, name, store_row};
+use crate::playground::projection::program::log_in;
+use crate::playground::view::{EntryText, LONG, NodeView, Part, excerpt, fields};
+use crate::program::Plain;
+use crate::sorted::SortedSet;
+
+/// The maximum number of fields in one row.
+const MOST_FIELDS: usize = 12;
+
+pub(super) fn rows(one: State, other: State) -> Vec<Row> {
+    let views = [one.view, other.view];
+    let row = |what, part, words: fn(&NodeView) -> String| {
+        let [one, other] =
+            views.map(|view| if view.has(part) { words(view) } else { "none".to_string() });
+        (what, one, other)
+    };
+    let mut rows = vec![
+        ("state", one.view.status.to_string(), other.view.status.to_string()),
+        row("role", Part::Role, |view| {
+            view.role.map_or("none".to_string(), |role| role.to_string())
+        }),
+        row("term", Part::Term, |view| view.term.to_string()),
+        row("vote", Part::Vote, |view| name(view.voted_for)),
+        row("commit index", Part::Commit, |view| view.commit_index.to_string()),
+    ];
+    let [runs, other_runs] = views.map(|view| match (&view.program, &view.failure) {
+        (None, _) => "Kvorum's Raft".to_string(),
+        (_, None) => "a program".to_string(),
+        (_, Some(failure)) => format!("a program that failed: {failure}"),
+    });
+    rows.push(("runs", runs, other_runs));
+    let is_mixed = views.iter().any(|view| view.program.is_none());
+    if is_mixed {
+        // The entries of the two kinds have different forms.
+        rows.push(row("log", Part::Log, |view| match view.log.last() {
+            Some(last) => format!("ends at {} of term {}", last.index, last.term),
+            None => format!("ends at {}", view.log_len),
+        }));
+    }
+    rows.retain(|(_, one, other)| one != other);
+    rows.extend(store_row(one, other));
+    if !is_mixed {
+        rows.extend(log_row(views));
+        let is_other = |field: &str| !views.iter().any(|view| view.parts().covers(field));
+        rows.extend(data_row("memory", views.map(|view| view.memory.as_ref()), &is_other));
+        rows.extend(data_row("disk", views.map(saved), &|_| true));
+    }
+    rows
+}
+
+fn saved(view: &NodeView) -> Option<&Plain> {
+    view.program.as_ref()?.saved.as_ref()
+}
+
+/// The logs from the first index at which they differ.
+fn log_row(views: [&NodeView; 2]) -> Option<Row> {
+    let logs =
+        views.map(|view| view.memory.as_ref().or(saved(view)).and_then(log_in).unwrap_or_default());
+    let same = logs[0].iter().zip(logs[1]).take_while(|(one, other)| one == other).count();
+    let entry = |(place, entry): (usize, &Plain)| {
+        let term = entry.get("term").and_then(Plain::as_whole).unwrap_or_default();
+        format!("{} of term {term}: {}", place + 1, EntryText::Program(entry.clone()))
+    };
+    let [one, other] = logs.map(|log| match log.len() {
+        0 => "empty".to_string(),
+        last if last == same => format!("ends at {last}"),
+        last => list(log.iter().enumerate().skip(same).take(MOST).map(entry), (last - same) as u64),
+    });
+    (logs[0] != logs[1]).then_some(("log", one, other))
+}
+
+/// The wanted fields whose values differ, or the whole data if it has no fields.
+fn data_row(
+    what: &'static str,
+    data: [Option<&Plain>; 2],
+    is_wanted: &dyn Fn(&str) -> bool,
+) -> Option<Row> {
+    let all: SortedSet<&str> =
+        data.into_iter().flatten().flat_map(fields).map(|(name, _)| &**name).collect();
+    let differs = |name: &&str| {
+        let [one, other] = data.map(|data| data?.get(name));
+        is_wanted(name) && one != other
+    };
+    let names: Vec<&str> = all.iter().copied().filter(differs).collect();
+    let field = |data: &Plain, name: &str| match data.get(name) {
+        // Long lists often differ only after the part that is shown.
+        Some(value @ Plain::List(items)) => {
+            excerpt(&format_args!("{name}: ({}) {value}", items.len()), LONG)
+        }
+        Some(value) => excerpt(&format_args!("{name}: {value}"), LONG),
+        None => excerpt(&format_args!("without {name}"), LONG),
+    };
+    let [one, other] = data.map(|data| match data {
+        None => "nothing".to_string(),
+        Some(data) if fields(data).is_empty() => excerpt(data, LONG),
+        Some(data) => {
+            list(names.iter().take(MOST_FIELDS).map(|name| field(data, name)), names.len() as u64)
+        }
+    });
+    (!names.is_empty() || (all.is_empty() && data[0] != data[1])).then_some((what, one, other))
+}

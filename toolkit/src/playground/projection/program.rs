@@ -1,0 +1,274 @@
+//! Builds the views of nodes that run a program: the paper's parts where a memory has their names, and other fields as they are.
+
+use std::sync::Arc;
+
+use super::cluster::{LOG_TAIL, STORE_HEAD, short};
+use crate::check::Property;
+use crate::cluster::{Cluster, Server, Stance, Status};
+use crate::digest::Digester;
+use crate::playground::view::{
+    Committed, EntryText, EntryView, FollowerView, LONG, NodeView, Part, Parts, ProgramView,
+    ProgressStateView, RoleView, Safety, StoreHead, Summary, excerpt, fields,
+};
+use crate::program::Plain;
+use crate::raft::{NodeId, count};
+
+/// The most fields on a card.
+const ON_CARD: usize = 4;
+
+/// The keys of a store with their values, in the order of the keys.
+pub(crate) type Pairs<'a> = Vec<(&'a str, &'a str)>;
+
+/// Adds to the view of a machine the memory of its program or, while it is down, the data on its disk.
+#[inline(never)]
+pub(super) fn node_view(cluster: &Cluster, server: &Server, blank: NodeView) -> NodeView {
+    let saved = server.saved();
+    let on_disk = saved.as_ref().unwrap_or(&Plain::Null);
+    let state = server.memory().unwrap_or(on_disk);
+    let parts = parts_in(server, state);
+    let role = server.shown().map(|shown| match shown.stance {
+        Some(Stance::Leader) => RoleView::Leader,
+        Some(Stance::Candidate) => RoleView::Candidate,
+        Some(Stance::Follower) => RoleView::Follower,
+        None => RoleView::Running,
+    });
+    let is_mixed = cluster.servers().any(|server| server.program().is_none());
+    let (log, store) = (log_in(state).unwrap_or_default(), store_of(server));
+    let promises = |data| (number(data, "currentTerm"), node_in(data, "votedFor"));
+    let (card, timers) = (card(state, parts), server.timers());
+    NodeView {
+        role,
+        term: number(state, "currentTerm"),
+        voted_for: node_in(state, "votedFor"),
+        settled: promises(state) == promises(on_disk),
+        log: tail(log, log_in(on_disk).unwrap_or_default(), count(server.known_committed())),
+        log_len: log.len() as u64,
+        commit_index: number(state, "commitIndex"),
+        last_applied: number(state, "lastApplied"),
+        followers: if role == Some(RoleView::Leader) {
+            followers(cluster, server.id(), state)
+        } else {
+            Vec::new()
+        },
+        // The digests of Kvorum's own stores include client sessions, so the two kinds can't be compared.
+        digest: store.as_ref().filter(|_| !is_mixed).map(digest),
+        store: store.as_ref().map(head).unwrap_or_default(),
+        store_len: store.as_ref().map_or(0, Vec::len),
+        memory: server.memory().cloned(),
+        failure: server.failure().map(|failure| excerpt(failure, 4 * LONG)),
+        program: Some(ProgramView { parts, is_mixed, card, saved: saved.clone(), timers }),
+        ..blank
+    }
+}
+
+/// The parts that a node has.
+pub(crate) fn parts_of(server: &Server) -> Parts {
+    match (server.program(), server.memory()) {
+        (None, _) => Parts::ALL,
+        (_, Some(memory)) => parts_in(server, memory),
+        (_, None) => parts_in(server, &server.saved().unwrap_or_default()),
+    }
+}
+
+/// The parts that any node has.
+#[inline(never)]
+pub(crate) fn parts(cluster: &Cluster) -> Parts {
+    let all: Vec<Parts> = cluster.servers().map(parts_of).collect();
+    Parts::of(|part| all.iter().any(|parts| parts.has(part)))
+}
+
+fn parts_in(server: &Server, state: &Plain) -> Parts {
+    Parts::of(|part| match part {
+        Part::Role => server.shown().is_some_and(|shown| shown.stance.is_some()),
+        Part::Term | Part::Commit => state.get(part.field()).and_then(Plain::as_whole).is_some(),
+        Part::Vote => {
+            state.get(part.field()) == Some(&Plain::Null) || node_in(state, part.field()).is_some()
+        }
+        Part::Log => log_in(state).is_some(),
+        Part::Store => store_of(server).is_some(),
+    })
+}
+
+/// A whole number in an object; 0 if there is none.
+fn number(data: &Plain, name: &str) -> u64 {
+    data.get(name).and_then(Plain::as_whole).unwrap_or_default()
+}
+
+fn node_in(data: &Plain, name: &str) -> Option<NodeId> {
+    data.get(name)?.as_str()?.strip_prefix('n')?.parse().ok().map(NodeId)
+}
+
+/// The entries of `log`, from index 1 on; `None` if it is no list of entries with terms.
+pub(crate) fn log_in(data: &Plain) -> Option<&[Plain]> {
+    let entries = data.get("log")?.as_list()?;
+    match entries.split_first() {
+        Some((first, rest)) => {
+            Some(if first.get("term")?.as_whole()? == 0 { rest } else { entries })
+        }
+        None => Some(entries),
+    }
+}
+
+fn tail(log: &[Plain], on_disk: &[Plain], committed: u64) -> Vec<EntryView> {
+    let view = |(place, entry): (usize, &Plain)| {
+        let index = place as u64 + 1;
+        let safety = match on_disk.get(place) {
+            _ if index <= committed => Safety::Committed,
+            Some(saved) if saved == entry => Safety::OnDisk,
+            _ => Safety::InMemory,
+        };
+        EntryView {
+            index,
+            term: number(entry, "term"),
+            safety,
+            what: EntryText::Program(entry.clone()),
+        }
+    };
+    log.iter().enumerate().skip(log.len().saturating_sub(LOG_TAIL)).map(view).collect()
+}
+
+/// The number for a node in a field such as `matchIndex`, which is an object or a `Map`.
+#[inline(never)]
+pub(crate) fn index_for(memory: &Plain, field: &str, node: NodeId) -> Option<u64> {
+    let name = node.to_string();
+    match memory.get(field)? {
+        Plain::Map(entries) => {
+            entries.iter().find(|(key, _)| key.as_str() == Some(&name))?.1.as_whole()
+        }
+        object => object.get(&name)?.as_whole(),
+    }
+}
+
+fn followers(cluster: &Cluster, leader: NodeId, memory: &Plain) -> Vec<FollowerView> {
+    let view = |id| {
+        let (match_index, next_index) =
+            (index_for(memory, "matchIndex", id)?, index_for(memory, "nextIndex", id)?);
+        Some(FollowerView { id, match_index, next_index, pace: ProgressStateView::Streaming })
+    };
+    cluster.servers().map(Server::id).filter(|id| *id != leader).filter_map(view).collect()
+}
+
+/// The fields that `card` names. Without `card`, the first other fields take the place of a missing log.
+fn card(state: &Plain, parts: Parts) -> Vec<(String, String)> {
+    let words = |(name, value): (&str, &Plain)| {
+        let value = match value {
+            Plain::Text(text) => excerpt(text, LONG),
+            Plain::Map(entries) => format!("Map({})", entries.len()),
+            other => excerpt(other, LONG),
+        };
+        (excerpt(&name, LONG), value)
+    };
+    if let Some(names) = state.get("card").and_then(Plain::as_list) {
+        let named = names
+            .iter()
+            .filter_map(Plain::as_str)
+            .filter_map(|name| Some((name, state.get(name)?)));
+        return named.take(ON_CARD).map(words).collect();
+    }
+    // Without a log, a card shows neither the commit index nor the size of the store.
+    let shown = Parts::of(|part| parts.has(part) && !matches!(part, Part::Commit | Part::Store));
+    let is_other = |(name, _): &&(Arc<str>, Plain)| !parts.has(Part::Log) && !shown.covers(name);
+    fields(state)
+        .iter()
+        .filter(is_other)
+        .take(ON_CARD)
+        .map(|(name, value)| words((name, value)))
+        .collect()
+}
+
+/// The field `store`, if it is a `Map` or an object of texts.
+pub(crate) fn store_in(memory: &Plain) -> Option<Pairs<'_>> {
+    let pairs: Option<Pairs> = match memory.get("store")? {
+        Plain::Map(entries) => {
+            entries.iter().map(|(key, value)| key.as_str().zip(value.as_str())).collect()
+        }
+        Plain::Record(fields) => {
+            fields.iter().map(|(key, value)| Some((&**key, value.as_str()?))).collect()
+        }
+        _ => None,
+    };
+    let mut pairs = pairs?;
+    tiny_sort::unstable::sort(&mut pairs);
+    Some(pairs)
+}
+
+/// The store of a node of either kind; `None` while it is down.
+#[inline(never)]
+pub(crate) fn store_of(server: &Server) -> Option<Pairs<'_>> {
+    match server.store() {
+        Some(store) => {
+            Some(store.entries().map(|(key, value)| (key.as_str(), value.as_str())).collect())
+        }
+        None => store_in(server.memory()?),
+    }
+}
+
+fn head(store: &Pairs) -> StoreHead {
+    store
+        .iter()
+        .take(STORE_HEAD)
+        .map(|(key, value)| (excerpt(key, LONG), excerpt(value, LONG)))
+        .collect()
+}
+
+fn digest(store: &Pairs) -> String {
+    let mut digester = Digester::new(0);
+    for (key, value) in store {
+        digester.bytes(key.as_bytes()).bytes(value.as_bytes());
+    }
+    short(digester.finish())
+}
+
+/// The store of the running node that has executed most; of several, the leader's, or else the first of the largest.
+#[inline(never)]
+pub(super) fn committed(cluster: &Cluster, nodes: &[NodeView]) -> Option<Committed> {
+    let executed = |node: &NodeView| match &node.memory {
+        Some(memory) if memory.get("lastApplied").is_none() => node.commit_index,
+        _ => node.last_applied,
+    };
+    let running = nodes.iter().filter(|node| node.status == Status::Running);
+    let stores: Vec<(&NodeView, Pairs)> =
+        running.filter_map(|node| Some((node, store_of(cluster.server(node.id)?)?))).collect();
+    let (first, store) = stores.iter().rev().max_by_key(|(node, store)| {
+        (executed(node), node.role == Some(RoleView::Leader), store.len())
+    })?;
+    let lags = |node: &NodeView| executed(node) < executed(first);
+    let lagging = stores.iter().filter(|(node, _)| lags(node));
+    let differing = stores.iter().filter(|(node, other)| !lags(node) && other != store);
+    Some(Committed {
+        lagging: lagging.map(|(node, _)| node.id).collect(),
+        differing: differing.map(|(node, _)| node.id).collect(),
+        entries: StoreHead::clone(&first.store),
+        len: store.len(),
+    })
+}
+
+/// Completes the summary of a cluster with programs, whose leaders need no terms.
+#[inline(never)]
+pub(super) fn summarize(summary: &mut Summary, nodes: &[NodeView]) {
+    summary.has_programs = true;
+    summary.parts = Parts::of(|part| nodes.iter().any(|node| node.has(part)));
+    if summary.leader.is_none() {
+        let leads = |node: &&NodeView| {
+            node.status == Status::Running && node.role == Some(RoleView::Leader)
+        };
+        let mut leaders = nodes.iter().filter(leads).map(|node| node.id);
+        (summary.leader, summary.rivals) = (leaders.next(), leaders.collect());
+        summary.term = nodes.iter().map(|node| node.term).max().unwrap_or_default();
+    }
+}
+
+/// Whether the judges can check a property of programs that have these parts.
+pub(super) fn is_judged(property: Property, parts: Parts) -> bool {
+    let needs: &[Part] = match property {
+        Property::Linearizability | Property::Liveness | Property::Program => &[],
+        Property::OneVote => &[Part::Term, Part::Vote],
+        Property::ElectionSafety | Property::Monotonic => &[Part::Role, Part::Term],
+        Property::LeaderAppendOnly | Property::LogMatching => &[Part::Role, Part::Term, Part::Log],
+        Property::LeaderCompleteness | Property::StateMachineSafety => {
+            &[Part::Role, Part::Term, Part::Log, Part::Commit]
+        }
+        _ => return false,
+    };
+    needs.iter().all(|part| parts.has(*part))
+}
