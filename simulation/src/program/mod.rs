@@ -11,17 +11,21 @@
 //! must do, and whoever has one [installs](install) it. An engine may keep what makes it fast, but a step depends on nothing
 //! but the source, the memory, the context and the event.
 
+mod patch;
 mod plain;
+pub mod remote;
 
 use std::fmt;
 use std::sync::{Arc, OnceLock};
+
+use serde::{Deserialize, Serialize};
 
 pub use plain::Plain;
 
 use crate::digest::Digest;
 use crate::raft::NodeId;
 use crate::store::{Command, Key, Value};
-use crate::time::{Duration, Time};
+use crate::time::{Duration, RealTime, Time};
 
 /// The text of a program. Its copies share it.
 #[derive(Clone, PartialEq, Eq)]
@@ -55,7 +59,7 @@ impl fmt::Debug for Source {
 }
 
 /// What a program is told of its node in a step.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Context {
     pub id: NodeId,
     /// The other nodes of the cluster.
@@ -67,7 +71,7 @@ pub struct Context {
 }
 
 /// What a program handles.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Event {
     /// The node has started, with what its disk has.
     Start { saved: Option<Plain> },
@@ -80,7 +84,7 @@ pub enum Event {
 }
 
 /// What a client asks for.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Wanted {
     Read(Key),
     Write(Command),
@@ -94,7 +98,7 @@ pub struct Effect {
 }
 
 /// What a program can ask for.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Does {
     /// Sends a message to a node, also to itself.
     Send {
@@ -146,7 +150,7 @@ impl Stepped {
 }
 
 /// Why a program was stopped, or can't be started, in a sentence without a full stop.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failure {
     /// The line and the column, counted from 1; `None` if it is about no single place.
     pub place: Option<(u32, u32)>,
@@ -166,7 +170,7 @@ impl fmt::Display for Failure {
 impl std::error::Error for Failure {}
 
 /// Where a step did what: each time the line that did it, and then the lines that called it.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Way {
     /// The fields of the memory that the step gave another value, with the last change of each.
     pub changes: Vec<(Arc<str>, Vec<u32>)>,
@@ -201,6 +205,12 @@ pub trait Engine: Sync {
         _event: &Event,
     ) -> Way {
         Way::default()
+    }
+
+    /// The real time that steps have taken since the last call, if the engine has a clock. It only decides how a page
+    /// divides its work into pieces, never how a run plays.
+    fn take_time(&self) -> RealTime {
+        RealTime::ZERO
     }
 }
 

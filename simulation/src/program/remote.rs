@@ -1,0 +1,137 @@
+//! An engine that has a memory of its own and is called with bytes, as in a browser, where it is a separate WebAssembly
+//! module.
+//!
+//! The [`Caller`] writes the calls, and the [`Callee`] answers them. Both remember the last source and each node's last
+//! memory, so only differences travel. After a call without an answer, both must be replaced.
+
+use std::sync::Arc;
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use super::patch::Patch;
+use super::{Context, Does, Effect, Engine, Event, Failure, Plain, Source, Stepped, Way};
+use crate::raft::NodeId;
+use crate::sorted::SortedMap;
+
+/// A call. `text` is the source if it differs from that of the last call.
+#[derive(Serialize, Deserialize)]
+struct Call {
+    text: Option<Arc<str>>,
+    function: Function,
+}
+
+#[derive(Serialize, Deserialize)]
+enum Function {
+    Check,
+    Step(Option<Patch>, Context, Event),
+    Follow(Option<Plain>, Context, Event),
+}
+
+/// The answer to [`Function::Step`]: the memory, the effects with their lines, and the failure.
+type Answer = (Patch, Vec<(u32, Sent)>, Option<Failure>);
+
+/// An effect. Saved data is mostly a part of the new memory.
+#[derive(Serialize, Deserialize)]
+enum Sent {
+    Save(Patch),
+    Other(Does),
+}
+
+/// Calls an engine through `F`, which returns `None` if the engine has crashed. Each method does the same then.
+pub struct Caller<F> {
+    exchange: F,
+    source: Option<Source>,
+    memories: SortedMap<NodeId, Plain>,
+}
+
+impl<F: FnMut(&[u8]) -> Option<Vec<u8>>> Caller<F> {
+    pub fn new(exchange: F) -> Self {
+        Self { exchange, source: None, memories: SortedMap::new() }
+    }
+
+    /// See [`Engine::check`].
+    pub fn check(&mut self, source: &Source) -> Option<Result<(), Failure>> {
+        self.call(source, Function::Check)
+    }
+
+    /// See [`Engine::step`].
+    pub fn step(
+        &mut self,
+        source: &Source,
+        memory: Option<&Plain>,
+        context: &Context,
+        event: &Event,
+    ) -> Option<Stepped> {
+        let known = self.memories.get(&context.id).unwrap_or(&Plain::Null);
+        let patch = memory.map(|memory| Patch::between(known, memory));
+        let (patch, effects, failed): Answer =
+            self.call(source, Function::Step(patch, context.clone(), event.clone()))?;
+        let memory = patch.apply(memory.unwrap_or(&Plain::Null))?;
+        let effect = |(line, sent)| match sent {
+            Sent::Save(patch) => Some(Effect { line, does: Does::Save(patch.apply(&memory)?) }),
+            Sent::Other(does) => Some(Effect { line, does }),
+        };
+        let effects = effects.into_iter().map(effect).collect::<Option<_>>()?;
+        self.memories.insert(context.id, memory.clone());
+        Some(Stepped { memory, effects, failed })
+    }
+
+    /// See [`Engine::follow`].
+    pub fn follow(
+        &mut self,
+        source: &Source,
+        memory: Option<&Plain>,
+        context: &Context,
+        event: &Event,
+    ) -> Option<Way> {
+        self.call(source, Function::Follow(memory.cloned(), context.clone(), event.clone()))
+    }
+
+    fn call<T: DeserializeOwned>(&mut self, source: &Source, function: Function) -> Option<T> {
+        let known = self.source.replace(source.clone());
+        let text = (known.as_ref() != Some(source)).then(|| Arc::clone(&source.text));
+        let call = postcard::to_allocvec(&Call { text, function }).ok()?;
+        postcard::from_bytes(&(self.exchange)(&call)?).ok()
+    }
+}
+
+/// Answers the calls of one [`Caller`].
+#[derive(Default)]
+pub struct Callee {
+    source: Option<Source>,
+    memories: SortedMap<NodeId, Plain>,
+}
+
+impl Callee {
+    /// The answer to a call; `None` if the bytes are no call.
+    pub fn answer(&mut self, engine: &impl Engine, call: &[u8]) -> Option<Vec<u8>> {
+        let Call { text, function } = postcard::from_bytes(call).ok()?;
+        self.source = text.map(Source::new).or(self.source.take());
+        let source = self.source.as_ref()?;
+        match function {
+            Function::Check => postcard::to_allocvec(&engine.check(source)),
+            Function::Follow(memory, context, event) => {
+                postcard::to_allocvec(&engine.follow(source, memory.as_ref(), &context, &event))
+            }
+            Function::Step(patch, context, event) => {
+                let known = self.memories.get(&context.id).unwrap_or(&Plain::Null);
+                let before = match patch {
+                    Some(patch) => Some(patch.apply(known)?),
+                    None => None,
+                };
+                let Stepped { memory, effects, failed } =
+                    engine.step(source, before.as_ref(), &context, &event);
+                let sent = |Effect { line, does }| match does {
+                    Does::Save(data) => (line, Sent::Save(Patch::between(&memory, &data))),
+                    does => (line, Sent::Other(does)),
+                };
+                let patch = Patch::between(&before.unwrap_or_default(), &memory);
+                let answer: Answer = (patch, effects.into_iter().map(sent).collect(), failed);
+                self.memories.insert(context.id, memory);
+                postcard::to_allocvec(&answer)
+            }
+        }
+        .ok()
+    }
+}
