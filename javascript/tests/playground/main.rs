@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a test that fails says where")]
 
 mod handling;
+mod rerun;
 mod search;
 mod views;
 mod why;

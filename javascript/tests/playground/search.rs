@@ -3,10 +3,14 @@
 use kvorum::playground::search::coordinator::{Coordinator, News, Stage};
 use kvorum::playground::search::order::Order;
 use kvorum::playground::search::shard::{Search, Shard, WorkerReport};
-use kvorum::playground::{Action, Input, NodeId, RealTime};
+use kvorum::playground::{Action, Input, NodeId, Program, RealTime};
 use kvorum::program::Source;
 
 use crate::{FAILS, go, running_on};
+
+fn on(nodes: Vec<NodeId>, source: Source) -> Program {
+    Program { nodes, source }
+}
 
 fn shard(end: u64) -> Shard {
     Shard { search: Search::for_programs(), first: 0, stride: 1, end }
@@ -16,7 +20,7 @@ fn shard(end: u64) -> Shard {
 fn an_order_is_read_as_it_was_written() {
     let source = Source::new("\n({\r\n program: 1 })\n");
     for program in
-        [None, Some((vec![], source.clone())), Some((vec![NodeId(1), NodeId(3)], source))]
+        [None, Some(on(vec![], source.clone())), Some(on(vec![NodeId(1), NodeId(3)], source))]
     {
         let order = Order { shard: shard(9), program };
         assert_eq!(Order::parse(&order.to_string()), Some(order));
@@ -29,10 +33,10 @@ fn a_finding_opens_as_a_run_that_begins_with_the_program() {
     let mut playground = running_on(&[], "({})");
     let (mut coordinator, search, now) =
         (Coordinator::default(), Search::for_programs(), RealTime::ZERO);
-    coordinator.set_program(Some((Vec::new(), Source::new(FAILS))));
+    coordinator.set_program(Some(on(Vec::new(), Source::new(FAILS))));
     let (worker, shard) = coordinator.begin(&search, 0..3, 1, now).remove(0);
     let order = Order::parse(&coordinator.order(shard).to_string()).unwrap();
-    assert!(order.needs_engine());
+    assert!(order.program.is_some());
     let mut news = News::Progress;
     order.run(&mut |report| news = coordinator.hear(worker, &report.to_string(), now));
     let (News::Opens(archive), Stage::Found(find)) = (news, coordinator.status().stage.clone())
@@ -49,7 +53,7 @@ fn a_finding_opens_as_a_run_that_begins_with_the_program() {
     assert_eq!(playground.wrong_step().unwrap().lines[0].0, 8);
 
     assert_eq!(coordinator.first_seed(&search, 0), find.seed + 1);
-    coordinator.set_program(Some((Vec::new(), Source::new("({})"))));
+    coordinator.set_program(Some(on(Vec::new(), Source::new("({})"))));
     assert_eq!(coordinator.first_seed(&search, 0), 0, "a changed program meets all storms again");
 }
 
@@ -63,7 +67,7 @@ fn each_storm_is_reported_and_is_the_one_of_the_terminal() {
         events: shard.search.record_after(seed, &first).0.events,
     };
     let (expected, mut reports) = ([ran(0), ran(1), WorkerReport::Over], Vec::new());
-    Order { shard, program: Some((Vec::new(), Source::new("({})"))) }
+    Order { shard, program: Some(on(Vec::new(), Source::new("({})"))) }
         .run(&mut |report| reports.push(report.clone()));
     assert_eq!(reports, expected);
 }

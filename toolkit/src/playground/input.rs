@@ -4,12 +4,13 @@ use std::fmt;
 
 use crate::cluster::{Action, Operation, Refused};
 use crate::playground::formats::Archive;
-use crate::playground::history::{Introduction, Limit};
+use crate::playground::history::{Introduction, Limit, Program};
 use crate::playground::permission::Permission;
 use crate::playground::reducer::mirror::Mirror;
 use crate::playground::reducer::outside::Ticket;
 use crate::playground::view::Spot;
 use crate::playground::view::{Landmark, Speed};
+use crate::program::Failure;
 use crate::raft::NodeId;
 use crate::script::{Command, InVain, Mistake, Nobody, Question};
 use crate::store::ClientId;
@@ -86,6 +87,9 @@ pub enum Input {
     /// Does nothing: no run is refused because it plays differently here.
     #[deprecated(since = "0.3.0", note = "`Open` opens every run")]
     OpenByTime,
+    /// Plays the branch again with this program, up to the same instant, in pieces while real time advances. If the branch
+    /// has no program, a new cluster begins with it.
+    Program(Program),
     /// Cancels what takes a while: the opening of a run, a long seek, a wait, or a script.
     GiveUp,
     /// Shows what another playground shows, or ends that.
@@ -138,7 +142,9 @@ impl Input {
             Self::Next(_) | Self::Previous(_) => Class::AtInstant,
             Self::Compare(Some(_)) | Self::Pin(true) => Class::AtInstant,
             Self::Why(_) | Self::Bisect(_) => Class::AtInstant,
-            Self::Rename(..) | Self::Delete(_) | Self::Introduce(_) => Class::OfRun,
+            Self::Rename(..) | Self::Delete(_) | Self::Introduce(_) | Self::Program(_) => {
+                Class::OfRun
+            }
             Self::Restart { .. } | Self::Open(_) => Class::BeginsRun,
             #[expect(deprecated, reason = "programs from before have it")]
             Self::OpenByTime => Class::Playback,
@@ -196,6 +202,8 @@ pub enum Problem {
     NothingToOpen,
     /// The run to be opened has a program, and nothing here runs it.
     NeedsEngine,
+    /// The text is no program.
+    Program(Failure),
     /// The playground shows what another does.
     IsMirror,
     /// A request from outside came while the past is shown.
@@ -266,11 +274,10 @@ impl fmt::Display for Problem {
             Self::NotPermitted(permission) => permission.fmt(f),
             Self::Full(limit) => limit.fmt(f),
             Self::NothingToOpen => write!(f, "it contains no run that can be opened"),
-            Self::NeedsEngine => write!(
-                f,
-                "this run has a program of its own, which this page can't run yet: play it in a terminal, with \
-                 `kvorum replay LINK_OR_FILE`"
-            ),
+            Self::NeedsEngine => {
+                write!(f, "this run has a program, but no engine for programs is installed")
+            }
+            Self::Program(failure) => failure.fmt(f),
         }
     }
 }

@@ -29,7 +29,7 @@ pub use crate::time::{Duration, RealTime, Time};
 pub use formats::{
     Archive, ArchivedBranch, BadLink, Bookmark, Format, LinkStart, MARK, MOST_BYTES,
 };
-pub use history::{Introduction, Limit, LogLine, tidy};
+pub use history::{Introduction, Limit, LogLine, Program, tidy};
 pub use input::{Input, Problem};
 pub use jobs::export::Export;
 pub use jobs::film::Film;
@@ -38,13 +38,13 @@ pub use permission::Permission;
 pub use projection::With;
 pub use reducer::mirror::Mirror;
 pub use reducer::outside::{OutsideAnswer, Ticket};
+pub use reducer::programs::Change;
 pub use view::{Landmark, RunId, Speed, Spot, TimeScale};
 pub use view_source::ViewSource;
 
 use crate::check::Run;
 use crate::cluster::{RequestId, RequestTrace};
 use history::branch::BranchHistory;
-use history::playback::WORK_OF_PROGRAMS;
 use history::run::ShownRun;
 use jobs::Job;
 use reducer::automatic_speed::AutomaticSpeed;
@@ -195,6 +195,7 @@ impl Playground {
             Input::Pin(true) => self.set_pin(),
             Input::Pin(false) => self.shown.pin = None,
             Input::Open(archive) => self.begin_opening(*archive)?,
+            Input::Program(program) => self.take_program(program)?,
             Input::GiveUp => {
                 self.end_job();
                 self.shown.awaited = None;
@@ -295,8 +296,9 @@ impl Playground {
         let target = self.run().cluster().now() + Duration::from_micros(scaled / 1_000);
         self.leftover = scaled % 1_000;
         let until = if self.speed == Speed::UNBOUNDED { Time::END } else { target };
-        let weight = if self.run().cluster().has_programs() { WORK_OF_PROGRAMS } else { 1 };
-        for _ in 0..u64::from(self.events_per_advance) / weight {
+        // Only the steps of programs are this much work.
+        let most = self.shown.run.playback.work() + 2 * u64::from(jobs::STEPS);
+        for _ in 0..self.events_per_advance {
             if !self.go_on(until)? {
                 // Without a bound this means that no event is left; time passes nevertheless.
                 let target = target.max(self.run().cluster().now());
@@ -304,7 +306,7 @@ impl Playground {
                 history.rest(playback, target);
                 return Ok(());
             }
-            if !self.playing {
+            if !self.playing || self.shown.run.playback.work() > most {
                 return Ok(());
             }
         }

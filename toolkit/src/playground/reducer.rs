@@ -16,6 +16,7 @@ mod following;
 pub(super) mod mirror;
 mod navigation;
 pub(super) mod outside;
+pub(super) mod programs;
 mod remarks;
 pub(super) mod runs;
 pub(super) mod script_run;

@@ -14,8 +14,10 @@ use crate::playground::formats::{Bookmark, LinkStart};
 use crate::playground::history::Introduction;
 use crate::playground::history::names::{letters, tidy_name};
 use crate::playground::view::Speed;
+use crate::program::Source;
 use crate::raft::Behavior;
 use crate::recording::{Instant, LIMITS, Recording, Unusable, VERSION};
+use crate::sorted::SortedSet;
 use crate::time::Time;
 
 /// The greatest length of a text that is read, in bytes.
@@ -81,10 +83,15 @@ impl Archive {
         text.lines().any(|line| line.starts_with("# Kvorum recording"))
     }
 
-    /// Whether nodes run a program in some branch.
-    pub(crate) fn has_programs(&self) -> bool {
-        let mut actions = self.branches.iter().flat_map(|branch| &branch.recording.actions);
-        actions.any(|timed| matches!(timed.action, Action::Program { .. }))
+    /// The programs that nodes run in its branches, each once.
+    pub fn programs(&self) -> Vec<Source> {
+        let actions = self.branches.iter().flat_map(|branch| &branch.recording.actions);
+        let mut known = SortedSet::new();
+        let sources = actions.filter_map(|timed| match &timed.action {
+            Action::Program { source, .. } => Some(source),
+            _ => None,
+        });
+        sources.filter(|source| known.insert(source.digest().0)).cloned().collect()
     }
 
     /// Reads a text written by [`Display`](fmt::Display), or a single recording.

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 use crate::check::Violation;
-use crate::cluster::{Fact, Topic};
+use crate::cluster::{Fact, Topic, What};
 use crate::playground::view::{Broken, Sentence};
 use crate::raft::NodeId;
 use crate::time::Time;
@@ -128,6 +128,11 @@ impl LogLine<'_> {
     /// Whether a summary may leave it out.
     pub fn is_detail(self) -> bool {
         matches!(self.item, LogItem::Fact(fact) if fact.what.is_detail())
+    }
+
+    /// Whether a program has written it with `node.log`.
+    pub fn is_logged(self) -> bool {
+        matches!(self.item, LogItem::Fact(Fact { what: What::Said { .. }, .. }))
     }
 
     /// The server that it is about first of all.

@@ -13,9 +13,11 @@ pub mod message_trace;
 pub(crate) mod names;
 pub mod operation_history;
 pub(crate) mod playback;
+pub mod program;
 pub(crate) mod run;
 
 pub use event_log::LogLine;
 pub use introduction::Introduction;
 pub use limits::Limit;
 pub use names::tidy;
+pub use program::Program;

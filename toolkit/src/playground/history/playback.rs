@@ -9,7 +9,8 @@ use crate::playground::history::event_index::EventIndex;
 use crate::playground::history::event_log::EventLog;
 use crate::playground::history::message_trace::{MessageTraces, Touch};
 use crate::playground::history::operation_history::OperationHistory;
-use crate::raft::Behavior;
+use crate::program::engine;
+use crate::raft::{Behavior, NodeId};
 use crate::recording::{Instant, RunPosition};
 
 /// The number of requests made by hand that are shown.
@@ -41,6 +42,8 @@ pub(crate) struct Playback {
     pub(crate) done: usize,
     /// The work to get here, in events; see [`WORK_OF_SERVERS`] and [`WORK_OF_FLIGHTS`].
     pub(crate) work: u64,
+    /// The node whose program did something last, and the lines that did it.
+    pub(crate) ran: Option<(NodeId, Vec<u32>)>,
 }
 
 impl Playback {
@@ -49,7 +52,16 @@ impl Playback {
         let (event_log, ended) = (EventLog::default(), VecDeque::new());
         let (message_traces, operation_history) =
             (MessageTraces::new(run.cluster()), OperationHistory::default());
-        Self { run, event_log, message_traces, operation_history, ended, done: 0, work: 0 }
+        Self {
+            run,
+            event_log,
+            message_traces,
+            operation_history,
+            ended,
+            done: 0,
+            work: 0,
+            ran: None,
+        }
     }
 
     /// Whether everything remembered of the recent past happened after an earlier playback.
@@ -99,12 +111,27 @@ impl Playback {
         self.operation_history.happened(&self.run);
     }
 
+    /// A step of a program can take a million times as long as an event, so it counts by its time: one event a microsecond.
+    #[inline(never)]
+    fn note_program_steps(&mut self) {
+        self.work += engine().map_or(0, |engine| engine.take_time().as_micros() as u64);
+        let mut steps = self.run.cluster().program_steps().iter();
+        if let Some(step) = steps.rfind(|step| !step.effects.is_empty()) {
+            let mut lines: Vec<u32> = step.effects.iter().map(|effect| effect.line).collect();
+            lines.dedup();
+            self.ran = Some((step.node(), lines));
+        }
+    }
+
     /// Collects what has happened since the last call. Returns the ended requests that were made by
     /// hand.
     pub(crate) fn take_notes(
         &mut self,
         mut event_index: Option<&mut EventIndex>,
     ) -> Vec<RequestTrace> {
+        if !self.run.cluster().program_steps().is_empty() {
+            self.note_program_steps();
+        }
         let position = self.position();
         for step in self.run.cluster().program_steps() {
             if let (None, Some(event_index)) = (&step.memory, &mut event_index) {

@@ -8,12 +8,14 @@ pub(crate) mod comparison;
 pub(crate) mod export;
 pub(crate) mod film;
 pub(crate) mod opening;
+pub(crate) mod rerun;
 pub(crate) mod seek;
 pub(crate) mod storyboard;
 
 use bisect::Bisection;
 use causality::Inquiry;
 use opening::Opening;
+use rerun::Rerun;
 use seek::Seek;
 
 /// The work of one piece of a job, in events.
@@ -26,6 +28,8 @@ pub(crate) enum Job {
     Opening(Box<Opening>),
     /// Plays up to another instant of the run that is shown.
     Seeking(Box<Seek>),
+    /// Plays the branch again with another program.
+    Rerunning(Box<Rerun>),
     /// Finds the causes of something.
     Asking(Inquiry),
     /// Finds the last instant from which a break could be avoided.

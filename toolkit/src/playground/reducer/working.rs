@@ -32,6 +32,10 @@ impl Playground {
         match job {
             Job::Opening(opening) => self.go_on_opening(opening),
             Job::Seeking(seek) => self.go_on_seeking(seek),
+            Job::Rerunning(rerun) => {
+                self.go_on_rerunning(rerun);
+                Ok(())
+            }
             Job::Asking(inquiry) => {
                 self.go_on_asking(inquiry);
                 Ok(())
@@ -54,9 +58,17 @@ impl Playground {
                 Err(Problem::Opening)
             }
             (Some(Job::Seeking(_)), Class::AtInstant) => self.finish_seeking(),
+            (Some(Job::Rerunning(_)), Class::Seeks | Class::AtInstant) => Err(Problem::Seeking),
             // A new job replaces the running one once it has begun.
             (
-                Some(Job::Opening(_) | Job::Seeking(_) | Job::Asking(_) | Job::Bisecting(_)) | None,
+                Some(
+                    Job::Opening(_)
+                    | Job::Seeking(_)
+                    | Job::Rerunning(_)
+                    | Job::Asking(_)
+                    | Job::Bisecting(_),
+                )
+                | None,
                 Class::Time
                 | Class::Playback
                 | Class::Seeks
@@ -73,6 +85,7 @@ impl Playground {
         Some(match self.job.as_ref()? {
             Job::Opening(opening) => JobProgress::Opening(opening.percent()),
             Job::Seeking(seek) => JobProgress::Seeking(seek.percent(&self.shown.run)),
+            Job::Rerunning(rerun) => JobProgress::Seeking(rerun.percent()),
             Job::Asking(inquiry) => JobProgress::Explaining(inquiry.percent(&self.shown.reasons)),
             Job::Bisecting(bisection) => JobProgress::Bisecting(bisection.percent()),
         })

@@ -9,7 +9,8 @@
 use std::ops::Range;
 
 use crate::playground::formats::Archive;
-use crate::playground::search::order::{Order, Program};
+use crate::playground::history::Program;
+use crate::playground::search::order::Order;
 use crate::playground::search::shard::{Find, Search, Shard, Size, WorkerReport};
 use crate::time::RealTime;
 

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::cluster::Action;
+use crate::playground::history::Program;
 use crate::playground::search::shard::{Shard, WorkerReport};
 use crate::program::Source;
 use crate::raft::NodeId;
@@ -10,9 +10,6 @@ use crate::swarm::Effort;
 
 /// The effort for shrinking a run of programs, in events: a few seconds in a browser.
 const EFFORT: Effort = Effort(60_000);
-
-/// A program and the nodes that run it, as in [`Action::Program`]: no nodes means all.
-pub type Program = (Vec<NodeId>, Source);
 
 /// A worker's task.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -24,15 +21,10 @@ pub struct Order {
 }
 
 impl Order {
-    /// Whether the worker must install an engine before it [runs](Self::run) this.
-    pub fn needs_engine(&self) -> bool {
-        self.program.is_some()
-    }
-
     /// Tries the seeds of its share, and reports through `tell`. Storms of programs are slow, so each of them is reported.
     pub fn run(self, tell: &mut dyn FnMut(&WorkerReport)) {
-        let Some((nodes, source)) = self.program else { return self.shard.run(tell) };
-        self.shard.run_with(&[Action::Program { nodes, source }], (0, EFFORT), tell);
+        let Some(program) = self.program else { return self.shard.run(tell) };
+        self.shard.run_with(&[program.into_action()], (0, EFFORT), tell);
     }
 
     /// Reads what [`Display`](fmt::Display) has written.
@@ -42,7 +34,7 @@ impl Order {
         let Some(nodes) = lines.next() else { return Some(Self { shard, program: None }) };
         let nodes = nodes.strip_prefix("program")?.split_whitespace();
         let nodes = nodes.map(|number| number.parse().ok().map(NodeId)).collect::<Option<_>>()?;
-        Some(Self { shard, program: Some((nodes, Source::new(lines.next()?))) })
+        Some(Self { shard, program: Some(Program { nodes, source: Source::new(lines.next()?) }) })
     }
 }
 
@@ -50,7 +42,7 @@ impl Order {
 impl fmt::Display for Order {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.shard.fmt(f)?;
-        let Some((nodes, source)) = &self.program else { return Ok(()) };
+        let Some(Program { nodes, source }) = &self.program else { return Ok(()) };
         f.write_str("\nprogram")?;
         nodes.iter().try_for_each(|node| write!(f, " {}", node.0))?;
         write!(f, "\n{}", source.text())

@@ -34,6 +34,8 @@ pub(crate) struct BranchHistory {
     /// The actions that were done together with the action before. The text of a recording does not
     /// say so.
     joined: SortedSet<usize>,
+    /// For the actions that were taken over from a run with another program: after how many events each was first done.
+    origins: Vec<u64>,
     /// In the order of their instants; the first is the beginning.
     keyframes: Vec<Keyframe>,
     distance: u64,
@@ -78,6 +80,7 @@ impl BranchHistory {
             limits,
             bytes,
             joined,
+            origins: Vec::new(),
             keyframes,
             distance,
             end,
@@ -221,6 +224,7 @@ impl BranchHistory {
                 .copied()
                 .take_while(|joined| *joined < playback.done)
                 .collect(),
+            origins: self.origins.iter().take(playback.done).copied().collect(),
             keyframes: self.keyframes.iter().filter(is_before).cloned().collect(),
             distance: self.distance,
             end,
@@ -240,6 +244,18 @@ impl BranchHistory {
         fork.bytes = recording.actions.iter().map(Timed::bytes).sum();
         fork.recording = recording;
         fork
+    }
+
+    /// An empty branch on which the same actions will be done with another program, its beginning, and these actions.
+    ///
+    /// They have their original instants. So the original program gives the original run again, also where an action lies
+    /// between two events of the same microsecond.
+    pub(crate) fn for_rerun(&self) -> (Self, Playback, Vec<Timed>) {
+        let (empty, playback) = Self::new(self.recording.cluster_config, self.behavior());
+        let mut actions = self.recording.actions.clone();
+        actions.iter_mut().zip(&self.origins).for_each(|(it, events)| it.when.events = *events);
+        let origins = actions.iter().map(|timed| timed.when.events).collect();
+        (Self { joined: self.joined.clone(), origins, ..empty }, playback, actions)
     }
 
     /// Adds actions that come after all others. They are done when a playback reaches them.

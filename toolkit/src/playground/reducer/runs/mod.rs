@@ -19,7 +19,7 @@ use crate::playground::jobs::storyboard::Sketch;
 use crate::playground::projection::difference::Pin;
 use crate::playground::reducer::automatic_speed::AutomaticSpeed;
 use crate::playground::view::{RunId, Speed, TurningPoint};
-use crate::playground::{Permission, Playground, Problem};
+use crate::playground::{Change, Permission, Playground, Problem};
 use crate::program::engine;
 use crate::raft::Behavior;
 use crate::time::Time;
@@ -34,6 +34,7 @@ pub(in crate::playground) struct Shown {
     pub(in crate::playground) pin: Option<Box<Pin>>,
     pub(in crate::playground) reasons: Reasons,
     pub(in crate::playground) turning_point: Option<TurningPoint>,
+    pub(in crate::playground) change: Option<Change>,
     /// What may be done in it; `None` where everything may.
     pub(in crate::playground) permission: Option<Permission>,
 }
@@ -47,6 +48,7 @@ impl Shown {
             pin: None,
             reasons: Reasons::default(),
             turning_point: None,
+            change: None,
             permission: None,
         }
     }
@@ -111,7 +113,7 @@ impl Playground {
     /// nothing here runs.
     #[inline(never)]
     pub(in crate::playground) fn begin_opening(&mut self, archive: Archive) -> Result<(), Problem> {
-        if engine().is_none() && archive.has_programs() {
+        if engine().is_none() && !archive.programs().is_empty() {
             return Err(Problem::NeedsEngine);
         }
         let id = self.draw_id();

@@ -1,0 +1,36 @@
+//! The program that a branch begins with.
+
+use crate::cluster::Action;
+use crate::playground::history::names::tidy;
+use crate::program::Source;
+use crate::raft::NodeId;
+use crate::recording::{Instant, LIMITS, Recording};
+
+/// A program, and the nodes that run it from the beginning of a branch.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Program {
+    /// Empty for all nodes.
+    pub nodes: Vec<NodeId>,
+    pub source: Source,
+}
+
+impl Program {
+    /// The program of a recording's first action, if nothing happens before it.
+    pub fn of(recording: &Recording) -> Option<Self> {
+        let first = recording.actions.first().filter(|first| first.when == Instant::default())?;
+        let Action::Program { nodes, source } = &first.action else { return None };
+        Some(Self { nodes: nodes.clone(), source: source.clone() })
+    }
+
+    pub fn into_action(self) -> Action {
+        Action::Program { nodes: self.nodes, source: self.source }
+    }
+}
+
+/// The author that a program names in a comment such as `// Author: Ada`. Nothing proves it.
+pub fn author(source: &Source) -> Option<String> {
+    let comments = source.text().lines().filter_map(|line| line.trim().strip_prefix("//"));
+    let mut fields = comments.filter_map(|comment| comment.split_once(':'));
+    let (_, name) = fields.find(|(field, _)| field.trim().eq_ignore_ascii_case("author"))?;
+    tidy(name, LIMITS.title)
+}

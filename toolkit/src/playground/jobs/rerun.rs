@@ -1,0 +1,71 @@
+//! Plays the branch that is shown again with another program: the same actions at the same times, up to the same instant.
+//!
+//! An action that the cluster refuses now does nothing, but stays in the recording. So a mistake that is typed and
+//! corrected loses nothing.
+
+use std::collections::VecDeque;
+
+use crate::playground::history::Program;
+use crate::playground::history::branch::{BranchHistory, Destination};
+use crate::playground::history::playback::Playback;
+use crate::playground::jobs::STEPS;
+use crate::recording::{Instant, Timed};
+use crate::time::Time;
+
+/// A rerun in progress.
+#[derive(Debug)]
+pub(crate) struct Rerun {
+    pub(crate) history: BranchHistory,
+    pub(crate) playback: Playback,
+    /// The actions that are still to be done.
+    actions: VecDeque<Timed>,
+    end: Time,
+    shown: Time,
+    /// Whether the end was reached, and the way leads back to `shown`.
+    returns: bool,
+}
+
+impl Rerun {
+    /// `old` is a branch that begins with a program.
+    pub(crate) fn new(old: &BranchHistory, shown: Time, program: Program) -> Self {
+        let (history, playback, mut actions) = old.for_rerun();
+        actions[0].action = program.into_action();
+        let (actions, end) = (actions.into(), old.end().at);
+        Self { history, playback, actions, end, shown, returns: false }
+    }
+
+    /// Plays the next piece. Returns whether it has arrived.
+    pub(crate) fn go_on(&mut self) -> bool {
+        let shown = Destination::Time(self.shown);
+        if self.returns {
+            return self.history.approach(&mut self.playback, shown, STEPS);
+        }
+        let most = self.playback.work() + u64::from(STEPS);
+        while self.playback.work() < most {
+            self.record_if_due();
+            if self.history.go_on(&mut self.playback, self.end).is_none() {
+                self.history.rest(&mut self.playback, self.end);
+                self.playback = self.history.set_out(shown, Some(&self.playback));
+                self.returns = true;
+                break;
+            }
+        }
+        false
+    }
+
+    /// Records the next action if it comes before the next event. If both have the same time, the number of events decides.
+    fn record_if_due(&mut self) {
+        let next = self.playback.run.cluster_mut().next_time().unwrap_or(Time::END);
+        let events = self.playback.instant().events;
+        let is_due = |timed: &mut Timed| (timed.when.at, timed.when.events) <= (next, events);
+        if let Some(Timed { when, action }) = self.actions.pop_front_if(is_due) {
+            self.history.add(vec![Timed { when: Instant { events, ..when }, action }]);
+        }
+    }
+
+    /// The progress, in percent.
+    pub(crate) fn percent(&self) -> u64 {
+        let done = self.history.end().at.as_micros();
+        (done.saturating_mul(100) / self.end.as_micros().max(1)).min(99)
+    }
+}
