@@ -18,7 +18,7 @@ const GIVEN: &str = "KVORUM_PAGE_ARCHIVE";
 const WASM_TARGET: &str = "wasm32-unknown-unknown";
 
 /// What the page is made of.
-const SOURCES: [&str; 14] = [
+const SOURCES: [&str; 16] = [
     "Cargo.lock",
     "Cargo.toml",
     "Trunk.toml",
@@ -27,8 +27,10 @@ const SOURCES: [&str; 14] = [
     "docs/kvorum-light.png",
     "famous",
     "index.html",
+    "javascript",
     "lessons",
     "page",
+    "programs",
     "simulation",
     "styles",
     "toolkit",

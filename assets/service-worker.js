@@ -19,6 +19,9 @@ const DIGEST = "Kvorum-Digest";
 // A file that is named by its content, as Trunk and the chores do.
 const NAMED_BY_CONTENT = /^[\w-]+-[0-9a-f]{12,}(_bg)?\.\w+$/;
 
+// The engine and the editor for programs. They are large, so they are kept only for people who have used them.
+const isForCode = (name) => name.startsWith("code-");
+
 // A release page says which build it is. One with a hub behind it is the hub's.
 const BUILD = `name="kvorum-build" content="`;
 const NO_HUB = `name="kvorum-hub" content="none"`;
@@ -63,11 +66,27 @@ async function keepPage() {
 async function keepRelease() {
   try {
     await keepPage();
-    for (const name of Object.keys(RELEASE.files)) await keepFile(name);
+    for (const name of Object.keys(RELEASE.files)) if (!isForCode(name)) await keepFile(name);
+    if (await hadCode()) await keepCode();
   } catch (error) {
     await caches.delete(OWN);
     throw error;
   }
+}
+
+async function keepCode() {
+  for (const name of Object.keys(RELEASE.files).filter(isForCode)) {
+    if (!(await caches.match(FOLDER + name, { cacheName: OWN }))) await keepFile(name);
+  }
+}
+
+// Whether an earlier build was used for programs.
+async function hadCode() {
+  for (const name of await earlier()) {
+    const kept = await (await caches.open(name)).keys();
+    if (kept.some(({ url }) => isForCode(url.slice(FOLDER.length)))) return true;
+  }
+  return false;
 }
 
 // A file from one of these caches, if it is there and sound.
@@ -142,6 +161,7 @@ function listen() {
   addEventListener("activate", (event) => event.waitUntil(self.clients.claim()));
   addEventListener("message", (event) => {
     if (event.data === "take over") event.waitUntil(self.skipWaiting());
+    if (event.data === "keep code") event.waitUntil(keepCode().catch(() => {}));
     // A tab says which build it shows.
     if (event.data === RELEASE.build) event.waitUntil(tidy());
   });

@@ -10,6 +10,7 @@
 //! | `state` | what modules share: the session, what is pointed at, keys, the frame scheduler |
 //! | `widgets` | parts that several modules use |
 //! | `stage`, `views`, `panels`, `timeline`, `runs`, `search`, `course`, `class`, `observed` | the parts of the page |
+//! | `code` | the mode *Code*, which uses the search and the files |
 //! | `app` | composes the page; the only module that knows all |
 //!
 //! Nothing here decides anything about the cluster, and only this package knows a browser. It compiles on every target,
@@ -19,6 +20,7 @@ pub mod app;
 pub mod browser;
 pub mod canvas;
 pub mod class;
+pub mod code;
 pub mod course;
 pub mod observed;
 pub mod panels;

@@ -16,12 +16,15 @@ use crate::tools::{Toolbox, WASM_TARGET, run as run_command};
 use crate::voice::{Shown, Voice};
 
 /// What a release page is made of beside the sources of its program.
-const MADE_OF: [&str; 9] = [
+const MADE_OF: [&str; 12] = [
     "Cargo.lock",
     "Cargo.toml",
     "Trunk.toml",
     "index.html",
     "assets",
+    "javascript/src",
+    "javascript/web",
+    "page/editor",
     "styles",
     "docs/kvorum-light.png",
     "page/tests/picture.rs",

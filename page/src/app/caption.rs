@@ -24,7 +24,8 @@ impl App {
         let words = brief(&self.handles.names.in_words(self.narrator.caption()));
         let request_trace = view.request_traces.first().filter(|_| screen.projector);
         let is_tour = matches!(self.guide.shown(), Some(Shown::Tour(_)));
-        let invites = is_tour || !screen.projector && screen.mode == Mode::Watch;
+        let invites =
+            is_tour || !screen.projector && matches!(screen.mode, Mode::Watch | Mode::Code);
         html! {
             <section class="caption" aria-label="What has just happened">
                 <p>{ text_with_marks(if words.is_empty() { "Nothing has happened yet." } else { &words }, &[]) }</p>

@@ -101,7 +101,10 @@ impl App {
             _ => self.handles.names.in_words(self.narrator.caption()).into_owned(),
         };
         Look {
-            mode: self.appearance.screen().mode,
+            // Pages that follow have no editor.
+            mode: Some(self.appearance.screen().mode)
+                .filter(|it| *it != Mode::Code)
+                .unwrap_or_default(),
             view_mode: self.middle.view_mode(),
             tab: self.panels.tab(),
             inspected: self.panels.inspected(),

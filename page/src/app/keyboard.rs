@@ -108,7 +108,7 @@ fn focus_of(target: Option<&Element>) -> Focus {
         ("INPUT", Some("range" | "radio")) => Focus::Adjustable,
         ("INPUT", Some("checkbox")) => Focus::Choice,
         ("BUTTON" | "SUMMARY" | "A", _) => Focus::Pressable,
-        ("INPUT" | "TEXTAREA" | "SELECT", _) => Focus::Text,
+        ("INPUT" | "TEXTAREA" | "SELECT" | "CODE-EDITOR", _) => Focus::Text,
         _ => Focus::Elsewhere,
     }
 }

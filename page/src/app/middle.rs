@@ -67,7 +67,9 @@ impl App {
     fn stage(&self) -> Html {
         let Snapshot { view, nodes, .. } = &self.snapshot;
         let host_names = self.in_class.participant().map(|view| view.named.clone());
-        let named = host_names.unwrap_or_else(|| guide::named(self.guide.shown()));
+        let named = host_names
+            .or_else(|| self.changed_nodes())
+            .unwrap_or_else(|| guide::named(self.guide.shown()));
         let marked = Marked { selected: self.panels.inspected(), named };
         let (opened, session) = (self.middle.opened(), &self.handles.session);
         let lists_messages = opened.is_some_and(Opened::wants_a_pause);

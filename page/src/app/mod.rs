@@ -10,6 +10,7 @@ mod background;
 mod callbacks;
 mod caption;
 mod class;
+mod code;
 mod keyboard;
 mod middle;
 mod obey;
@@ -124,6 +125,8 @@ pub struct App {
     _observer: Option<Observer>,
     /// Whether something beside the stage was asked for. From then on it is rendered.
     has_panels: bool,
+    /// The same for the editor.
+    has_code: bool,
     /// The size of the stage until it is measured.
     unmeasured: (i32, i32),
     /// Begins once the page is shown.
@@ -176,6 +179,7 @@ impl Component for App {
             held: Vec::new(),
             _observer: observer,
             has_panels: false,
+            has_code: false,
             unmeasured: ctx.props().stage,
             background: None,
             appearance,
@@ -218,6 +222,9 @@ impl Component for App {
                     self.middle.update(MiddleMessage::Note(Note::default()));
                 }
                 self.kept_run.save_soon();
+                if self.handles.session.has_dropped_program() {
+                    self.open_code();
+                }
                 if self.guide.take_up_challenge() {
                     // Who had more of the page in view before the reload keeps it.
                     let mode = self.appearance.screen().mode;
@@ -451,6 +458,7 @@ impl App {
         } else if !follows && !self.guide.has_lesson() {
             self.appearance.end_lesson();
         }
+        self.has_code |= self.shows_code() && later::is_here();
         let clock = self.snapshot.view.clock;
         let span = self.timeline.span(clock.now, clock.end);
         self.handles.frame.change(|rendered| rendered.span = span);

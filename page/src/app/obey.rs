@@ -90,6 +90,7 @@ impl App {
                 let next = self.appearance.screen().mode.next(self.appearance.has_lesson());
                 self.appearance.update(AppearanceMessage::Mode(next));
             }
+            Shortcut::Code => self.open_code(),
             Shortcut::Spotlight => self.appearance.update(AppearanceMessage::ToggleSpotlight),
             Shortcut::Class => self.update_panels(PanelMessage::OpenDialog(Dialog::Class)),
             Shortcut::Homework(homework) => {

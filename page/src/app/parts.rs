@@ -41,9 +41,10 @@ impl App {
         let follows = self.in_class.follows();
         html! {
             <div class="page" data-sheet={self.panels.sheet().map(|_| "open")} data-projector={screen.projector.then_some("")}
-                data-mode={screen.mode_of_styles()} data-view={self.middle.view_mode().is_stage().then_some("stage")} data-embed={screen.embed.clone()} data-guided={shown.map(Shown::kind).or(follows.then_some("class"))} data-tour={guide::act(shown)} data-follows={follows.then_some("")} data-observed={self.observed_key()}>
+                data-mode={screen.mode_of_styles()} data-code={(self.has_code && self.shows_code()).then_some("")} data-view={self.middle.view_mode().is_stage().then_some("stage")} data-embed={screen.embed.clone()} data-guided={shown.map(Shown::kind).or(follows.then_some("class"))} data-tour={guide::act(shown)} data-follows={follows.then_some("")} data-observed={self.observed_key()}>
                 { self.header() }
                 { if self.shows_panels() { self.controls() } else { self.awaited_controls() } }
+                if self.has_code { { self.code() } } else { <div hidden=true /> }
                 { self.bar() }
                 <ViewModes is_observed={self.observed_key().is_some()} view_mode={self.middle.view_mode()} on_view_mode={callbacks.view_mode.clone()} />
                 { self.middle() }
@@ -55,9 +56,10 @@ impl App {
                 { projector::way_out(screen, shown.and_then(Shown::guided)) }
                 { projector::spotlight(screen) }
                 { self.transport() }
-                <Notices session={self.handles.session.clone()} notice={self.notice()} progress={self.snapshot.view.progress} script={self.snapshot.view.script} is_waiting={self.handles.session.is_waiting()} on_save={callbacks.save.clone()} />
+                <Notices session={self.handles.session.clone()} notice={self.notice()} progress={self.snapshot.view.progress.filter(|_| !self.handles.session.asks_for_consent())} script={self.snapshot.view.script} is_waiting={self.handles.session.is_waiting() || self.shows_code() && !self.has_code} on_save={callbacks.save.clone()} />
                 <p class="hidden" role="status" aria-live="polite">{ self.narrator.spoken() }</p>
                 { if self.shows_panels() { self.dialogs() } else { self.awaited_dialog() } }
+                if self.handles.session.asks_for_consent() { { self.code_consent() } } else { <div hidden=true /> }
                 <WordLines />
             </div>
         }
@@ -95,7 +97,7 @@ impl App {
                 past={view.clock.past.then_some(view.clock.end)} projector={self.appearance.screen().projector} has_verdicts={self.appearance.screen().has_tabs()}
                 on_new={callbacks.new.clone()} on_share={callbacks.share.clone()} {on_runs}
                 on_key={callbacks.key.clone()} on_help={callbacks.help.clone()}>
-                <ModeChoice mode={self.appearance.screen().mode} with_lesson={self.appearance.has_lesson()} on_mode={callbacks.mode.clone()} />
+                <ModeChoice mode={self.appearance.screen().mode} with_lesson={self.appearance.has_lesson()} with_code={self.can_code()} on_mode={callbacks.mode.clone()} />
                 { self.class_button() }
                 if let Some(observed) = observed {
                     <ObservedButtons session={self.handles.session.clone()} {observed} />

@@ -22,8 +22,9 @@ use web_sys::{Response, UrlSearchParams, WorkerGlobalScope, XmlHttpRequest};
 use crate::browser::page;
 
 /// How far the rest of the program is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Arrival {
+    #[default]
     NotAsked,
     OnItsWay,
     /// It did not arrive. It can be asked for again.
@@ -158,7 +159,7 @@ fn tell() {
     CHANGED.with_borrow(|changed| changed.iter().for_each(|changed| changed()));
 }
 
-async fn fetch(address: &str) -> Result<WebAssembly::Module, JsValue> {
+pub(super) async fn fetch(address: &str) -> Result<WebAssembly::Module, JsValue> {
     let window = page::window().ok_or(JsValue::NULL)?;
     let response: Response = JsFuture::from(window.fetch_with_str(address)).await?.dyn_into()?;
     if !response.ok() {

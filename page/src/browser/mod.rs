@@ -3,6 +3,7 @@
 
 pub mod connection;
 pub mod download;
+pub mod engine;
 pub mod focus_guard;
 pub mod frame;
 pub mod later;

@@ -58,6 +58,18 @@ pub fn begin(changed: Callback<()>) {
     Timeout::new(after, move || spawn_local(keep)).forget();
 }
 
+/// Keeps the engine and the editor for programs too, as soon as the release is kept.
+#[inline(never)]
+pub fn keep_code() {
+    let Some(ready) = container().and_then(|container| container.ready().ok()) else { return };
+    spawn_local(async move {
+        let registration = JsFuture::from(ready).await.map(ServiceWorkerRegistration::from);
+        let worker = registration.ok().and_then(|registration| registration.active());
+        // A text can always be sent.
+        let _ = worker.map(|worker| worker.post_message(&"keep code".into()));
+    });
+}
+
 /// Whether a new version is here that the user has not put off.
 pub fn has_new_version() -> bool {
     HAS_NEW.get()

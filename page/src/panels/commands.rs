@@ -315,6 +315,8 @@ pub fn commands(nodes: &[Rc<NodeView>], keymap: &Keymap) -> Vec<Command> {
         hint: "class".to_string(),
         does: Does::Key(Shortcut::Class),
     });
+    let words = "Code: write the protocol yourself, in JavaScript".to_string();
+    all.push(Command { words, hint: "mode".to_string(), does: Does::Key(Shortcut::Code) });
     for (homework, words, about) in Homework::MENU {
         let does = Does::Key(Shortcut::Homework(homework));
         let words = format!("{words}: {about}");

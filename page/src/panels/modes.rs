@@ -12,6 +12,9 @@ pub struct Props {
     /// Whether a lesson or a challenge is on.
     #[prop_or_default]
     pub with_lesson: bool,
+    /// Whether the nodes can be given a program.
+    #[prop_or_default]
+    pub with_code: bool,
     pub on_mode: Callback<Mode>,
     /// Opens a panel that is a sheet on a small screen.
     #[prop_or_default]
@@ -38,7 +41,7 @@ pub fn ModeChoice(props: &Props) -> Html {
         }
     };
     html! {
-        <fieldset class="modes"><legend class="hidden">{ "How much is shown" }</legend>{ for Mode::choices(props.with_lesson).into_iter().map(radio) }</fieldset>
+        <fieldset class="modes"><legend class="hidden">{ "How much is shown" }</legend>{ for Mode::choices(props.with_lesson).into_iter().chain(props.with_code.then_some(Mode::Code)).map(radio) }</fieldset>
     }
 }
 

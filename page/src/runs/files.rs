@@ -60,6 +60,9 @@ pub fn open(session: Session, file: web_sys::File) {
         match gloo_file::futures::read_as_bytes(&blob).await {
             // Something else was opened or begun meanwhile.
             Ok(_) if session.standing() != standing => {}
+            Ok(bytes) if name.to_ascii_lowercase().ends_with(".js") => {
+                open_program(&session, &bytes)
+            }
             Ok(bytes) => match answers(&name, &bytes) {
                 Some(collected) => grade(&session, collected),
                 None => open_text(&session, &decode(&bytes).0),
@@ -67,6 +70,15 @@ pub fn open(session: Session, file: web_sys::File) {
             Err(_) => session.tell(Notice::problem("This file can't be read.")),
         }
     });
+}
+
+/// Shows a program in the editor, which also explains what is wrong with it.
+fn open_program(session: &Session, bytes: &[u8]) {
+    const MOST_BYTES: usize = 1_000_000;
+    match bytes.len() {
+        ..=MOST_BYTES => session.drop_program(&decode(bytes).0),
+        _ => session.tell(Notice::problem("This file is too large to be a program.")),
+    }
 }
 
 /// What a class has handed in, if a file has more than one answer or is an archive.
@@ -112,7 +124,7 @@ fn open_text(session: &Session, text: &str) {
         return run_script(session, text);
     };
     match archive {
-        Ok(archive) if archive.introduction.is_empty() => {
+        Ok(archive) if archive.introduction.is_empty() && archive.programs().is_empty() => {
             // How it ends is told when it does.
             drop(session.apply(Input::Open(Box::new(archive))));
         }

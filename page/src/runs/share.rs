@@ -231,7 +231,7 @@ pub fn OpenFile(props: &OpenProps) -> Html {
     };
     html! {
         <label class="button file-button">{ "Open a file…" }
-            <input type="file" class="hidden" accept=".kvorum,.txt,text/plain" {onchange} />
+            <input type="file" class="hidden" accept=".kvorum,.js,.txt,text/plain" {onchange} />
         </label>
     }
 }

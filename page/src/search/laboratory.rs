@@ -12,10 +12,10 @@ use kvorum::playground::search::coordinator::{Stage, Status};
 use kvorum::playground::search::shard::{FaultKind, Find, MOST_NODES, Size, search};
 use web_sys::{HtmlInputElement, HtmlSelectElement};
 use yew::prelude::{Callback, Html, Properties, UseStateHandle, UseStateSetter, component, html};
-use yew::{TargetCast, use_effect_with, use_force_update, use_state};
+use yew::{TargetCast, use_state};
 
 use crate::browser::page;
-use crate::search::worker_pool::WorkerPool;
+use crate::search::worker_pool::{WorkerPool, use_status};
 use crate::state::session::Session;
 
 #[derive(Properties, PartialEq)]
@@ -57,13 +57,7 @@ pub fn Laboratory(props: &Props) -> Html {
     let problem = use_state(|| None::<String>);
     let rules = props.session.look().rules();
     let broken = use_state(|| None::<&'static str>);
-    let update = use_force_update();
-    use_effect_with(props.pool.clone(), move |pool| {
-        pool.on_change(Callback::from(move |()| update.force_update()));
-        let pool = pool.clone();
-        move || pool.on_change(Callback::noop())
-    });
-    let status = props.pool.status();
+    let status = use_status(&props.pool);
     let on_break = {
         let (pool, broken) = (props.pool.clone(), broken.clone());
         Callback::from(move |rule: RuleView| {
@@ -87,6 +81,7 @@ pub fn Laboratory(props: &Props) -> Html {
     };
     html! {
         <div class="laboratory" role="group" aria-label="Laboratory" tabindex="-1">
+            <p class="problem" hidden={props.session.look().program().is_none()}>{ "These rules and this search are for Kvorum's own Raft. The mode Code has the search for your program." }</p>
             <Finder pool={props.pool.clone()} {status} switched={Rc::new(switched(&rules))} on_show={props.on_show.clone()} />
             <section class="rules" aria-labelledby="rules-title">
                 <h3 id="rules-title">{ "The rules of the protocol" }</h3>

@@ -1,14 +1,14 @@
 //! The program in a worker, which has no page and only searches.
 //!
-//! The worker says `ready`, is told once what to search, and then reports until the page ends it. The other side is
+//! The worker says `ready`, gets the engine for programs if the page has it, is told once what to search, and then reports until the page ends it. The other side is
 //! [`crate::search::worker_pool`].
 
-use kvorum::playground::search::shard::Shard;
+use kvorum::playground::search::order::Order;
 use wasm_bindgen::prelude::Closure;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
 
-use crate::browser::later;
+use crate::browser::{engine, later};
 
 /// What a worker says when it can be told what to search.
 pub const READY: &str = "ready";
@@ -19,9 +19,12 @@ pub fn serve() {
     later::load_now();
     let listener = scope.clone();
     let on_message = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
-        let shard = event.data().as_string().and_then(|line| Shard::parse(&line));
-        if let Some(shard) = shard {
-            shard.run(&mut |told| tell(&listener, &told.to_string()));
+        if let Ok(module) = event.data().dyn_into() {
+            return engine::take(module);
+        }
+        let order = event.data().as_string().and_then(|line| Order::parse(&line));
+        if let Some(order) = order {
+            order.run(&mut |told| tell(&listener, &told.to_string()));
         }
     });
     scope.set_onmessage(Some(on_message.as_ref().unchecked_ref()));

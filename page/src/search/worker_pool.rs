@@ -8,15 +8,17 @@ use std::cell::{Cell, RefCell};
 use std::ops::Range;
 use std::rc::Rc;
 
+use kvorum::check::Property;
 use kvorum::playground::search::coordinator::{Coordinator, News, Stage, Status, WorkerId};
-use kvorum::playground::search::shard::{Search, Shard};
-use kvorum::playground::{Archive, Input, RealTime, RunId, Time};
+use kvorum::playground::search::order::Order;
+use kvorum::playground::search::shard::Search;
+use kvorum::playground::{Archive, Bookmark, Input, Program, RealTime, RunId, Time};
 use wasm_bindgen::prelude::Closure;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{MessageEvent, Worker, WorkerOptions, WorkerType};
-use yew::Callback;
+use yew::{Callback, use_effect_with, use_force_update};
 
-use crate::browser::page;
+use crate::browser::{engine, page};
 use crate::search::worker::READY;
 use crate::state::notice::Notice;
 use crate::state::session::Session;
@@ -32,7 +34,8 @@ struct Shared {
     session: Session,
     coordinator: RefCell<Coordinator>,
     hands: RefCell<Vec<Hand>>,
-    changed: RefCell<Callback<()>>,
+    /// Render the components that show the status.
+    changed: RefCell<Vec<Callback<()>>>,
     /// Runs when a run was found that is to be seen at once.
     found: RefCell<Callback<()>>,
     shows: Cell<bool>,
@@ -66,11 +69,6 @@ impl WorkerPool {
         }))
     }
 
-    /// Sets the callback that runs when there is something new.
-    pub fn on_change(&self, changed: Callback<()>) {
-        *self.0.changed.borrow_mut() = changed;
-    }
-
     /// Sets the callback that runs when a run was found that is to be seen at once.
     pub fn on_found(&self, found: Callback<()>) {
         *self.0.found.borrow_mut() = found;
@@ -91,14 +89,30 @@ impl WorkerPool {
         self.0.shows.set(true);
     }
 
-    /// Begins to search these seeds, with all cores.
+    /// Begins to play this many storms over a program, and shows the instant at which it breaks.
+    pub fn begin_for_program(&self, program: &Program, wanted: Option<Property>, storms: u64) {
+        self.0.coordinator.borrow_mut().set_program(Some(program.clone()));
+        let search = Search { wanted, ..Search::for_programs() };
+        let first = self.first_seed(&search, 0);
+        self.share_out(&search, first..first + storms);
+        self.0.shows.set(true);
+    }
+
+    /// Begins to search these seeds with Kvorum's own Raft.
     pub fn begin(&self, search: &Search, seeds: Range<u64>) {
+        self.0.coordinator.borrow_mut().set_program(None);
+        self.share_out(search, seeds);
+    }
+
+    /// Starts a worker on each core.
+    fn share_out(&self, search: &Search, seeds: Range<u64>) {
         self.0.shows.set(false);
         let workers = u64::from(page::cores().min(MOST_WORKERS));
         let shares = self.0.coordinator.borrow_mut().begin(search, seeds, workers, now());
         self.end_the_idle();
         for (worker_id, shard) in shares {
-            match self.hire(worker_id, &shard) {
+            let order = self.0.coordinator.borrow().order(shard);
+            match self.hire(worker_id, &order) {
                 Some(hand) => self.0.hands.borrow_mut().push(hand),
                 None => return self.fail(worker_id, "this browser can't start workers"),
             }
@@ -126,6 +140,12 @@ impl WorkerPool {
         }
     }
 
+    /// The run that was found, at the instant at which it breaks.
+    fn broken(&self) -> Option<Archive> {
+        let Stage::Found(find) = self.status().stage else { return None };
+        Bookmark::parse(&find.link).ok().map(Archive::from)
+    }
+
     fn open(&self, archive: Box<Archive>) {
         // How it ends is told when it does.
         let _ = self.0.session.apply(Input::Open(archive));
@@ -133,15 +153,18 @@ impl WorkerPool {
     }
 
     /// A worker that is told what to search as soon as it listens.
-    fn hire(&self, worker_id: WorkerId, shard: &Shard) -> Option<Hand> {
+    fn hire(&self, worker_id: WorkerId, order: &Order) -> Option<Hand> {
         let options = WorkerOptions::new();
         options.set_type(WorkerType::Module);
         let worker = Worker::new_with_options(&address()?, &options).ok()?;
-        let (pool, told, line) = (self.clone(), worker.clone(), shard.to_string());
+        let (pool, told, line) = (self.clone(), worker.clone(), order.to_string());
         let on_message = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
             match event.data().as_string().as_deref() {
-                // A text can always be copied to a worker.
-                Some(READY) => drop(told.post_message(&JsValue::from_str(&line))),
+                Some(READY) => {
+                    // A module and a text can always be copied to a worker.
+                    let _ = engine::module().map(|module| told.post_message(&module));
+                    let _ = told.post_message(&JsValue::from_str(&line));
+                }
                 Some(text) => pool.hear(worker_id, text),
                 None => {}
             }
@@ -171,7 +194,9 @@ impl WorkerPool {
         match news {
             News::Progress => {}
             News::Opens(archive) => {
-                self.open(archive);
+                // The author of a program reads the report first.
+                let broken = self.broken().filter(|run| !run.programs().is_empty());
+                self.open(broken.map_or(archive, Box::new));
                 if self.0.shows.take() {
                     let found = self.0.found.borrow().clone();
                     found.emit(());
@@ -184,9 +209,9 @@ impl WorkerPool {
     }
 
     fn ring(&self) {
-        // The callback is not borrowed while it runs, so that it may use the pool.
+        // The callbacks are not borrowed while they run, so that they may use the pool.
         let changed = self.0.changed.borrow().clone();
-        changed.emit(());
+        changed.iter().for_each(|changed| changed.emit(()));
     }
 
     /// Ends the workers that are no longer needed. A listener of such a worker may be running now, so the listeners are
@@ -204,6 +229,18 @@ impl WorkerPool {
             gloo_timers::callback::Timeout::new(0, move || drop(idle)).forget();
         }
     }
+}
+
+/// The status of the search, for a component that is rendered again whenever it changes.
+#[yew::hook]
+pub fn use_status(pool: &WorkerPool) -> Status {
+    let update = use_force_update();
+    use_effect_with(pool.clone(), move |pool| {
+        let (pool, own) = (pool.clone(), Callback::from(move |()| update.force_update()));
+        pool.0.changed.borrow_mut().push(own.clone());
+        move || pool.0.changed.borrow_mut().retain(|other| *other != own)
+    });
+    pool.status()
 }
 
 /// Whole milliseconds since the page began: the rest says nothing of a search.

@@ -14,7 +14,7 @@ pub const QUERY: [(&str, &str); 9] = [
     ("&nodes=7", "Number of nodes, 1 to 51"),
     ("&speed=50", "Microseconds of cluster time per millisecond"),
     ("&paused", "Starts paused"),
-    ("&mode=study", "How much of the page is shown: watch, play or study"),
+    ("&mode=study", "How much of the page is shown: watch, play, study or code"),
     ("?lesson=split-vote&step=3", "A lesson, at one of its steps"),
     ("?challenge=quiet-election", "A challenge"),
     ("&projector", "Large, and only what matters"),
@@ -39,10 +39,12 @@ pub enum Mode {
     Study,
     /// The lesson or the challenge that is on, and what it needs.
     Lesson,
+    /// An editor for the nodes' program beside the stage.
+    Code,
 }
 
 impl Mode {
-    /// Those that can be chosen. While a lesson or a challenge is on, it takes the place of what there is to watch.
+    /// Those that a key goes through. While a lesson or a challenge is on, it takes the place of what there is to watch.
     pub fn choices(with_lesson: bool) -> [Self; 3] {
         [if with_lesson { Self::Lesson } else { Self::Watch }, Self::Play, Self::Study]
     }
@@ -56,6 +58,7 @@ impl Mode {
             Self::Play => "play",
             Self::Study => "study",
             Self::Lesson => "lesson",
+            Self::Code => "code",
         }
     }
 
@@ -66,6 +69,7 @@ impl Mode {
             Self::Play => ("Play", "Requests and faults, too"),
             Self::Study => ("Study", "All panels and views"),
             Self::Lesson => ("Lesson", "The stage, and the lesson or challenge"),
+            Self::Code => ("Code", "Write the protocol yourself"),
         }
     }
 
@@ -74,18 +78,18 @@ impl Mode {
         match self {
             Self::Watch | Self::Lesson => Self::Play,
             Self::Play => Self::Study,
-            Self::Study => Self::choices(with_lesson)[0],
+            Self::Study | Self::Code => Self::choices(with_lesson)[0],
         }
     }
 
     /// The mode of this name that can be chosen without a lesson.
     pub fn named(name: &str) -> Option<Self> {
-        Self::choices(false).into_iter().find(|mode| mode.name() == name)
+        Self::choices(false).into_iter().chain([Self::Code]).find(|mode| mode.name() == name)
     }
 
-    /// Whether there is nothing beside the stage.
+    /// Whether there are no panels beside the stage.
     fn is_for_the_stage(self) -> bool {
-        matches!(self, Self::Watch | Self::Lesson)
+        matches!(self, Self::Watch | Self::Lesson | Self::Code)
     }
 
     /// The one chosen last in this browser.
@@ -142,13 +146,17 @@ impl Screen {
         match (&self.embed, self.projector) {
             (Some(_), _) => None,
             (None, true) if self.mode != Mode::Lesson => Some(Mode::Watch.name()),
+            // The styles add the editor to it.
+            (None, _) if self.mode == Mode::Code => Some(Mode::Watch.name()),
             (None, _) => Some(self.mode.name()),
         }
     }
 
     /// Whether cards are read from far, as where there is nothing but the stage to look at.
     pub fn shows_large_cards(&self) -> bool {
-        self.embed.is_none() && (self.projector || self.mode.is_for_the_stage())
+        self.embed.is_none()
+            && self.mode != Mode::Code
+            && (self.projector || self.mode.is_for_the_stage())
     }
 
     /// Whether the form for requests is beside the stage. Otherwise it opens on the stage.
@@ -171,7 +179,7 @@ impl Screen {
     pub fn has_caption(&self) -> bool {
         self.embed.is_none()
             && match self.mode {
-                Mode::Watch | Mode::Play => true,
+                Mode::Watch | Mode::Play | Mode::Code => true,
                 Mode::Study => self.projector,
                 // It has a sentence of its own.
                 Mode::Lesson => false,

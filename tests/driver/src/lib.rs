@@ -21,6 +21,7 @@
 
 mod chromium;
 mod cluster;
+pub mod code;
 pub mod engines;
 pub mod files;
 pub mod finder;

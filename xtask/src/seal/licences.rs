@@ -11,6 +11,7 @@ use anyhow::{Context, Result};
 use serde_json::Value;
 use spdx::{Expression, LicenseId, Licensee, ParseMode};
 
+use super::code::editor;
 use crate::tools::{Toolbox, output};
 
 /// The file's name, beside the program.
@@ -55,10 +56,13 @@ pub(crate) fn page(toolbox: &Toolbox, packages: &[&str], target: &str) -> Result
     // What has no source is our own.
     let others = all.iter().filter(|package| !package["source"].is_null());
     let libraries = others.map(Library::read).collect::<Result<Vec<_>>>()?;
+    let of_editor =
+        if packages.contains(&"page") { editor::packages(toolbox)? } else { Vec::new() };
+    let of_editor = of_editor.into_iter().map(Library::of_npm).collect::<Result<Vec<_>>>()?;
     let mut texts: BTreeMap<(&str, String), BTreeSet<&Library>> = BTreeMap::new();
     let is_contained =
         |library: &&Library| contained.contains(&(library.name.clone(), library.version.clone()));
-    for library in libraries.iter().filter(is_contained) {
+    for library in libraries.iter().filter(is_contained).chain(&of_editor) {
         for licence in taken(&library.licence).with_context(|| library.name.clone())? {
             let text = library.text(licence)?;
             texts.entry((licence.name, text)).or_default().insert(library);
@@ -128,6 +132,14 @@ impl Library {
                 .into(),
             name,
         })
+    }
+
+    /// The npm package in this folder. Its license file names the authors.
+    fn of_npm(folder: PathBuf) -> Result<Self> {
+        let manifest = folder.join("package.json");
+        let mut package: Value = serde_json::from_slice(&fs::read(&manifest)?)?;
+        package["manifest_path"] = manifest.to_string_lossy().into();
+        Self::read(&package)
     }
 
     /// The text of a licence as it came with the library, or else the usual one with the library's authors.

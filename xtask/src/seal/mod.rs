@@ -6,8 +6,11 @@
 //! lists the files that a browser keeps for when there is no network. And it says whether a hub answers behind the
 //! page, since a page that asked for one in vain would have an error in its console on every static host.
 //!
+//! Every build gets the engine and the editor for programs here (`code`).
+//!
 //! It also writes the commit into the page. `page/src/browser/release.rs` reads it for the help.
 
+mod code;
 pub(crate) mod licences;
 mod minify;
 pub(crate) mod offline;
@@ -44,8 +47,10 @@ pub(crate) fn run() -> Result<()> {
     let folder = env::var_os("TRUNK_STAGING_DIR").map(PathBuf::from);
     let file = folder.context("Only Trunk can run this hook.")?.join("index.html");
     let mut page = fs::read_to_string(&file).context("Trunk wrote no index.html.")?;
-    if is_release {
-        let folder = file.parent().context("index.html has no parent folder.")?;
+    let folder = file.parent().context("index.html has no parent folder.")?;
+    if !is_release {
+        page = code::added(&crate::repository()?, folder, &page)?;
+    } else {
         page = release(&crate::repository()?, folder, &page, Shrinks::Yes)?;
         // What is being worked on is never kept.
         if !has_hub {
@@ -83,7 +88,8 @@ pub(crate) fn release(root: &Path, folder: &Path, page: &str, shrinks: Shrinks) 
     if shrinks == Shrinks::Yes {
         page = minify::release(&toolbox, folder, &page)?;
     }
-    let licences = licences::page(&toolbox, &["page"], WASM_TARGET)?;
+    page = code::added(root, folder, &page)?;
+    let licences = licences::page(&toolbox, &["page", "engine"], WASM_TARGET)?;
     fs::write(folder.join(FILE), licences).context("The licenses can't be written.")?;
     page = described(&page, commit(root).as_deref())?;
     match env::var(ADDRESS) {

@@ -11,12 +11,13 @@ use anyhow::{Context, Result, ensure};
 use super::fingerprint;
 
 /// The styles of what comes with the rest of the program, by the names of their files.
-const LATER: [&str; 19] = [
+const LATER: [&str; 20] = [
     "branches",
     "charts",
     "choices",
     "class",
     "clients",
+    "code",
     "commands",
     "dialog-contents",
     "difference",

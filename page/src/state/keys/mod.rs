@@ -46,6 +46,8 @@ pub enum Shortcut {
     Commands,
     /// To the next mode of the page.
     Mode,
+    /// To the mode Code; it has no key.
+    Code,
     Projector,
     Spotlight,
     Settings,
@@ -77,6 +79,7 @@ impl Shortcut {
                 | Self::Course(_)
                 | Self::Lessons
                 | Self::Class
+                | Self::Code
                 | Self::Homework(_)
         )
     }

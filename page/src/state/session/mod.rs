@@ -8,6 +8,7 @@ mod activity;
 mod famous;
 pub mod observed;
 mod outside;
+mod programs;
 mod shared;
 
 use std::cell::{Cell, Ref, RefCell};
@@ -24,6 +25,7 @@ use yew::Callback;
 use crate::browser::later;
 use crate::state::notice::Notice;
 use activity::Activity;
+use programs::Programs;
 
 /// A handle to the playground; clones share it.
 #[derive(Clone)]
@@ -47,6 +49,7 @@ struct Shared {
     awaiting: RefCell<Vec<Input>>,
     /// Whether the run of this tab is on its way. What is done to the cluster is done to that run.
     expects_run: Cell<bool>,
+    programs: Programs,
 }
 
 /// The callbacks that run when something happens to the run. None is borrowed while it runs, so that it may use the
@@ -81,6 +84,7 @@ impl Session {
             preparation: RefCell::default(),
             awaiting: RefCell::default(),
             expects_run: Cell::default(),
+            programs: Programs::default(),
         }))
     }
 
@@ -187,7 +191,11 @@ impl Session {
     ///
     /// As [`Session::apply`].
     pub fn apply_quietly(&self, input: Input) -> Result<(), String> {
-        if self.waits_for_the_run(&input) || !later::is_here() && self.waits_for_the_rest(&input) {
+        let is_early = match later::is_here() {
+            true => self.waits_for_the_engine(&input),
+            false => self.waits_for_the_rest(&input),
+        };
+        if is_early || self.waits_for_the_run(&input) {
             self.0.awaiting.borrow_mut().push(input);
             later::ask_again();
             return Ok(());
@@ -205,7 +213,9 @@ impl Session {
             return self.ask_elsewhere(operation, *via);
         }
         let may_leave = matches!(input, Input::Open(_));
-        if may_leave || matches!(input, Input::Restart { .. } | Input::Console(_)) {
+        if may_leave
+            || matches!(input, Input::Restart { .. } | Input::Console(_) | Input::Program(_))
+        {
             self.leave();
         }
         if may_leave || matches!(input, Input::Restart { .. }) {
@@ -286,6 +296,9 @@ impl Session {
                 return;
             }
         }
+        if self.is_held() {
+            return;
+        }
         let result = self.0.playground.borrow_mut().apply(Input::Advance(real));
         if let Err(problem) = result {
             self.tell(Notice::problem(sentence(&problem.to_string())));
@@ -340,7 +353,7 @@ impl Session {
 
     /// Whether the next piece of work can be done at once, since it depends on no clock.
     pub fn is_busy(&self) -> bool {
-        self.0.observation.borrow().is_none() && self.look().is_busy()
+        self.0.observation.borrow().is_none() && self.look().is_busy() && !self.is_held()
     }
 
     /// Whether another run is being opened.

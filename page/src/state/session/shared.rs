@@ -11,8 +11,10 @@ impl Session {
     /// Begins to open it. How it ends is told when it does.
     pub fn open_shared(&self, archive: Archive) {
         let start = archive.start;
-        let _ = self.apply(Input::Open(Box::new(archive)));
+        let _ = self.apply_quietly(Input::Open(Box::new(archive)));
         self.0.shared.set(self.look().opening_id().map(|run| (run, start)));
+        self.ask_for_consent();
+        self.tell_change();
     }
 
     /// Introduces it, once it is open and has come to where it is to start.

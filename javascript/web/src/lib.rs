@@ -1,0 +1,35 @@
+//! The JavaScript engine as a WebAssembly module. `page/src/browser/engine.rs` calls it.
+//!
+//! The module imports nothing, so a program can't reach the page, its storage or the network, even through a bug in the
+//! engine. The page writes a call into a buffer, calls [`answer`], and reads the answer from the buffer.
+
+#![expect(unsafe_code, reason = "exported functions need fixed names")]
+
+use std::cell::RefCell;
+
+use javascript::JavaScript;
+use simulation::program::remote::Callee;
+
+thread_local! {
+    static BUFFER: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };
+    static CALLEE: RefCell<Callee> = RefCell::default();
+}
+
+/// Gives the buffer this length, and returns its address.
+#[unsafe(no_mangle)]
+pub extern "C" fn buffer(length: usize) -> *mut u8 {
+    BUFFER.with_borrow_mut(|buffer| {
+        buffer.resize(length, 0);
+        buffer.as_mut_ptr()
+    })
+}
+
+/// Replaces the call in the buffer by its answer, and returns the answer's length.
+#[unsafe(no_mangle)]
+pub extern "C" fn answer() -> usize {
+    BUFFER.with_borrow_mut(|buffer| {
+        let answer = CALLEE.with_borrow_mut(|callee| callee.answer(&JavaScript, buffer));
+        *buffer = answer.unwrap_or_default();
+        buffer.len()
+    })
+}

@@ -1,0 +1,62 @@
+//! The mode *Code* within the page.
+
+use kvorum::playground::{Duration, NodeId};
+use yew::prelude::{Callback, Html, html};
+
+use crate::app::App;
+use crate::app::state::appearance::AppearanceMessage;
+use crate::code::consent::Consent;
+use crate::code::panel::Code;
+use crate::state::keys::Shortcut;
+use crate::state::notice::Notice;
+use crate::state::screen::Mode;
+
+/// How long the cards stay marked that a change of the program has changed.
+const MARKED: Duration = Duration::from_millis(300);
+
+impl App {
+    /// Whether the shown cluster is the user's own simulated one, free of a lesson.
+    pub(super) fn can_code(&self) -> bool {
+        !self.appearance.has_lesson()
+            && !self.appearance.is_embedded()
+            && self.handles.session.observed().is_none()
+    }
+
+    pub(super) fn shows_code(&self) -> bool {
+        self.appearance.screen().mode == Mode::Code && self.can_code()
+    }
+
+    pub(super) fn open_code(&mut self) {
+        if self.can_code() {
+            return self.appearance.update(AppearanceMessage::Mode(Mode::Code));
+        }
+        self.handles.session.take_dropped_program();
+        let why = "Programs run on your own simulated cluster, outside of a lesson.";
+        self.handles.session.tell(Notice::refusal(why));
+    }
+
+    #[inline(never)]
+    pub(super) fn code(&self) -> Html {
+        html! {
+            <Code session={self.handles.session.clone()} pool={self.pool.clone()} is_shown={self.shows_code()}
+                follows={self.appearance.screen().projector} on_key={self.callbacks.key.clone()} />
+        }
+    }
+
+    #[inline(never)]
+    pub(super) fn code_consent(&self) -> Html {
+        let on_run = match self.can_code() {
+            true => self.callbacks.key.reform(|()| Shortcut::Code),
+            false => Callback::noop(),
+        };
+        html! { <Consent session={self.handles.session.clone()} {on_run} /> }
+    }
+
+    /// The nodes that differ since the program was changed a moment ago.
+    pub(super) fn changed_nodes(&self) -> Option<Vec<NodeId>> {
+        let playground = self.handles.session.look();
+        let change =
+            playground.change().filter(|it| (it.at..it.at + MARKED).contains(&playground.now()))?;
+        Some(change.nodes.iter().map(|(node, _)| *node).collect())
+    }
+}

@@ -1,0 +1,117 @@
+//! The JavaScript engine for programs: a WebAssembly module of its own (`javascript/web`), loaded when it is first needed.
+//!
+//! A program can crash the engine by using up its memory or its stack. Then only that step fails, and the next one gets a
+//! new instance.
+
+use std::cell::{Cell, RefCell};
+
+use js_sys::WebAssembly::{Instance, Memory, Module};
+use js_sys::{Function, Object, Reflect, Uint8Array};
+use kvorum::playground::RealTime;
+use kvorum::program::remote::Caller;
+use kvorum::program::{Context, Engine, Event, Failure, Plain, Source, Stepped, Way, install};
+use wasm_bindgen::{JsCast, JsValue};
+
+use crate::browser::{later, offline, page};
+
+const CRASHED: &str = "the program needs too much memory";
+
+type Connection = Caller<Box<dyn FnMut(&[u8]) -> Option<Vec<u8>>>>;
+
+thread_local! {
+    static MODULE: RefCell<Option<Module>> = const { RefCell::new(None) };
+    static CONNECTION: RefCell<Option<Connection>> = const { RefCell::new(None) };
+    /// The milliseconds that steps have taken.
+    static SPENT: Cell<f64> = const { Cell::new(0.0) };
+}
+
+/// Loads the engine, and resolves to whether it has arrived. Runs with programs can be opened from the call on, but must
+/// not be played before.
+pub fn load() -> impl Future<Output = bool> {
+    install(&InModule);
+    async {
+        let address = page::find("#kvorum-engine").and_then(|link| link.get_attribute("href"));
+        let Ok(module) = later::fetch(&address.unwrap_or_default()).await else { return false };
+        take(module);
+        offline::keep_code();
+        true
+    }
+}
+
+/// The compiled engine, which a page can pass to its workers.
+pub fn module() -> Option<Module> {
+    MODULE.with_borrow(Clone::clone)
+}
+
+/// Runs programs with this compiled engine.
+pub fn take(module: Module) {
+    install(&InModule);
+    MODULE.set(Some(module));
+}
+
+struct InModule;
+
+impl Engine for InModule {
+    fn check(&self, source: &Source) -> Result<(), Failure> {
+        call(|caller| caller.check(source))
+            .map_err(|why| Failure { place: None, why: why.into() })?
+    }
+
+    fn step(
+        &self,
+        source: &Source,
+        memory: Option<&Plain>,
+        context: &Context,
+        event: &Event,
+    ) -> Stepped {
+        // Whole milliseconds are right on average, and workers have this clock too.
+        let began = js_sys::Date::now();
+        let stepped = call(|caller| caller.step(source, memory, context, event));
+        SPENT.set(SPENT.get() + js_sys::Date::now() - began);
+        stepped.unwrap_or_else(Stepped::failed)
+    }
+
+    fn follow(
+        &self,
+        source: &Source,
+        memory: Option<&Plain>,
+        context: &Context,
+        event: &Event,
+    ) -> Way {
+        call(|caller| caller.follow(source, memory, context, event)).unwrap_or_default()
+    }
+
+    fn take_time(&self) -> RealTime {
+        RealTime::from_millis(SPENT.take() as u64)
+    }
+}
+
+/// Calls the engine. A crash only counts in a new instance, where earlier calls can't be its cause.
+fn call<T>(function: impl Fn(&mut Connection) -> Option<T>) -> Result<T, &'static str> {
+    let attempt = |mut connection| {
+        let answer = function(&mut connection)?;
+        CONNECTION.set(Some(connection));
+        Some(answer)
+    };
+    match CONNECTION.take().and_then(attempt) {
+        Some(answer) => Ok(answer),
+        None => attempt(connect().ok_or("the engine for programs did not start")?).ok_or(CRASHED),
+    }
+}
+
+fn connect() -> Option<Connection> {
+    let exports = Instance::new(&module()?, &Object::new()).ok()?.exports();
+    let export = |name: &str| Reflect::get(&exports, &name.into()).ok();
+    let memory: Memory = export("memory")?.unchecked_into();
+    let buffer: Function = export("buffer")?.unchecked_into();
+    let answer: Function = export("answer")?.unchecked_into();
+    let view = move |length: u32| {
+        let address = buffer.call1(&JsValue::NULL, &length.into()).ok()?.as_f64()? as u32;
+        Some(Uint8Array::new_with_byte_offset_and_length(&memory.buffer(), address, length))
+    };
+    Some(Caller::new(Box::new(move |call| {
+        view(u32::try_from(call.len()).ok()?)?.copy_from(call);
+        let length = answer.call0(&JsValue::NULL).ok()?.as_f64()? as u32;
+        Some(view(length)?.to_vec())
+    })))
+}

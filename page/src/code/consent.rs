@@ -1,0 +1,59 @@
+//! The question before a shared program runs.
+
+use kvorum::counts::counted;
+use kvorum::playground::Input;
+use kvorum::playground::history::program::author;
+use kvorum::program::Source;
+use yew::prelude::{Callback, Html, Properties, component, html};
+
+use crate::code::examples;
+use crate::state::session::Session;
+use crate::widgets::dialog::use_dialog;
+
+#[derive(Properties, PartialEq)]
+pub struct Props {
+    pub session: Session,
+    /// Runs when the user has allowed the program.
+    pub on_run: Callback<()>,
+}
+
+#[component]
+pub fn Consent(props: &Props) -> Html {
+    let dialog = use_dialog(true);
+    let session = props.session.clone();
+    let run = props.on_run.reform(move |_| session.consent());
+    let session = props.session.clone();
+    let refuse = Callback::from(move |()| {
+        if session.asks_for_consent() {
+            // The playground never refuses to give up.
+            let _ = session.apply(Input::GiveUp);
+        }
+    });
+    let programs = props.session.look().programs_to_open();
+    html! {
+        <dialog class="dialog consent" ref={dialog} aria-labelledby="consent-title" onclose={refuse.reform(|_| ())}>
+            <div class="dialog-head"><h2 id="consent-title">{ "This run has a program" }</h2></div>
+            <div>{ for programs.iter().map(program) }</div>
+            <p>{ "A program only controls the simulated nodes. It can't reach this page, its storage or the network." }</p>
+            <div class="row">
+                <button type="button" class="button primary" onclick={run}>{ "Run the program" }</button>
+                <button type="button" class="button" onclick={refuse.reform(|_| ())}>{ "Don't run it" }</button>
+            </div>
+        </dialog>
+    }
+}
+
+fn program(source: &Source) -> Html {
+    let whose = match (examples::unchanged(source.text()), author(source)) {
+        (Some(example), _) => format!("It is Kvorum's own {}, unchanged.", example.file),
+        (None, Some(name)) => format!("It names “{name}” as its author. Kvorum can't verify that."),
+        (None, None) => "It comes from the person who shared the run, and names no author.".into(),
+    };
+    let lines = counted(source.text().lines().count() as u64, "line", "lines");
+    html! {
+        <div key={source.digest().0}>
+            <p>{ whose }</p>
+            <details><summary>{ format!("Read its {lines}") }</summary><pre tabindex="0">{ source.text() }</pre></details>
+        </div>
+    }
+}

@@ -1,0 +1,84 @@
+//! What was typed, kept in the browser with every key, also while it is no valid program.
+//!
+//! Editing another program begins another draft, in the place of the oldest one.
+
+use kvorum::program::Source;
+
+use crate::browser::page;
+
+const SLOTS: usize = 20;
+
+/// Where a tab remembers which draft its editor has.
+const EDITED: &str = "kvorum-draft";
+
+/// The run is saved a moment later than the draft, so a draft remembers several of its versions.
+const VERSIONS: usize = 4;
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(super) struct Draft {
+    /// `None` until something is typed.
+    slot: Option<usize>,
+    /// Milliseconds since 1970.
+    pub(super) saved: u64,
+    /// The digests of its last versions that ran, the newest first.
+    versions: Vec<u64>,
+    pub(super) text: String,
+}
+
+impl Draft {
+    /// All that are kept, the newest first.
+    pub(super) fn all() -> Vec<Self> {
+        let mut all: Vec<Self> = (0..SLOTS).filter_map(Self::read).collect();
+        tiny_sort::unstable::sort_by(&mut all, |one, other| other.saved.cmp(&one.saved));
+        all
+    }
+
+    /// Changes over to the draft with this text, or to a new one.
+    pub(super) fn of(text: &str) -> Self {
+        page::forget(EDITED);
+        let known = Self::all().into_iter().find(|draft| draft.text == text);
+        known.unwrap_or_else(|| Self { text: text.to_string(), ..Self::default() })
+    }
+
+    /// Whether this is the draft that the tab has edited last, and the program is one of its versions.
+    pub(super) fn is_ahead_of(&self, source: &Source) -> bool {
+        page::recall(EDITED) == self.slot.map(key) && self.versions.contains(&source.digest().0)
+    }
+
+    pub(super) fn runs_as(&mut self, source: &Source) {
+        self.versions.insert(0, source.digest().0);
+        self.versions.dedup();
+        self.versions.truncate(VERSIONS);
+        if self.slot.is_some() {
+            self.keep();
+        }
+    }
+
+    /// Returns whether the browser keeps it.
+    pub(super) fn keep(&mut self) -> bool {
+        let saved = |slot: &usize| Self::read(*slot).map(|draft| draft.saved);
+        // Another tab may have used the slot meanwhile.
+        let own = self.slot.filter(|slot| saved(slot) == Some(self.saved));
+        let slot = own.or_else(|| (0..SLOTS).min_by_key(saved)).unwrap_or_default();
+        let now = js_sys::Date::now() as u64;
+        let versions: String = self.versions.iter().map(|digest| format!(" {digest}")).collect();
+        let is_kept = page::keep(&key(slot), &format!("{now}{versions}\n{}", self.text));
+        if is_kept {
+            (self.slot, self.saved) = (Some(slot), now);
+            page::remember(EDITED, &key(slot));
+        }
+        is_kept
+    }
+
+    fn read(slot: usize) -> Option<Self> {
+        let kept = page::kept(&key(slot))?;
+        let (head, text) = kept.split_once('\n')?;
+        let mut numbers = head.split(' ').filter_map(|number| number.parse().ok());
+        let saved = numbers.next()?;
+        Some(Self { slot: Some(slot), saved, versions: numbers.collect(), text: text.to_string() })
+    }
+}
+
+fn key(slot: usize) -> String {
+    format!("kvorum-draft-{slot}")
+}

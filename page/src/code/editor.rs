@@ -1,0 +1,47 @@
+//! The element `<code-editor>`, which a script defines that is loaded with the mode (`page/editor`).
+//!
+//! | part of its interface | meaning |
+//! |---|---|
+//! | property `value` | the text |
+//! | event `change` | the user has changed the text |
+//! | attribute `marks` | one mark a row: `ran 12`, or `wrong 12` with optional words after it |
+//! | `reveal(line, takesFocus)` | scrolls to a line; never away from a user who types, unless it takes the focus |
+
+use gloo_events::EventListener;
+use js_sys::{Function, Reflect};
+use wasm_bindgen::JsCast;
+use yew::{Callback, NodeRef};
+
+use crate::browser::page;
+
+/// Loads the script, and reports whether it has arrived.
+pub(super) fn load(done: &Callback<bool>) -> Option<()> {
+    let link = page::find("#kvorum-editor")?;
+    let script = link.owner_document()?.create_element("script").ok()?;
+    script.set_attribute("src", &link.get_attribute("href")?).ok()?;
+    for (event, has_arrived) in [("load", true), ("error", false)] {
+        let done = done.clone();
+        EventListener::once(&script, event, move |_| done.emit(has_arrived)).forget();
+    }
+    link.parent_node()?.append_child(&script).ok().map(drop)
+}
+
+/// The element. Each method returns `None` while it is not there.
+#[derive(Default)]
+pub(super) struct Editor(pub(super) NodeRef);
+
+impl Editor {
+    pub(super) fn text(&self) -> Option<String> {
+        Reflect::get(self.0.get()?.as_ref(), &"value".into()).ok()?.as_string()
+    }
+
+    pub(super) fn set_text(&self, text: &str) -> Option<()> {
+        Reflect::set(self.0.get()?.as_ref(), &"value".into(), &text.into()).ok().map(drop)
+    }
+
+    pub(super) fn reveal(&self, line: u32, takes_focus: bool) -> Option<()> {
+        let element = self.0.get()?;
+        let reveal: Function = Reflect::get(&element, &"reveal".into()).ok()?.unchecked_into();
+        reveal.call2(&element, &line.into(), &takes_focus.into()).ok().map(drop)
+    }
+}

@@ -1,0 +1,70 @@
+//! The programs that come with the page.
+
+use std::collections::BTreeSet;
+
+pub(super) struct Example {
+    pub(super) file: &'static str,
+    pub(super) about: &'static str,
+    pub(super) text: &'static str,
+}
+
+macro_rules! example {
+    ($file:literal, $about:literal) => {
+        Example {
+            file: $file,
+            about: $about,
+            text: include_str!(concat!("../../../programs/", $file)),
+        }
+    };
+}
+
+/// The editor begins with the first.
+pub(super) static EXAMPLES: [Example; 1] = [example!("raft.js", "a whole Raft")];
+
+/// The example with exactly this text.
+pub(super) fn unchanged(text: &str) -> Option<&'static Example> {
+    EXAMPLES.iter().find(|example| example.text == text)
+}
+
+/// The example from which a program was made: it still has half of that example's longer lines. A line that the first
+/// example has too doesn't count as a sign of another one.
+pub(super) fn origin(text: &str) -> Option<&'static Example> {
+    let [first, others @ ..] = &EXAMPLES;
+    let (own, usual) = (longer_lines(text), longer_lines(first.text));
+    let resembles = |example: &&Example| {
+        let lines = longer_lines(example.text);
+        2 * lines.intersection(&own).count() >= lines.len()
+    };
+    let has_sign = |example: &&Example| {
+        longer_lines(example.text).difference(&usual).any(|line| own.contains(line))
+    };
+    others.iter().filter(has_sign).chain([first]).find(resembles)
+}
+
+fn longer_lines(text: &str) -> BTreeSet<&str> {
+    text.lines().map(str::trim).filter(|line| line.len() > 24).collect()
+}
+
+/// `raft.js, changed`.
+pub(super) fn name(text: &str) -> String {
+    match origin(text) {
+        Some(example) if example.text == text => example.file.to_string(),
+        Some(example) => format!("{}, changed", example.file),
+        None => "Program".to_string(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_changed_example_keeps_its_name() {
+        for Example { file, text, .. } in &EXAMPLES {
+            assert_eq!(name(text), *file);
+            let changed = format!("// Author: Ada\n{}", text.replacen("node", "server", 3));
+            assert_eq!(name(&changed), format!("{file}, changed"));
+        }
+        assert_eq!(name("({ start(node) {} })"), "Program");
+    }
+}

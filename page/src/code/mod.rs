@@ -1,0 +1,10 @@
+//! The mode *Code*: an editor beside the stage, whose program the nodes run. `docs/code.md` describes it for users.
+
+pub mod consent;
+mod drafts;
+mod editor;
+mod examples;
+pub mod panel;
+mod report;
+mod search;
+mod toolbar;

@@ -1,0 +1,290 @@
+//! The panel of the mode *Code*. It keeps the editor and the shown run together: typed text becomes the run's program,
+//! and the program of another run or branch appears in the editor.
+
+use gloo_timers::callback::Timeout;
+use kvorum::check::WrongStep;
+use kvorum::format::sentences::sentence;
+use kvorum::playground::{Input, NodeId, Program, RunId};
+use kvorum::program::{Failure, Source, engine};
+use yew::prelude::{Callback, Component, Context, Html, Properties, html};
+
+use crate::browser::later::Arrival;
+use crate::code::drafts::Draft;
+use crate::code::editor::{self, Editor};
+use crate::code::examples::EXAMPLES;
+use crate::code::report::Report;
+use crate::code::search::Search;
+use crate::code::toolbar::Toolbar;
+use crate::search::worker_pool::WorkerPool;
+use crate::state::keys::Shortcut;
+use crate::state::session::Session;
+
+/// How long after the last key the program runs, in milliseconds.
+const PAUSE_MS: u32 = 350;
+
+#[derive(Properties)]
+pub struct Props {
+    pub session: Session,
+    pub pool: WorkerPool,
+    /// In other modes the panel is hidden, and the editor keeps its place and its undo history.
+    pub is_shown: bool,
+    /// Whether the editor scrolls to the line that just ran.
+    pub follows: bool,
+    pub on_key: Callback<Shortcut>,
+}
+
+/// The panel reads the session, so it is rendered with the page while it is shown.
+impl PartialEq for Props {
+    fn eq(&self, other: &Self) -> bool {
+        !self.is_shown && !other.is_shown
+    }
+}
+
+pub enum Message {
+    /// Loads the editor and the engine.
+    Load,
+    Loaded(bool),
+    Typed,
+    /// Checks the text after a pause in typing, and runs it if the shown run has a program.
+    Check,
+    /// Runs the text, on a new cluster if the shown run has no program.
+    Run,
+    Open(String),
+    Nodes(Vec<NodeId>),
+    GoTo(u32),
+}
+
+#[derive(Default)]
+pub struct Code {
+    editor: Editor,
+    script: Arrival,
+    draft: Draft,
+    /// Whether the editor shows the draft.
+    is_in_editor: bool,
+    /// Whether the browser has refused to keep the draft.
+    is_unsaved: bool,
+    /// The nodes that are to run the program; empty for all.
+    nodes: Vec<NodeId>,
+    /// The run and its program at the last look.
+    seen: Option<(RunId, Option<Program>)>,
+    /// The program that was last given to the run.
+    sent: Option<Program>,
+    typing: Option<Timeout>,
+    /// Why the draft doesn't run.
+    mistake: Option<Failure>,
+    /// The first wrong step, which takes long to find, and its run and branch. It stays while the user rewinds.
+    wrong: Option<WrongStep>,
+    judged: (RunId, usize),
+    marks: String,
+    /// The line to scroll to, and the one that was scrolled to last.
+    line: Option<u32>,
+    revealed: Option<u32>,
+}
+
+impl Component for Code {
+    type Message = Message;
+    type Properties = Props;
+
+    fn create(ctx: &Context<Self>) -> Self {
+        ctx.link().send_message(Message::Load);
+        let draft = Draft::all().into_iter().next().unwrap_or_else(|| Draft::of(EXAMPLES[0].text));
+        Self { draft, ..Self::default() }
+    }
+
+    fn update(&mut self, ctx: &Context<Self>, message: Message) -> bool {
+        let Props { session, pool, .. } = ctx.props();
+        let is_edit = matches!(message, Message::Typed | Message::Open(_) | Message::Nodes(_));
+        if is_edit && pool.status().is_busy() {
+            pool.stop();
+        }
+        match message {
+            Message::Load => {
+                session.load_engine();
+                if matches!(self.script, Arrival::NotAsked | Arrival::Failed) {
+                    let asked = editor::load(&ctx.link().callback(Message::Loaded));
+                    self.script = asked.map_or(Arrival::Failed, |()| Arrival::OnItsWay);
+                }
+            }
+            Message::Loaded(true) => self.script = Arrival::Here,
+            Message::Loaded(false) => self.script = Arrival::Failed,
+            Message::Typed => {
+                let Some(text) = self.editor.text() else { return false };
+                self.draft.text = text;
+                self.is_unsaved = !self.draft.keep();
+                let link = ctx.link().clone();
+                self.typing =
+                    Some(Timeout::new(PAUSE_MS, move || link.send_message(Message::Check)));
+            }
+            Message::Check => self.run(session, false),
+            Message::Run => self.run(session, true),
+            Message::Open(text) => {
+                self.show(Draft::of(&text));
+                self.run(session, false);
+            }
+            Message::Nodes(nodes) => {
+                self.nodes = nodes;
+                self.run(session, false);
+            }
+            Message::GoTo(line) => drop(self.editor.reveal(line, true)),
+        }
+        self.look(ctx);
+        true
+    }
+
+    fn changed(&mut self, ctx: &Context<Self>, _: &Props) -> bool {
+        self.look(ctx);
+        true
+    }
+
+    fn rendered(&mut self, _: &Context<Self>, _: bool) {
+        self.is_in_editor = self.is_in_editor || self.editor.set_text(&self.draft.text).is_some();
+        if self.is_in_editor && std::mem::replace(&mut self.revealed, self.line) != self.line {
+            self.line.and_then(|line| self.editor.reveal(line, false));
+        }
+    }
+
+    fn view(&self, ctx: &Context<Self>) -> Html {
+        let parts = [self.script, ctx.props().session.engine()];
+        let has_failed = parts.contains(&Arrival::Failed) && !parts.contains(&Arrival::OnItsWay);
+        html! {
+            <section class="workbench" aria-label="Code" hidden={!ctx.props().is_shown}>
+                if self.script == Arrival::Here && self.seen.is_some() {
+                    { self.contents(ctx) }
+                } else if has_failed {
+                    <div class="awaited">
+                        <p role="alert">{ "The editor could not be loaded. Check the connection." }</p>
+                        <button type="button" class="button" onclick={ctx.link().callback(|_| Message::Load)}>{ "Try again" }</button>
+                    </div>
+                } else {
+                    <p class="awaited" role="status">{ "Loading the editor and the JavaScript engine (about 2 MB, once)…" }</p>
+                }
+            </section>
+        }
+    }
+}
+
+impl Code {
+    fn contents(&self, ctx: &Context<Self>) -> Html {
+        let (Props { session, pool, on_key, .. }, link) = (ctx.props(), ctx.link());
+        let program = self.program();
+        let report = Report {
+            session,
+            mistake: self.mistake.as_ref(),
+            wrong: self.wrong.as_ref(),
+            is_running: self.typing.is_some() || self.runs(),
+            on_run: link.callback(|_| Message::Run),
+            on_line: link.callback(Message::GoTo),
+            on_key,
+        };
+        let size = session.look().recording().cluster_config.nodes;
+        html! {
+            <>
+                <Toolbar session={session.clone()} program={program.clone()} {size} on_open={link.callback(Message::Open)} on_nodes={link.callback(Message::Nodes)} />
+                <code-editor ref={self.editor.0.clone()} marks={self.marks.clone()} onchange={link.callback(|_| Message::Typed)} />
+                <p class="problem" role="alert">{ self.is_unsaved.then_some("This browser can't keep what you type. Save the program as a file.") }</p>
+                <Search pool={pool.clone()} {program} is_valid={self.mistake.is_none()} />
+                { report.view() }
+            </>
+        }
+    }
+
+    fn program(&self) -> Program {
+        Program { nodes: self.nodes.clone(), source: Source::new(self.draft.text.as_str()) }
+    }
+
+    /// Whether the shown run has the program of the editor.
+    fn runs(&self) -> bool {
+        matches!(&self.seen, Some((_, Some(program))) if *program == self.program())
+    }
+
+    fn show(&mut self, draft: Draft) {
+        (self.draft, self.is_in_editor, self.mistake, self.typing) = (draft, false, None, None);
+    }
+
+    /// Checks the draft and runs it. A run that the user has worked on without a program is replaced only on request.
+    fn run(&mut self, session: &Session, is_requested: bool) {
+        let size = session.look().recording().cluster_config.nodes;
+        self.nodes.retain(|node| node.0 <= size);
+        let program = self.program();
+        self.typing = None;
+        self.mistake = engine().and_then(|engine| engine.check(&program.source).err());
+        let may_run = {
+            let playground = session.look();
+            let is_new = playground.recording().actions.is_empty() && playground.ends().len() == 1;
+            is_requested || is_new || playground.program().is_some()
+        };
+        if self.mistake.is_none() && may_run {
+            self.draft.runs_as(&program.source);
+            self.sent = Some(program.clone());
+            let refused = session.apply(Input::Program(program)).err();
+            self.mistake =
+                refused.map(|why| Failure { place: None, why: why.trim_end_matches('.').into() });
+        }
+    }
+
+    /// Follows what has changed in the session.
+    fn look(&mut self, ctx: &Context<Self>) {
+        let Props { session, is_shown, follows, .. } = ctx.props();
+        let is_settled = !session.is_opening() && !session.expects_run();
+        if !is_shown || !is_settled || session.engine() != Arrival::Here {
+            return;
+        }
+        let now = (session.look().run_id(), session.look().program());
+        let before = self.seen.replace(now.clone());
+        if before != self.seen {
+            self.follow_run(session, now.1, before.is_none());
+        }
+        if let Some(text) = session.take_dropped_program() {
+            ctx.link().send_message(Message::Open(text));
+        }
+        let playground = session.look();
+        let judged = (playground.run_id(), playground.branch());
+        if std::mem::replace(&mut self.judged, judged) != judged || self.wrong.is_none() {
+            self.wrong = playground.wrong_step();
+        }
+        // While the user types, the editor moves the old marks with their lines.
+        if self.typing.is_none() {
+            let ran = playground.lines_that_ran().filter(|_| *follows || !playground.is_playing());
+            self.mark(ran.map_or(&[], |(_, lines)| lines), *follows);
+        }
+    }
+
+    /// Another run or another program is shown.
+    fn follow_run(&mut self, session: &Session, program: Option<Program>, is_first: bool) {
+        let Some(program) = program else { return self.run(session, false) };
+        if self.sent.take().as_ref() == Some(&program) {
+            return;
+        }
+        let Program { nodes, source } = program;
+        self.nodes = nodes;
+        // After a reload, what was typed can be ahead of the kept run.
+        let is_own = is_first && !session.shows_shared_program();
+        let ahead = Draft::all().into_iter().find(|draft| is_own && draft.is_ahead_of(&source));
+        self.show(ahead.unwrap_or_else(|| Draft::of(source.text())));
+        self.draft.runs_as(&source);
+        if !self.runs() {
+            self.run(session, false);
+        }
+    }
+
+    /// Marks the mistake, or else the first wrong step, or else the lines that just ran.
+    fn mark(&mut self, ran: &[u32], follows: bool) {
+        let wrong = match (&self.mistake, &self.wrong) {
+            (Some(mistake), _) => mistake.place.map(|(line, _)| (line, sentence(&mistake.why))),
+            (None, Some(step)) if self.runs() => {
+                step.lines.first().map(|(line, _)| (*line, format!("{} {}.", step.node, step.what)))
+            }
+            _ => None,
+        };
+        (self.marks, self.line) = match wrong {
+            Some((line, words)) => {
+                (format!("wrong {line} {}", words.replace('\n', " ")), Some(line))
+            }
+            None if self.runs() => {
+                let marks = ran.iter().map(|line| format!("ran {line}\n")).collect();
+                (marks, ran.last().copied().filter(|_| follows))
+            }
+            None => (String::new(), None),
+        };
+    }
+}

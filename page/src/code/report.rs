@@ -1,0 +1,197 @@
+//! The report below the editor: a mistake, the first wrong step with its story, or what the last change has changed.
+
+use kvorum::check::WrongStep;
+use kvorum::counts::counted;
+use kvorum::format::clock::clock_text;
+use kvorum::format::sentences::sentence;
+use kvorum::playground::{Action, Change, Input, NodeId, Time, Timed};
+use kvorum::program::Failure;
+use yew::prelude::{Callback, Html, MouseEvent, html};
+
+use crate::state::keys::Shortcut;
+use crate::state::page::middle::ViewMode;
+use crate::state::playback::go_to;
+use crate::state::session::Session;
+use crate::widgets::text::marked_text::text_with_marks;
+
+/// The most actions of a story, differences of a node, and lines of `node.log` that are listed.
+const ACTIONS: usize = 30;
+const DIFFERENCES: usize = 4;
+const LOGGED: usize = 5;
+
+pub(super) struct Report<'a> {
+    pub(super) session: &'a Session,
+    pub(super) mistake: Option<&'a Failure>,
+    pub(super) wrong: Option<&'a WrongStep>,
+    /// Whether the shown run has the editor's program, or is about to get it.
+    pub(super) is_running: bool,
+    pub(super) on_run: Callback<MouseEvent>,
+    pub(super) on_line: Callback<u32>,
+    pub(super) on_key: &'a Callback<Shortcut>,
+}
+
+impl Report<'_> {
+    pub(super) fn view(&self) -> Html {
+        let playground = self.session.look();
+        let (has_program, is_busy) =
+            (playground.program().is_some(), playground.progress().is_some());
+        let broken = playground.verdicts().into_iter().filter_map(|verdict| verdict.broken).max();
+        let (is_fault, title, body) = match (self.mistake, broken) {
+            (Some(mistake), _) => {
+                (true, "This program can't run".into(), self.mistake(mistake, has_program))
+            }
+            _ if !has_program => (
+                false,
+                "This run uses Kvorum's own Raft".into(),
+                self.offer("Run the program on a new cluster"),
+            ),
+            _ if !self.is_running && is_busy => {
+                (false, "Playing the run again…".into(), Html::default())
+            }
+            _ if !self.is_running => {
+                (false, "The nodes run an earlier version".into(), self.offer("Run this version"))
+            }
+            (None, Some((_, how))) => {
+                (true, how, self.wrong.map(|step| self.wrong_step(step)).unwrap_or_default())
+            }
+            (None, None) if let Some(step) = self.wrong => {
+                (true, "A property breaks later in this run".into(), self.wrong_step(step))
+            }
+            (None, None) => match playground.change() {
+                Some(change) if !change.restored.is_empty() => {
+                    (false, "The same run now keeps every property".into(), Html::default())
+                }
+                _ => (false, "No property is broken so far".into(), self.hint()),
+            },
+        };
+        let is_current = has_program && self.is_running && self.mistake.is_none();
+        html! {
+            <div class="workbench-report" data-tone={is_fault.then_some("fault")} tabindex="0" role="group" aria-label="Report">
+                <div role="status"><h3>{ text_with_marks(&title, &[]) }</h3></div>
+                <div>{ body }</div>
+                if is_current {
+                    <div>{ self.logged() }</div>
+                    <div>{ playground.change().map(|change| self.change(change)) }</div>
+                    <div>{ self.story() }</div>
+                }
+            </div>
+        }
+    }
+
+    fn hint(&self) -> Html {
+        let playground = self.session.look();
+        let ran = playground.lines_that_ran().filter(|_| !playground.is_playing());
+        html! {
+            <>
+                <p hidden={playground.change().is_some()}>
+                    { "Change a line, and the run plays again up to this instant. Then let the search look for faults that break your version." }
+                </p>
+                if let Some((node, lines)) = ran {
+                    <p>{ format!("Last to act: {node}, in ") }{ for lines.iter().take(DIFFERENCES).map(|line| html! { <>{ self.line(*line) }{ " " }</> }) }</p>
+                }
+            </>
+        }
+    }
+
+    fn offer(&self, words: &str) -> Html {
+        html! { <div class="row"><button type="button" class="button" onclick={&self.on_run}>{ words }</button></div> }
+    }
+
+    fn mistake(&self, mistake: &Failure, has_program: bool) -> Html {
+        html! {
+            <>
+                <p role="status">{ mistake.place.map(|(line, _)| self.line(line)) }{ " " }{ text_with_marks(&sentence(&mistake.why), &[]) }</p>
+                <p class="quiet" hidden={!has_program}>{ "The nodes keep the last version that could run." }</p>
+            </>
+        }
+    }
+
+    fn wrong_step(&self, step: &WrongStep) -> Html {
+        let line = |(place, (line, text)): (usize, &(u32, String))| {
+            html! { <p key={place}>{ if place == 0 { "In " } else { "Called by " } }{ self.line(*line) }{ " " }<code>{ text }</code></p> }
+        };
+        html! {
+            <>
+                <p><b>{ "The first wrong step" }</b>{ ", at " }{ self.time(step.at) }{ ": " }{ text_with_marks(&format!("{step}."), &[]) }</p>
+                <>{ for step.lines.iter().enumerate().map(line) }</>
+                <div class="row">
+                    <button type="button" class="button" onclick={self.on_key.reform(|_| Shortcut::Verdicts)} title="Opens the verdicts in the mode Study">{ "Show all causes" }</button>
+                </div>
+            </>
+        }
+    }
+
+    /// The latest lines of `node.log`.
+    fn logged(&self) -> Html {
+        let playground = self.session.look();
+        let lines = playground.lines(0).rev().filter(|line| line.is_logged()).take(LOGGED);
+        let lines: Vec<_> = lines.map(|line| line.sentence()).collect();
+        lines
+            .iter()
+            .rev()
+            .map(|line| html! { <p key={line.id}>{ self.time(line.at) }{ " " }{ &line.text }</p> })
+            .collect()
+    }
+
+    fn change(&self, change: &Change) -> Html {
+        let at = clock_text(change.at);
+        if change.nodes.is_empty() {
+            return html! { <p>{ format!("Your last change makes no difference to the nodes' memory at {at}.") }</p> };
+        }
+        let node = |(node, how): &(NodeId, Vec<String>)| {
+            let more = if how.len() > DIFFERENCES { ", …" } else { "" };
+            html! { <li key={node.0}><b>{ node.to_string() }</b>{ " " }{ how[..how.len().min(DIFFERENCES)].join(", ") }{ more }</li> }
+        };
+        let (session, before) = (self.session.clone(), change.before);
+        let compare = self.on_key.reform(move |_| {
+            go_to(&session, Input::Compare(Some(before)));
+            Shortcut::View(ViewMode::SplitView)
+        });
+        html! {
+            <>
+                <p>{ format!("Your last change makes these differences at {at}:") }</p>
+                <ul role="list">{ for change.nodes.iter().map(node) }</ul>
+                <div class="row"><button type="button" class="button" onclick={compare}>{ "Compare both versions" }</button></div>
+            </>
+        }
+    }
+
+    /// The actions of the run. Those that are still to come are faint.
+    fn story(&self) -> Html {
+        let playground = self.session.look();
+        let actions = playground.recording().actions.iter();
+        let actions: Vec<&Timed> =
+            actions.filter(|it| !matches!(it.action, Action::Program { .. })).collect();
+        if actions.is_empty() || actions.len() > ACTIONS {
+            return Html::default();
+        }
+        let row = |(place, timed): (usize, &&Timed)| {
+            let class = (timed.when > playground.instant()).then_some("quiet");
+            html! { <li key={place} {class}>{ self.time(timed.when.at) }{ " " }<code>{ timed.action.to_string() }</code></li> }
+        };
+        let session = self.session.clone();
+        let again = move |_| {
+            [Input::Seek(Time::ZERO), Input::Play]
+                .into_iter()
+                .for_each(|input| go_to(&session, input))
+        };
+        html! {
+            <>
+                <div class="row">
+                    <b>{ format!("This run has {}", counted(actions.len() as u64, "action", "actions")) }</b>
+                    <button type="button" class="button" onclick={again}>{ "Play from the start" }</button>
+                </div>
+                <ol role="list">{ for actions.iter().enumerate().map(row) }</ol>
+            </>
+        }
+    }
+
+    fn line(&self, line: u32) -> Html {
+        html! { <button type="button" class="place" onclick={self.on_line.reform(move |_| line)}>{ format!("line {line}") }</button> }
+    }
+
+    fn time(&self, at: Time) -> Html {
+        let session = self.session.clone();
+        html! { <button type="button" class="place" title="Go to this instant" onclick={move |_| go_to(&session, Input::Seek(at))}>{ clock_text(at) }</button> }
+    }
+}

@@ -1,0 +1,117 @@
+//! The row above the editor: which program it has, which nodes run it, and its file.
+
+use kvorum::playground::{NodeId, Program};
+use wasm_bindgen::JsValue;
+use web_sys::HtmlSelectElement;
+use yew::prelude::{Callback, Event, Html, Properties, component, html};
+use yew::{TargetCast, use_state};
+
+use crate::browser::download::download;
+use crate::code::drafts::Draft;
+use crate::code::examples::{self, EXAMPLES};
+use crate::runs::share::OpenFile;
+use crate::state::session::Session;
+use crate::widgets::dialog::use_dialog;
+
+#[derive(Properties, PartialEq)]
+pub(super) struct Props {
+    pub(super) session: Session,
+    pub(super) program: Program,
+    /// The number of nodes.
+    pub(super) size: u32,
+    pub(super) on_open: Callback<String>,
+    pub(super) on_nodes: Callback<Vec<NodeId>>,
+}
+
+#[component]
+pub(super) fn Toolbar(props: &Props) -> Html {
+    let is_open = use_state(|| false);
+    let set_open = Callback::from({
+        let is_open = is_open.setter();
+        move |open| is_open.set(open)
+    });
+    let source = props.program.source.clone();
+    let name = examples::name(source.text());
+    let origin = examples::origin(source.text());
+    let original = origin.map(|example| example.text).filter(|text| *text != source.text());
+    let reset = props.on_open.reform(move |_| original.unwrap_or_default().to_string());
+    let save =
+        move |_| download(origin.map_or("program.js", |example| example.file), source.text());
+    html! {
+        <div class="workbench-bar">
+            <h2>{ name }</h2>
+            { nodes(props) }
+            <button type="button" class="button" disabled={original.is_none()} onclick={reset} title="Back to the example; “Open…” keeps your version">{ "Reset" }</button>
+            <button type="button" class="button" aria-haspopup="dialog" onclick={set_open.reform(|_| true)}>{ "Open…" }</button>
+            <button type="button" class="button" onclick={save} title="Save the program as a file">{ "Save" }</button>
+            if *is_open {
+                <Open session={props.session.clone()} on_open={props.on_open.clone()} on_close={set_open.reform(|()| false)} />
+            }
+        </div>
+    }
+}
+
+/// The choice of the nodes that run the program: all, or the first few.
+fn nodes(props: &Props) -> Html {
+    let chosen = &props.program.nodes;
+    let mut choices: Vec<Vec<NodeId>> =
+        (0..props.size).map(|count| (1..=count).map(NodeId).collect()).collect();
+    if !choices.contains(chosen) {
+        choices.push(chosen.clone());
+    }
+    let option = |nodes: &Vec<NodeId>| {
+        let words = match nodes[..] {
+            [] => "on all nodes".to_string(),
+            [only] => format!("on {only}"),
+            [NodeId(1), .., last] if last.0 as usize == nodes.len() => format!("on n1 to {last}"),
+            _ => format!("on {} nodes", nodes.len()),
+        };
+        // A browser ignores `selected` on an option that the user has touched, so a chosen one is a new element.
+        let selected = nodes == chosen;
+        html! { <option key={format!("{words} {selected}")} {selected}>{ words.clone() }</option> }
+    };
+    let options: Html = choices.iter().map(option).collect();
+    let onchange = props.on_nodes.reform(move |event: Event| {
+        let place = event.target_unchecked_into::<HtmlSelectElement>().selected_index();
+        choices.get(place as usize).cloned().unwrap_or_default()
+    });
+    html! {
+        <select aria-label="Nodes that run the program" title="The other nodes run Kvorum's own Raft" {onchange}>{ options }</select>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct OpenProps {
+    session: Session,
+    on_open: Callback<String>,
+    on_close: Callback<()>,
+}
+
+/// The dialog with the examples, the drafts, and a file to choose.
+#[component]
+fn Open(props: &OpenProps) -> Html {
+    let (dialog, drafts) = (use_dialog(true), Draft::all());
+    let row = |name: String, about: String, text: &str| {
+        let (text, on_open) = (text.to_string(), props.on_open.clone());
+        let onclick = props.on_close.reform(move |_| on_open.emit(text.clone()));
+        html! { <li><button type="button" class="button" {onclick}><b>{ name }</b>{ " " }<span class="quiet">{ about }</span></button></li> }
+    };
+    let draft = |draft: &Draft| {
+        let saved = js_sys::Date::new(&(draft.saved as f64).into());
+        let saved = saved.to_locale_string("default", &JsValue::UNDEFINED);
+        row(examples::name(&draft.text), saved.into(), &draft.text)
+    };
+    html! {
+        <dialog class="dialog programs" ref={dialog} aria-labelledby="programs-title" onclose={props.on_close.reform(|_| ())}>
+            <div class="dialog-head">
+                <h2 id="programs-title">{ "Open a program" }</h2>
+                <button type="button" class="button" onclick={props.on_close.reform(|_| ())}>{ "Close" }</button>
+            </div>
+            <h3>{ "Examples" }</h3>
+            <ul role="list">{ for EXAMPLES.iter().map(|it| row(it.file.into(), it.about.into(), it.text)) }</ul>
+            <h3 hidden={drafts.is_empty()}>{ "Your drafts in this browser" }</h3>
+            <ul role="list" hidden={drafts.is_empty()}>{ for drafts.iter().map(draft) }</ul>
+            <div class="row"><OpenFile session={props.session.clone()} on_chosen={props.on_close.clone()} /></div>
+        </dialog>
+    }
+}

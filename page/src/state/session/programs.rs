@@ -1,0 +1,135 @@
+//! Runs with programs wait for two things: for the engine, and, if they come from a link, for the user's consent.
+
+use std::cell::{Cell, RefCell};
+
+use kvorum::playground::{Action, Input, Mirror, RunId, Timed};
+use kvorum::script::{Command, parse_script};
+use wasm_bindgen_futures::spawn_local;
+
+use crate::browser::engine;
+use crate::browser::later::Arrival;
+use crate::state::notice::Notice;
+use crate::state::session::Session;
+
+#[derive(Default)]
+pub(super) struct Programs {
+    engine: Cell<Arrival>,
+    /// Whether the playground has been given something that it can't play without the engine.
+    is_needed: Cell<bool>,
+    /// The last shared run with a program, and whether the user has allowed it to run.
+    shared: Cell<Option<(RunId, bool)>>,
+    /// The text of a file that was opened, until the editor takes it.
+    dropped: RefCell<Option<String>>,
+}
+
+impl Session {
+    pub fn engine(&self) -> Arrival {
+        self.0.programs.engine.get()
+    }
+
+    /// Loads the engine, unless it is here or on its way.
+    #[inline(never)]
+    pub fn load_engine(&self) {
+        if matches!(self.engine(), Arrival::Here | Arrival::OnItsWay) {
+            return;
+        }
+        self.0.programs.engine.set(Arrival::OnItsWay);
+        let (session, loading) = (self.clone(), engine::load());
+        spawn_local(async move { session.end_loading(loading.await) });
+    }
+
+    fn end_loading(&self, has_arrived: bool) {
+        self.0.programs.engine.set(if has_arrived { Arrival::Here } else { Arrival::Failed });
+        if self.0.programs.is_needed.take() && !has_arrived {
+            self.0.awaiting.take();
+            // A page that mirrors another one has nothing to give up.
+            let _ = self.apply(Input::GiveUp);
+            self.tell(Notice::problem(
+                "This run has a program, but the engine for programs could not be loaded. Check the connection, and \
+                open the run again.",
+            ));
+        }
+        self.go_on_waiting();
+        self.tell_change();
+    }
+
+    /// Loads the engine if an input brings a program. Returns whether the input has to wait for it.
+    #[inline(never)]
+    pub(super) fn waits_for_the_engine(&self, input: &Input) -> bool {
+        if self.engine() != Arrival::Here && brings_program(input) {
+            self.0.programs.is_needed.set(true);
+            self.load_engine();
+        }
+        let is_needed = self.0.programs.is_needed.get();
+        if is_needed && matches!(input, Input::Mirror(_)) {
+            // Only the host's latest position matters.
+            self.0.awaiting.borrow_mut().retain(|input| !matches!(input, Input::Mirror(_)));
+        }
+        is_needed && matches!(input, Input::Console(_) | Input::Mirror(Mirror::Position { .. }))
+    }
+
+    /// Whether no time may pass in the playground, because that would run a program too early.
+    pub(super) fn is_held(&self) -> bool {
+        self.0.programs.is_needed.get() || self.asks_for_consent()
+    }
+
+    /// Holds the run that is being opened until the user allows it, if it has a program.
+    pub(super) fn ask_for_consent(&self) {
+        let run = self.look().opening_id().filter(|_| !self.look().programs_to_open().is_empty());
+        self.0.programs.shared.set(run.map(|run| (run, false)));
+    }
+
+    pub fn asks_for_consent(&self) -> bool {
+        let shared = self.0.programs.shared.get();
+        matches!(shared, Some((run, false)) if self.look().opening_id() == Some(run))
+    }
+
+    /// The user allows the shared program to run.
+    pub fn consent(&self) {
+        self.0.programs.shared.update(|shared| shared.map(|(run, _)| (run, true)));
+        self.tell_change();
+    }
+
+    /// A file with a program was opened.
+    pub fn drop_program(&self, text: &str) {
+        self.0.programs.dropped.replace(Some(text.replace("\r\n", "\n").replace('\r', "\n")));
+        self.tell_change();
+    }
+
+    pub fn has_dropped_program(&self) -> bool {
+        self.0.programs.dropped.borrow().is_some()
+    }
+
+    pub fn take_dropped_program(&self) -> Option<String> {
+        self.0.programs.dropped.take()
+    }
+
+    /// Whether somebody has shared the shown run together with its program.
+    pub fn shows_shared_program(&self) -> bool {
+        self.0.programs.shared.get().is_some_and(|(run, _)| run == self.look().run_id())
+    }
+}
+
+fn brings_program(input: &Input) -> bool {
+    let has_one =
+        |all: &[Timed]| all.iter().any(|timed| matches!(timed.action, Action::Program { .. }));
+    match input {
+        Input::Open(archive) => !archive.programs().is_empty(),
+        Input::Mirror(Mirror::Run(recording, _)) => has_one(&recording.actions),
+        Input::Mirror(Mirror::Actions(actions)) => has_one(actions),
+        Input::Console(text) => {
+            parse_script(text).unwrap_or_default().iter().any(|(_, it)| is_program(it))
+        }
+        _ => false,
+    }
+}
+
+fn is_program(command: &Command) -> bool {
+    match command {
+        Command::Act { action, .. } | Command::At { action, .. } => {
+            matches!(action, Action::Program { .. })
+        }
+        Command::Repeat(repeat) => repeat.commands.iter().any(is_program),
+        _ => false,
+    }
+}

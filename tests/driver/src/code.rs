@@ -1,0 +1,84 @@
+//! The mode *Code*, in any browser.
+
+use kvorum::playground::{Bookmark, Input, Playground, RealTime};
+use kvorum::program::install;
+use serde_json::json;
+use thirtyfour::error::WebDriverResult;
+
+use crate::{Outcome, Page, stories};
+
+pub const RAFT: &str = include_str!("../../../programs/raft.js");
+
+/// The comment in the line of [`RAFT`] that keeps a node from voting twice.
+pub const VOTE_RULE: &str = "// one vote a term";
+
+const EDITOR: &str = "document.querySelector('code-editor')";
+
+impl Page {
+    /// Waits until the editor has this text.
+    pub async fn has_program(&self, text: &str) -> WebDriverResult<()> {
+        self.until("the program in the editor", async || {
+            Ok((self.script(&format!("return {EDITOR}?.value")).await? == text).then_some(()))
+        })
+        .await
+    }
+
+    /// Replaces the editor's text, as pasting does.
+    pub async fn paste_program(&self, text: &str) -> WebDriverResult<()> {
+        self.find("group", "Report").await?;
+        let paste = format!(
+            "{EDITOR}.value = arguments[0]; {EDITOR}.dispatchEvent(new Event('change', {{ bubbles: true }}))"
+        );
+        self.driver().execute(paste, vec![json!(text)]).await.map(drop)
+    }
+
+    /// Puts the editor's cursor at the beginning of a line.
+    pub async fn go_to_line(&self, line: usize) -> WebDriverResult<()> {
+        self.script(&format!("{EDITOR}.reveal({line}, true)")).await.map(drop)
+    }
+
+    /// Waits until the editor shows a line with this kind of mark and these words.
+    pub async fn marks_line(&self, kind: &str, words: &str) -> WebDriverResult<()> {
+        let marked = format!(
+            "return [...{EDITOR}?.shadowRoot.querySelectorAll('.mark-{kind}') ?? []].some(it => it.textContent.includes({words:?}))"
+        );
+        self.until(&format!("a line marked as {kind}: {words}"), async || {
+            Ok((self.script(&marked).await? == true).then_some(()))
+        })
+        .await
+    }
+
+    /// Waits until the report below the editor has these words.
+    pub async fn reports(&self, words: &str) -> WebDriverResult<()> {
+        self.shows("group", "Report", words).await
+    }
+}
+
+/// [`RAFT`] without the line of [`VOTE_RULE`].
+pub fn without_vote_rule() -> String {
+    RAFT.split_inclusive('\n').filter(|line| !line.contains(VOTE_RULE)).collect()
+}
+
+/// Workers find a storm that breaks a changed program, and the browser plays it to the same digest as this process.
+pub async fn counterexample(page: &Page) -> Outcome {
+    page.go("?seed=5&mode=code&paused").await?;
+    page.paste_program(&without_vote_rule()).await?;
+    page.reports("Your last change").await?;
+    page.click("button", "Find a counterexample").await?;
+    page.reports("has already voted for").await?;
+    let (link, digest, _) = stories::shared(page).await?;
+    assert_eq!(native_digest(&link), digest);
+    Ok(())
+}
+
+/// The digest that a link's run has in this process.
+pub fn native_digest(link: &str) -> String {
+    install(&javascript::JavaScript);
+    let mut playground = Playground::new(1, 0);
+    let archive = Bookmark::parse(link).expect("a link").into();
+    playground.apply(Input::Open(Box::new(archive))).expect("it opens");
+    while playground.progress().is_some() {
+        playground.apply(Input::Advance(RealTime::ZERO)).expect("it plays");
+    }
+    playground.digest().to_string()
+}

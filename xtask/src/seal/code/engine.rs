@@ -1,0 +1,27 @@
+//! Builds the JavaScript engine for the page (`javascript/web`).
+
+use std::fs;
+
+use anyhow::{Context, Result, ensure};
+
+use crate::tools::{Toolbox, WASM_TARGET, run};
+
+/// The engine never asks for random numbers, so the module needs no import for them.
+const FLAGS: &str = "--cfg=getrandom_backend=\"unsupported\"";
+
+/// A stack of 8 MB, like a native program's, and at most 512 MB in all, so that no program can crash the tab.
+const MEMORY: [&str; 2] = ["-Clink-arg=-zstack-size=8388608", "-Clink-arg=--max-memory=536870912"];
+
+/// Chromium refuses to instantiate a larger module synchronously, as the page does.
+const MOST_BYTES: usize = 8 << 20;
+
+pub(super) fn module(toolbox: &Toolbox) -> Result<Vec<u8>> {
+    let mut command = toolbox.cargo(&["rustc", "--locked", "--package", "engine"])?;
+    command.args(["--crate-type", "cdylib", "--profile", "engine", "--target", WASM_TARGET]);
+    // Cargo prefers this variable to all other flags, which are meant for the page.
+    run(command.arg("--").args(MEMORY).env("CARGO_ENCODED_RUSTFLAGS", FLAGS))?;
+    let file = toolbox.target()?.join(WASM_TARGET).join("engine/engine.wasm");
+    let module = fs::read(file).context("Cargo wrote no engine.")?;
+    ensure!(module.len() <= MOST_BYTES, "The engine is too large: {} bytes.", module.len());
+    Ok(module)
+}
