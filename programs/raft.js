@@ -1,91 +1,72 @@
-// Raft, after Figure 2 of the paper "In Search of an Understandable Consensus Algorithm".
+// Raft, as in Figure 2 of "In Search of an Understandable Consensus Algorithm".
 //
-// This is one node. `this` is its memory; a crash leaves only what was saved. docs/programs.md explains `node`.
-// Whatever a node sends after `node.save` leaves when the disk has it.
+// This is one node, and `this` is its memory. Only saved data survives a crash.
+// Messages and answers that follow `node.save` wait until the data is on disk.
 
 const HEARTBEAT = 50; // ms, much less than the shortest election timeout
 const ELECTION_MIN = 150;
 const ELECTION_MAX = 300;
-const MOST_ENTRIES = 50; // in one message
+const MAX_ENTRIES = 20; // in one message
 
 ({
-  // On disk, too.
+  // Saved on disk.
   currentTerm: 0,
-  votedFor: null, // in this term
-  log: [], // entries { term, id, op }: the first has index 1
+  votedFor: null, // in the current term
+  log: [], // entries { term, id, op }; the first has index 1
 
-  // In memory alone.
+  // Lost in a crash.
   state: "follower",
-  leader: null, // whom clients are sent to
-  commitIndex: 0, // entries up to here are safe for ever
+  leader: null, // where to redirect clients
+  commitIndex: 0, // entries up to here can never be lost
   lastApplied: 0, // entries up to here are in the store
   store: new Map(), // the keys and their values
-  answers: new Map(), // by the number of a request: what its client was told
+  answers: new Map(), // the answer to each executed request, by its id
 
-  // Of a candidate, and of a leader.
+  // Used by a candidate or a leader.
   votes: [],
-  nextIndex: {}, // the next entry to send to each other node
-  matchIndex: {}, // the last entry that each other node is known to have
+  nextIndex: {}, // the next entry to send to each peer
+  matchIndex: {}, // the last entry that each peer has confirmed
 
   start(node) {
     Object.assign(this, node.saved);
-    this.waitForLeader(node);
+    this.resetElectionTimer(node);
   },
 
   timer(node, name) {
-    if (name === "election") this.standForElection(node);
+    if (name === "election") this.startElection(node);
     if (name === "heartbeat") this.sendToAll(node);
   },
 
   receive(node, from, msg) {
     if (msg.term > this.currentTerm) this.enterTerm(node, msg.term);
-    if (msg.type === "RequestVote") this.answerCandidate(node, from, msg);
-    if (msg.type === "AppendEntries") this.answerLeader(node, from, msg);
-    // Answers to what was asked in an earlier term no longer count.
+    if (msg.type === "RequestVote") return this.answerCandidate(node, from, msg);
+    if (msg.type === "AppendEntries") return this.answerLeader(node, from, msg);
+    // Answers from an earlier term no longer count.
     if (msg.term < this.currentTerm) return;
     if (msg.type === "RequestVoteResponse") this.countVote(node, from, msg);
-    if (msg.type === "AppendEntriesResponse") this.followUp(node, from, msg);
+    if (msg.type === "AppendEntriesResponse") this.trackFollower(node, from, msg);
   },
 
   request(node, id, op) {
     if (this.state !== "leader") return node.redirect(id, this.leader);
-    // The client did not get the answer, and asks again.
+    // The client missed the answer and asks again.
     if (this.answers.has(id)) return node.reply(id, this.answers.get(id));
     this.log.push({ term: this.currentTerm, id, op });
     this.save(node);
     this.sendToAll(node);
+    this.advanceCommit(node);
   },
 
-  // ---- Elections
+  // ---- Elections (section 5.2)
 
-  enterTerm(node, term) {
-    this.currentTerm = term;
-    this.votedFor = null;
-    this.leader = null;
-    this.save(node);
-    if (this.state !== "follower") this.follow(node, null);
-  },
-
-  follow(node, leader) {
-    this.state = "follower";
-    this.leader = leader;
-    node.stopTimer("heartbeat");
-    this.waitForLeader(node);
-  },
-
-  waitForLeader(node) {
-    const timeout = ELECTION_MIN + node.random() * (ELECTION_MAX - ELECTION_MIN);
-    node.setTimer("election", timeout);
-  },
-
-  standForElection(node) {
+  startElection(node) {
     this.currentTerm += 1;
     this.votedFor = node.id;
     this.save(node);
     this.state = "candidate";
     this.leader = null;
     this.votes = [node.id];
-    this.waitForLeader(node);
+    this.resetElectionTimer(node);
     for (const peer of node.peers) {
       node.send(peer, {
         type: "RequestVote",
@@ -98,18 +79,22 @@ const MOST_ENTRIES = 50; // in one message
   },
 
   answerCandidate(node, from, msg) {
-    const lastTerm = this.termAt(this.log.length);
-    const isUpToDate =
-      msg.lastLogTerm > lastTerm ||
-      (msg.lastLogTerm === lastTerm && msg.lastLogIndex >= this.log.length);
-    const isFree = this.votedFor === null || this.votedFor === from;
-    const voteGranted = msg.term === this.currentTerm && isUpToDate && isFree;
+    let voteGranted = msg.term === this.currentTerm;
+    if (this.votedFor && this.votedFor !== from) voteGranted = false; // one vote a term
+    if (!this.isUpToDate(msg)) voteGranted = false;
     if (voteGranted) {
       this.votedFor = from;
       this.save(node);
-      this.waitForLeader(node);
+      this.resetElectionTimer(node);
     }
     node.send(from, { type: "RequestVoteResponse", term: this.currentTerm, voteGranted });
+  },
+
+  // Is the candidate's log at least as new as ours? (section 5.4.1)
+  isUpToDate({ lastLogTerm, lastLogIndex }) {
+    const ownTerm = this.termAt(this.log.length);
+    if (lastLogTerm !== ownTerm) return lastLogTerm > ownTerm;
+    return lastLogIndex >= this.log.length;
   },
 
   countVote(node, from, msg) {
@@ -130,12 +115,31 @@ const MOST_ENTRIES = 50; // in one message
     this.sendToAll(node);
   },
 
-  // ---- Replication
+  enterTerm(node, term) {
+    this.currentTerm = term;
+    this.votedFor = null;
+    this.leader = null;
+    this.save(node);
+    if (this.state !== "follower") this.stepDown(node);
+  },
+
+  stepDown(node) {
+    this.state = "follower";
+    node.stopTimer("heartbeat");
+    this.resetElectionTimer(node);
+  },
+
+  // Random timeouts make it unlikely that two nodes start an election together.
+  resetElectionTimer(node) {
+    const timeout = ELECTION_MIN + node.random() * (ELECTION_MAX - ELECTION_MIN);
+    node.setTimer("election", timeout);
+  },
+
+  // ---- Replication (section 5.3)
 
   sendToAll(node) {
     for (const peer of node.peers) this.sendTo(node, peer);
     node.setTimer("heartbeat", HEARTBEAT);
-    this.advanceCommit(node);
   },
 
   sendTo(node, peer) {
@@ -145,72 +149,81 @@ const MOST_ENTRIES = 50; // in one message
       term: this.currentTerm,
       prevLogIndex,
       prevLogTerm: this.termAt(prevLogIndex),
-      entries: this.log.slice(prevLogIndex, prevLogIndex + MOST_ENTRIES),
+      entries: this.log.slice(prevLogIndex, prevLogIndex + MAX_ENTRIES),
       leaderCommit: this.commitIndex,
     });
   },
 
   answerLeader(node, from, msg) {
-    const answer = { type: "AppendEntriesResponse", term: this.currentTerm, success: false };
-    if (msg.term === this.currentTerm) {
-      this.follow(node, from);
-      answer.success = this.termAt(msg.prevLogIndex) === msg.prevLogTerm;
-      answer.lastIndex = Math.min(this.log.length, msg.prevLogIndex);
+    const term = this.currentTerm;
+    let success = false;
+    let lastIndex = this.log.length; // tells the leader where to continue
+    if (msg.term === term) {
+      if (this.state !== "follower") this.stepDown(node);
+      this.leader = from;
+      this.resetElectionTimer(node);
+      success = this.termAt(msg.prevLogIndex) === msg.prevLogTerm;
     }
-    if (answer.success) {
-      this.append(node, msg.prevLogIndex, msg.entries);
-      answer.lastIndex = msg.prevLogIndex + msg.entries.length;
-      this.commit(node, Math.min(msg.leaderCommit, answer.lastIndex));
+    if (success) {
+      if (msg.entries.length > 0) this.append(node, msg.prevLogIndex, msg.entries);
+      lastIndex = msg.prevLogIndex + msg.entries.length;
+      this.commit(node, Math.min(msg.leaderCommit, lastIndex));
     }
-    node.send(from, answer);
+    node.send(from, { type: "AppendEntriesResponse", term, success, lastIndex });
   },
 
   append(node, prevLogIndex, entries) {
-    entries.forEach((entry, place) => {
-      const index = prevLogIndex + place + 1;
-      if (this.termAt(index) === entry.term) return;
-      // What conflicts with the leader's log was never committed.
-      this.log.length = index - 1;
-      this.log.push(entry);
-    });
-    if (entries.length > 0) this.save(node);
+    for (let i = 0; i < entries.length; i += 1) {
+      const index = prevLogIndex + i + 1;
+      if (this.termAt(index) === entries[i].term) continue;
+      // Delete conflicting entries. They were never committed.
+      if (index <= this.log.length) this.log.splice(index - 1);
+      this.log.push(entries[i]);
+    }
+    this.save(node);
   },
 
-  followUp(node, from, msg) {
+  trackFollower(node, from, msg) {
     if (this.state !== "leader") return;
+    const next = this.nextIndex[from];
     if (msg.success) {
+      // Answers can arrive out of order.
       this.matchIndex[from] = Math.max(this.matchIndex[from], msg.lastIndex);
-      this.nextIndex[from] = this.matchIndex[from] + 1;
-      this.advanceCommit(node);
-      if (this.nextIndex[from] <= this.log.length) this.sendTo(node, from);
-    } else {
-      // One step back, or to the end of a shorter log.
-      this.nextIndex[from] = Math.max(1, Math.min(this.nextIndex[from] - 1, msg.lastIndex + 1));
+      this.nextIndex[from] = Math.max(next, msg.lastIndex + 1);
+      if (msg.lastIndex > this.commitIndex) this.advanceCommit(node);
+      // A follower that is far behind gets more entries at once.
+      const isBehind = this.log.length - msg.lastIndex >= MAX_ENTRIES;
+      if (isBehind && msg.lastIndex >= next) this.sendTo(node, from);
+    } else if (next > 1) {
+      // Try again one entry earlier, or at the end of a shorter log.
+      this.nextIndex[from] = Math.min(next - 1, msg.lastIndex + 1);
       this.sendTo(node, from);
     }
   },
 
   advanceCommit(node) {
-    for (let index = this.log.length; index > this.commitIndex; index -= 1) {
-      // Entries of earlier terms are committed only together with one of the own term (section 5.4.2).
-      if (this.termAt(index) !== this.currentTerm) return;
+    for (let index = this.commitIndex + 1; index <= this.log.length; index += 1) {
+      // Older entries are committed only along with one of this term (section 5.4.2).
+      if (this.termAt(index) !== this.currentTerm) continue;
       const others = node.peers.filter((peer) => this.matchIndex[peer] >= index);
-      if (this.isMajority(node, others.length + 1)) return this.commit(node, index);
+      if (!this.isMajority(node, others.length + 1)) return;
+      this.commit(node, index);
     }
   },
 
   commit(node, index) {
-    this.commitIndex = Math.max(this.commitIndex, index);
+    if (index > this.commitIndex) this.commitIndex = index;
     while (this.lastApplied < this.commitIndex) {
       const { id, op } = this.log[this.lastApplied];
       this.lastApplied += 1;
-      // A request that was sent twice may be in the log twice.
+      if (op === null) continue; // a no-op entry of Kvorum's own Raft
+      // A request that was sent twice can be in the log twice.
       if (!this.answers.has(id)) this.answers.set(id, this.execute(op));
       if (this.state === "leader") node.reply(id, this.answers.get(id));
     }
   },
 
-  // ---- Small things
+  // ---- Helpers
 
   // Returns the value that the key had before.
   execute({ type, key, value, from }) {

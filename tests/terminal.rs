@@ -138,9 +138,8 @@ fn a_pipe_gets_plain_text() {
 #[test]
 fn a_program_is_searched_and_its_first_wrong_step_is_named() {
     let raft = include_str!("../programs/raft.js");
-    let right = "const isFree = this.votedFor === null || this.votedFor === from;";
-    assert!(raft.contains(right));
-    let path = file("my raft.js", &raft.replace(right, "const isFree = true;"));
+    let right = raft.lines().find(|line| line.contains("// one vote a term")).expect("the rule");
+    let path = file("my raft.js", &raft.replace(right, ""));
     let path = path.display().to_string();
     let search = ["swarm", "--program", &path, "--seeds", "0..40", "--link"];
     let (status, said) = done(&search);
@@ -150,6 +149,8 @@ fn a_program_is_searched_and_its_first_wrong_step_is_named() {
         assert!(said.contains("but has already voted for"), "{said}");
         assert!(said.contains("(paper 5.2, Figure 2)\n  line"), "{said}");
         assert!(said.contains(":  this.votedFor = from;\n"), "{said}");
+        assert!(said.contains("it handled RequestVote from n"), "{said}");
+        assert!(said.contains(" votedFor: \"n"), "{said}");
     };
     told(&said);
     let link = said.lines().find(|line| line.starts_with("http://")).expect("a link");

@@ -15,6 +15,24 @@ pub(crate) enum Limit {
     Rounds,
     Depth,
     Long,
+    Text,
+}
+
+impl Limit {
+    /// An error that no program can catch.
+    pub(crate) fn raise(self, engine: &mut Engine) -> JsError {
+        engine.insert_data(self);
+        EngineError::NoInstructionsRemain.into()
+    }
+
+    /// The limit that caused an error, if one did.
+    pub(crate) fn of(error: &JsError, engine: &Engine) -> Option<Self> {
+        Some(match error.as_engine()? {
+            EngineError::RuntimeLimit(RuntimeLimitError::LoopIteration) => Self::Rounds,
+            EngineError::RuntimeLimit(_) => Self::Depth,
+            _ => engine.get_data().copied().unwrap_or(Self::Long),
+        })
+    }
 }
 
 pub(crate) fn limit(limit: Limit) -> Failure {
@@ -32,6 +50,7 @@ fn limit_words(limit: Limit) -> String {
                 "functions have called each other {DEEPEST_CALL} levels deep: the recursion has no end"
             )
         }
+        Limit::Text => "a text grows without end, or is larger than 5 MB".to_owned(),
         Limit::Long => "this step has no end, or does far too much".to_owned(),
     }
 }
@@ -94,12 +113,9 @@ pub(crate) fn explain(
         Some(mark) => Some(mark.place),
         None => place(error).or_else(|| node::place(engine)),
     };
-    if let Some(problem) = error.as_engine() {
-        let limit = match problem {
-            EngineError::RuntimeLimit(RuntimeLimitError::LoopIteration) => Limit::Rounds,
-            EngineError::RuntimeLimit(_) => Limit::Depth,
-            _ => Limit::Long,
-        };
+    if let Some(limit) = Limit::of(error, engine) {
+        // The engine has no place for a call of the setter that measures texts.
+        let place = place.filter(|_| limit != Limit::Text || mark.is_some());
         return at(place, limit_words(limit));
     }
     if let Some(native) = error.as_native() {

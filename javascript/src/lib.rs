@@ -10,7 +10,7 @@
 //! context after each step (`memory`). A machine keeps the objects of that memory, because making them anew for each step
 //! takes most of the time; both ways give the same results.
 //!
-//! Whatever goes wrong is decided by a new machine that has seen nothing before (`program.rs`). So a failure, too, depends on
+//! An error is decided by a new machine that has seen nothing before (`program.rs`). So a failure, too, depends on
 //! nothing but the source, the memory, the context and the event.
 
 mod failure;

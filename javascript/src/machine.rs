@@ -5,7 +5,6 @@ use std::rc::Rc;
 use boa_engine::property::PropertyDescriptor;
 use boa_engine::{Context as Engine, JsObject, JsResult, JsValue, js_string};
 use simulation::program::{Context, Effect, Event, Failure, Plain, Stepped, Way};
-use simulation::rng::Rng;
 
 use crate::failure::{self, Limit};
 use crate::memory::{self, Kept, Kinds, write};
@@ -27,6 +26,16 @@ pub(crate) struct Step<'a> {
     pub(crate) event: &'a Event,
 }
 
+/// How much a machine may do.
+#[derive(Clone, Copy)]
+pub(crate) struct Budget {
+    /// The instructions of its whole life, and of one step together with the program's text.
+    pub(crate) machine: usize,
+    pub(crate) step: usize,
+    /// The rounds of the loops in one function call.
+    pub(crate) rounds: u64,
+}
+
 pub(crate) struct Machine {
     engine: Engine,
     text: Rc<str>,
@@ -43,21 +52,20 @@ pub(crate) struct Machine {
     kept: Vec<Kept>,
     /// The most instructions of a step.
     most: usize,
-    /// Whether an error has left the engine in the middle of something.
-    is_broken: bool,
+    /// The limit that has stopped the engine in the middle of something.
+    stopped: Option<Limit>,
 }
 
 impl Machine {
-    /// Runs the text, which makes the program's object. `step` is the most instructions of a step and the text together.
+    /// Runs the text, which makes the program's object.
     pub(crate) fn new(
-        text: &str,
         outline: &Outline,
         traced: Option<Traced>,
-        instructions: usize,
-        step: usize,
+        budget: Budget,
     ) -> Result<Self, Failure> {
+        let text = &*outline.text;
         let unready = |error| failure::unready(&error);
-        let (mut engine, node) = realm::new(instructions).map_err(unready)?;
+        let (mut engine, node) = realm::new(budget.machine, budget.rounds).map_err(unready)?;
         if traced.is_some() {
             realm::take_notes(&mut engine).map_err(unready)?;
         }
@@ -83,11 +91,13 @@ impl Machine {
         let marks: Rc<[Mark]> = traced.map(|traced| traced.marks).unwrap_or_default().into();
         engine.insert_data(Rc::clone(&marks));
 
-        let used = instructions - engine.instructions_remaining();
-        let Some(most) = step.checked_sub(used) else { return Err(failure::limit(Limit::Long)) };
+        let used = budget.machine - engine.instructions_remaining();
+        let Some(most) = budget.step.checked_sub(used) else {
+            return Err(failure::limit(Limit::Long));
+        };
         Ok(Self {
             engine,
-            text: text.into(),
+            text: Rc::clone(&outline.text),
             keeps_lists: outline.keeps_lists,
             marks,
             problem: String::new(),
@@ -96,13 +106,18 @@ impl Machine {
             first,
             kept: Vec::new(),
             most,
-            is_broken: false,
+            stopped: None,
         })
     }
 
     /// The instructions that are left; 0 if the machine can't go on.
     pub(crate) fn left(&self) -> usize {
-        if self.is_broken { 0 } else { self.engine.instructions_remaining() }
+        if self.stopped.is_some() { 0 } else { self.engine.instructions_remaining() }
+    }
+
+    /// The limit that has stopped it after a lot of work.
+    pub(crate) fn endless(&self) -> Option<Limit> {
+        self.stopped.filter(|limit| *limit != Limit::Depth)
     }
 
     pub(crate) fn problem(&self) -> &str {
@@ -120,6 +135,15 @@ impl Machine {
     }
 
     pub(crate) fn run(&mut self, step: &Step) -> Result<Stepped, Failure> {
+        self.run_and(step, |_, _| ())
+    }
+
+    /// Runs a step, and shows its memory to `begin` first.
+    fn run_and(
+        &mut self,
+        step: &Step,
+        begin: fn(&JsObject, &mut Engine),
+    ) -> Result<Stepped, Failure> {
         let before = step.memory.unwrap_or(&self.first).clone();
         let (name, given) = self.call(step).map_err(|error| self.explain(&error))?;
         let handler = self.handler(name)?;
@@ -127,18 +151,18 @@ impl Machine {
             return Ok(Stepped { memory: before, effects: Vec::new(), failed: None });
         };
         let mut kept = self.memory(before).map_err(|error| self.explain(&error))?;
-        if !self.marks.is_empty() {
-            walk::begin(&kept.object, &mut self.engine);
-        }
+        begin(&kept.object, &mut self.engine);
 
         kept.lend_lists(&mut self.engine);
         let left = self.engine.instructions_remaining();
-        handler
-            .call(&kept.object.clone().into(), &given, &mut self.engine)
-            .map_err(|error| self.explain(&error))?;
-        if left - self.engine.instructions_remaining() > self.most {
+        let result = handler.call(&kept.object.clone().into(), &given, &mut self.engine);
+        let result = result.map_err(|error| self.explain(&error));
+        // Where such a step stops depends on what the machine had left. Only a traced machine, which is always new, names it.
+        if self.marks.is_empty() && left - self.engine.instructions_remaining() >= self.most {
+            self.stopped = Some(Limit::Long);
             return Err(failure::limit(Limit::Long));
         }
+        result?;
 
         let is_whole = kept
             .read(&self.kinds, self.keeps_lists, &mut self.engine)
@@ -155,14 +179,15 @@ impl Machine {
 
     /// Runs a step of a traced program for its way alone.
     pub(crate) fn follow(&mut self, step: &Step) -> Option<Way> {
-        self.run(step).ok()?;
+        self.run_and(step, walk::begin).ok()?;
         walk::end(&mut self.engine)
     }
 
     /// The name of the program's function for an event, and what it is given.
     fn call(&mut self, step: &Step) -> JsResult<(&'static str, Vec<JsValue>)> {
         let engine = &mut self.engine;
-        let mut now = Now::new(step.context, Rng::new(step.context.seed, 0), engine);
+        let mut now =
+            Now::new(step.context, engine.instructions_remaining().saturating_sub(self.most));
         let mut given = vec![self.node.clone()];
         let name = match step.event {
             Event::Start { saved } => {
@@ -204,7 +229,7 @@ impl Machine {
     }
 
     fn explain(&mut self, error: &boa_engine::JsError) -> Failure {
-        self.is_broken |= error.as_engine().is_some();
+        self.stopped = Limit::of(error, &self.engine);
         self.problem = match error.as_native() {
             Some(native) => native.message().to_owned(),
             None => error.to_string().lines().next().unwrap_or_default().to_owned(),

@@ -12,10 +12,12 @@ use boa_engine::{
 use simulation::program::{Context, Does, Effect, Plain, Wanted};
 use simulation::raft::NodeId;
 use simulation::rng::Rng;
-use simulation::store::{Command, Value};
+use simulation::store::Value;
 use simulation::time::{Duration, Time};
 
+use crate::failure::Limit;
 use crate::memory::{Kinds, Largest, read_value, text_of, write};
+use crate::realm::spend;
 use crate::walk;
 
 /// The most that a program can ask for in one step.
@@ -24,13 +26,19 @@ const MOST_EFFECTS: usize = 10_000;
 /// The longest sentence of `node.log`, in characters.
 const LONGEST_SENTENCE: usize = 1_000;
 
+/// The longest time of a timer in milliseconds, some thirty years: a clock can still calculate with it.
+const LONGEST_TIMER: f64 = 1e12;
+
 /// What a step knows and has asked for.
 pub(crate) struct Now {
     id: NodeId,
     peers: Vec<NodeId>,
     time: Time,
     rng: Rng,
-    peer_names: JsValue,
+    /// Made when the step first asks for them.
+    peer_names: Option<JsValue>,
+    /// The step is too long once the machine has only so many instructions left.
+    end: usize,
     /// What the disk has; only where the node starts.
     pub(crate) saved: Option<JsValue>,
     pub(crate) effects: Vec<Effect>,
@@ -39,33 +47,23 @@ pub(crate) struct Now {
 }
 
 impl Now {
-    pub(crate) fn new(context: &Context, rng: Rng, engine: &mut Engine) -> Self {
-        let names = context.peers.iter().map(|peer| js_string!(peer.to_string()).into());
-        let peer_names = JsArray::from_iter(names.collect::<Vec<_>>(), engine).into();
-        let Context { id, peers, now, .. } = context;
+    pub(crate) fn new(context: &Context, end: usize) -> Self {
+        let Context { id, peers, now, seed } = context;
+        let rng = Rng::new(*seed, 0);
         let (effects, work) = (Vec::new(), 0);
         let peers = peers.clone();
-        Self { id: *id, peers, time: *now, rng, peer_names, saved: None, effects, work }
+        Self { id: *id, peers, time: *now, rng, peer_names: None, end, saved: None, effects, work }
     }
 }
 
 /// A client's operation, as a program gets it.
 pub(crate) fn operation(wanted: &Wanted) -> Plain {
-    let text = Plain::text;
-    let (kind, key, mut rest) = match wanted {
-        Wanted::Read(key) => ("get", key, vec![]),
-        Wanted::Write(command) => match command {
-            Command::Set { key, value } => ("set", key, vec![("value", text(value.as_str()))]),
-            Command::Delete { key } => ("delete", key, vec![]),
-            Command::Cas { key, old, new } => {
-                let (from, value) = (text(old.as_str()), text(new.as_str()));
-                ("cas", key, vec![("value", value), ("from", from)])
-            }
-        },
-    };
-    let mut fields = vec![("type", text(kind)), ("key", text(key.as_str()))];
-    fields.append(&mut rest);
-    Plain::record(fields)
+    match wanted {
+        Wanted::Read(key) => {
+            Plain::record([("type", Plain::text("get")), ("key", Plain::text(key.as_str()))])
+        }
+        Wanted::Write(command) => command.into(),
+    }
 }
 
 /// A whole number. Those above 2^53 don't occur.
@@ -82,7 +80,7 @@ pub(crate) const FUNCTIONS: [(&str, Native); 13] = [
         let id = now(engine)?.id;
         Ok(js_string!(id.to_string()).into())
     }),
-    ("peers", |_, _, engine| Ok(now(engine)?.peer_names.clone())),
+    ("peers", peers),
     ("now", |_, _, engine| Ok(number(now(engine)?.time.as_millis()))),
     ("saved", |_, _, engine| {
         let saved = now(engine)?.saved.clone();
@@ -127,6 +125,16 @@ pub(crate) fn functions(engine: &mut Engine) -> JsResult<JsObject> {
     Ok(object)
 }
 
+fn peers(_: &JsValue, _: &[JsValue], engine: &mut Engine) -> JsResult<JsValue> {
+    let step = now(engine)?;
+    if let Some(names) = &step.peer_names {
+        return Ok(names.clone());
+    }
+    let names: Vec<_> = step.peers.iter().map(|peer| js_string!(peer.to_string()).into()).collect();
+    let names = JsArray::from_iter(names, engine).into();
+    Ok(now(engine)?.peer_names.insert(names).clone())
+}
+
 fn send(_: &JsValue, given: &[JsValue], engine: &mut Engine) -> JsResult<JsValue> {
     let to = node_id(given.get_or_undefined(0), engine)?;
     let message = plain(given, 1, "msg", Largest::Message, engine)?;
@@ -147,7 +155,7 @@ fn set_timer(_: &JsValue, given: &[JsValue], engine: &mut Engine) -> JsResult<Js
         return Err(wrong(format!("the time of the timer \"{name}\" is {hint}")));
     };
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "checked above")]
-    let after = Duration::from_micros((millis * 1_000.0).round() as u64);
+    let after = Duration::from_micros((millis.min(LONGEST_TIMER) * 1_000.0).round() as u64);
     ask(Does::SetTimer { name, after }, engine)
 }
 
@@ -182,7 +190,9 @@ fn log(_: &JsValue, given: &[JsValue], engine: &mut Engine) -> JsResult<JsValue>
     let mut words = Vec::with_capacity(given.len());
     for value in given {
         let kinds = kinds(engine)?;
-        words.push(match read_value(value, &kinds, Largest::Message, engine) {
+        let (read, bytes) = read_value(value, &kinds, Largest::Message, engine);
+        spend(bytes, engine)?;
+        words.push(match read {
             _ if value.is_undefined() => "undefined".to_owned(),
             Ok(Plain::Text(text)) => text.to_string(),
             Ok(plain) => plain.to_string(),
@@ -200,7 +210,11 @@ fn log(_: &JsValue, given: &[JsValue], engine: &mut Engine) -> JsResult<JsValue>
 /// Notes what the program asks for, with its line.
 fn ask(does: Does, engine: &mut Engine) -> JsResult<JsValue> {
     let line = place(engine).map_or(1, |(line, _)| line);
+    let left = engine.instructions_remaining();
     let now = now(engine)?;
+    if left <= now.end {
+        return Err(Limit::Long.raise(engine));
+    }
     if now.effects.len() == MOST_EFFECTS {
         let why = format!("one step asks for more than {MOST_EFFECTS} things of its node");
         return Err(JsNativeError::range().with_message(why).into());
@@ -236,13 +250,18 @@ fn plain(
     engine: &mut Engine,
 ) -> JsResult<Plain> {
     let kinds = kinds(engine)?;
-    read_value(given.get_or_undefined(place), &kinds, largest, engine)
-        .map_err(|refused| wrong(refused.sentence(name)))
+    let (read, bytes) = read_value(given.get_or_undefined(place), &kinds, largest, engine);
+    let plain = read.map_err(|refused| wrong(refused.sentence(name)))?;
+    spend(bytes, engine).map_err(|_| wrong("one step sends, saves or copies more than 20 MB"))?;
+    Ok(plain)
 }
 
 fn timer_name(given: &[JsValue]) -> JsResult<Arc<str>> {
     let name = given.get_or_undefined(0).as_string();
     let name = name.ok_or_else(|| wrong("a timer has a text as its name: \"election\""))?;
+    if name.len() > LONGEST_SENTENCE {
+        return Err(wrong(format!("the name of a timer has more than {LONGEST_SENTENCE} letters")));
+    }
     text_of(&name).map_err(wrong)
 }
 
@@ -256,8 +275,10 @@ fn request(given: &[JsValue]) -> JsResult<u64> {
 fn node_id(value: &JsValue, engine: &mut Engine) -> JsResult<NodeId> {
     let name = value.as_string().map(|name| name.to_std_string_lossy());
     let now = now(engine)?;
+    let digits = name.as_deref().and_then(|name| name.strip_prefix('n'));
+    let number = digits.filter(|it| !it.starts_with(['0', '+'])).and_then(|it| it.parse().ok());
     let mut all = std::iter::once(&now.id).chain(&now.peers);
-    if let Some(id) = all.find(|id| name.as_ref().is_some_and(|name| *name == id.to_string())) {
+    if let Some(id) = all.find(|id| number == Some(id.0)) {
         return Ok(*id);
     }
     let peers: Vec<String> = now.peers.iter().map(ToString::to_string).collect();

@@ -2,15 +2,31 @@
 
 use simulation::program::{Context, Does, Event, Failure, Plain, Source, Stepped, Way};
 
-use crate::machine::{Machine, Step};
-use crate::reading::{self, Outline, trace};
+use crate::failure::Limit;
+use crate::machine::{Budget, Machine, Step};
+use crate::reading::{self, Outline, restore, trace};
+use crate::realm::MOST_ROUNDS;
 
-/// The most instructions of one step and of the text around the object together: some tenths of a second.
-const STEP: usize = 5_000_000;
+/// The most instructions of one step and of the text around the object together: some hundredths of a second.
+const STEP: usize = 2_000_000;
 
-/// The instructions after which a machine is replaced. The engine can only count down, so a step that never ends uses up
-/// what is left.
-const MACHINE: usize = 3 * STEP;
+/// For the machine that runs step after step. The engine can only count down, so a step that never ends uses up what is left.
+const LASTING: Budget = Budget { machine: 3 * STEP, step: STEP, rounds: MOST_ROUNDS };
+
+/// The same for a program that is new or has just failed: its next step is more likely to have no end.
+const WARY: Budget = Budget { machine: STEP + STEP / 4, ..LASTING };
+
+/// For a machine that runs one step.
+const SINGLE: Budget = Budget { machine: STEP, ..LASTING };
+
+/// For a step that notes its way, which takes instructions of its own.
+const TRACED: Budget = Budget { step: LASTING.machine, ..LASTING };
+
+/// For a step that is known to have no end: enough to see where it is stuck.
+const GLANCE: Budget = Budget { machine: STEP / 8, step: STEP / 8, rounds: MOST_ROUNDS / 20 };
+
+/// The most lines of `node.log` that a failed step reports.
+const MOST_LOGGED: usize = 100;
 
 pub(crate) struct Program {
     source: Source,
@@ -39,36 +55,38 @@ impl Program {
         event: &Event,
     ) -> Stepped {
         let step = Step { memory, context, event };
-        match self.ready().and_then(|machine| machine.run(&step)) {
+        let failure = match self.ready().and_then(|machine| machine.run(&step)) {
             Ok(stepped) => return stepped,
-            Err(_) => self.machine = self.machine.take().filter(|machine| machine.left() >= STEP),
+            Err(failure) => failure,
+        };
+        // A step without an end has none in any machine, and is too expensive to repeat.
+        match self.machine.take_if(|machine| machine.endless().is_some()) {
+            Some(machine) => self.failed(&step, failure, machine),
+            None => self.step_anew(&step),
         }
-        self.step_anew(&step)
     }
 
     /// Runs a step once more, and notes its way. It is empty where that can't be done.
     pub(crate) fn follow(&self, memory: Option<&Plain>, context: &Context, event: &Event) -> Way {
-        let machine = self.traced();
+        let machine = self.traced(TRACED);
         machine.and_then(|mut it| it.follow(&Step { memory, context, event })).unwrap_or_default()
     }
 
     /// A machine that notes where it is.
-    fn traced(&self) -> Option<Machine> {
-        let (outline, text) = (self.outline.as_ref().ok()?, self.source.text());
-        Machine::new(text, outline, Some(trace(text)?), MACHINE, MACHINE).ok()
+    fn traced(&self, budget: Budget) -> Option<Machine> {
+        let outline = self.outline.as_ref().ok()?;
+        Machine::new(outline, Some(trace(&outline.text)?), budget).ok()
     }
 
     /// The step in a machine of its own, whose result counts. It also runs what only failed because the machine before it
     /// had kept objects that the program may not change.
     fn step_anew(&mut self, step: &Step) -> Stepped {
-        let before = || step.memory.cloned();
-        let failed = |memory: Option<Plain>, effects, failure| {
-            let memory = memory.unwrap_or_default();
-            Stepped { memory, effects, failed: Some(failure) }
-        };
-        let mut machine = match self.machine(STEP) {
+        let mut machine = match self.machine(SINGLE) {
             Ok(machine) => machine,
-            Err(failure) => return failed(before(), Vec::new(), failure),
+            Err(failure) => {
+                let memory = step.memory.cloned().unwrap_or_default();
+                return Stepped { memory, effects: Vec::new(), failed: Some(failure) };
+            }
         };
         match machine.run(step) {
             Ok(stepped) => {
@@ -78,39 +96,48 @@ impl Program {
                 self.machine = None;
                 stepped
             }
-            Err(failure) => {
-                let failure = self.placed(step, failure, machine.problem());
-                let mut effects = machine.take_effects();
-                effects.retain(|effect| matches!(effect.does, Does::Log(_)));
-                failed(before().or_else(|| Some(machine.first_memory())), effects, failure)
-            }
+            Err(failure) => self.failed(step, failure, machine),
         }
+    }
+
+    /// The result of a step that has failed in this machine.
+    fn failed(&self, step: &Step, mut failure: Failure, mut machine: Machine) -> Stepped {
+        if let Ok(outline) = &self.outline {
+            if outline.is_vague(failure.place) {
+                failure = self.placed(step, &failure, &machine).unwrap_or(failure);
+            }
+            failure = restore(&failure, &outline.text);
+        }
+        let mut effects = machine.take_effects();
+        effects.retain(|effect| matches!(effect.does, Does::Log(_)));
+        effects.truncate(MOST_LOGGED);
+        let memory = step.memory.cloned().unwrap_or_else(|| machine.first_memory());
+        Stepped { memory, effects, failed: Some(failure) }
     }
 
     /// The machine, which has enough left for a step.
     fn ready(&mut self) -> Result<&mut Machine, Failure> {
         let machine = match self.machine.take() {
             Some(machine) if machine.left() >= STEP => machine,
-            _ => self.machine(MACHINE)?,
+            Some(_) => self.machine(LASTING)?,
+            None => self.machine(WARY)?,
         };
         Ok(self.machine.insert(machine))
     }
 
     /// A failure with its place, if the same step fails in the same way while it notes its way.
-    fn placed(&self, step: &Step, failure: Failure, problem: &str) -> Failure {
-        let Ok(outline) = &self.outline else { return failure };
-        if !outline.is_vague(failure.place) {
-            return failure;
+    fn placed(&self, step: &Step, failure: &Failure, failed: &Machine) -> Option<Failure> {
+        let is_slow = matches!(failed.endless(), Some(Limit::Long | Limit::Rounds));
+        let mut machine = self.traced(if is_slow { GLANCE } else { TRACED })?;
+        let placed = machine.run(step).err()?;
+        if is_slow {
+            return Some(Failure { place: placed.place, ..failure.clone() });
         }
-        let Some(mut machine) = self.traced() else { return failure };
-        match machine.run(step) {
-            Err(placed) if machine.problem() == problem => placed,
-            _ => failure,
-        }
+        (machine.problem() == failed.problem()).then_some(placed)
     }
 
-    fn machine(&self, instructions: usize) -> Result<Machine, Failure> {
+    fn machine(&self, budget: Budget) -> Result<Machine, Failure> {
         let outline = self.outline.as_ref().map_err(Clone::clone)?;
-        Machine::new(self.source.text(), outline, None, instructions, STEP)
+        Machine::new(outline, None, budget).map_err(|failure| restore(&failure, &outline.text))
     }
 }

@@ -20,6 +20,7 @@ fn block(language: &str) -> &'static str {
 #[test]
 fn the_first_program_passes_its_script_and_storms() {
     install(&JavaScript);
+    assert_eq!(block("js"), include_str!("../../programs/store.js").trim_end());
     let program = Source::new(block("js"));
     let mut runner = Runner::with_program(Telling::Summary, program.clone());
     runner.run_script(block("kvorum")).unwrap();

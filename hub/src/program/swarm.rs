@@ -15,14 +15,11 @@ use kvorum::counts::counted;
 use kvorum::playground::Bookmark;
 use kvorum::raft::Rule;
 use kvorum::swarm::{Effort, Finding, MOST_NODES, Report, Search, Shrunk, Size, shrink};
-use kvorum::time::{Duration, Time};
+use kvorum::time::Duration;
 use serde_json::{Value, json};
 
 use super::output::{Progress, print, say};
 use super::{CAN_NOT, Name, files, wrong_step};
-
-/// The effort to shrink a run of programs, whose events take longer than our own nodes'.
-const EFFORT_FOR_PROGRAMS: Effort = Effort(400_000);
 
 /// What to do with findings.
 #[derive(Args, Clone, Copy)]
@@ -255,7 +252,8 @@ fn shrink_first(plan: &Plan, report: &Report, is_wanted: bool) -> Option<Shrunk>
     let effort = match (is_wanted, plan.first.is_empty()) {
         (false, _) => Effort(0),
         (true, true) => Effort::default(),
-        (true, false) => EFFORT_FOR_PROGRAMS,
+        // A terminal has more time than the page.
+        (true, false) => Effort(5 * Effort::FOR_PROGRAMS.0),
     };
     let progress = Progress::begin();
     shrink(&recording, violation.property, effort, |Size { nodes, actions, events }| {
@@ -299,16 +297,9 @@ fn tell(small: &Shrunk, order: Order, link: &str, program: Option<&Path>) {
 /// the program is mended.
 fn in_script(small: &Shrunk, program: Option<&Path>) -> String {
     let Some(program) = program else { return small.recording.to_string() };
-    let mut recording = small.recording.clone();
-    recording.actions.retain(|timed| !matches!(timed.action, Action::Program { .. }));
-    let last = recording.actions.last().map_or(Time::ZERO, |last| last.when.at);
-    let text = recording.to_string();
-    // Without the line that says it is a recording: those have no expectations.
-    let lines = text.split_once('\n').map_or("", |(_, lines)| lines);
-    let (rest, program) = (small.shown.at.since(last), quoted(program));
-    format!(
-        "{lines}wait {rest}\nexpect holds\n# Play it with: kvorum run --program {program} FILE\n"
-    )
+    let mut small = small.clone();
+    small.recording.actions.retain(|timed| !matches!(timed.action, Action::Program { .. }));
+    format!("{}# Play it with: kvorum run --program {} FILE\n", small.script(), quoted(program))
 }
 
 /// A path as a shell reads it.

@@ -3,7 +3,8 @@
 use kvorum::check::WrongStep;
 use serde_json::{Value, json};
 
-/// A sentence, and below it the lines of the program: the one that did it, and those that called it.
+/// A sentence, and below it the lines of the program: the one that did it, and those that called it. Then the event
+/// and the node's memory.
 pub(super) fn words(step: &WrongStep) -> String {
     let mut text = format!("first wrong step, at {}: {step}\n", step.at);
     let width = step.lines.iter().map(|(line, _)| line.to_string().len()).max().unwrap_or(0);
@@ -11,16 +12,24 @@ pub(super) fn words(step: &WrongStep) -> String {
         let how = if place == 0 { "line     " } else { "called by" };
         text += &format!("  {how} {line:>width$}:  {code}\n");
     }
+    text += &format!("  it handled {}\n", step.handled);
+    for (place, (field, value)) in step.knew.iter().enumerate() {
+        let label = if place == 0 { "it knew" } else { "" };
+        text += &format!("  {label:10} {field}: {value}\n");
+    }
     text
 }
 
 pub(super) fn object(step: &WrongStep) -> Value {
     let line = |(line, code): &(u32, String)| json!({ "line": line, "text": code });
+    let known = |(field, value): &(String, String)| json!({ "field": field, "value": value });
     json!({
         "at_us": step.at.as_micros(),
         "events": step.events,
         "node": step.node.to_string(),
         "what": step.what,
+        "handled": step.handled,
+        "knew": step.knew.iter().map(known).collect::<Vec<_>>(),
         "section": step.section,
         "lines": step.lines.iter().map(line).collect::<Vec<_>>(),
     })

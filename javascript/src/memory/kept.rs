@@ -9,10 +9,11 @@
 //! (`program.rs`).
 
 use std::mem;
+use std::ops::Range;
 use std::sync::Arc;
 
 use boa_engine::builtins::map::ordered_map::OrderedMap;
-use boa_engine::{Context as Engine, JsObject, JsResult, JsValue};
+use boa_engine::{Context as Engine, JsObject, JsResult, JsValue, js_string};
 use simulation::program::Plain;
 
 use super::read::Reader;
@@ -105,10 +106,21 @@ struct List {
 }
 
 impl List {
-    /// How many of these begin it.
-    fn same(&self, items: &[JsValue]) -> usize {
+    /// Where a slice of it with these items could begin: mostly at its start, or near its end.
+    fn start_of(&self, items: &[JsValue]) -> Option<usize> {
+        let first = items.first()?;
+        let is_first = |element| JsValue::same_value(element, first);
+        if is_first(self.elements.first()?) {
+            Some(0)
+        } else {
+            self.elements.iter().rposition(is_first)
+        }
+    }
+
+    /// How many of these it has from a place on.
+    fn same(&self, from: usize, items: &[JsValue]) -> usize {
         let is_same = |(old, new): (&JsValue, &JsValue)| JsValue::same_value(old, new);
-        self.elements.iter().zip(items).take_while(|pair| is_same(*pair)).count()
+        self.elements[from..].iter().zip(items).take_while(|pair| is_same(*pair)).count()
     }
 }
 
@@ -131,17 +143,29 @@ impl Lists {
     }
 
     pub(super) fn keeps(&self, items: &[JsValue]) -> bool {
-        self.keeps && Self::is_long(items.len())
+        self.keeps && Self::is_worth_keeping(items)
+    }
+
+    /// Long lists are, and short logs too: their entries hardly ever change.
+    pub(super) fn is_worth_keeping(items: &[JsValue]) -> bool {
+        let is_entry =
+            |item: JsObject| item.borrow().properties().contains_key(&js_string!("term").into());
+        Self::is_long(items.len())
+            || items.first().and_then(JsValue::as_object).is_some_and(is_entry)
     }
 
     pub(super) fn is_long(length: usize) -> bool {
         length >= Self::LONG
     }
 
-    /// The list of the memory with most of these, and how many. What is deeper now could go too deep.
-    fn like(&self, items: &[JsValue], depth: usize) -> Option<(&List, usize)> {
+    /// The list of the memory with most of these, and where they are. What is deeper now could go too deep.
+    fn like(&self, items: &[JsValue], depth: usize) -> Option<(&List, Range<usize>)> {
         let known = self.read.iter().filter(|list| depth <= list.depth);
-        known.map(|list| (list, list.same(items))).max_by_key(|(_, same)| *same)
+        let found = known.filter_map(|list| {
+            let from = list.start_of(items)?;
+            Some((list, from..from + list.same(from, items)))
+        });
+        found.max_by_key(|(_, same)| same.len())
     }
 }
 
@@ -149,7 +173,7 @@ impl Reader<'_> {
     /// Reads a long list: only what has come since the last time.
     pub(super) fn long_list(&mut self, items: &[JsValue]) -> Result<Plain, Refused> {
         let (place, last) = self.lists.as_mut().map(|lists| lists.next()).unwrap_or_default();
-        let same = last.same(items);
+        let same = last.same(0, items);
         let List { mut elements, mut sizes, mut plain, .. } = last;
         if same < elements.len() || same < items.len() {
             let mut read = Vec::with_capacity(items.len());
@@ -202,33 +226,28 @@ impl Reader<'_> {
     /// Reads a long list that a step saves or sends: only what is not in the memory.
     pub(super) fn lent_list(&mut self, items: &[JsValue]) -> Result<Plain, Refused> {
         let Some(lists) = self.engine.remove_data::<Lists>() else {
-            return self.new_list(items, 0, &[]);
+            return self.new_list(items, &[]);
         };
         let read = match lists.like(items, self.depth) {
             Some((list, same)) => {
-                let counted = self.count(list.sizes[..same].iter().sum());
-                if same == items.len() && same == list.plain.len() {
+                let counted = self.count(list.sizes[same.clone()].iter().sum());
+                if same.len() == items.len() && same.len() == list.plain.len() {
                     counted.map(|()| Plain::List(Arc::clone(&list.plain)))
                 } else {
-                    counted.and_then(|()| self.new_list(items, same, &list.plain))
+                    counted.and_then(|()| self.new_list(items, &list.plain[same]))
                 }
             }
-            None => self.new_list(items, 0, &[]),
+            None => self.new_list(items, &[]),
         };
         self.engine.insert_data(*lists);
         read
     }
 
     /// A list of which the first elements are known.
-    fn new_list(
-        &mut self,
-        items: &[JsValue],
-        same: usize,
-        known: &[Plain],
-    ) -> Result<Plain, Refused> {
+    fn new_list(&mut self, items: &[JsValue], known: &[Plain]) -> Result<Plain, Refused> {
         let mut read = Vec::with_capacity(items.len());
-        read.extend_from_slice(&known[..same]);
-        for (at, item) in items.iter().enumerate().skip(same) {
+        read.extend_from_slice(known);
+        for (at, item) in items.iter().enumerate().skip(known.len()) {
             read.push(self.item(at, item, None)?);
         }
         Ok(Plain::List(read.into()))

@@ -64,17 +64,19 @@ pub(crate) fn read(
     kinds: &Kinds,
     engine: &mut Engine,
 ) -> Result<Plain, Refused> {
-    read_value(&object.clone().into(), kinds, Largest::Memory, engine)
+    read_value(&object.clone().into(), kinds, Largest::Memory, engine).0
 }
 
-/// Reads a value, and leaves it as it is.
+/// Reads a value, and leaves it as it is. Also returns its size, as far as it was read.
 pub(crate) fn read_value(
     value: &JsValue,
     kinds: &Kinds,
     largest: Largest,
     engine: &mut Engine,
-) -> Result<Plain, Refused> {
-    Reader::new(kinds, largest, engine).value(value, None)
+) -> (Result<Plain, Refused>, usize) {
+    let mut reader = Reader::new(kinds, largest, engine);
+    let read = reader.value(value, None);
+    (read, reader.size.min(largest.bytes()))
 }
 
 /// A text of JavaScript as everybody writes texts.

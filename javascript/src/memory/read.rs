@@ -16,6 +16,9 @@ use super::{Kinds, Largest, Refused};
 /// How deep data can go.
 const DEEPEST: usize = 100;
 
+/// What a list or an object counts for without its contents. It takes far more memory and time than its brackets in JSON.
+const OBJECT: usize = 64;
+
 type Read<T = Plain> = Result<T, Refused>;
 
 type Field = (Arc<str>, Plain);
@@ -65,6 +68,7 @@ impl<'a> Reader<'a> {
             JsVariant::Symbol(_) => return Err(Why::Is("a symbol").into()),
             JsVariant::BigInt(_) => return Err(Why::Is("a BigInt").into()),
             JsVariant::Object(object) => {
+                self.count(OBJECT)?;
                 self.depth += 1;
                 if self.depth > DEEPEST {
                     return Err(Why::Deep.into());
@@ -126,7 +130,11 @@ impl<'a> Reader<'a> {
             Some(Plain::Record(fields)) => &**fields,
             _ => &[],
         };
-        let keys = object.own_property_keys(self.engine).unwrap_or_default();
+        let has_indexes = object.borrow().properties().index_property_keys().next().is_some();
+        let keys = match has_indexes {
+            true => object.own_property_keys(self.engine).unwrap_or_default(),
+            false => object.borrow().shape().keys(),
+        };
         let mut fields = Vec::with_capacity(keys.len());
         for key in keys {
             let property = object.borrow().properties().get(&key);
@@ -228,7 +236,7 @@ impl<'a> Reader<'a> {
         if self.lists.as_ref().is_some_and(|lists| lists.keeps(items)) {
             return self.long_list(items);
         }
-        if self.lists.is_none() && before.is_none() && Lists::is_long(items.len()) {
+        if self.lists.is_none() && before.is_none() && Lists::is_worth_keeping(items) {
             return self.lent_list(items);
         }
         let old = before.and_then(Plain::as_list).unwrap_or_default();

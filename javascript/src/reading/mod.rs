@@ -4,12 +4,14 @@
 //! remember something from one step to the next, or run before a node does (`outside.rs`). Some parts of JavaScript are left
 //! out everywhere (`rules.rs`).
 
+mod joining;
 mod outside;
 mod rules;
 mod syntax;
 mod tracing;
 
 use std::ops::ControlFlow;
+use std::rc::Rc;
 
 use boa_engine::Source;
 use boa_engine::ast::declaration::{
@@ -20,10 +22,11 @@ use boa_engine::ast::operations::bound_names;
 use boa_engine::ast::scope::Scope;
 use boa_engine::ast::statement::Statement;
 use boa_engine::ast::{Position, Script, Spanned, StatementListItem};
-use boa_engine::interner::Interner;
+use boa_engine::interner::{Interner, ToInternedString};
 use boa_engine::parser::{Error, Parser};
 use simulation::program::Failure;
 
+pub(crate) use self::joining::{JOINED, restore};
 pub(crate) use self::tracing::{Mark, NOTE, Traced, trace};
 
 use self::outside::Outside;
@@ -36,6 +39,8 @@ const LONGEST: usize = 200_000;
 /// What the text of a program has.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Outline {
+    /// The text that runs (`joining.rs`).
+    pub(crate) text: Rc<str>,
     /// The names of its constants.
     pub(crate) constants: Vec<String>,
     /// Whether the long lists of a memory may be frozen between two steps. Only a program that catches errors could tell.
@@ -71,7 +76,24 @@ pub(crate) fn read(text: &str) -> Result<Outline, Failure> {
         return Err(failure);
     }
     let constants = outside(&script, &interner)?;
-    Ok(Outline { constants, keeps_lists: !rules.catches, functions: rules.functions })
+    let measured = joining::measured(text, &script);
+    // The engine's places are not always right. The meaning of a program must never depend on them.
+    let written = script.to_interned_string(&interner);
+    let same = parse(&measured, &mut interner).ok().filter(|script| {
+        script.to_interned_string(&interner).replace(&format!("{JOINED} = "), "") == written
+    });
+    let text = same.map_or(text, |script| {
+        // Functions may have moved to the right.
+        rules = Rules::default();
+        let _ = rules.check(&script);
+        &measured
+    });
+    Ok(Outline {
+        text: text.into(),
+        constants,
+        keeps_lists: !rules.catches,
+        functions: rules.functions,
+    })
 }
 
 fn parse(text: &str, interner: &mut Interner) -> Result<Script, Error> {

@@ -44,13 +44,17 @@ pub(crate) fn trace(text: &str) -> Option<Traced> {
     let mut tracer = Tracer { lines, marks: Vec::new(), added: Vec::new(), statement: None };
     // It never breaks.
     let _ = script.visit_with(&mut tracer);
-    let Tracer { lines, marks, mut added, .. } = tracer;
+    Some(Traced { text: insert(text, tracer.added), marks: tracer.marks })
+}
+
+/// Inserts texts at their places.
+pub(super) fn insert(text: &str, mut added: Vec<(Place, String)>) -> String {
     // What begins at the same place begins with the outermost, which was found first.
     added.sort_by_key(|(place, _)| *place);
     let mut traced = String::with_capacity(2 * text.len());
     let mut added = added.into_iter().peekable();
-    for (line, letters) in (1..).zip(&lines) {
-        for (column, letter) in (1..).zip(letters.iter().map(Some).chain([None])) {
+    for (line, letters) in (1..).zip(text.split('\n')) {
+        for (column, letter) in (1..).zip(letters.chars().map(Some).chain([None])) {
             while let Some((_, note)) = added.next_if(|(place, _)| *place <= (line, column)) {
                 traced += &note;
             }
@@ -58,7 +62,7 @@ pub(crate) fn trace(text: &str) -> Option<Traced> {
         }
         traced.push('\n');
     }
-    Some(Traced { text: traced, marks })
+    traced
 }
 
 struct Tracer {
@@ -109,18 +113,22 @@ impl Tracer {
 }
 
 /// Lines and columns begin with 1.
-fn index(from_one: u32) -> usize {
+pub(super) fn index(from_one: u32) -> usize {
     usize::try_from(from_one).unwrap_or(usize::MAX).saturating_sub(1)
 }
 
 /// Where an expression begins. The engine's spans of calls begin with their parenthesis.
-fn start(expression: &Expression) -> Place {
+pub(super) fn start(expression: &Expression) -> Place {
     match expression {
         Expression::Call(call) => start(call.function()),
         Expression::PropertyAccess(PropertyAccess::Simple(access)) => start(access.target()),
         Expression::Optional(optional) => start(optional.target()),
         Expression::Binary(binary) => start(binary.lhs()),
         Expression::Conditional(conditional) => start(conditional.condition()),
+        Expression::Assign(assign) => match assign.lhs() {
+            AssignTarget::Access(PropertyAccess::Simple(access)) => start(access.target()),
+            _ => place(assign.span().start()),
+        },
         other => place(other.span().start()),
     }
 }

@@ -3,17 +3,23 @@
 //! The engine counts what a program does, and not what such a function does for it. So each one first says how much that is.
 
 use boa_engine::object::{FunctionObjectBuilder, IndexPropertyValues};
-use boa_engine::property::PropertyKey;
+use boa_engine::property::{PropertyDescriptor, PropertyKey};
 use boa_engine::{
     Context as Engine, JsArgs, JsNativeError, JsObject, JsResult, JsValue, NativeFunction,
     js_string,
 };
 
 use super::replace;
+use crate::failure::Limit;
+use crate::memory::Largest;
 use crate::node::Now;
+use crate::reading::JOINED;
 
-/// The most elements and letters that such functions can go through in one step.
+/// The most letters that such functions can go through in one step.
 const MOST_WORK: usize = 20_000_000;
+
+/// An element of a list counts for this many letters, and this many letters that are only copied count for one.
+const ELEMENT: usize = 16;
 
 /// What each call of such a function counts for.
 const CALL: usize = 50;
@@ -41,6 +47,10 @@ pub(super) fn put(engine: &mut Engine) -> JsResult<()> {
         match &*name(&key) {
             "constructor" | "push" | "pop" | "at" => {}
             "join" | "toString" => guard(&lists, key, Guard::Work(joined), engine)?,
+            // The function without a name is the iterator behind `[...list]`.
+            "" | "values" | "keys" | "entries" => {
+                guard(&lists, key, Guard::Work(iterated), engine)?
+            }
             "flat" => guard(&lists, key, Guard::Work(|this, _| parts(this)), engine)?,
             _ => guard(&lists, key, Guard::Work(all), engine)?,
         }
@@ -85,6 +95,21 @@ pub(super) fn put(engine: &mut Engine) -> JsResult<()> {
     guard(&json, js_string!("parse").into(), Guard::Work(parsed), engine)
 }
 
+/// Adds the setter that sees each joined text (`reading/joining.rs`).
+pub(super) fn measure_joins(engine: &mut Engine) -> JsResult<()> {
+    let measure = NativeFunction::from_fn_ptr(|_, given, engine| {
+        if let Some(text) = given.get_or_undefined(0).as_string()
+            && (text.len() > Largest::Memory.bytes()
+                || spend(text.len() / ELEMENT, engine).is_err())
+        {
+            return Err(Limit::Text.raise(engine));
+        }
+        Ok(JsValue::undefined())
+    });
+    let setter = PropertyDescriptor::builder().set(measure.to_js_function(engine.realm()));
+    engine.global_object().define_property_or_throw(js_string!(JOINED), setter, engine).map(drop)
+}
+
 /// Gives a function a guard, which says how much it does.
 fn guard(object: &JsObject, key: PropertyKey, guard: Guard, engine: &mut Engine) -> JsResult<()> {
     let Some(original) = object.get(key.clone(), engine)?.as_callable() else { return Ok(()) };
@@ -115,7 +140,7 @@ fn unfrozen(this: &JsValue, engine: &mut Engine) -> JsResult<()> {
 }
 
 /// Notes the work of a function, and refuses what is too much.
-fn spend(work: usize, engine: &mut Engine) -> JsResult<()> {
+pub(crate) fn spend(work: usize, engine: &mut Engine) -> JsResult<()> {
     // There is none while the text of the program runs.
     let before = engine.get_data::<Now>().map_or(0, |now| now.work);
     let work = before.saturating_add(CALL).saturating_add(work);
@@ -131,7 +156,12 @@ fn spend(work: usize, engine: &mut Engine) -> JsResult<()> {
 
 /// As much as there are letters and elements.
 fn all(this: &JsValue, given: &[JsValue]) -> usize {
-    length(this) + given.iter().map(length).sum::<usize>()
+    given.iter().map(length).fold(length(this), usize::saturating_add)
+}
+
+/// An iterator makes an object for each element.
+fn iterated(this: &JsValue, _: &[JsValue]) -> usize {
+    length(this).saturating_mul(8)
 }
 
 /// A list as a text: its own texts, and what stands between them.
@@ -142,8 +172,8 @@ fn joined(this: &JsValue, given: &[JsValue]) -> usize {
         && let IndexPropertyValues::DenseElement(items) =
             list.borrow().properties().index_property_values()
     {
-        letters +=
-            items.as_slice().iter().filter(|item| item.is_string()).map(length).sum::<usize>();
+        let texts = items.as_slice().iter().filter(|item| item.is_string());
+        letters = texts.map(length).fold(letters, usize::saturating_add);
     }
     letters
 }
@@ -177,10 +207,10 @@ fn parsed(_: &JsValue, given: &[JsValue]) -> usize {
 /// The parts of an object, each as often as it is somewhere in it; too many if it goes too deep.
 fn parts(value: &JsValue) -> usize {
     fn add(value: &JsValue, depth: usize, found: &mut usize) {
-        *found += 1 + if value.is_string() { length(value) } else { 0 };
+        *found = found.saturating_add(ELEMENT + if value.is_string() { length(value) } else { 0 });
         let Some(object) = value.as_object() else { return };
         if depth > DEEPEST_TEXT || *found > MOST_WORK {
-            *found = usize::MAX / 2;
+            *found = usize::MAX;
             return;
         }
         let borrowed = object.borrow();
@@ -199,14 +229,14 @@ fn parts(value: &JsValue) -> usize {
     found
 }
 
-/// The letters of a text, or the elements of a list.
+/// The letters of a text, or as many as the elements of a list count for.
 fn length(value: &JsValue) -> usize {
     if let Some(text) = value.as_string() {
         return text.len();
     }
     let Some(object) = value.as_object() else { return 0 };
     let length = object.borrow().properties().get(&js_string!("length").into());
-    length.and_then(|length| length.value().map(whole)).unwrap_or_default()
+    length.and_then(|length| length.value().map(whole)).unwrap_or_default() * ELEMENT
 }
 
 fn number(given: &[JsValue], place: usize) -> usize {
@@ -219,7 +249,8 @@ fn number(given: &[JsValue], place: usize) -> usize {
     reason = "what is too large stays large"
 )]
 fn whole(value: &JsValue) -> usize {
-    value.as_number().unwrap_or_default() as usize
+    // Small enough to calculate with in 32 bits, as WebAssembly does.
+    (value.as_number().unwrap_or_default() as usize).min(MOST_WORK)
 }
 
 fn name(key: &PropertyKey) -> String {

@@ -21,6 +21,7 @@ use boa_engine::{
 };
 
 pub(crate) use self::freeze::freeze;
+pub(crate) use self::guards::spend;
 
 use crate::node;
 use crate::reading::{Mark, NOTE, Outline};
@@ -32,9 +33,9 @@ pub(crate) const MOST_ROUNDS: u64 = 100_000;
 /// How deep functions can call each other. Each level also takes from the stack of the machine.
 pub(crate) const DEEPEST_CALL: usize = 200;
 
-/// Makes a context in which so many instructions can run, and what programs get as `node`. All of it has to be frozen when
+/// Makes a context in which so many instructions and rounds of a loop can run, and what programs get as `node`. All of it has to be frozen when
 /// the program's text has run.
-pub(crate) fn new(instructions: usize) -> JsResult<(Engine, JsValue)> {
+pub(crate) fn new(instructions: usize, rounds: u64) -> JsResult<(Engine, JsValue)> {
     let mut engine = Engine::builder()
         .instructions_remaining(instructions)
         .clock(Rc::new(FixedClock::from_millis(0)))
@@ -43,7 +44,7 @@ pub(crate) fn new(instructions: usize) -> JsResult<(Engine, JsValue)> {
         .build()?;
     engine.strict(true);
     let limits = engine.runtime_limits_mut();
-    limits.set_loop_iteration_limit(MOST_ROUNDS);
+    limits.set_loop_iteration_limit(rounds);
     limits.set_recursion_limit(DEEPEST_CALL);
 
     guards::put(&mut engine)?;
@@ -55,6 +56,7 @@ pub(crate) fn new(instructions: usize) -> JsResult<(Engine, JsValue)> {
     let made = prelude.call(&JsValue::undefined(), &[node.into(), math.into()], &mut engine)?;
     let made = made.as_object().ok_or_else(JsNativeError::typ)?;
     let node = made.get(js_string!("node"), &mut engine)?;
+    guards::measure_joins(&mut engine)?;
     freeze([made.into()], &mut engine)?;
     Ok((engine, node))
 }

@@ -120,6 +120,8 @@ fn no_program_can_tell_what_was_kept() {
         ("this.a = { n: 1 }; this.b = this.a", "this.a.n++"),
         ("this.log = []; const e = { n: 1 }; this.log.push(e); this.last = e", "this.last.n++"),
         (FILL, "this.log[3].at = 100"),
+        ("this.log = [{ term: 1 }]", "this.log[0].term++"),
+        (FILL, "node.send('n2', [...this.log.slice(3, 38), this.log[0]])"),
         (FILL, "try { this.log[3].at = 100 } catch { this.caught = true }"),
         (FILL, "this.last = this.log[3]; this.same = this.last === this.log[3]"),
         ("this.log = Array(40).fill({ n: 1 })", "this.same = this.log[0] === this.log[1]"),

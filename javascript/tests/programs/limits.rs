@@ -2,7 +2,7 @@
 
 use expect_test::expect;
 
-use super::{START, play};
+use super::{START, play, timer};
 
 /// What programs can do without an end, or far too much of.
 const BODIES: [&str; 28] = [
@@ -59,7 +59,7 @@ fn a_step_ends_whatever_the_program_does() {
         const f = () => [1].forEach(f); f()
             3:21 functions have called each other 200 levels deep: the recursion has no end
         const f = (n) => n < 2 ? n : f(n - 1) + f(n - 2); f(50)
-            3:35 this step has no end, or does far too much
+            3:45 this step has no end, or does far too much
         const f = (n) => [1, 2].map(() => n > 0 && f(n - 1)); f(50)
             3:48 this step has no end, or does far too much
         for (let i = 0; i < 20000; i++) node.setTimer("t" + i, 1)
@@ -117,4 +117,62 @@ fn a_text_of_brackets_or_without_end_is_refused() {
         the program is longer than 200 KB
     "#]]
     .assert_eq(&play(&long, &[START]));
+}
+
+fn start(body: &str) -> String {
+    play(&format!("({{\n  start(node) {{\n    let s = 'x';\n    {body};\n  }}\n}})"), &[START])
+}
+
+#[test]
+fn a_text_can_not_grow_without_end() {
+    for body in [
+        "for (let i = 0; i < 25; i++) s += s",
+        "for (let i = 0; i < 25; i++) s = s + s + 1",
+        "for (let i = 0; i < 25; i++) s = `${s}${s}`",
+        "for (let i = 0; i < 25; i++) s = `😀 ${s + s}`",
+        "for (let i = 0; i < 25; i++) s = '😀' && s.trim() + s",
+        "for (let i = 0; i < 25; i++) try { s += s } catch { }",
+        "const a = [{ s }]; for (let i = 0; i < 25; i++) a.at(0).s += a[0].s",
+        "const f = (t, n) => n ? f((t) + t, n - 1) : 0; f(s, 25)",
+        "while (true) s += 'some more'",
+    ] {
+        let told = start(body);
+        assert!(told.starts_with("4:") && told.contains("a text grows without"), "{body}: {told}");
+    }
+}
+
+#[test]
+fn measuring_texts_changes_neither_results_nor_places() {
+    let sums = "let n = 1; this.a = [n + n * 3, -n + n, n++ + n, `${n + n}`.length, n + n > 3 ? s + n : 0,
+        typeof `a`, 0 || s + s, (n += n, n), new Set([1]).size + n, [s][0] + s, s?.at(0) + s, ((x) => x + x)(2)]";
+    let expected = r#"{ a: [4, 0, 3, 1, "x2", "string", "xx", 4, 5, "xx", "xx", 4] }"#;
+    assert_eq!(start(sums).trim(), expected);
+    let told = start(&format!("{sums};\r\nfor (let i = 0; i < 25; i++) s += s"));
+    assert!(told.contains("a text grows"), "these sums are measured: {told}");
+    assert_eq!(start("s = s + s; this.a.b.c()"), start("s = s - s; this.a.b.c()"));
+}
+
+#[test]
+fn large_data_is_refused() {
+    let told = [
+        "node.send('n2', s.padEnd(1e7))",
+        "s = s.padEnd(9e5); for (let i = 0; i < 100; i++) node.send('n2', s)",
+        "let a = [1]; while (true) a = a.concat(a)",
+        "[].concat({ length: 4294967295 }, { length: 2 })",
+    ];
+    expect![[r#"
+        4:14 `msg` is larger than 1 MB
+        4:63 one step sends, saves or copies more than 20 MB
+        4:43 the lists or texts are too long for one step
+        4:14 the lists or texts are too long for one step
+    "#]]
+    .assert_eq(&told.map(start).concat());
+}
+
+/// The machine has fewer instructions left the second time.
+#[test]
+fn a_step_without_an_end_fails_the_same_after_other_steps() {
+    let text = "({ start() { for (let i = 0; i < 20000; i++); },
+        timer(node) { for (let n = 0; ; n++) { node.log(n); this.start() } } })";
+    assert_eq!(play(text, &[timer("t")]), play(text, &[START, START, timer("t")]));
 }

@@ -69,7 +69,9 @@ impl Liveness {
 /// Whether there is a leader that has committed all of its log; with programs, whether nobody waits for an answer.
 fn is_done(cluster: &Cluster) -> bool {
     if cluster.has_programs() {
-        return cluster.request_traces().next().is_none();
+        // A client that has just given up, and soon asks again, still waits.
+        let asks_soon = cluster.workload().is_some_and(|clients| clients.every <= PATIENCE / 8);
+        return !asks_soon && cluster.calls().is_empty() && !cluster.has_roaming_request();
     }
     let leader = cluster.leader().and_then(|id| cluster.server(id)).and_then(Server::node);
     leader.is_some_and(|node| node.commit_index() == node.log().last_index())

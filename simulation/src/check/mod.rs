@@ -230,7 +230,7 @@ impl Run {
         let when = (self.cluster.now(), self.cluster.events());
         let mut found = Ok(());
         for step in self.cluster.program_steps() {
-            self.steps.observe(when, step);
+            found = found.and(self.steps.observe(when, step));
             if let Some(failure) = &step.failed {
                 let line = failure.place.map(|(line, _)| line);
                 let evidence = Evidence::Failed { node: step.node(), line };
@@ -316,7 +316,7 @@ impl Run {
                 }
                 CallEvent::Ended { id, answer, wrote } => {
                     changed = changed.and(self.changes.ended(*id, answer, &self.cluster));
-                    // What a program executes is not seen.
+                    // What a program executes is not seen: `steps` looks at its log instead.
                     if let (Some(wrote), Answer::Outcome(outcome)) = (wrote, answer)
                         && outcome.tells()
                         && !self.cluster.has_programs()
@@ -340,6 +340,7 @@ impl Run {
         self.keep(found);
         self.keep(orderly);
         self.keep(changed);
+        self.steps.note_calls(self.cluster.calls());
     }
 
     fn keep(&mut self, found: Result<(), Violation>) {
@@ -402,7 +403,7 @@ fn observation_of_program<'a>(
         free_at: None,
         base: None,
         compacted_on_disk: None,
-        log: &shown.log,
+        log: shown.comparable_log(),
         commit_index: shown.commit_index,
         last_applied: None,
         store_digest: Digest::default(),

@@ -274,6 +274,8 @@ pub enum Evidence {
     NoOrder { request: RequestId },
     /// There has been no leader, or no commit of pending entries, since `since`.
     Stalled { since: Time },
+    /// Programs have repeatedly started an election right after a message of their leader, this node last.
+    Restless { node: NodeId },
     /// The program of this server has ended by a mistake, in this line.
     Failed { node: NodeId, line: Option<u32> },
 }
@@ -348,6 +350,7 @@ impl fmt::Display for Evidence {
                 f,
                 "since {since}, a majority has been connected, but no node leads or nothing is committed"
             ),
+            Self::Restless { node } => write!(f, "nodes such as {node} keep deposing live leaders"),
             Self::Failed { node, line: None } => write!(f, "the program of {node} has failed"),
             Self::Failed { node, line: Some(line) } => {
                 write!(f, "the program of {node} has failed in line {line}")
@@ -366,6 +369,7 @@ impl Evidence {
             Self::Overwritten { leader: node, .. } | Self::Mismatch { node, .. } => (*node, "log"),
             Self::Different { node, .. }
             | Self::Beyond { node, .. }
+            | Self::LostWrite { node, .. }
             | Self::CommitWentBack { node, .. } => (*node, "commitIndex"),
             Self::TwoVotes { node, .. } => (*node, "votedFor"),
             Self::TermWentBack { node, .. } => (*node, "currentTerm"),
@@ -431,6 +435,7 @@ impl Evidence {
             | Self::TransferGoesOn { .. }
             | Self::LeftBehind { .. }
             | Self::Stalled { .. }
+            | Self::Restless { .. }
             | Self::Failed { .. } => Ok(()),
         }
     }

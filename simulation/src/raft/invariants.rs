@@ -60,6 +60,8 @@ pub struct Lapses {
     rules: u32,
     /// Whether a disk ever lost what it had been given.
     disks: bool,
+    /// Whether some of the other nodes run a program, which may break any rule.
+    programs: bool,
 }
 
 impl Lapses {
@@ -77,15 +79,27 @@ impl Lapses {
         self.disks = true;
     }
 
+    /// From now on some of the other nodes run a program.
+    pub fn add_programs(&mut self) {
+        self.programs = true;
+    }
+
+    /// Whether some of the other nodes run a program.
+    pub fn has_programs(self) -> bool {
+        self.programs
+    }
+
     /// Whether all was done as Raft has it.
     pub fn is_empty(self) -> bool {
-        self == Self::default()
+        self.rules == 0 && !self.disks
     }
 
     /// Whether the invariant can be counted on all the same.
     pub(super) fn spare(self, invariant: Invariant) -> bool {
         let fell = |rule: &Rule| self.rules & (1 << *rule as u32) != 0;
-        !(invariant.rests_on().iter().any(fell) || self.disks && invariant.rests_on_disks())
+        !(self.programs
+            || invariant.rests_on().iter().any(fell)
+            || self.disks && invariant.rests_on_disks())
     }
 }
 

@@ -5,13 +5,50 @@ use std::fmt;
 
 use super::{Bound, Expect, ExpectedAnswer, Scope, Standing};
 use crate::check::{Property, Run};
-use crate::cluster::{Answer, Cluster, Server, Status};
-use crate::raft::{Config, Index, Node, NodeId, Role, Term, count};
+use crate::cluster::{Answer, Cluster, Server, Stance, Status};
+use crate::raft::{Config, Entry, Index, Node, NodeId, Role, Term, count};
 use crate::store::Outcome;
 
 /// Why a cluster with programs can't be asked for something.
-pub(super) const NOT_SEEN: &str = "nodes run a program, whose terms, logs and stores can't be compared: expect leaders, \
-    answers, counts or properties instead";
+pub(super) const NOT_SEEN: &str = "nodes run a program, whose store, members, leases and snapshots Kvorum can't see: \
+    expect answers, terms, votes, logs or properties instead";
+
+/// The state of Figure 2, which our nodes and programs both have.
+#[derive(Default)]
+pub(super) struct State<'a> {
+    term: Term,
+    vote: Option<NodeId>,
+    log: &'a [Entry],
+    pub(super) commit_index: u64,
+}
+
+impl<'a> State<'a> {
+    pub(super) fn of(server: &'a Server) -> Self {
+        match (server.node(), server.shown()) {
+            (Some(node), _) => Self {
+                term: node.current_term(),
+                vote: node.voted_for(),
+                log: node.log().entries(),
+                commit_index: count(node.commit_index()),
+            },
+            (None, Some(shown)) => Self {
+                term: shown.current_term.unwrap_or_default(),
+                vote: shown.voted_for,
+                log: &shown.log,
+                commit_index: count(shown.commit_index),
+            },
+            (None, None) => Self::default(),
+        }
+    }
+}
+
+/// Checks that every running program has this field of the paper.
+pub(super) fn has_field(cluster: &Cluster, field: &str) -> Result<(), Unmet> {
+    let lacks = |server: &&Server| server.memory().is_some_and(|it| it.get(field).is_none());
+    cluster.servers().find(lacks).map_or(Ok(()), |server| {
+        Err(Unmet(format!("the program of {} has no field `{field}`", server.id())))
+    })
+}
 
 /// An expectation that is not met: how things are instead.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -58,23 +95,34 @@ impl Expect {
         }
     }
 
-    /// Whether it is about what only our own Raft shows.
-    fn needs_raft(&self) -> bool {
+    /// Checks that programs show what it is about.
+    fn check_shown(&self, cluster: &Cluster) -> Result<(), Unmet> {
         match self {
-            Self::Standing { standing, .. } => {
-                matches!(standing, Standing::Leads | Standing::Follows | Standing::Candidate)
+            Self::Standing {
+                standing: Standing::Leads | Standing::Follows | Standing::Candidate,
+                ..
+            } => has_field(cluster, "state"),
+            Self::Term { .. } => has_field(cluster, "currentTerm"),
+            Self::Vote { .. } | Self::NoVote { .. } => has_field(cluster, "votedFor"),
+            Self::Log { .. } => has_field(cluster, "log"),
+            Self::Commit { .. } => has_field(cluster, "commitIndex"),
+            Self::Value { on: Scope::Node(node), .. }
+                if cluster.server(*node).and_then(Server::program).is_none() =>
+            {
+                Ok(())
             }
-            Self::Leader(_)
+            Self::Standing { .. }
+            | Self::Leader(_)
             | Self::NotLeader(_)
             | Self::NoLeader
-            | Self::Members { on: None, .. } => false,
-            _ => true,
+            | Self::Members { on: None, .. } => Ok(()),
+            _ => Err(Unmet(NOT_SEEN.to_string())),
         }
     }
 
     fn check_cluster(&self, cluster: &Cluster) -> Result<(), Unmet> {
-        if cluster.has_programs() && self.needs_raft() {
-            return Err(Unmet(NOT_SEEN.to_string()));
+        if cluster.has_programs() {
+            self.check_shown(cluster)?;
         }
         match self {
             Self::Leader(node) => match cluster.leader() {
@@ -93,16 +141,14 @@ impl Expect {
             Self::Standing { node, standing } => check_standing(cluster, *node, *standing),
             Self::Term { term, on } => check_term(cluster, *term, *on),
             Self::Vote { candidate, on } => each(cluster, *on, |server| {
-                let vote = server.node().and_then(Node::voted_for);
+                let vote = State::of(server).vote;
                 let held = vote.map_or("nobody".to_string(), |vote| vote.to_string());
                 same(&format!("the vote of {}", server.id()), candidate.to_string(), held)
             }),
-            Self::NoVote { on } => {
-                each(cluster, *on, |server| match server.node().and_then(Node::voted_for) {
-                    None => Ok(()),
-                    Some(vote) => Err(Unmet(format!("{} has voted for {vote}", server.id()))),
-                })
-            }
+            Self::NoVote { on } => each(cluster, *on, |server| match State::of(server).vote {
+                None => Ok(()),
+                Some(vote) => Err(Unmet(format!("{} has voted for {vote}", server.id()))),
+            }),
             Self::Value { key, value, on } => each(cluster, *on, |server| {
                 let held = server.store().and_then(|store| store.get(key));
                 let name = |value: Option<&crate::store::Value>| {
@@ -112,7 +158,7 @@ impl Expect {
             }),
             Self::Commit { index, bound, on } => check_commit(cluster, *index, *bound, *on),
             Self::Log { terms, on } => each(cluster, Scope::Node(*on), |server| {
-                let entries = server.node().map(|node| node.log().entries()).unwrap_or_default();
+                let entries = State::of(server).log;
                 let held: Vec<u64> = entries.iter().map(|entry| entry.term.0).collect();
                 let wanted: Vec<u64> = terms.iter().map(|term| term.0).collect();
                 same(&format!("the terms of {on}'s log"), join(&wanted), join(&held))
@@ -148,17 +194,18 @@ impl Expect {
 /// A term: of every server in the scope or, without one, the highest of all that run.
 fn check_term(cluster: &Cluster, term: Term, on: Option<Scope>) -> Result<(), Unmet> {
     let Some(on) = on else {
-        let highest = cluster.running_nodes().map(Node::current_term).max().unwrap_or_default();
+        let running = cluster.servers().filter(|server| server.status() == Status::Running);
+        let highest = running.map(|server| State::of(server).term).max().unwrap_or_default();
         return same("the highest term", term.0, highest.0);
     };
     each(cluster, on, |server| {
-        let held = server.node().map(Node::current_term).unwrap_or_default();
+        let held = State::of(server).term;
         same(&format!("the term of {}", server.id()), term.0, held.0)
     })
 }
 
 fn check_commit(cluster: &Cluster, index: Index, bound: Bound, on: Scope) -> Result<(), Unmet> {
-    let commit_index = |server: &Server| count(server.node().and_then(Node::commit_index));
+    let commit_index = |server: &Server| State::of(server).commit_index;
     each(cluster, on, |server| match bound {
         Bound::Exactly | Bound::AtMost => {
             let what = format!("the commit index of {}", server.id());
@@ -185,12 +232,16 @@ fn check_standing(cluster: &Cluster, node: NodeId, wanted: Standing) -> Result<(
     let server = cluster.server(node);
     let status = server.map(Server::status);
     let role = server.and_then(Server::node).map(Node::role);
+    let stance = match role {
+        Some(Role::Leader(_)) => Some(Stance::Leader),
+        Some(Role::Follower { .. }) => Some(Stance::Follower),
+        Some(Role::Candidate(candidate)) => (!candidate.is_pre_vote()).then_some(Stance::Candidate),
+        None => server.and_then(|server| server.shown()?.stance),
+    };
     let is_so = match wanted {
-        Standing::Leads => matches!(role, Some(Role::Leader(_))),
-        Standing::Follows => matches!(role, Some(Role::Follower { .. })),
-        Standing::Candidate => {
-            matches!(role, Some(Role::Candidate(candidate)) if !candidate.is_pre_vote())
-        }
+        Standing::Leads => stance == Some(Stance::Leader),
+        Standing::Follows => stance == Some(Stance::Follower),
+        Standing::Candidate => stance == Some(Stance::Candidate),
         Standing::Down => status == Some(Status::Down),
         Standing::Paused => status == Some(Status::Paused),
         Standing::Removed => cluster.is_removed(node),
@@ -198,11 +249,12 @@ fn check_standing(cluster: &Cluster, node: NodeId, wanted: Standing) -> Result<(
     if is_so {
         return Ok(());
     }
-    let role = match role {
-        Some(Role::Leader(_)) => "leads",
-        Some(Role::Follower { .. }) => "follows",
-        Some(Role::Candidate(candidate)) if candidate.is_pre_vote() => "asks for pre-votes",
-        Some(Role::Candidate(_)) => "is a candidate",
+    let role = match stance {
+        Some(Stance::Leader) => "leads",
+        Some(Stance::Follower) => "follows",
+        Some(Stance::Candidate) => "is a candidate",
+        None if role.is_some() => "asks for pre-votes",
+        None if server.and_then(Server::shown).is_some() => "runs a program",
         None if cluster.is_removed(node) => "was removed",
         None if status.is_some() => "is down",
         None => return Err(Unmet(format!("there is no node {node}"))),

@@ -4,9 +4,9 @@
 use std::fmt;
 
 use super::Expect;
-use super::expect::{NOT_SEEN, Unmet, each_lag};
+use super::expect::{NOT_SEEN, State, Unmet, each_lag, has_field};
 use crate::check::Run;
-use crate::cluster::{Answer, Cluster};
+use crate::cluster::{Answer, Cluster, Server, Status};
 use crate::raft::{Index, Node, count};
 use crate::store::Store;
 use crate::time::Duration;
@@ -58,7 +58,7 @@ impl Condition {
     /// [`Unmet`] describes the state that was found instead.
     pub fn check(&self, run: &mut Run, answer: Option<&Answer>) -> Result<(), Unmet> {
         let cluster = run.cluster();
-        if cluster.has_programs() && matches!(self, Self::Agree | Self::Commit { .. }) {
+        if cluster.has_programs() && matches!(self, Self::Agree) {
             return Err(Unmet(NOT_SEEN.to_string()));
         }
         match self {
@@ -83,15 +83,20 @@ fn nodes(cluster: &Cluster) -> impl Iterator<Item = &Node> {
 }
 
 fn check_commit(cluster: &Cluster, index: Index, on_all: bool) -> Result<(), Unmet> {
-    let knows = |node: &Node| node.commit_index() >= Some(index);
-    if nodes(cluster).next().is_none() {
+    has_field(cluster, "commitIndex")?;
+    let counts = |server: &&Server| {
+        server.status() == Status::Running && cluster.members().contains(server.id())
+    };
+    let reached = || {
+        cluster.servers().filter(counts).map(|server| (server.id(), State::of(server).commit_index))
+    };
+    if reached().next().is_none() {
         return Err(Unmet("no member runs".to_string()));
     }
-    let has_come = if on_all { nodes(cluster).all(knows) } else { nodes(cluster).any(knows) };
-    if has_come {
+    if !on_all && reached().any(|(_, own)| own >= index.get()) {
         return Ok(());
     }
-    each_lag(nodes(cluster).map(|node| (node.id(), count(node.commit_index()))), index.get())
+    each_lag(reached(), index.get())
 }
 
 /// Whether all have applied all of the same log.

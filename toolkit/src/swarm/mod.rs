@@ -5,9 +5,10 @@
 //! would show (Groce et al., "Swarm Testing", 2012). In some runs every new leader is attacked.
 //! On request the faults of some runs are aimed at what a rule guards (`aim.rs`).
 //! After the faults follows a quiet period in which nearly everything is repaired: then a leader
-//! must be elected within a bounded time, and all stores must agree.
+//! must be elected within a bounded time, and all stores must agree. `programs.rs` has what differs for programs.
 
 mod aim;
+mod programs;
 mod replay;
 mod scenario;
 mod shrink;
@@ -150,13 +151,17 @@ impl Search {
         for rule in &self.switched {
             world.attempt(Action::Rule { rule: *rule, on: !rule.on_by_default() });
         }
-        for action in scenario.beginning(world.run.cluster(), &mut rng) {
-            world.attempt(action);
-        }
-        let finding = match aim {
-            Some((aim, mut aimed)) => self.strikes(&mut world, &aim, &mut aimed),
-            None => self.turbulence(&mut world, &scenario, &mut later, &mut rng),
-        };
+        let has_programs = world.run.cluster().has_programs();
+        let finding =
+            has_programs.then(|| self.contest(&mut world, seed)).flatten().or_else(|| {
+                for action in scenario.beginning(world.run.cluster(), &mut rng) {
+                    world.attempt(action);
+                }
+                match aim {
+                    Some((aim, mut aimed)) => self.strikes(&mut world, &aim, &mut aimed),
+                    None => self.turbulence(&mut world, &scenario, &mut later, &mut rng),
+                }
+            });
         let finding =
             finding.or_else(|| self.quiet(&mut world, &scenario, &later, &mut rng)).or_else(|| {
                 world.run.audit();
@@ -227,6 +232,10 @@ impl Search {
         later: &Later,
         rng: &mut Rng,
     ) -> Option<Finding> {
+        let keys = world.run.cluster().workload().map_or(1, |workload| workload.keys);
+        if world.run.cluster().has_programs() {
+            self.cut_power(world, rng);
+        }
         let deaf = scenario.repair(world, later, rng);
         // A server that was paused or busy while its disk failed learns of that only now, and
         // stops.
@@ -234,14 +243,16 @@ impl Search {
             return Some(found);
         }
         world.restart_all();
+        if world.run.cluster().has_programs() {
+            return self.read_back(world, keys);
+        }
         let is_about_progress = self.wanted.is_none_or(|wanted| wanted == Property::Liveness);
         let quiet = if is_about_progress { QUIET } else { SETTLING };
         let rest = Duration::from_micros(quiet.as_micros() - LAST_STOPS.as_micros());
         if let Some(found) = self.pass(&mut world.run, rest, false) {
             return Some(found);
         }
-        // What a program has stored is not seen.
-        if self.wanted.is_some() || world.run.cluster().has_programs() {
+        if self.wanted.is_some() {
             return None;
         }
         // A server that is far behind may need longer, as long as it makes progress.
@@ -302,6 +313,7 @@ impl World {
     /// Performs an action if the cluster accepts it: random actions may make no sense.
     fn attempt(&mut self, action: Action) {
         let cluster = self.run.cluster();
+        let Some(action) = programs::fitted(action, cluster) else { return };
         let when = Instant { events: cluster.events(), at: cluster.now() };
         if self.run.apply(&action).is_ok() {
             self.recording.actions.push(Timed { when, action });

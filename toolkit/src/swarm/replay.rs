@@ -9,8 +9,8 @@ use crate::time::Time;
 /// A run that is being played.
 #[derive(Debug)]
 pub struct Replay {
-    run: Run,
-    actions: Vec<Timed>,
+    pub(super) run: Run,
+    pub(super) actions: Vec<Timed>,
 }
 
 impl Replay {

@@ -160,6 +160,8 @@ impl Scenario {
         let deaf = deaf.filter(|deaf| {
             rng.range(0..=2) == 0 && settled && can_do_without(world.run.cluster(), *deaf)
         });
+        // Without pre-vote, which Figure 2 lacks, a deaf node deposes every leader.
+        let deaf = deaf.filter(|_| !world.run.cluster().has_programs());
         for other in servers.iter().map(|server| server.id()) {
             actions.extend(deaf.map(|deaf| Action::Cut { from: other, to: deaf }));
         }

@@ -34,6 +34,11 @@ const PATIENCE: Duration = Duration::from_secs(10);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Effort(pub u64);
 
+impl Effort {
+    /// A few seconds for a run of programs, whose events take much longer.
+    pub const FOR_PROGRAMS: Self = Self(60_000);
+}
+
 impl Default for Effort {
     /// A few seconds natively.
     fn default() -> Self {
@@ -65,6 +70,17 @@ pub struct Shrunk {
     pub after: Size,
     /// The number of runs that were tried.
     pub tries: u32,
+}
+
+impl Shrunk {
+    /// The run as a script that plays up to the violation, and fails there.
+    pub fn script(&self) -> String {
+        let last = self.recording.actions.last().map_or(Time::ZERO, |last| last.when.at);
+        let text = self.recording.to_string();
+        // Without the line that says it is a recording: those have no expectations.
+        let lines = text.split_once('\n').map_or("", |(_, lines)| lines);
+        format!("{lines}wait {}\nexpect holds\n", self.shown.at.since(last))
+    }
 }
 
 /// Shrinks a run that breaks `property`, with at most this effort. Calls `smaller` with the
@@ -121,18 +137,18 @@ struct Played {
     /// The actions, without those that were refused.
     actions: Vec<Timed>,
     shown: Instant,
-    digest: Digest,
     violation: Violation,
-    wrong_step: Option<WrongStep>,
+    /// The run at that instant.
+    run: Run,
 }
 
 impl Played {
     /// The played case, if it breaks the property.
     fn of(replay: Replay, property: Property) -> Option<Self> {
         let (_, violation) = *replay.run().violation_of(property)?;
-        let (shown, digest) = (replay.instant(), replay.run().cluster().digest());
-        let wrong_step = replay.run().wrong_step();
-        Some(Self { actions: replay.into_actions(), shown, digest, violation, wrong_step })
+        let shown = replay.instant();
+        let Replay { run, actions } = replay;
+        Some(Self { actions, shown, violation, run })
     }
 }
 
@@ -207,7 +223,8 @@ impl Played {
 
     fn into_shrunk(self, cluster_config: ClusterConfig, before: Size, tries: u32) -> Shrunk {
         let after = self.size(cluster_config.nodes);
-        let Self { actions, shown, digest, violation, wrong_step } = self;
+        let Self { actions, shown, violation, run } = self;
+        let (digest, wrong_step) = (run.cluster().digest(), run.wrong_step());
         let recording = Recording { cluster_config, actions };
         Shrunk { recording, shown, digest, violation, wrong_step, before, after, tries }
     }

@@ -1,5 +1,7 @@
 //! Logs and commits.
 
+use std::sync::Arc;
+
 use super::misstep::Misstep;
 use super::{Deed, Wrong, number};
 use crate::cluster::{ProgramStep, Stance};
@@ -126,7 +128,7 @@ pub(super) fn led(
     if after.stance != Some(Stance::Leader) {
         return None;
     }
-    if before.stance == Some(Stance::Leader) && is_same {
+    if before.stance == Some(Stance::Leader) && is_same && !Arc::ptr_eq(&before.log, &after.log) {
         let mut both = (1..).zip(before.log.iter());
         let changed = both.find(|(at, entry)| term_at(&after.log, *at) != Some(entry.term));
         if let Some((at, _)) = changed {

@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use super::super::property::{Evidence, Property, Violation};
+use crate::counts::counted;
 use crate::raft::{Index, NodeId, Rule, Term};
 
 /// A step that Raft forbids, or one that ends a program.
@@ -130,12 +131,16 @@ impl fmt::Display for Misstep {
                 )
             }
             Self::NoMajority { term, votes } => {
-                write!(f, "leads term {term} with {votes} votes, which is no majority")
+                write!(
+                    f,
+                    "leads term {term} with {}, which is no majority",
+                    counted(*votes as u64, "vote", "votes")
+                )
             }
             Self::NoTimer => write!(f, "has no timer any more: it would wait for ever"),
             Self::Impatient(leader) => write!(
                 f,
-                "does not set its timer again when the leader {leader} writes, and so starts an election"
+                "does not reset its timer when it hears from the leader {leader}, and so starts an election"
             ),
             _ => self.write_of_entries(f),
         }
@@ -168,7 +173,11 @@ impl Misstep {
                 "commits entry {index} of an earlier term by counting copies: the next leader can still replace it"
             ),
             Self::UnsafeCommit { index, copies } => {
-                write!(f, "commits entry {index}, which {copies} nodes have: no majority")
+                write!(
+                    f,
+                    "commits entry {index}, which {}: no majority",
+                    counted(*copies as u64, "node has", "nodes have")
+                )
             }
             Self::UnknownCommit(index) => {
                 write!(f, "commits entry {index}, which the leader has not confirmed to it")

@@ -7,21 +7,27 @@
 //! It understands the names of the paper's Figure 2, in memories, messages and on disks. What has other names is believed.
 //! Where no step was forbidden by itself, the one counts that broke the property.
 
+mod answers;
+mod circumstances;
 mod entries;
 mod misstep;
 mod votes;
 
 use std::sync::Arc;
 
+use self::answers::{Answered, Answers};
 use self::entries::Offer;
 use self::misstep::Misstep;
-use super::property::{Evidence, Violation};
-use crate::cluster::{ProgramStep, RequestId};
-use crate::program::{Does, Event, Plain, Source, Wanted, engine};
+use super::property::{Evidence, Property, Violation, broken};
+use crate::cluster::{CallEvent, ProgramStep, RequestId};
+use crate::program::{Does, Event, Plain, Wanted, engine};
 use crate::raft::{ByNode, MessageKind, NodeId, Term};
 use crate::sorted::{SortedMap, SortedSet};
 use crate::store::Command;
 use crate::time::Time;
+
+/// After this many elections against a leader that was just heard, the cluster has no steady leader (paper, section 5.6).
+const NEEDLESS_ELECTIONS: u32 = 5;
 
 /// The first step of a program that was wrong.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -36,6 +42,10 @@ pub struct WrongStep {
     pub section: Option<&'static str>,
     /// The line that did it, and then the lines that called it, each with its text.
     pub lines: Vec<(u32, String)>,
+    /// The fields of the node's memory before the step, or of its disk at a start, each with a short value.
+    pub knew: Vec<(String, String)>,
+    /// The event that the step handled: `the timer "election"`.
+    pub handled: String,
 }
 
 /// `n2 votes for n3 in term 4, but has already voted for n1 (paper 5.2, Figure 2)`.
@@ -69,8 +79,8 @@ pub(super) struct Steps {
     /// Whether votes are answered in the paper's words.
     knows_votes: bool,
     requested: SortedSet<u64>,
-    /// Who has answered each request, when, and in which line.
-    answered: SortedMap<RequestId, Answered>,
+    answers: Answers,
+    needless_elections: u32,
     first: Option<Box<Found>>,
 }
 
@@ -97,50 +107,49 @@ struct Heard {
     deed: Deed,
 }
 
-#[derive(Clone, Debug)]
-struct Answered {
-    when: (Time, u64),
-    by: NodeId,
-    source: Source,
-    line: u32,
-}
-
 /// The first wrong step.
 #[derive(Clone, Debug)]
 struct Found {
     when: (Time, u64),
-    node: NodeId,
-    source: Source,
-    /// Where more than a line is known of it.
-    step: Option<ProgramStep>,
+    step: ProgramStep,
     wrong: Wrong,
 }
 
 impl Steps {
     /// Looks at a step. `when` is its time, and the number of events up to it.
-    pub(super) fn observe(&mut self, when: (Time, u64), step: &ProgramStep) {
-        self.note_answers(when, step);
-        if self.first.is_some() {
-            return;
-        }
+    pub(super) fn observe(
+        &mut self,
+        when: (Time, u64),
+        step: &ProgramStep,
+    ) -> Result<(), Violation> {
         let mut known = self.nodes.remove(&step.node()).unwrap_or_default();
         if let Event::Start { saved } = &step.event {
             // What waited for the disk when the node ended has never left.
             (known.saved, known.promised, known.heard) = (saved.clone(), None, None);
         }
-        let found = self.judge(step, &mut known);
-        if let Some((wrong, earlier)) = found {
+        if self.first.is_none()
+            && let Some((wrong, earlier)) = self.judge(step, &mut known)
+        {
             let (when, step) = earlier.unwrap_or_else(|| (when, step.clone()));
-            self.first = Some(Box::new(Found::new(when, step, wrong)));
+            self.first = Some(Box::new(Found { when, step, wrong }));
         }
+        let is_needless = votes::disregarded(step, &known).is_some();
+        self.needless_elections += u32::from(is_needless);
         votes::note(step, &mut known);
         if let Some(heard) = hear(when, step) {
             known.heard = Some(Box::new(heard));
         }
-        if let Event::Request { id, .. } = &step.event {
-            self.requested.insert(*id);
+        if let Event::Request { id, .. } = &step.event
+            && self.requested.insert(*id)
+        {
+            self.answers.open(RequestId(*id));
         }
         self.nodes.insert(step.node(), known);
+        self.answers.observe(when, step)?;
+        if is_needless && self.needless_elections >= NEEDLESS_ELECTIONS {
+            return broken(Property::Liveness, Evidence::Restless { node: step.node() });
+        }
+        Ok(())
     }
 
     /// What is wrong with a step, if anything; and the earlier step that is to blame, if it is another.
@@ -193,16 +202,18 @@ impl Steps {
         let answers =
             |does: &Does| matches!(does, Does::Reply { id: answered, .. } if answered == id);
         let place = step.effects.iter().position(|effect| answers(&effect.does))?;
-        let is_new = step.nodes() > 1 && !self.requested.contains(id);
+        // In a mixed cluster, the request may have come to one of our nodes before.
+        let is_new = step.nodes() > 1
+            && !self.requested.contains(id)
+            && step.before.log_items().iter().all(|entry| number(entry, "id") != Some(*id));
         is_new.then_some((Misstep::EarlyAnswer, Deed::Asked(place)))
     }
 
-    fn note_answers(&mut self, when: (Time, u64), step: &ProgramStep) {
-        for effect in &step.effects {
-            if let Does::Reply { id, .. } = effect.does {
-                let (by, line) = (step.node(), effect.line);
-                let answered = Answered { when, by, source: step.source.clone(), line };
-                self.answered.insert(RequestId(id), answered);
+    /// Notes the requests that have ended, after the other judges have seen them.
+    pub(super) fn note_calls(&mut self, calls: &[CallEvent]) {
+        for call in calls {
+            if let CallEvent::Ended { id, answer, wrote } = call {
+                self.answers.ended(*id, wrote.filter(|_| answer.has_come()));
             }
         }
     }
@@ -214,18 +225,18 @@ impl Steps {
         }
         let broke = Misstep::Broke(violation);
         let found = if let Evidence::NoOrder { request } = violation.evidence {
-            self.answered.get(&request).map(|answered| Found {
-                when: answered.when,
-                node: answered.by,
-                source: answered.source.clone(),
-                step: None,
-                wrong: (broke, Deed::Line(answered.line)),
+            self.answers.of(request).map(|Answered { when, step, place }| Found {
+                when: *when,
+                step: ProgramStep::clone(step),
+                wrong: (broke, Deed::Asked(*place)),
             })
         } else {
             let field = violation.evidence.field();
             let step = steps.iter().find(|step| field.is_some_and(|(node, _)| node == step.node()));
-            field.zip(step).map(|((_, field), step)| {
-                Found::new(when, step.clone(), (broke, Deed::Changed(field)))
+            field.zip(step).map(|((_, field), step)| Found {
+                when,
+                step: step.clone(),
+                wrong: (broke, Deed::Changed(field)),
             })
         };
         self.first = found.map(Box::new);
@@ -281,33 +292,30 @@ fn number(record: &Plain, name: &str) -> Option<u64> {
 }
 
 impl Found {
-    fn new(when: (Time, u64), step: ProgramStep, wrong: Wrong) -> Self {
-        Self { when, node: step.node(), source: step.source.clone(), step: Some(step), wrong }
-    }
-
+    #[inline(never)]
     fn told(&self) -> WrongStep {
         let (misstep, _) = &self.wrong;
         let text = |line: u32| {
             let place = usize::try_from(line).unwrap_or_default().saturating_sub(1);
-            self.source.text().lines().nth(place).unwrap_or_default().trim().to_owned()
+            self.step.source.text().lines().nth(place).unwrap_or_default().trim().to_owned()
         };
         let (at, events) = self.when;
         WrongStep {
             at,
             events,
-            node: self.node,
+            node: self.step.node(),
             what: misstep.to_string(),
             section: misstep.section(),
             lines: self.lines().into_iter().map(|line| (line, text(line))).collect(),
+            knew: circumstances::knew(&self.step),
+            handled: circumstances::handled(&self.step.event),
         }
     }
 
     /// The line that did it, and those that called it. The engine runs the step once more for that.
     fn lines(&self) -> Vec<u32> {
         let (_, deed) = &self.wrong;
-        let Some(step) = &self.step else {
-            return if let Deed::Line(line) = deed { vec![*line] } else { Vec::new() };
-        };
+        let step = &self.step;
         match deed {
             Deed::Line(line) => return vec![*line],
             Deed::Began => return called(step).into_iter().collect(),

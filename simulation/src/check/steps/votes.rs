@@ -143,11 +143,18 @@ pub(super) fn timers<'k>(
         let deed = if is_new { Deed::Changed("state") } else { Deed::Began };
         return Some(((Misstep::NoTimer, deed), None));
     }
+    let heard = disregarded(step, known)?;
+    Some(((Misstep::Impatient(heard.leader), heard.deed), Some(heard)))
+}
+
+/// The message of the leader that a step disregards by starting an election. A program may check the time instead of resetting
+/// its timer, so only a message in the last quarter of the timer counts.
+pub(super) fn disregarded<'k>(step: &ProgramStep, known: &'k Known) -> Option<&'k Heard> {
     let Event::Timer { name } = &step.event else { return None };
     let (heard, set) = (known.heard.as_deref()?, known.timers.get(name)?);
     let asks = step.sent().any(|(_, kind, ..)| kind == MessageKind::RequestVote);
-    let is_early = asks && heard.step.context.now > *set;
-    is_early.then_some(((Misstep::Impatient(heard.leader), heard.deed), Some(heard)))
+    let now = step.context.now;
+    (asks && now.since(heard.step.context.now) * 4 < now.since(*set)).then_some(heard)
 }
 
 /// Notes the votes that a node has got, before it is judged what it makes of them. Whether it was one.
@@ -170,10 +177,15 @@ pub(super) fn note(step: &ProgramStep, known: &mut Known) {
     if matches!(step.event, Event::Start { .. }) {
         known.timers.clear();
     }
+    if let Event::Timer { name } = &step.event {
+        known.timers.remove(name);
+    }
     for effect in &step.effects {
-        if let Does::SetTimer { name, .. } = &effect.does {
-            known.timers.insert(name.clone(), now);
-        }
+        match &effect.does {
+            Does::SetTimer { name, .. } => known.timers.insert(name.clone(), now),
+            Does::StopTimer { name } => known.timers.remove(name),
+            _ => None,
+        };
     }
     if let Some((_, term, candidate)) = step.votes().last() {
         known.promised = Some((term, candidate));

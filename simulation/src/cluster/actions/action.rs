@@ -175,6 +175,8 @@ pub enum Refused {
     NoName(ClientId),
     /// Only our Raft can do it, and nodes run a program.
     NeedsRaft,
+    /// Programs can join our Raft only before its first election.
+    MixedTooLate,
     /// There is no engine that could run a program.
     NoEngine,
 }
@@ -184,6 +186,7 @@ impl Action {
     pub(super) fn needs_raft(&self) -> bool {
         self.asker().is_some() && !matches!(self, Self::Request { .. })
             || matches!(self, Self::Transfer(_) | Self::Snapshot(_))
+            || matches!(self, Self::Request { operation: Operation::Change(_), .. })
     }
 
     /// Whose request it sends, if it sends one: changes of the membership are the visitor's.
@@ -368,6 +371,9 @@ impl fmt::Display for Refused {
             }
             Self::NoName(client) => {
                 write!(f, "{client} belongs to the workload: choose a client from c1 to c100")
+            }
+            Self::MixedTooLate => {
+                write!(f, "a program can join Kvorum's own Raft only before the first election")
             }
             Self::NeedsRaft => {
                 write!(f, "nodes run a program, and only Kvorum's own Raft can do this")

@@ -396,6 +396,16 @@ impl Cluster {
         let all: Vec<NodeId> = self.servers.keys().copied().collect();
         let nodes = if nodes.is_empty() { &all } else { nodes };
         nodes.iter().try_for_each(|node| self.known(*node).map(drop))?;
+        let ours = || self.servers.values().filter(|server| server.program.is_none());
+        if !self.is_mixed() && ours().any(|server| !nodes.contains(&server.id)) {
+            // Their logs could contain sessions, members and snapshots, which have no translation.
+            if ours().any(|server| server.disk.durable().current_term.0 > 0) {
+                return Err(Refused::MixedTooLate);
+            }
+            let mut settings = self.settings;
+            settings.lapses.add_programs();
+            self.change_settings(settings);
+        }
         for node in nodes {
             self.end_process(*node, false);
             let Some(server) = self.servers.get_mut(node) else { continue };

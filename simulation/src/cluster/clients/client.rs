@@ -321,7 +321,7 @@ pub(in crate::cluster) struct Clients {
     pub(in crate::cluster) named: SortedSet<ClientId>,
     pub(in crate::cluster) pending: SortedMap<RequestId, Pending>,
     sessions: SortedMap<ClientId, Session>,
-    next_request: u64,
+    pub(in crate::cluster) next_request: u64,
     /// The server that each client believes to be the leader.
     pub(in crate::cluster) believed_leader: SortedMap<ClientId, NodeId>,
 }

@@ -3,6 +3,7 @@
 use super::super::event::Event;
 use super::super::facts::fact::What;
 use super::super::machine::server::{Asker, PendingRead, Process, Proposal, Sought};
+use super::super::machine::translation;
 use super::super::network::{Body, Endpoint};
 use super::super::{Cluster, ServerEvent};
 use super::client::{
@@ -29,6 +30,9 @@ impl Cluster {
         let asker = Asker { client, id, attempt };
         self.note(id, Hop::Received { by });
         match call {
+            Call::Write(write) if self.is_mixed() => {
+                self.serve_write(by, asker, translation::write(id.0, write.command))
+            }
             Call::Write(write) => {
                 let stamp = Stamp {
                     at: self.servers.get(&by)?.clock.calendar(self.now).as_micros(),
@@ -38,9 +42,10 @@ impl Cluster {
                 let data = Data::new(Request { stamp, ..write }.encode());
                 self.serve_write(by, asker, data)
             }
-            // A machine that was switched off meanwhile can't be taken in.
+            // A machine that was switched off meanwhile can't be taken in, and programs know no other members.
             Call::Change(change)
-                if !change.wanted().iter().all(|node| self.servers.contains_key(node)) =>
+                if self.is_mixed()
+                    || !change.wanted().iter().all(|node| self.servers.contains_key(node)) =>
             {
                 self.reply(by, asker, Reply::Busy);
                 Some(by)
@@ -338,6 +343,11 @@ impl Cluster {
         id
     }
 
+    /// Whether a client waits for an answer, and may ask any node for it.
+    pub(crate) fn has_roaming_request(&self) -> bool {
+        self.clients.pending.values().any(|pending| !pending.pinned)
+    }
+
     /// Sends a request, for the first time or again.
     fn attempt(&mut self, id: RequestId) {
         let Some(pending) = self.clients.pending.get_mut(&id) else {
@@ -416,7 +426,7 @@ impl Cluster {
             let (client, attempt) = (pending.request_trace.client, pending.attempt);
             self.note(id, Hop::TimedOut { attempt });
             self.clients.believed_leader.remove(&client);
-            self.turn_to_next(id);
+            (0..self.nodes_to_advance(id, attempt)).for_each(|_| self.turn_to_next(id));
         }
         self.attempt(id);
     }

@@ -7,6 +7,7 @@ use std::fmt;
 use serde::Serialize;
 
 use super::super::clients::client::{Call, Reply};
+use super::super::machine::translation::carried_words;
 use super::super::network::Body;
 use crate::program::Plain;
 use crate::raft::{Appended, Entry, Envelope, Index, Message, Payload, Position, Term, count};
@@ -194,7 +195,9 @@ pub fn what(payload: &Payload) -> String {
     match payload {
         Payload::Noop => "no-op".to_string(),
         Payload::Command(data) => Request::decode(data.as_bytes())
-            .map_or("unreadable".to_string(), |request| request.command.to_string()),
+            .map(|request| request.command.to_string())
+            .or_else(|| carried_words(data))
+            .unwrap_or_else(|| "unreadable".to_string()),
         Payload::Config(config) => format!("members {config}"),
     }
 }

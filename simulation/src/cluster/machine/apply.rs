@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use super::super::clients::client::Answer;
 use super::super::{Cluster, ServerEvent};
+use super::translation::carried;
 use crate::raft::{Config, Data, Index, Input, Node, NodeId, Payload, Rule};
 use crate::store::{Outcome, Request, Seq, SessionId, Store};
 
@@ -70,7 +71,7 @@ impl Cluster {
     /// Brings a server's state machine up to its commit index.
     pub(in crate::cluster) fn apply_committed(&mut self, id: NodeId) {
         let since_snapshot = self.apply_all(id);
-        if self.snapshots.every.is_some_and(|every| since_snapshot >= every) {
+        if self.snapshots.every.is_some_and(|every| since_snapshot >= every) && !self.is_mixed() {
             self.take_snapshot(id, self.snapshots.keep());
         }
     }
@@ -92,7 +93,10 @@ impl Cluster {
                 Payload::Noop => self.finish_proposal(id, index, term, None, false),
                 Payload::Command(data) => {
                     let done = self.decoded.execute(data, &mut process.store);
-                    assert!(done.is_some(), "entry {index} of {id} must be a request");
+                    assert!(
+                        done.is_some() || carried(data).is_some(),
+                        "entry {index} of {id} must be a request"
+                    );
                     let (request, outcome) = done.unzip();
                     executed = request;
                     let is_repeated = request.is_some_and(|(.., now)| !now);

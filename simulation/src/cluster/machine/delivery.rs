@@ -44,6 +44,9 @@ impl Cluster {
 
     fn receive(&mut self, to: NodeId, from: Endpoint, body: Body) -> Option<NodeId> {
         match body {
+            Body::Raft(_) if self.is_mixed() && self.runs_program(to) => {
+                self.receive_by_program(to, from, body)
+            }
             Body::Raft(envelope) => self.step_node(to, Input::Receive(envelope)),
             Body::Program(_) | Body::Request(_) if self.runs_program(to) => {
                 self.receive_by_program(to, from, body)

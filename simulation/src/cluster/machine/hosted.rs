@@ -4,11 +4,15 @@
 //! as all other writes are. What a program sends or answers after a save waits until the disk has it, also if a later step
 //! sends it: else a node could promise in a later step what a crash makes it forget.
 
+mod flood;
+mod saving;
 mod watch;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use self::flood::{Flood, count_timers};
+use self::saving::Encoder;
 use super::super::clients::client::{Answer, Call, ClientRequest, Hop, Reply, RequestId};
 use super::super::event;
 use super::super::facts::fact::What;
@@ -17,11 +21,14 @@ use super::super::{Cluster, ServerEvent};
 use super::program_step::ProgramStep;
 use super::server::{Asker, Server};
 use super::shown::{Shown, promised_vote};
+use super::translation::{for_program, for_raft};
 use crate::digest::Digester;
 use crate::program::{
     Context, Does, Effect, Event, Failure, Plain, Source, Stepped, Wanted, engine,
 };
-use crate::raft::{Config, Data, Index, NodeId, Position, Snapshot, Term, Ticket, Write};
+use crate::raft::{
+    Config, Data, Envelope, Index, Message, NodeId, Position, Snapshot, Term, Ticket, Write,
+};
 use crate::rng::Rng;
 use crate::sorted::SortedMap;
 use crate::store::{Command, Outcome};
@@ -42,12 +49,21 @@ pub(in crate::cluster) struct Hosted {
     saved: Ticket,
     durable: Ticket,
     /// What waits until the disk has this write.
-    held: VecDeque<(Ticket, Effect)>,
+    held: VecDeque<(Ticket, Leaving)>,
+    encoder: Encoder,
+    flood: Flood,
     pub(in crate::cluster) shown: Shown,
 }
 
+/// A message or an answer, with its translation if it goes to one of our nodes.
+#[derive(Clone, Debug)]
+struct Leaving {
+    does: Does,
+    translated: Option<Envelope>,
+}
+
 impl Hosted {
-    pub(in crate::cluster) fn new(source: Source, rng: Rng) -> Self {
+    fn new(source: Source, rng: Rng, is_mixed: bool) -> Self {
         Self {
             source,
             memory: None,
@@ -58,7 +74,9 @@ impl Hosted {
             saved: Ticket::default(),
             durable: Ticket::default(),
             held: VecDeque::new(),
-            shown: Shown::default(),
+            encoder: Encoder::default(),
+            flood: Flood::default(),
+            shown: Shown::new(is_mixed),
         }
     }
 
@@ -97,16 +115,29 @@ fn on_disk(server: &Server) -> Option<Plain> {
 }
 
 impl Cluster {
+    /// Whether programs and our Raft have run side by side. Our nodes then take no snapshots and hold no leases.
+    pub fn is_mixed(&self) -> bool {
+        self.settings.lapses.has_programs()
+    }
+
     /// Starts the program of a machine with what is on its disk.
+    #[inline(never)]
     pub(in crate::cluster) fn start_program(&mut self, id: NodeId, source: Source, rng: Rng) {
+        let hosted = Hosted::new(source, rng, self.is_mixed());
         let Some(server) = self.servers.get_mut(&id) else { return };
-        server.hosted = Some(Box::new(Hosted::new(source, rng)));
+        server.hosted = Some(Box::new(hosted));
         let saved = on_disk(server);
-        self.step_program(id, Event::Start { saved });
+        self.step_program(id, Event::Start { saved }, None);
     }
 
     /// Lets the program of a machine handle an event, and does what it asks for. `None` if it runs none.
-    pub(in crate::cluster) fn step_program(&mut self, id: NodeId, event: Event) -> Option<NodeId> {
+    /// `asked` is the message of our Raft that the event was translated from.
+    fn step_program(
+        &mut self,
+        id: NodeId,
+        event: Event,
+        asked: Option<&Envelope>,
+    ) -> Option<NodeId> {
         let peers = self.servers.keys().copied().filter(|peer| *peer != id).collect();
         let server = self.servers.get_mut(&id)?;
         let now = server.clock.steady(self.now);
@@ -128,7 +159,18 @@ impl Cluster {
             has_timer: false,
             failed,
         };
+        step.failed = step.failed.take().or_else(|| count_timers(&step, &hosted.timers));
+        // After a pause, a node answers all waiting messages at once. That is no flood.
+        if step.failed.is_none()
+            && (server.inbox.is_empty() || matches!(step.event, Event::Timer { .. }))
+        {
+            step.failed = hosted.flood.count(&step, self.clients.next_request);
+        }
         if let Some(failure) = step.failed.clone() {
+            step.effects.retain(|effect| matches!(effect.does, Does::Log(_)));
+            for effect in &step.effects {
+                self.carry_out_effect(id, effect.clone(), None);
+            }
             self.stop_program(id, failure);
         } else {
             hosted.shown.follow(&memory);
@@ -137,7 +179,7 @@ impl Cluster {
             step.after = hosted.shown.clone();
             self.tell_changes(id, &step);
             for effect in &step.effects {
-                self.carry_out_effect(id, effect.clone());
+                self.carry_out_effect(id, effect.clone(), asked);
             }
             let hosted = self.servers.get(&id).and_then(|server| server.hosted.as_ref());
             step.has_timer = hosted.is_some_and(|hosted| !hosted.timers.is_empty());
@@ -155,7 +197,12 @@ impl Cluster {
         }
     }
 
-    fn carry_out_effect(&mut self, id: NodeId, effect: Effect) {
+    fn carry_out_effect(&mut self, id: NodeId, effect: Effect, asked: Option<&Envelope>) {
+        let is_ours = |to| self.servers.get(to).is_some_and(|server| server.program.is_none());
+        let translated = match &effect.does {
+            Does::Send { to, message } if is_ours(to) => for_raft((id, *to), message, asked),
+            _ => None,
+        };
         let Some(server) = self.servers.get_mut(&id) else { return };
         let now = server.clock.steady(self.now);
         let Some(hosted) = &mut server.hosted else { return };
@@ -169,40 +216,43 @@ impl Cluster {
             Does::Log(words) => self.tell(What::Said { node: id, line: effect.line, words }),
             Does::Save(data) => {
                 hosted.saved = Ticket(hosted.saved.0 + 1);
-                let write = write_of(hosted.saved, &data);
+                let write = write_of(hosted.saved, hosted.encoder.encode(&data));
                 if server.disk.submit(self.now, write) {
                     let done = self.now + server.disk.answers_after();
                     self.queue.push(done, event::Event::Fsync(id, server.incarnation));
                 }
             }
             Does::Send { .. } | Does::Reply { .. } | Does::Redirect { .. } => {
+                let leaving = Leaving { does: effect.does, translated };
                 if hosted.saved > hosted.durable {
-                    hosted.held.push_back((hosted.saved, effect));
+                    hosted.held.push_back((hosted.saved, leaving));
                 } else {
-                    self.let_out(id, effect.does);
+                    self.let_out(id, leaving);
                 }
             }
         }
     }
 
     /// The disk has everything up to this write: what has waited for it leaves.
+    #[inline(never)]
     pub(in crate::cluster) fn on_saved(&mut self, id: NodeId, last: Ticket) -> Option<NodeId> {
         let hosted = self.servers.get_mut(&id)?.hosted.as_mut()?;
         hosted.durable = last;
         let ready = hosted.held.partition_point(|(needs, _)| *needs <= last);
-        let ready: Vec<Effect> = hosted.held.drain(..ready).map(|(_, effect)| effect).collect();
-        ready.into_iter().for_each(|effect| self.let_out(id, effect.does));
+        let ready: Vec<_> = hosted.held.drain(..ready).collect();
+        ready.into_iter().for_each(|(_, leaving)| self.let_out(id, leaving));
         Some(id)
     }
 
     /// Something leaves a machine.
-    fn let_out(&mut self, id: NodeId, does: Does) {
+    fn let_out(&mut self, id: NodeId, Leaving { does, translated }: Leaving) {
         match does {
             Does::Send { to, message } => {
                 if let Some((term, candidate)) = promised_vote(id, to, &message) {
                     self.server_events.push(ServerEvent::Voted { by: id, term, candidate });
                 }
-                self.send(Endpoint::Node(id), Endpoint::Node(to), Body::Program(message));
+                let body = translated.map_or(Body::Program(message), Body::Raft);
+                self.send(Endpoint::Node(id), Endpoint::Node(to), body);
             }
             Does::Reply { id: request, before } => {
                 if let Some((asker, wanted)) = self.asker_of(id, RequestId(request)) {
@@ -235,12 +285,23 @@ impl Cluster {
         self.servers.get_mut(&id)?.hosted.as_mut()?.askers.remove(&request)
     }
 
+    /// How many nodes further a client asks after an attempt without an answer. A program may keep leading without a majority,
+    /// and the next node would redirect the client to it forever: so any other node can be next.
+    pub(in crate::cluster) fn nodes_to_advance(&self, request: RequestId, attempt: u32) -> u64 {
+        if !self.has_programs() {
+            return 1;
+        }
+        let others = (self.servers.len() as u64).max(2) - 1;
+        1 + Digester::new(request.0).number(attempt.into()).finish().0 % others
+    }
+
     /// Whether a machine runs a program now.
     pub(in crate::cluster) fn runs_program(&self, id: NodeId) -> bool {
         self.servers.get(&id).is_some_and(|server| server.hosted.is_some())
     }
 
     /// A program gets a message or a request.
+    #[inline(never)]
     pub(in crate::cluster) fn receive_by_program(
         &mut self,
         to: NodeId,
@@ -249,7 +310,18 @@ impl Cluster {
     ) -> Option<NodeId> {
         match (body, from) {
             (Body::Program(message), Endpoint::Node(from)) => {
-                self.step_program(to, Event::Receive { from, message })
+                self.step_program(to, Event::Receive { from, message }, None)
+            }
+            // Figure 2 has no pre-vote. A yes promises nothing, so the machine gives it for the program.
+            (Body::Raft(Envelope { from, term, message: Message::PreVote { .. }, .. }), asker) => {
+                let message = Message::PreVoteResponse { vote_granted: true };
+                let answer = Envelope { from: to, to: from, term, message };
+                self.send(Endpoint::Node(to), asker, Body::Raft(answer));
+                Some(to)
+            }
+            (Body::Raft(asked), _) => {
+                let event = Event::Receive { from: asked.from, message: for_program(&asked)? };
+                self.step_program(to, event, Some(&asked))
             }
             (Body::Request(request), _) => self.serve_by_program(to, request),
             _ => None,
@@ -270,15 +342,16 @@ impl Cluster {
         };
         let hosted = self.servers.get_mut(&by)?.hosted.as_mut()?;
         hosted.askers.insert(id, (asker, wanted.clone()));
-        self.step_program(by, Event::Request { id: id.0, wanted })
+        self.step_program(by, Event::Request { id: id.0, wanted }, None)
     }
 
     /// The first timer of a program has run out.
+    #[inline(never)]
     pub(in crate::cluster) fn ring(&mut self, id: NodeId) -> Option<NodeId> {
         let hosted = self.servers.get_mut(&id)?.hosted.as_mut()?;
         let name = Arc::clone(hosted.first_timer()?.1);
         hosted.timers.remove(&name);
-        self.step_program(id, Event::Timer { name })
+        self.step_program(id, Event::Timer { name }, None)
     }
 
     /// Tells what has changed in the state that a program shows, in the words for our own nodes.
@@ -290,9 +363,8 @@ impl Cluster {
 }
 
 /// What a program saves, as a write of our own nodes.
-fn write_of(ticket: Ticket, data: &Plain) -> Write {
+fn write_of(ticket: Ticket, bytes: Vec<u8>) -> Write {
     let last = Position { index: Index::after(Index::new(ticket.0)), term: Term::default() };
-    let bytes = postcard::to_allocvec(data).unwrap_or_default();
     Write {
         ticket,
         current_term: Term::default(),

@@ -11,6 +11,7 @@
 use std::fmt;
 use std::sync::Arc;
 
+use super::translation::entry_for_raft;
 use crate::program::Plain;
 use crate::raft::{Data, Entry, Index, MessageKind, NodeId, Payload, Term};
 
@@ -50,9 +51,25 @@ pub struct Shown {
     pub commit_index: Option<Index>,
     /// The list that `log` was made of.
     items: Arc<[Plain]>,
+    /// In a mixed cluster: the log as our nodes would store it.
+    translated: Option<Arc<Vec<Entry>>>,
 }
 
 impl Shown {
+    pub(in crate::cluster) fn new(is_mixed: bool) -> Self {
+        Self { translated: is_mixed.then(Arc::default), ..Self::default() }
+    }
+
+    /// The log in a form that can be compared with the log of every other node, also of one that runs our Raft.
+    pub fn comparable_log(&self) -> &[Entry] {
+        self.translated.as_ref().unwrap_or(&self.log)
+    }
+
+    /// The entries of the log as the program wrote them.
+    pub fn log_items(&self) -> &[Plain] {
+        &self.items[begins_at_zero(&self.items)..]
+    }
+
     /// Takes over what a memory shows now.
     pub(in crate::cluster) fn follow(&mut self, memory: &Plain) {
         let number = |name: &str| memory.get(name).and_then(Plain::as_whole);
@@ -63,6 +80,7 @@ impl Shown {
         self.commit_index = number("commitIndex").and_then(Index::new);
         let Some(Plain::List(items)) = memory.get("log") else {
             (self.log, self.items) = (Arc::default(), Arc::default());
+            self.translated = self.translated.take().map(|_| Arc::default());
             return;
         };
         if !Arc::ptr_eq(items, &self.items) && *items != self.items {
@@ -73,6 +91,10 @@ impl Shown {
             let log = Arc::make_mut(&mut self.log);
             log.truncate(kept);
             log.extend(items.iter().skip(zero + kept).map(entry));
+            if let Some(log) = self.translated.as_mut().map(Arc::make_mut) {
+                log.truncate(kept);
+                log.extend(items.iter().skip(zero + kept).map(entry_for_raft));
+            }
         }
         self.items = Arc::clone(items);
     }

@@ -53,7 +53,8 @@ impl Node {
     /// Until when this leader's lease lasts by its own clock; `None` without one.
     pub fn lease_end(&self) -> Option<Time> {
         let Role::Leader(leader) = &self.role else { return None };
-        if leader.lease_is_void {
+        // A program does not promise to withhold its vote while it hears a leader.
+        if leader.lease_is_void || self.settings.lapses.has_programs() {
             return None;
         }
         debug_assert_eq!(

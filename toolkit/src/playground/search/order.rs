@@ -8,9 +8,6 @@ use crate::program::Source;
 use crate::raft::NodeId;
 use crate::swarm::Effort;
 
-/// The effort for shrinking a run of programs, in events: a few seconds in a browser.
-const EFFORT: Effort = Effort(60_000);
-
 /// A worker's task.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Order {
@@ -24,7 +21,7 @@ impl Order {
     /// Tries the seeds of its share, and reports through `tell`. Storms of programs are slow, so each of them is reported.
     pub fn run(self, tell: &mut dyn FnMut(&WorkerReport)) {
         let Some(program) = self.program else { return self.shard.run(tell) };
-        self.shard.run_with(&[program.into_action()], (0, EFFORT), tell);
+        self.shard.run_with(&[program.into_action()], (0, Effort::FOR_PROGRAMS), tell);
     }
 
     /// Reads what [`Display`](fmt::Display) has written.

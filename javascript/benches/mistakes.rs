@@ -1,0 +1,64 @@
+//! Searches for each mistake of `programs/mistakes.json` from seed 0 on, shrinks the finding, and prints a table:
+//! `cargo bench -p javascript --bench mistakes [WORD]`.
+
+#[path = "../tests/raft/mistakes.rs"]
+#[expect(dead_code, reason = "the search does not use the seeds of the tests")]
+mod mistakes;
+
+use std::time::Instant;
+
+use javascript::JavaScript;
+use kvorum::cluster::Action;
+use kvorum::program::{Source, install};
+use kvorum::swarm::{Effort, Finding, Search, shrink};
+
+use self::mistakes::Mistake;
+
+const MOST_STORMS: u64 = 200;
+
+fn main() {
+    install(&JavaScript);
+    let word = std::env::args().skip(1).find(|word| !word.starts_with('-')).unwrap_or_default();
+    println!("| mistake | breaks | storms | events | search | shrinking | actions | line |");
+    println!("|---|---|--:|--:|--:|--:|--:|---|");
+    for mistake in Mistake::all().iter().filter(|mistake| mistake.name.contains(&word)) {
+        println!("| {} | {} |", mistake.name, row(mistake).as_deref().unwrap_or("not found"));
+    }
+}
+
+fn row(mistake: &Mistake) -> Option<String> {
+    let first = [Action::Program { nodes: Vec::new(), source: Source::new(&*mistake.program) }];
+    let mut events = 0;
+    let (found, search) = timed(|| {
+        (0..MOST_STORMS).find_map(|seed| {
+            let (report, recording) = Search::for_programs().record_after(seed, &first);
+            events += report.events;
+            let Finding::Broken(_, violation) = report.finding? else { return None };
+            Some((seed + 1, violation.property, recording))
+        })
+    });
+    let (storms, property, recording) = found?;
+    let (small, shrinking) = timed(|| shrink(&recording, property, Effort::FOR_PROGRAMS, |_| ()));
+    let small = small?;
+    let line = match mistake.is_named_by(small.wrong_step.as_ref()) {
+        true => "right".to_owned(),
+        false => format!("{:?}", small.wrong_step.map(|step| (step.what, step.lines))),
+    };
+    let (property, actions) = (property.name(), small.after.actions);
+    Some(format!(
+        "{property} | {storms} | {events} | {search:.1} s | {shrinking:.1} s | {actions} | {line}"
+    ))
+}
+
+/// The result of some work and its seconds: processor time on Linux, and elapsed time elsewhere.
+fn timed<T>(work: impl FnOnce() -> T) -> (T, f64) {
+    let nanos = || {
+        let numbers = std::fs::read_to_string("/proc/thread-self/schedstat").ok()?;
+        numbers.split(' ').next()?.parse::<f64>().ok()
+    };
+    #[expect(clippy::disallowed_methods, reason = "it measures")]
+    let (began, before) = (Instant::now(), nanos());
+    let result = work();
+    let used = nanos().zip(before).map(|(after, before)| (after - before) / 1e9);
+    (result, used.unwrap_or_else(|| began.elapsed().as_secs_f64()))
+}

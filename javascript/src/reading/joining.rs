@@ -1,0 +1,100 @@
+//! Lets the realm see each text that a program joins, so that `s += s` can't fill the computer's memory.
+//!
+//! # Design
+//!
+//! The engine has no limit for `+`. So the program runs with ` $joined=` in front of each expression that may join texts. An
+//! assignment has the value of its right side, and `$joined` is a setter that measures it (`realm/guards.rs`). All lines stay
+//! where they are; [`restore`] corrects the column and the sentence of a failure.
+
+use std::ops::ControlFlow;
+
+use boa_engine::ast::Script;
+use boa_engine::ast::expression::Expression;
+use boa_engine::ast::expression::access::PropertyAccess;
+use boa_engine::ast::expression::literal::LiteralKind;
+use boa_engine::ast::expression::operator::assign::AssignOp;
+use boa_engine::ast::expression::operator::binary::{ArithmeticOp, BinaryOp};
+use boa_engine::ast::visitor::{VisitWith, Visitor};
+use simulation::program::Failure;
+
+use super::Place;
+use super::tracing::{index, insert, start};
+
+/// The name of the setter, and the text that calls it.
+pub(crate) const JOINED: &str = "$joined";
+const PREFIX: &str = " $joined=";
+
+/// The text of a program with the assignments.
+pub(super) fn measured(text: &str, script: &Script) -> String {
+    let mut joins = Joins::default();
+    // It never breaks.
+    let _ = script.visit_with(&mut joins);
+    insert(text, joins.added)
+}
+
+/// A failure of the measured text, as one of the text that was written.
+pub(crate) fn restore(failure: &Failure, measured: &str) -> Failure {
+    let place = failure.place.map(|(line, column)| {
+        let text = measured.lines().nth(index(line)).unwrap_or_default();
+        let added: usize = text
+            .match_indices(PREFIX)
+            .map(|(at, _)| {
+                index(column).saturating_sub(text[..at].chars().count()).min(PREFIX.len())
+            })
+            .sum();
+        (line, column - u32::try_from(added).unwrap_or_default())
+    });
+    Failure { place, why: failure.why.replace(PREFIX, "").into() }
+}
+
+#[derive(Default)]
+struct Joins<'ast> {
+    added: Vec<(Place, String)>,
+    /// The parts of the current expression that bind more tightly than an assignment.
+    operands: Vec<&'ast Expression>,
+}
+
+impl<'ast> Visitor<'ast> for Joins<'ast> {
+    type BreakTy = ();
+
+    fn visit_expression(&mut self, node: &'ast Expression) -> ControlFlow<()> {
+        if !self.operands.iter().any(|operand| std::ptr::eq(*operand, node)) && joins(node) {
+            self.added.push((start(node), PREFIX.to_owned()));
+        }
+        let outer = std::mem::replace(&mut self.operands, operands(node));
+        let next = node.visit_with(self);
+        self.operands = outer;
+        next
+    }
+}
+
+fn operands(expression: &Expression) -> Vec<&Expression> {
+    match expression {
+        Expression::Binary(binary) if binary.op() != BinaryOp::Comma => {
+            vec![binary.lhs(), binary.rhs()]
+        }
+        Expression::Unary(unary) => vec![unary.target()],
+        Expression::Conditional(conditional) => vec![conditional.condition()],
+        Expression::PropertyAccess(PropertyAccess::Simple(access)) => vec![access.target()],
+        Expression::Optional(optional) => vec![optional.target()],
+        Expression::Call(call) => vec![call.function()],
+        _ => Vec::new(),
+    }
+}
+
+/// Whether its value can be a text that it has joined. `index + 1` is left alone: it is frequent, and doubles nothing.
+fn joins(expression: &Expression) -> bool {
+    let is_number = |part: &Expression| matches!(part, Expression::Literal(it) if matches!(it.kind(), LiteralKind::Int(_)));
+    match expression {
+        Expression::TemplateLiteral(_) => true,
+        Expression::Assign(assign) => assign.op() == AssignOp::Add && !is_number(assign.rhs()),
+        Expression::Binary(binary) => match binary.op() {
+            BinaryOp::Arithmetic(ArithmeticOp::Add) => {
+                !is_number(binary.rhs()) || joins(binary.lhs())
+            }
+            BinaryOp::Logical(_) => joins(binary.lhs()) || joins(binary.rhs()),
+            _ => false,
+        },
+        _ => false,
+    }
+}

@@ -1,0 +1,49 @@
+//! Programs whose steps all end, but that do more and more.
+
+use expect_test::expect;
+use kvorum::cluster::{Action, What};
+use kvorum::program::Source;
+use kvorum::store::Word;
+
+use super::play;
+
+#[test]
+fn a_flood_ends_its_node_with_a_sentence() {
+    let all = "for (const peer of node.peers) node.send(peer, 1)";
+    let timers = "for (let i = 0; i < 100; i++) node.setTimer('t' + this.n++, 1e9)";
+    let programs = [
+        ("node.setTimer('t', 0)", ""),
+        (&format!("node.setTimer('t', 10); {timers}"), ""),
+        (all, all),
+        ("node.setTimer('t', 10); this.text += this.text", ""),
+        ("node.setTimer('t', 1); this[this.n++] = ''.padEnd(2e5)", ""),
+    ];
+    let mut told = String::new();
+    for (timer, receive) in programs {
+        let program = format!(
+            "({{ n: 0, text: 'x', start(node) {{ node.setTimer('t', 0) }},\ntimer(node) {{ {timer} }},\nreceive(node) {{ {receive} }} }})"
+        );
+        let script = format!("cluster 3 seed 1\nprogram {}\nwait 400ms", Word(&program));
+        let run = play(&script).unwrap();
+        let failure = run.cluster().servers().find_map(|server| server.failure());
+        told += &format!("{}\n", failure.unwrap());
+    }
+    expect![[r#"
+        line 2: timers have run out more than 1000 times in 100ms: set them to a longer time
+        line 2: more than 1000 timers run at once: stop them, or reuse their names
+        line 3: more than 1200 messages in 100ms: look for messages that cause each other without end
+        line 2: a text grows without end, or is larger than 5 MB
+        `this.24` is larger than 5 MB
+    "#]].assert_eq(&told);
+}
+
+#[test]
+fn a_step_that_fails_still_reports_its_log() {
+    for end in ["throw new Error('no')", "while (true) {}"] {
+        let mut run = play("cluster 1 seed 1").unwrap();
+        let source = Source::new(format!("({{ start(node) {{ node.log('here'); {end} }} }})"));
+        run.apply(&Action::Program { nodes: Vec::new(), source }).unwrap();
+        let facts: Vec<What> = run.cluster_mut().take_facts().map(|fact| fact.what).collect();
+        assert!(matches!(facts[..], [.., What::Said { .. }, What::Failed(..)]), "{facts:?}");
+    }
+}

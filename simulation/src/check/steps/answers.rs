@@ -1,0 +1,92 @@
+//! The answers of programs: which step gave each, and whether the entry of an answered write stays in the log.
+
+use std::sync::Arc;
+
+use super::super::property::{Evidence, Property, Violation, broken};
+use super::entries::term_at;
+use super::number;
+use crate::cluster::{ProgramStep, RequestId};
+use crate::program::Does;
+use crate::raft::{Index, Term, count};
+use crate::sorted::SortedMap;
+use crate::store::{Seq, SessionId};
+use crate::time::Time;
+
+/// How many answers on their way, and how many answered writes, are remembered.
+const MOST: usize = 1_024;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Answers {
+    /// The requests that have not ended, each with the last answer to it.
+    open: SortedMap<RequestId, Option<Answered>>,
+    /// The entries of the writes whose clients have an answer.
+    acknowledged: SortedMap<Index, (Term, SessionId, Seq)>,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Answered {
+    pub(super) when: (Time, u64),
+    pub(super) step: Arc<ProgramStep>,
+    /// The place of the answer among the step's effects.
+    pub(super) place: usize,
+}
+
+impl Answers {
+    /// A program gets a request for the first time.
+    pub(super) fn open(&mut self, id: RequestId) {
+        self.open.insert(id, None);
+        if self.open.len() > MOST {
+            self.open.pop_first();
+        }
+    }
+
+    pub(super) fn of(&self, id: RequestId) -> Option<&Answered> {
+        self.open.get(&id)?.as_ref()
+    }
+
+    /// Notes the answers of a step, and checks that it commits nothing else in the place of an answered write.
+    pub(super) fn observe(
+        &mut self,
+        when: (Time, u64),
+        step: &ProgramStep,
+    ) -> Result<(), Violation> {
+        let mut shared = None;
+        for (place, effect) in step.effects.iter().enumerate() {
+            if let Does::Reply { id, .. } = effect.does
+                && let Some(answer) = self.open.get_mut(&RequestId(id))
+            {
+                let step = Arc::clone(shared.get_or_insert_with(|| Arc::new(step.clone())));
+                *answer = Some(Answered { when, step, place });
+            }
+        }
+        let lost = (self.acknowledged.range(Index::after(step.before.commit_index)..))
+            .take_while(|(index, _)| Some(**index) <= step.after.commit_index)
+            .find(|(index, (term, ..))| term_at(&step.after.log, index.get()) != Some(*term));
+        lost.map_or(Ok(()), |(&index, &(_, SessionId { client, .. }, seq))| {
+            let evidence = Evidence::LostWrite { node: step.node(), client, seq, index };
+            broken(Property::AcknowledgedWrites, evidence)
+        })
+    }
+
+    /// A request has ended. `wrote` is there if it is a write that got an answer.
+    pub(super) fn ended(&mut self, id: RequestId, wrote: Option<(SessionId, Seq)>) {
+        if let Some((answered, (session, seq))) = self.open.remove(&id).flatten().zip(wrote)
+            && let Some((index, term)) = entry_of(id, &answered.step)
+        {
+            self.acknowledged.or_insert_with(index, || (term, session, seq));
+            if self.acknowledged.len() > MOST {
+                self.acknowledged.pop_first();
+            }
+        }
+    }
+}
+
+/// The entry with the `id` of a request; a committed one, if the log has the request twice.
+fn entry_of(id: RequestId, step: &ProgramStep) -> Option<(Index, Term)> {
+    let items = step.after.log_items();
+    let committed = usize::try_from(count(step.after.commit_index)).unwrap_or(usize::MAX);
+    let committed = committed.min(items.len());
+    let mut places = (0..committed).rev().chain(committed..items.len());
+    let place = places.find(|place| number(&items[*place], "id") == Some(id.0))?;
+    Some((Index::new(place as u64 + 1)?, step.after.log.get(place)?.term))
+}

@@ -1,0 +1,59 @@
+//! What a node knew before a step and which event it handled, in a few words.
+
+use crate::cluster::ProgramStep;
+use crate::counts::counted;
+use crate::program::{Event, Plain, Wanted};
+
+/// The most letters of a value, and of an event.
+const VALUE: usize = 60;
+const EVENT: usize = 160;
+
+/// The fields of the node's memory, or of its disk if it is starting.
+pub(super) fn knew(step: &ProgramStep) -> Vec<(String, String)> {
+    match &step.event {
+        Event::Start { saved } => fields(saved.as_ref()),
+        _ => fields(step.memory.as_ref()),
+    }
+}
+
+pub(super) fn handled(event: &Event) -> String {
+    let text = match event {
+        Event::Start { saved: None } => "its start with an empty disk".to_owned(),
+        Event::Start { saved: Some(_) } => "its restart".to_owned(),
+        Event::Timer { name } => format!("the timer {name:?}"),
+        Event::Request { id, wanted: Wanted::Read(key) } => format!("request {id}: get {key}"),
+        Event::Request { id, wanted: Wanted::Write(write) } => format!("request {id}: {write}"),
+        Event::Receive { from, message } => match message.get("type").and_then(Plain::as_str) {
+            Some(kind) => {
+                let rest = fields(Some(message)).into_iter().filter(|(name, _)| name != "type");
+                let rest: Vec<_> = rest.map(|(name, value)| format!("{name}: {value}")).collect();
+                format!("{kind} from {from} {{ {} }}", rest.join(", "))
+            }
+            None => format!("a message from {from}: {message}"),
+        },
+    };
+    cut(text, EVENT)
+}
+
+fn fields(record: Option<&Plain>) -> Vec<(String, String)> {
+    let Some(Plain::Record(fields)) = record else { return Vec::new() };
+    fields.iter().map(|(name, value)| (cut(name.to_string(), VALUE), short(value))).collect()
+}
+
+fn short(value: &Plain) -> String {
+    let entries = value.as_list().unwrap_or_default();
+    match entries.last().and_then(|last| last.get("term")?.as_whole()) {
+        Some(term) => {
+            format!("{} up to term {term}", counted(entries.len() as u64, "entry", "entries"))
+        }
+        None => cut(value.to_string(), VALUE),
+    }
+}
+
+fn cut(mut text: String, letters: usize) -> String {
+    if let Some((end, _)) = text.char_indices().nth(letters) {
+        text.truncate(end);
+        text.push('…');
+    }
+    text
+}

@@ -1,0 +1,73 @@
+//! Encodes what a program saves. Most programs save their whole log after each new entry, so the bytes of the earlier entries
+//! are reused. The result is the same as `postcard` gives for the whole.
+
+use std::sync::Arc;
+
+use serde::Serialize;
+
+use crate::program::Plain;
+
+/// The log that was saved last, and the bytes of its entries.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Encoder {
+    log: Arc<[Plain]>,
+    bytes: Arc<Vec<u8>>,
+}
+
+impl Encoder {
+    pub(super) fn encode(&mut self, data: &Plain) -> Vec<u8> {
+        let mut bytes = Vec::with_capacity(self.bytes.len() + 1_024);
+        let Plain::Record(fields) = data else {
+            push(&mut bytes, data);
+            return bytes;
+        };
+        push_head(&mut bytes, &Plain::Record(Arc::default()), fields.len());
+        for (name, value) in fields.iter() {
+            push(&mut bytes, name);
+            match value {
+                Plain::List(log) if **name == *"log" => {
+                    push_head(&mut bytes, &Plain::List(Arc::default()), log.len());
+                    bytes.extend_from_slice(self.entries(log));
+                }
+                _ => push(&mut bytes, value),
+            }
+        }
+        bytes
+    }
+
+    fn entries(&mut self, log: &Arc<[Plain]>) -> &[u8] {
+        if !log.starts_with(&self.log) {
+            *self = Self::default();
+        }
+        let bytes = Arc::make_mut(&mut self.bytes);
+        log[self.log.len()..].iter().for_each(|entry| push(bytes, entry));
+        self.log = Arc::clone(log);
+        bytes
+    }
+}
+
+fn push(bytes: &mut Vec<u8>, value: &impl Serialize) {
+    *bytes = postcard::to_extend(value, std::mem::take(bytes)).unwrap_or_default();
+}
+
+/// Begins a list or a record: like an empty one, with another length.
+fn push_head(bytes: &mut Vec<u8>, empty: &Plain, length: usize) {
+    push(bytes, empty);
+    bytes.pop();
+    push(bytes, &length);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reused_bytes_are_those_of_the_whole() {
+        let mut encoder = Encoder::default();
+        for numbers in [0..0, 0..2, 0..2, 0..300, 0..5, 1..9] {
+            let log = Plain::List(numbers.map(|number| Plain::Number(number.into())).collect());
+            let data = Plain::record([("log", log), ("votedFor", Plain::text("n1"))]);
+            assert_eq!(encoder.encode(&data), postcard::to_allocvec(&data).unwrap());
+        }
+    }
+}

@@ -1,0 +1,186 @@
+//! Mixed clusters: translates between the messages of our Raft and the paper's messages as programs write them.
+//! `docs/programs.md` lists them.
+//!
+//! A message from or to one of our nodes travels in our form, and is translated on the machine of the program. An entry must
+//! mean the same after any number of translations, so the translation keeps no state:
+//!
+//! * All writes of a mixed cluster share one session, and their number in it is the `id` that programs see.
+//! * An entry that is neither a write nor a no-op, such as a read, is *carried*: our nodes store it and pass it on, but don't
+//!   execute it.
+
+use super::shown::kind_of;
+use crate::program::Plain;
+use crate::raft::{
+    Appended, Data, Entry, Envelope, Index, Message, MessageKind, NodeId, Payload, Position, Term,
+    count,
+};
+use crate::store::{ClientId, Command, Key, Request, Seq, SessionId, Stamp, Value, Word};
+
+/// The first bytes of a carried entry. No request begins with them.
+const CARRIED: &[u8] = &[0xff; 5];
+
+/// A write as the logs of a mixed cluster contain it.
+pub(in crate::cluster) fn write(id: u64, command: Command) -> Data {
+    let session = SessionId { client: ClientId(ClientId::LAST_OF_WORKLOADS), opened: 0 };
+    let (seq, known_below, stamp) = (Seq(id), Seq(0), Stamp::default());
+    Data::new(Request { session, seq, known_below, stamp, command }.encode())
+}
+
+/// The entry of a program that this data carries, if it carries one.
+#[inline(never)]
+pub(super) fn carried(data: &Data) -> Option<Plain> {
+    postcard::from_bytes(data.as_bytes().strip_prefix(CARRIED)?).ok()
+}
+
+/// A carried entry for people: `get color`, or the entry as the program wrote it.
+#[inline(never)]
+pub(in crate::cluster) fn carried_words(data: &Data) -> Option<String> {
+    let entry = carried(data)?;
+    let text = |name| entry.get("op")?.get(name)?.as_str();
+    Some(match text("type").zip(text("key")) {
+        Some((kind, key)) => format!("{kind} {}", Word(key)),
+        None => entry.to_string(),
+    })
+}
+
+/// Our message for a program; `None` if Figure 2 has no such message.
+pub(super) fn for_program(envelope: &Envelope) -> Option<Plain> {
+    let index = |at: &Option<Position>| number(count(at.map(|at| at.index)));
+    let term = |at: &Option<Position>| number(at.map_or(0, |at| at.term.0));
+    let fields = match &envelope.message {
+        Message::RequestVote { last, .. } => {
+            vec![("lastLogIndex", index(last)), ("lastLogTerm", term(last))]
+        }
+        Message::RequestVoteResponse { vote_granted } => {
+            vec![("voteGranted", Plain::Bool(*vote_granted))]
+        }
+        Message::AppendEntries { prev, entries, leader_commit, .. } => vec![
+            ("prevLogIndex", index(prev)),
+            ("prevLogTerm", term(prev)),
+            ("entries", Plain::List(entries.iter().map(entry_for_program).collect())),
+            ("leaderCommit", number(count(*leader_commit))),
+        ],
+        Message::AppendEntriesResponse { result, .. } => {
+            let (success, last) = match result {
+                Appended::Matched { match_index } => (true, *match_index),
+                Appended::Conflict { first, .. } => (false, first.previous()),
+                Appended::Outdated => (false, None),
+            };
+            vec![("success", Plain::Bool(success)), ("lastIndex", number(count(last)))]
+        }
+        _ => return None,
+    };
+    let kind = Plain::text(envelope.message.kind().name());
+    let head = [("type", kind), ("term", number(envelope.term.0))];
+    Some(Plain::record(head.into_iter().chain(fields)))
+}
+
+/// A program's message for one of our nodes, if it has the paper's fields. `asked` is our message that the program is handling.
+pub(super) fn for_raft(
+    (from, to): (NodeId, NodeId),
+    plain: &Plain,
+    asked: Option<&Envelope>,
+) -> Option<Envelope> {
+    let whole = |name| plain.get(name)?.as_whole();
+    let is_set = |name| plain.get(name) == Some(&Plain::Bool(true));
+    let position = |index, term| match Index::new(whole(index)?) {
+        Some(index) => Some(Some(Position { index, term: Term(whole(term)?) })),
+        None => Some(None),
+    };
+    let term = Term(whole("term")?);
+    let message = match kind_of(plain)? {
+        MessageKind::RequestVote => {
+            Message::RequestVote { last: position("lastLogIndex", "lastLogTerm")?, transfer: false }
+        }
+        MessageKind::RequestVoteResponse => {
+            Message::RequestVoteResponse { vote_granted: is_set("voteGranted") }
+        }
+        MessageKind::AppendEntries => Message::AppendEntries {
+            prev: position("prevLogIndex", "prevLogTerm")?,
+            entries: plain.get("entries")?.as_list()?.iter().map(entry_for_raft).collect(),
+            leader_commit: Index::new(whole("leaderCommit")?),
+            round: 0,
+        },
+        MessageKind::AppendEntriesResponse => {
+            let asked = asked.filter(|asked| asked.from == to)?;
+            answer(asked, term, is_set("success"), whole("lastIndex"))?
+        }
+        _ => return None,
+    };
+    Some(Envelope { from, to, term, message })
+}
+
+/// The answer to our AppendEntries. In the paper, it is the result of a call, so it need not repeat what was asked.
+fn answer(asked: &Envelope, term: Term, success: bool, last: Option<u64>) -> Option<Message> {
+    let Message::AppendEntries { prev, entries, round, .. } = &asked.message else { return None };
+    let prev = prev.map(|prev| prev.index);
+    let result = if term != asked.term {
+        Appended::Outdated
+    } else if success {
+        Appended::Matched { match_index: Index::new(count(prev) + entries.len() as u64) }
+    } else {
+        let rejected = prev?;
+        let first = last.map_or(rejected, |last| Index::after(Index::new(last)).min(rejected));
+        Appended::Conflict { rejected, conflict_term: None, first }
+    };
+    Some(Message::AppendEntriesResponse { result, round: *round })
+}
+
+fn entry_for_program(entry: &Entry) -> Plain {
+    let term = ("term", number(entry.term.0));
+    let Payload::Command(data) = &entry.payload else {
+        return Plain::record([term, ("op", Plain::Null)]);
+    };
+    let Some(Request { seq, command, .. }) = Request::decode(data.as_bytes()) else {
+        return carried(data).unwrap_or_default();
+    };
+    Plain::record([term, ("id", number(seq.0)), ("op", Plain::from(&command))])
+}
+
+/// A program's entry as our nodes store it.
+pub(super) fn entry_for_raft(item: &Plain) -> Entry {
+    let whole = |name| item.get(name)?.as_whole();
+    let op = item.get("op");
+    let payload = match whole("id").zip(op.and_then(command)) {
+        Some((id, command)) => Payload::Command(write(id, command)),
+        None if op == Some(&Plain::Null) => Payload::Noop,
+        None => {
+            let bytes = postcard::to_extend(item, CARRIED.to_vec());
+            Payload::Command(Data::new(bytes.unwrap_or_default()))
+        }
+    };
+    Entry { term: Term(whole("term").unwrap_or_default()), payload }
+}
+
+/// A write as the `op` of a program.
+impl From<&Command> for Plain {
+    fn from(command: &Command) -> Self {
+        let (kind, values) = match command {
+            Command::Set { value, .. } => ("set", vec![("value", value.as_str())]),
+            Command::Delete { .. } => ("delete", vec![]),
+            Command::Cas { old, new, .. } => {
+                ("cas", vec![("value", new.as_str()), ("from", old.as_str())])
+            }
+        };
+        let fields = [("type", kind), ("key", command.key().as_str())].into_iter().chain(values);
+        Self::record(fields.map(|(name, text)| (name, Self::text(text))))
+    }
+}
+
+/// The write that an `op` asks for.
+fn command(op: &Plain) -> Option<Command> {
+    let text = |name| op.get(name)?.as_str();
+    let value = |name| Value::new(text(name)?).ok();
+    let key = Key::new(text("key")?).ok()?;
+    match text("type")? {
+        "set" => Some(Command::Set { key, value: value("value")? }),
+        "delete" => Some(Command::Delete { key }),
+        "cas" => Some(Command::Cas { key, old: value("from")?, new: value("value")? }),
+        _ => None,
+    }
+}
+
+#[expect(clippy::cast_precision_loss, reason = "terms, indexes and ids stay below 2^53")]
+fn number(whole: u64) -> Plain {
+    Plain::Number(whole as f64)
+}

@@ -1,0 +1,109 @@
+//! How a storm differs if nodes run a program. A program's step takes a hundred times as long as one of our Raft, and its
+//! store can't be seen. So the storm has fewer requests, and it ends as soon as a client has read every key.
+
+use super::{Finding, Search, World};
+use crate::cluster::{
+    Action, CLIENT_PATIENCE, Cluster, Consistency, FaultKind, LinkChange, Operation, ServerEvent,
+    YOU,
+};
+use crate::raft::NodeId;
+use crate::rng::{Chance, Rng};
+use crate::store::Key;
+use crate::time::Duration;
+
+/// The random stream of the opening.
+const STREAM: u64 = 8;
+
+/// The shortest average time between two requests of all clients.
+const PACE: Duration = Duration::from_millis(40);
+
+/// How long the opening lasts: enough for one election.
+const OPENING: Duration = Duration::from_millis(60);
+
+/// How often a key is asked for. This takes longer than the judge of liveness waits.
+const READS: u32 = 4;
+
+/// Fits an action of a storm to a cluster with programs; `None` if it would have no effect.
+pub(super) fn fitted(mut action: Action, cluster: &Cluster) -> Option<Action> {
+    match &mut action {
+        // The storm's cluster may be smaller than the one that the nodes were chosen from.
+        Action::Program { nodes, .. } => {
+            let last = NodeId(cluster.cluster_config().nodes);
+            nodes.iter_mut().for_each(|node| *node = last.min(*node));
+            nodes.sort_unstable();
+            nodes.dedup();
+        }
+        _ if !cluster.has_programs() => {}
+        Action::Clients(Some(workload)) => {
+            workload.every = workload.every.max(PACE * u64::from(workload.clients));
+        }
+        Action::Timing(_) if cluster.is_mixed() => {}
+        Action::Timing(_) | Action::Snapshots { .. } => return None,
+        _ => {}
+    }
+    Some(action)
+}
+
+impl Search {
+    /// Opens half of the storms with a contested election: two nodes time out together. Either each voter crashes right after
+    /// its vote, or most messages arrive twice. Mistakes about votes then show within a few events.
+    pub(super) fn contest(&self, world: &mut World, seed: u64) -> Option<Finding> {
+        let mut rng = Rng::new(seed, STREAM);
+        if rng.range(0..=1) == 0 || !self.faults.contains(&FaultKind::Timeout) {
+            return None;
+        }
+        let crashes = rng.range(0..=1) == 0 && self.faults.contains(&FaultKind::Kill);
+        if !crashes {
+            let duplicate = Chance::from_ppm(800_000);
+            world.attempt(Action::Network(LinkChange { duplicate, ..LinkChange::default() }));
+        }
+        world.attempt(Action::Timeout(NodeId(1)));
+        world.attempt(Action::Timeout(NodeId(2)));
+        let end = world.run.cluster().now() + OPENING;
+        while world.run.cluster_mut().next_time().is_some_and(|next| next <= end) {
+            world.run.step();
+            if let Some(found) = self.found(&world.run) {
+                return Some(found);
+            }
+            let voter = world.run.cluster().server_events().iter().find_map(|event| match event {
+                ServerEvent::Voted { by, candidate, .. } if by != candidate => Some(*by),
+                _ => None,
+            });
+            if let Some(voter) = voter.filter(|_| crashes) {
+                world.attempt(Action::Kill(voter));
+                world.attempt(Action::Restart(voter));
+            }
+        }
+        None
+    }
+
+    /// Ends half of the storms with a power failure of all nodes, so that only their disks have the answered writes.
+    pub(super) fn cut_power(&self, world: &mut World, rng: &mut Rng) {
+        if rng.range(0..=1) == 0 && self.faults.contains(&FaultKind::Kill) {
+            let nodes = 1..=world.run.cluster().cluster_config().nodes;
+            nodes.for_each(|node| world.attempt(Action::Kill(NodeId(node))));
+        }
+    }
+
+    /// Reads the workload's keys from the repaired cluster. The judges then see a lost write, or that no answer comes.
+    pub(super) fn read_back(&self, world: &mut World, keys: u32) -> Option<Finding> {
+        for key in (1..=keys).filter_map(|number| Key::new(format!("k{number}")).ok()) {
+            let operation = Operation::Read { key, consistency: Consistency::Linearizable };
+            let read = Action::Request { client: YOU, operation, via: None };
+            for _ in 0..READS {
+                let gives_up = world.run.cluster().now() + CLIENT_PATIENCE;
+                world.attempt(read.clone());
+                while world.run.cluster().request_traces().any(|request| request.client == YOU) {
+                    world.run.step()?;
+                    if let Some(found) = self.found(&world.run) {
+                        return Some(found);
+                    }
+                }
+                if world.run.cluster().now() < gives_up {
+                    break;
+                }
+            }
+        }
+        None
+    }
+}
