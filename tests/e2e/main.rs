@@ -9,6 +9,7 @@
 
 mod anything;
 mod cluster;
+mod code;
 mod course;
 mod host;
 mod looks;

@@ -15,7 +15,7 @@ use std::io::{Write, stdout};
 use std::time::{Duration, Instant};
 
 use driver::engines::Engine;
-use driver::{Outcome, Page, Site, stories};
+use driver::{Outcome, Page, Site, code, stories};
 use kvorum::course::LESSONS;
 use kvorum::raft::Rule;
 use tokio::time::timeout;
@@ -46,6 +46,7 @@ async fn play(engine: Engine) -> Outcome {
         told.story("rewind and a link", rewind_and_link(page)).await;
         told.story("a reload", reload(page)).await;
         told.story("the search", stories::search_without(page, Rule::ElectionRestriction)).await;
+        told.story("a program", code::counterexample(page)).await;
         told.story("looks", looks::all_of_it(page, &site)).await;
         Ok(())
     };

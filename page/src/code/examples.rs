@@ -19,7 +19,11 @@ macro_rules! example {
 }
 
 /// The editor begins with the first.
-pub(super) static EXAMPLES: [Example; 1] = [example!("raft.js", "a whole Raft")];
+pub(super) static EXAMPLES: [Example; 3] = [
+    example!("raft.js", "a whole Raft"),
+    example!("raft-gaps.js", "Raft with gaps to fill"),
+    example!("store.js", "a store on one node"),
+];
 
 /// The example with exactly this text.
 pub(super) fn unchanged(text: &str) -> Option<&'static Example> {

@@ -110,10 +110,14 @@ impl Report<'_> {
         let line = |(place, (line, text)): (usize, &(u32, String))| {
             html! { <p key={place}>{ if place == 0 { "In " } else { "Called by " } }{ self.line(*line) }{ " " }<code>{ text }</code></p> }
         };
+        let knew: Vec<String> =
+            step.knew.iter().map(|(name, value)| format!("{name}: {value}")).collect();
         html! {
             <>
                 <p><b>{ "The first wrong step" }</b>{ ", at " }{ self.time(step.at) }{ ": " }{ text_with_marks(&format!("{step}."), &[]) }</p>
                 <>{ for step.lines.iter().enumerate().map(line) }</>
+                <p hidden={step.handled.is_empty()}>{ format!("{} handled ", step.node) }{ text_with_marks(&step.handled, &[]) }</p>
+                <p hidden={knew.is_empty()}>{ format!("{} knew ", step.node) }<code>{ knew.join(", ") }</code></p>
                 <div class="row">
                     <button type="button" class="button" onclick={self.on_key.reform(|_| Shortcut::Verdicts)} title="Opens the verdicts in the mode Study">{ "Show all causes" }</button>
                 </div>

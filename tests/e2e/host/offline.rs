@@ -12,7 +12,7 @@ use axum::extract::State;
 use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use driver::stories::{self, FAST, choose, step};
-use driver::{Outcome, Page, Window, files};
+use driver::{Outcome, Page, Window, code, files};
 use kvorum::course::{Entry, Lesson};
 use kvorum::raft::Rule;
 use serde_json::json;
@@ -163,6 +163,25 @@ async fn reloaded_without_any_network_it_plays_a_lesson_and_searches_in_the_labo
             stories::search_without(page, Rule::ElectionRestriction).await?;
             assert_eq!(page.console_errors().await?, Vec::<String>::new());
             Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn the_mode_code_is_kept_once_it_was_used() -> Outcome {
+    const KEPT: &str = "return Promise.all(['engine', 'editor'].map(it => caches.match(document.getElementById('kvorum-' + it).href)))
+        .then(all => all.filter(Boolean).length)";
+    let host = Host::start();
+    let url = host.url.clone();
+    WINDOW
+        .visit(&url, async move |page| {
+            is_kept(page).await?;
+            assert_eq!(page.script(KEPT).await?, 0);
+            page.click("radio", "Code").await?;
+            page.until("both files", async || Ok((page.script(KEPT).await? == 2).then_some(())))
+                .await?;
+            host.end();
+            code::counterexample(page).await
         })
         .await
 }

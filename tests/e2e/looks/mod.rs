@@ -6,3 +6,6 @@ mod pictures;
 mod screens;
 mod sizes;
 mod states;
+
+/// Tells all that is wrong with the layout.
+pub(crate) const MEASURE: &str = include_str!("measure.js");

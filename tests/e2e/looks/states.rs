@@ -9,11 +9,8 @@ use driver::{Outcome, Page, Scheme, Window, stories};
 use thirtyfour::error::WebDriverResult;
 
 use super::axe::{Axe, FAULTS, undress, wear};
-use super::pictures;
 use super::screens::{FRAMES, LARGE_WITH_ALL, SMALL, Screen, WIDE, WITH_ALL};
-
-/// Tells all that is wrong with the layout.
-const MEASURE: &str = include_str!("measure.js");
+use super::{MEASURE, pictures};
 
 /// The part of the page that a state adds. Where nothing is open that is all of it.
 const PART: &str = "const part = shown => shown.matches('.card, .chip-broken') ? document
