@@ -2,14 +2,16 @@
 //! defaults, and how long that takes.
 //!
 //! `cargo xtask bench` runs it and reads the JSON line it prints; it is not a test.
-//! `KVORUM_RULE=no-op,prevote` searches without those only.
+//! `KVORUM_RULE=no-op,prevote` searches without those only; `KVORUM_RULE=programs` measures only the mode *Code*.
 
 #![cfg(not(target_arch = "wasm32"))]
+
+mod programs;
 
 use std::env;
 use std::time::Duration;
 
-use driver::{Outcome, Window};
+use driver::{Outcome, Page, Window};
 use kvorum::raft::Rule;
 use serde_json::{Map, Value};
 
@@ -48,6 +50,13 @@ async fn main() -> Outcome {
                 Ok(())
             })
             .await?;
+    }
+    if is_wanted("programs") {
+        let measure = async |page: &Page| {
+            programs::speed(page, &mut report).await?;
+            programs::mistakes(page, &mut report).await
+        };
+        Window { script: TWO_CORES, ..Window::FIRST }.on_site(measure).await?;
     }
     report.insert("search_rules_found".to_owned(), found.into());
     report.insert("search_rules".to_owned(), rules.into());

@@ -160,13 +160,13 @@ impl Report<'_> {
         }
     }
 
-    /// The actions of the run. Those that are still to come are faint.
+    /// The last actions of the run. Those that are still to come are faint.
     fn story(&self) -> Html {
         let playground = self.session.look();
         let actions = playground.recording().actions.iter();
         let actions: Vec<&Timed> =
             actions.filter(|it| !matches!(it.action, Action::Program { .. })).collect();
-        if actions.is_empty() || actions.len() > ACTIONS {
+        if actions.is_empty() {
             return Html::default();
         }
         let row = |(place, timed): (usize, &&Timed)| {
@@ -185,7 +185,7 @@ impl Report<'_> {
                     <b>{ format!("This run has {}", counted(actions.len() as u64, "action", "actions")) }</b>
                     <button type="button" class="button" onclick={again}>{ "Play from the start" }</button>
                 </div>
-                <ol role="list">{ for actions.iter().enumerate().map(row) }</ol>
+                <ol role="list">{ for actions.iter().enumerate().skip(actions.len().saturating_sub(ACTIONS)).map(row) }</ol>
             </>
         }
     }
