@@ -15,7 +15,7 @@ use wasm_encoder::{
     ExportSection, Function, FunctionSection, ImportSection, Instruction, Module, TableSection,
     TableType,
 };
-use wasmparser::{ExternalKind, Operator};
+use wasmparser::{ExternalKind, FunctionBody, Operator};
 
 use crate::split::graph::Graph;
 use crate::split::program::Program;
@@ -217,6 +217,24 @@ impl<'p, 'a> Cut<'p, 'a> {
         Ok(body)
     }
 
+    /// The functions that stay. Exported ones and similar ones are neighbors, which compresses better.
+    fn first_bodies(&self) -> Vec<(usize, &'p FunctionBody<'a>)> {
+        let bodies = (self.program.imported..).zip(&self.program.bodies);
+        let mut bodies: Vec<_> = bodies.filter(|(function, _)| !self.is_later[*function]).collect();
+        bodies.sort_by_key(|(function, body)| {
+            (!self.shared.contains(&(*function as u32)), body.as_bytes())
+        });
+        bodies
+    }
+
+    /// The shared functions in the order of the first part. Each is exported under its position in this list.
+    fn shared_in_order(&self) -> impl Iterator<Item = usize> {
+        let bodies = self.first_bodies().into_iter().map(|(function, _)| function);
+        (0..self.program.imported)
+            .chain(bodies)
+            .filter(|function| self.shared.contains(&(*function as u32)))
+    }
+
     fn first(&self) -> Result<Vec<u8>> {
         let program = self.program;
         let mut index = 0;
@@ -224,8 +242,10 @@ impl<'p, 'a> Cut<'p, 'a> {
             index += 1;
             Some(index - 1)
         };
-        let mut map: Vec<Option<u32>> =
-            self.is_later.iter().map(|is_later| if *is_later { None } else { next() }).collect();
+        let bodies = self.first_bodies();
+        let mut map: Vec<Option<u32>> = vec![None; program.functions.len()];
+        let staying = (0..program.imported).chain(bodies.iter().map(|(function, _)| *function));
+        staying.for_each(|function| map[function] = next());
         self.called.iter().for_each(|function| map[*function as usize] = next());
         let loads = map[self.loads as usize];
         // The contents of the table until the second part is there.
@@ -238,11 +258,9 @@ impl<'p, 'a> Cut<'p, 'a> {
             awaited.iter().filter_map(|function| Some((*function, next()?))).collect();
 
         let (mut functions, mut code) = (FunctionSection::new(), CodeSection::new());
-        for (function, body) in (program.imported..).zip(&program.bodies) {
-            if !self.is_later[function] {
-                functions.function(program.functions[function]);
-                Renumbered(&map).parse_function_body(&mut code, body.clone())?;
-            }
+        for (function, body) in bodies {
+            functions.function(program.functions[function]);
+            Renumbered(&map).parse_function_body(&mut code, body.clone())?;
         }
         for function in &self.called {
             functions.function(self.type_of(*function));
@@ -304,9 +322,9 @@ impl<'p, 'a> Cut<'p, 'a> {
             };
             section.export(export.name, kind, index);
         }
-        for function in &self.shared {
-            let index = map[*function as usize].context("A shared function is missing.")?;
-            section.export(&function.to_string(), ExportKind::Func, index);
+        for (number, function) in self.shared_in_order().enumerate() {
+            let index = map[function].context("A shared function is missing.")?;
+            section.export(&number.to_string(), ExportKind::Func, index);
         }
         for (kind, letter, count) in self.surroundings() {
             (0..count).for_each(|index| {
@@ -361,10 +379,10 @@ impl<'p, 'a> Cut<'p, 'a> {
         let program = self.program;
         let mut map: Vec<Option<u32>> = vec![None; program.functions.len()];
         let mut imports = ImportSection::new();
-        for (index, function) in (0..).zip(&self.shared) {
-            let entity = EntityType::Function(self.type_of(*function));
-            imports.import(FIRST, &function.to_string(), entity);
-            map[*function as usize] = Some(index);
+        for (index, function) in (0_u32..).zip(self.shared_in_order()) {
+            let entity = EntityType::Function(program.functions[function]);
+            imports.import(FIRST, &index.to_string(), entity);
+            map[function] = Some(index);
         }
         self.import_surroundings(&mut imports)?;
         let (mut functions, mut code) = (FunctionSection::new(), CodeSection::new());

@@ -14,6 +14,7 @@
 
 mod cut;
 mod graph;
+mod imports;
 mod program;
 
 use std::collections::BTreeMap;
@@ -56,9 +57,12 @@ pub(crate) fn release(
         let whole = written(toolbox, shrinks, folder, "kvorum", &whole)?;
         return Ok(page.replace(name, &whole));
     };
+    let file = folder.join(named(page, "kvorum-js")?);
+    let (first, script) = imports::numbered(&parts.first, &fs::read_to_string(&file)?)?;
+    fs::write(file, script)?;
     let (first, later) = thread::scope(|scope| {
         let later = scope.spawn(|| written(toolbox, shrinks, folder, "kvorum-later", &parts.later));
-        let first = written(toolbox, shrinks, folder, "kvorum", &parts.first);
+        let first = written(toolbox, shrinks, folder, "kvorum", &first);
         (first, later.join().unwrap_or_else(|_| Err(anyhow!("A thread panicked."))))
     });
     let (first, later) = (first?, later?);
@@ -131,6 +135,11 @@ const FEATURES: [&str; 7] = [
     "--enable-sign-ext",
 ];
 
+/// The lowest addresses are the far end of the stack, so constants can become offsets. A long function compresses worse inside
+/// its only caller, and a browser would compile both at once.
+const OPTIMIZATIONS: [&str; 3] =
+    ["-O3", "--low-memory-unused", "--one-caller-inline-max-function-size=20"];
+
 /// Writes a program, and returns the name of its file.
 fn written(
     toolbox: &Toolbox,
@@ -175,7 +184,7 @@ fn shrink(toolbox: &Toolbox, kept: &Path, name: &str, program: &[u8], into: &Pat
         ["large", "small"].map(|end| kept.join(format!("{name}-{}.{end}", process::id())));
     fs::write(&from, program)?;
     let mut command = toolbox.command("wasm-opt")?;
-    run_command(command.args(FEATURES).arg("-O3").arg("-o").args([&to, &from]))?;
+    run_command(command.args(FEATURES).args(OPTIMIZATIONS).arg("-o").args([&to, &from]))?;
     fs::remove_file(&from)?;
     Ok(fs::rename(&to, into)?)
 }

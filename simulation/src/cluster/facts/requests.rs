@@ -117,7 +117,7 @@ pub(super) fn write_answer(
         _ => return write!(f, "The answer to `{operation}` for {}: {answer}.", who.0),
     };
     match who.is_you() {
-        true => write!(f, "{}{}: `{what}`.", done[..1].to_uppercase(), &done[1..]),
+        true => write!(f, "{}{}: `{what}`.", done[..1].to_ascii_uppercase(), &done[1..]),
         false => write!(f, "{} {done} `{what}`.", who.0),
     }
 }

@@ -76,7 +76,7 @@ fn a_function_goes_with_its_data_and_is_called_through_the_table() {
     assert_eq!(first.table().unwrap(), [(1, 4)].into());
     assert_eq!(first.data, [(100, &b"\0\0\0near"[..])]);
     let names: Vec<_> = first.exports.iter().map(|export| export.name).collect();
-    assert_eq!(names, ["main", "2", "$0", "#0", "@0"]);
+    assert_eq!(names, ["main", "0", "$0", "#0", "@0"]);
 
     let mut imports = Vec::new();
     for payload in Parser::new(0).parse_all(&later) {
@@ -92,7 +92,7 @@ fn a_function_goes_with_its_data_and_is_called_through_the_table() {
             _ => {}
         }
     }
-    assert_eq!(imports, ["2", "$0", "#0", "@0"]);
+    assert_eq!(imports, ["0", "$0", "#0", "@0"]);
 }
 
 #[test]
