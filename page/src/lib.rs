@@ -49,6 +49,7 @@ pub fn start() {
     let Some(root) = root else { return };
     if !app::begins_small() {
         browser::later::on_change(browser::later::say_if_missing);
+        browser::later_styles::need();
         browser::later::ask();
         return browser::later::when_here(|| mount(root));
     }

@@ -4,8 +4,8 @@
 use yew::prelude::{Context, Html, html};
 
 use crate::app::{App, Message};
-use crate::browser::later;
 use crate::browser::later::Arrival;
+use crate::browser::{later, later_styles};
 use crate::course::guide::Shown;
 use crate::state::ask::Ask;
 use crate::state::keys::Shortcut;
@@ -55,6 +55,10 @@ impl App {
 
     /// Lets a message wait for the rest of the program, if it is about that. Else returns it.
     pub(super) fn unless_awaited(&self, ctx: &Context<Self>, message: Message) -> Option<Message> {
+        if !matches!(message, Message::Refresh | Message::Feed | Message::Rest) {
+            // All others come from the user, who may open anything.
+            later_styles::need();
+        }
         if later::is_here() || !self.is_for_the_rest(&message) {
             return Some(message);
         }

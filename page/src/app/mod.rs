@@ -14,6 +14,7 @@ mod code;
 mod keyboard;
 mod middle;
 mod obey;
+pub mod pace;
 pub mod painter;
 mod parts;
 pub mod projector;
@@ -129,8 +130,7 @@ pub struct App {
     has_code: bool,
     /// The size of the stage until it is measured.
     unmeasured: (i32, i32),
-    /// Begins once the page is shown.
-    background: Option<Background>,
+    background: Background,
 }
 
 impl Component for App {
@@ -181,7 +181,7 @@ impl Component for App {
             has_panels: false,
             has_code: false,
             unmeasured: ctx.props().stage,
-            background: None,
+            background: Background::listen(ctx, &handles, kept_run.autosave()),
             appearance,
             kept_run,
             handles,
@@ -266,8 +266,7 @@ impl Component for App {
 
     fn rendered(&mut self, ctx: &Context<Self>, is_first: bool) {
         if is_first {
-            let (autosave, styles) = (self.kept_run.autosave(), self.appearance.styles());
-            self.background = Some(Background::start(ctx, &self.handles, autosave, styles));
+            self.background.run(ctx, &self.handles, self.appearance.styles());
         }
     }
 

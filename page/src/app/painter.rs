@@ -10,6 +10,7 @@ use kvorum::geometry::span::Span;
 use kvorum::playground::Time;
 use web_sys::{Document, Node};
 
+use crate::app::pace::Detail;
 use crate::browser::later;
 use crate::browser::page;
 use crate::browser::preferences::wants_less_motion;
@@ -74,9 +75,8 @@ impl Painter {
         })
     }
 
-    /// Draws one frame. The strip of history, the timers' rings and the clock wait for a frame in which nothing is rendered:
-    /// nobody sees that they come a frame later.
-    pub fn frame(&mut self, now_ms: f64, is_rendered: bool) {
+    /// Draws one frame, with these details.
+    pub fn frame(&mut self, now_ms: f64, details: &[Detail]) {
         if self.styles.take() {
             self.read_styles();
         }
@@ -106,13 +106,17 @@ impl Painter {
         }
         let now = self.handles.session.now();
         let span = self.handles.frame.span();
-        if !is_rendered {
-            self.draw_history(now, span);
-            self.stage.turn_rings(&self.document, &motion);
-            if let Some((_, motion)) = &other {
-                self.other.turn_rings(&self.document, motion);
+        for detail in details {
+            match detail {
+                Detail::Strip => self.draw_history(now, span),
+                Detail::Rings => {
+                    self.stage.turn_rings(&self.document, &motion);
+                    if let Some((_, motion)) = &other {
+                        self.other.turn_rings(&self.document, motion);
+                    }
+                }
+                Detail::Clock => self.set_clock(now),
             }
-            self.set_clock(now);
         }
         self.veil.draw(&self.document, span, now);
         self.marker.mark(

@@ -14,12 +14,13 @@
 use std::cell::{Cell, RefCell};
 
 use gloo_timers::callback::Timeout;
-use js_sys::{Object, Promise, Reflect, Uint8Array, WebAssembly};
+use gloo_timers::future::TimeoutFuture;
+use js_sys::{Object, Reflect, Uint8Array, WebAssembly};
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
-use web_sys::{Response, UrlSearchParams, WorkerGlobalScope, XmlHttpRequest};
+use web_sys::{Blob, Response, UrlSearchParams, WorkerGlobalScope, XmlHttpRequest};
 
-use crate::browser::page;
+use crate::browser::{later_styles, page};
 
 /// How far the rest of the program is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -129,14 +130,14 @@ fn load() {
     let Some(address) = address().filter(|_| is_needed) else { return };
     IS_LOADING.set(true);
     spawn_local(async move {
-        let linked = async {
-            let module = fetch(&address).await?;
-            dress().await?;
-            link(&module)
-        }
-        .await;
+        let styles = later_styles::load();
+        let module = fetch(&address).await;
+        let linked = styles.await.and(module).and_then(|module| link(&module));
+        // Two short tasks instead of a long one.
+        TimeoutFuture::new(0).await;
         IS_LOADING.set(false);
-        if linked.is_ok() {
+        if linked.is_ok() || is_here() {
+            ARRIVAL.set(Some(Arrival::Here));
             return arrived();
         }
         drop(ASKED.take());
@@ -165,30 +166,10 @@ pub(super) async fn fetch(address: &str) -> Result<WebAssembly::Module, JsValue>
     if !response.ok() {
         return Err(JsValue::NULL);
     }
-    let bytes = JsFuture::from(response.array_buffer()?).await?;
+    // The browser collects a blob on another thread. A buffer or a stream would block a slow phone for 100 ms.
+    let blob: Blob = JsFuture::from(response.blob()?).await?.dyn_into()?;
+    let bytes = JsFuture::from(blob.array_buffer()).await?;
     JsFuture::from(WebAssembly::compile(&bytes)).await?.dyn_into()
-}
-
-/// Takes up the styles of the whole page in place of those for its beginning.
-async fn dress() -> Result<(), JsValue> {
-    let [Some(whole), Some(first)] =
-        ["kvorum-styles", "kvorum-first-styles"].map(|id| page::find(&format!("#{id}")))
-    else {
-        return Ok(());
-    };
-    let loaded = Promise::new(&mut |done, failed| {
-        // A document can always be listened to.
-        let _ = whole.add_event_listener_with_callback("load", &done);
-        let _ = whole.add_event_listener_with_callback("error", &failed);
-    });
-    whole.set_attribute("rel", "stylesheet")?;
-    let loaded = JsFuture::from(loaded).await;
-    match loaded {
-        Ok(_) => first.remove(),
-        // It is tried again.
-        Err(_) => whole.set_attribute("rel", "alternate")?,
-    }
-    loaded.map(drop)
 }
 
 /// Connects the rest with the beginning, once.
@@ -197,7 +178,6 @@ fn link(module: &WebAssembly::Module) -> Result<(), JsValue> {
         let imports = Object::new();
         Reflect::set(&imports, &FIRST.into(), &wasm_bindgen::exports())?;
         WebAssembly::Instance::new(module, &imports)?;
-        ARRIVAL.set(Some(Arrival::Here));
     }
     Ok(())
 }
@@ -213,6 +193,8 @@ pub fn load_now() {
     let Some(address) = address().filter(|_| !is_here()) else { return };
     let linked = fetch_now(&address).and_then(|module| link(&module));
     assert!(linked.is_ok(), "the rest of the program can't be loaded");
+    ARRIVAL.set(Some(Arrival::Here));
+    spawn_local(async { drop(later_styles::load().await) });
     // Not now: somebody is in the middle of something.
     Timeout::new(0, arrived).forget();
 }

@@ -7,6 +7,7 @@ pub mod engine;
 pub mod focus_guard;
 pub mod frame;
 pub mod later;
+pub mod later_styles;
 pub mod offline;
 pub mod page;
 pub mod preferences;

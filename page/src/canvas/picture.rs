@@ -13,6 +13,8 @@ pub struct Picture<K> {
     /// The name of the canvas.
     id: &'static str,
     surface: Surface,
+    /// The most device pixels per pixel.
+    finest: f64,
     shows: Option<Shown<K>>,
 }
 
@@ -28,7 +30,12 @@ struct Shown<K> {
 impl<K: PartialEq> Picture<K> {
     /// For the canvas with this name, which may come and go.
     pub fn new(id: &'static str) -> Self {
-        Self { id, surface: Surface::default(), shows: None }
+        Self { id, surface: Surface::default(), finest: 3.0, shows: None }
+    }
+
+    /// For a canvas that changes in every frame. A third device pixel per pixel would double its cost, and motion hides it.
+    pub fn moving(id: &'static str) -> Self {
+        Self { finest: 2.0, ..Self::new(id) }
     }
 
     /// Returns the empty canvas and the device's pixels per pixel, if the `wanted` picture is not on it yet. Returns
@@ -39,7 +46,8 @@ impl<K: PartialEq> Picture<K> {
         palette: &Rc<Palette>,
         wanted: impl FnOnce((f64, f64)) -> K,
     ) -> Option<(CanvasRenderingContext2d, f64)> {
-        let size = self.surface.measure(document, self.id)?;
+        let (width, height, ratio) = self.surface.measure(document, self.id)?;
+        let size = (width, height, ratio.min(self.finest));
         let what = wanted((size.0, size.1));
         let is_there = self.shows.as_ref().is_some_and(|shown| {
             Rc::ptr_eq(&shown.palette, palette) && (&shown.size, &shown.what) == (&size, &what)
@@ -47,7 +55,7 @@ impl<K: PartialEq> Picture<K> {
         if is_there && self.surface.is_kept() {
             return None;
         }
-        let begun = self.surface.begin(document, self.id)?;
+        let begun = self.surface.begin(document, self.id, size)?;
         self.shows = Some(Shown { size, palette: Rc::clone(palette), what });
         Some(begun)
     }

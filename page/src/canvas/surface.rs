@@ -14,11 +14,12 @@ pub struct Surface {
 }
 
 impl Surface {
-    /// Finds the canvas, fits it to its element and clears it. Gives the device's pixels per pixel.
+    /// Finds the canvas, gives it the measured size and clears it. Gives the device's pixels per pixel.
     pub fn begin(
         &mut self,
         document: &Document,
         id: &str,
+        size: (f64, f64, f64),
     ) -> Option<(CanvasRenderingContext2d, f64)> {
         if self.canvas.as_ref().is_none_or(|canvas| !canvas.is_connected()) {
             let canvas: HtmlCanvasElement = document.get_element_by_id(id)?.dyn_into().ok()?;
@@ -26,7 +27,6 @@ impl Surface {
             (self.canvas, self.ctx, self.size) = (Some(canvas), Some(ctx), (0.0, 0.0, 0.0));
         }
         let (canvas, ctx) = (self.canvas.as_ref()?, self.ctx.as_ref()?);
-        let size = measure(canvas);
         let ratio = size.2;
         if self.size != size {
             // A side in device pixels: positive and far below what fits.
@@ -64,7 +64,7 @@ fn measure(element: &Element) -> (f64, f64, f64) {
     let (width, height) = (f64::from(element.client_width()), f64::from(element.client_height()));
     let zoom = element.get_bounding_client_rect().width() / width.max(1.0);
     let device = page::window().map_or(1.0, |window| window.device_pixel_ratio());
-    (width, height, (device * zoom).clamp(1.0, 3.0))
+    (width, height, (device * zoom).max(1.0))
 }
 
 /// What is drawn next has its middle there.

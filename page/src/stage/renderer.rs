@@ -57,7 +57,8 @@ pub struct Brush<'a> {
 /// All that the picture hangs on.
 #[derive(PartialEq)]
 struct Scene {
-    motion: Rc<Motion>,
+    /// `None` while only timers move: an empty canvas stays as it is.
+    motion: Option<Rc<Motion>>,
     layout: Rc<Layout>,
     interaction: Interaction,
     is_still: bool,
@@ -104,7 +105,7 @@ impl StageRenderer {
     pub fn new(canvas: &'static str, rings_of: &'static str) -> Self {
         Self {
             rings_of,
-            picture: Picture::new(canvas),
+            picture: Picture::moving(canvas),
             sprites: SpriteCache::default(),
             rings: SortedMap::new(),
             doomed: SortedMap::new(),
@@ -127,7 +128,7 @@ impl StageRenderer {
         interaction: Interaction,
     ) {
         let scene = |_| Scene {
-            motion: Rc::clone(motion),
+            motion: (!motion.messages.is_empty()).then(|| Rc::clone(motion)),
             layout: Rc::clone(layout),
             interaction,
             is_still: brush.is_still,

@@ -13,7 +13,7 @@ pub enum Due {
     Feed,
     /// The rest of the page.
     Refresh,
-    /// The strip of history and its slider, which draw themselves only where they have changed.
+    /// No rendering, which leaves time for the strip of history and other details.
     #[default]
     History,
 }

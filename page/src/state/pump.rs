@@ -55,7 +55,13 @@ impl Pump {
     /// Starts to advance the session's cluster.
     pub fn start(session: Session) -> Self {
         let mut pacer = Pacer::default();
+        let mut is_starting = true;
         let tick = move || {
+            // Input on the first picture applies to the instant that it shows (`assets/picture.js`).
+            is_starting = is_starting && crate::browser::page::has("[data-starting]");
+            if is_starting {
+                return;
+            }
             let began = crate::browser::page::now();
             let Some(passed) = pacer.tick(began, crate::browser::page::is_hidden()) else {
                 return;

@@ -1,7 +1,7 @@
 //! The styles of a release: thirty files would be asked for one by one, and are larger when each is compressed alone.
 //!
 //! A page whose program is cut in two (`split`) begins with one file of those for its beginning. The other file has all, so that
-//! the order of the rules is the same as in one file, and takes the place of the first (`page/src/browser/later.rs`).
+//! the order of the rules is the same as in one file, and takes the place of the first (`page/src/browser/later_styles.rs`).
 
 use std::fs;
 use std::path::Path;
@@ -67,7 +67,7 @@ pub(crate) fn gathered(folder: &Path, page: &str) -> Result<String> {
         let (first, all) = (write("kvorum", &first)?, write("later", &all)?);
         format!(
             "<link rel=\"stylesheet\" id=\"kvorum-first-styles\" href=\"./{first}\">\n\
-            <link rel=\"alternate\" id=\"kvorum-styles\" href=\"./{all}\">\n"
+            <link rel=\"alternate\" id=\"kvorum-styles\" media=\"not all\" href=\"./{all}\">\n"
         )
     } else {
         format!("<link rel=\"stylesheet\" href=\"./{}\">\n", write("kvorum", &all)?)
