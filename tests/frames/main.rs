@@ -104,14 +104,28 @@ async fn main() -> Outcome {
             .await?;
     }
     if only.as_ref().is_none_or(|only| only == STARTING) {
-        report.extend(start::report().await?);
-        report.extend(phone::report().await?);
+        report.extend(medians(start::report).await?);
+        report.extend(medians(phone::report).await?);
     }
     if env::var_os("ETCD").is_some() {
         report.insert("etcd_wire_to_stage_ms_p95".to_owned(), etcd::wire_to_stage().await?.into());
     }
     println!("{}", Value::Object(report));
     Ok(())
+}
+
+/// Measures three visits, and returns the median of each figure: one stall of the machine would decide a single visit.
+async fn medians<E>(
+    visit: impl AsyncFn() -> Result<Map<String, Value>, E>,
+) -> Result<Map<String, Value>, E> {
+    let visits = [visit().await?, visit().await?, visit().await?];
+    let median = |name: &String| {
+        let mut values = visits.each_ref().map(|visit| visit[name].as_f64().unwrap_or(f64::NAN));
+        eprintln!("{name}: {values:?}");
+        values.sort_unstable_by(f64::total_cmp);
+        (name.clone(), values[1].into())
+    };
+    Ok(visits[0].keys().map(median).collect())
 }
 
 /// The name of the case of a first visit, on a slow link and on a slow phone.

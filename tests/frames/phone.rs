@@ -37,6 +37,8 @@ pub(crate) async fn report() -> Result<Map<String, Value>, Box<dyn std::error::E
             page.load(&site.url()).await?;
             let first = crate::start::first_card(page).await?;
             report.insert("phone_first_cards_ms".to_owned(), first.round().into());
+            let started = crate::start::started(page).await?;
+            report.insert("phone_program_ms".to_owned(), started.round().into());
             let (frames, tasks) = watch(page).await?;
             eprintln!(
                 "a phone: first cards {first:.0} ms, {} frames, long tasks {tasks:?}",
@@ -55,8 +57,6 @@ pub(crate) async fn report() -> Result<Map<String, Value>, Box<dyn std::error::E
 
 /// The times between two frames while five nodes play, the shortest first, and the long tasks.
 async fn watch(page: &Page) -> thirtyfour::error::WebDriverResult<(Vec<f64>, Vec<f64>)> {
-    let started = "return !document.getElementById('boot') || null";
-    page.until("the program", async || Ok(page.script(started).await?.as_bool())).await?;
     sleep(SETTLE).await;
     page.script("phoneSoFar()").await?;
     sleep(LONG).await;

@@ -13,7 +13,7 @@ pub(crate) const WATCH: &str = "new MutationObserver((_, observer) => {
     const painted = name => requestAnimationFrame(() => setTimeout(() => window[name] ??= performance.now()));
     if (!document.querySelector('.card')) return;
     painted('firstCardAt');
-    if (document.getElementById('boot')) return;
+    if (!document.querySelector('#app .card')) return;
     observer.disconnect();
     painted('startedAt');
 }).observe(document, { childList: true, subtree: true })";
@@ -21,6 +21,11 @@ pub(crate) const WATCH: &str = "new MutationObserver((_, observer) => {
 /// When the first card was painted.
 pub(crate) async fn first_card(page: &Page) -> WebDriverResult<f64> {
     noted(page, "firstCardAt").await
+}
+
+/// When the program had drawn its own cards.
+pub(crate) async fn started(page: &Page) -> WebDriverResult<f64> {
+    noted(page, "startedAt").await
 }
 
 async fn noted(page: &Page, name: &str) -> WebDriverResult<f64> {
@@ -46,7 +51,7 @@ pub(crate) async fn report() -> Result<Map<String, Value>, Box<dyn std::error::E
             page.load(&site.url()).await?;
             let picture = first_card(page).await?.round();
             report.insert("first_picture_ms_throttled".to_owned(), picture.into());
-            let started = noted(page, "startedAt").await?.round();
+            let started = started(page).await?.round();
             report.insert("first_cards_ms_throttled".to_owned(), started.into());
             Ok(())
         })

@@ -10,7 +10,7 @@ use std::process::Command;
 use anyhow::{Context, Result, ensure};
 use serde_json::{Map, Value};
 
-use crate::build::release_page;
+use crate::build::{is_outdated, release_page};
 use crate::probe::Probe;
 use crate::release::PAGE_ARCHIVE;
 use crate::steps::Steps;
@@ -62,10 +62,12 @@ pub(crate) fn run(root: &Path) -> Result<()> {
 
 /// The figures of [`start`], for the help of the command.
 pub(crate) const FIGURES_OF_START: &str = "\
+Times are medians of three visits.
 How the page starts, in milliseconds from its address, in a browser that has nothing of it:
   first_picture_ms_throttled  until five cards are painted; 1.6 Mbit/s, 150 ms to the host and back
   first_cards_ms_throttled    until the program has drawn them; the same connection
   phone_first_cards_ms        until five cards are painted; 390x844, a processor six times slower
+  phone_program_ms            until the program has drawn them; the same phone
 On that phone, for 12 s while five nodes play at the automatic speed and the rest of the program arrives:
   phone_frame_ms_p95          the time between two frames: 95 % are shorter
   phone_longest_task_ms       the longest task; 50 if none is longer
@@ -79,7 +81,9 @@ pub(crate) fn start(root: &Path) -> Result<()> {
     let known = fs::read_to_string(root.join(REPORT)).unwrap_or_default();
     let mut report: Report = serde_json::from_str(&known).unwrap_or_default();
     report.extend(steps.run("page: release build and its size", || {
-        release_page(&toolbox)?;
+        if is_outdated(&toolbox)? {
+            release_page(&toolbox)?;
+        }
         Ok(payload(&root.join("dist"), &root.join(COMPRESSED))?.report())
     })?);
     report.extend(steps.run("page: its start, and a cheap phone", || {
