@@ -1,8 +1,8 @@
-// Shows the first state of the cluster until the program has arrived, and passes on to it what is pressed meanwhile.
+// Shows the first state of the cluster until the program arrives, then repeats the user's input for the program.
 //
-// A release has that state in a template, as the page's own components have rendered it (`page/tests/picture.rs`): the whole
-// page, with a stage for each form that cards can have. Where the page begins with anything else, as with a link, a kept run
-// or another mode, the line that Kvorum is being loaded stays.
+// A release contains that state in a template, rendered by the page's own components (`page/tests/picture.rs`): the whole
+// page, with a stage for each form of cards. A page that begins differently (a link, a kept run, another mode) shows only
+// the loading line. The body has `data-starting` until the last input is repeated; cluster time and the tests wait for that.
 
 const SIZES = [
   [216, 132, 44, 0], [204, 130, 34, 0], [192, 128, 24, 0], [182, 126, 14, 0],
@@ -118,7 +118,8 @@ function arrange(page, stages) {
 
 // Whether the page begins as the template has it: with a new cluster to watch. Where a browser keeps nothing, it does.
 function isPlain() {
-  if (location.search || location.hash || !document.querySelector("meta[name=kvorum-hub][content=none]")) return false;
+  const hub = document.querySelector("meta[name=kvorum-hub]").content;
+  if (location.search || location.hash || !["none", "here"].includes(hub)) return false;
   try {
     const chosen = ["mode", "speed", "size"].map((name) => localStorage.getItem(`kvorum-${name}`));
     const isUsual = chosen.every((value) => [null, "watch", "auto", "normal"].includes(value));
@@ -136,60 +137,99 @@ function recall(name) {
   }
 }
 
-const PRESSED = "button, input, .card";
+const app = document.getElementById("app");
+const CONTROLS = "button, input, .card, main";
 
 const nameOf = (element) =>
   element.id || element.getAttribute("aria-label") || (element.closest("label") ?? element).textContent;
 
-function show(template) {
-  const app = document.getElementById("app");
-  const page = template.content.firstElementChild;
-  const stages = [...page.querySelectorAll("main")];
+// The program's element for a control of the picture.
+const twin = (control) =>
+  [...app.querySelectorAll(CONTROLS)].find((it) => it.className === control.className && nameOf(it) === nameOf(control));
+
+// Whether the browser handles a key. If it presses a control or moves the focus, that result is recorded instead.
+function isForBrowser({ key, target, ctrlKey, metaKey, altKey }) {
+  if (ctrlKey || metaKey || altKey) return altKey || !["k", "z"].includes(key);
+  if (key === "Enter") return target.matches("button");
+  if (key.startsWith("Arrow")) return target.matches("input");
+  return key.length > 1 && key !== "Escape";
+}
+
+// Records input until the signal. Returns a growing queue of functions that repeat it.
+function record(picture, signal) {
+  const queue = [];
+  const onKey = (event) => {
+    if (!event.isTrusted || isForBrowser(event)) return;
+    event.preventDefault();
+    event.stopPropagation();
+    // In Firefox, releasing the space bar would press the focused button.
+    if (event.type === "keyup" || event.repeat) return;
+    queue.push(() => {
+      const isUnused = document.activeElement.dispatchEvent(new KeyboardEvent("keydown", event));
+      if (isUnused && event.key.length === 1) document.execCommand("insertText", false, event.key);
+    });
+  };
+  for (const type of ["keydown", "keyup"]) addEventListener(type, onKey, { capture: true, signal });
+
+  const on = (type, selector, repeat) =>
+    picture.addEventListener(type, (event) => {
+      const control = event.target.closest(CONTROLS);
+      if (control?.matches(selector)) queue.push(() => twin(control) && repeat(twin(control), event, control));
+    });
+  on("focusin", "*", (element) => element.focus());
+  on("click", "*", (element) => element.click());
+  on("change", ".slider", (slider, _, { value }) => {
+    slider.value = value;
+    slider.dispatchEvent(new InputEvent("input", { bubbles: true }));
+  });
+  // A click on a link, or a line that partitions the cluster and may end on a card.
+  on("pointerdown", "main", (stage, event) => stage.dispatchEvent(new PointerEvent(event.type, event)));
+  on("pointerup", "main, main *", (element, event) => {
+    for (const type of ["pointermove", event.type]) element.dispatchEvent(new PointerEvent(type, event));
+  });
+  return queue;
+}
+
+const frame = () => new Promise(requestAnimationFrame);
+const hasFailed = () => document.querySelector("#boot-failure, #boot[role=alert]");
+// The painter describes the timeline's slider in its first whole frame.
+const hasDrawn = () => app.querySelector("#scrubber[aria-valuetext]");
+
+async function show(template) {
+  const picture = template.content.firstElementChild;
+  const stages = [...picture.querySelectorAll("main")];
   stages.slice(1).forEach((stage) => stage.remove());
+  // Otherwise they would form one group with the program's radio buttons.
+  for (const radio of picture.querySelectorAll("[type=radio]")) radio.name += "-picture";
   document.documentElement.dataset.theme = recall("theme") ?? "auto";
   if (recall("visited") !== null) {
-    page.querySelector(".guide").remove();
-    delete page.dataset.guided;
+    picture.querySelector(".guide").remove();
+    delete picture.dataset.guided;
   }
-  // Over the page that the program is going to draw, so that nobody sees how it does.
-  document.body.append(page);
-  const fit = () => arrange(page, stages);
-  fit();
-  addEventListener("resize", fit);
-
-  const done = [];
-  let focused;
-  const find = (name) => [...app.querySelectorAll(PRESSED)].find((element) => nameOf(element) === name);
-  const onKey = (event) => {
-    const { key, code, shiftKey, ctrlKey, altKey, metaKey } = event;
-    if (ctrlKey || altKey || metaKey || (key.length > 1 && !key.startsWith("Arrow"))) return;
-    event.preventDefault();
-    const again = { key, code, shiftKey, bubbles: true, cancelable: true };
-    done.push(() => document.activeElement.dispatchEvent(new KeyboardEvent("keydown", again)));
-  };
-  page.addEventListener("click", ({ target }) => {
-    const pressed = target.closest(PRESSED);
-    if (pressed) done.push(() => find(nameOf(pressed))?.click());
-  });
-  page.addEventListener("focusin", ({ target }) => (focused = target));
-  addEventListener("keydown", onKey);
-
-  const look = () => {
-    const hasFailed = document.getElementById("boot-failure");
-    if (!page.inert && app.querySelector(".page")) {
-      page.inert = true;
-      removeEventListener("keydown", onKey);
+  const listening = new AbortController();
+  const { signal } = listening;
+  const queue = record(picture, signal);
+  document.body.toggleAttribute("data-starting");
+  try {
+    // It covers the program's page while that is being drawn.
+    document.body.append(picture);
+    arrange(picture, stages);
+    addEventListener("resize", () => arrange(picture, stages), { signal });
+    while (!hasFailed() && !hasDrawn()) await frame();
+    // A press that begins on the picture and ends on the program would not be a click.
+    for (let frames = 0; frames < 60 && picture.matches(":active"); frames++) await frame();
+    picture.remove();
+    for (const repeat of hasFailed() ? [] : queue) {
+      repeat();
+      // The program renders the result and moves the focus before the next input.
+      await frame();
+      await new Promise((done) => setTimeout(done, 20));
     }
-    // The program has drawn its first frame when the handle of its timeline has a place.
-    if (!hasFailed && !app.querySelector("#scrubber[aria-valuetext]")) return requestAnimationFrame(look);
-    page.remove();
-    removeEventListener("resize", fit);
-    removeEventListener("keydown", onKey);
-    if (hasFailed) return;
-    if (focused) find(nameOf(focused))?.focus();
-    done.forEach((again) => again());
-  };
-  look();
+  } finally {
+    picture.remove();
+    listening.abort();
+    document.body.removeAttribute("data-starting");
+  }
 }
 
 const template = document.getElementById("picture");

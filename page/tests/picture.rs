@@ -1,8 +1,7 @@
 //! Draws the picture that a release begins with, instead of testing: the page for a first visit, as its components render it.
 //!
 //! `xtask/src/picture.rs` puts the output into the page, and `assets/picture.js` shows it. Styles and scripts decide how
-//! large the stage is, so there is one for each form of cards, and what comes after the page's footer is left out, as are
-//! tooltips: nobody sees them in a second.
+//! large the stage is, so there is one for each form of cards. Invisible parts are left out.
 
 use kvorum::format::clock::seconds;
 use kvorum::geometry::layout::{Density, Layout};
@@ -38,7 +37,7 @@ async fn main() {
     let (rest, after) = rest.split_once(STRIP).expect("a strip of history");
     let rest = format!("{rest}{STRIP}{}{after}", axis());
     let page = without_hidden(format!("{before}{stages}{rest}</footer></div>"));
-    println!("{}", without_tooltips(&page));
+    println!("{}", UNUSED.into_iter().fold(page, without_attribute));
 }
 
 const STRIP: &str = "<canvas id=\"timeline-canvas\" aria-hidden=\"true\"></canvas>";
@@ -94,8 +93,12 @@ fn without_hidden(page: String) -> String {
     })
 }
 
-fn without_tooltips(html: &str) -> String {
-    let mut parts = html.split(" title=\"");
+/// The beginnings of attributes that the picture does not need: tooltips, and positions that its script computes.
+const UNUSED: [&str; 7] =
+    [" title=\"", " data-ring=\"", " style=\"left", " x1=\"", " y1=\"", " x2=\"", " y2=\""];
+
+fn without_attribute(html: String, beginning: &str) -> String {
+    let mut parts = html.split(beginning);
     let first = parts.next().unwrap_or_default().to_string();
     first + &parts.filter_map(|part| Some(part.split_once('"')?.1)).collect::<String>()
 }

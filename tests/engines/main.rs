@@ -40,6 +40,7 @@ async fn play(engine: Engine) -> Outcome {
     let running = engine.start().await;
     let play = async |page: &Page| {
         let told = Told { engine, page };
+        told.story("early input", stories::early_input(page)).await;
         told.story("a first visit", looks::first_visit(page)).await;
         told.story("the main journey", main_journey(page)).await;
         told.story("a lesson", lesson(page)).await;

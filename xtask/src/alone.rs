@@ -13,9 +13,10 @@ use wasm_bindgen_cli_support::Bindgen;
 
 use crate::build::like_a_release;
 use crate::bundle::{Program, bundle};
+use crate::picture;
 use crate::release::archive::Archive;
 use crate::seal::{self, Shrinks, offline};
-use crate::tools::{Toolbox, WASM_TARGET, run as run_command};
+use crate::tools::{Toolbox, WASM_TARGET};
 
 /// 1980: the first second that a zip archive can hold. Nobody sees the times of these files.
 const TIME: i64 = 315_532_800;
@@ -25,7 +26,7 @@ pub(crate) fn run(root: &Path, into: &Path) -> Result<()> {
     let mut command =
         toolbox.cargo(&["build", "--locked", "--package", "page", "--bin", "page"])?;
     command.args(["--profile", "web", "--target", WASM_TARGET]);
-    run_command(like_a_release(&mut command))?;
+    let picture = picture::beside(|| picture::draw_alone(&toolbox), like_a_release(&mut command))?;
     let target = toolbox.target()?;
     let mut bindgen = Bindgen::new();
     bindgen.input_path(target.join(WASM_TARGET).join("web/page.wasm"));
@@ -44,6 +45,7 @@ pub(crate) fn run(root: &Path, into: &Path) -> Result<()> {
     let page = seal::release(root, &folder, &page, Shrinks::No)?;
     let page = offline::listed(&folder, &page)?;
     fs::write(folder.join("index.html"), page)?;
+    picture::hang(&folder, &picture)?;
     let mut archive = Archive::default();
     archive.add_folder("", &folder)?;
     let packed = archive.zip(OffsetDateTime::from_unix_timestamp(TIME)?)?;

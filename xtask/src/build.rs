@@ -3,13 +3,11 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::thread;
 use std::time::SystemTime;
 
-use anyhow::{Result, anyhow};
+use anyhow::Result;
 
 use crate::picture;
-use crate::seal::SEALED;
 use crate::split;
 use crate::tools::needs;
 use crate::tools::{Toolbox, WASM_TARGET, run as run_command};
@@ -39,13 +37,9 @@ pub(crate) fn run(root: &Path) -> Result<()> {
 
 /// Builds the release page into dist/, with its first picture.
 pub(crate) fn release_page(toolbox: &Toolbox) -> Result<()> {
-    // One core links the program while the other compiles what draws the picture.
-    let picture = thread::scope(|scope| {
-        let picture = scope.spawn(|| picture::draw(toolbox));
-        run_command(&mut trunk(toolbox, &["build", "--release", "--locked"])?)?;
-        picture.join().unwrap_or_else(|_| Err(anyhow!("A thread panicked.")))
-    })?;
-    picture::hang(toolbox.root(), &picture)
+    let mut program = trunk(toolbox, &["build", "--release", "--locked"])?;
+    let picture = picture::beside(|| picture::draw(toolbox), &mut program)?;
+    picture::hang(&toolbox.root().join("dist"), &picture)
 }
 
 /// Builds the release page while other steps run. It gets its picture when these have compiled what draws it.
@@ -62,7 +56,7 @@ pub(crate) fn like_a_release(command: &mut Command) -> &mut Command {
 pub(crate) fn is_outdated(toolbox: &Toolbox) -> Result<bool> {
     let root = toolbox.root();
     let page = root.join("dist/index.html");
-    if !fs::read_to_string(&page).is_ok_and(|page| page.contains(SEALED)) {
+    if !fs::read_to_string(&page).is_ok_and(|page| page.contains(picture::TEMPLATE)) {
         return Ok(true);
     }
     // Beside the program cargo lists its sources: `page.wasm: /a/main.rs /a/lib.rs`.

@@ -6,10 +6,11 @@ const roleOf = it => (it.computedRole === "image" ? "img" : it.computedRole) || 
 const isSeen = it => getComputedStyle(it).display === "contents"
     ? [...it.children].some(isSeen) : it.checkVisibility({ visibilityProperty: true });
 
-// A screen reader is told nothing of what is hidden, or behind a modal dialog.
+// A screen reader is told nothing of what is hidden, or behind a modal dialog. The first picture only looks like the
+// page, so nothing counts until the program has taken over.
 const isTold = it => {
     const modal = [...document.querySelectorAll("dialog:modal")].pop() ?? document;
-    return modal.contains(it) && !it.closest("[inert], [aria-hidden=true]") && isSeen(it);
+    return modal.contains(it) && !it.closest("[inert], [aria-hidden=true], [data-starting]") && isSeen(it);
 };
 
 // These have no role by themselves. To ask for that of each would take most of the time.

@@ -106,10 +106,10 @@ impl Page {
         self.is_started().await
     }
 
-    /// Waits until the program has taken the place of the line that it is being loaded: before that nobody hears a key.
+    /// Waits until the program has replaced the loading line and the first picture.
     async fn is_started(&self) -> WebDriverResult<()> {
         let what = "an end of the line that the page is being loaded";
-        let started = "() => document.readyState !== 'loading' && !document.getElementById('boot')";
+        let started = "() => document.readyState !== 'loading' && !document.querySelector('#boot, [data-starting]')";
         self.awaits(what, started, &[]).await?;
         match self.sight {
             Sight::Tree => Ok(()),
@@ -200,6 +200,14 @@ impl Page {
         chromium::click_at(self, serde_json::from_value(middle)?).await
     }
 
+    /// An element of the first picture, by a CSS selector. Roles and names find only the running page.
+    pub async fn in_picture(&self, selector: &str) -> WebDriverResult<WebElement> {
+        let find = "selector => document.querySelector(`body > .page ${selector}`)";
+        let what = format!("{selector} in the first picture");
+        let element = self.awaits(&what, find, &[json!(selector)]).await?;
+        WebElement::from_json(element, self.driver.handle().clone())
+    }
+
     /// Waits until this function answers for the text of the element with this role and name, in one line. `what` names
     /// what is awaited in it.
     pub(crate) async fn reads(
@@ -242,7 +250,8 @@ impl Page {
 
     /// Waits until the page shows this text somewhere.
     pub async fn sees(&self, text: &str) -> WebDriverResult<()> {
-        let shown = "text => document.body.innerText.includes(text)";
+        let shown =
+            "text => document.querySelector('body:not([data-starting])')?.innerText.includes(text)";
         self.awaits(&format!("the text {text:?}"), shown, &[json!(text)]).await.map(drop)
     }
 

@@ -11,12 +11,30 @@ use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
 use crate::page::{Outcome, Page};
+use crate::site::{Held, Site};
 
 /// Twice real time: fast enough to test, slow enough that every state is drawn.
 pub const FAST: &str = "?seed=42&speed=2000";
 
 /// A search takes as long as the machine needs.
 pub const WITHIN: Duration = Duration::from_secs(120);
+
+/// How the name of the program's first file begins.
+pub const PROGRAM: &str = "page-";
+
+/// Clicks and keys on the first picture take effect in their order when the program arrives.
+pub async fn early_input(page: &Page) -> Outcome {
+    let site = Site::open_holding(PROGRAM, Held::Back).await;
+    page.load(&site.url()).await?;
+    page.click_on(&page.in_picture(".play").await?).await?;
+    assert!(page.find_all("group", "n2").await?.is_empty(), "the picture is not the page");
+    // The second key kills a node only if the first has moved the focus to its card.
+    page.press("2k").await?;
+    site.hold(Held::Not);
+    page.shows("group", "n2", "Down").await?;
+    page.find("button", "Play").await?;
+    Ok(())
+}
 
 /// From the first leader to a healed partition.
 pub async fn main_journey(page: &Page) -> Outcome {

@@ -75,6 +75,9 @@ async fn on_a_slow_link_each_part_says_that_it_is_on_its_way_and_then_opens() ->
                 site.hold(Held::Not);
                 page.find(role, name).await?;
                 page.is_gone_text(ON_ITS_WAY).await?;
+                let styles =
+                    "return [...document.styleSheets].map(it => `${it.ownerNode.id} ${it.media}`)";
+                assert_eq!(page.script(styles).await?, serde_json::json!(["kvorum-styles all"]));
             }
             assert_eq!(page.console_errors().await?, Vec::<String>::new());
             Ok(())

@@ -2,14 +2,12 @@
 
 use std::iter::repeat_with;
 
+use driver::stories::{self, PROGRAM};
 use driver::{Held, Outcome, Page, Site, Window};
 use kvorum::geometry::layout::Layout;
 use kvorum::playground::NodeId;
 use serde_json::{Value, json};
 use thirtyfour::error::WebDriverResult;
-
-/// How the name of the program's first file begins.
-const PROGRAM: &str = "page-";
 
 /// Each part of the page with its place and its text. The buttons at the bottom change with a pause.
 const PARTS: &str = "return [...document.querySelectorAll('.top, .guide, .card, .client, .committed, .caption')].map(it => {
@@ -28,8 +26,8 @@ async fn the_program_takes_over_without_a_jump_and_does_what_was_pressed() -> Ou
         window
             .visit(&site.blank(), async |page| {
                 page.load(&site.url()).await?;
-                page.click("button", "Pause").await?;
-                page.click("group", "n3").await?;
+                page.click_on(&page.in_picture(".play").await?).await?;
+                page.click_on(&page.in_picture("#card-3").await?).await?;
                 let before = parts(page).await?;
                 assert_eq!(before.len(), 11, "{before:?}");
                 site.hold(Held::Not);
@@ -41,6 +39,41 @@ async fn the_program_takes_over_without_a_jump_and_does_what_was_pressed() -> Ou
             .await?;
     }
     Ok(())
+}
+
+#[tokio::test]
+async fn early_clicks_and_keys_keep_their_order() -> Outcome {
+    Window::LAPTOP.on_site(stories::early_input).await
+}
+
+#[tokio::test]
+async fn a_line_on_the_picture_partitions_the_cluster() -> Outcome {
+    let site = Site::open_holding(PROGRAM, Held::Back).await;
+    Window::LAPTOP
+        .visit(&site.blank(), async |page| {
+            page.load(&site.url()).await?;
+            let card = page.area_of(&page.in_picture("#card-1").await?).await?;
+            page.drag([100.0, 300.0, 1_300.0].map(|x| (x, card.y + card.height + 10.0))).await?;
+            site.hold(Held::Not);
+            page.shows("list", "The cluster now", "Partition 1 | 4").await?;
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn the_picture_gives_way_to_a_failure() -> Outcome {
+    let site = Site::open_holding(PROGRAM, Held::Back).await;
+    Window::LAPTOP
+        .visit(&site.blank(), async |page| {
+            page.load(&site.url()).await?;
+            page.in_picture(".card").await?;
+            site.hold(Held::Missing);
+            page.sees("Kvorum could not be loaded.").await?;
+            page.is_gone("group", "n1").await?;
+            Ok(())
+        })
+        .await
 }
 
 #[tokio::test]

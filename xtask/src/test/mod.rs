@@ -84,7 +84,7 @@ impl<'a> Run<'a> {
             both(native, page.unwrap_or_else(|_| Err(anyhow!("A step of the page panicked."))))
         })?;
         if self.choice.contains_key(&Step::Page) {
-            picture::hang(self.toolbox.root(), &picture::draw(&self.toolbox)?)?;
+            picture::hang(&self.toolbox.root().join("dist"), &picture::draw(&self.toolbox)?)?;
         }
         self.some(&[Step::EndToEnd, Step::Engines])?;
         self.steps.finish();

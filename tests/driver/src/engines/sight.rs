@@ -41,7 +41,7 @@ const NAMES: &str = "const plain = text => (text ?? '').replace(/\\s+/g, ' ').tr
     };
     const modal = [...document.querySelectorAll('dialog:modal')].at(-1) ?? document;
     const isTold = element => element.checkVisibility({ visibilityProperty: true })
-        && !element.closest('[inert], [aria-hidden=true]')
+        && !element.closest('[inert], [aria-hidden=true], [data-starting]')
         && (modal.contains(element) || !!element.closest('[popover]:popover-open'));
     const SPOKEN = 'main, section, article, ul, dialog, img, canvas, button, a, summary, h1, h2, h3, input, select, textarea, [role], [aria-label], [aria-labelledby]';";
 
