@@ -2,8 +2,8 @@
 //
 // In a shadow root CodeMirror uses constructed style sheets, which the page's content security policy allows.
 
-import { autocompletion } from "@codemirror/autocomplete";
-import { defaultKeymap, history, historyKeymap, isolateHistory } from "@codemirror/commands";
+import { acceptCompletion, autocompletion } from "@codemirror/autocomplete";
+import { defaultKeymap, history, historyKeymap, indentLess, indentMore, isolateHistory } from "@codemirror/commands";
 import { javascriptLanguage } from "@codemirror/lang-javascript";
 import { bracketMatching, indentOnInput } from "@codemirror/language";
 import { search, searchKeymap } from "@codemirror/search";
@@ -24,6 +24,7 @@ const access = () => [EditorState.readOnly.of(PHONE.matches), EditorView.editabl
 class CodeEditor extends HTMLElement {
   static observedAttributes = ["marks"];
 
+  #isUsed = false;
   #access = new Compartment();
   #view = new EditorView({
     parent: this.attachShadow({ mode: "open", delegatesFocus: true }),
@@ -38,7 +39,13 @@ class CodeEditor extends HTMLElement {
       bracketMatching(),
       autocompletion({ override: [complete], icons: false }),
       search({ top: true }),
-      // Tab is left to the browser, so that the keyboard can leave the editor.
+      // Tab indents once the user works in the editor, and passes through it before. Escape always leaves.
+      keymap.of([{ key: "Tab", run: (view) => this.#isUsed && (acceptCompletion(view) || indentMore(view)), shift: (view) => this.#isUsed && indentLess(view) }]),
+      EditorView.domEventObservers({
+        blur: () => (this.#isUsed &&= !document.hasFocus()),
+        click: () => (this.#isUsed = true),
+        keydown: ({ key }) => (this.#isUsed ||= !["Tab", "Shift"].includes(key)),
+      }),
       keymap.of([...defaultKeymap, ...historyKeymap, ...searchKeymap]),
       marks,
       theme,

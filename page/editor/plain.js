@@ -25,6 +25,13 @@ customElements.define(
       const phone = matchMedia("(max-width: 599px)");
       phone.onchange = () => (this.#field.readOnly = phone.matches);
       phone.onchange();
+      // Tab indents once the user works in the editor, and passes through it before. Escape always leaves.
+      let isUsed = false;
+      this.#field.onblur = this.#field.onclick = ({ type }) => (isUsed = type === "click");
+      this.#field.onkeydown = (event) => {
+        isUsed ||= !["Tab", "Shift"].includes(event.key);
+        if (isUsed && event.key === "Tab" && !event.shiftKey && document.execCommand("insertText", false, "  ")) event.preventDefault();
+      };
       this.#field.onscroll = () => (this.#lines.scrollTop = this.#field.scrollTop);
       this.#field.oninput = () => {
         this.#draw();

@@ -32,12 +32,14 @@ async fn a_newcomer_deletes_the_vote_rule_sees_two_leaders_and_puts_it_back() ->
             let keys = page.driver().action_chain().key_down(Key::Control).key_down(Key::Shift);
             keys.send_keys("k").key_up(Key::Shift).key_up(Key::Control).perform().await?;
             page.has_program(&without_vote_rule()).await?;
-            page.tab_to("button", "Find a counterexample").await?;
+            page.press(Key::Escape + "").await?;
+            page.is_focused("button", "Find a counterexample").await?;
             page.press(Key::Enter + "").await?;
             page.click("button", "Find two leaders").await?;
             page.shows("list", "The cluster now", "Leaders").await?;
             page.reports("has already voted for").await?;
             page.reports("paper 5.2").await?;
+            page.reports("These facts contradict each other").await?;
             page.marks_line("wrong", "this.votedFor = from").await?;
             fits(page).await?;
             Axe::new().judge_both(page, "a counterexample of a program").await?;
@@ -92,6 +94,14 @@ async fn a_shared_program_waits_for_a_click_and_a_kept_one_does_not() -> Outcome
             page.click("button", "Run the program").await?;
             page.has_program(&text).await?;
             assert_eq!(stories::shared(page).await?.1, digest);
+
+            // Pasting another program over a draft keeps the draft.
+            let mine = format!("// Mine\n({{ text: '{}' }})", "x".repeat(100));
+            for text in [&mine, "({})"] {
+                page.paste_program(text).await?;
+            }
+            page.click("button", "Open…").await?;
+            page.shows("dialog", "Open a program", "Mine 2 lines").await?;
             Ok(())
         })
         .await
@@ -160,8 +170,8 @@ async fn a_projector_marks_the_line_that_ran_and_a_phone_only_reads() -> Outcome
             fits(page).await?;
             page.go_to_line(1).await?;
             // Elsewhere these keys leave the projector and add a node.
-            page.press("//pa").await?;
-            page.has_program(&format!("//pa{RAFT}")).await?;
+            page.press("//p" + Key::Tab + "a").await?;
+            page.has_program(&format!("  //pa{RAFT}")).await?;
             page.resize(390, 844).await?;
             let is_locked = "return !!document.querySelector('code-editor').shadowRoot.querySelector('[aria-readonly=true]')";
             page.until("a read-only editor", async || Ok((page.script(is_locked).await? == true).then_some(()))).await?;

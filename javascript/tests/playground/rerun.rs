@@ -82,3 +82,10 @@ fn a_text_that_is_no_program_changes_nothing() {
     assert!(matches!(refused, Err(Problem::Program(it)) if it.place.is_some_and(|at| at.0 == 2)));
     assert_eq!(playground.archive(), before);
 }
+
+#[test]
+fn undo_takes_back_everything_except_the_program() {
+    let mut playground = played(TICKS, 1);
+    while go(&mut playground, Input::Undo).is_ok() {}
+    assert_eq!(playground.recording().actions.len(), 1);
+}

@@ -247,7 +247,7 @@ impl Component for App {
                 let (shown, end) = (self.handles.frame.span(), self.handles.session.shown().end());
                 self.timeline.update(message, shown, end);
             }
-            Message::Appearance(message) => self.appearance.update(message),
+            Message::Appearance(message) => self.update_appearance(message),
         }
         if !is_feed {
             self.load_the_rest();

@@ -88,7 +88,7 @@ impl App {
             Shortcut::Projector => self.appearance.update(AppearanceMessage::ToggleProjector),
             Shortcut::Mode => {
                 let next = self.appearance.screen().mode.next(self.appearance.has_lesson());
-                self.appearance.update(AppearanceMessage::Mode(next));
+                self.update_appearance(AppearanceMessage::Mode(next));
             }
             Shortcut::Code => self.open_code(),
             Shortcut::Spotlight => self.appearance.update(AppearanceMessage::ToggleSpotlight),
@@ -98,6 +98,16 @@ impl App {
             }
             Shortcut::Settings => self.update_panels(PanelMessage::OpenDialog(Dialog::Settings)),
             Shortcut::Help => self.update_panels(PanelMessage::OpenDialog(Dialog::Help)),
+        }
+    }
+
+    /// Changes the page's look. The form on the stage closes if a panel has it now.
+    pub(super) fn update_appearance(&mut self, message: AppearanceMessage) {
+        self.appearance.update(message);
+        if self.appearance.screen().has_request_panel()
+            && self.middle.opened() == Some(Opened::Request)
+        {
+            self.middle.forget_opened();
         }
     }
 

@@ -54,6 +54,14 @@ impl Draft {
         }
     }
 
+    /// Takes the editor's text. A change that replaces most of the text begins another draft, so the old one is not lost.
+    pub(super) fn edit(&mut self, text: String) {
+        if replaces_most(self.text.as_bytes(), text.as_bytes()) {
+            *self = Self { versions: std::mem::take(&mut self.versions), ..Self::of(&text) };
+        }
+        self.text = text;
+    }
+
     /// Returns whether the browser keeps it.
     pub(super) fn keep(&mut self) -> bool {
         let saved = |slot: &usize| Self::read(*slot).map(|draft| draft.saved);
@@ -81,4 +89,13 @@ impl Draft {
 
 fn key(slot: usize) -> String {
     format!("kvorum-draft-{slot}")
+}
+
+fn replaces_most(old: &[u8], new: &[u8]) -> bool {
+    /// Less than this is quickly typed again.
+    const LITTLE: usize = 80;
+    let is_same = |(old, new): &(&u8, &u8)| old == new;
+    let front = old.iter().zip(new).take_while(is_same).count();
+    let back = old[front..].iter().rev().zip(new[front..].iter().rev()).take_while(is_same).count();
+    old.len() - front - back > LITTLE.max(old.len() / 2)
 }

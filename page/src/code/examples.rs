@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use kvorum::playground::tidy;
+
 pub(super) struct Example {
     pub(super) file: &'static str,
     pub(super) about: &'static str,
@@ -49,12 +51,15 @@ fn longer_lines(text: &str) -> BTreeSet<&str> {
     text.lines().map(str::trim).filter(|line| line.len() > 24).collect()
 }
 
-/// `raft.js, changed`.
+/// `raft.js, changed`, or the comment in the first line.
 pub(super) fn name(text: &str) -> String {
     match origin(text) {
         Some(example) if example.text == text => example.file.to_string(),
         Some(example) => format!("{}, changed", example.file),
-        None => "Program".to_string(),
+        None => {
+            let comment = text.trim_start().strip_prefix("//").and_then(|rest| rest.lines().next());
+            comment.and_then(|comment| tidy(comment, 28)).unwrap_or_else(|| "Program".to_string())
+        }
     }
 }
 
@@ -70,5 +75,6 @@ mod tests {
             assert_eq!(name(&changed), format!("{file}, changed"));
         }
         assert_eq!(name("({ start(node) {} })"), "Program");
+        assert_eq!(name("// Backup\n({})"), "Backup");
     }
 }

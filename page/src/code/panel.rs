@@ -6,13 +6,14 @@ use kvorum::check::WrongStep;
 use kvorum::format::sentences::sentence;
 use kvorum::playground::{Input, NodeId, Program, RunId};
 use kvorum::program::{Failure, Source, engine};
-use yew::prelude::{Callback, Component, Context, Html, Properties, html};
+use yew::prelude::{Callback, Component, Context, Html, KeyboardEvent, Properties, html};
 
 use crate::browser::later::Arrival;
+use crate::browser::page;
 use crate::code::drafts::Draft;
 use crate::code::editor::{self, Editor};
 use crate::code::examples::EXAMPLES;
-use crate::code::report::Report;
+use crate::code::report::{Report, explain};
 use crate::code::search::Search;
 use crate::code::toolbar::Toolbar;
 use crate::search::worker_pool::WorkerPool;
@@ -52,6 +53,8 @@ pub enum Message {
     Open(String),
     Nodes(Vec<NodeId>),
     GoTo(u32),
+    /// Finds the facts that contradict each other where a property has broken.
+    Explain,
 }
 
 #[derive(Default)]
@@ -59,6 +62,8 @@ pub struct Code {
     editor: Editor,
     script: Arrival,
     draft: Draft,
+    /// A draft that could not run when another branch or run was shown, and the program that ran instead.
+    unfinished: Option<(Source, Draft)>,
     /// Whether the editor shows the draft.
     is_in_editor: bool,
     /// Whether the browser has refused to keep the draft.
@@ -109,7 +114,7 @@ impl Component for Code {
             Message::Loaded(false) => self.script = Arrival::Failed,
             Message::Typed => {
                 let Some(text) = self.editor.text() else { return false };
-                self.draft.text = text;
+                self.draft.edit(text);
                 self.is_unsaved = !self.draft.keep();
                 let link = ctx.link().clone();
                 self.typing =
@@ -125,6 +130,7 @@ impl Component for Code {
                 self.nodes = nodes;
                 self.run(session, false);
             }
+            Message::Explain => explain(session),
             Message::GoTo(line) => drop(self.editor.reveal(line, true)),
         }
         self.look(ctx);
@@ -180,7 +186,7 @@ impl Code {
         html! {
             <>
                 <Toolbar session={session.clone()} program={program.clone()} {size} on_open={link.callback(Message::Open)} on_nodes={link.callback(Message::Nodes)} />
-                <code-editor ref={self.editor.0.clone()} marks={self.marks.clone()} onchange={link.callback(|_| Message::Typed)} />
+                <code-editor ref={self.editor.0.clone()} marks={self.marks.clone()} onchange={link.callback(|_| Message::Typed)} onkeydown={leave_by_escape} />
                 <p class="problem" role="alert">{ self.is_unsaved.then_some("This browser can't keep what you type. Save the program as a file.") }</p>
                 <Search pool={pool.clone()} {program} is_valid={self.mistake.is_none()} />
                 { report.view() }
@@ -232,6 +238,9 @@ impl Code {
         let now = (session.look().run_id(), session.look().program());
         let before = self.seen.replace(now.clone());
         if before != self.seen {
+            if let (Some((_, Some(left))), Some(_)) = (&before, &self.mistake) {
+                self.unfinished = Some((left.source.clone(), self.draft.clone()));
+            }
             self.follow_run(session, now.1, before.is_none());
         }
         if let Some(text) = session.take_dropped_program() {
@@ -241,6 +250,9 @@ impl Code {
         let judged = (playground.run_id(), playground.branch());
         if std::mem::replace(&mut self.judged, judged) != judged || self.wrong.is_none() {
             self.wrong = playground.wrong_step();
+            if self.wrong.is_some() {
+                ctx.link().send_message(Message::Explain);
+            }
         }
         // While the user types, the editor moves the old marks with their lines.
         if self.typing.is_none() {
@@ -260,7 +272,8 @@ impl Code {
         // After a reload, what was typed can be ahead of the kept run.
         let is_own = is_first && !session.shows_shared_program();
         let ahead = Draft::all().into_iter().find(|draft| is_own && draft.is_ahead_of(&source));
-        self.show(ahead.unwrap_or_else(|| Draft::of(source.text())));
+        let unfinished = self.unfinished.take_if(|(ran, _)| *ran == source).map(|(_, draft)| draft);
+        self.show(ahead.or(unfinished).unwrap_or_else(|| Draft::of(source.text())));
         self.draft.runs_as(&source);
         if !self.runs() {
             self.run(session, false);
@@ -277,14 +290,23 @@ impl Code {
             _ => None,
         };
         (self.marks, self.line) = match wrong {
-            Some((line, words)) => {
-                (format!("wrong {line} {}", words.replace('\n', " ")), Some(line))
-            }
+            Some((line, words)) => (
+                format!("wrong {line} {}", words.replace('\n', " ").replace('`', "\"")),
+                Some(line),
+            ),
             None if self.runs() => {
                 let marks = ran.iter().map(|line| format!("ran {line}\n")).collect();
                 (marks, ran.last().copied().filter(|_| follows))
             }
             None => (String::new(), None),
         };
+    }
+}
+
+/// Tab indents, so Escape leaves the editor.
+fn leave_by_escape(event: KeyboardEvent) {
+    if event.key() == "Escape" && !event.default_prevented() {
+        event.prevent_default();
+        page::focus(".workbench-search > :enabled");
     }
 }

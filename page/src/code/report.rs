@@ -4,7 +4,7 @@ use kvorum::check::WrongStep;
 use kvorum::counts::counted;
 use kvorum::format::clock::clock_text;
 use kvorum::format::sentences::sentence;
-use kvorum::playground::{Action, Change, Input, NodeId, Time, Timed};
+use kvorum::playground::{Action, Change, Input, NodeId, Playground, Question, Time, Timed};
 use kvorum::program::Failure;
 use yew::prelude::{Callback, Html, MouseEvent, html};
 
@@ -35,7 +35,7 @@ impl Report<'_> {
         let playground = self.session.look();
         let (has_program, is_busy) =
             (playground.program().is_some(), playground.progress().is_some());
-        let broken = playground.verdicts().into_iter().filter_map(|verdict| verdict.broken).max();
+        let broken = last_broken(&playground);
         let (is_fault, title, body) = match (self.mistake, broken) {
             (Some(mistake), _) => {
                 (true, "This program can't run".into(), self.mistake(mistake, has_program))
@@ -51,16 +51,18 @@ impl Report<'_> {
             _ if !self.is_running => {
                 (false, "The nodes run an earlier version".into(), self.offer("Run this version"))
             }
-            (None, Some((_, how))) => {
+            (None, Some(((_, how), _))) => {
                 (true, how, self.wrong.map(|step| self.wrong_step(step)).unwrap_or_default())
             }
             (None, None) if let Some(step) = self.wrong => {
                 (true, "A property breaks later in this run".into(), self.wrong_step(step))
             }
             (None, None) => match playground.change() {
-                Some(change) if !change.restored.is_empty() => {
-                    (false, "The same run now keeps every property".into(), Html::default())
-                }
+                Some(change) if !change.restored.is_empty() => (
+                    false,
+                    "The same run now keeps every property".into(),
+                    html! { <p>{ "Other storms may still break the program: search again." }</p> },
+                ),
                 _ => (false, "No property is broken so far".into(), self.hint()),
             },
         };
@@ -74,6 +76,7 @@ impl Report<'_> {
                     <div>{ playground.change().map(|change| self.change(change)) }</div>
                     <div>{ self.story() }</div>
                 }
+                { reference() }
             </div>
         }
     }
@@ -84,10 +87,10 @@ impl Report<'_> {
         html! {
             <>
                 <p hidden={playground.change().is_some()}>
-                    { "Change a line, and the run plays again up to this instant. Then let the search look for faults that break your version." }
+                    { "Change a line, and the run plays again up to this instant. Then let the search look for faults that break your version. Escape leaves the editor." }
                 </p>
                 if let Some((node, lines)) = ran {
-                    <p>{ format!("Last to act: {node}, in ") }{ for lines.iter().take(DIFFERENCES).map(|line| html! { <>{ self.line(*line) }{ " " }</> }) }</p>
+                    <p>{ format!("Last to act: {node}, in ") }{ for lines.iter().take(DIFFERENCES).enumerate().map(|(place, line)| html! { <>{ if place > 0 { ", " } else { "" } }{ self.line(*line) }</> }) }</p>
                 }
             </>
         }
@@ -101,7 +104,7 @@ impl Report<'_> {
         html! {
             <>
                 <p role="status">{ mistake.place.map(|(line, _)| self.line(line)) }{ " " }{ text_with_marks(&sentence(&mistake.why), &[]) }</p>
-                <p class="quiet" hidden={!has_program}>{ "The nodes keep the last version that could run." }</p>
+                <p class="quiet" hidden={!has_program}>{ "The nodes, and links that you share, keep the last version that could run." }</p>
             </>
         }
     }
@@ -118,9 +121,24 @@ impl Report<'_> {
                 <>{ for step.lines.iter().enumerate().map(line) }</>
                 <p hidden={step.handled.is_empty()}>{ format!("{} handled ", step.node) }{ text_with_marks(&step.handled, &[]) }</p>
                 <p hidden={knew.is_empty()}>{ format!("{} knew ", step.node) }<code>{ knew.join(", ") }</code></p>
+                <div>{ self.contradiction() }</div>
                 <div class="row">
                     <button type="button" class="button" onclick={self.on_key.reform(|_| Shortcut::Verdicts)} title="Opens the verdicts in the mode Study">{ "Show all causes" }</button>
                 </div>
+            </>
+        }
+    }
+
+    /// The facts that can't both be right, once [`explain`] has found them.
+    fn contradiction(&self) -> Html {
+        let found =
+            self.session.look().contradictions().into_iter().max_by_key(|it| it.broken_by.at);
+        let facts =
+            found.map(|found| found.facts).filter(|facts| facts.len() > 1).unwrap_or_default();
+        html! {
+            <>
+                <p hidden={facts.is_empty()}><b>{ "These facts contradict each other" }</b></p>
+                { for facts.iter().map(|fact| html! { <p>{ self.time(fact.made_by.at) }{ " " }{ text_with_marks(&fact.title, &[]) }</p> }) }
             </>
         }
     }
@@ -197,5 +215,35 @@ impl Report<'_> {
     fn time(&self, at: Time) -> Html {
         let session = self.session.clone();
         html! { <button type="button" class="place" title="Go to this instant" onclick={move |_| go_to(&session, Input::Seek(at))}>{ clock_text(at) }</button> }
+    }
+}
+
+/// When the last property broke, how, and its name.
+fn last_broken(playground: &Playground) -> Option<((Time, String), &'static str)> {
+    playground.verdicts().into_iter().filter_map(|it| Some((it.broken?, it.property))).max()
+}
+
+/// Begins to look for the facts that contradict each other, unless that would interrupt something.
+pub(super) fn explain(session: &Session) {
+    let is_idle = !session.look().is_playing() && session.look().progress().is_none();
+    let broken = last_broken(&session.look());
+    if let Some((_, property)) = broken.filter(|_| is_idle) {
+        // The report does without them.
+        let _ = session.apply_quietly(Input::Why(Question::Broken(property)));
+    }
+}
+
+/// The interface of a program in short.
+fn reference() -> Html {
+    const LINES: [&str; 6] = [
+        "Kvorum calls `start(node)`, `timer(node, name)`, `receive(node, from, msg)` and `request(node, id, op)`.",
+        "`this` is the memory. `node.save(data)` writes to disk, and `start` reads `node.saved`.",
+        "`node.send(to, msg)`, `node.setTimer(name, ms)`, `node.stopTimer(name)`, `node.log(…)`",
+        "`node.id`, `node.peers`, `node.now`, `node.random()`",
+        "`op` is `{ type, key, value, from }`. Answer with `node.reply(id, before)`, the key's value before it, or with `node.redirect(id, to)`.",
+        "Click “You” on the stage to send a request. The file `docs/programs.md` has all rules.",
+    ];
+    html! {
+        <details><summary>{ "What a program can do" }</summary>{ for LINES.map(|line| html! { <p>{ text_with_marks(line, &[]) }</p> }) }</details>
     }
 }

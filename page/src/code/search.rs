@@ -8,6 +8,7 @@ use web_sys::HtmlSelectElement;
 use yew::prelude::{Callback, Event, Html, Properties, component, html};
 use yew::{TargetCast, use_state};
 
+use crate::browser::page;
 use crate::search::worker_pool::{WorkerPool, use_status};
 
 /// The number of storms of one search.
@@ -40,6 +41,8 @@ pub(super) fn Search(props: &Props) -> Html {
             if pool.status().is_busy() {
                 return pool.stop();
             }
+            // The button for two leaders disappears now.
+            page::focus(".workbench-search > button");
             searched.set(Some(program.source.digest()));
             pool.begin_for_program(&program, wanted, STORMS);
         })

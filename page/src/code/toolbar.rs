@@ -1,5 +1,6 @@
 //! The row above the editor: which program it has, which nodes run it, and its file.
 
+use kvorum::counts::counted;
 use kvorum::playground::{NodeId, Program};
 use wasm_bindgen::JsValue;
 use web_sys::HtmlSelectElement;
@@ -99,7 +100,8 @@ fn Open(props: &OpenProps) -> Html {
     let draft = |draft: &Draft| {
         let saved = js_sys::Date::new(&(draft.saved as f64).into());
         let saved = saved.to_locale_string("default", &JsValue::UNDEFINED);
-        row(examples::name(&draft.text), saved.into(), &draft.text)
+        let lines = counted(draft.text.lines().count() as u64, "line", "lines");
+        row(examples::name(&draft.text), format!("{lines}, {saved}"), &draft.text)
     };
     html! {
         <dialog class="dialog programs" ref={dialog} aria-labelledby="programs-title" onclose={props.on_close.reform(|_| ())}>

@@ -146,8 +146,11 @@ impl Playground {
     /// [`Problem::NothingToUndo`], or a limit.
     #[inline(never)]
     pub(in crate::playground) fn undo(&mut self) -> Result<(), Problem> {
-        let act =
-            self.history().last_act(&self.shown.run.playback).ok_or(Problem::NothingToUndo)?;
+        // The program that a branch begins with is a part of its cluster.
+        let last = self.history().last_act(&self.shown.run.playback);
+        let act = last
+            .filter(|act| *act > 0 || self.program().is_none())
+            .ok_or(Problem::NothingToUndo)?;
         self.shown.run.check_room_for_branch(act)?;
         let to = Destination::Act(act);
         self.set_out(self.shown.run.current, to, Arrival::Fork)
