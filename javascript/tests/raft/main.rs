@@ -158,3 +158,10 @@ fn with_its_gaps_filled_it_is_raft() {
     assert_eq!(rest, "");
     assert_eq!(RAFT.lines().chain(GAPS.lines()).find(|line| line.len() > 90), None);
 }
+
+#[test]
+fn a_single_node_may_lose_what_it_has_not_answered() {
+    let script = "wait 1s\ndisk n1 fsync 300ms\nclients 2 keys 2 writes 50% every 200ms
+        wait 1s\nkill n1\nrestart n1\nwait 2s\nexpect holds";
+    play(&format!("cluster 1 seed 1\nprogram {}\n{script}", Word(RAFT))).unwrap();
+}

@@ -404,7 +404,8 @@ fn observation_of_program<'a>(
         base: None,
         compacted_on_disk: None,
         log: shown.comparable_log(),
-        commit_index: shown.commit_index,
+        // A node that is alone commits in the step in which it saves. Only its answer waits for the disk, so that is judged.
+        commit_index: shown.commit_index.filter(|_| cluster.servers().len() > 1),
         last_applied: None,
         store_digest: Digest::default(),
     })
