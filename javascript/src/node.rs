@@ -1,5 +1,6 @@
 //! What a program is given as `node`: the functions behind it, which note what a program asks for.
 
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -44,6 +45,8 @@ pub(crate) struct Now {
     pub(crate) effects: Vec<Effect>,
     /// The elements and letters that functions of JavaScript have gone through.
     pub(crate) work: usize,
+    /// The addresses of the maps in which an entry may have been replaced or deleted.
+    pub(crate) rewritten: BTreeSet<usize>,
 }
 
 impl Now {
@@ -52,7 +55,18 @@ impl Now {
         let rng = Rng::new(*seed, 0);
         let (effects, work) = (Vec::new(), 0);
         let peers = peers.clone();
-        Self { id: *id, peers, time: *now, rng, peer_names: None, end, saved: None, effects, work }
+        Self {
+            id: *id,
+            peers,
+            time: *now,
+            rng,
+            peer_names: None,
+            end,
+            saved: None,
+            effects,
+            work,
+            rewritten: BTreeSet::new(),
+        }
     }
 }
 

@@ -16,9 +16,10 @@ use boa_engine::builtins::map::ordered_map::OrderedMap;
 use boa_engine::{Context as Engine, JsObject, JsResult, JsValue, js_string};
 use simulation::program::Plain;
 
-use super::read::Reader;
+use super::read::{Reader, address};
 use super::write::write_fields;
 use super::{Kinds, Largest, Refused};
+use crate::node::Now;
 use crate::realm::freeze;
 
 /// A memory as an object.
@@ -77,7 +78,10 @@ pub(super) struct Lists {
 /// A long map when it was last read.
 #[derive(Default)]
 struct Map {
+    object: Option<JsObject>,
     entries: Vec<(JsValue, JsValue)>,
+    /// Whether a key or a value is an object, which can change inside.
+    has_objects: bool,
     /// What each entry counts for.
     sizes: Vec<usize>,
     plain: Arc<[(Plain, Plain)]>,
@@ -85,7 +89,12 @@ struct Map {
 
 impl Map {
     /// How many entries begin it as they did, and have nothing in them that could have changed.
-    fn same(&self, map: &OrderedMap<JsValue>) -> usize {
+    fn same(&self, object: &JsObject, map: &OrderedMap<JsValue>, engine: &Engine) -> usize {
+        let has_only_grown =
+            engine.get_data::<Now>().is_some_and(|now| !now.rewritten.contains(&address(object)));
+        if has_only_grown && !self.has_objects && self.object.as_ref() == Some(object) {
+            return self.entries.len();
+        }
         let is_same =
             |old: &JsValue, new: &JsValue| !old.is_object() && JsValue::same_value(old, new);
         let both = self.entries.iter().zip(map.iter());
@@ -97,7 +106,7 @@ impl Map {
 /// A long list when it was last read.
 #[derive(Default)]
 struct List {
-    elements: Vec<JsValue>,
+    elements: Vec<Element>,
     /// What each element counts for.
     sizes: Vec<usize>,
     plain: Arc<[Plain]>,
@@ -105,11 +114,30 @@ struct List {
     depth: usize,
 }
 
+/// An element of a long list. Each step compares all of them, and the engine's own comparison is slow for objects.
+enum Element {
+    Object(JsObject),
+    Other(JsValue),
+}
+
+impl Element {
+    fn of(value: &JsValue) -> Self {
+        value.as_object().map_or_else(|| Self::Other(value.clone()), Self::Object)
+    }
+
+    fn is(&self, value: &JsValue) -> bool {
+        match self {
+            Self::Object(own) => value.as_object().as_ref() == Some(own),
+            Self::Other(own) => JsValue::same_value(own, value),
+        }
+    }
+}
+
 impl List {
     /// Where a slice of it with these items could begin: mostly at its start, or near its end.
     fn start_of(&self, items: &[JsValue]) -> Option<usize> {
         let first = items.first()?;
-        let is_first = |element| JsValue::same_value(element, first);
+        let is_first = |element: &Element| element.is(first);
         if is_first(self.elements.first()?) {
             Some(0)
         } else {
@@ -119,8 +147,7 @@ impl List {
 
     /// How many of these it has from a place on.
     fn same(&self, from: usize, items: &[JsValue]) -> usize {
-        let is_same = |(old, new): (&JsValue, &JsValue)| JsValue::same_value(old, new);
-        self.elements[from..].iter().zip(items).take_while(|pair| is_same(*pair)).count()
+        self.elements[from..].iter().zip(items).take_while(|(old, new)| old.is(new)).count()
     }
 }
 
@@ -184,10 +211,10 @@ impl Reader<'_> {
                 let before = self.size;
                 read.push(self.item(at, item, plain.get(at))?);
                 sizes.push(self.size - before);
-                elements.push(item.clone());
+                elements.push(Element::of(item));
             }
             // It was read, so it has an end and is no error.
-            let _ = freeze(elements[same..].iter().cloned(), self.engine);
+            let _ = freeze(items[same..].iter().cloned(), self.engine);
             plain = read.into();
         }
         self.count(sizes[..same].iter().sum())?;
@@ -199,10 +226,14 @@ impl Reader<'_> {
     }
 
     /// Reads a long map: only what comes after the entries that are the same as the last time.
-    pub(super) fn long_map(&mut self, map: &OrderedMap<JsValue>) -> Result<Plain, Refused> {
+    pub(super) fn long_map(
+        &mut self,
+        object: &JsObject,
+        map: &OrderedMap<JsValue>,
+    ) -> Result<Plain, Refused> {
         let last = self.lists.as_mut().and_then(|lists| lists.last_maps.pop()).unwrap_or_default();
-        let same = last.same(map);
-        let Map { mut entries, mut sizes, mut plain } = last;
+        let same = last.same(object, map, self.engine);
+        let Map { mut entries, mut sizes, mut plain, mut has_objects, .. } = last;
         self.count(sizes[..same].iter().sum())?;
         if same < entries.len() || same < map.len() {
             let mut read = Vec::with_capacity(map.len());
@@ -213,12 +244,14 @@ impl Reader<'_> {
                 let before = self.size;
                 read.push(self.entry(key, value, plain.get(at))?);
                 sizes.push(self.size - before);
+                has_objects |= key.is_object() || value.is_object();
                 entries.push((key.clone(), value.clone()));
             }
             plain = read.into();
         }
         if let Some(lists) = &mut self.lists {
-            lists.read_maps.push(Map { entries, sizes, plain: Arc::clone(&plain) });
+            let (object, plain) = (Some(object.clone()), Arc::clone(&plain));
+            lists.read_maps.push(Map { object, entries, has_objects, sizes, plain });
         }
         Ok(Plain::Map(plain))
     }

@@ -12,6 +12,7 @@ use boa_engine::{Context as Engine, JsObject, JsString, JsValue};
 use simulation::program::Plain;
 
 pub(crate) use self::kept::Kept;
+pub(crate) use self::read::address;
 pub(crate) use self::refused::Refused;
 pub(crate) use self::write::write;
 

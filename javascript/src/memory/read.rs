@@ -108,7 +108,7 @@ impl<'a> Reader<'a> {
         if is(&self.kinds.map)
             && let Some(map) = object.downcast_ref::<OrderedMap<JsValue>>()
         {
-            return self.map(&map, before);
+            return self.map(object, &map, before);
         }
         if is(&self.kinds.set)
             && let Some(set) = object.downcast_ref::<OrderedSet>()
@@ -251,9 +251,14 @@ impl<'a> Reader<'a> {
         self.value(item, old).map_err(|refused| refused.within(format!("[{place}]")))
     }
 
-    fn map(&mut self, map: &OrderedMap<JsValue>, before: Option<&Plain>) -> Read {
+    fn map(
+        &mut self,
+        object: &JsObject,
+        map: &OrderedMap<JsValue>,
+        before: Option<&Plain>,
+    ) -> Read {
         if self.lists.is_some() && Lists::is_long(map.len()) {
-            return self.long_map(map);
+            return self.long_map(object, map);
         }
         let old = match before {
             Some(Plain::Map(entries)) => &**entries,
@@ -319,7 +324,7 @@ fn length(list: &PropertyMap) -> usize {
 }
 
 /// Where an object is. Two have the same address only if they are the same.
-fn address(object: &JsObject) -> usize {
+pub(crate) fn address(object: &JsObject) -> usize {
     let place: *const _ = object.as_ref();
     place.cast::<()>() as usize
 }

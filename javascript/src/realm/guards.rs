@@ -2,6 +2,7 @@
 //!
 //! The engine counts what a program does, and not what such a function does for it. So each one first says how much that is.
 
+use boa_engine::builtins::map::ordered_map::OrderedMap;
 use boa_engine::object::{FunctionObjectBuilder, IndexPropertyValues};
 use boa_engine::property::{PropertyDescriptor, PropertyKey};
 use boa_engine::{
@@ -11,7 +12,7 @@ use boa_engine::{
 
 use super::replace;
 use crate::failure::Limit;
-use crate::memory::Largest;
+use crate::memory::{Largest, address};
 use crate::node::Now;
 use crate::reading::JOINED;
 
@@ -66,7 +67,7 @@ pub(super) fn put(engine: &mut Engine) -> JsResult<()> {
             _ => guard(&texts, key, Guard::Work(all), engine)?,
         }
     }
-    for name in ["set", "delete", "clear"] {
+    for name in ["set", "delete", "clear", "getOrInsert", "getOrInsertComputed"] {
         guard(&maps, js_string!(name).into(), Guard::Change, engine)?;
     }
     for name in ["add", "delete", "clear"] {
@@ -117,7 +118,7 @@ fn guard(object: &JsObject, key: PropertyKey, guard: Guard, engine: &mut Engine)
         move |this: &JsValue, given: &[JsValue], original: &JsObject, engine: &mut Engine| {
             match guard {
                 Guard::Work(work) => spend(work(this, given), engine)?,
-                Guard::Change => unfrozen(this, engine)?,
+                Guard::Change => return change(original, this, given, engine),
             }
             original.call(this, given, engine)
         };
@@ -130,13 +131,26 @@ fn guard(object: &JsObject, key: PropertyKey, guard: Guard, engine: &mut Engine)
     replace(object, key, function.into(), engine)
 }
 
-fn unfrozen(this: &JsValue, engine: &mut Engine) -> JsResult<()> {
-    match this.as_object() {
-        Some(object) if !object.is_extensible(engine)? => {
-            Err(JsNativeError::typ().with_message("a constant can't be changed").into())
-        }
-        _ => Ok(()),
+/// Changes a map or a set, and notes a map that has not simply grown.
+fn change(
+    original: &JsObject,
+    this: &JsValue,
+    given: &[JsValue],
+    engine: &mut Engine,
+) -> JsResult<JsValue> {
+    let Some(object) = this.as_object() else { return original.call(this, given, engine) };
+    if !object.is_extensible(engine)? {
+        return Err(JsNativeError::typ().with_message("a constant can't be changed").into());
     }
+    let size = || object.downcast_ref::<OrderedMap<JsValue>>().map(|map| map.len());
+    let before = size();
+    let result = original.call(this, given, engine);
+    if size() <= before
+        && let Some(now) = engine.host_defined_mut().get_mut::<Now>()
+    {
+        now.rewritten.insert(address(&object));
+    }
+    result
 }
 
 /// Notes the work of a function, and refuses what is too much.

@@ -116,7 +116,13 @@ fn a_thread_that_has_run_nothing_gives_the_same() {
 #[test]
 fn no_program_can_tell_what_was_kept() {
     const FILL: &str = "this.log = Array.from({ length: 40 }).map((_, at) => ({ at }));";
+    const MAP: &str = "this.m = new Map(Array(40).fill(0).map((_, at) => [at, at]));";
     let steps = [
+        (MAP, "this.m.set(this.m.size, 1)"),
+        (MAP, "this.m.set(3, this.m.get(3) + 1)"),
+        (MAP, "this.m.delete(3); this.m.set(3, 3)"),
+        (MAP, "this.m = new Map([...this.m].reverse())"),
+        (MAP, "if (this.m.has('o')) this.m.get('o').n++; else this.m.set('o', { n: 0 })"),
         ("this.a = { n: 1 }; this.b = this.a", "this.a.n++"),
         ("this.log = []; const e = { n: 1 }; this.log.push(e); this.last = e", "this.last.n++"),
         (FILL, "this.log[3].at = 100"),
