@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use kvorum::counts::{counted, grouped};
 use kvorum::course::{ANSWER_MARK, Answer};
-use kvorum::playground::view::{Modified, NodeView, Status, Verdict};
+use kvorum::playground::view::{Modified, NodeView, Part, Status, Verdict};
 use kvorum::playground::{Archive, BadLink, Bookmark, Input, MARK, Playground, RealTime};
 use kvorum::script::{Failure, Runner};
 use serde_json::{Value, json};
@@ -151,7 +151,15 @@ fn words(playground: &Playground) -> String {
         let (id, term, log, commit) = (node.id, node.term, node.log_len, node.commit_index);
         let store = if store.is_empty() { "empty".to_string() } else { store.join(", ") };
         let log = counted(log, "entry", "entries");
-        text += &format!("{id}: {state}, term {term}, {log}, {commit} committed; {store}\n");
+        let parts = [
+            (Part::Term, format!(", term {term}")),
+            (Part::Log, format!(", {log}")),
+            (Part::Commit, format!(", {commit} committed")),
+            (Part::Store, format!("; {store}")),
+        ];
+        let parts: String =
+            parts.into_iter().filter_map(|(part, words)| node.has(part).then_some(words)).collect();
+        text += &format!("{id}: {state}{parts}\n");
     }
     for Verdict { property, broken, .. } in playground.verdicts() {
         text += &match broken {

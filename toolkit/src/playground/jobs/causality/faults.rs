@@ -18,7 +18,9 @@ impl CausalReplay {
     }
 
     pub(super) fn take_fault_in(&mut self, event: &Event, fault: Fault) -> Why {
-        let why = self.tell_of(event, What::Fault(fault.clone()), self.causes_of_fault(&fault));
+        let detail = if self.run.cluster().has_programs() { Detail::General } else { Detail::Told };
+        let (detail, causes) = (detail(What::Fault(fault.clone())), self.causes_of_fault(&fault));
+        let why = self.tell(detail, causes, matches!(event.trigger, Trigger::Chance));
         match &fault {
             Fault::DiskSet(node, _) => {
                 self.disks.insert(*node, Rc::clone(&why));

@@ -101,6 +101,8 @@ pub(crate) enum Detail {
     Founded(u32),
     /// A fact of the cluster.
     Told(What),
+    /// A fault in a cluster with programs.
+    General(What),
     /// An action of which the cluster reports no fact.
     Did(Action),
     TookTerm {
@@ -179,8 +181,8 @@ impl Detail {
             Self::Told(What::Server(..) | What::Answered { .. } | What::SwitchedOff(_)) => {
                 CauseKind::Server
             }
-            Self::Told(_) if by_chance => CauseKind::Chance,
-            Self::Told(_) | Self::Did(_) => CauseKind::Action,
+            Self::Told(_) | Self::General(_) if by_chance => CauseKind::Chance,
+            Self::Told(_) | Self::General(_) | Self::Did(_) => CauseKind::Action,
             Self::Broken(_) => CauseKind::Broken,
             Self::TookTerm { .. }
             | Self::Acknowledged { .. }
@@ -195,7 +197,7 @@ impl Detail {
     /// The server that it happened on.
     pub(crate) fn node(&self) -> Option<NodeId> {
         match self {
-            Self::Told(what) => what.node(),
+            Self::Told(what) | Self::General(what) => what.node(),
             Self::TookTerm { node, .. }
             | Self::Step { node, .. }
             | Self::Kept { node, .. }
@@ -220,6 +222,9 @@ impl fmt::Display for Detail {
                 write!(f, "The cluster begins with {nodes}, all followers in term 0.")
             }
             Self::Told(what) => what.fmt(f),
+            Self::General(what) => {
+                f.write_str(&what.in_general_words().unwrap_or_else(|| what.to_string()))
+            }
             Self::Did(action) => write!(f, "The action `{}` takes effect.", action.label()),
             Self::Step { words, .. } => f.write_str(words),
             Self::TookTerm { node, term, from } => {

@@ -182,7 +182,10 @@ impl CausalReplay {
                     };
                     let read =
                         operation.key().and_then(|key| notes.keys.get(key)).map(|key| &key.why);
-                    let causes = [why].into_iter().chain(asked).chain(read).cloned().collect();
+                    // A key can be missing because a restart has lost it.
+                    let lost = notes.began.last().filter(|start| start.position.instant.events > 0);
+                    let causes =
+                        [why].into_iter().chain(asked).chain(read.or(lost)).cloned().collect();
                     notes.program.replies.insert(RequestId(*id), causes);
                     if notes.program.replies.len() > HELD {
                         notes.program.replies.pop_first();
