@@ -155,7 +155,7 @@ impl App {
             }
         }
         html! {
-            <Request session={self.handles.session.clone()} nodes={self.snapshot.node_ids()} {request_traces} {is_open} />
+            <Request session={self.handles.session.clone()} nodes={self.snapshot.node_ids()} {request_traces} {is_open} has_programs={self.snapshot.view.summary.has_programs} />
         }
     }
 

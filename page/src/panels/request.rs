@@ -23,6 +23,9 @@ pub struct Props {
     pub nodes: Vec<NodeId>,
     pub request_traces: Vec<RequestTraceView>,
     pub is_open: bool,
+    /// Whether nodes run a program.
+    #[prop_or_default]
+    pub has_programs: bool,
 }
 
 /// The contents of the form.
@@ -111,7 +114,7 @@ pub fn Request(props: &Props) -> Html {
                 <div class="request-choices">
                     { client_choice(&draft) }
                     { node_choice(props, &draft) }
-                    { read_choice(&draft, props.session.observed().is_some()) }
+                    { read_choice(props, &draft) }
                 </div>
                 <div class="row request-verbs">
                     <Permit action={any(Verb::Set)}><button type="submit" class="button primary">{ "Set" }</button></Permit>
@@ -215,7 +218,7 @@ fn node_choice(props: &Props, draft: &UseStateHandle<Draft>) -> Html {
     html! {
         <div class="field" data-field="node">
             <label for="node">{ "Node" }</label>
-            <select id="node" {onchange} title="The node to ask first: if it can't answer, the leader does">
+            <select id="node" {onchange} title="The node to ask first: if it can't answer, it redirects">
                 <option key="any" value="" selected={draft.via.is_none()}>{ "any node" }</option>
                 { for props.nodes.iter().map(option) }
             </select>
@@ -223,7 +226,12 @@ fn node_choice(props: &Props, draft: &UseStateHandle<Draft>) -> Html {
     }
 }
 
-fn read_choice(draft: &UseStateHandle<Draft>, is_observed: bool) -> Html {
+fn read_choice(props: &Props, draft: &UseStateHandle<Draft>) -> Html {
+    let is_observed = props.session.observed().is_some();
+    let title = match props.has_programs {
+        true => "Only Kvorum's own Raft has several kinds of reads",
+        false => "How up to date the answer to Get must be",
+    };
     let onchange = {
         let draft = draft.clone();
         Callback::from(move |event: yew::Event| {
@@ -240,12 +248,12 @@ fn read_choice(draft: &UseStateHandle<Draft>, is_observed: bool) -> Html {
         !is_observed || matches!(mode, Consistency::Linearizable | Consistency::Stale)
     };
     let option = |mode: Consistency| {
-        html! { <option key={mode.name()} value={mode.name()} selected={mode == chosen}>{ mode.name() }</option> }
+        html! { <option key={mode.name()} value={mode.name()} selected={mode == chosen} disabled={props.has_programs && mode != Consistency::Linearizable}>{ mode.name() }</option> }
     };
     html! {
         <div class="field" data-field="read">
             <label for="read">{ "Reads" }</label>
-            <select id="read" {onchange} title="How up to date the answer to Get must be">
+            <select id="read" {onchange} {title}>
                 { for Consistency::ALL.into_iter().filter(is_known).map(option) }
             </select>
         </div>
