@@ -11,7 +11,7 @@ use anyhow::{Context, Result, ensure};
 use super::fingerprint;
 
 /// The styles of what comes with the rest of the program, by the names of their files.
-const LATER: [&str; 20] = [
+const LATER: [&str; 21] = [
     "branches",
     "charts",
     "choices",
@@ -27,6 +27,7 @@ const LATER: [&str; 20] = [
     "laboratory",
     "lessons",
     "observed",
+    "programs",
     "request",
     "split-view",
     "tabs",

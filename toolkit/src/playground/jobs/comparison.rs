@@ -7,7 +7,7 @@
 
 use crate::cluster::{Cluster, Server};
 use crate::playground::history::branch::{BranchHistory, Destination};
-use crate::playground::history::playback::{Playback, WORK_OF_PROGRAMS};
+use crate::playground::history::playback::Playback;
 use crate::playground::history::run::ShownRun;
 use crate::playground::jobs::STEPS;
 use crate::playground::projection::difference::of_clusters;
@@ -119,7 +119,9 @@ impl Comparison {
                     return false;
                 };
                 let mut work = 0;
-                while work < STEPS / 2 {
+                // Only the steps of programs are this much work.
+                let most = ours.work() + theirs.work() + 2 * u64::from(STEPS);
+                while work < STEPS / 2 && ours.work() + theirs.work() < most {
                     work += 1 + to_look_at(ours) + to_look_at(theirs);
                     *left = left.saturating_sub(1);
                     let met =
@@ -204,11 +206,10 @@ fn meet(
     Some(parting(mine, others))
 }
 
-/// The work of comparing the messages in flight, and of a step of a program, in events.
+/// The work of comparing the messages in flight, in events.
 fn to_look_at(playback: &Playback) -> u32 {
     let flights = playback.run.cluster().network().flights().count();
-    let step = if playback.run.cluster().has_programs() { WORK_OF_PROGRAMS } else { 0 };
-    u32::try_from((flights / MESSAGES_PER_EVENT) as u64 + step).unwrap_or(u32::MAX)
+    u32::try_from(flights / MESSAGES_PER_EVENT).unwrap_or(u32::MAX)
 }
 
 /// Lets time pass without events, up to the next event at most: the actions of one branch can cause

@@ -66,6 +66,7 @@ pub(crate) fn verdicts(run: &Run) -> Vec<Verdict> {
             means: "While a majority is connected, clients get answers within a bounded time.",
             ..verdict(property)
         },
+        Property::Program => Verdict { section: "", ..verdict(property) },
         _ => verdict(property),
     };
     Property::ALL.iter().chain(&[Property::Program]).filter(is_listed).map(general).collect()

@@ -18,6 +18,7 @@ use crate::playground::jobs::causality::broken::Broken;
 use crate::playground::jobs::causality::happening::{Detail, Happening, Why, number};
 use crate::playground::jobs::causality::messages::SentMessage;
 use crate::playground::jobs::causality::notes::Notes;
+use crate::program::engine;
 use crate::raft::{Behavior, Index, NodeId, Rule, Term};
 use crate::recording::{Instant, Recording, RunPosition, Timed};
 use crate::store::{Seq, SessionId};
@@ -197,6 +198,8 @@ impl CausalReplay {
                 return true;
             }
             steps += 1 + WORK_OF_PROGRAMS * self.run.cluster().program_steps().len() as u64;
+            // A slow step counts by its time, as in a playback.
+            steps += engine().map_or(0, |engine| engine.take_time().as_micros() as u64);
         }
         false
     }
