@@ -3,7 +3,7 @@
 use expect_test::expect;
 use kvorum::drawing::picture::{Chosen, Picture};
 use kvorum::playground::view::{MarkKind, Part, Parts, RoleView, Safety, Shape};
-use kvorum::playground::{Format, Input, NodeId, Playground, With};
+use kvorum::playground::{Format, Input, NodeId, Playground, RealTime, Speed, With};
 
 use crate::{COPIES, FAILS, RAFT, after, events, go, node, running_on, types};
 
@@ -158,4 +158,19 @@ fn a_mixed_cluster_shows_which_nodes_run_the_program() {
     };
     assert_eq!(marks(&[2]), [None, Some(true), None]);
     assert_eq!(marks(&[]), [Some(false); 3]);
+}
+
+#[test]
+fn the_automatic_speed_follows_unknown_messages_only_while_you_wait() {
+    let scale = |script| {
+        // A node that never answers keeps the request open.
+        let mut playground = after(&FAILS.replace("this.missing.field = 1;", ""), script);
+        for input in
+            [Input::Speed(Speed::Automatic), Input::Play, Input::Advance(RealTime::from_millis(1))]
+        {
+            playground.apply(input).unwrap();
+        }
+        playground.time_scale()
+    };
+    assert!(scale("set a b; wait 50ms") < scale("wait 50ms"));
 }

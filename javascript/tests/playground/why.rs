@@ -3,7 +3,7 @@
 use expect_test::expect;
 use kvorum::playground::{Input, Playground, Question};
 
-use crate::{COPIES, FAILS, RAFT, after, go, votes_twice};
+use crate::{COPIES, FAILS, RAFT, after, go, running_on, types, votes_twice};
 
 /// One line for each event, with the numbers of its causes.
 fn why(playground: &mut Playground, question: Question) -> String {
@@ -91,11 +91,14 @@ fn a_wrong_answer_goes_back_to_the_write_that_it_contradicts() {
         1 n1 receives `set a b`, and changes `store`. [0]
         2 n1 answers `set a b`: success. [0, 1]
         3 Saved: `a = b`. [2]
-        4 You sent `get a` to n1. []
-        5 n1 receives `get a`. [4]
-        6 n1 answers `get a`: Key not found. [4, 5]
-        7 The answer to `get a`: Key not found. [6]
-        8 A property is broken. linearizability: no order of the clients' operations explains the answer to request 2. [3, 7]
+        4 n1 is killed; everything that was not on its disk is lost. []
+        5 n1 starts again with what its program has saved. []
+        6 The program of n1 starts. [4, 5]
+        7 You sent `get a` to n1. []
+        8 n1 receives `get a`. [7]
+        9 n1 answers `get a`: Key not found. [6, 7, 8]
+        10 The answer to `get a`: Key not found. [9]
+        11 A property is broken. linearizability: no order of the clients' operations explains the answer to request 2. [3, 10]
     "#]].assert_eq(&why(&mut playground, Question::Broken("linearizability")));
 }
 
@@ -113,5 +116,35 @@ fn a_failure_has_its_cause_and_an_endless_chain_is_cut() {
     assert!(
         chain.lines().count() == 41 && chain.contains("Earlier causes are left out."),
         "{chain}"
+    );
+}
+
+#[test]
+fn causes_cross_between_programs_and_our_own_raft() {
+    for (leader, follower) in [(1, 2), (2, 1)] {
+        let mut playground = running_on(&[1], RAFT);
+        types(
+            &mut playground,
+            &format!("timeout n{leader}; wait 150ms; set a b via n{leader}; wait 200ms"),
+        );
+        let key = why(&mut playground, Question::Key(follower, "a".to_string()));
+        assert!(key.contains("You sent `set a b`"), "{key}");
+        let role = why(&mut playground, Question::Role(leader));
+        assert!(
+            role.contains("`timeout") && role.contains(&format!("votes for n{leader}")),
+            "{role}"
+        );
+    }
+}
+
+#[test]
+fn a_lost_write_goes_back_to_its_answer_and_to_the_entry_in_its_place() {
+    let hasty = RAFT.replace("id, op });", "id, op }); node.reply(id, null);");
+    let script = "timeout n1; wait 100ms; partition n1; set a b via n1; wait 50ms; timeout n2; wait 100ms; set c d via n2; wait 100ms";
+    let mut playground = after(&hasty, script);
+    let lost = why(&mut playground, Question::Broken("acknowledged-writes"));
+    assert!(
+        lost.contains("Saved: `a = b`") && lost.contains("n2 considers entry 1 committed"),
+        "{lost}"
     );
 }

@@ -265,9 +265,9 @@ pub(super) fn is_judged(property: Property, parts: Parts) -> bool {
         Property::OneVote => &[Part::Term, Part::Vote],
         Property::ElectionSafety | Property::Monotonic => &[Part::Role, Part::Term],
         Property::LeaderAppendOnly | Property::LogMatching => &[Part::Role, Part::Term, Part::Log],
-        Property::LeaderCompleteness | Property::StateMachineSafety => {
-            &[Part::Role, Part::Term, Part::Log, Part::Commit]
-        }
+        Property::LeaderCompleteness
+        | Property::StateMachineSafety
+        | Property::AcknowledgedWrites => &[Part::Role, Part::Term, Part::Log, Part::Commit],
         _ => return false,
     };
     needs.iter().all(|part| parts.has(*part))

@@ -102,6 +102,13 @@ impl CausalReplay {
             }
             Evidence::TransferGoesOn { leader, to, .. } => self.hands_over(leader, to),
             Evidence::LeftBehind { node, leader, .. } => self.behind(node, leader),
+            Evidence::Restless { node } => {
+                let role = self.servers.get(&node).map(|notes| &notes.role);
+                vec![contrary(
+                    format!("{node} starts an election although it hears a leader"),
+                    role,
+                )]
+            }
             Evidence::Failed { node, .. } => {
                 let failed = self.servers.get(&node).and_then(|notes| notes.stopped.as_ref());
                 vec![contrary(format!("the program of {node} fails"), failed)]
@@ -130,6 +137,13 @@ impl CausalReplay {
                 vec![at(first), at(second)]
             }
             Evidence::NeverExecuted { request } => vec![self.answered(request)],
+            // The executions of a program are not seen, only its commits.
+            Evidence::LostWrite { node, client, seq, index } if self.log(node).is_none() => {
+                let is_it = |it: &&Answered| {
+                    it.wrote.is_some_and(|(session, own)| (session.client, own) == (client, seq))
+                };
+                vec![self.past.answered.iter().rfind(is_it).map(told), self.commits(node, index)]
+            }
             Evidence::LostWrite { node, client, seq, index } => {
                 let applied = self.past.applied.get(&index);
                 let kept = applied.and_then(|all| {
@@ -424,7 +438,7 @@ impl CausalReplay {
     /// An entry of a node of either kind.
     fn entry(&self, node: NodeId, index: Index) -> Option<&Entry> {
         match self.run.cluster().server(node)?.shown() {
-            Some(shown) => shown.log.get(usize::try_from(index.get() - 1).ok()?),
+            Some(shown) => shown.comparable_log().get(usize::try_from(index.get() - 1).ok()?),
             None => self.log(node)?.get(index),
         }
     }

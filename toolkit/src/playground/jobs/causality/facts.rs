@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use crate::cluster::{Body, Endpoint, Hop, Server, What};
+use crate::cluster::{Body, CallEvent, Endpoint, Hop, Server, What};
 use crate::playground::jobs::causality::happening::{Detail, Why};
 use crate::playground::jobs::causality::messages::SentMessage;
 use crate::playground::jobs::causality::midway::earlier_keys;
@@ -52,7 +52,12 @@ impl CausalReplay {
                 let (operation, answer) = (operation.clone(), answer.clone());
                 let why = self.tell_of(event, fact, causes);
                 let began = asked.map_or(why.position, |(_, began, _)| began);
-                self.past.ended(Answered { id, operation, answer, began, why: Rc::clone(&why) });
+                let wrote = self.run.cluster().calls().iter().find_map(|call| match call {
+                    CallEvent::Ended { id: ended, wrote, .. } if *ended == id => *wrote,
+                    _ => None,
+                });
+                let ended = Answered { id, operation, answer, wrote, began, why: Rc::clone(&why) };
+                self.past.ended(ended);
                 why
             }
             What::SwitchedOff(_) => self.tell_of(event, fact, event.causes()),

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use super::happening::{Detail, Why};
 use super::messages::SentMessage;
-use super::notes::{EntryNote, KeyNote, Notes, first_covering};
+use super::notes::{EntryNote, KeyNote, Notes, command_of, first_covering};
 use super::replay::{CausalReplay, Event};
 use crate::cluster::{ProgramStep, RequestId, Server, Shift, Stance, What};
 use crate::playground::projection::program::{index_for, parts_of, store_in};
@@ -128,14 +128,16 @@ impl CausalReplay {
             Shift::Appended { first, last, .. } => {
                 // The last entry that was sent is the last one that is appended.
                 let mut origins = sent.iter().flat_map(|sent| sent.entries.iter().rev());
-                for (index, entry) in (first..=last).rev().zip(step.after.log.iter().rev()) {
+                for (index, entry) in
+                    (first..=last).rev().zip(step.after.comparable_log().iter().rev())
+                {
                     let why = tell(
                         self,
                         origins.next().iter().map(|origin| Rc::clone(&origin.why)).collect(),
                     );
                     notes.add(
                         Index::new(index)?,
-                        EntryNote { term: entry.term, why, command: None },
+                        EntryNote { term: entry.term, why, command: command_of(entry) },
                     );
                 }
                 notes.entry(Index::new(last)?).cloned()
@@ -258,11 +260,15 @@ impl Notes {
             self.vote =
                 old.vote.filter(|(vote, _)| Some(*vote) == shown.voted_for).or(self.vote.take());
         }
-        for (index, entry) in (1..).filter_map(Index::new).zip(shown.log.iter()) {
+        for (index, entry) in (1..).filter_map(Index::new).zip(shown.comparable_log().iter()) {
             let known = old.entries.remove(&index).filter(|known| known.term == entry.term);
             self.add(
                 index,
-                known.unwrap_or(EntryNote { term: entry.term, why: Rc::clone(why), command: None }),
+                known.unwrap_or(EntryNote {
+                    term: entry.term,
+                    why: Rc::clone(why),
+                    command: command_of(entry),
+                }),
             );
         }
         self.commits.extend(shown.commit_index.map(|index| (index, Rc::clone(why))));

@@ -85,6 +85,8 @@ pub(crate) struct Answered {
     pub(crate) id: RequestId,
     pub(crate) operation: Operation,
     pub(crate) answer: Answer,
+    /// The session and the number of a write.
+    pub(crate) wrote: Option<(SessionId, Seq)>,
     pub(crate) began: RunPosition,
     pub(crate) why: Why,
 }
