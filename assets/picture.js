@@ -73,9 +73,26 @@ function corners(width, height, taken) {
   }
 }
 
+// Cards in rows, for a stage that is too low for a ring.
+function rows(width, height) {
+  for (const [wide, high, gap, form] of [...SIZES, [45, 30, 2, 3]]) {
+    const columns = Math.floor((width - 16 + gap) / (wide + gap));
+    const room = (height - 122) / Math.ceil(5 / columns);
+    if (room < high + gap) continue;
+    const across = Math.max(wide + gap, Math.min((width - 16) / columns, (wide + gap) * 1.3));
+    const down = Math.min(room, (high + gap) * 1.6);
+    const x = (i) => (width - (columns - 1) * across) / 2 + (i % columns) * across;
+    const y = (i) => 14 + high / 2 + Math.floor(i / columns) * down;
+    const cards = [0, 1, 2, 3, 4].map((i) => [Math.round(x(i)), Math.round(y(i)), wide, high]);
+    const clients = [40, width - 40].map((middle) => [middle, height - 32, 64, 48]);
+    return { form, cards, centre: [width / 2, height - 51, 148, 86], clients };
+  }
+}
+
 // The places of five cards, of what they agree on and of the clients, and the form of the cards: exactly those of
 // `toolkit/src/geometry/layout.rs`, as a test checks. That itself would be a program of 13 KB, ten times as much as this.
 export function layout(width, height) {
+  height = Math.max(height, 172);
   // Where all together are larger than the stage, no ring has room for them.
   const fits = ([wide, high, gap]) => 5 * (wide + gap) * (high + gap) <= (width - 28 + gap) * (height - 28 + gap);
   for (const size of SIZES.filter(fits)) {
@@ -87,6 +104,7 @@ export function layout(width, height) {
       if (clients) return { form: size[3], cards, centre, clients };
     }
   }
+  if (width >= 300) return rows(width, height);
 }
 
 function place(element, [x, y, width, height]) {
@@ -100,7 +118,7 @@ function arrange(page, stages) {
   const found = layout(width, height);
   const stage = stages[found?.form ?? 0];
   shown.replaceWith(stage);
-  // So small a stage has rows of cards, which come with the program.
+  // On a stage narrower than any phone, the cards come with the program.
   for (const part of stage.children) part.style.visibility = found ? "" : "hidden";
   if (!found) return;
   const { cards, centre, clients } = found;

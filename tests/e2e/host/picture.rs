@@ -107,8 +107,10 @@ async fn five_cards_are_where_the_layout_puts_them() -> Outcome {
         number = number.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
         from + (number >> 8) % (to - from)
     };
-    let sizes: Vec<(u32, u32)> =
+    let mut sizes: Vec<(u32, u32)> =
         repeat_with(|| (draw(300, 1_900), draw(180, 1_000))).take(400).collect();
+    // Phones, where the bars of the browser leave a low stage.
+    sizes.extend(repeat_with(|| (draw(300, 480), draw(80, 300))).take(100));
     let site = Site::open().await;
     Window::LAPTOP
         .visit(&site.url(), async |page| {
@@ -125,8 +127,7 @@ async fn five_cards_are_where_the_layout_puts_them() -> Outcome {
                 let boxes = boxes.iter().chain(layout.nodes.values());
                 let wanted: Vec<_> =
                     boxes.map(|it| [it.x, it.y, it.width, it.height].map(rounded)).collect();
-                let wanted = if layout.in_rows { Value::Null } else { json!(wanted) };
-                assert_eq!(boxes_of(&found), wanted, "{width} x {height}");
+                assert_eq!(boxes_of(&found), json!(wanted), "{width} x {height}");
             }
             Ok(())
         })
