@@ -208,7 +208,8 @@ impl Payload {
 const COMPRESSED: &str = "target/compressed";
 
 /// How the names of files begin that come later.
-const LATER: [&str; 5] = ["kvorum-later", "later", "searcher", "service-worker", "licences"];
+const LATER: [&str; 6] =
+    ["code-", "kvorum-later", "later", "searcher", "service-worker", "licences"];
 
 /// Measures the page in `dist`, and puts each file with its compressed copy into another folder.
 fn payload(dist: &Path, into: &Path) -> Result<Payload> {

@@ -111,8 +111,9 @@ impl<'a> Choice<'a> {
     }
 
     fn is_later(&self, name: &str) -> bool {
-        // The linker has one function for all that are alike, and what is derived often is.
-        let may_be_shared = name.contains(" as core::") && !name.contains(" as core::fmt");
+        // The linker has one function for all that are alike, as derived ones and copies of slices often are.
+        let is_derived = name.contains(" as core::") && !name.contains(" as core::fmt");
+        let may_be_shared = is_derived || name.contains(" as <[_]>::");
         let begins = |with: &Vec<&str>| with.iter().any(|with| own(name).starts_with(with));
         !may_be_shared && begins(&self.later) && !begins(&self.stays)
     }
@@ -201,9 +202,13 @@ mod tests {
         }
         assert!(choice.is_later("<a::T>::far::{closure#0}"));
         assert!(choice.is_later("<yew::virtual_dom::vcomp::PropsWrapper<a::b::T> as M>::mount"));
-        for name in
-            ["a::c", "a::b::near", "<a::b::T as core::clone::Clone>::clone", "core::f::<a::b::T>"]
-        {
+        for name in [
+            "a::c",
+            "a::b::near",
+            "<a::b::T as core::clone::Clone>::clone",
+            "<a::b::T as <[_]>::to_vec_in::ConvertVec>::to_vec",
+            "core::f::<a::b::T>",
+        ] {
             assert!(!choice.is_later(name), "{name}");
         }
     }
