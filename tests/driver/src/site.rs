@@ -51,10 +51,10 @@ impl Site {
         Self::serve(router().layer(middleware::from_fn_with_state(ending, withhold))).await
     }
 
-    /// A host that treats files in this way whose names begin so.
-    pub async fn open_holding(beginning: &'static str, held: Held) -> Self {
+    /// A host that treats files in this way if their names contain this part.
+    pub async fn open_holding(part: &'static str, held: Held) -> Self {
         let held = Arc::new(Mutex::new(held));
-        let state = (beginning, Arc::clone(&held));
+        let state = (part, Arc::clone(&held));
         let mut site =
             Self::serve(router().layer(middleware::from_fn_with_state(state, hold))).await;
         site.held = held;
@@ -119,9 +119,9 @@ async fn withhold(State(ending): State<&'static str>, request: Request, next: Ne
 
 type Holding = (&'static str, Arc<Mutex<Held>>);
 
-async fn hold(State((beginning, held)): State<Holding>, request: Request, next: Next) -> Response {
+async fn hold(State((part, held)): State<Holding>, request: Request, next: Next) -> Response {
     let name = request.uri().path().rsplit('/').next().unwrap_or_default();
-    if !name.starts_with(beginning) {
+    if !name.contains(part) {
         return next.run(request).await;
     }
     loop {

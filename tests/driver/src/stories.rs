@@ -19,8 +19,8 @@ pub const FAST: &str = "?seed=42&speed=2000";
 /// A search takes as long as the machine needs.
 pub const WITHIN: Duration = Duration::from_secs(120);
 
-/// How the name of the program's first file begins.
-pub const PROGRAM: &str = "page-";
+/// The files of the program. Its script can't be held back: WebKit's driver would wait for it.
+pub const PROGRAM: &str = ".wasm";
 
 /// Clicks and keys on the first picture take effect in their order when the program arrives.
 pub async fn early_input(page: &Page) -> Outcome {
