@@ -34,6 +34,9 @@ const EVERY_MS: u32 = 100;
 /// How long after a lost connection the next one is tried, in milliseconds.
 const AGAIN_MS: u32 = 3_000;
 
+/// Marks the body until the hub's run is open. Input on the first picture waits for that (`assets/picture.js`).
+const JOINING: &str = "data-joining";
+
 /// What the page around the host does for it.
 #[derive(Clone)]
 pub struct Keeper {
@@ -118,8 +121,13 @@ impl Host {
             again: RefCell::default(),
         });
         inner.connect();
+        // An element accepts every attribute.
+        let _ = page::find("body").map(|body| body.set_attribute(JOINING, ""));
         let telling = Rc::downgrade(&inner);
-        let timer = Interval::new(EVERY_MS, move || with(&telling, Inner::tell));
+        let timer = Interval::new(EVERY_MS, move || {
+            with(&telling, Inner::end_joining);
+            with(&telling, Inner::tell);
+        });
         let on = |target: &EventTarget, event: &'static str, act: fn(&Rc<Inner>)| {
             let inner = Rc::downgrade(&inner);
             EventListener::new(target, event, move |_| with(&inner, act))
@@ -159,6 +167,15 @@ impl Inner {
             }
         });
         *self.connection.borrow_mut() = Some(connection);
+    }
+
+    fn end_joining(self: &Rc<Self>) {
+        let has_failed = self.again.borrow().is_some();
+        let awaits_answer = matches!(*self.standing.borrow(), Standing::Offered(_)) && !has_failed;
+        if !awaits_answer && !self.session.is_opening() {
+            // Removing an attribute never fails.
+            let _ = page::find("body").map(|body| body.remove_attribute(JOINING));
+        }
     }
 
     /// The page is left. The browser may keep it for *Back*, and its connection with it: then nobody else could lead.

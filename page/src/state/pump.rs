@@ -59,7 +59,7 @@ impl Pump {
         let tick = move || {
             // Input on the first picture applies to the instant that it shows (`assets/picture.js`).
             is_starting = is_starting && crate::browser::page::has("[data-starting]");
-            if is_starting {
+            if is_starting && !session.is_opening() {
                 return;
             }
             let began = crate::browser::page::now();

@@ -32,9 +32,13 @@ impl Hub {
         arguments: &[&str],
         addresses: usize,
     ) -> (Self, Vec<String>) {
+        Self::spawn(program.args(arguments).args(["--listen", "127.0.0.1:0"]), addresses).await
+    }
+
+    /// Starts a command that chooses its own port.
+    pub async fn spawn(program: &mut Command, addresses: usize) -> (Self, Vec<String>) {
         let mut process = program
-            .args(arguments)
-            .args(["--with-parent", "--listen", "127.0.0.1:0"])
+            .arg("--with-parent")
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .spawn()

@@ -1,9 +1,10 @@
 //! The picture that a release begins with: it is there before the program, which takes over without a jump.
 
 use std::iter::repeat_with;
+use std::process::Command;
 
 use driver::stories::{self, PROGRAM};
-use driver::{Held, Outcome, Page, Site, Window};
+use driver::{Held, Hub, Outcome, Page, Site, Window, files};
 use kvorum::geometry::layout::Layout;
 use kvorum::playground::NodeId;
 use serde_json::{Value, json};
@@ -44,6 +45,28 @@ async fn the_program_takes_over_without_a_jump_and_does_what_was_pressed() -> Ou
 #[tokio::test]
 async fn early_clicks_and_keys_keep_their_order() -> Outcome {
     Window::LAPTOP.on_site(stories::early_input).await
+}
+
+#[tokio::test]
+async fn early_input_reaches_the_cluster_of_the_hub() -> Outcome {
+    let mut program = Command::new(env!("CARGO_BIN_EXE_kvorum"));
+    program.arg("--page").arg(files::page());
+    let (_hub, addresses) = Hub::spawn(program.args(["--no-open", "--port", "0"]), 1).await;
+    let script = "{
+        const arrived = new Promise(done => window.arrive = done), start = WebAssembly.instantiateStreaming;
+        WebAssembly.instantiateStreaming = (...given) => arrived.then(() => start(...given));
+    }";
+    Window { script, ..Window::LAPTOP }
+        .on_site(async |page| {
+            page.load(&addresses[0]).await?;
+            page.in_picture(".card").await?;
+            page.press(" 2k").await?;
+            page.script("arrive()").await?;
+            page.shows("group", "n2", "Down").await?;
+            page.find("button", "Play").await?;
+            Ok(())
+        })
+        .await
 }
 
 #[tokio::test]
