@@ -65,7 +65,7 @@ pub(crate) fn at(place: Option<(u32, u32)>, why: impl Into<std::sync::Arc<str>>)
 
 /// The program's text gives nothing that could run.
 pub(crate) fn no_object() -> Failure {
-    at(None, "the program ends with an object in parentheses: ({ start(node) { … } })")
+    at(None, "the program must end with an object in parentheses: ({ start(node) { … } })")
 }
 
 /// The engine itself can't begin.

@@ -272,7 +272,8 @@ fn plain(
 
 fn timer_name(given: &[JsValue]) -> JsResult<Arc<str>> {
     let name = given.get_or_undefined(0).as_string();
-    let name = name.ok_or_else(|| wrong("a timer has a text as its name: \"election\""))?;
+    let name = name
+        .ok_or_else(|| wrong("a timer's name comes first, and is a text such as \"election\""))?;
     if name.len() > LONGEST_SENTENCE {
         return Err(wrong(format!("the name of a timer has more than {LONGEST_SENTENCE} letters")));
     }

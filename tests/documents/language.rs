@@ -247,8 +247,8 @@ fn questions() -> String {
         Ok(Some(Command::Why(question))) => variant(&question),
         other => panic!("{line}: {other:?}"),
     };
-    // The page's buttons ask for a broken property; the language does not.
+    // The page's buttons ask for a broken property and for a field of a program's memory; the language does not.
     let mut all = items("toolkit/src/script/question.rs", "Question");
-    all.retain(|item| item.name != "Broken");
+    all.retain(|item| !["Broken", "Field"].contains(&item.name.as_str()));
     table(&["question", "what it explains"], kinds(all, QUESTIONS, kind))
 }

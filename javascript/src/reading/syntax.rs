@@ -27,9 +27,10 @@ pub(super) fn explain(text: &str, error: &Error) -> Failure {
             };
             (Some(place(span.start())), why)
         }
-        Error::Unexpected { found, span, .. } => {
-            (Some(place(span.start())), format!("{} can't stand here", quote(found)))
-        }
+        Error::Unexpected { found, span, .. } => (
+            Some(place(span.start())),
+            format!("{} is unexpected here: check the brackets before it", quote(found)),
+        ),
         Error::AbruptEnd => match brackets(text).last() {
             Some((bracket, start)) => {
                 (Some(position(text, *start)), format!("this `{bracket}` is never closed"))

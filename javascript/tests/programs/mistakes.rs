@@ -38,7 +38,7 @@ fn a_text_that_is_no_program() {
         "({ start(node) { return 2 ** node.now } })",
     ];
     expect![[r#"
-        the program ends with an object in parentheses: ({ start(node) { … } })
+        the program must end with an object in parentheses: ({ start(node) { … } })
         1:1 this `(` is never closed
         3:11 `)` is missing before `{`
         3:3 a comma is missing before `start`
@@ -48,7 +48,7 @@ fn a_text_that_is_no_program() {
         1:1 a program loads and exports nothing: it is one text with an object in parentheses, ({ … })
         1:1 a program loads and exports nothing: it is one text with an object in parentheses, ({ … })
         1:7 write the program as one object, ({ start(node) { … } }), and its data as plain objects, without a class
-        the program ends with an object in parentheses: ({ start(node) { … } })
+        the program must end with an object in parentheses: ({ start(node) { … } })
         a program has one object in parentheses, and this text has several
         1:1 outside of the object in parentheses, ({ … }), there can only be constants and functions
         1:22 a step can't wait: leave out `async`, and go on when a message or a timer comes
@@ -195,7 +195,7 @@ fn what_the_node_can_not_do() {
         node.setTimer("t", -1)
             6:18 the time of the timer "t" is below 0
         node.setTimer(5, 5)
-            6:18 a timer has a text as its name: "election"
+            6:18 a timer's name comes first, and is a text such as "election"
         node.reply(1)
             6:15 `node.reply(id, before)` needs the value that the key had before, or null
         node.reply(undefined, null)

@@ -285,7 +285,16 @@ impl Code {
         let wrong = match (&self.mistake, &self.wrong) {
             (Some(mistake), _) => mistake.place.map(|(line, _)| (line, sentence(&mistake.why))),
             (None, Some(step)) if self.runs() => {
-                step.lines.first().map(|(line, _)| (*line, format!("{} {}.", step.node, step.what)))
+                // The console can give a node another program.
+                let is_own = |(line, text): &&(u32, String)| {
+                    (1..)
+                        .zip(self.draft.text.lines())
+                        .any(|(at, own)| at == *line && own.trim() == text)
+                };
+                step.lines
+                    .first()
+                    .filter(is_own)
+                    .map(|(line, _)| (*line, format!("{} {}.", step.node, step.what)))
             }
             _ => None,
         };

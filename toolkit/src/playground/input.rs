@@ -275,7 +275,10 @@ impl fmt::Display for Problem {
             Self::Full(limit) => limit.fmt(f),
             Self::NothingToOpen => write!(f, "it contains no run that can be opened"),
             Self::NeedsEngine => {
-                write!(f, "this run has a program, but no engine for programs is installed")
+                write!(
+                    f,
+                    "this run has a program, but no engine for programs is installed: play it on the page, or in a terminal, with `kvorum replay LINK_OR_FILE`"
+                )
             }
             Self::Program(failure) => failure.fmt(f),
         }

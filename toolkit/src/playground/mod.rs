@@ -196,11 +196,7 @@ impl Playground {
             Input::Pin(false) => self.shown.pin = None,
             Input::Open(archive) => self.begin_opening(*archive)?,
             Input::Program(program) => self.take_program(program)?,
-            Input::GiveUp => {
-                self.end_job();
-                self.shown.awaited = None;
-                self.stop_script();
-            }
+            Input::GiveUp => self.give_up(),
             Input::Mirror(mirror) => self.mirror(mirror)?,
             Input::Speed(speed) => self.set_speed(speed),
             Input::Permit(permission) => self.shown.permission = permission,
@@ -212,6 +208,12 @@ impl Playground {
         }
         self.revision += 1;
         Ok(())
+    }
+
+    fn give_up(&mut self) {
+        self.end_job();
+        self.shown.awaited = None;
+        self.stop_script();
     }
 
     /// Performs an action now. In the past it begins a new branch, unless the recording has the

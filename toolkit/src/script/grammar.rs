@@ -229,7 +229,7 @@ pub const GRAMMAR: &[Form] = &[
     ),
     form(
         "program [NODE...] TEXT",
-        "runs a program of your own on these nodes, or on all, instead of Raft; so far only in a terminal",
+        "runs a program of your own on these nodes, or on all, instead of Raft",
         "program n1 n2 \"({ start(node) { node.log('hello') } })\"",
         settings::program,
     ),
