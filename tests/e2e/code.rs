@@ -117,7 +117,7 @@ async fn a_program_that_misbehaves_stops_its_node_with_a_sentence() -> Outcome {
                 ("while (true) {}", "loop"),
                 ("this.start(node)", "call"),
                 ("node.send('n1', Array(100).fill('x'.repeat(100000)))", "MB"),
-                ("for (let i = 0; i < 1e6; i++) node.setTimer('t' + i, 5)", "10,000"),
+                ("for (let i = 0; i < 1e6; i++) node.setTimer('t' + i, 5)", "more than 10000 things"),
                 ("throw new Error('<i>no</i>')", "<i>no</i>"),
                 ("let s = 'x'; for (;;) s += s", "text"),
                 ("fetch('/')", "fetch"),
