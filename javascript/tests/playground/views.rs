@@ -174,3 +174,11 @@ fn the_automatic_speed_follows_unknown_messages_only_while_you_wait() {
     };
     assert!(scale("set a b; wait 50ms") < scale("wait 50ms"));
 }
+
+#[test]
+fn a_program_that_follows_our_leader_is_not_said_to_have_lost_entries() {
+    let mut playground = running_on(&[2], RAFT);
+    crate::types(&mut playground, "timeout n1; wait leader; set a b; wait 1s");
+    let follower = node(&playground, 2);
+    assert_eq!((follower.commit_index, follower.blocked), (2, None));
+}

@@ -99,7 +99,8 @@ impl BlockedOn {
 impl Cluster {
     /// What a server is blocked on, if anything can be seen that does not pass by itself.
     pub fn blocked(&self, id: NodeId) -> Option<Blocked> {
-        let server = self.servers.get(&id)?;
+        // The reasons assume that all nodes follow our rules, and keep their logs as we do.
+        let server = self.servers.get(&id).filter(|_| !self.has_programs())?;
         let on = self.lost_entries(server).or_else(|| {
             let node = server.node().filter(|_| server.status() == Status::Running)?;
             match node.role() {
