@@ -56,6 +56,7 @@ async fn a_key_can_be_chosen_and_the_usual_ones_switched_off() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
             page.press("S").await?;
+            page.find("dialog", "Settings").await?;
             page.script("document.querySelector('.own-keys summary').click()").await?;
             page.find("textbox", "Your key: Share this run").await?.focus().await?;
             page.press("r").await?;
@@ -70,6 +71,7 @@ async fn a_key_can_be_chosen_and_the_usual_ones_switched_off() -> Outcome {
             page.is_gone("dialog", "Share this run").await?;
 
             page.press("S").await?;
+            page.find("dialog", "Settings").await?;
             page.script("document.querySelector('.own-keys').open = true").await?;
             page.click("checkbox", "The default keys").await?;
             page.press(Key::Escape + "").await?;

@@ -38,6 +38,7 @@ async fn a_run_is_saved_for_other_programs() -> Outcome {
             page.take_line("set color \"light, blue\" &").await?;
             page.script(KEEP).await?;
             page.click("button", "Runs…").await?;
+            page.find("dialog", "Runs kept in this browser").await?;
             page.script("document.querySelector('.save-as summary').click()").await?;
 
             let table = saved(page, "Save Events as a table").await?;
@@ -75,6 +76,7 @@ async fn each_view_is_saved_as_a_picture_and_a_stretch_as_a_film() -> Outcome {
             page.press(" ").await?;
             page.script(KEEP).await?;
             page.click("button", "Runs…").await?;
+            page.find("dialog", "Runs kept in this browser").await?;
             page.script("document.querySelector('.save-as summary').click()").await?;
             for view in ["Logs", "Space-time", "Clients", "Charts"] {
                 page.script(&format!(
