@@ -99,7 +99,10 @@ async fn a_terminal_asks_the_cluster_that_the_page_shows() -> Outcome {
         })
         .await?;
 
-    // The page is closed: the hub goes on from there.
+    // The page is closed. A request may still go to it; that one ends when the hub has noticed and goes on from there.
+    let first = typed(GET).await;
+    let is_early = first.contains("was closed before it answered");
+    assert!(is_early || first == r#"{"value":"myValue"}"#, "{first}");
     assert_eq!(
         typed(r#"curl "http://localhost:8080/get?key=color""#).await,
         r#"{"value":"green"}"#
