@@ -80,6 +80,24 @@ fn each_student_has_one_row_with_the_best_answer_to_each_task() {
         ]
     );
     assert_eq!(overview.students[2].others, 1, "Cleo's damaged link");
+    assert_eq!(overview.students[4].others, 0, "Eve's empty cell is no answer");
+}
+
+#[test]
+fn people_of_a_table_stay_apart_although_their_answers_have_one_name() {
+    let signed = |id| {
+        let answer = Answer { name: "Alex".to_string(), ..solved(id, 0, 2) };
+        vec![format!("http://localhost/#{}", answer.to_fragment())]
+    };
+    let rows = graded(&[("Alex Kim", signed(QUIET)), ("Bob", signed(TWO))]);
+    let students = Overview::of(&rows, None).students;
+    let students: Vec<_> = students.iter().map(|it| (&*it.name, it.passed)).collect();
+    assert_eq!(students, [("Alex Kim", 1), ("Bob", 1)]);
+    let parts = [QUIET, TWO].map(|id| Part::Known(Slug::new(id).unwrap()));
+    let judge = Judge::of(&Assignment { parts: parts.into(), ..Assignment::default() }).unwrap();
+    let missing = judge.missing(&rows);
+    let missing: Vec<_> = missing.iter().map(|it| (&*it.name, &*it.challenge)).collect();
+    assert_eq!(missing, [("Alex Kim", TWO), ("Bob", QUIET)]);
 }
 
 #[test]
@@ -148,4 +166,13 @@ fn thousands_of_answers_with_made_up_tasks_and_numbers_give_a_bounded_table() {
     let overview = Overview::of(&(0..10_000).map(row).collect::<Vec<_>>(), None);
     assert_eq!((overview.students.len(), overview.tasks.len()), (2_000, 60));
     assert_eq!(overview.hurdles, [], "answers that were not graded show no mistake");
+}
+
+#[test]
+fn a_mistake_comes_before_a_task_that_nobody_has_handed_in() {
+    let parts = ["figure-8", TWO].map(|id| Part::Known(Slug::new(id).unwrap()));
+    let assignment = Assignment { parts: parts.into(), ..Assignment::default() };
+    let hurdles = Overview::of(&class(), Some(&assignment)).hurdles;
+    let counts: Vec<_> = hurdles.iter().map(|it| (it.failed, it.missing)).collect();
+    assert_eq!(counts, [(2, 2), (0, 5)]);
 }

@@ -8,6 +8,8 @@ mod letter;
 pub(super) mod report;
 mod table;
 
+use std::collections::BTreeMap;
+
 use crate::course::collected::archive::Opened;
 use crate::course::collected::table::Rows;
 use crate::course::homework::{ANSWER_MARK, ASSIGNMENT_MARK, Answer, BadHomework};
@@ -52,6 +54,13 @@ pub struct HandedIn {
     /// The other cells of the row in a table, by [`Collected::columns`].
     pub cells: Vec<String>,
     pub answer: Result<Answer, NoAnswer>,
+}
+
+impl HandedIn {
+    /// Whom a table or a learning platform names for it. Other text beside a link may be anything.
+    fn listed(&self) -> String {
+        if self.cells.is_empty() { person(&self.from) } else { self.beside.clone() }
+    }
 }
 
 /// Why there is no answer.
@@ -108,6 +117,31 @@ impl Collected {
     /// Adds a file. Its name may have folders in front of it.
     pub fn add(&mut self, name: &str, bytes: &[u8]) {
         self.add_at(name, bytes, 0);
+    }
+
+    /// Adds what came later, such as a late answer or a newer copy of a table. An answer that is here already counts once.
+    pub fn merge(&mut self, later: Self) {
+        let places: Vec<usize> = later.columns.iter().map(|head| self.column(head)).collect();
+        let mut again: BTreeMap<&str, Vec<&HandedIn>> = BTreeMap::new();
+        later.answers.iter().for_each(|new| again.entry(&new.from).or_default().push(new));
+        self.answers.retain(|old| {
+            let is_open = old.answer == Err(NoAnswer::Missing);
+            let replaces =
+                |new: &&HandedIn| new.beside == old.beside && (is_open || new.answer == old.answer);
+            !again.get(&*old.from).is_some_and(|new| new.iter().any(replaces))
+        });
+        for new in later.answers {
+            let mut cells =
+                vec![String::new(); if new.cells.is_empty() { 0 } else { self.columns.len() }];
+            places.iter().zip(new.cells).for_each(|(place, cell)| cells[*place] = cell);
+            self.answers.push(HandedIn { cells, ..new });
+        }
+        self.delimiter = later.delimiter.or(self.delimiter);
+        for (known, more) in [(&mut self.skipped, later.skipped), (&mut self.doubts, later.doubts)]
+        {
+            known.retain(|note| !more.contains(note));
+            known.extend(more);
+        }
     }
 
     fn add_at(&mut self, name: &str, bytes: &[u8], depth: usize) {

@@ -13,7 +13,7 @@ use crate::course::file::CourseFile;
 use crate::course::homework::{Answer, Assignment, BadHomework};
 use crate::course::stages::STORMS;
 use crate::course::stages::{Shape, Stage, Trial, Verdict};
-use crate::playground::Bookmark;
+use crate::playground::{Bookmark, Introduction};
 
 /// An answer and how it was graded.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
@@ -53,6 +53,9 @@ pub struct Row {
     /// The other cells of its row in a table.
     #[serde(skip)]
     pub cells: Vec<String>,
+    /// Whom a table or a learning platform names for it.
+    #[serde(skip)]
+    pub listed: String,
 }
 
 /// Grades answers by the challenges that a teacher has given out.
@@ -135,7 +138,10 @@ impl Judge {
         (row.passed, row.lines) = (failed.is_none(), Some(stage.lines_changed(program)));
         if let Some(failed) = failed {
             (row.why, row.mistake) = (failed.to_string(), failed.mistake.clone());
-            row.storm = failed.storm();
+            // A missing answer or leader breaks no property, so nothing else would tell what the storm shows.
+            let note = format!("Not passed: {failed}.").replace('`', "\"");
+            let introduction = Introduction::new(&stage.heading(), &note);
+            row.storm = failed.storm().map(|storm| Bookmark { introduction, ..storm });
         }
         let shape = (stage.number, Shape::of(program));
         match self.programs.get(&shape) {
@@ -153,6 +159,7 @@ impl Judge {
             from: handed.from.clone(),
             name: handed.beside.clone(),
             cells: handed.cells.clone(),
+            listed: handed.listed(),
             ..Row::default()
         };
         let answer = match &handed.answer {
@@ -202,15 +209,16 @@ impl Judge {
         if !self.is_assigned {
             return Vec::new();
         }
-        let key = |row: &Row| row.name.trim().to_lowercase();
+        let named = names(rows).into_iter().zip(rows).filter(|(_, row)| !row.challenge.is_empty());
+        let named: Vec<(&str, &Row)> = named.collect();
         let handed_in: BTreeSet<(String, &str)> =
-            rows.iter().map(|row| (key(row), &*row.challenge)).collect();
+            named.iter().map(|(name, row)| (person_key(name), &*row.challenge)).collect();
         let (mut seen, mut missing) = (BTreeSet::new(), Vec::new());
-        for row in rows.iter().filter(|row| !row.challenge.is_empty() && seen.insert(key(row))) {
+        for (name, row) in named.into_iter().filter(|(name, _)| seen.insert(person_key(name))) {
             let challenges = self.own.iter().map(|challenge| challenge.id().as_str());
             for id in challenges.chain(self.stages.iter().map(|stage| stage.id)) {
-                if !handed_in.contains(&(key(row), id)) {
-                    let (name, challenge) = (row.name.clone(), id.to_string());
+                if !handed_in.contains(&(person_key(name), id)) {
+                    let (name, challenge) = (name.to_string(), id.to_string());
                     let (why, cells) = ("it was not handed in".to_string(), row.cells.clone());
                     missing.push(Row { name, challenge, why, cells, ..Row::default() });
                 }
@@ -218,6 +226,23 @@ impl Judge {
         }
         missing
     }
+}
+
+/// Equal for names that differ only in capitals and spaces.
+pub(in crate::course) fn person_key(name: &str) -> String {
+    name.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase()
+}
+
+/// Whose answer each row is. People whom a table lists apart stay apart, even if their answers have the same name: two can
+/// be called Alex, and one can hand in the link of another.
+pub(in crate::course) fn names(rows: &[Row]) -> Vec<&str> {
+    let mut listed: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+    for row in rows.iter().filter(|row| !row.listed.is_empty()) {
+        listed.entry(person_key(&row.name)).or_default().insert(person_key(&row.listed));
+    }
+    let is_shared = |row: &Row| listed.get(&person_key(&row.name)).is_some_and(|all| all.len() > 1);
+    let is_apart = |row: &Row| !row.listed.is_empty() && is_shared(row);
+    rows.iter().map(|row| if is_apart(row) { &*row.listed } else { &*row.name }).collect()
 }
 
 impl Judging {

@@ -71,7 +71,7 @@ pub(super) fn head(above: &[(u64, Vec<String>)], linked: &[bool]) -> Option<usiz
     heads().find(|row| names_links(&above[*row].1)).or_else(|| heads().next())
 }
 
-/// Who a row is about: the cells below names, or the first one with letters.
+/// Who a row is about: the cells below names, or else the first one that is no date or number.
 pub(super) fn person(heads: &[String], cells: &[String], linked: &[bool]) -> String {
     /// Parts of the heads of such columns, in a few languages.
     const NAMES: [&str; 6] = ["name", "student", "nom", "teilnehm", "nombre", "person"];
@@ -85,10 +85,12 @@ pub(super) fn person(heads: &[String], cells: &[String], linked: &[bool]) -> Str
     if !named.is_empty() {
         return named.join(" ");
     }
-    let words = own().map(|((cell, _), _)| cell.trim());
-    words
-        .into_iter()
-        .find(|cell| cell.contains(char::is_alphabetic))
+    let words = || own().map(|((cell, _), _)| cell.trim());
+    // A form begins with the time, which can have letters: `2031/03/14 9:26:53 PM GMT+1`.
+    let is_time =
+        |cell: &str| cell.starts_with(|it: char| it.is_ascii_digit()) && cell.contains(':');
+    words()
+        .find(|cell| cell.contains(char::is_alphabetic) && !is_time(cell))
         .unwrap_or_default()
         .to_string()
 }

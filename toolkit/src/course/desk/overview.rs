@@ -7,7 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::counts::counted;
 use crate::course::catalog::{CHALLENGES, Entry};
-use crate::course::collected::report::Row;
+use crate::course::collected::NoAnswer;
+use crate::course::collected::report::{Row, names, person_key};
 use crate::course::desk::spreadsheet::{as_csv, cell};
 use crate::course::file::CourseFile;
 use crate::course::homework::{Assignment, Part};
@@ -24,7 +25,7 @@ pub struct Overview {
     pub tasks: Vec<Task>,
     /// In the order of their names.
     pub students: Vec<Student>,
-    /// The tasks that somebody did not solve without help, the hardest first.
+    /// The tasks that somebody did not solve without help, first those that most have failed.
     pub hurdles: Vec<Hurdle>,
 }
 
@@ -123,7 +124,7 @@ impl Overview {
             by_student(rows).into_iter().map(|own| student(own, rows, &tasks)).collect();
         let hurdle = |task| hurdle(task, &students, rows, assignment.is_some());
         let mut hurdles: Vec<Hurdle> = (0..tasks.len()).filter_map(hurdle).collect();
-        hurdles.sort_by_key(|it| Reverse((it.failed + it.missing, it.failed, it.helped)));
+        hurdles.sort_by_key(|it| Reverse((it.failed, it.missing, it.helped)));
         Self { tasks, students, hurdles }
     }
 
@@ -172,15 +173,16 @@ fn handed_in(rows: &[Row]) -> Vec<Task> {
 /// Each student's name and answers. Capitals and spaces in a name make no difference.
 fn by_student(rows: &[Row]) -> Vec<(String, Vec<usize>)> {
     // A damaged link has no name of its own: it belongs to whoever signed another one in the same line.
-    let signed = rows.iter().filter(|row| !row.challenge.is_empty() && !row.name.is_empty());
-    let signed: BTreeMap<&str, &str> = signed.map(|row| (&*row.from, &*row.name)).collect();
+    let named = || names(rows).into_iter().zip(rows);
+    let is_signed = |name: &str, row: &Row| !row.challenge.is_empty() && !name.is_empty();
+    let signed = named().filter(|(name, row)| is_signed(name, row));
+    let signed: BTreeMap<&str, &str> = signed.map(|(name, row)| (&*row.from, name)).collect();
     let mut students: BTreeMap<String, (String, Vec<usize>)> = BTreeMap::new();
-    for (place, row) in rows.iter().enumerate() {
-        let is_signed = !row.challenge.is_empty() && !row.name.is_empty();
-        let name = signed.get(&*row.from).filter(|_| !is_signed).copied().unwrap_or(&row.name);
+    for (place, (name, row)) in named().enumerate() {
+        let name = signed.get(&*row.from).filter(|_| !is_signed(name, row)).map_or(name, |it| it);
         let name = name.split_whitespace().collect::<Vec<_>>().join(" ");
         let name = if name.is_empty() { row.from.clone() } else { name };
-        students.entry(name.to_lowercase()).or_insert((name, Vec::new())).1.push(place);
+        students.entry(person_key(&name)).or_insert((name, Vec::new())).1.push(place);
     }
     students.into_values().collect()
 }
@@ -193,13 +195,15 @@ fn student((name, own): (String, Vec<usize>), rows: &[Row], tasks: &[Task]) -> S
     };
     let best: Vec<Option<(usize, Mark)>> = tasks.iter().map(best).collect();
     let counted = || best.iter().flatten().map(|(place, _)| &rows[*place]);
-    let is_other = |place: &&usize| tasks.iter().all(|task| task.id != rows[**place].challenge);
+    let nothing = NoAnswer::Missing.to_string();
+    let is_other =
+        |row: &&Row| row.why != nothing && tasks.iter().all(|task| task.id != row.challenge);
     Student {
         name,
         passed: counted().filter(|row| row.passed).count(),
         minutes: counted().filter_map(|row| row.minutes).map(u64::from).reduce(|a, b| a + b),
         hints: counted().filter_map(|row| row.hints).fold(0, usize::saturating_add),
-        others: own.iter().filter(is_other).count(),
+        others: own.iter().map(|place| &rows[*place]).filter(is_other).count(),
         best,
     }
 }
@@ -220,7 +224,9 @@ fn hurdle(task: usize, students: &[Student], rows: &[Row], is_assigned: bool) ->
         let Row { mistake, why, .. } = &rows[*place];
         mistakes.entry(if mistake.is_empty() { why } else { mistake }).or_default().push(*place);
     }
-    let most = mistakes.into_iter().max_by_key(|(_, places)| places.len());
+    // A storm teaches more than a program that can't run.
+    let has_storm = |places: &[usize]| places.iter().any(|place| rows[*place].storm.is_some());
+    let most = mistakes.into_iter().max_by_key(|(_, places)| (places.len(), has_storm(places)));
     let mistake = most.as_ref().map(|(why, places)| (why.to_string(), places.len()));
     let passed = || with(&[Mark::Passed, Mark::WithHints, Mark::AfterSolution]);
     let examples = most.map_or_else(passed, |(_, places)| places);

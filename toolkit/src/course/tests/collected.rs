@@ -302,3 +302,26 @@ fn an_assignment_in_the_place_of_an_answer_is_named() {
     let why = "this is an assignment, not an answer: “Hand in…” creates the answer";
     assert_eq!(told(&collected), [format!("Ada.txt : {why}"), format!("link 1 : {why}")]);
 }
+
+#[test]
+fn the_time_in_a_form_is_nobody() {
+    let link = link(CHALLENGES[0].text, "");
+    let table =
+        format!("Timestamp,Email,Link\n2031/03/14 9:26:53 PM GMT+1,1ada@example.org,{link}\n");
+    assert_eq!(told(&of_text("a.csv", &table)), ["a.csv:2 1ada@example.org: passed"]);
+}
+
+#[test]
+fn later_files_are_added_and_a_newer_copy_of_a_table_counts_once() {
+    let [one, two] = [0, 1].map(|place| link(CHALLENGES[place].text, ""));
+    let mut class = of_text("a.csv", &format!("Name;Link\nAda;{one}\nBob;\n"));
+    class.merge(of_text("late.txt", &one));
+    // Another student's file can have the same name.
+    class.merge(of_text("late.txt", &two));
+    class.merge(of_text("a.csv", &format!("Group;Name;Link\nA;Ada;{one}\nB;Bob;{two}\n")));
+    let all =
+        ["late.txt : passed", "late.txt : passed", "a.csv:2 Ada: passed", "a.csv:3 Bob: passed"];
+    assert_eq!(told(&class), all);
+    assert_eq!(class.columns, ["Name", "Group"]);
+    assert_eq!(class.answers[3].cells, ["Bob", "B"]);
+}

@@ -35,11 +35,11 @@ pub fn sheet(sheet: &Sheet, reader: Reader) -> String {
 <title>{title}</title>
 <style>{styles}</style>
 </head>
-<body>
+<body><main>
 <h1>{title}</h1>
 <p>Predict what happens, and say why. Each picture shows the cluster just before the events of its question.</p>
 <p class=\"name\">Name</p>
-{questions}{words}{key}</body>
+{questions}{words}{key}</main></body>
 </html>
 ",
         styles = styles::STYLES,
