@@ -39,8 +39,11 @@ impl App {
 
     /// Loads the rest once a leader was elected, or when something of it is asked for.
     pub(super) fn load_the_rest(&mut self) {
-        self.has_panels |=
-            self.panels.has_dialog() || !self.appearance.screen().shows_large_cards();
+        // Closed dialogs have work, too: they open homework, and count the answers of a class.
+        self.has_panels |= self.panels.has_dialog()
+            || !self.appearance.screen().shows_large_cards()
+            || self.handles.session.has_homework()
+            || self.in_class.led().is_some();
         let is_stage = self.middle.view_mode().is_stage();
         if self.has_panels || !is_stage || self.snapshot.leader().is_some() {
             later::ask();

@@ -24,7 +24,7 @@ use std::rc::Rc;
 
 use gloo_timers::callback::Timeout;
 use kvorum::playground::view::Remark;
-use kvorum::playground::{Duration, Input, Playground, Speed};
+use kvorum::playground::{Duration, Input, Playground};
 use yew::prelude::{Component, Context, ContextProvider, Html, Properties, html};
 
 use crate::app::background::Background;
@@ -37,7 +37,6 @@ use crate::app::state::narrator::Narrator;
 use crate::app::state::snapshot::Snapshot;
 use crate::app::state::sounds::Sounds;
 use crate::browser::page::Behind;
-use crate::browser::preferences::SPEED;
 use crate::browser::{later, offline, page};
 use crate::class::{ClassAsk, ClassNews, Part};
 use crate::course::guide::{Guide, Shown};
@@ -52,6 +51,7 @@ use crate::state::notice::Notice;
 use crate::state::page::middle::{Middle, MiddleMessage, Note, Opened, ViewMode};
 use crate::state::page::panels::{Dialog, PanelMessage, Panels};
 use crate::state::page::timeline::{Timeline, TimelineMessage};
+use crate::state::playback::preferred_speed;
 use crate::state::screen::{Mode, Screen};
 use crate::state::session::Session;
 use crate::widgets::permit::Permitted;
@@ -176,7 +176,7 @@ impl Component for App {
             remark: 0,
             holding: Holding::default(),
             _observer: observer,
-            has_panels: false,
+            has_panels: page::homework_link().is_some(),
             has_code: false,
             stage: crate::state::page::stage::recall(),
             unmeasured: ctx.props().stage,
@@ -461,8 +461,7 @@ pub fn begins_small() -> bool {
 
 fn begin(beginning: page::Beginning) -> Session {
     let mut playground = Playground::new(beginning.nodes, beginning.seed);
-    let preferred = SPEED.get().parse().map_or(Speed::Automatic, Speed::new);
-    let speed = Input::Speed(beginning.speed.unwrap_or(preferred));
+    let speed = Input::Speed(beginning.speed.unwrap_or_else(preferred_speed));
     let pause = beginning.paused.then_some(Input::Pause);
     for input in [speed].into_iter().chain(pause) {
         // The playground never refuses a speed or a pause.

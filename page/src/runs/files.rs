@@ -82,7 +82,7 @@ fn open_program(session: &Session, bytes: &[u8]) {
     }
 }
 
-/// What a class has handed in, if a file has more than one answer or is an archive.
+/// What a class has handed in, if a file has more than one answer, is an archive, or joins a class on the desk.
 fn answers(name: &str, bytes: &[u8]) -> Option<Collected> {
     let is_archive = Collected::is_archive(bytes);
     let has_answer =
@@ -92,7 +92,7 @@ fn answers(name: &str, bytes: &[u8]) -> Option<Collected> {
     }
     let mut collected = Collected::default();
     collected.add(name, bytes);
-    (is_archive || collected.answers.len() > 1).then_some(collected)
+    (is_archive || collected.answers.len() > 1 || page::has("[data-desk]")).then_some(collected)
 }
 
 fn open_text(session: &Session, text: &str) {
@@ -171,6 +171,9 @@ pub fn listen(session: &Session, autosave: Option<Autosave>) -> Vec<EventListene
     });
     let session = session.clone();
     let linked = EventListener::new(&window, "hashchange", move |_| {
+        if page::homework_link().is_some() {
+            session.expect_homework();
+        }
         let Some(link) = page::link() else { return };
         let (session, autosave) = (session.clone(), autosave.clone());
         later::ask_for(move || open_link(&session, autosave.as_ref(), &link));

@@ -3,6 +3,7 @@
 use kvorum::geometry::scale::nearest;
 use kvorum::playground::{Input, Speed, TimeScale};
 
+use crate::browser::preferences::SPEED;
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 
@@ -21,6 +22,11 @@ pub fn go_to(session: &Session, input: Input) {
         Ok(()) => session.forget_refusal(),
         Err(problem) => session.tell(Notice::refusal(problem)),
     }
+}
+
+/// The speed with which a new cluster begins.
+pub fn preferred_speed() -> Speed {
+    SPEED.get().parse().map_or(Speed::Automatic, Speed::new)
 }
 
 /// Sets the speed, in microseconds of cluster time per millisecond.

@@ -54,6 +54,9 @@ struct Shared {
     /// Whether the run of this tab is on its way. What is done to the cluster is done to that run.
     expects_run: Cell<bool>,
     programs: Programs,
+    /// Whether a link or a file has brought homework, and the answers that wait for whoever grades them.
+    has_homework: Cell<bool>,
+    ungraded: RefCell<Vec<Rc<Collected>>>,
 }
 
 /// The callbacks that run when something happens to the run. None is borrowed while it runs, so that it may use the
@@ -63,7 +66,7 @@ struct Listeners {
     changed: RefCell<Callback<()>>,
     leaving: RefCell<Callback<()>>,
     file: RefCell<Callback<CourseFile>>,
-    answers: RefCell<Callback<Rc<Collected>>>,
+    answers: RefCell<Option<Callback<Rc<Collected>>>>,
     request: RefCell<Callback<ClientRequest>>,
     order: RefCell<Callback<Order>>,
 }
@@ -90,6 +93,8 @@ impl Session {
             awaiting: RefCell::default(),
             expects_run: Cell::default(),
             programs: Programs::default(),
+            has_homework: Cell::default(),
+            ungraded: RefCell::default(),
         }))
     }
 
@@ -110,13 +115,29 @@ impl Session {
 
     /// Sets the callback that grades the answers of a class.
     pub fn on_answers(&self, answers: Callback<Rc<Collected>>) {
-        *self.0.listeners.answers.borrow_mut() = answers;
+        self.0.ungraded.take().into_iter().for_each(|collected| answers.emit(collected));
+        *self.0.listeners.answers.borrow_mut() = Some(answers);
     }
 
     /// The answers of a class were opened.
     pub fn take_answers(&self, collected: Collected) {
         let taking = self.0.listeners.answers.borrow().clone();
-        taking.emit(Rc::new(collected));
+        match taking {
+            Some(taking) => taking.emit(Rc::new(collected)),
+            None => self.0.ungraded.borrow_mut().push(Rc::new(collected)),
+        }
+        self.expect_homework();
+    }
+
+    /// Asks for the dialogs of homework, which a page that only shows the stage has not rendered yet.
+    pub fn expect_homework(&self) {
+        if !self.0.has_homework.replace(true) {
+            self.tell_change();
+        }
+    }
+
+    pub fn has_homework(&self) -> bool {
+        self.0.has_homework.get()
     }
 
     /// Sets the callback that passes a request on to the page whose cluster is shown.
