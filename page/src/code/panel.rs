@@ -26,6 +26,7 @@ use crate::state::ask::Ask;
 use crate::state::keys::Shortcut;
 use crate::state::notice::Notice;
 use crate::state::page::stage;
+use crate::state::playback::preferred_speed;
 use crate::state::session::Session;
 
 /// How long after the last key the program runs, in milliseconds.
@@ -101,8 +102,8 @@ pub struct Code {
     /// The line to scroll to, and the one that was scrolled to last.
     line: Option<u32>,
     revealed: Option<u32>,
-    /// The first gap of a stage that has just begun, to scroll to.
-    gap: Option<u32>,
+    /// Whether a stage has just begun, so that its task gets the focus.
+    is_new_stage: bool,
 }
 
 impl Component for Code {
@@ -174,11 +175,9 @@ impl Component for Code {
         if self.is_in_editor && std::mem::replace(&mut self.revealed, self.line) != self.line {
             self.line.and_then(|line| self.editor.reveal(line, false));
         }
-        if let Some(line) = self.gap.take_if(|_| self.is_in_editor) {
-            self.editor.reveal(line, false);
-            if !page::has(".workbench-stages:focus") {
-                page::focus_soon(".workbench-task");
-            }
+        let has_begun = self.is_in_editor && std::mem::take(&mut self.is_new_stage);
+        if has_begun && !page::has(".workbench-stages:focus") {
+            page::focus_soon(".workbench-task");
         }
     }
 
@@ -230,7 +229,7 @@ impl Code {
         html! {
             <>
                 if let Some(building) = building {
-                    { building.bar(&self.draft.text, &on_open, on_ask) }
+                    { building.bar(&self.draft.text, &on_step, on_ask) }
                     { building.task(&self.draft.text, &report.on_line) }
                 } else {
                     <Toolbar session={session.clone()} program={program.clone()} {size} {on_open} on_nodes={link.callback(Message::Nodes)} {on_build} />
@@ -269,7 +268,9 @@ impl Code {
     /// Begins the stage that is asked for on a new, paused cluster, or leaves the one that is on.
     fn change_stage(&mut self, props: &Props) {
         let Props { session, pool, stage: name, on_ask, .. } = props;
-        (self.asked, self.building, self.is_in_editor) = (name.clone(), None, false);
+        // A failed storm has set a speed that suits only itself.
+        let speed = self.building.take().map(|_| Input::Speed(preferred_speed()));
+        (self.asked, self.is_in_editor) = (name.clone(), false);
         let Some(name) = name else { return page::focus_soon(".workbench-search > :enabled") };
         let Some(stage) = Stage::named(name) else {
             session.tell(Notice::problem(format!("There is no stage “{name}”. Choose 1 to 8.")));
@@ -278,12 +279,14 @@ impl Code {
         stage::keep(Some(stage.id));
         pool.stop();
         let (building, text) = Building::begin(stage, props);
-        let gap = (1..).zip(text.lines()).find(|(_, line)| line.contains("// TODO"));
-        self.gap = Some(gap.map_or(1, |(line, _)| line));
+        self.is_new_stage = true;
         (self.building, self.nodes, self.unfinished) = (Some(building), Vec::new(), None);
         self.show(Draft::of(&text));
-        for input in [Input::Restart { nodes: stage.nodes(), seed: 1 }, Input::Pause] {
-            // Neither is refused for a cluster of one's own.
+        for input in [Input::Restart { nodes: stage.nodes(), seed: 1 }, Input::Pause]
+            .into_iter()
+            .chain(speed)
+        {
+            // None is refused for a cluster of one's own.
             let _ = session.apply_quietly(input);
         }
         self.run(session, true);

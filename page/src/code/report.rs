@@ -149,7 +149,8 @@ impl Report<'_> {
                 <p hidden={step.handled.is_empty()}>{ format!("{} handled ", step.node) }{ text_with_marks(&step.handled, &[]) }</p>
                 <p hidden={knew.is_empty()}>{ format!("{} knew ", step.node) }<code>{ knew.join(", ") }</code></p>
                 <div>{ self.contradiction() }</div>
-                <div class="row">
+                // In a stage, another mode would take the task and the editor away.
+                <div class="row" hidden={self.advice.is_some()}>
                     <button type="button" class="button" onclick={self.on_key.reform(|_| Shortcut::Verdicts)} title="Opens the verdicts in the mode Study">{ "Show all causes" }</button>
                 </div>
             </>
@@ -270,10 +271,10 @@ fn reference() -> Html {
     const LINES: [&str; 6] = [
         "Kvorum calls `start(node)`, `timer(node, name)`, `receive(node, from, msg)` and `request(node, id, op)`.",
         "`this` is the memory. `node.save(data)` writes to disk, and `start` reads `node.saved`.",
-        "`node.send(to, msg)`, `node.setTimer(name, ms)`, `node.stopTimer(name)`, `node.log(…)`",
-        "`node.id`, `node.peers`, `node.now`, `node.random()`",
+        "`node.send(to, msg)` makes that node `receive` the message. `node.setTimer(name, ms)` calls `timer` once, unless you set it again or call `node.stopTimer(name)`.",
+        "`node.id` is the name of this node, and `node.peers` lists the others. `node.now` is its clock in milliseconds, and `node.random()` a number from 0 to 1.",
         "`op` is `{ type, key, value, from }`. Answer with `node.reply(id, before)`, the key's value before it, or with `node.redirect(id, to)`.",
-        "Click “You” on the stage to send a request. The file `docs/programs.md` has all rules.",
+        "`node.log(…)` writes a line into this report. Click “You” on the stage to send a request.",
     ];
     html! {
         <details><summary>{ "What a program can do" }</summary>{ for LINES.map(|line| html! { <p>{ text_with_marks(line, &[]) }</p> }) }</details>

@@ -10,6 +10,7 @@ use yew::Callback;
 use crate::browser::hand::Hand;
 use crate::browser::page;
 use crate::code::panel::Props;
+use crate::course::homework::answer::note_pass;
 use crate::course::homework::is_locked;
 use crate::state::ask::Ask;
 use crate::state::session::trials::{self, Report};
@@ -24,6 +25,10 @@ pub enum Step {
     /// Asks whether the solution is really wanted, or no longer.
     Doubt(bool),
     Solution,
+    /// Goes back from the solution to the student's own program.
+    Own,
+    /// Goes back to the gaps, or undoes that.
+    Reset,
     HandIn,
 }
 
@@ -32,7 +37,6 @@ pub(super) struct Building {
     /// How many hints were taken.
     hints: usize,
     is_in_doubt: bool,
-    is_locked: bool,
     /// The numbers of the stages that are passed.
     passed: Vec<usize>,
     /// The worker that tests the program, and how many storms it has played.
@@ -41,6 +45,10 @@ pub(super) struct Building {
     verdict: Option<Verdict>,
     /// Whether the epilogue was played after it.
     has_seen_loss: bool,
+    /// The program of a student who has passed, while the editor shows the solution to compare with.
+    own: Option<String>,
+    /// The program that was reset, until the gaps are changed.
+    before_reset: Option<String>,
     stopwatch: Stopwatch,
 }
 
@@ -56,11 +64,12 @@ impl Building {
             stage,
             hints,
             is_in_doubt: false,
-            is_locked: false,
             passed: Vec::new(),
             test: None,
             verdict: None,
             has_seen_loss: false,
+            own: None,
+            before_reset: None,
             stopwatch: Stopwatch::default(),
         };
         building.read_progress(props);
@@ -71,6 +80,8 @@ impl Building {
     /// The editor has another text. Returns whether the browser keeps it.
     pub(super) fn edit(&mut self, text: &str, props: &Props) -> bool {
         (self.test, self.verdict, self.has_seen_loss) = (None, None, false);
+        self.own.take_if(|_| text != self.stage.solution());
+        self.before_reset.take_if(|_| text != self.stage.start());
         self.note_work(props);
         self.keep(text)
     }
@@ -108,20 +119,29 @@ impl Building {
             }
             Step::Doubt(is_in_doubt) => {
                 self.read_progress(props);
-                self.is_in_doubt = is_in_doubt && !self.is_locked;
+                self.is_in_doubt = is_in_doubt && !self.is_locked();
                 page::focus_soon("#stage-solution");
             }
             Step::Solution => {
                 self.is_in_doubt = false;
                 // Whoever has passed only compares.
-                if !self.passed.contains(&self.stage.number) {
+                if self.is_passed() {
+                    self.own = Some(text.to_string()).filter(|own| *own != self.stage.solution());
+                } else {
                     props.progress.change(|progress| progress.watch(&self.stage.slug()));
                 }
                 page::focus_soon(".workbench-search > .primary");
                 return Some(self.stage.solution());
             }
+            Step::Own => return self.own.take(),
+            Step::Reset if self.before_reset.is_some() => return self.before_reset.take(),
+            Step::Reset => {
+                self.before_reset = Some(self.own.take().unwrap_or_else(|| text.to_string()));
+                return Some(self.stage.start());
+            }
             Step::HandIn => {
-                self.keep_answer(&trial, props);
+                let source = self.own.as_deref().map_or(trial.source, Source::new);
+                self.keep_answer(&Trial { source, ..trial }, props);
                 props.on_ask.emit(Ask::HandIn);
             }
         }
@@ -131,8 +151,10 @@ impl Building {
     fn take(&mut self, verdict: Verdict, trial: &Trial, props: &Props) {
         match &verdict.failed {
             Some(failed) => show(failed, props),
+            None if self.own.is_some() => {}
             None => {
                 let answer = self.keep_answer(trial, props);
+                note_pass(trial);
                 let lines = self.stage.lines_changed(trial.source.text());
                 let help = answer.hints + usize::from(answer.watched);
                 props.progress.change(|progress| progress.built(&answer.challenge, lines, help));
@@ -146,8 +168,7 @@ impl Building {
     fn keep_answer(&self, trial: &Trial, props: &Props) -> Answer {
         let (progress, id) = (props.progress.get(), self.stage.slug());
         // After a pass, the solution can be shown without a mark, but not handed in without one.
-        let is_ours = self.passed.contains(&self.stage.number)
-            && trial.source.text() == self.stage.solution();
+        let is_ours = self.is_passed() && trial.source.text() == self.stage.solution();
         let (watched, minutes) =
             (progress.watched.contains(&id) || is_ours, Some(progress.minutes(&id)));
         let answer = Answer { hints: self.hints, watched, minutes, ..Answer::for_stage(trial) };
@@ -158,17 +179,26 @@ impl Building {
     fn read_progress(&mut self, props: &Props) {
         let done = props.progress.get().challenges;
         self.passed = done.keys().filter_map(Stage::of).map(|stage| stage.number).collect();
-        self.is_locked = is_locked(&self.stage.slug(), self.passed.contains(&self.stage.number));
+    }
+
+    fn is_passed(&self) -> bool {
+        self.passed.contains(&self.stage.number)
+    }
+
+    /// Another assignment can be opened at any time.
+    fn is_locked(&self) -> bool {
+        is_locked(&self.stage.slug(), self.is_passed())
     }
 
     fn note_work(&mut self, props: &Props) {
-        let is_open = !self.passed.contains(&self.stage.number);
+        let is_open = !self.is_passed();
         if let Some(seconds) = self.stopwatch.look(page::now()).filter(|_| is_open) {
             props.progress.change(|progress| progress.work(&self.stage.slug(), seconds));
         }
     }
 
     fn keep(&self, text: &str) -> bool {
+        let text = self.own.as_deref().unwrap_or(text);
         page::keep(&memory(self.stage), &format!("{}\n{text}", self.hints))
     }
 }

@@ -18,7 +18,7 @@ impl Building {
     pub(in crate::code) fn bar(
         &self,
         text: &str,
-        on_open: &Callback<String>,
+        on_step: &Callback<Step>,
         on_ask: &Callback<Ask>,
     ) -> Html {
         let stage = self.stage;
@@ -32,30 +32,30 @@ impl Building {
             let place = event.target_unchecked_into::<HtmlSelectElement>().selected_index();
             Ask::Build(STAGES.get(place as usize).unwrap_or(stage).id)
         });
-        let saved = text.to_string();
+        let (saved, is_reset) = (text.to_string(), self.before_reset.is_some());
         html! {
             <div class="workbench-bar">
                 <h2 class="hidden">{ "Build it" }</h2>
                 <select class="workbench-stages" aria-label="Stage of Build it" {onchange}>{ for STAGES.iter().map(option) }</select>
-                <button type="button" class="button" disabled={text == stage.start()} onclick={on_open.reform(move |_| stage.start())} title="Back to the gaps; Ctrl+Z in the editor undoes it">{ "Reset" }</button>
-                <button type="button" class="button" onclick={move |_| download(&format!("{}.js", stage.id), saved.as_str())} title="Save the program as a file">{ "Save" }</button>
                 <button type="button" class="button" onclick={on_ask.reform(|_| Ask::StopBuilding)} title="This browser keeps your program">{ "Leave" }</button>
+                <button type="button" class="button" disabled={!is_reset && text == stage.start()} onclick={on_step.reform(|_| Step::Reset)} title={(!is_reset).then_some("Back to the gaps")}>{ if is_reset { "Undo reset" } else { "Reset" } }</button>
+                <button type="button" class="button" onclick={move |_| download(&format!("{}.js", stage.id), saved.as_str())} title="Save the program as a file">{ "Save" }</button>
             </div>
         }
     }
 
-    /// What is missing, where the gaps are, and the hints that were taken.
+    /// What is missing, where the gaps are, what the test does, and the hints that were taken.
     pub(in crate::code) fn task(&self, text: &str, on_line: &Callback<u32>) -> Html {
-        let Stage { missing, difficulty, minutes, hints, .. } = self.stage;
-        let gaps =
-            (1..).zip(text.lines()).filter(|(_, line)| line.trim_start().starts_with("// TODO"));
-        let gaps: Vec<Html> =
-            gaps.map(|(line, _)| html! { <>{ " " }{ line_button(line, on_line) }</> }).collect();
+        let Stage { missing, storms, difficulty, minutes, hints, .. } = self.stage;
+        let gaps = gaps(text).map(|line| html! { <>{ " " }{ line_button(line, on_line) }</> });
+        let gaps: Vec<Html> = gaps.collect();
+        let label = if self.is_passed() { "✓ Solved: " } else { "The problem: " };
         let hint = |hint: &&str| html! { <p><b>{ "Hint: " }</b>{ text_with_marks(hint, &[]) }</p> };
         html! {
             <div class="workbench-task" tabindex="0" role="group" aria-label="Task">
-                <p><b>{ *missing }</b></p>
-                <p><span class="quiet">{ format!("{difficulty}, about {minutes} min") }</span><span hidden={gaps.is_empty()}>{ " · Gaps:" }{ for gaps.iter().cloned() }</span></p>
+                <p><b>{ label }{ *missing }</b></p>
+                <p>{ "In the test: " }{ *storms }</p>
+                <p><span class="quiet">{ format!("{difficulty}, about {minutes} min") }</span><span hidden={gaps.is_empty()}>{ " · Write your code at" }{ for gaps.iter().cloned() }</span></p>
                 <div class="hints" role="status">{ for hints[..self.hints].iter().map(hint) }</div>
             </div>
         }
@@ -66,19 +66,26 @@ impl Building {
         if self.is_in_doubt {
             return html! {
                 <div key="doubt" class="workbench-search" role="group" aria-label="Show the solution?">
-                    <span>{ "Replace your program with the solution? An answer that you hand in says so." }</span>
+                    <span>{ if self.is_passed() { "Show the solution to compare? Your own program is kept." } else { "Replace your program with the solution? An answer that you hand in says so." } }</span>
                     <button type="button" class="button" onclick={on(|| Step::Solution)}>{ "Show it" }</button>
                     <button type="button" class="button" id="stage-solution" onclick={on(|| Step::Doubt(false))}>{ "No, keep trying" }</button>
                 </div>
             };
         }
         let left = self.stage.hints.len() - self.hints;
+        let is_locked = self.is_locked();
+        let (solution, step): (_, fn() -> Step) = match self.own {
+            Some(_) => ("My program", || Step::Own),
+            None => {
+                (if is_locked { "Solution locked" } else { "Solution…" }, || Step::Doubt(true))
+            }
+        };
         let played = self.test.as_ref().map(|(_, storms)| format!("{storms} of {STORMS}…"));
         html! {
             <div key="buttons" class="workbench-search">
-                <button type="button" class="button primary" disabled={!is_valid} onclick={on(|| Step::Test)} title={self.stage.storms}>{ if played.is_some() { "Stop".to_string() } else { format!("Test in {STORMS} storms") } }</button>
+                <button type="button" class="button primary" disabled={!is_valid} onclick={on(|| Step::Test)}>{ if played.is_some() { "Stop".to_string() } else { format!("Test in {STORMS} storms") } }</button>
                 <button type="button" class="button" aria-disabled={(left == 0).then_some("true")} onclick={on(|| Step::Hint)}>{ if left == 0 { "No more hints".to_string() } else { format!("Hint ({left} left)") } }</button>
-                <button type="button" class="button" id="stage-solution" disabled={self.is_locked} onclick={on(|| Step::Doubt(true))}>{ if self.is_locked { "Solution locked" } else { "Solution…" } }</button>
+                <button type="button" class="button" id="stage-solution" disabled={is_locked} onclick={on(step)}>{ solution }</button>
                 <button type="button" class="button" aria-haspopup="dialog" onclick={on(|| Step::HandIn)}>{ "Hand in…" }</button>
                 <span class="quiet" role="status" aria-busy={played.is_some().to_string()}>{ played.clone() }</span>
             </div>
@@ -87,9 +94,13 @@ impl Building {
 
     /// What the report says while nothing is wrong.
     pub(in crate::code) fn advice(&self) -> String {
+        let next = if self.is_passed() {
+            "You have passed this stage."
+        } else {
+            "Fill in the gaps, and then test your program."
+        };
         format!(
-            "Fill in the gaps, and then test your program. {} Escape leaves the editor.",
-            self.stage.storms
+            "{next} A storm is a short run with random faults. The key Escape leaves the editor."
         )
     }
 
@@ -102,7 +113,10 @@ impl Building {
     ) -> Option<Told> {
         let verdict = self.verdict.as_ref()?;
         if let Some(failed) = &verdict.failed {
-            let title = format!("Not passed: {} of {STORMS} storms went well", verdict.storms);
+            let title = match verdict.storms {
+                0 => "Failed: no storm passed".to_string(),
+                storms => format!("Failed: only {storms} of {STORMS} storms passed"),
+            };
             return Some(Told { is_fault: true, title, body: Self::failure(failed, wrong) });
         }
         let passed = format!("✓ Passed all {STORMS} storms");
@@ -148,5 +162,23 @@ impl Building {
                 <div class="row">{ next }</div>
             </>
         }
+    }
+}
+
+/// The first line below each comment that begins with `TODO`.
+fn gaps(text: &str) -> impl Iterator<Item = u32> {
+    let mut is_in_gap = false;
+    (1..).zip(text.lines().map(str::trim_start)).filter_map(move |(number, line)| {
+        let goes_on = line.starts_with("// TODO") || (is_in_gap && line.starts_with("//"));
+        (std::mem::replace(&mut is_in_gap, goes_on) && !goes_on).then_some(number)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_gap_is_below_its_comment() {
+        let text = "// Fill in each TODO.\na();\n  // TODO: b\n  // c\n\n// d\ne();\n// TODO\nf();";
+        assert_eq!(super::gaps(text).collect::<Vec<_>>(), [5, 9]);
     }
 }

@@ -1,10 +1,11 @@
 //! A student hands in a solution: a link or a file that holds the run.
 
 use kvorum::counts::counted;
-use kvorum::course::Answer;
+use kvorum::course::{Answer, Trial};
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{use_effect_with, use_state, use_state_eq};
 
+use crate::browser::download::download;
 use crate::browser::page;
 use crate::course::homework::parts::{choice, field, file_name, head};
 use crate::course::kept::{KeptProgress, KeptSolutions};
@@ -14,6 +15,17 @@ use crate::widgets::link::Link;
 
 /// The name under which the browser keeps what the student was called last.
 const NAME: &str = "kvorum-name";
+
+/// The name under which the browser keeps the digest of the program that has passed a stage last.
+fn memory_of_pass(trial: &Trial) -> String {
+    format!("kvorum-passed-{}", trial.stage.id)
+}
+
+/// Notes that a program has passed, so that its author learns of it before they hand in another one.
+pub fn note_pass(trial: &Trial) {
+    // Where nothing is kept, the dialog advises to test the program.
+    page::keep(&memory_of_pass(trial), &trial.source.digest().to_string());
+}
 
 #[derive(Properties, PartialEq)]
 pub struct Props {
@@ -58,6 +70,14 @@ pub fn HandIn(props: &Props) -> Html {
         let chosen = chosen.setter();
         Callback::from(move |place| chosen.set(place))
     };
+    let on_all = {
+        let (answers, name) = (answers.clone(), name.clone());
+        Callback::from(move |_| {
+            let links: String =
+                answers.iter().rev().map(|(_, it)| link(it, &name) + "\n").collect();
+            download(&file_name("answers", &name, "txt"), links);
+        })
+    };
     let titles: Vec<&str> = answers.iter().map(|(title, _)| &**title).collect();
     html! {
         <dialog class="dialog homework" ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-labelledby="hand-in-title">
@@ -70,9 +90,10 @@ pub fn HandIn(props: &Props) -> Html {
                 { field("Your name", &name, "As your teacher knows you", on_name) }
                 <Link id="answer-link" label="Link to your answer" link={link(answer, &name)}
                     file={file_name("answer", &format!("{} {}", answer.challenge, *name), "txt")} />
+                <div class="row" hidden={answers.len() < 2}><button type="button" class="button" onclick={on_all}>{ format!("Save all {} answers in one file", answers.len()) }</button></div>
                 <p class="quiet">{ "It contains your run or your program, how many minutes you worked on it, and your name. Kvorum sends nothing: give the link or the file to your teacher." }</p>
             } else {
-                <p>{ "There is nothing to hand in yet. Solve a challenge, and you get a link to your solution here." }</p>
+                <p>{ "There is nothing to hand in yet. Solve a challenge or a stage, and you get a link to your solution here." }</p>
             }
         </dialog>
     }
@@ -86,12 +107,15 @@ fn unsolved(session: &Session, progress: &KeptProgress) -> Option<Answer> {
 }
 
 fn standing(title: &str, answer: &Answer) -> String {
+    if let Some(trial) = answer.trial() {
+        let has_passed =
+            page::kept(&memory_of_pass(&trial)) == Some(trial.source.digest().to_string());
+        let how = if has_passed { "It has passed" } else { "This version has not passed yet" };
+        return format!(
+            "This is your program for “{title}”. {how}. Your teacher's Kvorum tests it in the same storms."
+        );
+    }
     match answer.run.digest {
-        _ if answer.stage().is_some() => {
-            format!(
-                "This is your program for “{title}”. Your teacher's Kvorum tests it in the same storms."
-            )
-        }
         Some(_) => format!(
             "You have solved “{title}” with {}.",
             counted(answer.hints as u64, "hint", "hints")

@@ -76,7 +76,7 @@ impl Item {
                 effort,
                 is_done,
                 state: if is_done { "Passed" } else { "To do" }.to_string(),
-                is_begun: false,
+                is_begun: progress.worked.get(&stage.slug()).is_some(),
                 begin: Ask::Build(stage.id),
             });
         }

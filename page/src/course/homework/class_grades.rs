@@ -9,14 +9,15 @@ use kvorum::course::{Assignment, Collected, Judge, Row, STORMS, grades_as_csv};
 use kvorum::format::sentences::sentence;
 use wasm_bindgen_futures::spawn_local;
 use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{UseStateSetter, use_effect_with, use_memo, use_state, use_state_eq};
+use yew::{use_effect_with, use_memo, use_state, use_state_eq};
 
 use crate::browser::download::download;
 use crate::course::homework::desk::desk;
-use crate::course::homework::grade::watch;
+use crate::course::homework::grade::{Shared, watch};
 use crate::course::homework::parts::area;
 use crate::state::session::Session;
-use crate::state::session::trials;
+use crate::state::session::trials::{self, Known, Unfinished};
+use crate::widgets::text::marked_text::text_with_marks;
 
 /// The number of events that are played at once, so that the page stays quick.
 const EVENTS: u32 = 500;
@@ -51,11 +52,42 @@ impl Props {
     }
 }
 
+/// How far the answers of a class are graded.
+enum Graded {
+    /// So many of so many programs have had their storms.
+    Storms(usize, usize),
+    NoEngine,
+    Rows(Vec<Row>),
+}
+
+/// Grades the answers whenever they or the assignment change, or the callback is called.
+#[yew::hook]
+fn use_grades(props: &Props, assignment: Option<Assignment>) -> (Option<Rc<Graded>>, Callback<()>) {
+    let (graded, tries) = (use_state(|| None), use_state(|| 0_u32));
+    let known = use_memo((), |()| Known::default());
+    let (set, session) = (graded.setter(), props.session.clone());
+    let class = Shared(Rc::clone(&props.collected));
+    use_effect_with((class.clone(), assignment, *tries), move |(class, given, _)| {
+        let judge = given.as_ref().and_then(|it| Judge::of(it).ok()).unwrap_or_default();
+        let is_wanted = Rc::new(Cell::new(true));
+        let (class, is_still_wanted) = (class.clone(), Rc::clone(&is_wanted));
+        let collected = Rc::clone(&class.0);
+        let tell = move |graded: Option<Graded>| {
+            let graded = graded.filter(|_| is_still_wanted.get());
+            graded.into_iter().for_each(|it| set.set(Some((class.clone(), Rc::new(it)))));
+            is_still_wanted.get()
+        };
+        tell(Some(Graded::Rows(Vec::new())));
+        spawn_local(async move { grade(&collected, judge, &session, &known, &tell).await });
+        move || is_wanted.set(false)
+    });
+    // Rows refer to answers by their places, so those of other answers must not be shown.
+    let own = graded.as_ref().filter(|(of, _)| *of == class).map(|(_, graded)| Rc::clone(graded));
+    (own, Callback::from(move |()| tries.set(*tries + 1)))
+}
+
 #[component]
 pub(super) fn ClassGrades(props: &Props) -> Html {
-    let rows = use_state(Vec::<Row>::new);
-    // How many of how many programs have had their storms, while some have not.
-    let played = use_state_eq(|| None::<(usize, usize)>);
     let link = use_state_eq(String::new);
     let read = use_memo((*link).clone(), |link| Assignment::parse(link));
     let assignment = (*read).as_ref().ok();
@@ -64,39 +96,33 @@ pub(super) fn ClassGrades(props: &Props) -> Html {
         let link = link.setter();
         Callback::from(move |new| link.set(new))
     };
-    {
-        let (set, collected) = ((rows.setter(), played.setter()), Rc::clone(&props.collected));
-        let session = props.session.clone();
-        use_effect_with(
-            (Rc::as_ptr(&props.collected).addr(), assignment.cloned()),
-            move |(_, given)| {
-                let judge = given.as_ref().and_then(|it| Judge::of(it).ok()).unwrap_or_default();
-                let is_wanted = Rc::new(Cell::new(true));
-                set.0.set(Vec::new());
-                spawn_local(grade(collected, judge, session, set, Rc::clone(&is_wanted)));
-                move || is_wanted.set(false)
-            },
-        );
-    }
+    let (graded, on_again) = use_grades(props, assignment.cloned());
+    let rows = if let Some(Graded::Rows(rows)) = graded.as_deref() { &rows[..] } else { &[] };
     let Collected { answers, skipped, doubts, .. } = &*props.collected;
     let passed = rows.iter().filter(|row| row.passed).count();
-    let said = match rows.len() == answers.len() {
-        true => format!("{passed} of {} passed", counted(rows.len() as u64, "answer", "answers")),
-        false if let Some((done, all)) = *played => {
-            format!("Playing storms: {done} of {all} done…")
+    let said = match graded.as_deref() {
+        Some(Graded::Storms(done, all)) => format!("Playing storms: {done} of {all} done…"),
+        Some(Graded::NoEngine) => {
+            "Not graded: the engine for programs could not be loaded. Check the connection.".into()
         }
-        false => format!("{} of {} graded…", rows.len(), answers.len()),
+        _ if rows.len() < answers.len() => format!("{} of {} graded…", rows.len(), answers.len()),
+        _ => format!("{passed} of {} passed", counted(rows.len() as u64, "answer", "answers")),
     };
     let save = {
-        let (rows, collected) = (rows.clone(), Rc::clone(&props.collected));
-        Callback::from(move |_| download("kvorum-grades.csv", grades_as_csv(&rows, &collected)))
+        let (graded, collected) = (graded.clone(), Rc::clone(&props.collected));
+        Callback::from(move |_| {
+            if let Some(Graded::Rows(rows)) = graded.as_deref() {
+                download("kvorum-grades.csv", grades_as_csv(rows, &collected));
+            }
+        })
     };
     let notes = skipped.iter().map(|(file, why)| format!("{file} was skipped: {why}"));
     let notes = notes.chain(doubts.iter().map(|(file, why)| format!("{file}: {why}")));
     html! {
         <>
             <p class="class-verdict" role="status">{ said }</p>
-            <div class="desk">{ (rows.len() == answers.len()).then(|| desk(props, &rows, assignment)) }</div>
+            <button type="button" class="button" hidden={!matches!(graded.as_deref(), Some(Graded::NoEngine))} onclick={on_again.reform(|_| ())}>{ "Try again" }</button>
+            <div class="desk">{ (rows.len() == answers.len()).then(|| desk(props, rows, assignment)) }</div>
             <h3>{ "All answers" }</h3>
             <div class="class-grades" tabindex="0" role="group" aria-label="Grades">
                 <table>
@@ -131,7 +157,7 @@ fn line(props: &Props, place: usize, row: &Row) -> Html {
         <tr key={place} data-passed={row.passed.then_some("true")}>
             <th scope="row">{ name }<small>{ &row.from }</small></th>
             <td>{ &row.challenge }</td>
-            <td>{ result }{ for of_stage.into_iter().chain(same).map(|more| html! { <small>{ more }</small> }) }</td>
+            <td>{ text_with_marks(&result, &[]) }{ for of_stage.into_iter().chain(same).map(|more| html! { <small>{ more }</small> }) }</td>
             <td>{ number(row.actions) }</td>
             <td>{ number(row.hints) }</td>
             <td>{ for onclick.map(|onclick| html! { <button type="button" class="button" {onclick} aria-label={format!("Watch {name}")}>{ "Watch" }</button> }) }</td>
@@ -139,23 +165,25 @@ fn line(props: &Props, place: usize, row: &Row) -> Html {
     }
 }
 
-/// Set the rows, and how far the storms of programs are.
-type Setters = (UseStateSetter<Vec<Row>>, UseStateSetter<Option<(usize, usize)>>);
-
-/// Grades in pieces, until others are opened.
+/// Grades in pieces. `tell` gets what there is to show, and returns whether the grades are still wanted.
 async fn grade(
-    collected: Rc<Collected>,
+    collected: &Collected,
     mut judge: Judge,
-    session: Session,
-    (set, played): Setters,
-    is_wanted: Rc<Cell<bool>>,
+    session: &Session,
+    known: &Known,
+    tell: &dyn Fn(Option<Graded>) -> bool,
 ) {
+    let told = Cell::new(None);
     let goes_on = |done, all| {
-        played.set((done < all && is_wanted.get()).then_some((done, all)));
-        is_wanted.get()
+        tell((told.replace(Some(done)) != Some(done)).then_some(Graded::Storms(done, all)))
     };
-    if !trials::learn(&mut judge, &collected.answers, &session, goes_on).await {
-        return;
+    match trials::learn(&mut judge, (&collected.answers, known), session, goes_on).await {
+        Ok(()) => {}
+        Err(Unfinished::GivenUp) => return,
+        Err(Unfinished::NoEngine) => {
+            tell(Some(Graded::NoEngine));
+            return;
+        }
     }
     let mut rows = Vec::new();
     for handed in &collected.answers {
@@ -165,18 +193,17 @@ async fn grade(
                 break row;
             }
             TimeoutFuture::new(0).await;
-            if !is_wanted.get() {
+            if !tell(None) {
                 return;
             }
         };
         rows.push(row);
         if rows.len() % SHOW_EVERY == 0 {
-            set.set(rows.clone());
-            TimeoutFuture::new(0).await;
-            if !is_wanted.get() {
+            if !tell(Some(Graded::Rows(rows.clone()))) {
                 return;
             }
+            TimeoutFuture::new(0).await;
         }
     }
-    set.set(rows);
+    tell(Some(Graded::Rows(rows)));
 }

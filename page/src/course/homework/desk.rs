@@ -2,11 +2,11 @@
 
 use kvorum::counts::counted;
 use kvorum::course::{Assignment, Hurdle, Mark, Overview, Row, Student, Task};
-use kvorum::format::sentences::sentence;
 use yew::prelude::{Callback, Html, html};
 
 use crate::browser::download::download;
 use crate::course::homework::class_grades::Props;
+use crate::widgets::text::marked_text::text_with_marks;
 
 /// The number of tasks that are suggested for the next class.
 const HURDLES: usize = 3;
@@ -50,8 +50,8 @@ fn hurdle(props: &Props, rows: &[Row], overview: &Overview, hurdle: &Hurdle) -> 
         <li key={hurdle.task}>
             <b>{ title }</b>
             <p>{ hurdle.words(overview.students.len()) }</p>
-            if let Some((mistake, count)) = &hurdle.mistake {
-                <p>{ format!("Most often ({count}): {}", sentence(mistake)) }</p>
+            if let Some(((_, count), place)) = hurdle.mistake.as_ref().zip(hurdle.example) {
+                <p>{ format!("Most frequent mistake ({}): ", counted(*count as u64, "student", "students")) }{ text_with_marks(&rows[place].why, &[]) }{ "." }</p>
             }
             if let Some(onclick) = onclick {
                 <button type="button" class="button" aria-label={format!("{words}: {title}")} {onclick}>{ words }</button>
@@ -64,7 +64,7 @@ fn student(props: &Props, rows: &[Row], tasks: &[Task], student: &Student) -> Ht
     let Student { name, best, passed, minutes, hints, others } = student;
     let result = |(task, best): (&Task, &Option<(usize, Mark)>)| {
         let Some((place, mark)) = *best else {
-            return html! { <td><span aria-hidden="true">{ "–" }</span><span class="hidden">{ "nothing handed in" }</span></td> };
+            return html! { <td data-label={task.title.clone()}><span aria-hidden="true">{ "–" }</span><span class="hidden">{ "nothing handed in" }</span></td> };
         };
         let Row { minutes, hints, why, .. } = &rows[place];
         let (sign, words) = match mark {
@@ -75,7 +75,7 @@ fn student(props: &Props, rows: &[Row], tasks: &[Task], student: &Student) -> Ht
         let hints = hints.filter(|it| *it > 0).map(|it| counted(it as u64, "hint", "hints"));
         let cost: Vec<_> = minutes.map(|it| format!("{it} min")).into_iter().chain(hints).collect();
         html! {
-            <td>
+            <td data-label={task.title.clone()}>
                 <button type="button" class="desk-mark" data-passed={mark.has_passed().then_some("true")} title={why.clone()} onclick={props.watch(place, &rows[place])}>
                     <span class="hidden">{ format!("{name}, {}: ", task.title) }</span><span aria-hidden="true">{ sign }{ " " }</span>{ words }<small>{ cost.join(", ") }</small>
                 </button>
@@ -87,9 +87,9 @@ fn student(props: &Props, rows: &[Row], tasks: &[Task], student: &Student) -> Ht
             <th scope="row">{ name }
                 if *others > 0 { <small>{ format!("{} not counted", counted(*others as u64, "answer", "answers")) }</small> }
             </th>
-            <td>{ format!("{passed} of {}", tasks.len()) }</td>
-            <td>{ minutes.map(|minutes| minutes.to_string()) }</td>
-            <td>{ hints }</td>
+            <td data-label="Passed">{ format!("{passed} of {}", tasks.len()) }</td>
+            <td data-label="Minutes">{ minutes.map(|minutes| minutes.to_string()) }</td>
+            <td data-label="Hints">{ hints }</td>
             { for tasks.iter().zip(best).map(result) }
         </tr>
     }

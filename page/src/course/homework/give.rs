@@ -69,7 +69,7 @@ pub fn Give(props: &Props) -> Html {
             <div class="row">{ open_file("Add your own file…", LONGEST, on_file) }</div>
             <p class="problem" role="alert">{ (*problem).clone() }</p>
             if parts.is_empty() {
-                <p class="quiet">{ "Pick at least one lesson or challenge to get a link." }</p>
+                <p class="quiet">{ "Pick at least one lesson, challenge or stage to get a link." }</p>
             } else if parts.len() > MOST_PARTS {
                 <p class="problem">{ format!("An assignment has at most {MOST_PARTS} parts.") }</p>
             } else {

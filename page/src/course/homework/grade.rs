@@ -13,6 +13,7 @@ use kvorum::playground::{Archive, Bookmark, Input};
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{UseStateSetter, use_effect_with, use_state};
 
+use crate::browser::page;
 use crate::course::homework::class_grades::ClassGrades;
 use crate::course::homework::parts::{area, head, open_files};
 use crate::state::notice::{Notice, Offer};
@@ -34,6 +35,8 @@ pub struct Props {
     pub on_link: Callback<String>,
     /// Files were chosen.
     pub on_files: Callback<Vec<web_sys::File>>,
+    /// The class is taken off the desk.
+    pub on_clear: Callback<()>,
     pub on_close: Callback<()>,
 }
 
@@ -80,14 +83,16 @@ pub fn GradeAnswer(props: &Props) -> Html {
             }
         })
     };
+    let has_class = props.collected.is_some();
+    let on_clear = props.on_clear.reform(|_| page::focus(".homework[open] input[type=file]"));
     html! {
-        <dialog class="dialog homework" data-desk={props.collected.as_ref().map(|_| "true")} ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-labelledby="grade-title">
+        <dialog class="dialog homework" data-desk={has_class.then_some("true")} ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-labelledby="grade-title">
             { head("grade-title", "Grade answers", &props.on_close) }
             if let Some(Shared(collected)) = &props.collected {
                 <ClassGrades session={props.session.clone()} collected={Rc::clone(collected)} on_close={props.on_close.clone()} />
             }
             <div role="status">{ match &*judgement {
-                _ if props.collected.is_some() => html! { <p hidden=true /> },
+                _ if has_class => html! { <p hidden=true /> },
                 Judgement::None => html! { <p>{ "Open the link to an answer, or paste it here. You can also drop a class's answers on the page: files, an archive, or a table." }</p> },
                 Judgement::UnderWay => html! { <p>{ "Replaying the run…" }</p> },
                 Judgement::Refused(why) => html! { <p class="problem">{ format!("Not graded: {why}") }</p> },
@@ -97,7 +102,10 @@ pub fn GradeAnswer(props: &Props) -> Html {
                 <div class="row"><button type="button" class="button primary" onclick={watch(&props.session, &props.on_close, graded.0.to_watch())}>{ "Watch it" }</button></div>
             }
             { area("Link to an answer", &props.link, 2, on_typed) }
-            <div class="row">{ open_files("Open the answers of a class…", props.on_files.clone()) }</div>
+            <div class="row">
+                { open_files(if has_class { "Add more answers…" } else { "Open the answers of a class…" }, props.on_files.clone()) }
+                <button type="button" class="button" hidden={!has_class} onclick={on_clear}>{ "Clear the desk" }</button>
+            </div>
         </dialog>
     }
 }

@@ -22,7 +22,7 @@ use gloo_events::EventListener;
 use kvorum::course::{ASSIGNMENT_MARK, Answer, Assignment, Collected, Slug};
 use kvorum::format::sentences::sentence;
 use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{use_effect_with, use_state_eq};
+use yew::{Reducible, use_effect_with, use_reducer, use_state_eq};
 
 use crate::browser::page;
 use crate::course::homework::answer::HandIn;
@@ -59,12 +59,46 @@ pub fn is_locked(task: &Slug, is_solved: bool) -> bool {
     locks && !is_solved
 }
 
-/// The answer to a stage is graded as a class of one: that is where workers play programs.
-fn as_class(link: &str) -> Option<Shared<Collected>> {
-    Answer::parse(link).ok()?.stage()?;
-    let mut collected = Collected::default();
-    collected.add_link("the link", link);
-    Some(Shared(Rc::new(collected)))
+/// What *Grade answers* shows.
+#[derive(Default)]
+struct Received {
+    /// The link of a single answer; empty if there is none.
+    link: String,
+    class: Option<Shared<Collected>>,
+}
+
+enum Arrival {
+    Link(String),
+    Class(Collected),
+    Clear,
+}
+
+/// Answers come in one by one, so a class on the desk stays there and takes the later ones.
+impl Reducible for Received {
+    type Action = Arrival;
+
+    fn reduce(self: Rc<Self>, arrival: Arrival) -> Rc<Self> {
+        let known = self.class.as_ref().map(|Shared(class)| Collected::clone(class));
+        // The answer to a stage is graded as a class of one: that is where workers play programs.
+        let is_program = |link: &str| Answer::parse(link).is_ok_and(|it| it.stage().is_some());
+        let class = match arrival {
+            Arrival::Clear => return Rc::default(),
+            Arrival::Link(link) if known.is_none() && !is_program(&link) => {
+                return Rc::new(Self { link, class: None });
+            }
+            Arrival::Link(link) => {
+                let mut class = known.unwrap_or_default();
+                class.add_link(&format!("link {}", class.answers.len() + 1), &link);
+                class
+            }
+            Arrival::Class(later) => {
+                let mut class = known.unwrap_or_default();
+                class.merge(later);
+                class
+            }
+        };
+        Rc::new(Self { link: String::new(), class: Some(Shared(Rc::new(class))) })
+    }
 }
 
 #[derive(Properties, PartialEq)]
@@ -85,17 +119,13 @@ pub struct Props {
 #[component]
 pub fn HomeworkDialogs(props: &Props) -> Html {
     let assignment = use_state_eq(|| page::kept(MEMORY).unwrap_or_default());
-    let answer = use_state_eq(String::new);
-    let collected = use_state_eq(|| None);
+    let received = use_reducer(Received::default);
     let follow = {
         let (session, on_key) = (props.session.clone(), props.on_key.clone());
-        let (assignment, answer) = (assignment.setter(), answer.setter());
-        let collected = collected.setter();
+        let (assignment, received) = (assignment.setter(), received.dispatcher());
         Callback::from(move |link: String| {
             if !link.contains(ASSIGNMENT_MARK) {
-                let program = as_class(&link);
-                answer.set(if program.is_some() { String::new() } else { link });
-                collected.set(program);
+                received.dispatch(Arrival::Link(link));
                 return on_key.emit(Shortcut::Homework(Homework::Grade));
             }
             match Assignment::parse(&link) {
@@ -112,11 +142,10 @@ pub fn HomeworkDialogs(props: &Props) -> Html {
     {
         let follow = follow.clone();
         let (session, on_key) = (props.session.clone(), props.on_key.clone());
-        let (answer, collected) = (answer.setter(), collected.setter());
+        let received = received.dispatcher();
         use_effect_with((), move |()| {
             session.on_answers(Callback::from(move |new: Rc<Collected>| {
-                answer.set(String::new());
-                collected.set(Some(Shared(new)));
+                received.dispatch(Arrival::Class(Rc::unwrap_or_clone(new)));
                 on_key.emit(Shortcut::Homework(Homework::Grade));
             }));
             page::homework_link().into_iter().for_each(|link| follow.emit(link));
@@ -132,6 +161,10 @@ pub fn HomeworkDialogs(props: &Props) -> Html {
         let session = props.session.clone();
         Callback::from(move |chosen| collect(session.clone(), chosen))
     };
+    let on_clear = {
+        let received = received.dispatcher();
+        Callback::from(move |()| received.dispatch(Arrival::Clear))
+    };
     let is_open = |homework| props.open == Some(homework);
     let on_close = |homework| props.on_closed.reform(move |()| homework);
     let Props { session, progress, solutions, on_ask, .. } = props;
@@ -141,7 +174,7 @@ pub fn HomeworkDialogs(props: &Props) -> Html {
             <HandIn is_open={is_open(Homework::Answer)} session={session.clone()} progress={progress.clone()} solutions={solutions.clone()} on_close={on_close(Homework::Answer)} />
             <Give is_open={is_open(Homework::Give)} on_close={on_close(Homework::Give)} />
             <Builder is_open={is_open(Homework::Build)} session={session.clone()} {on_ask} on_close={on_close(Homework::Build)} />
-            <GradeAnswer is_open={is_open(Homework::Grade)} session={session.clone()} link={(*answer).clone()} collected={(*collected).clone()} on_link={follow} on_files={on_files} on_close={on_close(Homework::Grade)} />
+            <GradeAnswer is_open={is_open(Homework::Grade)} session={session.clone()} link={received.link.clone()} collected={received.class.clone()} on_link={follow} {on_files} {on_clear} on_close={on_close(Homework::Grade)} />
             <Sheets is_open={is_open(Homework::Sheets)} on_close={on_close(Homework::Sheets)} />
             <ProgressFile is_open={is_open(Homework::Progress)} progress={progress.clone()} solutions={solutions.clone()} on_close={on_close(Homework::Progress)} />
         </>

@@ -4,6 +4,7 @@
 //! over, and at last the [`Verdict`].
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use gloo_timers::future::TimeoutFuture;
@@ -50,20 +51,42 @@ fn begin(purpose: &str, trial: &Trial, on_report: &Callback<Report>) -> Option<H
     hand
 }
 
+/// The verdicts that a page has found, by the text of each trial. A class is graded again whenever an answer or an assignment
+/// is added, and storms take seconds.
+pub type Known = RefCell<BTreeMap<String, Verdict>>;
+
+/// Why programs were left without verdicts.
+pub enum Unfinished {
+    GivenUp,
+    /// No program can be played, which says nothing about any of them.
+    NoEngine,
+}
+
 /// Gives a judge the verdicts on all programs among the answers. `goes_on` gets how many of how many programs are done, and
-/// can give up; then this returns `false`.
+/// can give up.
+///
+/// # Errors
+///
+/// Why some programs have no verdict.
 pub async fn learn(
     judge: &mut Judge,
-    answers: &[HandedIn],
+    (answers, known): (&[HandedIn], &Known),
     session: &Session,
     goes_on: impl Fn(usize, usize) -> bool,
-) -> bool {
+) -> Result<(), Unfinished> {
     let mut waiting = judge.trials(answers);
+    waiting.retain(|trial| {
+        let verdict = known.borrow().get(&trial.to_string()).cloned();
+        verdict.map(|verdict| judge.learn(trial, verdict)).is_none()
+    });
     let (all, mut at_work) = (waiting.len(), Vec::new());
     if all > 0 {
         session.load_engine();
     }
     while !waiting.is_empty() || !at_work.is_empty() {
+        if session.engine() == Arrival::Failed {
+            return Err(Unfinished::NoEngine);
+        }
         let is_free = |at_work: &Vec<_>| at_work.len() < workers() as usize;
         while session.engine() != Arrival::OnItsWay && is_free(&at_work) {
             let Some(trial) = waiting.pop() else { break };
@@ -78,13 +101,16 @@ pub async fn learn(
         }
         TimeoutFuture::new(LOOK_MS).await;
         at_work.retain(|(_, trial, verdict)| {
-            verdict.take().map(|verdict| judge.learn(trial, verdict)).is_none()
+            let Some(verdict) = verdict.take() else { return true };
+            known.borrow_mut().insert(trial.to_string(), verdict.clone());
+            judge.learn(trial, verdict);
+            false
         });
         if !goes_on(all - waiting.len() - at_work.len(), all) {
-            return false;
+            return Err(Unfinished::GivenUp);
         }
     }
-    true
+    Ok(())
 }
 
 /// In a worker: carries out an order, if it is about a trial.
