@@ -9,6 +9,7 @@
     reason = "how long a story took is for people, and decides nothing"
 )]
 
+mod course;
 mod looks;
 
 use std::io::{Write, stdout};
@@ -48,6 +49,8 @@ async fn play(engine: Engine) -> Outcome {
         told.story("a reload", reload(page)).await;
         told.story("the search", stories::search_without(page, Rule::ElectionRestriction)).await;
         told.story("a program", code::counterexample(page)).await;
+        told.story("a stage", course::stage(page)).await;
+        told.story("the desk", course::desk(page)).await;
         told.story("looks", looks::all_of_it(page, &site)).await;
         Ok(())
     };

@@ -57,6 +57,15 @@ impl Page {
         self.asks(&what, place, is_so, json!(ticked)).await.map(drop)
     }
 
+    /// Drops files on the page, each with its name and its text.
+    pub async fn drop_files(&self, files: &[(&str, &str)]) -> WebDriverResult<()> {
+        const DROP: &str = "const carried = new DataTransfer();
+            for (const [name, text] of arguments[0]) carried.items.add(new File([text], name));
+            const init = { dataTransfer: carried, bubbles: true, cancelable: true };
+            document.body.dispatchEvent(new DragEvent('drop', init));";
+        self.driver().execute(DROP, vec![json!(files)]).await.map(drop)
+    }
+
     /// Presses keys, wherever the focus is.
     pub async fn press(&self, keys: impl Into<TypingData>) -> WebDriverResult<()> {
         self.driver().action_chain().send_keys(keys).perform().await

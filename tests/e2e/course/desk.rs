@@ -1,11 +1,14 @@
 //! The teacher's desk: an assignment with a lock, an attempt that is handed in, what most got wrong, and a sheet.
 
-use driver::{Outcome, Page, Window};
-use kvorum::course::{Answer, Entry};
+use driver::code::native_verdict;
+use driver::states::{built, class_table, link_of};
+use driver::{Held, Outcome, Page, Site, Window, files};
+use kvorum::course::{Answer, Assignment, Entry, Part, STAGES};
 use roxmltree::{Document, ParsingOptions};
 use thirtyfour::Key;
 
 use super::homework::{choose_file, link, open};
+use super::stages::press;
 use crate::looks::axe::Axe;
 use crate::runs::exports::{KEEP, saved};
 
@@ -54,6 +57,65 @@ async fn desk(page: &Page, answer: &str, assignment: &str) -> Outcome {
     Ok(())
 }
 
+/// The other tests ask for all panels, but a link from a teacher comes without a query.
+#[tokio::test]
+async fn homework_opens_on_a_page_that_only_shows_the_stage() -> Outcome {
+    let parts = vec![Part::Known(STAGES[0].slug())];
+    let fragment = Assignment { parts, ..Assignment::default() }.to_fragment();
+    let site = Site::open().await;
+    Window::LAPTOP
+        .visit(&format!("{}?mode=watch&seed=1#{fragment}", site.url()), async |page| {
+            page.shows("dialog", "My assignment", "0 of 1 part done").await?;
+            page.go("?mode=watch&seed=2&paused").await?;
+            page.script(&format!("location.hash = '{fragment}'")).await?;
+            page.find("dialog", "My assignment").await?;
+            page.go("?mode=watch&seed=3&paused").await?;
+            page.drop_files(&[("Ada.txt", "I could not do it."), ("Bob.txt", "")]).await?;
+            page.sees("0 of 2 answers passed").await?;
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn late_answers_join_the_class_and_a_failed_storm_opens_from_the_keyboard() -> Outcome {
+    let (store, vote) = (&STAGES[0], &STAGES[3]);
+    let site = Site::open_holding("code-engine", Held::Missing).await;
+    Window::LAPTOP
+        .visit(&format!("{}?seed=42&paused", site.url()), async |page| {
+            page.drop_files(&[("week-3.csv", &class_table())]).await?;
+            page.sees("Not graded: the engine for programs could not be loaded").await?;
+            site.hold(Held::Not);
+            press(page, "Try again").await?;
+            page.sees("3 of 8 answers passed").await?;
+            page.shows("list", "What most got wrong", "mistake (2 students): line ").await?;
+
+            // Only the new program is played.
+            let count = "window.hired = 0; window.Worker = class extends Worker { constructor(...all) { super(...all); hired += 1; } }";
+            page.script(count).await?;
+            let late = link_of(&built(store, &store.solution().replace("before", "was")));
+            page.drop_files(&[("Niklaus.txt", &late)]).await?;
+            page.sees("4 of 9 answers passed").await?;
+            page.shows("group", "Students", "Niklaus.txt 1 of 3").await?;
+            assert_eq!(page.script("return hired").await?, 1);
+
+            press(page, &format!("Show this mistake: {}", store.heading())).await?;
+            press(page, "Run the program").await?;
+            // No property is broken, so only the notice tells what is wrong.
+            let gaps = built(store, &store.start()).trial().expect("a program");
+            let why = native_verdict(&gaps).failed.expect("the gaps fail");
+            page.sees(&format!("Not passed: {why}.").replace('`', "\"")).await?;
+            page.has_program(&store.start()).await?;
+            press(page, "Lessons").await?;
+            press(page, "Grade answers").await?;
+            press(page, &format!("Show this mistake: {}", vote.heading())).await?;
+            page.click("button", "Run the program").await?;
+            page.marks_line("wrong", "this.votedFor = from").await?;
+            Ok(())
+        })
+        .await
+}
+
 #[tokio::test]
 async fn the_sheet_of_a_lesson_is_saved_with_its_answer_key_or_without() -> Outcome {
     Window::LAPTOP
@@ -61,8 +123,9 @@ async fn the_sheet_of_a_lesson_is_saved_with_its_answer_key_or_without() -> Outc
             page.script(KEEP).await?;
             open(page, "Sheets to print").await?;
             page.choose("Lesson", "Stale read").await?;
+            let mut file = String::new();
             for (button, keys) in [("Save the sheet", 0), ("Save it with the answer key", 3)] {
-                let file = saved(page, button).await?;
+                file = saved(page, button).await?;
                 let options = ParsingOptions { allow_dtd: true, ..ParsingOptions::default() };
                 let sheet = Document::parse_with_options(&file, options)?;
                 let count = |class| {
@@ -71,7 +134,17 @@ async fn the_sheet_of_a_lesson_is_saved_with_its_answer_key_or_without() -> Outc
                 assert!(file.contains("<h1>Stale read</h1>"));
                 assert_eq!((count("question"), count("right")), (3, keys));
             }
-            Axe::new().judge_both(page, "sheets to print").await
+            Axe::new().judge_both(page, "sheets to print").await?;
+            let path = files::kept("sheet.html");
+            std::fs::write(&path, file)?;
+            page.load(&format!("file://{}", path.display())).await?;
+            page.sees("Answer key: Stale read").await?;
+            page.resize(390, 844).await?;
+            assert_eq!(
+                page.script("return document.documentElement.scrollWidth <= 390").await?,
+                true
+            );
+            Axe::new().judge_both(page, "a sheet").await
         })
         .await
 }

@@ -192,19 +192,15 @@ async fn the_files_of_a_class_are_dropped_on_the_page() -> Outcome {
     let (_, first) =
         table().split_once("Points").map(|(a, b)| (a.to_owned(), b.to_owned())).expect("a head");
     let mut links = first.split(';').filter(|cell| cell.starts_with("http:"));
-    let files = json!([["Ada.txt", links.next()], ["Bob.txt", links.next()], ["empty.txt", ""]]);
-    let drop = "const carried = new DataTransfer();
-        for (const [name, text] of arguments[0]) carried.items.add(new File([text], name));
-        const init = { dataTransfer: carried, bubbles: true, cancelable: true };
-        document.body.dispatchEvent(new DragEvent('drop', init));";
+    let mut link = || links.next().expect("a link");
+    let files = [("Ada.txt", link()), ("Bob.txt", link()), ("empty.txt", "")];
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
-            page.driver().execute(drop, vec![files]).await?;
+            page.drop_files(&files).await?;
             page.shows("dialog", "Grade answers", "2 of 3 answers passed").await?;
             page.shows("dialog", "Grade answers", "this file is empty").await?;
             page.click("button", "Close").await?;
-            let cut = json!([["class.xlsx", "PK\u{3}\u{4}"]]);
-            page.driver().execute(drop, vec![cut]).await?;
+            page.drop_files(&[("class.xlsx", "PK\u{3}\u{4}")]).await?;
             page.sees("class.xlsx: this archive is damaged").await?;
             Ok(())
         })
@@ -216,7 +212,7 @@ fn grade(link: &str) -> Value {
     grades(link).remove(0)
 }
 
-fn grades(of: &str) -> Vec<Value> {
+pub(super) fn grades(of: &str) -> Vec<Value> {
     let mut kvorum = Command::new(env!("CARGO_BIN_EXE_kvorum"));
     let output = kvorum.args(["grade", "--json", of]).output().expect("kvorum runs");
     serde_json::from_slice(&output.stdout).expect("it prints JSON")

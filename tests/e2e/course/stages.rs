@@ -2,16 +2,18 @@
 
 use std::path::Path;
 
-use driver::code::native_verdict;
-use driver::{Outcome, Window};
-use kvorum::course::{Answer, STAGES, Trial};
+use driver::states::{TEST, built, link_of};
+use driver::{Outcome, Page, Window};
+use kvorum::counts::counted;
+use kvorum::course::{Answer, Assignment, Part, STAGES, Trial};
 use kvorum::program::Source;
-use thirtyfour::{By, Key};
+use serde_json::{Value, json};
+use thirtyfour::Key;
 
+use super::homework::{choose_file, grades, link};
 use crate::code::fits;
 use crate::looks::axe::Axe;
-
-const TEST: &str = "Test in 200 storms";
+use crate::runs::exports::{KEEP, saved};
 
 #[tokio::test]
 async fn a_student_fails_a_stage_passes_it_sees_the_loss_and_hands_it_in() -> Outcome {
@@ -29,6 +31,7 @@ async fn a_student_fails_a_stage_passes_it_sees_the_loss_and_hands_it_in() -> Ou
             page.marks_line("wrong", "node.reply(id, before)").await?;
             page.click("button", "Hint (3 left)").await?;
             page.shows("group", "Task", "The backup handles a").await?;
+            page.is_gone("button", "Show all causes").await?;
             fits(page).await?;
             Axe::new().judge_both(page, "a stage that has failed").await?;
 
@@ -52,6 +55,7 @@ async fn a_student_fails_a_stage_passes_it_sees_the_loss_and_hands_it_in() -> Ou
 
             page.click("button", "Next: Elect a leader").await?;
             page.has_program(&STAGES[2].start()).await?;
+            page.sees("Speed auto").await?;
             page.click("button", "Solution…").await?;
             page.click("button", "Show it").await?;
             page.has_program(&STAGES[2].solution()).await?;
@@ -65,36 +69,113 @@ async fn a_student_fails_a_stage_passes_it_sees_the_loss_and_hands_it_in() -> Ou
 }
 
 #[tokio::test]
-async fn the_page_gives_programs_the_verdicts_of_the_terminal() -> Outcome {
-    let (store, vote) = (&STAGES[0], &STAGES[3]);
-    let trials = [
-        (store, store.solution()),
-        (store, "({\n  request() {\n    for (;;) {}\n  },\n})".to_string()),
-        (vote, vote.solution().replace("this.votedFor && ", "false && ")),
+async fn a_locked_stage_is_passed_with_the_keyboard_and_the_own_program_is_handed_in() -> Outcome {
+    const LINES: [&str; 2] = [
+        "this.store = node.saved ?? this.store; ",
+        "const { type, key } = op, had = this.store.get(key) ?? null; \
+        if (type === 'set' || type === 'cas' && had === op.from) this.store.set(key, op.value); \
+        if (type === 'delete') this.store.delete(key); node.save(this.store); node.reply(id, had); ",
     ];
-    let trials = trials.map(|(stage, program)| Trial { stage, source: Source::new(program) });
-    let link = |trial| format!("http://localhost/#{}\n", Answer::for_stage(trial).to_fragment());
-    let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join("programs.txt");
-    std::fs::write(&file, trials.iter().map(link).collect::<String>())?;
+    let stage = &STAGES[0];
+    let parts = vec![Part::Known(stage.slug()), Part::Known(STAGES[1].slug())];
+    let assignment = Assignment { parts, locks_solutions: true, ..Assignment::default() };
+    Window::LAPTOP
+        .open(&format!("?seed=5#{}", assignment.to_fragment()), async |page| {
+            page.find("dialog", "My assignment").await?;
+            press(page, &format!("Begin: {}", stage.heading())).await?;
+            page.is_focused("group", "Task").await?;
+            assert!(!page.find("button", "Solution locked").await?.is_enabled().await?);
+            for (place, line) in LINES.into_iter().enumerate() {
+                let link = format!(
+                    "return document.querySelectorAll('.workbench-task .place')[{place}].innerText"
+                );
+                press(page, page.script(&link).await?.as_str().unwrap_or_default()).await?;
+                page.press(line).await?;
+                page.press(Key::Escape + "").await?;
+                page.is_focused("button", TEST).await?;
+            }
+            page.press(Key::Enter + "").await?;
+            page.reports("Passed all 200 storms").await?;
+            let own = page.script("return document.querySelector('code-editor').value").await?;
+            let own = own.as_str().unwrap_or_default();
+
+            press(page, "Solution…").await?;
+            press(page, "Show it").await?;
+            page.has_program(&stage.solution()).await?;
+            press(page, "Hand in…").await?;
+            page.sees("It has passed.").await?;
+            let answer = Answer::parse(&link(page, "Link to your answer", "#answer=").await?)?;
+            assert_eq!((answer.trial(), answer.watched), (built(stage, own).trial(), false));
+            page.press(Key::Escape + "").await?;
+            press(page, "My program").await?;
+            page.has_program(own).await?;
+            page.shows("group", "Task", "✓ Solved").await?;
+            press(page, "Reset").await?;
+            page.has_program(&stage.start()).await?;
+            page.is_focused("button", "Undo reset").await?;
+            page.press(Key::Enter + "").await?;
+            page.has_program(own).await?;
+
+            page.choose("Stage of Build it", &STAGES[1].heading()).await?;
+            page.find("button", "Solution locked").await?;
+            page.script(KEEP).await?;
+            press(page, "Hand in…").await?;
+            page.sees("This version has not passed yet.").await?;
+            let file = saved(page, "Save all 2 answers in one file").await?;
+            let stages = file.lines().map(|link| Answer::parse(link).ok()?.stage());
+            assert_eq!(stages.collect::<Vec<_>>(), [Some(stage), Some(&STAGES[1])]);
+            Ok(())
+        })
+        .await
+}
+
+/// Presses a button with the keyboard alone.
+pub(super) async fn press(page: &Page, button: &str) -> Outcome {
+    page.find("button", button).await?;
+    page.tab_to("button", button).await?;
+    Ok(page.press(Key::Enter + "").await?)
+}
+
+#[tokio::test]
+async fn the_page_gives_programs_the_verdicts_of_the_terminal() -> Outcome {
+    let [store, backup, _, vote, _, _, commit, once] = &STAGES;
+    let answers = [
+        built(store, &store.solution()),
+        built(store, "({\n  request() {\n    for (;;) {}\n  },\n})"),
+        built(vote, &vote.solution().replace("this.votedFor && ", "false && ")),
+        built(backup, "({ oops"),
+        built(backup, &backup.start()),
+        built(
+            commit,
+            &commit.solution().replace("!== this.currentTerm) continue", "< 0) continue"),
+        ),
+        built(once, &once.solution()),
+    ];
+    let links: String = answers.iter().map(|answer| link_of(answer) + "\n").collect();
+    let mut rows = Value::Null;
     Window::LAPTOP
         .open("?seed=5&paused", async |page| {
-            page.go(&format!("?seed=6&paused#{}", Answer::for_stage(&trials[0]).to_fragment()))
-                .await?;
+            page.go(&format!("?seed=6&paused#{}", answers[0].to_fragment())).await?;
             page.sees("1 of 1 answer passed").await?;
-            page.script("document.querySelector('dialog[open] input[type=file]').id = 'file'")
-                .await?;
-            page.driver().find(By::Id("file")).await?.send_keys(file.to_string_lossy()).await?;
-            page.sees("1 of 3 answers passed").await?;
-            for trial in &trials {
-                let verdict = native_verdict(trial);
-                page.shows("group", "Grades", &format!("{} of 200 storms", verdict.storms)).await?;
-                let why = verdict.failed.map_or("Passed".into(), |failed| failed.to_string());
-                page.shows("group", "Grades", &why).await?;
-            }
+            page.click("button", "Clear the desk").await?;
+            choose_file(page, "programs.txt", &links).await?;
+            page.sees("2 of 7 answers passed").await?;
+            let read = "return [...document.querySelectorAll('.class-grades tbody tr')].map(row => row.cells[2].innerText)";
+            rows = page.script(read).await?;
             page.click("button", "Watch programs.txt:3").await?;
             page.click("button", "Run the program").await?;
             page.reports("has already voted for").await?;
             Ok(())
         })
-        .await
+        .await?;
+    let told = |row: &Value| {
+        let why = row["why"].as_str().unwrap_or_default().replace('`', "");
+        let result =
+            if row["passed"] == true { "Passed".into() } else { format!("Not passed: {why}") };
+        let lines = counted(row["lines"].as_u64().unwrap_or_default(), "line", "lines");
+        json!(format!("{result}\n{} of 200 storms, {lines} changed", row["storms"]))
+    };
+    let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join("programs.txt");
+    assert_eq!(rows, grades(&file.to_string_lossy()).iter().map(told).collect::<Value>());
+    Ok(())
 }

@@ -258,6 +258,25 @@ async fn a_prepared_question_is_asked_and_its_tally_is_saved_at_the_end() -> Out
 }
 
 #[tokio::test]
+async fn answers_are_tallied_before_the_host_has_opened_any_dialog() -> Outcome {
+    let hub = Class::start().await;
+    let lead = hub.host.replace("/#", "/?lesson=one-copy&step=3&projector&mode=watch&speed=2000#");
+    Window::LAPTOP
+        .visit(&lead, async |host| {
+            Window::PHONE
+                .visit(&hub.class, async |anna| {
+                    anna.click("button", "Rome").await?;
+                    host.find("button", "Class 1 of 1 answered").await?;
+                    let kept = "() => localStorage.getItem('kvorum-tallies')?.includes('Rome')";
+                    host.awaits("a tally", kept, &[]).await?;
+                    Ok(())
+                })
+                .await
+        })
+        .await
+}
+
+#[tokio::test]
 async fn a_host_who_reloads_at_a_question_keeps_the_lesson_and_the_answers() -> Outcome {
     let hub = Class::start().await;
     Window::LAPTOP

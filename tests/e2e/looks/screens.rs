@@ -99,7 +99,18 @@ const TABS: [&str; 11] = [
 type Case = (fn(&Screen) -> bool, &'static [&'static str], &'static str);
 
 /// The pairs that can't be, each with the reason.
-const LEFT_OUT: [Case; 9] = [
+const LEFT_OUT: [Case; 10] = [
+    (
+        |screen| matches!(screen.shown, Watch | Play),
+        &[
+            "a stage",
+            "whether to show the solution of a stage",
+            "a failed stage",
+            "a passed stage",
+            "a program to hand in",
+        ],
+        "the mode Code takes the place of all three modes, so one of them is enough",
+    ),
     (
         |screen| matches!(screen.shown, Watch | Play),
         &TABS,

@@ -14,7 +14,7 @@ use super::{MEASURE, pictures};
 
 /// The part of the page that a state adds. Where nothing is open that is all of it.
 const PART: &str = "const part = shown => shown.matches('.card, .chip-broken') ? document
-    : shown.closest('dialog, [popover], .menu, .fault-card, .controls, .request, .tabs, .guide, main') ?? document;";
+    : shown.closest('dialog, [popover], .menu, .fault-card, .controls, .request, .tabs, .guide, .workbench, main') ?? document;";
 
 #[tokio::test]
 async fn known_states_look_right_on_all_screens() -> Outcome {
@@ -39,6 +39,16 @@ async fn known_states_look_right_in_the_course() -> Outcome {
     let runs = [Lesson, Question, Answered, After, Challenge, Disturbed, Tour];
     look_at(&runs, &[&WIDE, &SMALL], false).await?;
     look_at(&[Solved], &[&WITH_ALL], false).await
+}
+
+#[tokio::test]
+async fn known_states_look_right_in_a_stage_of_build_it() -> Outcome {
+    look_at(&[Run::Hinted, Run::Failed, Run::Passed], &[&WIDE, &SMALL], false).await
+}
+
+#[tokio::test]
+async fn known_states_look_right_at_the_desk() -> Outcome {
+    look_at(&[Run::Desk], &[&WIDE, &SMALL], false).await
 }
 
 #[tokio::test]
@@ -111,13 +121,15 @@ async fn look(page: &Page, run: Run, screen: &Screen) -> WebDriverResult<String>
 
 /// Whether axe judges a state on this screen: each once, and what looks different on others.
 fn is_read(screen: &Screen, state: &State) -> bool {
-    const NOTHING: [&str; 6] = [
+    const NOTHING: [&str; 8] = [
         "nothing",
         "partition",
         "a lesson",
         "a challenge",
         "a famous run",
         "all that can be wrong",
+        "a failed stage",
+        "the desk",
     ];
     const SHEETS: [&str; 3] = ["the controls", "the request form", "events"];
     match screen.name {

@@ -3,6 +3,7 @@
 //!
 //! Each state belongs to a [`Run`]. The page is opened on that once, and then shows one state after the other.
 
+mod course;
 mod runs;
 
 use serde_json::{Value, json};
@@ -10,6 +11,7 @@ use thirtyfour::error::WebDriverResult;
 
 use crate::chromium::Scheme;
 use crate::page::Page;
+pub use course::{TEST, built, class_table, link_of};
 pub use runs::{Run, broken_link, broken_run};
 
 /// Something that the page can show of a run.
@@ -101,6 +103,35 @@ pub const STATES: &[State] = &[
     of(Run::Solved, "a solution to hand in", "await pressNamed('Hand in…')", ".homework[open]"),
     plain(Run::Disturbed, "a disturbed lesson", ".guide-trouble"),
     plain(Run::Tour, "the tour", ".guide"),
+    // Build it.
+    of(Run::Hinted, "a stage", "named('No, keep trying')?.click()", ".workbench-task .hints p"),
+    of(
+        Run::Hinted,
+        "whether to show the solution of a stage",
+        "await pressNamed('Solution…')",
+        ".workbench [aria-label='Show the solution?']",
+    ),
+    plain(Run::Failed, "a failed stage", ".workbench-report[data-tone=fault]"),
+    plain(Run::Passed, "a passed stage", ".workbench-report[data-tone=good]"),
+    of(Run::Passed, "a program to hand in", "await pressNamed('Hand in…')", "#answer-link"),
+    // What a teacher has.
+    of(Run::Desk, "the desk", "await teach('Grade answers')", ".desk-students"),
+    of(
+        Run::Desk,
+        "an assignment to give",
+        "await teach('Make an assignment'); await until(() => isShown('.homework-offer'));
+            if (!one('#assignment-link')) [...document.querySelectorAll('.homework-offer input')].slice(-2).forEach(it => it.click())",
+        "#assignment-link",
+    ),
+    of(
+        Run::Desk,
+        "prepared questions",
+        "click('#lessons'); await pressNamed('Class…'); await until(() => isShown('.class-prepared'));
+            one('.class-prepared details').open = true;
+            write('.class-prepared textarea', one('.class-prepared pre').textContent + '\\n\\nWas today too fast?\\n- Yes\\n- No')",
+        ".class-prepared li",
+    ),
+    of(Run::Desk, "sheets to print", "await teach('Sheets to print')", "[open] #sheets-title"),
     // Two branches, and a pinned instant.
     plain(Run::Branches, "two branches", ".card"),
     of(

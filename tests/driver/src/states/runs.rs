@@ -8,7 +8,7 @@ use thirtyfour::error::WebDriverResult;
 
 use kvorum::playground::{Input, Playground, RealTime, Speed};
 
-use super::{Size, sweep};
+use super::{Size, course, sweep};
 use crate::chromium::Scheme;
 use crate::page::Page;
 
@@ -61,6 +61,12 @@ pub enum Run {
     Disturbed,
     /// An act of the tour.
     Tour,
+    /// A stage of *Build it* with all its hints, after a test that it has failed, and after one that it has passed.
+    Hinted,
+    Failed,
+    Passed,
+    /// The answers of a class are on the teacher's desk.
+    Desk,
     Three,
     Seven,
     TwentyFive,
@@ -122,10 +128,13 @@ impl Run {
         }
     }
 
+    /// The end of the address.
     fn link(self) -> String {
         let run = match self {
             Self::Broken => broken_run(),
             Self::All => all(),
+            Self::Hinted | Self::Failed => return "&mode=code&stage=4".to_owned(),
+            Self::Passed => return "&mode=code&stage=2".to_owned(),
             _ => return String::new(),
         };
         format!("#{}", run.bookmark().to_fragment())
@@ -136,6 +145,10 @@ impl Run {
         match self {
             Self::FiftyOne => return many(page).await,
             Self::Famous => return famous(page).await,
+            Self::Hinted => return course::hints(page).await,
+            Self::Failed => return course::failed(page).await,
+            Self::Passed => return course::passed(page).await,
+            Self::Desk => return course::desk(page).await,
             Self::Begin | Self::Broken | Self::All => return Ok(()),
             _ if !self.speed().is_empty() => return self.prepare(page).await,
             _ => step_until(page, ("list", "The cluster now"), &["Leader n"]).await?,

@@ -48,6 +48,12 @@ const take = async words => {
     await until(() => isShown('.guide'));
     await frames(4);
 };
+// Opens a dialog of homework.
+const teach = async words => {
+    click('#lessons');
+    await reached(() => isShown('.homework-menu'));
+    item(words).click();
+};
 // Goes on in a lesson, at least so many steps, until something is there. Questions on the way are not guessed.
 const onward = async (isThere, least = 0) => {
     for (let steps = 0; steps < 40 && (steps < least || !isThere()); steps += 1) {
@@ -72,7 +78,8 @@ const choose = async ({ mode, projector, large }) => {
         press('p');
         await until(() => !isProjector());
     }
-    // A lesson takes the place of what there is to watch.
+    // A lesson takes the place of what there is to watch. The mode Code is that with an editor, and stays.
+    if ('code' in dataset) mode = 'watch';
     const wanted = mode === 'watch' && /lesson|after|challenge/.test(dataset.guided) ? 'lesson' : mode;
     const now = () => page().dataset.mode;
     for (let left = 3; left && !isProjector() && now() !== wanted; left -= 1) {

@@ -1,0 +1,77 @@
+//! The runs of *Build it* and of the teacher's desk.
+
+use std::rc::Rc;
+
+use kvorum::course::{Answer, Challenge, Entry, STAGES, Stage, Trial, try_solution};
+use kvorum::program::Source;
+use thirtyfour::error::WebDriverResult;
+
+use crate::page::Page;
+
+/// The button that tests the program of a stage.
+pub const TEST: &str = "Test in 200 storms";
+
+/// The link of an answer.
+pub fn link_of(answer: &Answer) -> String {
+    format!("http://localhost/#{}", answer.to_fragment())
+}
+
+/// The answer with this program.
+pub fn built(stage: &'static Stage, program: &str) -> Answer {
+    Answer::for_stage(&Trial { stage, source: Source::new(program) })
+}
+
+/// A form's table with the answers of six students to a challenge and to stages 1 and 4. Three of its seven links pass. In
+/// stage 4, two programs vote twice; in stage 1, one answers nobody.
+///
+/// # Panics
+/// If the challenge has no solution.
+pub fn class_table() -> String {
+    let text = Entry::named("quiet-election").expect("a challenge").text;
+    let challenge = Rc::new(Challenge::parse(text).expect("it is sound"));
+    let (grade, recording, _) = try_solution(&challenge).expect("it can be played");
+    let solved = Answer::new(&challenge, &recording, grade.solved.expect("it is solved"), 0);
+    let (store, vote) = (&STAGES[0], &STAGES[3]);
+    let twice = built(vote, &vote.solution().replace("this.votedFor && ", "false && "));
+    let link = |answer: &Answer, minutes, hints| {
+        link_of(&Answer { minutes: Some(minutes), hints, ..answer.clone() })
+    };
+    let passed = built(store, &store.solution());
+    let rows = [
+        ("Ada Lovelace", format!("{} {}", link(&solved, 4, 0), link(&passed, 9, 1))),
+        ("Barbara Liskov", format!("{} {}", link(&solved, 6, 2), link(&twice, 31, 3))),
+        ("Edsger Wybe Dijkstra van Rotterdam", link(&twice, 12, 0)),
+        ("Frances Allen", link(&built(store, &store.start()), 2, 0)),
+        ("Grace Hopper", link(&passed, 5, 0)[..90].to_string()),
+        ("Leslie Lamport", String::new()),
+    ];
+    format!("Name;Links\n{}", rows.map(|(name, links)| format!("{name};{links}\n")).concat())
+}
+
+pub(super) async fn desk(page: &Page) -> WebDriverResult<()> {
+    page.drop_files(&[("week-3.csv", &class_table())]).await?;
+    page.find("list", "What most got wrong").await?;
+    page.click("button", "Close").await
+}
+
+/// Stage 4 as it begins, with all its hints.
+pub(super) async fn hints(page: &Page) -> WebDriverResult<()> {
+    for left in (1..=3).rev() {
+        page.click("button", &format!("Hint ({left} left)")).await?;
+    }
+    page.find("button", "No more hints").await.map(drop)
+}
+
+/// Stage 4 after a test of its gaps.
+pub(super) async fn failed(page: &Page) -> WebDriverResult<()> {
+    page.click("button", TEST).await?;
+    page.reports("The first wrong step").await
+}
+
+/// Stage 2 after its solution has passed, and has lost a write.
+pub(super) async fn passed(page: &Page) -> WebDriverResult<()> {
+    page.paste_program(&STAGES[1].solution()).await?;
+    page.click("button", TEST).await?;
+    page.click("button", "Cut the link").await?;
+    page.reports("partition n1").await
+}

@@ -1,0 +1,35 @@
+//! A student takes a stage, and a teacher opens the desk.
+
+use driver::code::native_verdict;
+use driver::states::{TEST, class_table};
+use driver::{Outcome, Page};
+use kvorum::course::{STAGES, Trial};
+use kvorum::program::Source;
+
+/// The gaps fail in as many storms as in this process, and the solution passes.
+pub(crate) async fn stage(page: &Page) -> Outcome {
+    let stage = &STAGES[1];
+    page.go("?seed=8&mode=code&stage=2").await?;
+    page.has_program(&stage.start()).await?;
+    page.click("button", TEST).await?;
+    let verdict = native_verdict(&Trial { stage, source: Source::new(stage.start()) });
+    page.reports(&format!("only {} of 200 storms passed", verdict.storms)).await?;
+    page.marks_line("wrong", "node.reply(id, before)").await?;
+    page.paste_program(&stage.solution()).await?;
+    page.click("button", TEST).await?;
+    page.reports("Passed all 200 storms").await?;
+    // The browser would come back to the stage.
+    page.click("button", "Leave").await?;
+    Ok(())
+}
+
+pub(crate) async fn desk(page: &Page) -> Outcome {
+    page.go("?seed=9&paused").await?;
+    page.drop_files(&[("week-3.csv", &class_table())]).await?;
+    page.sees("3 of 8 answers passed").await?;
+    page.shows("group", "Students", "31 min, 3 hints").await?;
+    page.click("button", &format!("Show this mistake: {}", STAGES[3].heading())).await?;
+    page.click("button", "Run the program").await?;
+    page.reports("has already voted for").await?;
+    Ok(())
+}
