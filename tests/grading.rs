@@ -206,11 +206,18 @@ fn programs_are_run_again_and_copies_are_named_but_not_the_usual_solution() {
     assert!(row("Ada,build-backup").contains("not handed in"), "{csv}");
 }
 
-/// `STAGE=8` leaves answers to the slowest stage in `target/tmp/thirty`, to measure with.
+/// `STAGE=8` leaves answers to the slowest stage in `target/tmp/thirty`, to measure with, and `STAGE=all` answers to all
+/// stages in turn.
 #[test]
 fn thirty_different_programs_are_graded() {
-    let stage = Stage::named(&std::env::var("STAGE").unwrap_or("1".into())).expect("a stage");
-    let answer = |number| built(stage, "", &format!("// {number}\n{}", stage.solution()));
+    let name = std::env::var("STAGE").unwrap_or("1".into());
+    let answer = |number: usize| {
+        let stage = match &*name {
+            "all" => &STAGES[number % STAGES.len()],
+            name => Stage::named(name).expect("a stage"),
+        };
+        built(stage, "", &format!("// {number}\n{}", stage.solution()))
+    };
     let output = grade(&folder("thirty", &(0..30).map(answer).collect::<Vec<_>>()), &[]);
     let table = String::from_utf8(output.stdout).expect("text");
     assert!(output.status.success() && !table.contains("the same"), "{table}");
