@@ -86,6 +86,18 @@ fn linked(line: &str) -> Option<&str> {
 mod tests {
     use super::*;
 
+    /// With such a rule, each element that comes or goes anywhere makes the browser compute the styles of all buttons, chips
+    /// and paragraphs again, which takes a slow phone longer than a frame. A rule can ask a sibling instead.
+    #[test]
+    fn no_rule_asks_what_the_whole_page_has() {
+        for entry in fs::read_dir(crate::repository().unwrap().join("styles")).unwrap() {
+            let file = entry.unwrap().path();
+            let styles = fs::read_to_string(&file).unwrap();
+            let rule = styles.lines().find(|line| line.contains(".page:has("));
+            assert_eq!(rule, None, "in {}", file.display());
+        }
+    }
+
     #[test]
     fn styles_become_one_file_in_their_order() {
         let folder = std::env::temp_dir().join(format!("kvorum-styles-{}", std::process::id()));
