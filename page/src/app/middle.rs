@@ -23,8 +23,9 @@ use crate::widgets::awaited::awaited;
 impl App {
     pub(super) fn middle(&self) -> Html {
         match self.middle.view_mode() {
-            _ if later::is_here() => self.any_view(),
+            // First, so that the browser compiles the other views only when one is shown.
             ViewMode::Stage => self.stage(),
+            _ if later::is_here() => self.any_view(),
             _ => self.view_of(awaited()),
         }
     }

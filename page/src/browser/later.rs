@@ -14,7 +14,6 @@
 use std::cell::{Cell, RefCell};
 
 use gloo_timers::callback::Timeout;
-use gloo_timers::future::TimeoutFuture;
 use js_sys::{Object, Reflect, Uint8Array, WebAssembly};
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
@@ -130,11 +129,12 @@ fn load() {
     let Some(address) = address().filter(|_| is_needed) else { return };
     IS_LOADING.set(true);
     spawn_local(async move {
+        // The task that asks has a rendering to do, and so has the one in which the rest arrives.
+        page::next_task().await;
         let styles = later_styles::load();
         let module = fetch(&address).await;
         let linked = styles.await.and(module).and_then(|module| link(&module));
-        // Two short tasks instead of a long one.
-        TimeoutFuture::new(0).await;
+        page::next_task().await;
         IS_LOADING.set(false);
         if linked.is_ok() || is_here() {
             ARRIVAL.set(Some(Arrival::Here));
@@ -169,6 +169,7 @@ pub(super) async fn fetch(address: &str) -> Result<WebAssembly::Module, JsValue>
     // The browser collects a blob on another thread. A buffer or a stream would block a slow phone for 100 ms.
     let blob: Blob = JsFuture::from(response.blob()?).await?.dyn_into()?;
     let bytes = JsFuture::from(blob.array_buffer()).await?;
+    page::next_task().await;
     JsFuture::from(WebAssembly::compile(&bytes)).await?.dyn_into()
 }
 

@@ -16,6 +16,7 @@ use std::cell::{Cell, RefCell};
 
 use gloo_events::EventListener;
 use gloo_timers::callback::{Interval, Timeout};
+use gloo_timers::future::TimeoutFuture;
 use js_sys::Reflect;
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
@@ -48,14 +49,14 @@ thread_local! {
 /// Keeps the release, if it is one and that is possible. `changed` is called when a new version is here.
 #[inline(never)]
 pub fn begin(changed: Callback<()>) {
-    let build = page::release_build().filter(|_| page::behind() == Behind::Nothing);
-    let Some((build, container)) = build.zip(container()) else { return };
-    let after = if container.controller().is_some() { 0 } else { FIRST_MS };
-    let keep = async move {
+    spawn_local(async move {
+        page::next_task().await;
+        let build = page::release_build().filter(|_| page::behind() == Behind::Nothing);
+        let Some((build, container)) = build.zip(container()) else { return };
+        TimeoutFuture::new(if container.controller().is_some() { 0 } else { FIRST_MS }).await;
         // Where it is refused, the page goes on needing its host.
         let _ = keep(&container, &build, changed).await;
-    };
-    Timeout::new(after, move || spawn_local(keep)).forget();
+    });
 }
 
 /// Keeps the engine and the editor for programs too, as soon as the release is kept.

@@ -237,6 +237,20 @@ pub fn is_hidden() -> bool {
     document.is_some_and(|document| document.visibility_state() == VisibilityState::Hidden)
 }
 
+/// Ends the task that is running, so that the browser can draw and answer input before the work goes on. A hidden page
+/// goes on at once: nobody waits for it, and its timers may take a second.
+pub async fn next_task() {
+    if !is_hidden() {
+        TimeoutFuture::new(0).await;
+    }
+}
+
+/// Has the browser compute styles and layout now, and not in the next frame.
+pub fn lay_out() {
+    // It does so to answer.
+    let _ = find("body").map(|body| body.client_width());
+}
+
 /// Whether a query about the screen and the system holds.
 pub fn media_matches(query: &str) -> bool {
     let list = window().and_then(|window| window.match_media(query).ok().flatten());

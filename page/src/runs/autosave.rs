@@ -115,6 +115,8 @@ impl Autosave {
 
     /// Opens the run that was kept, and saves from then on. `waits`: the cluster stands still until then.
     async fn look_for(self, kept: Option<(String, String)>, waits: bool) {
+        let is_new = kept.is_none();
+        page::next_task().await;
         if !self.begin(kept).await && waits {
             let _ = self.0.session.apply_quietly(Input::Play);
         }
@@ -123,6 +125,11 @@ impl Autosave {
             TimeoutFuture::new(SOON_MS).await;
         }
         self.0.session.expect_run(false);
+        if is_new && self.0.store.borrow().is_some() {
+            // The browser compiles a function when it is first called. With all of that, the first saving would block a slow phone.
+            page::next_task().await;
+            std::hint::black_box(self.0.session.look().archive().to_string());
+        }
     }
 
     /// Opens the storage, and the run that was kept in it. Whether one is being opened.
