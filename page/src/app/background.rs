@@ -1,8 +1,10 @@
 //! The work that goes on as long as the page is there: cluster time passes, frames are drawn, and the page listens to
 //! keys, files and the pointer.
 
+use std::cell::RefCell;
+use std::rc::Rc;
+
 use gloo_events::EventListener;
-use gloo_timers::future::TimeoutFuture;
 use wasm_bindgen_futures::spawn_local;
 use yew::prelude::Context;
 
@@ -10,6 +12,7 @@ use crate::app::pace::Pace;
 use crate::app::painter::Painter;
 use crate::app::{App, Message, keyboard, projector};
 use crate::browser::frame::FrameLoop;
+use crate::browser::page;
 use crate::browser::style_changes::StyleChanges;
 use crate::runs::autosave::Autosave;
 use crate::runs::files;
@@ -17,10 +20,15 @@ use crate::state::frame_scheduler::{Due, FrameScheduler};
 use crate::state::handles::Handles;
 use crate::state::pump::Pump;
 
+/// A rendering that has taken less than this leaves room for its layout in the same task, in milliseconds.
+const QUICK_MS: f64 = 12.0;
+
 /// The handles of that work, which ends when they are dropped.
 pub(super) struct Background {
     _listeners: Vec<EventListener>,
     running: Option<(Pump, FrameLoop)>,
+    /// When the rendering began that follows the cluster, until it is done.
+    rendering_since: Option<f64>,
 }
 
 impl Background {
@@ -33,7 +41,7 @@ impl Background {
         let mut listeners = files::listen(&handles.session, autosave.cloned());
         listeners.extend(projector::follow_pointer());
         listeners.extend(keyboard::listen(ctx, &handles.keys));
-        Self { _listeners: listeners, running: None }
+        Self { _listeners: listeners, running: None, rendering_since: None }
     }
 
     /// Starts time and frames, once the page is rendered.
@@ -41,18 +49,33 @@ impl Background {
         self.running =
             Some((Pump::start(handles.session.clone()), start_frames(ctx, handles, styles)));
     }
+
+    /// Notes a message that leads to a rendering.
+    pub(super) fn hears(&mut self, message: &Message) {
+        if matches!(message, Message::Feed | Message::Refresh) {
+            self.rendering_since = Some(page::now());
+        }
+    }
+
+    /// After a quick rendering, lays out its result. The next frame would have to, and it has more to do: a new sentence
+    /// would double its time.
+    pub(super) fn rendered(&mut self) {
+        if self.rendering_since.take().is_some_and(|since| page::now() - since < QUICK_MS) {
+            page::lay_out();
+        }
+    }
 }
 
 /// Starts the frame loop: each frame draws what moves, and asks for a rendering if the playground has changed.
 fn start_frames(ctx: &Context<App>, handles: &Handles, styles: StyleChanges) -> FrameLoop {
     let (link, session) = (ctx.link().clone(), handles.session.clone());
-    let mut painter = Painter::new(handles.clone(), styles);
+    let painter = Painter::new(handles.clone(), styles).map(|it| Rc::new(RefCell::new(it)));
     let mut scheduler = FrameScheduler::default();
     let (mut pace, mut is_rendered) = (Pace::default(), false);
     FrameLoop::start(move |now| {
         let is_playing = session.shown().is_playing();
-        if let Some(painter) = &mut painter {
-            painter.frame(now, pace.frame(now, is_playing, is_rendered));
+        if let Some(painter) = &painter {
+            painter.borrow_mut().frame(now, pace.frame(now, is_playing, is_rendered));
         }
         let message = match scheduler.frame(now, session.revision(), is_playing) {
             Due::Feed => Some(Message::Feed),
@@ -61,12 +84,21 @@ fn start_frames(ctx: &Context<App>, handles: &Handles, styles: StyleChanges) -> 
         };
         is_rendered = message.is_some();
         if let Some(message) = message {
-            // A task of its own: together with the layout of its result, a rendering would block a slow phone for too long.
             let link = link.clone();
-            spawn_local(async move {
-                TimeoutFuture::new(0).await;
-                link.send_message(message);
+            after_frame(move || link.send_message(message));
+        } else if let Some((painter, detail)) = painter.clone().zip(pace.after_frame()) {
+            after_frame(move || {
+                painter.borrow_mut().draw(detail);
+                page::lay_out();
             });
         }
     })
+}
+
+/// Does this in a task of its own: together with the frame, it would block a slow phone for too long.
+fn after_frame(does: impl FnOnce() + 'static) {
+    spawn_local(async move {
+        page::next_task().await;
+        does();
+    });
 }

@@ -207,6 +207,7 @@ impl Component for App {
 
     fn update(&mut self, ctx: &Context<Self>, message: Message) -> bool {
         let Some(message) = self.unless_awaited(ctx, message) else { return false };
+        self.background.hears(&message);
         let is_feed = matches!(message, Message::Feed);
         // A change takes the note away, and comes after the message that has made it.
         let may_remark = matches!(message, Message::Changed | Message::Refresh);
@@ -272,6 +273,7 @@ impl Component for App {
         if is_first {
             self.background.run(ctx, &self.handles, self.appearance.styles());
         }
+        self.background.rendered();
     }
 
     fn view(&self, _ctx: &Context<Self>) -> Html {
@@ -439,7 +441,8 @@ impl App {
         self.has_code |= self.shows_code() && later::is_here();
         let clock = self.snapshot.view.clock;
         let span = self.timeline.span(clock.now, clock.end);
-        self.handles.frame.change(|rendered| rendered.span = span);
+        let has_view = !self.middle.view_mode().is_stage();
+        self.handles.frame.change(|rendered| (rendered.span, rendered.has_view) = (span, has_view));
         let change = {
             let playground = self.handles.session.shown();
             let is_in_flight = |id| playground.message(id).is_some();

@@ -1,18 +1,27 @@
-//! Decides which details a frame draws beside the messages.
+//! Decides when the details beside the messages are drawn.
 //!
-//! Each detail starts other work in the browser: styles for the rings, layout for the clock, a second canvas for the strip.
-//! Together they double the cost of a frame, so they take turns on a device that misses frames.
+//! Each detail starts other work in the browser: styles for the rings, layout for the clock, both for the slider, a second
+//! canvas for the strip. Together they double the cost of a frame, so on a device that misses frames they take turns,
+//! each in a task of its own between two frames.
 
 /// A part of the page that changes with cluster time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Detail {
     Strip,
+    /// The invisible one over the strip, and the strip in words.
+    Slider,
     Rings,
     Clock,
 }
 
 /// In the order of drawing: the strip measures its canvas, which would force a layout after the others.
-const ALL: &[Detail] = &[Detail::Strip, Detail::Rings, Detail::Clock];
+const ALL: &[Detail] = &[Detail::Strip, Detail::Slider, Detail::Rings, Detail::Clock];
+
+/// What can be seen comes twice as often as the slider.
+const TURNS: [Detail; 7] = {
+    use Detail::{Clock, Rings, Slider, Strip};
+    [Strip, Rings, Clock, Strip, Rings, Clock, Slider]
+};
 
 /// After a longer gap, a 60 Hz screen has missed a frame.
 const LATE_MS: f64 = 25.0;
@@ -27,6 +36,7 @@ pub struct Pace {
     /// The punctual frames that are still needed to make up for the late ones.
     debt: u32,
     turn: usize,
+    takes_turns: bool,
 }
 
 impl Pace {
@@ -38,14 +48,16 @@ impl Pace {
         } else {
             self.debt.saturating_sub(1)
         };
-        if is_rendered {
-            return &[];
-        }
-        if !is_playing || self.debt <= 2 * PENALTY {
-            return ALL;
-        }
-        self.turn = (self.turn + 1) % ALL.len();
-        &ALL[self.turn..=self.turn]
+        self.takes_turns = is_playing && self.debt > 2 * PENALTY;
+        if is_rendered || self.takes_turns { &[] } else { ALL }
+    }
+
+    /// The detail that is drawn after that frame, if no rendering follows it.
+    pub fn after_frame(&mut self) -> Option<Detail> {
+        self.takes_turns.then(|| {
+            self.turn = (self.turn + 1) % TURNS.len();
+            TURNS[self.turn]
+        })
     }
 }
 
@@ -53,21 +65,22 @@ impl Pace {
 mod tests {
     use super::*;
 
-    /// The details of the last three of these frames.
-    fn play(pace: &mut Pace, frames: usize, gap_ms: f64) -> Vec<Detail> {
-        let all: Vec<_> =
-            (0..frames).map(|_| pace.frame(pace.last_ms + gap_ms, true, false)).collect();
-        all[frames - 3..].concat()
+    /// The details in the last seven of these frames, and those after them.
+    fn play(pace: &mut Pace, frames: usize, gap_ms: f64) -> (Vec<Detail>, Vec<Detail>) {
+        let frame = |_| (pace.frame(pace.last_ms + gap_ms, true, false), pace.after_frame());
+        let (within, after): (Vec<_>, Vec<_>) = (0..frames).map(frame).unzip();
+        (within[frames - 7..].concat(), after[frames - 7..].iter().flatten().copied().collect())
     }
 
     #[test]
-    fn details_take_turns_only_while_frames_are_missed() {
-        let mut pace = Pace::default();
+    fn details_take_turns_between_frames_only_while_frames_are_missed() {
+        let (mut pace, at_once) = (Pace::default(), (ALL.repeat(7), Vec::new()));
         pace.frame(500.0, true, false);
-        assert_eq!(play(&mut pace, 3, 16.7), ALL.repeat(3), "one late frame changes nothing");
-        let slow = play(&mut pace, 1_000, 33.3);
-        assert!(slow.len() == 3 && ALL.iter().all(|detail| slow.contains(detail)), "{slow:?}");
-        assert_eq!(play(&mut pace, 300, 16.7), ALL.repeat(3));
+        assert_eq!(play(&mut pace, 7, 16.7), at_once, "one late frame changes nothing");
+        let (within, after) = play(&mut pace, 1_000, 33.3);
+        assert_eq!(within, []);
+        assert!(after.len() == 7 && ALL.iter().all(|detail| after.contains(detail)), "{after:?}");
+        assert_eq!(play(&mut pace, 300, 16.7), at_once);
     }
 
     #[test]
@@ -76,5 +89,6 @@ mod tests {
         play(&mut pace, 10, 50.0);
         assert_eq!(pace.frame(550.0, false, true), []);
         assert_eq!(pace.frame(600.0, false, false), ALL);
+        assert_eq!(pace.after_frame(), None);
     }
 }

@@ -8,6 +8,7 @@ use std::rc::Rc;
 use kvorum::format::clock::clock_text;
 use kvorum::geometry::span::Span;
 use kvorum::playground::Time;
+use kvorum::playground::view::Motion;
 use web_sys::{Document, Node};
 
 use crate::app::pace::Detail;
@@ -42,6 +43,8 @@ pub struct Painter {
     stage: StageRenderer,
     /// The stage of the branch that is compared with.
     other: StageRenderer,
+    /// What moved on these two in the last frame.
+    motions: [Option<Rc<Motion>>; 2],
     strip: strip::Strip,
     handle: Handle,
     renderer: SpaceTimeRenderer,
@@ -66,6 +69,7 @@ impl Painter {
             shown_millis: None,
             stage: StageRenderer::new("stage-canvas", ""),
             other: StageRenderer::new("other-canvas", OTHER),
+            motions: [None, None],
             strip: strip::Strip::default(),
             handle: Handle::default(),
             renderer: SpaceTimeRenderer::default(),
@@ -101,24 +105,15 @@ impl Painter {
             let interaction = Interaction { lit: interaction.lit, ..Interaction::default() };
             self.other.draw_messages(&brush, motion, layout, interaction);
         }
-        if later::is_here() {
+        self.motions = [Some(motion), other.map(|(_, motion)| motion)];
+        let has_view = self.handles.frame.look().has_view && later::is_here();
+        if has_view {
             self.draw_views();
         }
-        let now = self.handles.session.now();
-        let span = self.handles.frame.span();
-        for detail in details {
-            match detail {
-                Detail::Strip => self.draw_history(now, span),
-                Detail::Rings => {
-                    self.stage.turn_rings(&self.document, &motion);
-                    if let Some((_, motion)) = &other {
-                        self.other.turn_rings(&self.document, motion);
-                    }
-                }
-                Detail::Clock => self.set_clock(now),
-            }
+        details.iter().for_each(|detail| self.draw(*detail));
+        if has_view {
+            self.veil.draw(&self.document, self.handles.frame.span(), self.handles.session.now());
         }
-        self.veil.draw(&self.document, span, now);
         self.marker.mark(
             &self.document,
             self.handles.pointer.highlight(),
@@ -126,11 +121,30 @@ impl Painter {
         );
     }
 
+    /// Draws a detail, in a frame or between two.
+    pub fn draw(&mut self, detail: Detail) {
+        let session = &self.handles.session;
+        let (now, span) = (session.now(), self.handles.frame.span());
+        match detail {
+            Detail::Strip => self.draw_history(now, span),
+            Detail::Slider => self.handle.follow(&self.document, &*session.shown(), span),
+            Detail::Rings => {
+                for (stage, motion) in
+                    [&mut self.stage, &mut self.other].into_iter().zip(&self.motions)
+                {
+                    if let Some(motion) = motion {
+                        stage.turn_rings(&self.document, motion);
+                    }
+                }
+            }
+            Detail::Clock => self.set_clock(now),
+        }
+    }
+
     fn draw_history(&mut self, now: Time, span: Span) {
         let playground = self.handles.session.shown();
         let instants = Instants { now, end: playground.end(), parting: playground.parting() };
         self.strip.draw(&self.document, &self.palette, playground.timeline(), span, instants);
-        self.handle.follow(&self.document, &*playground, span);
     }
 
     /// Draws what other views than the stage have.

@@ -132,6 +132,7 @@ fn load() {
         // The task that asks has a rendering to do, and so has the one in which the rest arrives.
         page::next_task().await;
         let styles = later_styles::load();
+        page::next_task().await;
         let module = fetch(&address).await;
         let linked = styles.await.and(module).and_then(|module| link(&module));
         page::next_task().await;

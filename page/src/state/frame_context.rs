@@ -17,6 +17,8 @@ pub struct Rendered {
     pub layout: Rc<Layout>,
     /// That of the stage beside it, while there is one.
     pub other: Option<Rc<Layout>>,
+    /// Whether another view is in the place of the stage.
+    pub has_view: bool,
     /// What of the history the strip shows.
     pub span: Span,
     /// The message whose card is open.

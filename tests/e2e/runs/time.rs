@@ -95,6 +95,35 @@ async fn time_passes_at_the_chosen_speed_and_a_page_on_which_nothing_moves_draws
         .await
 }
 
+/// Tells the page that each of its frames comes late. From the tenth on, notes which details change in frames, and which between.
+const LATE_FRAMES: &str = "
+    const ask = requestAnimationFrame, seen = window.seen = { within: new Set(), between: new Set() };
+    let time = performance.now(), frames = 0;
+    const note = (where, changes) => frames > 10 && changes.forEach(it => where.add(it.attributeName ?? 'clock'));
+    const observer = new MutationObserver(changes => note(seen.between, changes));
+    observer.observe(document.body, { subtree: true, attributeFilter: ['stroke-dashoffset', 'aria-valuetext'] });
+    observer.observe(document.getElementById('clock'), { subtree: true, characterData: true });
+    window.requestAnimationFrame = frame => ask(() => {
+        frames++;
+        frame(time += 40);
+        note(seen.within, observer.takeRecords());
+    });";
+
+#[tokio::test]
+async fn a_device_that_misses_frames_draws_clock_rings_and_slider_between_them() -> Outcome {
+    Window::PHONE
+        .open("?seed=42&speed=200", async |page| {
+            page.leader(&[]).await?;
+            page.script(LATE_FRAMES).await?;
+            let all = "return new Set([...seen.within, ...seen.between]).size";
+            page.until("three details", async || Ok((page.script(all).await? == 3).then_some(())))
+                .await?;
+            assert_eq!(page.script("return [...seen.within]").await?, json!([]));
+            Ok(())
+        })
+        .await
+}
+
 #[tokio::test]
 async fn the_qr_code_of_a_run_fills_the_screen() -> Outcome {
     let site = Site::open().await;
