@@ -26,7 +26,8 @@ fn the_first_program_passes_its_script_and_storms() {
     runner.run_script(block("kvorum")).unwrap();
     let first = [Action::Program { nodes: Vec::new(), source: program }];
     let search = Search { wanted: Some(Property::Linearizability), ..Search::default() };
-    for seed in 0..8 {
+    // Gusts, and long storms.
+    for seed in (0..30).chain(100..111) {
         let (report, _) = search.record_after(seed, &first);
         assert_eq!((report.finding, report.wrong_step), (None, None), "seed {seed}");
     }

@@ -5,9 +5,11 @@
 //! would show (Groce et al., "Swarm Testing", 2012). In some runs every new leader is attacked.
 //! On request the faults of some runs are aimed at what a rule guards (`aim.rs`).
 //! After the faults follows a quiet period in which nearly everything is repaired: then a leader
-//! must be elected within a bounded time, and all stores must agree. `programs.rs` has what differs for programs.
+//! must be elected within a bounded time, and all stores must agree. `programs.rs` has what differs for programs,
+//! and `gusts.rs` the short storms for those that are no Raft.
 
 mod aim;
+mod gusts;
 mod programs;
 mod replay;
 mod scenario;
@@ -145,33 +147,47 @@ impl Search {
             Some((aim, _)) => scenario.aimed(aim),
             None => scenario,
         };
-        let mut later = Later::new(self, seed);
         let mut world = World::new(ClusterConfig { nodes: scenario.nodes, seed }, self.wanted);
         first.iter().for_each(|action| world.attempt(action.clone()));
         for rule in &self.switched {
             world.attempt(Action::Rule { rule: *rule, on: !rule.on_by_default() });
         }
-        let has_programs = world.run.cluster().has_programs();
-        let finding =
-            has_programs.then(|| self.contest(&mut world, seed)).flatten().or_else(|| {
-                for action in scenario.beginning(world.run.cluster(), &mut rng) {
-                    world.attempt(action);
-                }
-                match aim {
-                    Some((aim, mut aimed)) => self.strikes(&mut world, &aim, &mut aimed),
-                    None => self.turbulence(&mut world, &scenario, &mut later, &mut rng),
-                }
-            });
-        let finding =
-            finding.or_else(|| self.quiet(&mut world, &scenario, &later, &mut rng)).or_else(|| {
-                world.run.audit();
-                self.found(&world.run)
-            });
+        let finding = match gusts::is_due(world.run.cluster(), seed) {
+            true => self.gust(&mut world, seed),
+            false => self.storm(&mut world, &scenario, aim, &mut rng),
+        };
+        let finding = finding.or_else(|| {
+            world.run.audit();
+            self.found(&world.run)
+        });
         let cluster = world.run.cluster();
         let lasted = cluster.now().since(Time::ZERO);
         let (events, digest) = (cluster.events(), cluster.digest());
         let wrong_step = world.run.wrong_step();
         (Report { seed, events, lasted, digest, finding, wrong_step }, world.recording)
+    }
+
+    /// Plays the faults, aimed or not, and then the quiet period.
+    fn storm(
+        &self,
+        world: &mut World,
+        scenario: &Scenario,
+        aim: Option<(Aim, Rng)>,
+        rng: &mut Rng,
+    ) -> Option<Finding> {
+        let seed = world.recording.cluster_config.seed;
+        let mut later = Later::new(self, seed);
+        let has_programs = world.run.cluster().has_programs();
+        let finding = has_programs.then(|| self.contest(world, seed)).flatten().or_else(|| {
+            for action in scenario.beginning(world.run.cluster(), rng) {
+                world.attempt(action);
+            }
+            match aim {
+                Some((aim, mut aimed)) => self.strikes(world, &aim, &mut aimed),
+                None => self.turbulence(world, scenario, &mut later, rng),
+            }
+        });
+        finding.or_else(|| self.quiet(world, scenario, &later, rng))
     }
 
     fn turbulence(

@@ -1,0 +1,114 @@
+//! Gusts: short storms for programs that are no Raft.
+//!
+//! The clients of a long storm stay with a node that answers, and its aimed faults wait for elections. A protocol without
+//! terms fails in other ways: when different nodes are asked about one key at about the same time. So a gust has a few
+//! requests for one key, each to a node of its own choice, and a few faults between them.
+
+use super::{Finding, Search, World};
+use crate::cluster::{
+    Action, Cluster, Consistency, FaultKind, FaultMix, Operation, Server, Status,
+};
+use crate::program::Plain;
+use crate::raft::NodeId;
+use crate::rng::Rng;
+use crate::store::{ClientId, Command, Key, Value};
+use crate::time::Duration;
+
+/// The random stream of gusts.
+const STREAM: u64 = 9;
+
+/// All seeds below this one are gusts, so that a search meets the short counterexamples first. Later, one in four is.
+const FIRST: u64 = 100;
+
+/// The most requests and faults of a gust. Those of the first seeds have fewer.
+const LONGEST: u64 = 24;
+
+/// The faults of a gust, as far as the search allows them.
+const FAULTS: [FaultKind; 4] =
+    [FaultKind::Partition, FaultKind::Cut, FaultKind::Kill, FaultKind::Pause];
+
+/// The node that clients ask first.
+const FAVORITE: NodeId = NodeId(1);
+
+/// Whether the storm of this seed is a gust: all nodes run a program that remembers something, but no term.
+pub(super) fn is_due(cluster: &Cluster, seed: u64) -> bool {
+    let has_no_terms = |server: &Server| match server.memory() {
+        Some(memory @ Plain::Record(fields)) => {
+            !fields.is_empty() && memory.get("currentTerm").is_none()
+        }
+        _ => false,
+    };
+    (seed < FIRST || seed.is_multiple_of(4)) && cluster.servers().all(has_no_terms)
+}
+
+impl Search {
+    /// Plays a gust, and then reads its key.
+    pub(super) fn gust(&self, world: &mut World, seed: u64) -> Option<Finding> {
+        let mut rng = Rng::new(seed, STREAM);
+        let is_outage = rng.range(0..=3) == 0 && self.faults.contains(&FaultKind::Kill);
+        let found = match is_outage {
+            true => self.outage(world, &mut rng),
+            false => self.scatter(world, LONGEST.min(4 + seed), &mut rng),
+        };
+        found.or_else(|| self.read_back(world, 1))
+    }
+
+    /// A node dies for good while it serves a write. The others are a majority, and have to go on.
+    fn outage(&self, world: &mut World, rng: &mut Rng) -> Option<Finding> {
+        world.attempt(request(1, FAVORITE, true)?);
+        let found = self.pass(&mut world.run, Duration::from_millis(rng.range(10..=100)), false);
+        world.attempt(Action::Kill(FAVORITE));
+        found
+    }
+
+    /// Clients ask any node while faults come and go. Then the faults end.
+    fn scatter(&self, world: &mut World, longest: u64, rng: &mut Rng) -> Option<Finding> {
+        let allowed = FAULTS.into_iter().filter(|kind| self.faults.contains(kind));
+        let first = allowed.clone().next();
+        let kinds = allowed.filter(|kind| Some(*kind) == first || rng.range(0..=1) == 0).collect();
+        let mix = FaultMix { kinds, hunts: false };
+        let nodes: Vec<NodeId> = world.run.cluster().servers().map(Server::id).collect();
+        if self.faults.contains(&FaultKind::Cut) && rng.range(0..=1) == 0 {
+            // What it sends reaches only one other node.
+            let (from, reached) = (*rng.pick(&[FAVORITE, *nodes.last()?])?, *rng.pick(&nodes)?);
+            let others = nodes.iter().filter(|to| ![from, reached].contains(to));
+            others.for_each(|to| world.attempt(Action::Cut { from, to: *to }));
+        }
+        for number in 1..=rng.range(2..=longest) {
+            let actions = if !mix.kinds.is_empty() && rng.range(0..=2) == 0 {
+                mix.draw(world.run.cluster(), rng).unwrap_or_default()
+            } else {
+                Vec::from_iter(request(number, *rng.pick(&nodes)?, rng.range(0..=2) == 0))
+            };
+            actions.into_iter().for_each(|action| world.attempt(action));
+            // Within a round trip, after a request, or after a timeout.
+            let span = *rng.pick(&[20, 150, 150, 600])?;
+            let pause = Duration::from_millis(rng.range(1..=span));
+            if let Some(found) = self.pass(&mut world.run, pause, false) {
+                return Some(found);
+            }
+        }
+        if !mix.kinds.is_empty() {
+            world.attempt(Action::Heal);
+        }
+        let is_paused = |server: &&Server| server.status() == Status::Paused;
+        let paused: Vec<_> =
+            world.run.cluster().servers().filter(is_paused).map(Server::id).collect();
+        paused.into_iter().for_each(|node| world.attempt(Action::Resume(node)));
+        world.restart_all();
+        None
+    }
+}
+
+/// The request of a client of its own. Each write has another value.
+fn request(number: u64, via: NodeId, writes: bool) -> Option<Action> {
+    let key = Key::new("k1").ok()?;
+    let operation = match writes {
+        true => {
+            Operation::Write(Command::Set { key, value: Value::new(format!("v{number}")).ok()? })
+        }
+        false => Operation::Read { key, consistency: Consistency::Linearizable },
+    };
+    let client = ClientId::named(u32::try_from(number).ok()?)?;
+    Some(Action::Request { client, operation, via: Some(via) })
+}
