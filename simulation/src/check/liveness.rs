@@ -62,7 +62,10 @@ impl Liveness {
         if now.since(since) <= PATIENCE {
             return Ok(());
         }
-        broken(Property::Liveness, Evidence::Stalled { since })
+        match cluster.has_programs() {
+            true => broken(Property::Liveness, Evidence::Unanswered { since }),
+            false => broken(Property::Liveness, Evidence::Stalled { since }),
+        }
     }
 }
 

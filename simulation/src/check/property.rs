@@ -274,6 +274,8 @@ pub enum Evidence {
     NoOrder { request: RequestId },
     /// There has been no leader, or no commit of pending entries, since `since`.
     Stalled { since: Time },
+    /// Nodes run a program, and no client has got an answer since `since`.
+    Unanswered { since: Time },
     /// Programs have repeatedly started an election right after a message of their leader, this node last.
     Restless { node: NodeId },
     /// The program of this server has ended by a mistake, in this line.
@@ -284,6 +286,10 @@ impl fmt::Display for Violation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}: {}", self.property, self.evidence)
     }
+}
+
+fn stall(f: &mut fmt::Formatter<'_>, since: Time, lack: &str) -> fmt::Result {
+    write!(f, "since {since}, a majority has been connected, but {lack}")
 }
 
 impl fmt::Display for Evidence {
@@ -346,10 +352,8 @@ impl fmt::Display for Evidence {
             | Self::NeverSo { .. }
             | Self::NotTold { .. }
             | Self::NoOrder { .. } => self.write_of_requests(f),
-            Self::Stalled { since } => write!(
-                f,
-                "since {since}, a majority has been connected, but no node leads or nothing is committed"
-            ),
+            Self::Stalled { since } => stall(f, *since, "no node leads or nothing is committed"),
+            Self::Unanswered { since } => stall(f, *since, "no client gets an answer"),
             Self::Restless { node } => write!(f, "nodes such as {node} keep deposing live leaders"),
             Self::Failed { node, line: None } => write!(f, "the program of {node} has failed"),
             Self::Failed { node, line: Some(line) } => {
@@ -435,6 +439,7 @@ impl Evidence {
             | Self::TransferGoesOn { .. }
             | Self::LeftBehind { .. }
             | Self::Stalled { .. }
+            | Self::Unanswered { .. }
             | Self::Restless { .. }
             | Self::Failed { .. } => Ok(()),
         }

@@ -12,7 +12,8 @@ const EVENT: usize = 160;
 pub(super) fn knew(step: &ProgramStep) -> Vec<(String, String)> {
     match &step.event {
         Event::Start { saved } => fields(saved.as_ref()),
-        _ => fields(step.memory.as_ref()),
+        // `card` only says what the page shows.
+        _ => fields(step.memory.as_ref()).into_iter().filter(|(name, _)| name != "card").collect(),
     }
 }
 
