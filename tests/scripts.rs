@@ -139,6 +139,7 @@ fn has_its_golden_output(file: &Path, golden: &str) {
 
 #[test]
 fn every_lesson_and_challenge_passes_as_a_script_and_is_offered() {
+    kvorum::program::install(&javascript::JavaScript);
     for (folder, entries) in [("lessons", LESSONS), ("challenges", CHALLENGES)] {
         let mut offered: Vec<&str> = entries.iter().map(|offered| offered.id).collect();
         offered.sort_unstable();

@@ -10,6 +10,7 @@ use super::made::{blocks, path};
 
 #[test]
 fn every_example_in_the_language_passes() {
+    kvorum::program::install(&javascript::JavaScript);
     let folder = fs::read_dir(path("docs")).expect("the documents");
     let files =
         folder.map(|file| file.expect("a document").file_name().into_string().expect("a name"));

@@ -39,6 +39,7 @@ const EXPECTATIONS: &[&str] = &[
     "lease n1",
     "no lease n1",
     "snapshot 50 on n1",
+    "memory view 2 on n1",
     "agree",
     "agree on n1 n2",
     "answer ok",

@@ -13,6 +13,7 @@ mod language;
 mod links;
 mod made;
 mod played;
+mod protocols;
 #[path = "../incidents/mod.rs"]
 mod scripts;
 mod source;

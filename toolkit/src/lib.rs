@@ -13,6 +13,7 @@
 //! | [`cluster`] | the simulated environment of the servers: network, disks, clocks, clients |
 //! | [`check`] | judges of a run, from outside |
 //! | [`text`] | texts as people save them, whatever their encoding |
+//! | [`examples`] | the programs that come with Kvorum |
 //! | [`script`] | one small language for console, scripts, tests and recordings |
 //! | [`recording`] | the configuration and the timed actions of a run, from which it can be reproduced |
 //! | [`swarm`] | random clusters under random faults, to find runs that the judges reject, and to shrink them |
@@ -31,6 +32,7 @@
 pub mod class;
 pub mod course;
 pub mod drawing;
+pub mod examples;
 pub mod format;
 pub mod geometry;
 pub mod observed;

@@ -7,6 +7,7 @@ mod floods;
 mod incidents;
 mod mistakes;
 mod mixed;
+mod protocols;
 #[path = "../../../tests/incidents/mod.rs"]
 mod scripts;
 mod stages;
@@ -132,6 +133,34 @@ fn scripts_check_the_terms_votes_and_logs_of_programs() {
     }
     let failure = play_with("({})", "expect no vote on n1").unwrap_err();
     assert!(failure.contains("has no field `votedFor`"), "{failure}");
+}
+
+#[test]
+fn scripts_name_examples_and_check_the_memory_of_programs() {
+    let script = "cluster 3\nprogram example raft\ntimeout n1\nwait until memory leader n1 on all
+        expect memory currentTerm 1 on n2\nexpect memory log [] on n2\nexpect memory missing null on n2";
+    play(script).unwrap();
+    for (wrong, told) in [
+        (
+            &*format!("{script}\nexpect memory state leader on all"),
+            "state on n2: `follower`, not `leader`",
+        ),
+        (&format!("{script}\nkill n3\nexpect memory state null on n3"), "n3 is down"),
+        ("cluster 3\nexpect memory state null on n1", "n1 runs no program"),
+        ("program example paxso", "did you mean `program example paxos`?"),
+    ] {
+        let failure = play(wrong).unwrap_err();
+        assert!(failure.contains(told), "{failure}");
+    }
+}
+
+#[test]
+fn a_script_tells_of_programs_without_the_words_of_raft() {
+    install(&JavaScript);
+    let mut runner = Runner::new(Telling::Summary);
+    runner.run_script("cluster 3\nprogram example quorum\nset color blue via n2").unwrap();
+    let story = runner.take_story().join("\n");
+    assert!(story.contains("n2 redirects the client to n1.") && !story.contains("lead"), "{story}");
 }
 
 #[test]

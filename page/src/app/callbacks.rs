@@ -22,9 +22,10 @@ use crate::state::session::Session;
 
 /// The dialogs that can be open. Each tells by its own name that it was closed: the event comes late, when another
 /// one may be open already.
-const DIALOGS: [Dialog; 8] = [
+const DIALOGS: [Dialog; 9] = [
     Dialog::Help,
     Dialog::Lessons,
+    Dialog::Protocols,
     Dialog::New,
     Dialog::Share,
     Dialog::Runs,

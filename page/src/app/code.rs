@@ -1,10 +1,14 @@
 //! The mode *Code* within the page.
 
-use kvorum::playground::{Duration, NodeId};
+use kvorum::course::Weakness;
+use kvorum::examples::Example;
+use kvorum::playground::{Duration, Input, NodeId, Program};
+use kvorum::program::Source;
 use yew::prelude::{Callback, Html, html};
 
 use crate::app::App;
 use crate::app::state::appearance::AppearanceMessage;
+use crate::browser::page;
 use crate::code::consent::Consent;
 use crate::code::panel::Code;
 use crate::state::ask::Ask;
@@ -46,6 +50,24 @@ impl App {
             self.appearance.end_lesson();
             self.open_code();
         }
+    }
+
+    /// Gives a new cluster the program with this failure, and shows it in the editor beside the search.
+    #[inline(never)]
+    pub(super) fn refute(&mut self, weakness: &Weakness) {
+        self.build(None);
+        self.guide.obey(&Ask::Leave);
+        self.appearance.end_lesson();
+        let source = Source::new(Example::program(weakness.example).unwrap_or_default());
+        let program = Input::Program(Program { nodes: Vec::new(), source });
+        let restart = Input::Restart { nodes: weakness.nodes, seed: 1 };
+        let session = &self.handles.session;
+        if let Err(why) = session.apply(restart).and_then(|()| session.apply(program)) {
+            return session.tell(Notice::problem(why));
+        }
+        self.begun();
+        self.open_code();
+        page::focus_soon(".workbench-search > button");
     }
 
     #[inline(never)]

@@ -241,6 +241,7 @@ impl Component for App {
             Message::Guide(ask) if self.in_class.follows() => self.ask_as_participant(&ask),
             Message::Guide(Ask::Build(id)) => self.build(Some(id)),
             Message::Guide(Ask::StopBuilding) => self.build(None),
+            Message::Guide(Ask::Refute(weakness)) => self.refute(weakness),
             Message::Guide(ask) => self.ask_guide(&ask),
             Message::AskClass(ask) => self.ask_class(&ask),
             Message::Class(news) => self.hear_class(news),
@@ -307,6 +308,9 @@ impl App {
         let ask = if shows { &Ask::Answer(None) } else { ask };
         if *ask == Ask::HandIn {
             self.update_panels(PanelMessage::OpenDialog(Dialog::Homework(Homework::Answer)));
+        }
+        if *ask == Ask::CompareProtocols {
+            self.update_panels(PanelMessage::OpenDialog(Dialog::Protocols));
         }
         if *ask == Ask::Tour {
             // Its acts are done with what there is to watch.

@@ -9,6 +9,7 @@ use yew::prelude::{Html, html};
 use crate::app::{App, projector};
 use crate::browser::offline;
 use crate::class::panel::ClassButton;
+use crate::course::comparison::Comparison;
 use crate::course::contents::Contents;
 use crate::course::guide;
 use crate::course::guide::Shown;
@@ -192,6 +193,8 @@ impl App {
         html! {
             <>
                 { self.contents() }
+                <Comparison is_open={is_open(Dialog::Protocols)} session={self.handles.session.clone()} on_ask={callbacks.ask.clone()}
+                    on_begun={callbacks.begun.clone()} on_close={callbacks.closed(Dialog::Protocols)} />
                 { self.class_panel() }
                 <Help is_open={is_open(Dialog::Help)} on_close={callbacks.closed(Dialog::Help)} keys={self.handles.keys.clone()} on_ask={callbacks.ask.clone()} on_key={callbacks.key.clone()} />
                 <Settings is_open={is_open(Dialog::Settings)} keys={self.handles.keys.clone()} on_change={callbacks.preferred.clone()} on_close={callbacks.closed(Dialog::Settings)} />

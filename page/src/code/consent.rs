@@ -45,7 +45,7 @@ pub fn Consent(props: &Props) -> Html {
 
 fn program(source: &Source) -> Html {
     let whose = match (examples::unchanged(source.text()), author(source)) {
-        (Some(example), _) => format!("It is Kvorum's own {}, unchanged.", example.file),
+        (Some(example), _) => format!("It is Kvorum's own {}, unchanged.", example.file()),
         (None, Some(name)) => format!("It names “{name}” as its author. Kvorum can't verify that."),
         (None, None) => "It comes from the person who shared the run, and names no author.".into(),
     };

@@ -1,31 +1,10 @@
-//! The programs that come with the page.
+//! Which example a program was made from.
 
 use std::collections::BTreeSet;
 
+use kvorum::course::{Protocol, Weakness};
+use kvorum::examples::{EXAMPLES, Example};
 use kvorum::playground::tidy;
-
-pub(super) struct Example {
-    pub(super) file: &'static str,
-    pub(super) about: &'static str,
-    pub(super) text: &'static str,
-}
-
-macro_rules! example {
-    ($file:literal, $about:literal) => {
-        Example {
-            file: $file,
-            about: $about,
-            text: include_str!(concat!("../../../programs/", $file)),
-        }
-    };
-}
-
-/// The editor begins with the first.
-pub(super) static EXAMPLES: [Example; 3] = [
-    example!("raft.js", "a whole Raft"),
-    example!("raft-gaps.js", "Raft with gaps to fill"),
-    example!("store.js", "a store on one node"),
-];
 
 /// The example with exactly this text.
 pub(super) fn unchanged(text: &str) -> Option<&'static Example> {
@@ -47,6 +26,11 @@ pub(super) fn origin(text: &str) -> Option<&'static Example> {
     others.iter().filter(has_sign).chain([first]).find(resembles)
 }
 
+/// The classical failure of the protocol that a program was made from.
+pub(super) fn weakness(text: &str) -> Option<&'static Weakness> {
+    Protocol::named(origin(text)?.name)?.weakness.as_ref()
+}
+
 fn longer_lines(text: &str) -> BTreeSet<&str> {
     text.lines().map(str::trim).filter(|line| line.len() > 24).collect()
 }
@@ -54,8 +38,8 @@ fn longer_lines(text: &str) -> BTreeSet<&str> {
 /// `raft.js, changed`, or the comment in the first line.
 pub(super) fn name(text: &str) -> String {
     match origin(text) {
-        Some(example) if example.text == text => example.file.to_string(),
-        Some(example) => format!("{}, changed", example.file),
+        Some(example) if example.text == text => example.file(),
+        Some(example) => format!("{}, changed", example.file()),
         None => {
             let comment = text.trim_start().strip_prefix("//").and_then(|rest| rest.lines().next());
             comment.and_then(|comment| tidy(comment, 28)).unwrap_or_else(|| "Program".to_string())
@@ -69,8 +53,9 @@ mod tests {
 
     #[test]
     fn a_changed_example_keeps_its_name() {
-        for Example { file, text, .. } in &EXAMPLES {
-            assert_eq!(name(text), *file);
+        for example in &EXAMPLES {
+            let (file, text) = (example.file(), example.text);
+            assert_eq!(name(text), file);
             let changed = format!("// Author: Ada\n{}", text.replacen("node", "server", 3));
             assert_eq!(name(&changed), format!("{file}, changed"));
         }

@@ -4,6 +4,7 @@
 use gloo_timers::callback::Timeout;
 use kvorum::check::WrongStep;
 use kvorum::course::{STAGES, Stage};
+use kvorum::examples::EXAMPLES;
 use kvorum::format::sentences::sentence;
 use kvorum::playground::{Input, NodeId, Program, RunId};
 use kvorum::program::{Failure, Source, engine};
@@ -16,7 +17,7 @@ use crate::browser::page;
 use crate::code::building::{Building, Step};
 use crate::code::drafts::Draft;
 use crate::code::editor::{self, Editor};
-use crate::code::examples::EXAMPLES;
+use crate::code::examples;
 use crate::code::report::{Report, explain};
 use crate::code::search::Search;
 use crate::code::toolbar::Toolbar;
@@ -214,7 +215,9 @@ impl Code {
             let open = STAGES.iter().find(|stage| done.get(&stage.slug()).is_none());
             Ask::Build(open.unwrap_or(&STAGES[0]).id)
         });
+        let weakness = examples::weakness(&self.draft.text).filter(|_| building.is_none());
         let report = Report {
+            weakness,
             verdict: building.and_then(|it| it.told(self.wrong.as_ref(), &on_step, on_ask)),
             advice: building.map(Building::advice),
             session,
@@ -240,7 +243,7 @@ impl Code {
                 if let Some(building) = building {
                     { building.buttons(self.mistake.is_none(), &on_step) }
                 } else {
-                    <Search pool={pool.clone()} {program} is_valid={self.mistake.is_none()} />
+                    <Search pool={pool.clone()} {program} {weakness} is_valid={self.mistake.is_none()} />
                 }
                 { report.view() }
             </>

@@ -2,6 +2,8 @@
 
 use kvorum::check::WrongStep;
 use kvorum::counts::counted;
+use kvorum::course::Weakness;
+use kvorum::examples::Example;
 use kvorum::format::clock::clock_text;
 use kvorum::format::sentences::sentence;
 use kvorum::playground::{Action, Change, Input, NodeId, Playground, Question, Time, Timed};
@@ -30,6 +32,8 @@ pub(super) struct Report<'a> {
     pub(super) verdict: Option<Told>,
     /// In a stage: what to do while nothing is wrong.
     pub(super) advice: Option<String>,
+    /// The classical failure of the example that the program was made from.
+    pub(super) weakness: Option<&'static Weakness>,
     pub(super) session: &'a Session,
     pub(super) mistake: Option<&'a Failure>,
     pub(super) wrong: Option<&'a WrongStep>,
@@ -86,9 +90,18 @@ impl Report<'_> {
             },
         };
         let is_current = has_program && self.is_running && self.mistake.is_none();
+        // Any other text may have another failure, or none.
+        let is_unchanged = |it: &&Weakness| {
+            playground
+                .program()
+                .zip(Example::program(it.example))
+                .is_some_and(|(own, text)| own.source.text() == text)
+        };
+        let lesson = self.weakness.filter(|_| is_current).filter(is_unchanged);
         html! {
             <div class="workbench-report" data-tone={if is_fault { Some("fault") } else { self.verdict.as_ref().map(|_| "good") }} tabindex="0" role="group" aria-label="Report">
                 <div role="status"><h3>{ text_with_marks(&title, &[]) }</h3></div>
+                <p hidden={lesson.is_none()}><b>{ "Its classical failure: " }</b>{ lesson.map(|it| text_with_marks(it.advice, &[])) }</p>
                 <div>{ body }</div>
                 if is_current {
                     <div>{ self.logged() }</div>
@@ -144,7 +157,7 @@ impl Report<'_> {
             step.knew.iter().map(|(name, value)| format!("{name}: {value}")).collect();
         html! {
             <>
-                <p><b>{ "The first wrong step" }</b>{ ", at " }{ self.time(step.at) }{ ": " }{ text_with_marks(&format!("{step}."), &[]) }</p>
+                <p><b>{ title }</b>{ ", at " }{ self.time(step.at) }{ ": " }{ text_with_marks(&format!("{step}."), &[]) }</p>
                 <>{ for step.lines.iter().enumerate().map(line) }</>
                 <p hidden={step.handled.is_empty()}>{ format!("{} handled ", step.node) }{ text_with_marks(&step.handled, &[]) }</p>
                 <p hidden={knew.is_empty()}>{ format!("{} knew ", step.node) }<code>{ knew.join(", ") }</code></p>

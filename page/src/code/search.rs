@@ -2,8 +2,10 @@
 
 use kvorum::check::Property;
 use kvorum::counts::counted;
+use kvorum::course::Weakness;
 use kvorum::playground::Program;
 use kvorum::playground::search::coordinator::{Stage, Status};
+use kvorum::playground::search::shard::Search as Storms;
 use web_sys::HtmlSelectElement;
 use yew::prelude::{Callback, Event, Html, Properties, component, html};
 use yew::{TargetCast, use_state};
@@ -27,43 +29,60 @@ const AIMS: [(&str, Option<Property>); 5] = [
 pub(super) struct Props {
     pub(super) pool: WorkerPool,
     pub(super) program: Program,
+    /// The classical failure of its protocol, which is offered first.
+    pub(super) weakness: Option<&'static Weakness>,
     pub(super) is_valid: bool,
+}
+
+fn storms_for(wanted: Option<Property>) -> Storms {
+    Storms { wanted, ..Storms::for_programs() }
 }
 
 #[component]
 pub(super) fn Search(props: &Props) -> Html {
-    let (aim, searched) = (use_state(|| 0), use_state(|| None));
+    let (aim, searched) = (use_state(|| None), use_state(|| None));
     let status = use_status(&props.pool);
     let find = {
         let (pool, program, searched) =
             (props.pool.clone(), props.program.clone(), searched.setter());
-        Callback::from(move |wanted: Option<Property>| {
+        Callback::from(move |storms: Storms| {
             if pool.status().is_busy() {
                 return pool.stop();
             }
             // The button for two leaders disappears now.
             page::focus(".workbench-search > button");
             searched.set(Some(program.source.digest()));
-            pool.begin_for_program(&program, wanted, STORMS);
+            pool.begin_for_program(&program, &storms, STORMS);
         })
     };
-    let wanted = AIMS.get(*aim).and_then(|(_, wanted)| *wanted);
+    let weakness = props.weakness;
+    let usual = AIMS.iter().map(|(words, wanted)| (*words, storms_for(*wanted)));
+    let aims: Vec<_> =
+        weakness.map(|it| (it.words, it.search())).into_iter().chain(usual).collect();
+    // A choice lasts until another protocol is opened.
+    let chosen = aim.filter(|(of, _)| *of == weakness).map_or(0, |(_, place)| place);
+    let storms = aims.get(chosen).map(|(_, storms)| storms.clone()).unwrap_or_default();
     let onchange = move |event: Event| {
         let select = event.target_dyn_into::<HtmlSelectElement>();
-        aim.set(select.map_or(0, |select| select.selected_index() as usize));
+        aim.set(select.map(|select| (weakness, select.selected_index() as usize)));
+    };
+    // A browser ignores `selected` on an option that the user has touched, so a chosen one is a new element.
+    let option = |(place, (words, _)): (usize, &(&str, Storms))| {
+        let selected = place == chosen;
+        html! { <option key={format!("{words} {selected}")} {selected}>{ words.to_string() }</option> }
     };
     let is_current = *searched == Some(props.program.source.digest());
     let is_vote = matches!(&status.stage, Stage::Found(find) if find.property == Property::OneVote);
     html! {
         <div class="workbench-search">
-            <button type="button" class="button primary" disabled={!props.is_valid} onclick={find.reform(move |_| wanted)}
+            <button type="button" class="button primary" disabled={!props.is_valid} onclick={find.reform(move |_| storms.clone())}
                 title="Plays storms of random faults until a property breaks, and shrinks that storm">{ if status.is_busy() { "Stop" } else { "Find a counterexample" } }</button>
             <select aria-label="What to search for" {onchange}>
-                { for AIMS.iter().map(|(words, own)| html! { <option key={*words} selected={*own == wanted}>{ *words }</option> }) }
+                { for aims.iter().enumerate().map(option) }
             </select>
             <span class="quiet" role="status" aria-busy={status.is_busy().to_string()}>{ is_current.then(|| words(&status)) }</span>
             if is_current && is_vote {
-                <button type="button" class="button" onclick={find.reform(|_| Some(Property::ElectionSafety))}
+                <button type="button" class="button" onclick={find.reform(|_| storms_for(Some(Property::ElectionSafety)))}
                     title="Searches for a storm in which the second vote decides an election">{ "Find two leaders" }</button>
             }
         </div>

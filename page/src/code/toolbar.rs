@@ -1,6 +1,7 @@
 //! The row above the editor: which program it has, which nodes run it, and its file.
 
 use kvorum::counts::counted;
+use kvorum::examples::{EXAMPLES, Example};
 use kvorum::playground::{NodeId, Program};
 use wasm_bindgen::JsValue;
 use web_sys::HtmlSelectElement;
@@ -9,7 +10,7 @@ use yew::{TargetCast, use_state};
 
 use crate::browser::download::download;
 use crate::code::drafts::Draft;
-use crate::code::examples::{self, EXAMPLES};
+use crate::code::examples;
 use crate::runs::share::OpenFile;
 use crate::state::session::Session;
 use crate::widgets::dialog::use_dialog;
@@ -38,8 +39,8 @@ pub(super) fn Toolbar(props: &Props) -> Html {
     let origin = examples::origin(source.text());
     let original = origin.map(|example| example.text).filter(|text| *text != source.text());
     let reset = props.on_open.reform(move |_| original.unwrap_or_default().to_string());
-    let save =
-        move |_| download(origin.map_or("program.js", |example| example.file), source.text());
+    let file = origin.map_or_else(|| "program.js".to_string(), Example::file);
+    let save = move |_| download(&file, source.text());
     html! {
         <div class="workbench-bar">
             <h2>{ name }</h2>
@@ -113,7 +114,7 @@ fn Open(props: &OpenProps) -> Html {
                 <button type="button" class="button" onclick={props.on_close.reform(|_| ())}>{ "Close" }</button>
             </div>
             <h3>{ "Examples" }</h3>
-            <ul role="list">{ for EXAMPLES.iter().map(|it| row(it.file.into(), it.about.into(), it.text)) }</ul>
+            <ul role="list">{ for EXAMPLES.iter().map(|it| row(it.file(), it.about.into(), it.text)) }</ul>
             <h3 hidden={drafts.is_empty()}>{ "Your drafts in this browser" }</h3>
             <ul role="list" hidden={drafts.is_empty()}>{ for drafts.iter().map(draft) }</ul>
             <div class="row"><OpenFile session={props.session.clone()} on_chosen={props.on_close.clone()} /></div>

@@ -39,7 +39,9 @@ pub fn GuideBar(props: &Props) -> Html {
         Some(Shown::Offer) => offer(on_ask),
         Some(Shown::Tour(tour)) => of_tour(*tour, on_ask),
         Some(Shown::Lesson(caption)) => lesson::step(caption, session, on_ask),
-        Some(Shown::AfterLesson(caption, onward)) => lesson::after(caption, *onward, on_ask),
+        Some(Shown::AfterLesson(caption, onward)) => {
+            lesson::after(caption, *onward, session, on_ask)
+        }
     };
     let state = match shown {
         Some(Shown::Lesson(caption)) if caption.is_waiting && caption.trouble.is_none() => {

@@ -121,7 +121,7 @@ fn task(view: &ChallengeView) -> Html {
             </div>
             <p class="guide-trouble" role="alert">{ too_much(view) }</p>
             if view.was_shown {
-                { remember(&challenge.heading.after) }
+                { remember(&challenge.heading.after, &[]) }
             }
         </>
     }
@@ -218,7 +218,7 @@ fn is_solved(view: &ChallengeView, solved: Solved, best: Option<Best>) -> Html {
         <>
             <div class="guide-text" role="status" tabindex="-1"><span class="solved-sign" aria-hidden="true">{ "✓" }</span>{ format!("Solved with {actions}: {against}.") }</div>
             <p class="guide-best">{ best }</p>
-            { remember(&view.challenge.heading.after) }
+            { remember(&view.challenge.heading.after, &[]) }
         </>
     }
 }

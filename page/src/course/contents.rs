@@ -1,7 +1,7 @@
 //! The contents of the course: its chapters with their lessons and challenges, and what is done of them.
 
 use kvorum::course::{
-    Best, CHALLENGES, Entry, LESSONS, LessonProgress, Progress, STAGES, Slug, Stage,
+    Best, CHALLENGES, Entry, LESSONS, LessonProgress, Progress, Protocol, STAGES, Slug, Stage,
 };
 use yew::prelude::{Callback, Html, Properties, component, html};
 
@@ -88,10 +88,16 @@ fn chapter(name: &'static str, progress: &Progress, on_ask: &Callback<Ask>) -> H
         let best = progress.challenges.iter().find(|(id, _)| id.as_str() == entry.id);
         challenge(entry, best.map(|(_, best)| *best), on_ask)
     });
+    let has_protocols = LESSONS.iter().filter(of_it).any(|it| Protocol::named(it.id).is_some());
+    let comparison = has_protocols.then(|| {
+        let about = "What a write costs in each, and what happens when a node or a link fails.";
+        let onclick = on_ask.reform(|_: web_sys::MouseEvent| Ask::CompareProtocols);
+        html! { <li key="comparison">{ item("=", "Compare them with Raft", ("", about), "", onclick) }</li> }
+    });
     html! {
         <section key={name} class="chapter" aria-label={title.clone()}>
             <h3>{ title }</h3>
-            <ul role="list">{ for lessons }{ for challenges }</ul>
+            <ul role="list">{ for lessons.chain(challenges).chain(comparison) }</ul>
         </section>
     }
 }

@@ -1,6 +1,7 @@
 //! A lesson as the bar shows it: a sentence or a question, what came of the answer, and what to remember.
 
-use kvorum::course::{Caption, Entry, Outcome, Prediction, Question, Trouble};
+use kvorum::course::{Caption, Entry, Outcome, Prediction, Protocol, Question, Trouble};
+use kvorum::format::glossary::RAFT_ONLY;
 use kvorum::format::sentences::sentence;
 use kvorum::playground::view::Sentence;
 use yew::prelude::{Callback, Html, html};
@@ -11,7 +12,7 @@ use crate::state::ask::Ask;
 use crate::state::session::Session;
 use crate::widgets::bar::Parts;
 use crate::widgets::text::marked_text::text_with_marks;
-use crate::widgets::text::word::{GLOSSARY_ID, text_with_words};
+use crate::widgets::text::word::{GLOSSARY_ID, text_with_new_words};
 use crate::widgets::time_buttons::moment;
 
 const NOTES_ID: &str = "teachers-notes";
@@ -27,7 +28,7 @@ pub(super) fn step(caption: &Caption, session: &Session, on_ask: &Callback<Ask>)
     Parts {
         title: caption.title.clone(),
         beside_title: html! { <>{ beside_title(caption, on_ask) }{ since(caption, session) }</> },
-        text: text_with_words(&caption.sentence),
+        text: text_with_new_words(&caption.sentence, &mut unexplained(session)),
         outcome: prediction
             .map_or_else(Html::default, |(question, it)| outcome(question, it, session)),
         trouble: caption.trouble.as_ref().map(trouble),
@@ -37,6 +38,11 @@ pub(super) fn step(caption: &Caption, session: &Session, on_ask: &Callback<Ask>)
         },
         ..Parts::default()
     }
+}
+
+/// The words that the glossary must not explain: beside Raft, a leader or a commit is something else.
+fn unexplained(session: &Session) -> Vec<&'static str> {
+    session.look().program().map_or_else(Vec::new, |_| RAFT_ONLY.to_vec())
 }
 
 /// Where it is, and what is a click away: words, the teacher's notes, to go on without clicks, to leave.
@@ -167,7 +173,7 @@ fn verdict(question: &Question, chosen: Option<usize>, right: Option<usize>) -> 
 /// The reason that the lesson gives, or else the event that decided it.
 fn because(question: &Question, outcome: &Outcome, session: &Session) -> Html {
     if let Some(reason) = question.because.as_ref().filter(|_| outcome.right.is_some()) {
-        return html! { <span>{ " " }{ text_with_words(reason) }{ " " }</span> };
+        return html! { <span>{ " " }{ text_with_new_words(reason, &mut unexplained(session)) }{ " " }</span> };
     }
     match &outcome.because {
         Some(event) => html! {
@@ -200,7 +206,12 @@ fn trouble(trouble: &Trouble) -> String {
 
 /// What to remember, and where to go from there.
 #[inline(never)]
-pub(super) fn after(caption: &Caption, onward: Onward, on_ask: &Callback<Ask>) -> Parts {
+pub(super) fn after(
+    caption: &Caption,
+    onward: Onward,
+    session: &Session,
+    on_ask: &Callback<Ask>,
+) -> Parts {
     Parts {
         title: caption.title.clone(),
         beside_title: html! {
@@ -214,16 +225,28 @@ pub(super) fn after(caption: &Caption, onward: Onward, on_ask: &Callback<Ask>) -
                 </div>
             </>
         },
-        text: remember(&caption.after),
-        buttons: onward_buttons(Html::default(), onward, on_ask),
+        text: remember(&caption.after, &unexplained(session)),
+        buttons: onward_buttons(failure_button(caption, on_ask), onward, on_ask),
         ..Parts::default()
     }
 }
 
-/// The sentences to remember.
-pub(super) fn remember(after: &[String]) -> Html {
+/// From the lesson of a protocol to its program, in which the search finds the failure by itself.
+fn failure_button(caption: &Caption, on_ask: &Callback<Ask>) -> Html {
+    let weakness = Protocol::named(caption.id.as_str()).and_then(|it| it.weakness.as_ref());
+    let Some(weakness) = weakness else { return Html::default() };
+    let onclick = on_ask.reform(|_: web_sys::MouseEvent| Ask::Refute(weakness));
     html! {
-        <ul role="list" class="guide-remember">{ for after.iter().map(|line| html! { <li key={line.clone()}>{ text_with_words(line) }</li> }) }</ul>
+        <button key="failure" type="button" class="button onward" title="Opens the program, and the search for its failure" {onclick}>
+            <small>{ "Its code " }</small>{ format!("Find {}", weakness.words) }
+        </button>
+    }
+}
+
+/// The sentences to remember.
+pub(super) fn remember(after: &[String], unexplained: &[&'static str]) -> Html {
+    html! {
+        <ul role="list" class="guide-remember">{ for after.iter().map(|line| html! { <li key={line.clone()}>{ text_with_new_words(line, &mut unexplained.to_vec()) }</li> }) }</ul>
     }
 }
 
@@ -234,6 +257,7 @@ pub(super) fn onward_buttons(first: Html, onward: Onward, on_ask: &Callback<Ask>
         let onclick = on_ask.reform(|_: web_sys::MouseEvent| Ask::Begin(entry.id));
         html! { <button key={kind} type="button" {class} {onclick}><small>{ kind }{ " " }</small>{ entry.title() }</button> }
     };
+    let on_compare = on_ask.reform(|_: web_sys::MouseEvent| Ask::CompareProtocols);
     let on_free = on_ask.reform(|_: web_sys::MouseEvent| Ask::PlayFreely);
     html! {
         <div class="guide-buttons guide-onward">
@@ -241,7 +265,11 @@ pub(super) fn onward_buttons(first: Html, onward: Onward, on_ask: &Callback<Ask>
             <button key="free" type="button" class="button onward" title="Send requests and cause faults" onclick={on_free}><small>{ "This cluster " }</small>{ "Play freely" }</button>
             { to(onward.challenge, "Challenge", "button onward") }
             // Where “Next” was, for whoever clicks on.
-            { to(onward.lesson, "Next lesson", "button onward primary") }
+            if onward.compares {
+                <button key="compare" type="button" class="button onward primary" onclick={on_compare}><small>{ "All protocols " }</small>{ "Compare them" }</button>
+            } else {
+                { to(onward.lesson, "Next lesson", "button onward primary") }
+            }
         </div>
     }
 }

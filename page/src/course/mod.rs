@@ -2,6 +2,7 @@
 
 pub mod bar;
 pub mod challenge;
+pub mod comparison;
 pub mod contents;
 pub mod guide;
 pub mod homework;

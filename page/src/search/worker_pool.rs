@@ -8,7 +8,6 @@ use std::cell::{Cell, RefCell};
 use std::ops::Range;
 use std::rc::Rc;
 
-use kvorum::check::Property;
 use kvorum::playground::search::coordinator::{Coordinator, News, Stage, Status, WorkerId};
 use kvorum::playground::search::shard::Search;
 use kvorum::playground::{Archive, Bookmark, Input, Program, RealTime, RunId, Time};
@@ -76,11 +75,10 @@ impl WorkerPool {
     }
 
     /// Begins to play this many storms over a program, and shows the instant at which it breaks.
-    pub fn begin_for_program(&self, program: &Program, wanted: Option<Property>, storms: u64) {
+    pub fn begin_for_program(&self, program: &Program, search: &Search, storms: u64) {
         self.0.coordinator.borrow_mut().set_program(Some(program.clone()));
-        let search = Search { wanted, ..Search::for_programs() };
-        let first = self.first_seed(&search, 0);
-        self.share_out(&search, first..first + storms);
+        let first = self.first_seed(search, 0);
+        self.share_out(search, first..first + storms);
         self.0.shows.set(true);
     }
 

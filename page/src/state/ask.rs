@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use kvorum::course::{Challenge, CourseFile};
+use kvorum::course::{Challenge, CourseFile, Weakness};
 
 /// A request to the guide.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,6 +20,9 @@ pub enum Ask {
     Build(&'static str),
     /// Leaves the stage; the editor keeps its program.
     StopBuilding,
+    /// Opens the program with this failure in the editor, to search for it.
+    Refute(&'static Weakness),
+    CompareProtocols,
     Next,
     Back,
     Leave,

@@ -1,6 +1,6 @@
 //! The mode *Code*, in any browser.
 
-use kvorum::course::{STORMS, Trial, Verdict};
+use kvorum::course::{Entry, STORMS, Trial, Verdict};
 use kvorum::playground::{Bookmark, Input, Playground, RealTime};
 use kvorum::program::install;
 use serde_json::json;
@@ -67,6 +67,21 @@ pub async fn counterexample(page: &Page) -> Outcome {
     page.reports("Your last change").await?;
     page.click("button", "Find a counterexample").await?;
     page.reports("has already voted for").await?;
+    let (link, digest, _) = stories::shared(page).await?;
+    assert_eq!(native_digest(&link), digest);
+    Ok(())
+}
+
+/// The lesson on Paxos plays as in this process, and leads to the program in which workers find the duel.
+pub async fn paxos(page: &Page) -> Outcome {
+    install(&javascript::JavaScript);
+    page.go("?seed=1&speed=2000").await?;
+    stories::lesson(page, Entry::named("paxos").ok_or("no such lesson")?.text).await?;
+    page.click("button", "Lessons").await?;
+    page.click("button", "Compare them with Raft").await?;
+    page.click("button", "Find a duel").await?;
+    page.click("button", "Find a counterexample").await?;
+    page.reports("but no client gets an answer").await?;
     let (link, digest, _) = stories::shared(page).await?;
     assert_eq!(native_digest(&link), digest);
     Ok(())

@@ -3,4 +3,5 @@
 mod desk;
 pub(crate) mod homework;
 mod lessons;
+mod protocols;
 mod stages;

@@ -105,6 +105,7 @@ mod tests {
 
     /// The first lesson of the course that asks something, at its question.
     fn at_question() -> (Player, Playground) {
+        crate::program::install(&javascript::JavaScript);
         for entry in LESSONS {
             let mut playground = Playground::new(3, 1);
             let lesson = Lesson::parse(entry.text).unwrap();

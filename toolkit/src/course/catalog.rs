@@ -33,6 +33,10 @@ pub const LESSONS: &[Entry] = entries![
     "stale-read",
     "node-joins",
     "growing-old",
+    "primary-backup",
+    "quorum",
+    "paxos",
+    "two-phase-commit",
 ];
 
 /// All challenges, from easy to hard.
@@ -107,7 +111,7 @@ impl Entry {
         let third = self.place_of_challenge().map(|place| place / THIRD);
         Some(match (third, self.chapter()) {
             (Some(0), _) | (None, "why-a-cluster" | "elections") => "easy",
-            (Some(1), _) | (None, "logs" | "faults" | "reads") => "medium",
+            (Some(1), _) | (None, "logs" | "faults" | "reads" | "other-protocols") => "medium",
             _ => "hard",
         })
     }

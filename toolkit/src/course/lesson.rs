@@ -93,6 +93,12 @@ impl Lesson {
             CourseFile::Challenge(_) => Err(Unplayable::Lacks("steps: it is a challenge")),
         }
     }
+
+    /// Whether it gives the nodes a program, and so needs an engine for programs.
+    pub fn has_program(&self) -> bool {
+        let mut inputs = self.steps.iter().flat_map(|step| &step.inputs);
+        inputs.any(|input| matches!(input, Input::Follow(command) if command.is_program()))
+    }
 }
 
 /// A step of a lesson: a sentence, or a question.

@@ -10,7 +10,8 @@
 //! [`Assignment`] and [`Answer`] are the two links of homework, [`Progress`] and [`Solutions`] are what the browser
 //! keeps. [`Collected`] finds the answers of a class in its files, and a [`Judge`] grades them. A teacher makes a
 //! challenge as a [`Draft`]; [`check_challenge`] checks it, and those of the course. A counterexample ([`Famous`]) is
-//! opened as a run of two branches. In a [`Stage`], the student writes a program. Nothing here depends on a browser.
+//! opened as a run of two branches. In a [`Stage`], the student writes a program. A [`Protocol`] is a
+//! program beside Raft. Nothing here depends on a browser.
 
 mod caption;
 mod catalog;
@@ -25,6 +26,7 @@ mod lesson;
 mod player;
 mod playthrough;
 mod progress;
+mod protocols;
 mod stages;
 mod tour;
 
@@ -55,6 +57,7 @@ pub use crate::course::homework::{
 pub use crate::course::lesson::{Choice, Heading, Lesson, LessonStep, Slug};
 pub use crate::course::player::Player;
 pub use crate::course::progress::{Best, LessonProgress, Progress};
+pub use crate::course::protocols::{Experiment, Measured, PROTOCOLS, Protocol, Service, Weakness};
 pub use crate::course::stages::{Failed, STAGES, STORMS, Stage, TIME_LIMIT, Trial, Verdict};
 pub use crate::course::tour::{ACTS, Act, Tour};
 

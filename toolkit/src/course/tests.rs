@@ -33,6 +33,12 @@ fn finish(player: &mut Player, playground: &mut Playground) -> u32 {
     panic!("{:?}", player.caption(playground));
 }
 
+/// All lessons, with an engine for those that run a program.
+fn lessons() -> &'static [Entry] {
+    crate::program::install(&javascript::JavaScript);
+    LESSONS
+}
+
 fn begin(demonstration: &Entry, speed: u32) -> (Player, Playground) {
     let lesson = Lesson::parse(demonstration.text).unwrap();
     let mut playground = Playground::new(3, 1);
@@ -48,7 +54,7 @@ fn state(player: &Player, playground: &Playground) -> (Caption, crate::digest::D
 
 #[test]
 fn at_any_speed_a_demonstration_ends_in_the_state_of_its_script() {
-    for demonstration in LESSONS {
+    for demonstration in lessons() {
         let mut runner = Runner::default();
         assert_eq!(runner.run_script(demonstration.text), Ok(()), "{}", demonstration.id);
         for speed in [50, 1_000, Speed::UNBOUNDED.get()] {
@@ -100,7 +106,7 @@ fn a_lesson_names_the_leader_repeats_and_limits_its_waits() {
 
 #[test]
 fn each_step_back_and_forth_again_shows_the_same() {
-    for demonstration in LESSONS {
+    for demonstration in lessons() {
         let (mut player, mut playground) = begin(demonstration, 1_000);
         finish(&mut player, &mut playground);
         let mut states = vec![state(&player, &playground)];
@@ -197,7 +203,7 @@ fn a_user_who_interferes_is_told_at_once_and_can_return_or_leave() {
 
 #[test]
 fn a_step_that_is_skipped_to_is_the_one_that_is_reached_by_all_before() {
-    for demonstration in LESSONS {
+    for demonstration in lessons() {
         let (mut walked, mut playground) = begin(demonstration, 1_000);
         for number in 1.. {
             let (mut skipped, mut other) = begin(demonstration, 50);
@@ -365,7 +371,7 @@ fn a_sentence_may_span_lines_and_every_demonstration_is_well_formed() {
             assert!((20..=146).contains(&sentence.chars().count()), "{sentence}");
         }
     }
-    for demonstration in LESSONS {
+    for demonstration in lessons() {
         let lesson = Lesson::parse(demonstration.text).unwrap();
         assert!(!demonstration.title().is_empty() && demonstration.about().ends_with('.'));
         assert_eq!(lesson.heading.id.as_str(), demonstration.id);

@@ -128,6 +128,10 @@ pub const GLOSSARY: [Entry; 31] = [
     entry("voted_for", &[], "The candidate that got this node's one vote in this term."),
 ];
 
+/// The words that other protocols use with another meaning.
+pub const RAFT_ONLY: [&str; 8] =
+    ["commit", "election timeout", "follower", "heartbeat", "leader", "learner", "Raft", "store"];
+
 /// The entry of this word.
 pub fn entry_of(word: &str) -> Option<&'static Entry> {
     GLOSSARY.iter().find(|entry| entry.word == word)

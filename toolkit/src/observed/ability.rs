@@ -201,6 +201,7 @@ impl System {
             | Expect::Log { .. }
             | Expect::Snapshot { .. }
             | Expect::Count { .. } => Err(NUMBERS),
+            Expect::Memory { .. } => Err(Unable("a real process does not show its memory")),
             Expect::Lease { .. } => Err(Unable("a real cluster does not show its leases")),
             Expect::Members { on: Some(_), .. } | Expect::Learners { on: Some(_), .. } => Err(
                 Unable("a real cluster shows one list of members for all nodes: leave out `on`"),

@@ -79,6 +79,7 @@ impl Cluster {
             | Expect::Commit { .. }
             | Expect::Log { .. }
             | Expect::Lease { .. }
+            | Expect::Memory { .. }
             | Expect::Snapshot { .. }
             | Expect::Count { .. } => Err(Unmet("that is not known".to_string())),
         }

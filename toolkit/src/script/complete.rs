@@ -4,6 +4,7 @@
 use super::grammar::GRAMMAR;
 use super::parse::{parse_line, requests};
 use crate::check::Property;
+use crate::examples::Example;
 use crate::raft::{MessageKind, Rule};
 use crate::store::ClientId;
 
@@ -61,6 +62,7 @@ fn words_of(syntax: &str, nodes: &[String], keys: &[String]) -> Vec<String> {
             "KEY" => words.extend_from_slice(keys),
             "CLIENT" => words.extend((1..=3).filter_map(ClientId::named).map(|id| id.to_string())),
             "MESSAGE" => words.extend(MessageKind::ALL.iter().map(ToString::to_string)),
+            "EXAMPLE" => words.extend(Example::names().map(str::to_string)),
             "RULE" => words.extend(Rule::TABLE.iter().map(|about| about.name.into())),
             "PROPERTY" => words.extend(Property::ALL.iter().map(ToString::to_string)),
             "REQUEST" => words.extend(requests::ABOUT_KEYS.iter().map(|(name, _)| (*name).into())),
@@ -95,6 +97,7 @@ mod tests {
         assert_eq!(words("as "), ["c1", "c2", "c3"]);
         assert_eq!(words("as c2 "), ["cas", "delete", "get", "set"]);
         assert_eq!(words("as c2 get c"), ["color"]);
+        assert_eq!(words("program example pa"), ["paxos", "paxos-without-leader"]);
         assert_eq!(words("nonsense "), [""; 0]);
     }
 

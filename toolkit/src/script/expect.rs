@@ -6,12 +6,13 @@ use std::fmt;
 use super::{Bound, Expect, ExpectedAnswer, Scope, Standing};
 use crate::check::{Property, Run};
 use crate::cluster::{Answer, Cluster, Server, Stance, Status};
+use crate::program::Plain;
 use crate::raft::{Config, Entry, Index, Node, NodeId, Role, Term, count};
 use crate::store::Outcome;
 
 /// Why a cluster with programs can't be asked for something.
 pub(super) const NOT_SEEN: &str = "nodes run a program, whose store, members, leases and snapshots Kvorum can't see: \
-    expect answers, terms, votes, logs or properties instead";
+    expect answers, memory, terms, votes, logs or properties instead";
 
 /// The state of Figure 2, which our nodes and programs both have.
 #[derive(Default)]
@@ -112,6 +113,7 @@ impl Expect {
                 Ok(())
             }
             Self::Standing { .. }
+            | Self::Memory { .. }
             | Self::Leader(_)
             | Self::NotLeader(_)
             | Self::NoLeader
@@ -180,6 +182,9 @@ impl Expect {
                 let what = format!("the last entry in the snapshot of {}", server.id());
                 same(&what, index.get(), count(last))
             }),
+            Self::Memory { field, value, on } => {
+                each(cluster, *on, |server| check_memory(server, field, value))
+            }
             Self::Agree(nodes) => check_agreement(cluster, nodes),
             // `check` looks at the verdicts, the answer and what was counted.
             Self::Holds
@@ -202,6 +207,15 @@ fn check_term(cluster: &Cluster, term: Term, on: Option<Scope>) -> Result<(), Un
         let held = State::of(server).term;
         same(&format!("the term of {}", server.id()), term.0, held.0)
     })
+}
+
+/// Compares a field as the page shows it: a text without quotes, all else as JavaScript writes it.
+fn check_memory(server: &Server, field: &str, wanted: &str) -> Result<(), Unmet> {
+    let node = server.id();
+    let memory = server.memory().ok_or_else(|| Unmet(format!("{node} runs no program")))?;
+    let held = memory.get(field).unwrap_or(&Plain::Null);
+    let held = held.as_str().map_or_else(|| held.to_string(), str::to_string);
+    same(&format!("{field} on {node}"), format!("`{wanted}`"), format!("`{held}`"))
 }
 
 fn check_commit(cluster: &Cluster, index: Index, bound: Bound, on: Scope) -> Result<(), Unmet> {

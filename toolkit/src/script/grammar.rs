@@ -228,8 +228,8 @@ pub const GRAMMAR: &[Form] = &[
         settings::clients,
     ),
     form(
-        "program [NODE...] TEXT",
-        "runs a program of your own on these nodes, or on all, instead of Raft",
+        "program [NODE...] TEXT | program [NODE...] example EXAMPLE",
+        "runs a program of your own, or one of Kvorum's, on these nodes or on all, instead of Raft",
         "program n1 n2 \"({ start(node) { node.log('hello') } })\"",
         settings::program,
     ),
@@ -252,8 +252,8 @@ pub const GRAMMAR: &[Form] = &[
          term TERM [on NODE|all] | vote NODE on NODE|all | no vote on NODE|all | value KEY VALUE on NODE|all | \
          no value KEY on NODE|all | commit [at least|at most] INDEX on NODE|all | log TERM... on NODE | \
          snapshot INDEX on NODE|all | members NODE... [on NODE|all] | learners NODE... [on NODE|all] | \
-         no learners [on NODE|all] | lease NODE | no lease NODE | agree [on NODE...] | \
-         answer ok|not-found|mismatch|none|value VALUE | holds | linearizable | violates PROPERTY | \
+         no learners [on NODE|all] | lease NODE | no lease NODE | memory FIELD VALUE on NODE|all | \
+         agree [on NODE...] | answer ok|not-found|mismatch|none|value VALUE | holds | linearizable | violates PROPERTY | \
          count leaders|terms-with-leader|terms-without-leader|overwritten-entries|acknowledged-writes|\
          writes-since-election|slow-writes|failed-writes|stale-reads [at least|at most] NUMBER",
         "checks what must be true now; with `count`, what must have happened since the run began",

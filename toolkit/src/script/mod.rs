@@ -121,6 +121,8 @@ pub enum Expect {
     Lease { on: NodeId, held: bool },
     /// The last entry in a node's latest snapshot, or in those of all running ones.
     Snapshot { index: Index, on: Scope },
+    /// A field in the memory of a node's program, or of all running ones. A field that is missing is `null`.
+    Memory { field: String, value: String, on: Scope },
     /// These nodes have the same data. Without names, all running nodes.
     Agree(Vec<NodeId>),
     /// The last answer to the client that sent the latest request.
@@ -182,16 +184,20 @@ pub enum ExpectedAnswer {
     Value(Value),
 }
 
-/// Whether a script gives nodes a program.
-pub fn has_program(script: &str) -> bool {
-    fn is_program(command: &Command) -> bool {
-        match command {
-            Command::Act { action, .. } | Command::At { action, .. } => {
+impl Command {
+    /// Whether it gives nodes a program.
+    pub fn is_program(&self) -> bool {
+        match self {
+            Self::Act { action, .. } | Self::At { action, .. } => {
                 matches!(action, Action::Program { .. })
             }
-            Command::Repeat(repeat) => repeat.commands.iter().any(is_program),
+            Self::Repeat(repeat) => repeat.commands.iter().any(Self::is_program),
             _ => false,
         }
     }
-    parse_script(script).unwrap_or_default().iter().any(|(_, command)| is_program(command))
+}
+
+/// Whether a script gives nodes a program.
+pub fn has_program(script: &str) -> bool {
+    parse_script(script).unwrap_or_default().iter().any(|(_, command)| command.is_program())
 }

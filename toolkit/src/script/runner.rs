@@ -141,6 +141,11 @@ impl Runner {
         &self.done
     }
 
+    /// The last answer to the client that asked last.
+    pub fn answer(&self) -> Option<&Answer> {
+        self.answers.of_last_asker()
+    }
+
     /// The run alone.
     pub fn into_run(self) -> Run {
         self.run
@@ -266,14 +271,19 @@ impl Runner {
     /// Tells what has happened since there were `sent` messages.
     fn tell(&mut self, event: Option<Event>, sent: u64) {
         let details = self.telling != Telling::Summary;
+        let has_programs = self.run.cluster().has_programs();
+        let words = |fact: &Fact| {
+            let general = has_programs.then(|| fact.what.in_general_words()).flatten();
+            shortened(general.unwrap_or_else(|| fact.what.to_string()))
+        };
         let facts =
             self.run.cluster_mut().take_facts().filter(|fact| details || !fact.what.is_detail());
         if self.telling == Telling::Events {
-            let told: Vec<String> = facts.map(|fact| shortened(fact.what.to_string())).collect();
+            let told: Vec<String> = facts.map(|fact| words(&fact)).collect();
             self.story.push(trace::line(event, self.run.cluster(), sent, &told));
             return;
         }
-        let sentence = |fact: Fact| format!("{} {}", fact.at, shortened(fact.what.to_string()));
+        let sentence = |fact: Fact| format!("{} {}", fact.at, words(&fact));
         self.story.extend(facts.map(sentence));
     }
 

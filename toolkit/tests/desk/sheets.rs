@@ -10,6 +10,7 @@ fn sheet_of(text: &str) -> Result<Sheet, String> {
 
 #[test]
 fn every_lesson_has_a_sheet_with_all_its_questions_and_only_the_key_has_answers() {
+    toolkit::program::install(&javascript::JavaScript);
     for entry in LESSONS {
         let made = sheet_of(entry.text).unwrap_or_else(|why| panic!("{}: {why}", entry.id));
         let asked = entry.text.matches("\n#predict ").count();

@@ -113,10 +113,7 @@ impl Guide {
             Ask::TakeUp(id, step) => return self.begin(id, *step),
             Ask::Try(challenge) => return self.begin_challenge(Rc::clone(challenge)),
             Ask::Take(file, step) => match &**file {
-                CourseFile::Lesson(lesson) => {
-                    self.begin_lesson(lesson.clone(), *step);
-                    return true;
-                }
+                CourseFile::Lesson(lesson) => return self.begin_lesson(lesson.clone(), *step),
                 CourseFile::Challenge(challenge) => {
                     return self.begin_challenge(Rc::clone(challenge));
                 }
@@ -145,8 +142,8 @@ impl Guide {
             Ask::ShowSolution => self.show_solution(),
             // The dialog for it makes the answer.
             Ask::HandIn => {}
-            // The editor has the stages.
-            Ask::Build(_) | Ask::StopBuilding => {}
+            // The editor has the stages and the search, and a dialog the comparison.
+            Ask::Build(_) | Ask::StopBuilding | Ask::Refute(_) | Ask::CompareProtocols => {}
         }
         false
     }
@@ -172,24 +169,27 @@ impl Guide {
         let Some(entry) = Entry::named(id) else { return false };
         match CourseFile::parse(entry.text) {
             Ok(CourseFile::Lesson(lesson)) => self.begin_lesson(lesson, step),
-            Ok(CourseFile::Challenge(challenge)) => {
-                return self.begin_challenge(challenge);
-            }
+            Ok(CourseFile::Challenge(challenge)) => self.begin_challenge(challenge),
             Err(why) => {
                 self.session.tell(Notice::problem(sentence(&why.to_string())));
-                return false;
+                false
             }
         }
-        true
     }
 
-    fn begin_lesson(&mut self, lesson: Lesson, step: usize) {
+    fn begin_lesson(&mut self, lesson: Lesson, step: usize) -> bool {
         let left = self.left.take().filter(|left| left.id == lesson.heading.id.as_str());
         let step = left.map_or(step, |left| left.number);
+        let id = lesson.heading.id.to_string();
+        if !self.session.begin_lesson(lesson) {
+            // It comes again as a file, which has no step.
+            self.left = Some(Place { id, number: step });
+            return false;
+        }
         self.prepare();
-        self.session.begin_lesson(lesson);
         self.session.with_lesson(|player, playground| player.skip_to(step, playground));
         page::focus_soon("#guide-next, .answers");
+        true
     }
 
     fn begin_challenge(&mut self, challenge: Rc<Challenge>) -> bool {

@@ -22,6 +22,8 @@ pub enum Shown {
 pub struct Onward {
     pub lesson: Option<&'static Entry>,
     pub challenge: Option<&'static Entry>,
+    /// The comparison of the protocols follows the last lesson.
+    pub compares: bool,
 }
 
 /// A lesson or a challenge of the course, as an address names it.
@@ -76,6 +78,7 @@ pub(super) fn onward_from(id: &Slug, progress: &Progress) -> Onward {
     Onward {
         lesson: place.and_then(|place| LESSONS.get(place + 1)),
         challenge: same.or_else(other),
+        compares: place == Some(LESSONS.len() - 1),
     }
 }
 

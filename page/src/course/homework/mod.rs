@@ -175,7 +175,7 @@ pub fn HomeworkDialogs(props: &Props) -> Html {
             <Give is_open={is_open(Homework::Give)} on_close={on_close(Homework::Give)} />
             <Builder is_open={is_open(Homework::Build)} session={session.clone()} {on_ask} on_close={on_close(Homework::Build)} />
             <GradeAnswer is_open={is_open(Homework::Grade)} session={session.clone()} link={received.link.clone()} collected={received.class.clone()} on_link={follow} {on_files} {on_clear} on_close={on_close(Homework::Grade)} />
-            <Sheets is_open={is_open(Homework::Sheets)} on_close={on_close(Homework::Sheets)} />
+            <Sheets session={session.clone()} is_open={is_open(Homework::Sheets)} on_close={on_close(Homework::Sheets)} />
             <ProgressFile is_open={is_open(Homework::Progress)} progress={progress.clone()} solutions={solutions.clone()} on_close={on_close(Homework::Progress)} />
         </>
     }

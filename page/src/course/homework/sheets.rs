@@ -3,11 +3,13 @@
 use kvorum::course::{Entry, LESSONS, Lesson, Sheet};
 use kvorum::drawing::sheet::{Reader, sheet};
 use kvorum::format::sentences::sentence;
+use wasm_bindgen_futures::spawn_local;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::use_state_eq;
 
 use crate::browser::download::download;
 use crate::course::homework::parts::{choice, file_name, head, open_file};
+use crate::state::session::Session;
 use crate::widgets::dialog::use_dialog;
 
 /// The longest file of a lesson, in bytes.
@@ -16,6 +18,7 @@ const LONGEST: usize = 65_536;
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
     pub is_open: bool,
+    pub session: Session,
     pub on_close: Callback<()>,
 }
 
@@ -45,9 +48,20 @@ pub(super) fn Sheets(props: &Props) -> Html {
     };
     let on_save = |reader: Reader| {
         let (chosen, own, said) = (*chosen, own.clone(), said.setter());
+        let session = props.session.clone();
         Callback::from(move |_| {
             let known = LESSONS.get(chosen).and_then(|entry| Lesson::parse(entry.text).ok());
-            known.iter().chain(&*own).take(1).for_each(|lesson| said.set(save(lesson, reader)));
+            let Some(lesson) = known.or_else(|| (*own).clone()) else { return };
+            let (session, said) = (session.clone(), said.clone());
+            spawn_local(async move {
+                if lesson.has_program() {
+                    said.set("Loading the JavaScript engine…".to_string());
+                    if let Err(why) = session.await_engine().await {
+                        return said.set(why.to_string());
+                    }
+                }
+                said.set(save(&lesson, reader));
+            });
         })
     };
     let own_title = own.as_ref().map(|lesson| &*lesson.heading.title);

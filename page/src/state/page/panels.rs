@@ -29,6 +29,8 @@ pub enum Dialog {
     Help,
     /// The course: its lessons and challenges.
     Lessons,
+    /// The comparison of the protocols.
+    Protocols,
     New,
     Share,
     Runs,

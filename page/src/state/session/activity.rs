@@ -50,13 +50,16 @@ fn has_news(attempt: &mut Attempt, playground: &Playground) -> bool {
 }
 
 impl Session {
-    /// Begins a lesson in place of what is shown.
-    pub fn begin_lesson(&self, lesson: Lesson) {
+    /// Begins a lesson in place of what is shown. One with a program may have to wait. Returns whether it has begun.
+    pub fn begin_lesson(&self, lesson: Lesson) -> bool {
         self.0.preparation.take();
+        self.forget_awaited_lesson();
+        let Some(lesson) = self.unless_it_awaits_the_engine(lesson) else { return false };
         self.leave();
         self.with_playground(|on, playground| {
             *on = Some(Activity::Lesson(Box::new(Player::begin(lesson, playground))));
         });
+        true
     }
 
     /// Begins a challenge in place of what is shown. One whose start takes long is played there in pieces, and is taken as
@@ -66,6 +69,7 @@ impl Session {
     ///
     /// Why it can't be begun. Then all stays as it is.
     pub fn begin_challenge(&self, challenge: Rc<Challenge>) -> Result<bool, Unplayable> {
+        self.forget_awaited_lesson();
         let known = self.0.preparation.take().filter(|known| *known.challenge() == challenge);
         let mut preparation = match known {
             Some(known) => known,

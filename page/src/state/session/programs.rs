@@ -2,6 +2,8 @@
 
 use std::cell::{Cell, RefCell};
 
+use gloo_timers::future::TimeoutFuture;
+use kvorum::course::{CourseFile, Lesson};
 use kvorum::playground::{Action, Input, Mirror, RunId, Timed};
 use kvorum::script::has_program;
 use wasm_bindgen_futures::spawn_local;
@@ -11,6 +13,9 @@ use crate::browser::later::Arrival;
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 
+/// How often to look whether the engine has arrived, in milliseconds.
+const LOOK_MS: u32 = 20;
+
 #[derive(Default)]
 pub(super) struct Programs {
     engine: Cell<Arrival>,
@@ -18,6 +23,8 @@ pub(super) struct Programs {
     is_needed: Cell<bool>,
     /// The last shared run with a program, and whether the user has allowed it to run.
     shared: Cell<Option<(RunId, bool)>>,
+    /// The lesson that begins once the engine is here.
+    lesson: RefCell<Option<Lesson>>,
     /// The text of a file that was opened, until the editor takes it.
     dropped: RefCell<Option<String>>,
 }
@@ -36,6 +43,51 @@ impl Session {
         self.0.programs.engine.set(Arrival::OnItsWay);
         let (session, loading) = (self.clone(), engine::load());
         spawn_local(async move { session.end_loading(loading.await) });
+    }
+
+    /// Loads the engine, and waits for it.
+    ///
+    /// # Errors
+    ///
+    /// A sentence, if it does not arrive.
+    pub async fn await_engine(&self) -> Result<(), &'static str> {
+        self.load_engine();
+        while self.engine() == Arrival::OnItsWay {
+            TimeoutFuture::new(LOOK_MS).await;
+        }
+        let why =
+            "The engine for programs could not be loaded. Check the connection, and try again.";
+        (self.engine() == Arrival::Here).then_some(()).ok_or(why)
+    }
+
+    /// Loads the engine for a lesson with a program, and then takes the lesson as from a file, unless another one has
+    /// begun meanwhile. Returns the lesson if it need not wait.
+    pub(super) fn unless_it_awaits_the_engine(&self, lesson: Lesson) -> Option<Lesson> {
+        if self.engine() == Arrival::Here || !lesson.has_program() {
+            return Some(lesson);
+        }
+        self.0.programs.lesson.replace(Some(lesson));
+        self.tell(Notice::news(
+            "Loading the JavaScript engine (about 1 MB, once). The lesson starts by itself.",
+        ));
+        let session = self.clone();
+        spawn_local(async move {
+            let arrival = session.await_engine().await;
+            let Some(lesson) = session.0.programs.lesson.take() else { return };
+            session.forget_notice();
+            match arrival {
+                Ok(()) => session.take_file(CourseFile::Lesson(lesson)),
+                Err(why) => session.tell(Notice::problem(why)),
+            }
+        });
+        None
+    }
+
+    /// Gives up the lesson that waits for the engine.
+    pub(super) fn forget_awaited_lesson(&self) {
+        if self.0.programs.lesson.take().is_some() {
+            self.forget_notice();
+        }
     }
 
     fn end_loading(&self, has_arrived: bool) {

@@ -1,7 +1,7 @@
 //! A node that a lesson's sentence names does something within the step of that sentence.
 
-use super::{begin, finish};
-use crate::course::{LESSONS, Lesson};
+use super::{begin, finish, lessons};
+use crate::course::Lesson;
 use crate::playground::Playground;
 use crate::playground::view::Status;
 
@@ -39,7 +39,7 @@ fn is_so(playground: &Playground, node: &str, sentence: &str) -> bool {
 #[test]
 fn whoever_a_sentence_names_does_it_within_its_step() {
     let mut wrong = String::new();
-    for entry in LESSONS {
+    for entry in lessons() {
         let lesson = Lesson::parse(entry.text).unwrap();
         let (mut player, mut playground) = begin(entry, 1_000);
         let mut first = 0;

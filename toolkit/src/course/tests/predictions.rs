@@ -1,7 +1,7 @@
 //! Questions: nobody sees the answer before choosing, and the engine decides.
 
-use super::{FRAME, HEAD, finish};
-use crate::course::{LESSONS, Lesson, Player, Prediction};
+use super::{FRAME, HEAD, finish, lessons};
+use crate::course::{Lesson, Player, Prediction};
 use crate::playground::{Input, Playground, Speed};
 
 fn begin(lesson: Lesson) -> (Player, Playground) {
@@ -93,7 +93,7 @@ fn outcomes(lesson: &Lesson) -> Vec<(String, Vec<String>)> {
 
 #[test]
 fn of_each_question_exactly_one_choice_comes_true() {
-    for entry in LESSONS {
+    for entry in lessons() {
         let mut lesson = Lesson::parse(entry.text).unwrap();
         let first = outcomes(&lesson);
         for (question, right) in &first {
@@ -110,7 +110,7 @@ fn of_each_question_exactly_one_choice_comes_true() {
 
 #[test]
 fn each_question_of_the_course_gives_its_reason_once_it_is_decided() {
-    for entry in LESSONS {
+    for entry in lessons() {
         let lesson = Lesson::parse(entry.text).unwrap();
         let questions = lesson.steps.iter().filter(|step| step.choices.is_some());
         let bare: Vec<_> = questions.filter(|step| step.because.is_none()).collect();

@@ -7,7 +7,7 @@
 
 use crate::check::Property;
 use crate::cluster::Action;
-use crate::course::{FAMOUS, LESSONS, Lesson, Player, Trouble};
+use crate::course::{FAMOUS, Lesson, Player, Trouble};
 use crate::playground::history::operation_history::Operations;
 use crate::playground::view::{JobProgress, Speed, Spot};
 use crate::playground::{
@@ -177,7 +177,7 @@ impl RandomUser {
         match self.draw(25) {
             0..=5 => self.lets_time_pass(),
             6 => {
-                let demonstration = self.rng.pick(LESSONS).unwrap();
+                let demonstration = self.rng.pick(super::lessons()).unwrap();
                 let lesson = Lesson::parse(demonstration.text).unwrap();
                 let before = self.playground.run_id();
                 self.lesson = Some(Player::begin(lesson, &mut self.playground));

@@ -47,7 +47,7 @@ fn condition(input: In<'_, '_>) -> ModalResult<Option<Condition>> {
 }
 
 /// The words that can begin an expectation, for the error message where another word is found.
-const EXPECTATIONS: &str = "a node such as n1, or one of `leader`, `not`, `no`, `term`, `vote`, `value`, `commit`, `log`, `snapshot`, `members`, `learners`, `lease`, `agree`, `answer`, `holds`, `linearizable`, `violates`, `count`";
+const EXPECTATIONS: &str = "a node such as n1, or one of `leader`, `not`, `no`, `term`, `vote`, `value`, `commit`, `log`, `snapshot`, `members`, `learners`, `lease`, `memory`, `agree`, `answer`, `holds`, `linearizable`, `violates`, `count`";
 
 const NODE: &str = "a node such as n1";
 const NODE_OR_ON: &str = "a node such as n1, or `on` and a node";
@@ -88,6 +88,11 @@ pub(in crate::script) fn expect(input: In<'_, '_>) -> ModalResult<Expect> {
         "snapshot" => {
             let index = index(input)?;
             Expect::Snapshot { index, on: scope(input)? }
+        }
+        "memory" => {
+            let text = |text: &str| Some(text.to_string());
+            let field = word(input, "the name of a field", text)?;
+            Expect::Memory { field, value: word(input, "a value", text)?, on: scope(input)? }
         }
         "agree" if optional(input, "on") => Expect::Agree(nodes(input, NODE, NODE)?),
         "agree" => Expect::Agree(Vec::new()),

@@ -8,6 +8,7 @@ use super::act;
 use super::values::{chance, duration, node, node_or, number, range, read_chance};
 use super::words::{In, at_end, expected, keyword, name, optional, skip_space, word};
 use crate::cluster::{Action, Consistency, Timing, Workload};
+use crate::examples::Example;
 use crate::program::Source;
 use crate::raft::Rule;
 use winnow::stream::Stream;
@@ -47,7 +48,14 @@ pub(in crate::script) fn program(input: In<'_, '_>) -> ModalResult<Command> {
             }
         }
     }
-    let source = word(input, "the text of a program, in quotes", |text| Some(Source::new(text)))?;
+    let source = if optional(input, "example") {
+        let example = name(input, "an example such as paxos", Example::names().map(|it| (it, it)))?;
+        Source::new(Example::program(example).unwrap_or_default())
+    } else {
+        word(input, "the text of a program in quotes, or `example`", |text| {
+            Some(Source::new(text))
+        })?
+    };
     Ok(act(Action::Program { nodes, source }))
 }
 

@@ -136,7 +136,7 @@ const MISTAKES: &[(&str, &str)] = &[
     ),
     (
         "expect color",
-        "line 1, column 8: expected a node such as n1, or one of `leader`, `not`, `no`, `term`, `vote`, `value`, `commit`, `log`, `snapshot`, `members`, `learners`, `lease`, `agree`, `answer`, `holds`, `linearizable`, `violates`, `count`, found `color`",
+        "line 1, column 8: expected a node such as n1, or one of `leader`, `not`, `no`, `term`, `vote`, `value`, `commit`, `log`, `snapshot`, `members`, `learners`, `lease`, `memory`, `agree`, `answer`, `holds`, `linearizable`, `violates`, `count`, found `color`",
     ),
     (
         "expect count leader 2",

@@ -194,19 +194,3 @@ fn a_film_visits_a_stretch_at_regular_instants() {
     assert!(frames.iter().any(|frame| frame.view.summary.leader.is_some()));
     assert_eq!(shown(&playground), before, "the run itself stays where it is");
 }
-
-/// Nothing runs programs in these tests, as in the page.
-#[test]
-fn a_run_with_a_program_is_refused_where_nothing_runs_it() {
-    let mut playground = three_branches();
-    let before = shown(&playground);
-    let line = "program \"({ start(node) { node.log('hello') } })\"";
-    let text = format!("# Kvorum recording, version 1\ncluster 3 seed 9\nat 0s 0 {line}\n");
-    let archive = Archive::parse(&text).unwrap();
-    let why = playground.apply(Input::Open(Box::new(archive))).unwrap_err().to_string();
-    assert!(why.contains("in a terminal, with `kvorum replay LINK_OR_FILE`"), "{why}");
-    assert_eq!(playground.progress(), None);
-    let why = playground.apply(Input::Console(line.to_string())).unwrap_err().to_string();
-    assert!(why.contains("in a terminal, with `kvorum run --program"), "{why}");
-    assert_eq!(shown(&playground), before, "nothing else has changed");
-}

@@ -1,0 +1,156 @@
+//! The dialog that compares the protocols. It plays each experiment when it is first opened, and each result leads to its run.
+
+use std::rc::Rc;
+
+use gloo_timers::future::TimeoutFuture;
+use kvorum::course::{Experiment, Measured, PROTOCOLS, Protocol, Service};
+use kvorum::format::sentences::sentence;
+use kvorum::playground::Input;
+use wasm_bindgen_futures::spawn_local;
+use yew::prelude::{Callback, Html, Properties, UseStateSetter, component, html};
+use yew::{use_effect_with, use_state};
+
+use crate::browser::page;
+use crate::state::ask::Ask;
+use crate::state::notice::Notice;
+use crate::state::session::Session;
+use crate::widgets::dialog::use_dialog;
+
+#[derive(Properties, PartialEq)]
+pub struct Props {
+    pub is_open: bool,
+    pub session: Session,
+    pub on_ask: Callback<Ask>,
+    /// Another run has begun.
+    pub on_begun: Callback<()>,
+    pub on_close: Callback<()>,
+}
+
+/// The results so far, row by row, or why there are none. `None` until the dialog is opened.
+type Results = Option<Result<Vec<Rc<Measured>>, String>>;
+
+#[component]
+pub fn Comparison(props: &Props) -> Html {
+    let (dialog, results) = (use_dialog(props.is_open), use_state(|| Results::None));
+    {
+        let (session, results) = (props.session.clone(), results.clone());
+        use_effect_with(props.is_open, move |is_open| {
+            if *is_open && !matches!(*results, Some(Ok(_))) {
+                spawn_local(measure(session, results.setter()));
+            }
+        });
+    }
+    let close = {
+        let (dialog, on_close) = (dialog.clone(), props.on_close.clone());
+        // At once: it gives the focus back, and what begins takes it then.
+        Callback::from(move |()| {
+            dialog.cast::<web_sys::HtmlDialogElement>().inspect(|dialog| dialog.close());
+            on_close.emit(());
+        })
+    };
+    let (done, said) = match &*results {
+        Some(Err(why)) => (&[][..], why.as_str()),
+        Some(Ok(done)) if done.len() == PROTOCOLS.len() * Experiment::ALL.len() => (
+            &done[..],
+            "Your browser has just played these runs. Choose a result to watch its run.",
+        ),
+        Some(Ok(done)) => (&done[..], "Playing the experiments…"),
+        None => (&[][..], ""),
+    };
+    let mut done = done.chunks(Experiment::ALL.len());
+    let rows = PROTOCOLS.iter().map(|it| row(it, done.next().unwrap_or_default(), props, &close));
+    html! {
+        <dialog class="dialog protocols" ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-labelledby="protocols-title">
+            <div class="dialog-head">
+                <h2 id="protocols-title">{ "Raft and other protocols" }</h2>
+                <button type="button" class="button" onclick={props.on_close.reform(|_| ())}>{ "Close" }</button>
+            </div>
+            if props.is_open {
+                <p>
+                    { "Each protocol runs on three nodes, and n1 is its leader, primary, writer or coordinator. A message takes 10 ms, and a write to disk 2 ms. " }
+                    { "A second after a fault, a client of each node writes, and then each reads." }
+                </p>
+                <table>
+                    <thead><tr>
+                        <th scope="col">{ "protocol" }</th>
+                        <>{ for Experiment::ALL.map(|it| html! { <th scope="col">{ it.title() }</th> }) }</>
+                        <th scope="col">{ FAILURE }</th>
+                    </tr></thead>
+                    <tbody>{ for rows }</tbody>
+                </table>
+                <p class="quiet" role="status">{ said }</p>
+            }
+        </dialog>
+    }
+}
+
+const FAILURE: &str = "classical failure";
+
+/// Plays one experiment after the other, and lets the page work in between.
+async fn measure(session: Session, results: UseStateSetter<Results>) {
+    let mut done = Vec::new();
+    results.set(Some(Ok(Vec::new())));
+    if let Err(why) = session.await_engine().await {
+        return results.set(Some(Err(why.to_string())));
+    }
+    for protocol in &PROTOCOLS {
+        for experiment in Experiment::ALL {
+            TimeoutFuture::new(0).await;
+            match experiment.on(protocol) {
+                Ok(measured) => done.push(Rc::new(measured)),
+                Err(why) => return results.set(Some(Err(sentence(&why.to_string())))),
+            }
+            results.set(Some(Ok(done.clone())));
+        }
+    }
+}
+
+fn row(
+    protocol: &'static Protocol,
+    done: &[Rc<Measured>],
+    props: &Props,
+    close: &Callback<()>,
+) -> Html {
+    let cell = |(place, experiment): (usize, Experiment)| {
+        let result = done.get(place).map(|measured| result(measured, props, close));
+        html! { <td data-title={experiment.title()}>{ result.unwrap_or_else(|| html! { "…" }) }</td> }
+    };
+    let failure = protocol.weakness.as_ref().filter(|_| !done.is_empty()).map(|weakness| {
+        let on_ask = props.on_ask.clone();
+        let close = close.clone();
+        let onclick = move |_| {
+            close.emit(());
+            on_ask.emit(Ask::Refute(weakness));
+        };
+        html! { <button type="button" class="button" {onclick}>{ format!("Find {}", weakness.words) }</button> }
+    });
+    html! {
+        <tr key={protocol.name}>
+            <th scope="row">{ protocol.title }</th>
+            <>{ for Experiment::ALL.into_iter().enumerate().map(cell) }</>
+            <td data-title={protocol.weakness.is_some().then_some(FAILURE)}>{ failure }</td>
+        </tr>
+    }
+}
+
+/// A result, as a button that opens its run.
+fn result(measured: &Rc<Measured>, props: &Props, close: &Callback<()>) -> Html {
+    let tone = measured.service.map(|service| match service {
+        Service::Full => "good",
+        Service::ReadsOnly | Service::Blocked => "limited",
+        Service::Wrong => "fault",
+    });
+    let onclick = {
+        let (measured, session) = (Rc::clone(measured), props.session.clone());
+        let (close, on_begun) = (close.clone(), props.on_begun.clone());
+        move |_| {
+            close.emit(());
+            match session.apply(Input::Open(Box::new(measured.archive.clone()))) {
+                Ok(()) => on_begun.emit(()),
+                Err(why) => session.tell(Notice::problem(why)),
+            }
+            page::focus_soon(".stage");
+        }
+    };
+    html! { <button type="button" class="result" data-tone={tone} {onclick}>{ measured.words.clone() }</button> }
+}

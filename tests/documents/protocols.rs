@@ -1,0 +1,27 @@
+//! `docs/protocols.md`: its comparison is the one that the page measures.
+
+use kvorum::course::{Experiment, PROTOCOLS, Protocol};
+use kvorum::examples::Example;
+use kvorum::program::install;
+
+use super::made::{assert_made, code, table};
+
+#[test]
+fn the_comparison_is_measured() {
+    install(&javascript::JavaScript);
+    let results = |experiments: &[Experiment]| {
+        let titles = experiments.iter().map(|experiment| experiment.title());
+        let row = |protocol: &Protocol| {
+            let cells = experiments.iter().map(|it| it.on(protocol).expect("it plays").words);
+            [protocol.title.to_string()].into_iter().chain(cells).collect()
+        };
+        table(
+            &["protocol"].into_iter().chain(titles).collect::<Vec<_>>(),
+            PROTOCOLS.iter().map(row),
+        )
+    };
+    let (costs, faults) = Experiment::ALL.split_at(2);
+    let names = Example::names().map(code).collect::<Vec<_>>().join(", ");
+    let parts = [("costs", results(costs)), ("faults", results(faults)), ("examples", names)];
+    assert_made("docs/protocols.md", &parts);
+}

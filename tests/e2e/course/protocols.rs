@@ -1,0 +1,104 @@
+//! The protocols beside Raft: their lessons, their failures, and the comparison.
+
+use driver::code::{native_digest, paxos};
+use driver::stories::shared;
+use driver::{Held, Outcome, Site, Window};
+use kvorum::course::{Experiment, PROTOCOLS};
+use kvorum::examples::Example;
+use kvorum::program::install;
+use thirtyfour::Key;
+
+const COMPARISON: &str = "Raft and other protocols";
+
+#[tokio::test]
+async fn the_lesson_on_paxos_plays_and_the_search_finds_its_duel() -> Outcome {
+    Window::LAPTOP
+        .open("?seed=1", async |page| {
+            paxos(page).await?;
+            page.paste_program(&Example::program("paxos").ok_or("no such example")?).await?;
+            page.reports("The same run now keeps every property").await?;
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn each_lesson_leads_by_keyboard_to_its_failure() -> Outcome {
+    Window::LAPTOP
+        .open("?seed=1", async |page| {
+            for protocol in PROTOCOLS.iter().filter(|it| it.name != "paxos") {
+                let Some(weakness) = &protocol.weakness else { continue };
+                page.go(&format!("?lesson={}&step=99&speed=2000", protocol.name)).await?;
+                page.shows("region", "Guide", "The cluster is yours now.").await?;
+                page.is_focused("button", "Next").await?;
+                page.press(Key::Enter + "").await?;
+                page.tab_to("button", &format!("Its code Find {}", weakness.words)).await?;
+                page.press(Key::Enter + "").await?;
+                page.has_program(&Example::program(weakness.example).ok_or("no example")?).await?;
+                page.reports(&weakness.advice.replace('`', "")).await?;
+                page.tab_to("button", "Find a counterexample").await?;
+                page.press(Key::Enter + "").await?;
+                page.reports(&format!("{}: ", weakness.property)).await?;
+            }
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn the_comparison_has_the_results_of_this_process_and_opens_their_runs() -> Outcome {
+    install(&javascript::JavaScript);
+    Window::LAPTOP
+        .open("?seed=1&paused", async |page| {
+            page.press("L").await?;
+            page.tab_to("button", "Compare them with Raft").await?;
+            page.press(Key::Enter + "").await?;
+            page.shows("dialog", COMPARISON, "Choose a result to watch its run.").await?;
+            let cells = "return [...document.querySelectorAll('.protocols .result')].map(it => it.textContent)";
+            let mut wanted = Vec::new();
+            for (protocol, experiment) in PROTOCOLS.iter().flat_map(|it| Experiment::ALL.map(|one| (it, one))) {
+                wanted.push(experiment.on(protocol)?.words);
+            }
+            assert_eq!(page.script(cells).await?, serde_json::json!(wanted));
+
+            page.tab_to("button", "wrong answers").await?;
+            page.press(Key::Enter + "").await?;
+            page.is_gone("dialog", COMPARISON).await?;
+            page.shows("group", "n1", "primary").await?;
+            page.press("+++++").await?;
+            page.shows("list", "The cluster now", "linearizability").await?;
+            let (link, digest, _) = shared(page).await?;
+            assert_eq!(native_digest(&link), digest);
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn a_lesson_waits_for_the_engine_and_another_one_can_overtake_it() -> Outcome {
+    let site = Site::open_holding("code-engine", Held::Back).await;
+    Window::LAPTOP
+        .visit(&format!("{}?lesson=quorum&step=3&speed=2000", site.url()), async |page| {
+            page.sees("The lesson starts by itself.").await?;
+            page.click("button", "Lessons").await?;
+            page.click("button", "Who leads?").await?;
+            page.is_gone_text("The lesson starts by itself.").await?;
+            site.hold(Held::Not);
+            page.click("button", "Lessons").await?;
+            page.click("button", "Compare them with Raft").await?;
+            page.shows("dialog", COMPARISON, "Choose a result").await?;
+            page.press(Key::Escape + "").await?;
+            page.shows("region", "Guide", "Who leads?").await?;
+
+            page.go("?lesson=quorum&step=3&speed=2000").await?;
+            page.shows("region", "Guide", "Step 3 of").await?;
+            page.click("button", "Oslo, as only n3 has it").await?;
+            page.shows("region", "Guide", "Right: ").await?;
+            page.click("button", "Next").await?;
+            page.shows("region", "Guide", "Step 4 of").await?;
+            page.reload().await?;
+            page.shows("region", "Guide", "Step 4 of").await?;
+            Ok(())
+        })
+        .await
+}

@@ -1,0 +1,42 @@
+//! A process in which nothing runs programs, like the page before it has loaded their engine. An engine stays once it is
+//! installed, so this is a program of its own.
+
+#![allow(clippy::unwrap_used, reason = "a test that fails says where")]
+
+use kvorum::course::{Experiment, PROTOCOLS};
+use kvorum::playground::{Archive, Input, Playground, RealTime, Time};
+
+fn three_branches() -> Playground {
+    let mut playground = Playground::new(3, 7);
+    for line in ["heal", "kill n1", "kill n2"] {
+        playground.apply(Input::Seek(Time::ZERO)).unwrap();
+        playground.apply(Input::Console(line.to_string())).unwrap();
+        playground.apply(Input::Play).unwrap();
+        for _ in 0..100 {
+            playground.apply(Input::Advance(RealTime::from_millis(16))).unwrap();
+        }
+    }
+    assert_eq!(playground.view().branches.len(), 3);
+    playground
+}
+
+#[test]
+fn a_run_with_a_program_is_refused_where_nothing_runs_it() {
+    let mut playground = three_branches();
+    let shown = |it: &Playground| (it.archive(), it.digest(), it.instant(), it.branch());
+    let before = shown(&playground);
+    let line = "program \"({ start(node) { node.log('hello') } })\"";
+    let text = format!("# Kvorum recording, version 1\ncluster 3 seed 9\nat 0s 0 {line}\n");
+    let archive = Archive::parse(&text).unwrap();
+    let why = playground.apply(Input::Open(Box::new(archive))).unwrap_err().to_string();
+    assert!(why.contains("in a terminal, with `kvorum replay LINK_OR_FILE`"), "{why}");
+    assert_eq!(playground.progress(), None);
+    let why = playground.apply(Input::Console(line.to_string())).unwrap_err().to_string();
+    assert!(why.contains("in a terminal, with `kvorum run --program"), "{why}");
+    assert_eq!(shown(&playground), before, "nothing else has changed");
+}
+
+#[test]
+fn an_experiment_has_no_result_where_nothing_runs_its_program() {
+    assert!(PROTOCOLS.iter().all(|protocol| Experiment::NodeDies.on(protocol).is_err()));
+}
