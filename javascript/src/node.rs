@@ -283,7 +283,7 @@ fn timer_name(given: &[JsValue]) -> JsResult<Arc<str>> {
 fn request(given: &[JsValue]) -> JsResult<u64> {
     let id = given.get_or_undefined(0).as_number().map(Plain::Number);
     let id = id.and_then(|id| id.as_whole());
-    id.ok_or_else(|| wrong("the first argument is the `id` that `request` was given"))
+    id.ok_or_else(|| wrong("the first argument must be the `id` of a request"))
 }
 
 /// A node of the cluster by its name.

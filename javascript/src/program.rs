@@ -45,7 +45,8 @@ impl Program {
     }
 
     pub(crate) fn check(&mut self) -> Result<(), Failure> {
-        self.ready().map(|_| ())
+        self.ready()?;
+        self.outline.as_ref().ok().and_then(|outline| outline.flaw.clone()).map_or(Ok(()), Err)
     }
 
     pub(crate) fn step(

@@ -1,7 +1,7 @@
 //# never
 // Stage 2 of "Build it", with its solution. docs/build.md explains the lines that begin with //#.
 //#
-// Two nodes run this text: n1 is the primary, n2 its backup. A node that crashes
+// Two nodes run this program: n1 is the primary, n2 its backup. A node that crashes
 // stays down, so the disk is of no use. One client asks at a time.
 
 const PING = 50; // ms between two signs of life
@@ -19,7 +19,8 @@ const PATIENCE = 200; // ms of silence after which the other node counts as dead
     const before = this.execute(op);
     if (this.isAlone) return node.reply(id, before);
     // TODO: Send the backup a copy: node.send("n2", { type: "Copy", id, op }).
-    // When is it safe to answer? this.waiting can keep the answer until then.
+    // The next line answers too early. When is it safe to answer? this.waiting can
+    // keep the answer until then.
     //# ..2
     node.reply(id, before);
     //# 2+..

@@ -55,7 +55,7 @@ const MAX_ENTRIES = 20; // in one message
     //# ..3+
     node.save({}); // the disk stays empty until stage 4
     //# 4..4+
-    // TODO: Take back what you have saved. node.saved is null at the first start.
+    // TODO: Restore what you have saved. node.saved is null at the first start.
     //# 4+..
     Object.assign(this, node.saved);
     //#
@@ -141,14 +141,14 @@ const MAX_ENTRIES = 20; // in one message
   },
 
   //# ..3+
-  // The first candidate from which a node learns of a term gets its vote.
+  // A node votes for a candidate whose request brings it a new term.
   answerCandidate(node, from, voteGranted) {
     //# 4..
   answerCandidate(node, from, msg) {
     //# 4..4+
-    // TODO: Grant your vote only if msg.term is your current term, and you have not
-    // voted for another node in it. If you grant it, remember `from` in this.votedFor,
-    // call this.save(node), and reset your election timer.
+    // TODO: Change the next line: grant your vote only if msg.term is your current term,
+    // and you have not voted for another node in it. If you grant it, remember `from` in
+    // this.votedFor, call this.save(node), and reset your election timer.
     //# 4..4
     let voteGranted = true;
     //# 4+..
@@ -180,8 +180,8 @@ const MAX_ENTRIES = 20; // in one message
   countVote(node, from, msg) {
     //# ..3+
     // TODO: If you are a candidate and msg.voteGranted is true, add `from` to
-    // this.votes. With the votes of a majority, call this.lead(node).
-    // The cluster has node.peers.length + 1 nodes.
+    // this.votes. Messages can arrive twice. With the votes of a majority, call
+    // this.lead(node). The cluster has node.peers.length + 1 nodes.
     //# 3+..
     if (this.state !== "candidate" || !msg.voteGranted) return;
     if (!this.votes.includes(from)) this.votes.push(from);
@@ -415,7 +415,7 @@ const MAX_ENTRIES = 20; // in one message
   save(node) {
     //# 4..4+
     // TODO: Put into this object what a node must still know after a crash. Use the
-    // names of the fields at the top: Kvorum checks the disk by them.
+    // names of the fields at the top: Kvorum looks for these names on the disk.
     //# 4..4
     node.save({});
     //# 4+..4+

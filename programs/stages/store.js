@@ -9,7 +9,7 @@
 
   // Runs at the first start, and again after each crash.
   start(node) {
-    // TODO: Take the store back from node.saved. It has what you last gave to
+    // TODO: Restore this.store from node.saved. That has what you last gave to
     // node.save, or null if you have never saved.
     //# 1+..
     if (node.saved) this.store = node.saved;
@@ -20,7 +20,7 @@
   //   { type: "get", key }
   //   { type: "set", key, value }
   //   { type: "delete", key }
-  //   { type: "cas", key, from, value }   sets the key only if its value is `from`
+  //   { type: "cas", key, from, value }   compare and set: only if the value is `from`
   request(node, id, op) {
     // TODO: Change this.store as op says, and keep it with node.save(data). Answer
     // with node.reply(id, before): the value that the key had before, or null.

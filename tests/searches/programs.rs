@@ -55,7 +55,7 @@ pub(crate) async fn mistakes(page: &Page, report: &mut Map<String, Value>) -> Ou
         let began = now(page).await?;
         page.click("button", "Find a counterexample").await?;
         page.sees("Found after").await?;
-        page.reports("The first wrong step").await?;
+        page.reports("The first wrong ").await?;
         let (seconds, said) = (now(page).await? - began, page.text("group", "Report").await?);
         let is_right = said.contains(field("line")) && said.contains(field("said"));
         let actions = number(&said, " action").unwrap_or_default();

@@ -149,7 +149,7 @@ fn a_vote_that_is_not_saved_is_found_and_shrunk() {
 
 #[test]
 fn a_refused_vote_that_counts_is_found_and_shrunk() {
-    shrinks(r#"sender, body["vote_granted"])"#, "sender, True)", "0..1", "which is no majority");
+    shrinks(r#"sender, body["vote_granted"])"#, "sender, True)", "0..1", "which is not a majority");
 }
 
 #[test]

@@ -59,7 +59,7 @@ impl Refused {
                 let rest = "texts, numbers, lists, objects, Map and Set can be kept and sent";
                 return format!("{sentence}is {kind}: {rest}");
             }
-            Why::Undefined => "is undefined: write null for nothing",
+            Why::Undefined => "is undefined: check the names that it came from, or write null",
             Why::Gap => "is a list with gaps: fill it with null, or use an object or a Map",
             Why::HasFields => "is a list with fields: use an object",
             Why::Deep => "contains itself, or goes more than 100 levels deep",

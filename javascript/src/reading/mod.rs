@@ -9,6 +9,7 @@ mod outside;
 mod rules;
 mod syntax;
 mod tracing;
+mod twice;
 
 use std::ops::ControlFlow;
 use std::rc::Rc;
@@ -45,6 +46,8 @@ pub(crate) struct Outline {
     pub(crate) constants: Vec<String>,
     /// Whether the long lists of a memory may be frozen between two steps. Only a program that catches errors could tell.
     pub(crate) keeps_lists: bool,
+    /// A mistake that keeps a new program from starting. Recorded runs with it still play.
+    pub(crate) flaw: Option<Failure>,
     /// Where its functions begin.
     functions: Vec<Place>,
 }
@@ -91,6 +94,7 @@ pub(crate) fn read(text: &str) -> Result<Outline, Failure> {
     Ok(Outline {
         text: text.into(),
         constants,
+        flaw: twice::declared_twice(&script, &interner),
         keeps_lists: !rules.catches,
         functions: rules.functions,
     })

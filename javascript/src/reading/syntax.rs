@@ -20,12 +20,14 @@ pub(super) fn explain(text: &str, error: &Error) -> Failure {
         Error::Expected { expected, found, span, .. } => {
             let quoted: Vec<String> = expected.iter().map(|token| quote(token)).collect();
             let found = quote(found);
-            let why = if quoted.iter().any(|token| token == "`,`") {
-                format!("a comma is missing before {found}")
-            } else {
-                format!("{} is missing before {found}", quoted.join(" or "))
+            let start = place(span.start());
+            let missing = match (quoted.iter().any(|token| token == "`,`"), unclosed(text, start)) {
+                (false, _) => quoted.join(" or "),
+                (true, Some(closing)) if found == "`;`" || found == "`}`" => closing.to_string(),
+                (true, Some(closing)) => format!("a comma or {closing}"),
+                (true, None) => "a comma".to_string(),
             };
-            (Some(place(span.start())), why)
+            (Some(start), format!("{missing} is missing before {found}"))
         }
         Error::Unexpected { found, span, .. } => (
             Some(place(span.start())),
@@ -44,6 +46,18 @@ pub(super) fn explain(text: &str, error: &Error) -> Failure {
         other => (None, other.to_string()),
     };
     at(at_place, why)
+}
+
+/// What closes the parenthesis or the list that is open at a place.
+fn unclosed(text: &str, (line, column): Place) -> Option<&'static str> {
+    let mut lines = text.split_inclusive('\n');
+    let mut before: String = lines.by_ref().take(line.saturating_sub(1) as usize).collect();
+    before.extend(lines.next()?.chars().take(column.saturating_sub(1) as usize));
+    match brackets(&before).last()? {
+        ('(', _) => Some("`)`"),
+        ('[', _) => Some("`]`"),
+        _ => None,
+    }
 }
 
 /// `` `{` ``, without the quotes that the parser may have put.

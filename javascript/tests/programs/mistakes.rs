@@ -36,6 +36,9 @@ fn a_text_that_is_no_program() {
         "({ start(node) { return /a+/ } })",
         "({ start(node) { return 5n } })",
         "({ start(node) { return 2 ** node.now } })",
+        "({\n  start(node) {\n    const a = node.saved.get(1;\n  }\n})",
+        "({\n  start(node) {\n    node.send('n1' 5);\n  }\n})",
+        "({\n  start(node) {\n    let a = 1;\n    { let a }\n    let a = 2;\n  }\n})",
     ];
     expect![[r#"
         the program must end with an object in parentheses: ({ start(node) { … } })
@@ -56,6 +59,9 @@ fn a_text_that_is_no_program() {
         1:25 regular expressions may have no end: use `includes`, `indexOf` or `split`
         1:25 write the number without `n`
         1:25 write Math.pow(a, b): a ** b can differ from machine to machine
+        3:31 `)` is missing before `;`
+        3:20 a comma or `)` is missing before `5`
+        5:9 `a` is already declared in line 3: keep one of the two
     "#]].assert_eq(&check(&texts));
 }
 
@@ -183,7 +189,7 @@ fn what_the_node_can_not_do() {
         node.send(["n2", "n3"], 1)
             6:14 a node is a text such as "n2", not object
         node.send("n2")
-            6:14 `msg` is undefined: write null for nothing
+            6:14 `msg` is undefined: check the names that it came from, or write null
         node.send("n2", { deep: [() => 1] })
             6:14 `msg.deep[0]` is a function: texts, numbers, lists, objects, Map and Set can be kept and sent
         node.sendTo("n2", 1)
@@ -199,7 +205,7 @@ fn what_the_node_can_not_do() {
         node.reply(1)
             6:15 `node.reply(id, before)` needs the value that the key had before, or null
         node.reply(undefined, null)
-            6:15 the first argument is the `id` that `request` was given
+            6:15 the first argument must be the `id` of a request
         node.reply(1, {})
             6:15 a client is answered with a text or null, not a object
     "#]].assert_eq(&run(&bodies));

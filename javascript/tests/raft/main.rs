@@ -164,6 +164,13 @@ fn a_script_tells_of_programs_without_the_words_of_raft() {
 }
 
 #[test]
+fn a_run_still_plays_whose_program_the_editor_refuses() {
+    let program = "({ start(node) { let a = 1; let a = 2; this.a = a } })";
+    assert!(kvorum::program::Engine::check(&JavaScript, &Source::new(program)).is_err());
+    play_with(program, "expect memory a 2 on all").unwrap();
+}
+
+#[test]
 fn the_version_with_gaps_runs_without_an_error_but_fails() {
     let run = play_with(GAPS, "set color blue\nexpect answer none").unwrap();
     assert_eq!(run.violation_of(Property::Program), None);

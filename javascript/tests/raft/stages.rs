@@ -84,6 +84,7 @@ fn a_stage_does_not_give_away_its_own_solution_or_a_later_one() {
 fn typical_mistakes_are_found_and_named() {
     let all = include_str!("../../../programs/stages/mistakes.json");
     let all: Vec<Value> = serde_json::from_str(all).unwrap();
+    let mut wrong = Vec::new();
     for stage in &STAGES {
         let own: Vec<&Value> = all.iter().filter(|row| row["stage"] == stage.number).collect();
         assert!(own.len() >= 3, "{}", stage.id);
@@ -96,9 +97,14 @@ fn typical_mistakes_are_found_and_named() {
             let lines: Vec<&str> = failed.lines.iter().take(2).map(line).collect();
             let is_at = lines.iter().any(|line| line.starts_with(text("line")));
             let is_placed = if text("line").is_empty() { lines.is_empty() } else { is_at };
-            assert!(failed.why.contains(text("said")) && is_placed, "{row}: {failed} {lines:?}");
+            let clue = failed.clue.as_ref().map_or("", |clue| &clue.words);
+            let has_clue = row["clue"].as_str().map_or(clue.is_empty(), |it| clue.contains(it));
+            if !(failed.why.contains(text("said")) && is_placed && has_clue) {
+                wrong.push(format!("{}: {failed} {lines:?}", row["name"]));
+            }
         }
     }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
 #[test]
@@ -123,6 +129,7 @@ fn the_smallest_storm_opens_at_the_mistake() {
 fn a_shrunk_storm_stays_within_its_stage() {
     let stage = &STAGES[1];
     let failed = trial(stage, &stage.start()).play_and_shrink(&|_| true).failed.unwrap();
+    assert!(failed.storm().unwrap().recording.to_string().contains("kill n1"));
     let mut playground = opened(&failed);
     assert!(playground.wrong_step().is_some());
     let source = Source::new(stage.solution());
@@ -131,6 +138,15 @@ fn a_shrunk_storm_stays_within_its_stage() {
         playground.apply(Input::Advance(RealTime::ZERO)).unwrap();
     }
     assert_eq!(playground.wrong_step(), None);
+}
+
+#[test]
+fn a_forbidden_step_is_shown_although_no_property_has_broken() {
+    let stage = &STAGES[3];
+    let program = stage.solution().replace("= msg.term === this.currentTerm", "= !this.votedFor");
+    let playground = opened(&play(stage, &program, FEW).failed.unwrap());
+    assert_eq!(playground.wrong_step(), None);
+    assert!(playground.forbidden_step().unwrap().what.contains("which is over"));
 }
 
 #[test]

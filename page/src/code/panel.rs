@@ -3,7 +3,7 @@
 
 use gloo_timers::callback::Timeout;
 use kvorum::check::WrongStep;
-use kvorum::course::{STAGES, Stage};
+use kvorum::course::{Clue, STAGES, Stage};
 use kvorum::examples::EXAMPLES;
 use kvorum::format::sentences::sentence;
 use kvorum::playground::{Input, NodeId, Program, RunId};
@@ -218,6 +218,7 @@ impl Code {
         let weakness = examples::weakness(&self.draft.text).filter(|_| building.is_none());
         let report = Report {
             weakness,
+            clue: building.and_then(Building::clue),
             verdict: building.and_then(|it| it.told(self.wrong.as_ref(), &on_step, on_ask)),
             advice: building.map(Building::advice),
             session,
@@ -350,7 +351,10 @@ impl Code {
         let playground = session.look();
         let judged = (playground.run_id(), playground.branch());
         if std::mem::replace(&mut self.judged, judged) != judged || self.wrong.is_none() {
-            self.wrong = playground.wrong_step();
+            // In a stage, a forbidden step fails even if no harm has followed.
+            let is_strict = self.building.is_some();
+            self.wrong =
+                if is_strict { playground.forbidden_step() } else { playground.wrong_step() };
             if self.wrong.is_some() {
                 ctx.link().send_message(Message::Explain);
             }
@@ -381,10 +385,14 @@ impl Code {
         }
     }
 
-    /// Marks the mistake, or else the first wrong step, or else the lines that just ran.
+    /// Marks the mistake, or else the clue of a stage or the first wrong step, or else the lines that just ran.
     fn mark(&mut self, ran: &[u32], follows: bool) {
+        let clue = self.building.as_ref().and_then(Building::clue);
         let wrong = match (&self.mistake, &self.wrong) {
             (Some(mistake), _) => mistake.place.map(|(line, _)| (line, sentence(&mistake.why))),
+            (None, _) if let Some(Clue { words, line: Some(line) }) = clue => {
+                Some((*line, format!("{words}.")))
+            }
             (None, Some(step)) if self.runs() => {
                 // The console can give a node another program.
                 let is_own = |(line, text): &&(u32, String)| {

@@ -1,8 +1,8 @@
 //! The report below the editor: a mistake, the first wrong step with its story, or what the last change has changed.
 
-use kvorum::check::WrongStep;
+use kvorum::check::{Property, WrongStep};
 use kvorum::counts::counted;
-use kvorum::course::Weakness;
+use kvorum::course::{Clue, Weakness};
 use kvorum::examples::Example;
 use kvorum::format::clock::clock_text;
 use kvorum::format::sentences::sentence;
@@ -30,6 +30,8 @@ pub(super) struct Told {
 
 pub(super) struct Report<'a> {
     pub(super) verdict: Option<Told>,
+    /// What probably led to the verdict's failure. If it has a line, the step that only shows the failure is left out.
+    pub(super) clue: Option<&'a Clue>,
     /// In a stage: what to do while nothing is wrong.
     pub(super) advice: Option<String>,
     /// The classical failure of the example that the program was made from.
@@ -56,8 +58,7 @@ impl Report<'_> {
             }
             _ if let Some(Told { is_fault, title, body }) = &self.verdict => {
                 let step = self.wrong.filter(|_| *is_fault && self.is_running && !is_busy);
-                let step = step.map(|step| self.wrong_step(step));
-                (*is_fault, title.clone(), html! { <>{ body.clone() }<div>{ step }</div></> })
+                (*is_fault, title.clone(), html! { <>{ body.clone() }{ self.cause(step) }</> })
             }
             _ if !has_program => (
                 false,
@@ -86,6 +87,9 @@ impl Report<'_> {
                     "The same run now keeps every property".into(),
                     html! { <p>{ format!("Other storms may still break the program: {} again.", if self.advice.is_some() { "test" } else { "search" }) }</p> },
                 ),
+                _ if self.advice.is_some() => {
+                    (false, "This version is not tested yet".into(), self.hint())
+                }
                 _ => (false, "No property is broken so far".into(), self.hint()),
             },
         };
@@ -149,18 +153,36 @@ impl Report<'_> {
         }
     }
 
+    /// The clue of a stage's verdict, and the wrong step.
+    fn cause(&self, step: Option<&WrongStep>) -> Html {
+        let line = self.clue.and_then(|clue| clue.line);
+        let words = self.clue.map(|clue| text_with_marks(&format!("{}.", clue.words), &[]));
+        html! {
+            <>
+                <p hidden={words.is_none()}><b>{ "A clue" }</b>{ line.map(|line| html! { <>{ ", in " }{ self.line(line) }</> }) }{ ": " }{ words }</p>
+                <div>{ step.filter(|_| line.is_none()).map(|step| self.wrong_step(step)) }</div>
+            </>
+        }
+    }
+
     fn wrong_step(&self, step: &WrongStep) -> Html {
         let line = |(place, (line, text)): (usize, &(u32, String))| {
             html! { <p key={place}>{ if place == 0 { "In " } else { "Called by " } }{ self.line(*line) }{ " " }<code>{ text }</code></p> }
         };
         let knew: Vec<String> =
             step.knew.iter().map(|(name, value)| format!("{name}: {value}")).collect();
+        // No step was forbidden, and the answer may come from correct lines.
+        let is_symptom = step.section == Some(Property::Linearizability.section());
+        let title = if is_symptom { "The first wrong answer" } else { "The first wrong step" };
+        let had =
+            if step.handled == "its restart" { "Its disk had " } else { "Before that, it had " };
         html! {
             <>
                 <p><b>{ title }</b>{ ", at " }{ self.time(step.at) }{ ": " }{ text_with_marks(&format!("{step}."), &[]) }</p>
                 <>{ for step.lines.iter().enumerate().map(line) }</>
                 <p hidden={step.handled.is_empty()}>{ format!("{} handled ", step.node) }{ text_with_marks(&step.handled, &[]) }</p>
-                <p hidden={knew.is_empty()}>{ format!("{} knew ", step.node) }<code>{ knew.join(", ") }</code></p>
+                <p hidden={knew.is_empty()}>{ had }<code>{ knew.join(", ") }</code></p>
+                <p hidden={!is_symptom}>{ "The cause can be in an earlier step, which lost or changed the data." }</p>
                 <div>{ self.contradiction() }</div>
                 // In a stage, another mode would take the task and the editor away.
                 <div class="row" hidden={self.advice.is_some()}>

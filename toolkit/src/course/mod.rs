@@ -58,7 +58,7 @@ pub use crate::course::lesson::{Choice, Heading, Lesson, LessonStep, Slug};
 pub use crate::course::player::Player;
 pub use crate::course::progress::{Best, LessonProgress, Progress};
 pub use crate::course::protocols::{Experiment, Measured, PROTOCOLS, Protocol, Service, Weakness};
-pub use crate::course::stages::{Failed, STAGES, STORMS, Stage, TIME_LIMIT, Trial, Verdict};
+pub use crate::course::stages::{Clue, Failed, STAGES, STORMS, Stage, TIME_LIMIT, Trial, Verdict};
 pub use crate::course::tour::{ACTS, Act, Tour};
 
 #[cfg(test)]

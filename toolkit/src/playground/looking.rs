@@ -80,6 +80,11 @@ impl Playground {
         run.violation().and_then(|_| run.wrong_step())
     }
 
+    /// The same, also while all properties hold.
+    pub fn forbidden_step(&self) -> Option<WrongStep> {
+        self.run().wrong_step()
+    }
+
     /// The moving parts at this instant: messages and timers.
     pub fn motion(&self) -> Motion {
         motion::motion(self.run().cluster(), self.passing())

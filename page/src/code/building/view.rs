@@ -1,7 +1,7 @@
 //! What a stage shows around the editor: its task above, its buttons and its verdict below.
 
 use kvorum::check::WrongStep;
-use kvorum::course::{Failed, STAGES, STORMS, Stage};
+use kvorum::course::{Clue, Failed, STAGES, STORMS, Stage};
 use kvorum::format::sentences::sentence;
 use web_sys::HtmlSelectElement;
 use yew::TargetCast;
@@ -139,6 +139,11 @@ impl Building {
             None => (passed, self.onward(on_ask)),
         };
         Some(Told { is_fault: false, title, body })
+    }
+
+    /// What probably led to the failure of the program in the editor.
+    pub(in crate::code) fn clue(&self) -> Option<&Clue> {
+        self.verdict.as_ref()?.failed.as_ref()?.clue.as_ref()
     }
 
     fn failure(failed: &Failed, wrong: Option<&WrongStep>) -> Html {

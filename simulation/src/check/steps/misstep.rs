@@ -14,8 +14,8 @@ pub(super) enum Misstep {
     Failed(Arc<str>),
     /// The step broke this property itself.
     Broke(Violation),
-    /// The node has started without what its disk has.
-    Forgot,
+    /// The node has started without this field of its disk.
+    Forgot(&'static str),
     TermWentBack(Term),
     CommitWentBack,
     /// It has handled a message of a higher term, and stays in its own.
@@ -39,6 +39,8 @@ pub(super) enum Misstep {
     NoMajority {
         term: Term,
         votes: usize,
+        nodes: usize,
+        miscounted: Option<Miscounted>,
     },
     /// It has no timer any more.
     NoTimer,
@@ -65,6 +67,22 @@ pub(super) enum Misstep {
     EarlyAnswer,
 }
 
+/// An answer that a candidate may have counted as another vote.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Miscounted {
+    Repeated(NodeId),
+    Refused(NodeId),
+}
+
+impl fmt::Display for Miscounted {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Repeated(voter) => write!(f, "; the vote of {voter} has arrived twice"),
+            Self::Refused(voter) => write!(f, "; {voter} has refused its vote"),
+        }
+    }
+}
+
 impl Misstep {
     /// The section that forbids it.
     pub(super) fn section(&self) -> Option<&'static str> {
@@ -72,7 +90,7 @@ impl Misstep {
         Some(match self {
             Self::Failed(_) => return None,
             Self::Broke(violation) => violation.property.section(),
-            Self::Forgot | Self::UnsavedVote { .. } => rule(Rule::VoteOnDisk),
+            Self::Forgot(_) | Self::UnsavedVote { .. } => rule(Rule::VoteOnDisk),
             Self::UnsavedEntry(_) => rule(Rule::LogOnDisk),
             Self::TermWentBack(_) | Self::CommitWentBack => Property::Monotonic.section(),
             Self::IgnoredTerm(_) | Self::StayedInCharge(_) | Self::Outdated(_) => {
@@ -99,10 +117,10 @@ impl fmt::Display for Misstep {
         match self {
             Self::Failed(why) => write!(f, "can't go on: {why}"),
             Self::Broke(Violation { evidence: Evidence::NoOrder { request }, .. }) => {
-                write!(f, "gives an answer to request {} that contradicts others", request.0)
+                write!(f, "gives an answer to request {} that contradicts other answers", request.0)
             }
             Self::Broke(violation) => write!(f, "breaks a property: {}", violation.evidence),
-            Self::Forgot => write!(f, "starts without what its disk has"),
+            Self::Forgot(field) => write!(f, "starts without what its disk has for `{field}`"),
             Self::TermWentBack(from) => write!(f, "goes back from term {from}"),
             Self::CommitWentBack => write!(f, "takes back what it has committed"),
             Self::IgnoredTerm(term) => {
@@ -124,20 +142,18 @@ impl fmt::Display for Misstep {
             Self::OlderLog(candidate) => {
                 write!(f, "votes for {candidate}, whose log is less up-to-date than its own")
             }
-            Self::SameTerm(term) => {
+            Self::SameTerm(term) => write!(f, "asks for votes without raising its term {term}"),
+            Self::NoMajority { term, votes, nodes, miscounted } => {
                 write!(
                     f,
-                    "asks for votes in term {term}, which has begun before: it needs a new one"
-                )
+                    "leads term {term} with the votes of {votes} of {nodes} nodes, which is not a majority"
+                )?;
+                miscounted.iter().try_for_each(|miscounted| miscounted.fmt(f))
             }
-            Self::NoMajority { term, votes } => {
-                write!(
-                    f,
-                    "leads term {term} with {}, which is no majority",
-                    counted(*votes as u64, "vote", "votes")
-                )
-            }
-            Self::NoTimer => write!(f, "has no timer any more: it would wait for ever"),
+            Self::NoTimer => write!(
+                f,
+                "has no timer any more, such as an election timer: it would wait for ever"
+            ),
             Self::Impatient(leader) => write!(
                 f,
                 "does not reset its timer when it hears from the leader {leader}, and so starts an election"
@@ -175,7 +191,7 @@ impl Misstep {
             Self::UnsafeCommit { index, copies } => {
                 write!(
                     f,
-                    "commits entry {index}, which {}: no majority",
+                    "commits entry {index}, which {}: not a majority",
                     counted(*copies as u64, "node has", "nodes have")
                 )
             }

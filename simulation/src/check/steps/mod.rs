@@ -17,7 +17,7 @@ use std::sync::Arc;
 
 use self::answers::{Answered, Answers};
 use self::entries::Offer;
-use self::misstep::Misstep;
+use self::misstep::{Miscounted, Misstep};
 use super::property::{Evidence, Property, Violation, broken};
 use crate::cluster::{CallEvent, ProgramStep, RequestId};
 use crate::program::{Does, Event, Plain, Wanted, engine};
@@ -93,6 +93,8 @@ struct Known {
     promised: Option<(Term, NodeId)>,
     /// The votes that it has got.
     votes: SortedSet<(Term, NodeId)>,
+    /// The last answer that it must not count as another vote, with its term.
+    miscounted: Option<(Term, Miscounted)>,
     /// When it has set each timer, by its own clock.
     timers: SortedMap<Arc<str>, Time>,
     heard: Option<Box<Heard>>,

@@ -1,6 +1,6 @@
 //! Terms, votes and timers.
 
-use super::misstep::Misstep;
+use super::misstep::{Miscounted, Misstep};
 use super::{Deed, Heard, Known, Wrong, number};
 use crate::cluster::{ProgramStep, Stance};
 use crate::program::{Does, Event, Plain};
@@ -10,7 +10,7 @@ use crate::raft::{MessageKind, NodeId, Term};
 pub(super) fn terms(step: &ProgramStep) -> Option<Wrong> {
     let (before, after) = (&step.before, &step.after);
     if let Event::Start { saved: Some(saved) } = &step.event {
-        return forgets(saved, step).then_some((Misstep::Forgot, Deed::Began));
+        return forgotten(saved, step).map(|field| (Misstep::Forgot(field), Deed::Began));
     }
     let (was, is) = (before.current_term?, after.current_term?);
     let changed = |misstep| Some((misstep, Deed::Changed("currentTerm")));
@@ -46,21 +46,20 @@ pub(super) fn terms(step: &ProgramStep) -> Option<Wrong> {
     Some((Misstep::Outdated(term), Deed::Asked(place)))
 }
 
-/// Whether a node has started with less than its disk has.
-fn forgets(saved: &Plain, step: &ProgramStep) -> bool {
+/// The field of which a node has started with less than its disk has.
+fn forgotten(saved: &Plain, step: &ProgramStep) -> Option<&'static str> {
     let after = &step.after;
-    let Some((term, is)) = number(saved, "currentTerm").zip(after.current_term) else {
-        return false;
-    };
+    let (term, is) = number(saved, "currentTerm").map(Term).zip(after.current_term)?;
     let voted = saved.get("votedFor").and_then(Plain::as_str);
+    let is_other = |voted| after.voted_for.is_none_or(|candidate| candidate.to_string() != voted);
     let entries = saved.get("log").and_then(Plain::as_list).map_or(0, <[Plain]>::len);
-    is < Term(term)
-        || (is == Term(term)
-            && voted.is_some_and(|voted| {
-                after.voted_for.is_none_or(|candidate| candidate.to_string() != voted)
-            }))
-        // One entry in front of the first may stand for none.
-        || after.log.len() + 1 < entries
+    let lacks = [
+        ("currentTerm", is < term),
+        ("votedFor", is == term && voted.is_some_and(is_other)),
+        // The first entry may be a placeholder for index 0.
+        ("log", after.log.len() + 1 < entries),
+    ];
+    lacks.into_iter().find_map(|(field, lacks)| lacks.then_some(field))
 }
 
 /// What a step does wrong about votes that it gives.
@@ -126,7 +125,9 @@ pub(super) fn elections(step: &ProgramStep, known: &Known, knows_votes: bool) ->
         let votes = others + 1;
         if votes * 2 <= step.nodes() {
             let field = if led { "currentTerm" } else { "state" };
-            return Some((Misstep::NoMajority { term, votes }, Deed::Changed(field)));
+            let miscounted = known.miscounted.filter(|(of, _)| *of == term).map(|(_, it)| it);
+            let misstep = Misstep::NoMajority { term, votes, nodes: step.nodes(), miscounted };
+            return Some((misstep, Deed::Changed(field)));
         }
     }
     None
@@ -164,9 +165,15 @@ pub(super) fn note_vote(step: &ProgramStep, known: &mut Known) -> bool {
     };
     let Some(Plain::Bool(is_granted)) = message.get("voteGranted") else { return false };
     let term = number(message, "term").map(Term).or(step.after.current_term);
-    if let Some(term) = term.filter(|_| *is_granted) {
-        known.votes.retain(|(own, _)| *own >= term);
-        known.votes.insert((term, from));
+    let Some(term) = term else { return true };
+    if !is_granted {
+        let leads = step.after.is_leader() && !step.before.is_leader();
+        known.miscounted = leads.then_some((term, Miscounted::Refused(from))).or(known.miscounted);
+        return true;
+    }
+    known.votes.retain(|(own, _)| *own >= term);
+    if !known.votes.insert((term, from)) {
+        known.miscounted = Some((term, Miscounted::Repeated(from)));
     }
     true
 }

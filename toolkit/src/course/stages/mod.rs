@@ -4,6 +4,7 @@
 //! aim at what the gaps decide (`weather.rs`, played by `storm.rs`). A [`Trial`] plays them over a student's program and
 //! gives a [`Verdict`]. `likeness.rs` compares programs.
 
+mod clues;
 mod likeness;
 mod storm;
 mod table;
@@ -11,6 +12,7 @@ mod trial;
 mod versions;
 mod weather;
 
+pub use crate::course::stages::clues::Clue;
 pub(super) use likeness::Shape;
 pub use table::STAGES;
 pub use trial::{Failed, STORMS, TIME_LIMIT, Trial, Verdict};

@@ -11,7 +11,7 @@ pub static STAGES: [Stage; 8] = [
         number: 1,
         id: "build-store",
         title: "Answer a client alone",
-        missing: "One node gets requests, but doesn't answer them, and has nothing on its disk.",
+        missing: "Make one node answer its client, and keep its data on disk.",
         storms: "A client writes and reads. The node crashes right after an answer, and restarts.",
         hints: [
             "Read the key first: `const before = this.store.get(op.key) ?? null`. That is the answer to all four types.",
@@ -26,37 +26,37 @@ pub static STAGES: [Stage; 8] = [
         difficulty: "easy",
         epilogue: None,
         source: include_str!("../../../../programs/stages/store.js"),
-        weather: Weather { sizes: &[1], play: weather::store },
+        weather: Weather::new(&[1], weather::store),
     },
     Stage {
         number: 2,
         id: "build-backup",
         title: "Copy to a backup",
-        missing: "The backup takes over when the primary falls silent, but it has none of the data.",
-        storms: "A client writes and reads. One of the two nodes dies, at times with a message still unsent.",
+        missing: "The backup takes over when the primary falls silent, but it has none of the data. Give it a copy.",
+        storms: "A client writes and reads. One of the two nodes dies. A cut link just before that holds back its last messages.",
         hints: [
             "The backup handles a `Copy` in `receive`, with `this.execute(msg.op)`.",
             "The primary can die before its copy has left. So it may answer only when the backup has confirmed the copy.",
-            "In `request`, keep the answer with `this.waiting.set(id, before)`. Let the backup send `{ type: \"Copied\", \
+            "In `request`, replace the reply with `this.waiting.set(id, before)`. Let the backup send `{ type: \"Copied\", \
             id: msg.id }`. When that arrives, reply with what you kept.",
         ],
         remember: "A node can't tell a dead partner from a cut link. If each side goes on alone, there are two primaries, and \
-            writes get lost. Raft lets only a majority go on: there is at most one.",
+            writes get lost. Raft lets only a majority go on, and at most one side can be a majority.",
         minutes: 15,
         difficulty: "easy",
         epilogue: Some(
-            "The link is cut, and each node takes the other for dead. n1 answers `set x v2` alone, and then really dies. \
+            "The link is cut, and each node thinks that the other is dead. n1 answers `set x v2` alone, and then really dies. \
             n2 still has `v1`: the write is lost. No way to fill the gaps can prevent that.",
         ),
         source: include_str!("../../../../programs/stages/backup.js"),
-        weather: Weather { sizes: &[2], play: weather::backup },
+        weather: Weather { shrinks: false, ..Weather::new(&[2], weather::backup) },
     },
     Stage {
         number: 3,
         id: "build-election",
         title: "Elect a leader",
-        missing: "The election timer runs out, but no node asks for votes or counts them.",
-        storms: "Three to five nodes. Two time out together, messages arrive twice, and the leader dies or is cut off.",
+        missing: "The election timer runs out, but no node asks for votes or counts them. Make them do both.",
+        storms: "Of three to five nodes, two time out together, messages arrive twice, and the leader dies or is cut off.",
         hints: [
             "`startElection` sets three fields: `currentTerm`, `state` and `votes`. The votes of an earlier election must \
             not count again.",
@@ -69,13 +69,13 @@ pub static STAGES: [Stage; 8] = [
         difficulty: "medium",
         epilogue: None,
         source: RAFT,
-        weather: Weather { sizes: &[3, 4, 5], play: weather::election },
+        weather: Weather::new(&[3, 4, 5], weather::election),
     },
     Stage {
         number: 4,
         id: "build-vote",
         title: "One vote a term, kept on disk",
-        missing: "Nodes now restart after a crash. They vote for anybody who asks, and remember nothing.",
+        missing: "Nodes now restart after a crash. They vote for anybody who asks, and remember nothing. Make each vote once a term.",
         storms: "Two candidates ask the same voter, who crashes in between. Some requests arrive a term late.",
         hints: [
             "Refuse if `msg.term` is not `this.currentTerm`, or if `this.votedFor` is neither `null` nor `from`.",
@@ -89,7 +89,7 @@ pub static STAGES: [Stage; 8] = [
         difficulty: "medium",
         epilogue: None,
         source: RAFT,
-        weather: Weather { sizes: &[3], play: weather::vote },
+        weather: Weather::new(&[3], weather::vote),
     },
     Stage {
         number: 5,
@@ -110,7 +110,7 @@ pub static STAGES: [Stage; 8] = [
         difficulty: "medium",
         epilogue: None,
         source: RAFT,
-        weather: Weather { sizes: &[3], play: weather::log },
+        weather: Weather::new(&[3], weather::log),
     },
     Stage {
         number: 6,
@@ -132,7 +132,7 @@ pub static STAGES: [Stage; 8] = [
         difficulty: "hard",
         epilogue: None,
         source: RAFT,
-        weather: Weather { sizes: &[3], play: weather::repair },
+        weather: Weather::new(&[3], weather::repair),
     },
     Stage {
         number: 7,
@@ -154,7 +154,7 @@ pub static STAGES: [Stage; 8] = [
         difficulty: "hard",
         epilogue: None,
         source: RAFT,
-        weather: Weather { sizes: &[3, 4, 3, 5], play: weather::commit },
+        weather: Weather::new(&[3, 4, 3, 5], weather::commit),
     },
     Stage {
         number: 8,
@@ -175,6 +175,6 @@ pub static STAGES: [Stage; 8] = [
         difficulty: "medium",
         epilogue: None,
         source: RAFT,
-        weather: Weather { sizes: &[3], play: weather::once },
+        weather: Weather::new(&[3], weather::once),
     },
 ];

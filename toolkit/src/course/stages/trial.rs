@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::check::{Property, Violation, WrongStep};
 use crate::cluster::{Action, ClusterConfig};
+use crate::course::stages::clues::{Clue, Steps};
 use crate::course::stages::storm::{Flow, Halt, Storm};
 use crate::course::stages::{Stage, weather};
 use crate::playground::{Bookmark, Speed};
@@ -51,7 +52,9 @@ pub struct Failed {
     pub why: String,
     /// The same without nodes and numbers: equal for equal mistakes.
     pub mistake: String,
-    /// The line of the first wrong step, and those that called it.
+    /// What probably led to it, where no step is wrong by itself.
+    pub clue: Option<Clue>,
+    /// The line of the clue; or else that of the first wrong step, and those that called it.
     pub lines: Vec<u32>,
     /// The fragment of a link to the smallest storm that shows it, at that instant.
     pub link: Option<String>,
@@ -109,6 +112,7 @@ impl Trial {
                 break;
             }
         }
+        let shrinks = shrinks && self.stage.weather.shrinks;
         let failed = clearest.map(|lost| {
             shrinks.then(|| self.shrunk(&lost)).flatten().unwrap_or_else(|| lost.told())
         });
@@ -148,8 +152,8 @@ impl Trial {
         }
         solved.pass(small.shown.at, |_| true);
         let is_fair = solved.run().violation().is_none() && solved.run().wrong_step().is_none();
-        let why = lost.why(Some(small.violation), small.wrong_step.as_ref());
-        is_fair.then(|| Failed::shown(why, small.wrong_step.as_ref(), small.recording, small.shown))
+        let (violation, step) = (Some(small.violation), small.wrong_step.as_ref());
+        is_fair.then(|| lost.shown(violation, step, small.recording, small.shown))
     }
 }
 
@@ -210,7 +214,33 @@ impl Lost {
             _ => self.replay.instant(),
         };
         recording.actions.retain(|timed| timed.when <= shown);
-        Failed::shown(self.why(violation, step.as_ref()), step.as_ref(), recording, shown)
+        self.shown(violation, step.as_ref(), recording, shown)
+    }
+
+    /// The failure that this recording shows at this instant.
+    fn shown(
+        &self,
+        violation: Option<Violation>,
+        step: Option<&WrongStep>,
+        recording: Recording,
+        shown: Instant,
+    ) -> Failed {
+        let why = self.why(violation, step);
+        let steps = || Steps::of(&recording, shown);
+        let clue = match (violation.map(|it| it.property), step, self.halt) {
+            (None, None, Some(Halt::Unmet(_))) => steps().why_nothing_happens(),
+            (Some(Property::Linearizability), ..) | (Some(_), None, _) => {
+                steps().why_data_is_lost()
+            }
+            _ => None,
+        };
+        let lines = match clue.as_ref().and_then(|clue| clue.line) {
+            Some(line) => vec![line],
+            None => step.iter().flat_map(|step| &step.lines).map(|(line, _)| *line).collect(),
+        };
+        let speed = Speed::passing(shown.at.since(Time::ZERO), PLAYED_IN);
+        let link = Bookmark { speed, ..Bookmark::new(recording, shown) }.to_fragment();
+        Failed { mistake: in_general(&why), why, clue, lines, link: Some(link) }
     }
 
     fn why(&self, violation: Option<Violation>, step: Option<&WrongStep>) -> String {
@@ -227,14 +257,8 @@ impl Lost {
 
 impl Failed {
     fn because(why: &str) -> Self {
-        Self { why: why.to_string(), mistake: why.to_string(), lines: Vec::new(), link: None }
-    }
-
-    fn shown(why: String, step: Option<&WrongStep>, recording: Recording, shown: Instant) -> Self {
-        let speed = Speed::passing(shown.at.since(Time::ZERO), PLAYED_IN);
-        let link = Bookmark { speed, ..Bookmark::new(recording, shown) }.to_fragment();
-        let lines = step.iter().flat_map(|step| &step.lines).map(|(line, _)| *line).collect();
-        Self { mistake: in_general(&why), why, lines, link: Some(link) }
+        let (why, mistake) = (why.to_string(), why.to_string());
+        Self { why, mistake, clue: None, lines: Vec::new(), link: None }
     }
 
     /// The storm that shows it.
@@ -247,7 +271,8 @@ impl Failed {
 impl fmt::Display for Failed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.lines.iter().take(1).try_for_each(|line| write!(f, "line {line}: "))?;
-        f.write_str(&self.why)
+        f.write_str(&self.why)?;
+        self.clue.iter().try_for_each(|clue| write!(f, " ({})", clue.words))
     }
 }
 

@@ -15,10 +15,22 @@ pub(super) struct Weather {
     /// The sizes of the clusters, which take turns.
     pub(super) sizes: &'static [u32],
     pub(super) play: fn(&mut Storm) -> Flow,
+    /// Whether a storm that fails is shrunk. In stage 2 that would leave a cut link without the death that it is part of.
+    pub(super) shrinks: bool,
 }
 
+impl Weather {
+    pub(super) const fn new(sizes: &'static [u32], play: fn(&mut Storm) -> Flow) -> Self {
+        Self { sizes, play, shrinks: true }
+    }
+}
+
+/// A wrong answer while no node has crashed.
+const WRONG_ANSWER: &str =
+    "an answer is not the value that the earlier requests have left in the key";
+
 pub(super) fn store(storm: &mut Storm) -> Flow {
-    storm.wrong_answer = Some("an answer is not the value that the key had before the request");
+    storm.wrong_answer = Some(WRONG_ANSWER);
     for _ in 0..6 {
         let operation = storm.any("x");
         storm.ask(N1, operation)?;
@@ -41,14 +53,15 @@ pub(super) fn store(storm: &mut Storm) -> Flow {
 }
 
 pub(super) fn backup(storm: &mut Storm) -> Flow {
-    storm.wrong_answer = Some("an answer is not the value that the key had before the request");
+    storm.wrong_answer = Some(WRONG_ANSWER);
     for _ in 0..storm.draw(1..=4) {
         let operation = storm.any("x");
         storm.ask(N1, operation)?;
     }
     storm.wrong_answer = Some("the primary has answered a write that the backup does not have");
     let (dead, left) = if storm.one_in(4) { (N2, N1) } else { (N1, N2) };
-    if storm.one_in(2) {
+    let is_sudden = storm.one_in(2);
+    if is_sudden {
         // The last messages of the node that dies never leave its machine.
         storm.act(Action::Cut { from: dead, to: left });
         let write = storm.set("x");
@@ -57,6 +70,9 @@ pub(super) fn backup(storm: &mut Storm) -> Flow {
     }
     storm.act(Action::Kill(dead));
     storm.wait(230..=260)?;
+    if is_sudden {
+        storm.act(Action::Heal);
+    }
     storm.ask_or("the node that is left does not answer within two seconds", left, get("x"))
 }
 
@@ -107,6 +123,9 @@ pub(super) fn vote(storm: &mut Storm) -> Flow {
     let nodes = storm.nodes();
     let (early, late, voter) = (nodes[0], nodes[1], nodes[2]);
     storm.network(2..=6, 0);
+    if storm.one_in(8) {
+        return outdated(storm, early, late, voter);
+    }
     if storm.one_in(2) {
         storm.act(Action::Disk { node: voter, fsync: Duration::from_millis(8) });
     }
@@ -133,6 +152,20 @@ pub(super) fn vote(storm: &mut Storm) -> Flow {
     storm.act(Action::Heal);
     let first = storm.leader(&[])?;
     storm.reboot(first);
+    storm.leader(&[]).map(drop)
+}
+
+/// The voter learns of a term from its leader, so it has not voted in it when a request of the term before arrives.
+fn outdated(storm: &mut Storm, early: NodeId, late: NodeId, voter: NodeId) -> Flow {
+    storm.link(late, voter, 110..=120);
+    storm.act(Action::Cut { from: early, to: voter });
+    storm.act(Action::Timeout(late));
+    storm.wait(20..=20)?;
+    storm.link(late, voter, 200..=200);
+    storm.favor(early)?;
+    storm.act(Action::Heal);
+    storm.wait(120..=120)?;
+    storm.network(2..=6, 0);
     storm.leader(&[]).map(drop)
 }
 

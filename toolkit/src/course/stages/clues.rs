@@ -1,0 +1,229 @@
+//! Clues for a failure that no single step shows: nothing happens, or an answer is wrong because of an earlier step.
+//!
+//! The storm is played once more, and its steps are searched for the slips that students make most.
+
+use serde::{Deserialize, Serialize};
+
+use crate::check::Run;
+use crate::cluster::{Action, ProgramStep, Server};
+use crate::playground::view::{LONG, excerpt};
+use crate::program::{Does, Effect, Event, Plain, Wanted};
+use crate::raft::{MessageKind, NodeId};
+use crate::recording::{Instant, Recording};
+
+/// Messages that the given code sends all the time, and that need no answer.
+const HEARTBEATS: [&str; 2] = ["Ping", "AppendEntries"];
+
+/// What probably led to a failure.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Clue {
+    /// A sentence without a full stop.
+    pub words: String,
+    /// The line that did it, if one did.
+    pub line: Option<u32>,
+}
+
+/// The steps of a storm.
+pub(super) struct Steps {
+    all: Vec<Seen>,
+    /// The place of the first step after the storm's last action.
+    since: usize,
+    has_crash: bool,
+}
+
+struct Seen {
+    step: ProgramStep,
+    /// The memory after it.
+    memory: Option<Plain>,
+}
+
+impl Steps {
+    pub(super) fn of(recording: &Recording, end: Instant) -> Self {
+        let mut run = Run::new(recording.cluster_config);
+        let mut steps = Self { all: Vec::new(), since: 0, has_crash: false };
+        for timed in &recording.actions {
+            steps.pass(&mut run, timed.when);
+            run.cluster_mut().rest_until(timed.when.at);
+            steps.since = steps.all.len();
+            steps.has_crash |= matches!(timed.action, Action::Kill(_));
+            if run.apply(&timed.action).is_ok() {
+                steps.note(&run);
+            }
+        }
+        steps.pass(&mut run, end);
+        steps
+    }
+
+    fn pass(&mut self, run: &mut Run, until: Instant) {
+        while run.cluster().events() < until.events && run.step().is_some() {
+            self.note(run);
+        }
+    }
+
+    fn note(&mut self, run: &Run) {
+        for step in run.cluster().program_steps() {
+            let memory = run.cluster().server(step.node()).and_then(Server::memory).cloned();
+            self.all.push(Seen { step: step.clone(), memory });
+        }
+    }
+
+    /// Why there is no leader, or no answer.
+    pub(super) fn why_nothing_happens(&self) -> Option<Clue> {
+        let clue = self.unsaved_term().or_else(|| self.message_without_term());
+        let clue = clue.or_else(|| self.stray_answer()).or_else(|| self.unused_majority());
+        clue.or_else(|| self.dead_end())
+    }
+
+    /// Why data is lost in a crash.
+    pub(super) fn why_data_is_lost(&self) -> Option<Clue> {
+        let clue = self.unsaved_term().or_else(|| self.unread_disk());
+        clue.or_else(|| self.early_answer()).filter(|_| self.has_crash)
+    }
+
+    fn steps(&self) -> impl DoubleEndedIterator<Item = &ProgramStep> {
+        self.all.iter().map(|seen| &seen.step)
+    }
+
+    fn unsaved_term(&self) -> Option<Clue> {
+        let has_terms = self.steps().any(|step| step.after.current_term.is_some());
+        let forgets = |step: &&ProgramStep| matches!(&step.event, Event::Start { saved: Some(saved) } if saved.get("currentTerm").is_none());
+        let node = self.steps().find(forgets).filter(|_| has_terms)?.node();
+        Some(Clue::of(format!("{node} restarts, and what it has saved has no `currentTerm`")))
+    }
+
+    fn message_without_term(&self) -> Option<Clue> {
+        self.steps().find_map(|step| {
+            let (place, kind, ..) = step.sent().find(|(.., sent)| sent.get("term").is_none())?;
+            let words =
+                format!("{} sends a `{kind}` whose `term` is missing or undefined", step.node());
+            Some(Clue { words, line: Some(step.effects[place].line) })
+        })
+    }
+
+    fn stray_answer(&self) -> Option<Clue> {
+        let was_asked = |node: NodeId, request: u64| {
+            let asks = |step: &ProgramStep| matches!(step.event, Event::Request { id, .. } if id == request);
+            self.steps().any(|step| step.node() == node && asks(step))
+        };
+        // A new leader of Raft rightly answers the requests of its predecessor.
+        self.steps().filter(|step| step.after.stance.is_none()).find_map(|step| {
+            let node = step.node();
+            let is_stray =
+                |it: &&Effect| matches!(it.does, Does::Reply { id, .. } if !was_asked(node, id));
+            let words = format!(
+                "{node} answers a client that has asked another node: that answer goes nowhere"
+            );
+            Some(Clue { words, line: Some(step.effects.iter().find(is_stray)?.line) })
+        })
+    }
+
+    /// A candidate has counted the votes of a majority, and never leads.
+    fn unused_majority(&self) -> Option<Clue> {
+        let recent = &self.all[self.since..];
+        let mut votes = Vec::new();
+        for Seen { step, .. } in recent.iter().filter(|seen| seen.has_changed()) {
+            let Some((MessageKind::RequestVoteResponse, from, answer)) = step.received() else {
+                continue;
+            };
+            let (node, term) = (step.node(), step.after.current_term?);
+            let is_granted = answer.get("voteGranted") == Some(&Plain::Bool(true));
+            if is_granted && !votes.contains(&(node, term, from)) {
+                votes.push((node, term, from));
+            }
+            let count = 1 + votes.iter().filter(|it| (it.0, it.1) == (node, term)).count();
+            let leads = |later: &Seen| later.step.node() == node && later.step.after.is_leader();
+            if count * 2 > step.nodes() && !recent.iter().any(leads) {
+                let nodes = step.nodes();
+                return Some(Clue::of(format!(
+                    "{count} of {nodes} nodes have voted for {node} in term {term}, itself included, but it does not lead"
+                )));
+            }
+        }
+        None
+    }
+
+    /// A message or request of a kind that never makes a node send or answer anything.
+    fn dead_end(&self) -> Option<Clue> {
+        let recent = &self.all[self.since..];
+        let is_dead = |kind: &str| {
+            let mut same = recent.iter().filter(|seen| seen.kind() == Some(kind));
+            !HEARTBEATS.contains(&kind) && same.all(Seen::is_silent)
+        };
+        let refuses = |seen: &Seen, field: &str| {
+            seen.step.received().and_then(|(.., it)| it.get(field)) == Some(&Plain::Bool(false))
+        };
+        // A refused vote needs no reaction, but refused entries do.
+        let dead = recent
+            .iter()
+            .filter(|it| !refuses(it, "voteGranted") && it.kind().is_some_and(is_dead));
+        let seen = dead.min_by_key(|seen| !refuses(seen, "success"))?;
+        let event = match &seen.step.event {
+            Event::Receive { from, message } => {
+                format!("`{}` from {from}", excerpt(message, 4 * LONG))
+            }
+            _ => "the request".to_string(),
+        };
+        let outcome =
+            if seen.has_changed() { "sends nothing and answers nobody" } else { "does nothing" };
+        Some(Clue::of(format!("{} gets {event}, and {outcome}", seen.step.node())))
+    }
+
+    fn unread_disk(&self) -> Option<Clue> {
+        let first = self.all.first().filter(|seen| seen.step.nodes() == 1)?;
+        let is_restart = |seen: &&Seen| matches!(seen.step.event, Event::Start { saved: Some(_) });
+        let restart = self.all.iter().rfind(is_restart)?;
+        let is_saved_in_time = self.early_answer().is_none();
+        (is_saved_in_time && restart.memory == first.memory).then(|| {
+            Clue::of(format!("{} restarts, and takes nothing from `node.saved`", first.step.node()))
+        })
+    }
+
+    /// A write that is answered in the step that gets it: by a single node before a save, by one of two at all.
+    fn early_answer(&self) -> Option<Clue> {
+        let changes = self.all.iter().rev().filter(|it| it.has_changed() && it.step.nodes() <= 2);
+        changes.map(|seen| &seen.step).find_map(|step| {
+            let Event::Request { wanted: Wanted::Write(write), .. } = &step.event else {
+                return None;
+            };
+            let place =
+                |is_it: fn(&Does) -> bool| step.effects.iter().position(|it| is_it(&it.does));
+            let reply = place(|does| matches!(does, Does::Reply { .. }))?;
+            let how = match place(|does| matches!(does, Does::Save(_))) {
+                _ if step.nodes() == 2 => "at once, without waiting for the backup".to_string(),
+                None => "without saving it".to_string(),
+                Some(save) if save < reply => return None,
+                Some(save) => format!("before it saves in line {}", step.effects[save].line),
+            };
+            let words = format!("{} answers `{write}` {how}", step.node());
+            Some(Clue { words, line: Some(step.effects[reply].line) })
+        })
+    }
+}
+
+impl Seen {
+    fn has_changed(&self) -> bool {
+        self.step.memory != self.memory
+    }
+
+    fn is_silent(&self) -> bool {
+        let leaves = |it: &Effect| {
+            matches!(it.does, Does::Send { .. } | Does::Reply { .. } | Does::Redirect { .. })
+        };
+        !self.step.effects.iter().any(leaves)
+    }
+
+    /// The type of the message that has arrived; requests have the empty one.
+    fn kind(&self) -> Option<&str> {
+        match &self.step.event {
+            Event::Receive { message, .. } => message.get("type")?.as_str(),
+            Event::Request { .. } => Some(""),
+            Event::Start { .. } | Event::Timer { .. } => None,
+        }
+    }
+}
+
+impl Clue {
+    fn of(words: String) -> Self {
+        Self { words, line: None }
+    }
+}
