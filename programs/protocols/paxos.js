@@ -14,7 +14,7 @@ const number = (name) => Number(name.slice(1));
 const words = ({ op }) => (op.type === "set" ? op.value : op.type);
 
 ({
-  card: ["slot", "promised", "accepted", "chosen"],
+  card: ["accepted", "promised", "slot"],
 
   // Saved on disk, by key: the `chosen` requests, and for the next slot the highest
   // ballot that was `promised`, and the last proposal that was `accepted`.
@@ -174,7 +174,7 @@ const words = ({ op }) => (op.type === "set" ? op.value : op.type);
   show(key) {
     const { chosen, promised, accepted } = this.instance(key);
     Object.assign(this, { slot: chosen.length + 1, promised });
-    this.accepted = accepted && `${words(accepted.request)} in ballot ${accepted.ballot}`;
+    this.accepted = accepted && `${words(accepted.request)} (${accepted.ballot})`;
     this.chosen = chosen.length > 0 ? `${words(chosen.at(-1))} in slot ${chosen.length}` : null;
   },
 })

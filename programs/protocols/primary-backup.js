@@ -9,7 +9,7 @@ const SILENCE = 200; // after this time, a node counts as dead
 const number = (name) => Number(name.slice(1));
 
 ({
-  card: ["primary", "view", "last"],
+  card: ["last", "view", "primary"],
 
   // Saved on disk.
   view: 0, // grows with each takeover
@@ -20,7 +20,7 @@ const number = (name) => Number(name.slice(1));
   primary: null,
   store: new Map(),
   answers: new Map(), // the answer to each write, by its id
-  last: null, // the last write, for the card
+  last: null, // the value of the last write, for the card
 
   // Used by the primary.
   copied: {}, // how many writes each backup has
@@ -131,7 +131,7 @@ const number = (name) => Number(name.slice(1));
     if (type === "delete") this.store.delete(key);
     this.writes.push({ id, op });
     this.answers.set(id, before);
-    this.last = `${key} = ${this.read(key)}`;
+    this.last = this.read(key);
   },
 
   read(key) {

@@ -13,7 +13,7 @@ const PATIENCE = 3; // rounds, until the client asks again anyway
 const NOTHING = { version: 0, value: null };
 
 ({
-  card: ["key", "value", "version"],
+  card: ["value", "version", "key"],
 
   // Saved on disk.
   copies: new Map(), // { version, value }, by key

@@ -31,7 +31,7 @@ const join = ({ n2, n3 }) => (n3 === null ? n2 : `${n2 ?? ""}/${n3}`);
   start(node) {
     Object.assign(this, node.saved);
     for (const key of this.locks.keys()) node.setTimer(`lock ${key}`, TIMEOUT);
-    this.card = ACCOUNTS[node.id] ? ["account", "balance", "lockedBy"] : ["phase"];
+    this.card = ACCOUNTS[node.id] ? [ACCOUNTS[node.id], "lockedBy", "customer"] : ["phase"];
     for (const key of [...this.accounts.keys(), ...this.locks.keys()]) this.show(node, key);
   },
 
@@ -118,10 +118,11 @@ const join = ({ n2, n3 }) => (n3 === null ? n2 : `${n2 ?? ""}/${n3}`);
     this.locks.set(key, { tx, coordinator: from, id, value });
     this.save(node);
     this.show(node, key);
-    node.log(`locks ${this.account}, and votes yes`);
+    node.log(`locks ${key}.${ACCOUNTS[node.id]}, and votes yes`);
     node.setTimer(`lock ${key}`, TIMEOUT);
     const earlier = this.answers.has(id) ? { before: this.answers.get(id) } : null;
-    this.tell(node, from, { type: "Vote", tx, yes: true, balance: this.balance, earlier });
+    const balance = this.accounts.get(key) ?? null;
+    this.tell(node, from, { type: "Vote", tx, yes: true, balance, earlier });
   },
 
   obey(node, from, { type, tx, key, before, writes }) {
@@ -165,8 +166,8 @@ const join = ({ n2, n3 }) => (n3 === null ? n2 : `${n2 ?? ""}/${n3}`);
 
   // The card shows the account that was used last.
   show(node, key) {
-    this.account = `${key}.${ACCOUNTS[node.id]}`;
-    this.balance = this.accounts.get(key) ?? null;
+    this.customer = key;
+    this[ACCOUNTS[node.id]] = this.accounts.get(key) ?? null;
     this.lockedBy = this.locks.get(key)?.coordinator ?? null;
   },
 

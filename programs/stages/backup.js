@@ -32,6 +32,8 @@ const PATIENCE = 200; // ms of silence after which the other node counts as dead
   receive(node, from, msg) {
     node.setTimer("silence", PATIENCE);
     // TODO: Handle "Copy", and any other type of message that you make up.
+    //# 2..2
+
     //# 2+..
     if (msg.type === "Copy") {
       this.execute(msg.op);

@@ -56,6 +56,8 @@ const MAX_ENTRIES = 20; // in one message
     node.save({}); // the disk stays empty until stage 4
     //# 4..4+
     // TODO: Restore what you have saved. node.saved is null at the first start.
+    //# 4..4
+
     //# 4+..
     Object.assign(this, node.saved);
     //#
@@ -94,6 +96,8 @@ const MAX_ENTRIES = 20; // in one message
     //# 5..5+
     // TODO: Add the entry { term, id, op } to your log, call this.save(node), and
     // then this.sendToAll(node). Don't answer yet: `commit` does that.
+    //# 5..5
+
     //# 5+..
     this.log.push({ term: this.currentTerm, id, op });
     this.save(node);
@@ -111,6 +115,8 @@ const MAX_ENTRIES = 20; // in one message
     // TODO: Begin the next term as a "candidate" whose only vote is its own (node.id).
     // Ask each of node.peers: node.send(peer, { type: "RequestVote", term: … }).
     // This election can fail, so call this.resetElectionTimer(node) for another try.
+    //# 3..3
+
     //# 3+..
     this.currentTerm += 1;
     //# 4..
@@ -182,6 +188,8 @@ const MAX_ENTRIES = 20; // in one message
     // TODO: If you are a candidate and msg.voteGranted is true, add `from` to
     // this.votes. Messages can arrive twice. With the votes of a majority, call
     // this.lead(node). The cluster has node.peers.length + 1 nodes.
+    //# 3..3
+
     //# 3+..
     if (this.state !== "candidate" || !msg.voteGranted) return;
     if (!this.votes.includes(from)) this.votes.push(from);
@@ -307,6 +315,8 @@ const MAX_ENTRIES = 20; // in one message
     //# 5..5+
     // TODO: entries[0] belongs at index prevLogIndex + 1. Add the entries that you
     // don't have yet: a message can come twice, or late. Then save.
+    //# 5..5
+
     //# 5+..
     for (let i = 0; i < entries.length; i += 1) {
       const index = prevLogIndex + i + 1;
@@ -342,6 +352,8 @@ const MAX_ENTRIES = 20; // in one message
     } else if (next > 1) {
       //# 6..6+
       // TODO: The follower has refused. Lower this.nextIndex[from], and send again.
+      //# 6..6
+
       //# 6+..
       // Try again one entry earlier, or at the end of a shorter log.
       this.nextIndex[from] = Math.min(next - 1, msg.lastIndex + 1);

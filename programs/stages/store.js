@@ -11,6 +11,8 @@
   start(node) {
     // TODO: Restore this.store from node.saved. That has what you last gave to
     // node.save, or null if you have never saved.
+    //# 1..1
+
     //# 1+..
     if (node.saved) this.store = node.saved;
     //#
@@ -24,6 +26,8 @@
   request(node, id, op) {
     // TODO: Change this.store as op says, and keep it with node.save(data). Answer
     // with node.reply(id, before): the value that the key had before, or null.
+    //# 1..1
+
     //# 1+..
     const before = this.store.get(op.key) ?? null;
     if (op.type === "set") this.store.set(op.key, op.value);

@@ -49,6 +49,7 @@ async fn play(engine: Engine) -> Outcome {
         told.story("a reload", reload(page)).await;
         told.story("the search", stories::search_without(page, Rule::ElectionRestriction)).await;
         told.story("a program", code::counterexample(page)).await;
+        told.story("Paxos", code::paxos(page)).await;
         told.story("a stage", course::stage(page)).await;
         told.story("the desk", course::desk(page)).await;
         told.story("looks", looks::all_of_it(page, &site)).await;

@@ -152,5 +152,5 @@ fn result(measured: &Rc<Measured>, props: &Props, close: &Callback<()>) -> Html 
             page::focus_soon(".stage");
         }
     };
-    html! { <button type="button" class="result" data-tone={tone} {onclick}>{ measured.words.clone() }</button> }
+    html! { <button type="button" class="result" data-tone={tone} {onclick}>{ measured.words.replace(" ms", "\u{a0}ms") }</button> }
 }

@@ -54,7 +54,7 @@ async fn the_comparison_has_the_results_of_this_process_and_opens_their_runs() -
             page.tab_to("button", "Compare them with Raft").await?;
             page.press(Key::Enter + "").await?;
             page.shows("dialog", COMPARISON, "Choose a result to watch its run.").await?;
-            let cells = "return [...document.querySelectorAll('.protocols .result')].map(it => it.textContent)";
+            let cells = "return [...document.querySelectorAll('.protocols .result')].map(it => it.textContent.replace('\\u00a0', ' '))";
             let mut wanted = Vec::new();
             for (protocol, experiment) in PROTOCOLS.iter().flat_map(|it| Experiment::ALL.map(|one| (it, one))) {
                 wanted.push(experiment.on(protocol)?.words);
@@ -64,7 +64,7 @@ async fn the_comparison_has_the_results_of_this_process_and_opens_their_runs() -
             page.tab_to("button", "wrong answers").await?;
             page.press(Key::Enter + "").await?;
             page.is_gone("dialog", COMPARISON).await?;
-            page.shows("group", "n1", "primary").await?;
+            page.shows("group", "n1", "view").await?;
             page.press("+++++").await?;
             page.shows("list", "The cluster now", "linearizability").await?;
             let (link, digest, _) = shared(page).await?;
@@ -90,7 +90,11 @@ async fn a_lesson_waits_for_the_engine_and_another_one_can_overtake_it() -> Outc
             page.press(Key::Escape + "").await?;
             page.shows("region", "Guide", "Who leads?").await?;
 
-            page.go("?lesson=quorum&step=3&speed=2000").await?;
+            // In a browser, steps of programs are slow enough to divide the way to a step into many pieces.
+            page.go("?lesson=paxos&step=9&speed=2000").await?;
+            page.shows("region", "Guide", "Step 9 of").await?;
+
+            page.go("?lesson=quorum&step=3&speed=3000").await?;
             page.shows("region", "Guide", "Step 3 of").await?;
             page.click("button", "Oslo, as only n3 has it").await?;
             page.shows("region", "Guide", "Right: ").await?;

@@ -47,6 +47,11 @@ async fn known_states_look_right_in_a_stage_of_build_it() -> Outcome {
 }
 
 #[tokio::test]
+async fn known_states_look_right_with_other_protocols() -> Outcome {
+    look_at(&[Run::Paxos, Run::LastLesson], &[&WIDE, &SMALL], false).await
+}
+
+#[tokio::test]
 async fn known_states_look_right_at_the_desk() -> Outcome {
     look_at(&[Run::Desk], &[&WIDE, &SMALL], false).await
 }
@@ -121,7 +126,7 @@ async fn look(page: &Page, run: Run, screen: &Screen) -> WebDriverResult<String>
 
 /// Whether axe judges a state on this screen: each once, and what looks different on others.
 fn is_read(screen: &Screen, state: &State) -> bool {
-    const NOTHING: [&str; 8] = [
+    const NOTHING: [&str; 10] = [
         "nothing",
         "partition",
         "a lesson",
@@ -130,6 +135,8 @@ fn is_read(screen: &Screen, state: &State) -> bool {
         "all that can be wrong",
         "a failed stage",
         "the desk",
+        "a question on Paxos",
+        "the comparison",
     ];
     const SHEETS: [&str; 3] = ["the controls", "the request form", "events"];
     match screen.name {

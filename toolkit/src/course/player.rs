@@ -388,11 +388,12 @@ impl Player {
         let _ = playground.apply(Input::Speed(Speed::UNBOUNDED));
         let _ = playground.apply(Input::Play);
         while playground.waits_since().is_some() && !playground.waits_too_long() {
-            let before = playground.now();
+            // A slow step of a program can use up a piece, so that no time passes in it.
+            let before = playground.instant();
             let _ = playground.apply(Input::Advance(RealTime::from_micros(1)));
             self.go_on(playground);
             if playground.waits_since().is_some()
-                && (playground.now() == before || !playground.is_playing())
+                && (playground.instant() == before || !playground.is_playing())
             {
                 break;
             }

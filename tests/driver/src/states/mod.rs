@@ -114,6 +114,15 @@ pub const STATES: &[State] = &[
     plain(Run::Failed, "a failed stage", ".workbench-report[data-tone=fault]"),
     plain(Run::Passed, "a passed stage", ".workbench-report[data-tone=good]"),
     of(Run::Passed, "a program to hand in", "await pressNamed('Hand in…')", "#answer-link"),
+    // The other protocols.
+    plain(Run::Paxos, "a question on Paxos", ".answers"),
+    plain(Run::LastLesson, "the end of the last lesson", ".guide-onward"),
+    of(
+        Run::LastLesson,
+        "the comparison",
+        "click('.guide-onward .primary')",
+        ".protocols tr:last-child td:nth-last-child(2) .result",
+    ),
     // What a teacher has.
     of(Run::Desk, "the desk", "await teach('Grade answers')", ".desk-students"),
     of(

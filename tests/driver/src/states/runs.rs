@@ -65,6 +65,9 @@ pub enum Run {
     Hinted,
     Failed,
     Passed,
+    /// A question of the lesson on Paxos, and the end of that on two-phase commit.
+    Paxos,
+    LastLesson,
     /// The answers of a class are on the teacher's desk.
     Desk,
     Three,
@@ -134,6 +137,8 @@ impl Run {
             Self::Broken => broken_run(),
             Self::All => all(),
             Self::Hinted | Self::Failed => return "&mode=code&stage=4".to_owned(),
+            Self::Paxos => return "&lesson=paxos&step=5".to_owned(),
+            Self::LastLesson => return "&lesson=two-phase-commit&step=99".to_owned(),
             Self::Passed => return "&mode=code&stage=2".to_owned(),
             _ => return String::new(),
         };
@@ -148,6 +153,11 @@ impl Run {
             Self::Hinted => return course::hints(page).await,
             Self::Failed => return course::failed(page).await,
             Self::Passed => return course::passed(page).await,
+            Self::Paxos => return page.shows("region", "Guide", "time is paused").await,
+            Self::LastLesson => {
+                page.shows("region", "Guide", "The cluster is yours now.").await?;
+                return page.click("button", "Next").await;
+            }
             Self::Desk => return course::desk(page).await,
             Self::Begin | Self::Broken | Self::All => return Ok(()),
             _ if !self.speed().is_empty() => return self.prepare(page).await,
