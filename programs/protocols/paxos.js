@@ -1,9 +1,10 @@
-// Paxos, as in Lamport's "Paxos Made Simple" (2001). Each node is proposer, acceptor and learner.
+// Paxos, as in Lamport's "Paxos Made Simple" (2001).
 //
-// One run of Paxos chooses one thing for ever. So each key has a row of slots, and each slot
-// has a run of its own, which chooses the next request for that key.
+// Each node is proposer, acceptor and learner. One run of Paxos chooses one value,
+// for ever. So each key has a row of slots, and each slot has a run of its own,
+// which chooses the next request for that key: a write or a read.
 
-// Only one node proposes. With false, every node proposes what its clients ask for.
+// true: only a leader proposes. false: each node proposes for its own clients.
 const LEADER = true;
 
 const HEARTBEAT = 50; // ms
@@ -14,7 +15,7 @@ const number = (name) => Number(name.slice(1));
 const words = ({ op }) => (op.type === "set" ? op.value : op.type);
 
 ({
-  card: ["accepted", "promised", "slot"],
+  card: [], // see `show`
 
   // Saved on disk, by key: the `chosen` requests, and for the next slot the highest
   // ballot that was `promised`, and the last proposal that was `accepted`.
@@ -22,13 +23,14 @@ const words = ({ op }) => (op.type === "set" ? op.value : op.type);
 
   // Lost in a crash.
   store: new Map(),
+  lastApplied: 0, // the number of requests in the store
   answers: new Map(), // the answer to each chosen request, by its id
   wanted: [], // requests { id, op } of our clients that are not chosen yet
   proposals: new Map(), // what we propose now, by key
   leader: null,
 
   start(node) {
-    for (const [key, { chosen, promised, accepted }] of node.saved ?? []) {
+    for (const [key, { chosen, promised, accepted }] of node.saved?.keys ?? []) {
       for (const request of chosen) this.execute(request);
       this.keys.set(key, { chosen, promised, accepted });
       this.show(key);
@@ -51,7 +53,7 @@ const words = ({ op }) => (op.type === "set" ? op.value : op.type);
   receive(node, from, msg) {
     const { type, key, slot } = msg;
     if (type === "Alive") return number(from) < number(node.id) && this.follow(node, from);
-    // A node takes part only in the first slot that it knows nothing chosen for.
+    // A node takes part only in its first open slot. A node that is behind catches up.
     const { chosen } = this.instance(key);
     if (slot > chosen.length + 1) return this.tell(node, from, key, { type: "Behind" });
     if (type === "Chosen") return this.learn(node, key, msg.requests.slice(chosen.length + 1 - slot));
@@ -109,8 +111,7 @@ const words = ({ op }) => (op.type === "set" ? op.value : op.type);
     if (ballot < promised) return this.tell(node, from, key, { type: "Refused", promised });
     instance.promised = ballot;
     if (type === "Accept") instance.accepted = { ballot, request };
-    node.save(this.keys);
-    this.show(key);
+    node.save({ ...this.show(key), keys: this.keys });
     if (type === "Accept") this.tell(node, from, key, { type: "Accepted", ballot });
     else this.tell(node, from, key, { type: "Promise", ballot, accepted });
     this.outbid(node, key, ballot);
@@ -135,6 +136,7 @@ const words = ({ op }) => (op.type === "set" ? op.value : op.type);
     if (type === "set" || (type === "cas" && before === from)) this.store.set(key, value);
     if (type === "delete") this.store.delete(key);
     this.answers.set(id, before);
+    this.lastApplied += 1;
   },
 
   // ---- The leader: a node that hears from no lower one. Two leaders are slow, but safe.
@@ -170,11 +172,17 @@ const words = ({ op }) => (op.type === "set" ? op.value : op.type);
     for (const to of all) this.tell(node, to, key, fields, slot);
   },
 
-  // The card shows the key that was changed last.
+  // The card shows the key that was changed last, and the disk while the node is down.
   show(key) {
     const { chosen, promised, accepted } = this.instance(key);
-    Object.assign(this, { slot: chosen.length + 1, promised });
-    this.accepted = accepted && `${words(accepted.request)} (${accepted.ballot})`;
-    this.chosen = chosen.length > 0 ? `${words(chosen.at(-1))} in slot ${chosen.length}` : null;
+    const shown = {
+      card: promised > 0 ? ["accepted", "promised"] : ["chosen"],
+      accepted: accepted && `${words(accepted.request)} (${accepted.ballot})`,
+      promised,
+      slot: chosen.length + 1,
+      chosen: chosen.length > 0 ? `${words(chosen.at(-1))} in slot ${chosen.length}` : null,
+    };
+    Object.assign(this, shown);
+    return shown;
   },
 })

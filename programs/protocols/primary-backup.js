@@ -9,7 +9,7 @@ const SILENCE = 200; // after this time, a node counts as dead
 const number = (name) => Number(name.slice(1));
 
 ({
-  card: ["last", "view", "primary"],
+  card: ["last", "view"],
 
   // Saved on disk.
   view: 0, // grows with each takeover
@@ -139,6 +139,7 @@ const number = (name) => Number(name.slice(1));
   },
 
   save(node) {
-    node.save({ view: this.view, writes: this.writes });
+    const { view, writes, card, last } = this;
+    node.save({ view, writes, card, last });
   },
 })

@@ -3,7 +3,7 @@
 // A write goes to a majority, and a read asks a majority. Two majorities share a node, so
 // a read meets every finished write. One node numbers the writes; every node serves reads.
 
-// Before a read answers, a majority must have what it found. Try false.
+// true: before a read answers, a majority must have what it has found.
 const WRITE_BACK = true;
 
 const WRITER = "n1";
@@ -13,7 +13,7 @@ const PATIENCE = 3; // rounds, until the client asks again anyway
 const NOTHING = { version: 0, value: null };
 
 ({
-  card: ["value", "version", "key"],
+  card: ["value", "version"],
 
   // Saved on disk.
   copies: new Map(), // { version, value }, by key
@@ -24,8 +24,7 @@ const NOTHING = { version: 0, value: null };
   rounds: new Map(), // the open rounds of messages, by their name
   count: 0,
 
-  // The key that was changed last, for the card.
-  key: null,
+  // The copy that was changed last, for the card.
   value: null,
   version: 0,
 
@@ -113,16 +112,17 @@ const NOTHING = { version: 0, value: null };
   keep(node, key, copy) {
     if (copy.version <= this.copyOf(key).version) return;
     this.copies.set(key, copy);
-    this.save(node);
     this.show(key);
+    this.save(node);
     node.log(`stores ${key} = ${copy.value} as version ${copy.version}`);
   },
 
   show(key) {
-    Object.assign(this, { key }, this.copyOf(key));
+    Object.assign(this, this.copyOf(key));
   },
 
   save(node) {
-    node.save({ copies: this.copies, answers: this.answers, starts: this.starts });
+    const { copies, answers, starts, card, value, version } = this;
+    node.save({ copies, answers, starts, card, value, version });
   },
 })

@@ -4,7 +4,7 @@
 // ada.savings = 30 on n3. A value without a slash goes to the first account alone.
 // The node that a client asks is the coordinator. The cluster needs at least three nodes.
 
-// After a vote for yes, a participant waits for the decision. With false, it gives up.
+// true: a participant that has voted yes waits for the decision. false: it gives up.
 const WAITING = true;
 
 const ACCOUNTS = { n2: "checking", n3: "savings" }; // the participants
@@ -31,7 +31,7 @@ const join = ({ n2, n3 }) => (n3 === null ? n2 : `${n2 ?? ""}/${n3}`);
   start(node) {
     Object.assign(this, node.saved);
     for (const key of this.locks.keys()) node.setTimer(`lock ${key}`, TIMEOUT);
-    this.card = ACCOUNTS[node.id] ? [ACCOUNTS[node.id], "lockedBy", "customer"] : ["phase"];
+    this.card = ACCOUNTS[node.id] ? [ACCOUNTS[node.id], "lockedBy"] : ["phase"];
     for (const key of [...this.accounts.keys(), ...this.locks.keys()]) this.show(node, key);
   },
 
@@ -116,8 +116,8 @@ const join = ({ n2, n3 }) => (n3 === null ? n2 : `${n2 ?? ""}/${n3}`);
     const lock = this.locks.get(key);
     if (lock && lock.tx !== tx) return this.tell(node, from, { type: "Vote", tx, yes: false });
     this.locks.set(key, { tx, coordinator: from, id, value });
-    this.save(node);
     this.show(node, key);
+    this.save(node);
     node.log(`locks ${key}.${ACCOUNTS[node.id]}, and votes yes`);
     node.setTimer(`lock ${key}`, TIMEOUT);
     const earlier = this.answers.has(id) ? { before: this.answers.get(id) } : null;
@@ -152,8 +152,8 @@ const join = ({ n2, n3 }) => (n3 === null ? n2 : `${n2 ?? ""}/${n3}`);
 
   unlock(node, key) {
     this.locks.delete(key);
-    this.save(node);
     this.show(node, key);
+    this.save(node);
     node.stopTimer(`lock ${key}`);
   },
 
@@ -166,13 +166,13 @@ const join = ({ n2, n3 }) => (n3 === null ? n2 : `${n2 ?? ""}/${n3}`);
 
   // The card shows the account that was used last.
   show(node, key) {
-    this.customer = key;
     this[ACCOUNTS[node.id]] = this.accounts.get(key) ?? null;
     this.lockedBy = this.locks.get(key)?.coordinator ?? null;
   },
 
   save(node) {
-    const { count, committed, accounts, locks, answers } = this;
-    node.save({ count, committed, accounts, locks, answers });
+    const { count, committed, accounts, locks, answers, checking, savings, lockedBy } = this;
+    const card = ACCOUNTS[node.id] ? this.card : []; // while the node is down
+    node.save({ count, committed, accounts, locks, answers, card, checking, savings, lockedBy });
   },
 })

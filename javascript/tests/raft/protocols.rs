@@ -1,5 +1,5 @@
 //! The protocols beside Raft: they are stores, storms break only what they must, and the page's search finds each
-//! classical failure. `STORMS=3000` plays more storms.
+//! classic failure. `STORMS=3000` plays more storms.
 
 use std::cell::Cell;
 

@@ -52,21 +52,24 @@ impl App {
         }
     }
 
-    /// Gives a new cluster the program with this failure, and shows it in the editor beside the search.
+    /// Gives a new cluster the program with this failure, shows it in the editor, and searches for the failure.
     #[inline(never)]
     pub(super) fn refute(&mut self, weakness: &Weakness) {
         self.build(None);
         self.guide.obey(&Ask::Leave);
         self.appearance.end_lesson();
         let source = Source::new(Example::program(weakness.example).unwrap_or_default());
-        let program = Input::Program(Program { nodes: Vec::new(), source });
+        let program = Program { nodes: Vec::new(), source };
         let restart = Input::Restart { nodes: weakness.nodes, seed: 1 };
         let session = &self.handles.session;
-        if let Err(why) = session.apply(restart).and_then(|()| session.apply(program)) {
+        if let Err(why) =
+            session.apply(restart).and_then(|()| session.apply(Input::Program(program.clone())))
+        {
             return session.tell(Notice::problem(why));
         }
         self.begun();
         self.open_code();
+        self.pool.begin_for_program(&program, &weakness.search());
         page::focus_soon(".workbench-search > button");
     }
 

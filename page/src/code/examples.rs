@@ -26,7 +26,7 @@ pub(super) fn origin(text: &str) -> Option<&'static Example> {
     others.iter().filter(has_sign).chain([first]).find(resembles)
 }
 
-/// The classical failure of the protocol that a program was made from.
+/// The classic failure of the protocol that a program was made from.
 pub(super) fn weakness(text: &str) -> Option<&'static Weakness> {
     Protocol::named(origin(text)?.name)?.weakness.as_ref()
 }
@@ -37,8 +37,10 @@ fn longer_lines(text: &str) -> BTreeSet<&str> {
 
 /// `raft.js, changed`, or the comment in the first line.
 pub(super) fn name(text: &str) -> String {
+    if let Some(name) = Example::names().find(|it| Example::program(it).as_deref() == Some(text)) {
+        return format!("{name}.js");
+    }
     match origin(text) {
-        Some(example) if example.text == text => example.file(),
         Some(example) => format!("{}, changed", example.file()),
         None => {
             let comment = text.trim_start().strip_prefix("//").and_then(|rest| rest.lines().next());
@@ -59,6 +61,9 @@ mod tests {
             let changed = format!("// Author: Ada\n{}", text.replacen("node", "server", 3));
             assert_eq!(name(&changed), format!("{file}, changed"));
         }
+        let switched = Example::program("paxos-without-leader").unwrap();
+        assert_eq!(name(&switched), "paxos-without-leader.js");
+        assert_eq!(weakness(&switched).map(|it| it.words), Some("a duel"));
         assert_eq!(name("({ start(node) {} })"), "Program");
         assert_eq!(name("// Backup\n({})"), "Backup");
     }

@@ -34,7 +34,7 @@ pub(super) struct Report<'a> {
     pub(super) clue: Option<&'a Clue>,
     /// In a stage: what to do while nothing is wrong.
     pub(super) advice: Option<String>,
-    /// The classical failure of the example that the program was made from.
+    /// The classic failure of the example that the program was made from.
     pub(super) weakness: Option<&'static Weakness>,
     pub(super) session: &'a Session,
     pub(super) mistake: Option<&'a Failure>,
@@ -94,6 +94,9 @@ impl Report<'_> {
             },
         };
         let is_current = has_program && self.is_running && self.mistake.is_none();
+        let is_broken = |it: &Weakness| {
+            last_broken(&playground).is_some_and(|(_, property)| property == it.property.name())
+        };
         // Any other text may have another failure, or none.
         let is_unchanged = |it: &&Weakness| {
             playground
@@ -101,11 +104,11 @@ impl Report<'_> {
                 .zip(Example::program(it.example))
                 .is_some_and(|(own, text)| own.source.text() == text)
         };
-        let lesson = self.weakness.filter(|_| is_current).filter(is_unchanged);
+        let lesson = self.weakness.filter(|it| is_current && is_broken(it)).filter(is_unchanged);
         html! {
             <div class="workbench-report" data-tone={if is_fault { Some("fault") } else { self.verdict.as_ref().map(|_| "good") }} tabindex="0" role="group" aria-label="Report">
                 <div role="status"><h3>{ text_with_marks(&title, &[]) }</h3></div>
-                <p hidden={lesson.is_none()}><b>{ "Its classical failure: " }</b>{ lesson.map(|it| text_with_marks(it.advice, &[])) }</p>
+                <p hidden={lesson.is_none()}><b>{ "Its classic failure: " }</b>{ lesson.map(|it| text_with_marks(it.advice, &[])) }</p>
                 <div>{ body }</div>
                 if is_current {
                     <div>{ self.logged() }</div>

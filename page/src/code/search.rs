@@ -13,9 +13,6 @@ use yew::{TargetCast, use_state};
 use crate::browser::page;
 use crate::search::worker_pool::{WorkerPool, use_status};
 
-/// The number of storms of one search.
-const STORMS: u64 = 1_000;
-
 /// What can be searched for.
 const AIMS: [(&str, Option<Property>); 5] = [
     ("anything wrong", None),
@@ -29,7 +26,7 @@ const AIMS: [(&str, Option<Property>); 5] = [
 pub(super) struct Props {
     pub(super) pool: WorkerPool,
     pub(super) program: Program,
-    /// The classical failure of its protocol, which is offered first.
+    /// The classic failure of its protocol, which is offered first.
     pub(super) weakness: Option<&'static Weakness>,
     pub(super) is_valid: bool,
 }
@@ -40,19 +37,17 @@ fn storms_for(wanted: Option<Property>) -> Storms {
 
 #[component]
 pub(super) fn Search(props: &Props) -> Html {
-    let (aim, searched) = (use_state(|| None), use_state(|| None));
+    let aim = use_state(|| None);
     let status = use_status(&props.pool);
     let find = {
-        let (pool, program, searched) =
-            (props.pool.clone(), props.program.clone(), searched.setter());
+        let (pool, program) = (props.pool.clone(), props.program.clone());
         Callback::from(move |storms: Storms| {
             if pool.status().is_busy() {
                 return pool.stop();
             }
             // The button for two leaders disappears now.
             page::focus(".workbench-search > button");
-            searched.set(Some(program.source.digest()));
-            pool.begin_for_program(&program, &storms, STORMS);
+            pool.begin_for_program(&program, &storms);
         })
     };
     let weakness = props.weakness;
@@ -71,7 +66,7 @@ pub(super) fn Search(props: &Props) -> Html {
         let selected = place == chosen;
         html! { <option key={format!("{words} {selected}")} {selected}>{ words.to_string() }</option> }
     };
-    let is_current = *searched == Some(props.program.source.digest());
+    let is_current = props.pool.has_searched(&props.program);
     let is_vote = matches!(&status.stage, Stage::Found(find) if find.property == Property::OneVote);
     html! {
         <div class="workbench-search">

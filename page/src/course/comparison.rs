@@ -78,13 +78,17 @@ pub fn Comparison(props: &Props) -> Html {
                     </tr></thead>
                     <tbody>{ for rows }</tbody>
                 </table>
+                <p>
+                    { "Only messages between nodes count, without heartbeats. A steady Paxos leader could skip phase 1 (Multi-Paxos), and then costs as much as Raft. " }
+                    { "This Raft and this Paxos treat a read like a write. “Wrong answers” means that no single store could have given them." }
+                </p>
                 <p class="quiet" role="status">{ said }</p>
             }
         </dialog>
     }
 }
 
-const FAILURE: &str = "classical failure";
+const FAILURE: &str = "classic failure";
 
 /// Plays one experiment after the other, and lets the page work in between.
 async fn measure(session: Session, results: UseStateSetter<Results>) {
@@ -112,7 +116,8 @@ fn row(
     close: &Callback<()>,
 ) -> Html {
     let cell = |(place, experiment): (usize, Experiment)| {
-        let result = done.get(place).map(|measured| result(measured, props, close));
+        let title = format!("{}, {}", protocol.title, experiment.title());
+        let result = done.get(place).map(|measured| result(measured, &title, props, close));
         html! { <td data-title={experiment.title()}>{ result.unwrap_or_else(|| html! { "…" }) }</td> }
     };
     let failure = protocol.weakness.as_ref().filter(|_| !done.is_empty()).map(|weakness| {
@@ -134,7 +139,7 @@ fn row(
 }
 
 /// A result, as a button that opens its run.
-fn result(measured: &Rc<Measured>, props: &Props, close: &Callback<()>) -> Html {
+fn result(measured: &Rc<Measured>, title: &str, props: &Props, close: &Callback<()>) -> Html {
     let tone = measured.service.map(|service| match service {
         Service::Full => "good",
         Service::ReadsOnly | Service::Blocked => "limited",
@@ -143,10 +148,14 @@ fn result(measured: &Rc<Measured>, props: &Props, close: &Callback<()>) -> Html 
     let onclick = {
         let (measured, session) = (Rc::clone(measured), props.session.clone());
         let (close, on_begun) = (close.clone(), props.on_begun.clone());
+        let words = format!("{title}: {}.", measured.words);
         move |_| {
             close.emit(());
             match session.apply(Input::Open(Box::new(measured.archive.clone()))) {
-                Ok(()) => on_begun.emit(()),
+                Ok(()) => {
+                    on_begun.emit(());
+                    session.tell(Notice::news(words.clone()));
+                }
                 Err(why) => session.tell(Notice::problem(why)),
             }
             page::focus_soon(".stage");

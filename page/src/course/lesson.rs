@@ -237,7 +237,7 @@ fn failure_button(caption: &Caption, on_ask: &Callback<Ask>) -> Html {
     let Some(weakness) = weakness else { return Html::default() };
     let onclick = on_ask.reform(|_: web_sys::MouseEvent| Ask::Refute(weakness));
     html! {
-        <button key="failure" type="button" class="button onward" title="Opens the program, and the search for its failure" {onclick}>
+        <button key="failure" type="button" class="button onward" title="Opens the program, and searches random storms for this failure" {onclick}>
             <small>{ "Its code " }</small>{ format!("Find {}", weakness.words) }
         </button>
     }

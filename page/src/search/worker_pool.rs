@@ -74,11 +74,17 @@ impl WorkerPool {
         self.0.shows.set(true);
     }
 
-    /// Begins to play this many storms over a program, and shows the instant at which it breaks.
-    pub fn begin_for_program(&self, program: &Program, search: &Search, storms: u64) {
+    /// Whether the last search was over this program.
+    pub fn has_searched(&self, program: &Program) -> bool {
+        self.0.coordinator.borrow().program() == Some(program)
+    }
+
+    /// Begins to play storms over a program, and shows the instant at which it breaks.
+    pub fn begin_for_program(&self, program: &Program, search: &Search) {
+        const STORMS: u64 = 1_000;
         self.0.coordinator.borrow_mut().set_program(Some(program.clone()));
         let first = self.first_seed(search, 0);
-        self.share_out(search, first..first + storms);
+        self.share_out(search, first..first + STORMS);
         self.0.shows.set(true);
     }
 

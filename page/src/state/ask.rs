@@ -20,7 +20,7 @@ pub enum Ask {
     Build(&'static str),
     /// Leaves the stage; the editor keeps its program.
     StopBuilding,
-    /// Opens the program with this failure in the editor, to search for it.
+    /// Opens the program with this failure in the editor, and searches for it.
     Refute(&'static Weakness),
     CompareProtocols,
     Next,

@@ -115,7 +115,13 @@ impl Run {
     /// How many of these there are, or were so far.
     pub fn count(&self, counted: Counted) -> u64 {
         match counted {
-            Counted::Leaders => self.cluster.servers().filter_map(Server::leads).count() as u64,
+            Counted::Leaders => {
+                // A program can lead without terms.
+                let leads = |it: &&Server| {
+                    it.leads().is_some() || it.shown().is_some_and(|shown| shown.is_leader())
+                };
+                self.cluster.servers().filter(leads).count() as u64
+            }
             Counted::OverwrittenEntries => self.invariants.overwritten_entries(),
             _ => self.tally.count(counted, self.cluster.now()),
         }

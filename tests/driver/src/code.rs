@@ -80,7 +80,6 @@ pub async fn paxos(page: &Page) -> Outcome {
     page.click("button", "Lessons").await?;
     page.click("button", "Compare them with Raft").await?;
     page.click("button", "Find a duel").await?;
-    page.click("button", "Find a counterexample").await?;
     page.reports("but no client gets an answer").await?;
     let (link, digest, _) = stories::shared(page).await?;
     assert_eq!(native_digest(&link), digest);

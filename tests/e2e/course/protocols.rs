@@ -35,10 +35,9 @@ async fn each_lesson_leads_by_keyboard_to_its_failure() -> Outcome {
                 page.tab_to("button", &format!("Its code Find {}", weakness.words)).await?;
                 page.press(Key::Enter + "").await?;
                 page.has_program(&Example::program(weakness.example).ok_or("no example")?).await?;
-                page.reports(&weakness.advice.replace('`', "")).await?;
-                page.tab_to("button", "Find a counterexample").await?;
-                page.press(Key::Enter + "").await?;
                 page.reports(&format!("{}: ", weakness.property)).await?;
+                page.reports(&weakness.advice.replace('`', "")).await?;
+                page.sees("Found after").await?;
             }
             Ok(())
         })
@@ -64,6 +63,7 @@ async fn the_comparison_has_the_results_of_this_process_and_opens_their_runs() -
             page.tab_to("button", "wrong answers").await?;
             page.press(Key::Enter + "").await?;
             page.is_gone("dialog", COMPARISON).await?;
+            page.sees("Primary and backup, the link between n1 and n3 is cut: wrong answers.").await?;
             page.shows("group", "n1", "view").await?;
             page.press("+++++").await?;
             page.shows("list", "The cluster now", "linearizability").await?;
@@ -96,7 +96,7 @@ async fn a_lesson_waits_for_the_engine_and_another_one_can_overtake_it() -> Outc
 
             page.go("?lesson=quorum&step=3&speed=3000").await?;
             page.shows("region", "Guide", "Step 3 of").await?;
-            page.click("button", "Oslo, as only n3 has it").await?;
+            page.click("button", "Oslo, from n3 alone").await?;
             page.shows("region", "Guide", "Right: ").await?;
             page.click("button", "Next").await?;
             page.shows("region", "Guide", "Step 4 of").await?;

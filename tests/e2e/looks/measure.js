@@ -66,7 +66,7 @@ least => {
     // Marks of one time lie on one place.
     const MARKS = '.charts-marks i';
     // A name that is too long for its place ends in "…", and is told in full where it is pointed at.
-    const isShortened = (element, its) => its.textOverflow === 'ellipsis' && element.closest('[data-modified][title]');
+    const isShortened = (element, its) => its.textOverflow === 'ellipsis' && element.closest('[data-modified][title], .card-fields [title]');
     const walk = (element, clips, outer) => {
         const its = style(element);
         if (its.display === 'none' || its.visibility === 'hidden' || element.closest('[hidden]')) return;

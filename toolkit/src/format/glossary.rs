@@ -18,7 +18,12 @@ const fn entry(word: &'static str, forms: &'static [&'static str], line: &'stati
 }
 
 /// All words, in the order of the alphabet.
-pub const GLOSSARY: [Entry; 31] = [
+pub const GLOSSARY: [Entry; 36] = [
+    entry(
+        "ballot",
+        &["ballots"],
+        "In Paxos, the number of one attempt to get a value chosen. A higher one wins.",
+    ),
     entry("candidate", &["candidates"], "A node that asks the others for their votes."),
     entry(
         "client",
@@ -35,6 +40,7 @@ pub const GLOSSARY: [Entry; 31] = [
         &["commits", "committed"],
         "A committed entry is final: a majority has it on disk, and every later leader has it too.",
     ),
+    entry("coordinator", &[], "In two-phase commit, the node that collects the votes and decides."),
     entry("digest", &[], "A short fingerprint of a whole store: equal stores have equal digests."),
     entry(
         "election timeout",
@@ -103,11 +109,18 @@ pub const GLOSSARY: [Entry; 31] = [
         "A cut in the network: nodes on different sides can't reach each other.",
     ),
     entry(
+        "primary",
+        &["primaries"],
+        "The one node that serves clients, while its backups keep copies.",
+    ),
+    entry("proposer", &["proposers"], "In Paxos, a node that tries to get a value chosen."),
+    entry(
         "quorum",
         &["quorums"],
         "A majority, such as 3 of 5 nodes. Two majorities always share a node.",
     ),
     entry("Raft", &["raft"], "The rules by which these nodes agree on one log."),
+    entry("slot", &["slots"], "In Paxos, a place for one chosen value, like an index of a log."),
     entry(
         "snapshot",
         &["snapshots"],

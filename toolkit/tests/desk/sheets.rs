@@ -36,6 +36,22 @@ fn the_key_has_what_came_true_and_the_picture_shows_the_instant_before() {
     assert!(sheet(&made, Reader::Teacher).contains("B: No, there is no answer"));
 }
 
+/// The engine decides which answer comes true, so a wrong claim would mark another one as right.
+#[test]
+fn the_right_answers_on_other_protocols_are_those_that_their_lessons_explain() {
+    toolkit::program::install(&javascript::JavaScript);
+    for (id, wanted) in [
+        ("primary-backup", ["Yes, n3 takes over", "Two", "Lima"]),
+        ("quorum", ["Oslo, from n3 alone", "Oslo", "Lima"]),
+        ("paxos", ["Oslo", "Neither", "No"]),
+        ("two-phase-commit", ["Still 70", "No answer", "40/30"]),
+    ] {
+        let made = sheet_of(Entry::named(id).unwrap().text).unwrap();
+        let right: Vec<&str> = made.questions.iter().map(|it| &*it.choices[it.right]).collect();
+        assert_eq!(right, wanted, "{id}");
+    }
+}
+
 #[test]
 fn a_teachers_own_lesson_stays_text_and_one_without_a_right_answer_is_refused() {
     let lesson = |claim: &str| {

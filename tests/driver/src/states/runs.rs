@@ -137,7 +137,7 @@ impl Run {
             Self::Broken => broken_run(),
             Self::All => all(),
             Self::Hinted | Self::Failed => return "&mode=code&stage=4".to_owned(),
-            Self::Paxos => return "&lesson=paxos&step=5".to_owned(),
+            Self::Paxos => return "&lesson=paxos&step=6".to_owned(),
             Self::LastLesson => return "&lesson=two-phase-commit&step=99".to_owned(),
             Self::Passed => return "&mode=code&stage=2".to_owned(),
             _ => return String::new(),

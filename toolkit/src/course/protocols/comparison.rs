@@ -77,7 +77,7 @@ impl Experiment {
             Self::NodeDies => "n3 dies",
             Self::LinkIsCut => "the link between n1 and n3 is cut",
             Self::FirstDies => "n1 dies during a write",
-            Self::FirstIsCutOff => "n1 is cut off",
+            Self::FirstIsCutOff => "n1 is cut off during a write",
         }
     }
 
@@ -89,7 +89,7 @@ impl Experiment {
             Self::LinkIsCut => "cut n1 <-> n3",
             // The first messages of n1 have arrived, and no answer has.
             Self::FirstDies => "as c9 set ada 70/30 via n1 &\nwait 25ms\nkill n1",
-            Self::FirstIsCutOff => "partition n1",
+            Self::FirstIsCutOff => "as c9 set ada 70/30 via n1 &\nwait 25ms\npartition n1",
         }
     }
 
@@ -185,7 +185,8 @@ fn serve(runner: &mut Runner) -> Result<(String, Service), Failure> {
     let left_out = nodes.iter().filter(|node| !at.contains(node)).map(|node| format!("n{node}"));
     let words = match left_out.collect::<Vec<_>>().join(" and ") {
         none if none.is_empty() => service.to_string(),
-        some => format!("{service}, except at {some}"),
+        some if service == Service::Full => format!("{service}, except at {some}"),
+        some => format!("{service}, and nothing at {some}"),
     };
     Ok((words, service))
 }

@@ -1,4 +1,4 @@
-//! The protocols beside Raft. Each is a program, a lesson, and a classical failure that the search finds.
+//! The protocols beside Raft. Each is a program, a lesson, and a classic failure that the search finds.
 //! `comparison.rs` puts them all through the same experiments.
 
 mod comparison;
@@ -47,7 +47,7 @@ pub static PROTOCOLS: [Protocol; 5] = [
             property: Property::Linearizability,
             faults: &[FaultKind::Partition],
             nodes: 3,
-            advice: "Each side of a partition takes the other for dead, and has a primary of its own. No timeout \
+            advice: "Each side of a partition thinks that the other is dead, and has a primary of its own. No timeout \
                 prevents that: it takes a majority.",
         }),
     },
@@ -73,8 +73,8 @@ pub static PROTOCOLS: [Protocol; 5] = [
             property: Property::Liveness,
             faults: &[],
             nodes: 3,
-            advice: "Without a leader, two proposers can outbid each other for ever, although nothing is broken. Set \
-                `LEADER` to `true`, and the same run plays again.",
+            advice: "Without a leader, proposers can outbid each other for ever, without any fault. Reads need a slot, too. \
+                Set `LEADER` to `true`, and the same run plays again.",
         }),
     },
     Protocol {

@@ -94,6 +94,11 @@ impl Coordinator {
         self.at_work.contains(&worker)
     }
 
+    /// The program of the last search.
+    pub fn program(&self) -> Option<&Program> {
+        self.program.as_ref()
+    }
+
     /// Sets the program for the next searches; `None` for Kvorum's own Raft. With another program, a search is another one.
     pub fn set_program(&mut self, program: Option<Program>) {
         if self.program != program {
