@@ -125,7 +125,7 @@ const words = ({ op }) => (op.type === "set" ? op.value : op.type);
     this.keys.set(key, { chosen, promised: 0, accepted: null });
     for (const request of requests) this.execute(request);
     this.show(key);
-    node.log(`learns what is chosen for ${key}: ${this.chosen}`);
+    node.log(`learns that ${this.chosen} is chosen for slot ${this.slot} of ${key}`);
     for (const { id } of this.wanted) if (this.answers.has(id)) node.reply(id, this.answers.get(id));
     this.wanted = this.wanted.filter(({ id }) => !this.answers.has(id));
     this.propose(node, key);
@@ -176,11 +176,11 @@ const words = ({ op }) => (op.type === "set" ? op.value : op.type);
   show(key) {
     const { chosen, promised, accepted } = this.instance(key);
     const shown = {
-      card: promised > 0 ? ["accepted", "promised"] : ["chosen"],
+      card: promised > 0 ? ["accepted", "promised"] : ["chosen", "slot"],
       accepted: accepted && `${words(accepted.request)} (${accepted.ballot})`,
       promised,
-      slot: chosen.length + 1,
-      chosen: chosen.length > 0 ? `${words(chosen.at(-1))} in slot ${chosen.length}` : null,
+      chosen: chosen.length > 0 ? words(chosen.at(-1)) : null,
+      slot: chosen.length,
     };
     Object.assign(this, shown);
     return shown;

@@ -266,7 +266,7 @@ pub(super) fn onward_buttons(first: Html, onward: Onward, on_ask: &Callback<Ask>
             { to(onward.challenge, "Challenge", "button onward") }
             // Where “Next” was, for whoever clicks on.
             if onward.compares {
-                <button key="compare" type="button" class="button onward primary" onclick={on_compare}><small>{ "All protocols " }</small>{ "Compare them" }</button>
+                <button key="compare" type="button" class="button onward primary" onclick={on_compare}><small>{ "Protocols " }</small>{ "Compare" }</button>
             } else {
                 { to(onward.lesson, "Next lesson", "button onward primary") }
             }

@@ -81,7 +81,7 @@ pub static PROTOCOLS: [Protocol; 5] = [
         title: "Two-phase commit",
         name: "two-phase-commit",
         weakness: Some(Weakness {
-            words: "an endless wait",
+            words: "stuck locks",
             example: "two-phase-commit",
             property: Property::Liveness,
             faults: &[FaultKind::Kill],

@@ -11,7 +11,7 @@ pub static STAGES: [Stage; 8] = [
         number: 1,
         id: "build-store",
         title: "Answer a client alone",
-        missing: "Make one node answer its client, and keep its data on disk.",
+        missing: "One node gets requests, but doesn't answer them, and has nothing on its disk.",
         storms: "A client writes and reads. The node crashes right after an answer, and restarts.",
         hints: [
             "Read the key first: `const before = this.store.get(op.key) ?? null`. That is the answer to all four types.",
@@ -32,8 +32,8 @@ pub static STAGES: [Stage; 8] = [
         number: 2,
         id: "build-backup",
         title: "Copy to a backup",
-        missing: "The backup takes over when the primary falls silent, but it has none of the data. Give it a copy.",
-        storms: "A client writes and reads. One of the two nodes dies. A cut link just before that holds back its last messages.",
+        missing: "The backup takes over when the primary falls silent, but it has none of the data.",
+        storms: "A client writes and reads. One of the two nodes dies, sometimes before its last messages have left (shown as a cut link).",
         hints: [
             "The backup handles a `Copy` in `receive`, with `this.execute(msg.op)`.",
             "The primary can die before its copy has left. So it may answer only when the backup has confirmed the copy.",
@@ -55,7 +55,7 @@ pub static STAGES: [Stage; 8] = [
         number: 3,
         id: "build-election",
         title: "Elect a leader",
-        missing: "The election timer runs out, but no node asks for votes or counts them. Make them do both.",
+        missing: "The election timer runs out, but no node asks for votes or counts them.",
         storms: "Of three to five nodes, two time out together, messages arrive twice, and the leader dies or is cut off.",
         hints: [
             "`startElection` sets three fields: `currentTerm`, `state` and `votes`. The votes of an earlier election must \
@@ -75,7 +75,7 @@ pub static STAGES: [Stage; 8] = [
         number: 4,
         id: "build-vote",
         title: "One vote a term, kept on disk",
-        missing: "Nodes now restart after a crash. They vote for anybody who asks, and remember nothing. Make each vote once a term.",
+        missing: "Nodes now restart after a crash. They vote for anybody who asks, and remember nothing.",
         storms: "Two candidates ask the same voter, who crashes in between. Some requests arrive a term late.",
         hints: [
             "Refuse if `msg.term` is not `this.currentTerm`, or if `this.votedFor` is neither `null` nor `from`.",
