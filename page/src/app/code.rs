@@ -69,8 +69,10 @@ impl App {
         }
         self.begun();
         self.open_code();
-        self.pool.begin_for_program(&program, &weakness.search());
-        page::focus_soon(".workbench-search > button");
+        if self.can_code() {
+            self.pool.begin_for_program(&program, &weakness.search());
+            page::focus_soon(".workbench-search > button");
+        }
     }
 
     #[inline(never)]

@@ -48,7 +48,7 @@ impl Search {
         let is_outage = rng.range(0..=3) == 0 && self.faults.contains(&FaultKind::Kill);
         let found = match is_outage {
             true => self.outage(world, &mut rng),
-            false => self.scatter(world, LONGEST.min(4 + seed), &mut rng),
+            false => self.scatter(world, 4 + seed.min(LONGEST - 4), &mut rng),
         };
         found.or_else(|| self.read_back(world, 1))
     }
