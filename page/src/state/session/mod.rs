@@ -54,7 +54,7 @@ struct Shared {
     /// Whether the run of this tab is on its way. What is done to the cluster is done to that run.
     expects_run: Cell<bool>,
     programs: Programs,
-    /// Whether a link or a file has brought homework, and the answers that wait for whoever grades them.
+    /// Whether a link or a file has brought homework, and the answers that came before the desk was rendered.
     has_homework: Cell<bool>,
     ungraded: RefCell<Vec<Rc<Collected>>>,
 }
