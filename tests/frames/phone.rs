@@ -9,19 +9,23 @@ use tokio::time::sleep;
 /// How many times slower the processor is than that of this machine.
 const SLOWER: u32 = 6;
 
-/// From the first view of the program on, its start is over after this time.
-const SETTLE: Duration = Duration::from_secs(2);
+/// Long enough that a leader is elected, the rest of the program arrives, and the run is saved.
+const LONG: Duration = Duration::from_secs(14);
 
-/// Long enough that a leader is elected and the rest of the program arrives.
-const LONG: Duration = Duration::from_secs(12);
-
-/// Notes the instants of frames, and the tasks that take longer than 50 ms.
+/// Notes the instants of frames, and the tasks that take longer than 50 ms, from when cluster time starts (`assets/picture.js`).
 const WATCH: &str = "(() => {
     const frames = [], tasks = [];
-    new PerformanceObserver(list => tasks.push(...list.getEntries().map(it => it.duration))).observe({ type: 'longtask' });
+    new MutationObserver(() => document.body.matches('[data-starting]') || (window.playsAt = performance.now()))
+        .observe(document, { subtree: true, attributeFilter: ['data-starting'] });
+    new PerformanceObserver(list => tasks.push(...list.getEntries())).observe({ type: 'longtask' });
     const next = now => { frames.push(now); requestAnimationFrame(next); };
     requestAnimationFrame(next);
-    window.phoneSoFar = () => [frames.splice(0), tasks.splice(0)];
+    window.phoneSoFar = () => [
+        frames.filter(at => at >= playsAt),
+        tasks.filter(it => it.startTime >= playsAt).map(it => it.duration),
+        performance.getEntriesByType('resource').some(it => it.name.includes('kvorum-later') && it.startTime >= playsAt)
+            && sessionStorage.getItem('kvorum-run') !== null,
+    ];
 })();";
 
 /// The measured times in milliseconds, by their names in the report.
@@ -57,10 +61,10 @@ pub(crate) async fn report() -> Result<Map<String, Value>, Box<dyn std::error::E
 
 /// The times between two frames while five nodes play, the shortest first, and the long tasks.
 async fn watch(page: &Page) -> thirtyfour::error::WebDriverResult<(Vec<f64>, Vec<f64>)> {
-    sleep(SETTLE).await;
-    page.script("phoneSoFar()").await?;
+    crate::start::noted(page, "playsAt").await?;
     sleep(LONG).await;
     let seen = page.script("return phoneSoFar()").await?;
+    assert_eq!(seen[2], true, "the rest of the program arrives and saves the run meanwhile");
     let numbers = |place: usize| -> Vec<f64> {
         seen[place].as_array().into_iter().flatten().filter_map(Value::as_f64).collect()
     };

@@ -28,7 +28,8 @@ pub(crate) async fn started(page: &Page) -> WebDriverResult<f64> {
     noted(page, "startedAt").await
 }
 
-async fn noted(page: &Page, name: &str) -> WebDriverResult<f64> {
+/// The instant that a script has noted under this name, once it has.
+pub(crate) async fn noted(page: &Page, name: &str) -> WebDriverResult<f64> {
     let ask = format!("return window.{name} ?? null");
     page.until(name, async || Ok(page.script(&ask).await?.as_f64())).await
 }

@@ -6,11 +6,12 @@ use std::rc::Rc;
 
 use gloo_events::EventListener;
 use wasm_bindgen_futures::spawn_local;
+use yew::html::Scope;
 use yew::prelude::Context;
 
 use crate::app::pace::Pace;
 use crate::app::painter::Painter;
-use crate::app::{App, Message, keyboard, projector};
+use crate::app::{App, Message, keyboard, projector, rehearsal};
 use crate::browser::frame::FrameLoop;
 use crate::browser::page;
 use crate::browser::style_changes::StyleChanges;
@@ -20,15 +21,10 @@ use crate::state::frame_scheduler::{Due, FrameScheduler};
 use crate::state::handles::Handles;
 use crate::state::pump::Pump;
 
-/// A rendering that has taken less than this leaves room for its layout in the same task, in milliseconds.
-const QUICK_MS: f64 = 12.0;
-
 /// The handles of that work, which ends when they are dropped.
 pub(super) struct Background {
     _listeners: Vec<EventListener>,
     running: Option<(Pump, FrameLoop)>,
-    /// When the rendering began that follows the cluster, until it is done.
-    rendering_since: Option<f64>,
 }
 
 impl Background {
@@ -41,7 +37,7 @@ impl Background {
         let mut listeners = files::listen(&handles.session, autosave.cloned());
         listeners.extend(projector::follow_pointer());
         listeners.extend(keyboard::listen(ctx, &handles.keys));
-        Self { _listeners: listeners, running: None, rendering_since: None }
+        Self { _listeners: listeners, running: None }
     }
 
     /// Starts time and frames, once the page is rendered.
@@ -49,27 +45,15 @@ impl Background {
         self.running =
             Some((Pump::start(handles.session.clone()), start_frames(ctx, handles, styles)));
     }
-
-    /// Notes a message that leads to a rendering.
-    pub(super) fn hears(&mut self, message: &Message) {
-        if matches!(message, Message::Feed | Message::Refresh) {
-            self.rendering_since = Some(page::now());
-        }
-    }
-
-    /// After a quick rendering, lays out its result. The next frame would have to, and it has more to do: a new sentence
-    /// would double its time.
-    pub(super) fn rendered(&mut self) {
-        if self.rendering_since.take().is_some_and(|since| page::now() - since < QUICK_MS) {
-            page::lay_out();
-        }
-    }
 }
 
 /// Starts the frame loop: each frame draws what moves, and asks for a rendering if the playground has changed.
 fn start_frames(ctx: &Context<App>, handles: &Handles, styles: StyleChanges) -> FrameLoop {
     let (link, session) = (ctx.link().clone(), handles.session.clone());
     let painter = Painter::new(handles.clone(), styles).map(|it| Rc::new(RefCell::new(it)));
+    if let Some(painter) = &painter {
+        spawn_local(rehearsal::rehearse(Rc::clone(painter)));
+    }
     let mut scheduler = FrameScheduler::default();
     let (mut pace, mut is_rendered) = (Pace::default(), false);
     FrameLoop::start(move |now| {
@@ -84,10 +68,9 @@ fn start_frames(ctx: &Context<App>, handles: &Handles, styles: StyleChanges) -> 
         };
         is_rendered = message.is_some();
         if let Some(message) = message {
-            let link = link.clone();
-            after_frame(move || link.send_message(message));
+            render_apart(&link, message);
         } else if let Some((painter, detail)) = painter.clone().zip(pace.after_frame()) {
-            after_frame(move || {
+            page::in_next_task(move || {
                 painter.borrow_mut().draw(detail);
                 page::lay_out();
             });
@@ -95,10 +78,10 @@ fn start_frames(ctx: &Context<App>, handles: &Handles, styles: StyleChanges) -> 
     })
 }
 
-/// Does this in a task of its own: together with the frame, it would block a slow phone for too long.
-fn after_frame(does: impl FnOnce() + 'static) {
-    spawn_local(async move {
-        page::next_task().await;
-        does();
-    });
+/// Renders in a task of its own, and lays out the result in another: any two of rendering, layout and a frame together would
+/// block a slow phone for too long. Both tasks are asked for now, so that no frame comes between them.
+pub(super) fn render_apart(link: &Scope<App>, message: Message) {
+    let link = link.clone();
+    page::in_next_task(move || link.send_message(message));
+    page::in_next_task(page::lay_out);
 }

@@ -18,6 +18,7 @@ pub mod pace;
 pub mod painter;
 mod parts;
 pub mod projector;
+mod rehearsal;
 pub mod state;
 
 use std::rc::Rc;
@@ -207,7 +208,6 @@ impl Component for App {
 
     fn update(&mut self, ctx: &Context<Self>, message: Message) -> bool {
         let Some(message) = self.unless_awaited(ctx, message) else { return false };
-        self.background.hears(&message);
         let is_feed = matches!(message, Message::Feed);
         // A change takes the note away, and comes after the message that has made it.
         let may_remark = matches!(message, Message::Changed | Message::Refresh);
@@ -274,7 +274,6 @@ impl Component for App {
         if is_first {
             self.background.run(ctx, &self.handles, self.appearance.styles());
         }
-        self.background.rendered();
     }
 
     fn view(&self, _ctx: &Context<Self>) -> Html {
@@ -394,7 +393,7 @@ impl App {
         let link = ctx.link().clone();
         self.next_caption = self.narrator.next_caption_in(now).map(|after| {
             // At most a few seconds.
-            Timeout::new(after as u32 + 1, move || link.send_message(Message::Feed))
+            Timeout::new(after as u32 + 1, move || background::render_apart(&link, Message::Feed))
         });
     }
 

@@ -114,11 +114,16 @@ impl Painter {
         if has_view {
             self.veil.draw(&self.document, self.handles.frame.span(), self.handles.session.now());
         }
-        self.marker.mark(
-            &self.document,
-            self.handles.pointer.highlight(),
-            self.handles.session.revision(),
-        );
+        self.marker.mark(self.handles.pointer.highlight(), self.handles.session.revision());
+    }
+
+    /// Draws these messages, and the real ones over them before the browser shows anything.
+    pub fn rehearse(&mut self, motion: Motion) {
+        let (layout, now_ms) = (self.handles.frame.look().layout.clone(), page::now());
+        let brush =
+            Brush { document: &self.document, palette: &self.palette, now_ms, is_still: false };
+        self.stage.draw_messages(&brush, &Rc::new(motion), &layout, Interaction::default());
+        self.frame(now_ms, &[]);
     }
 
     /// Draws a detail, in a frame or between two.

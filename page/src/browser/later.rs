@@ -131,10 +131,11 @@ fn load() {
     spawn_local(async move {
         // The task that asks has a rendering to do, and so has the one in which the rest arrives.
         page::next_task().await;
-        let styles = later_styles::load();
-        page::next_task().await;
+        let styles = later_styles::ask().await;
         let module = fetch(&address).await;
-        let linked = styles.await.and(module).and_then(|module| link(&module));
+        let module = styles.await.and(module);
+        page::next_task().await;
+        let linked = module.and_then(|module| link(&module));
         page::next_task().await;
         IS_LOADING.set(false);
         if linked.is_ok() || is_here() {
@@ -196,7 +197,10 @@ pub fn load_now() {
     let linked = fetch_now(&address).and_then(|module| link(&module));
     assert!(linked.is_ok(), "the rest of the program can't be loaded");
     ARRIVAL.set(Some(Arrival::Here));
-    spawn_local(async { drop(later_styles::load().await) });
+    spawn_local(async {
+        let styles = later_styles::ask().await;
+        drop(styles.await);
+    });
     // Not now: somebody is in the middle of something.
     Timeout::new(0, arrived).forget();
 }

@@ -12,50 +12,55 @@ use wasm_bindgen_futures::JsFuture;
 use crate::browser::page;
 
 const FIRST: &str = "#kvorum-first-styles";
-const WHOLE: &str = "#kvorum-styles";
+const ALL: &str = ".kvorum-styles";
+/// Those of them that have not arrived.
+const MISSING: &str = ".kvorum-styles:not([data-loaded])";
 
 thread_local! {
-    static ARE_LOADED: Cell<bool> = const { Cell::new(false) };
     static ARE_NEEDED: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Starts to load them at once. The future ends when they have arrived.
-pub(super) fn load() -> impl Future<Output = Result<(), JsValue>> {
-    let loading = page::find(WHOLE).filter(|_| !ARE_LOADED.get()).map(|link| {
+/// Asks for them, each in a task of its own. The returned future ends when each has arrived or has failed to.
+pub(super) async fn ask() -> impl Future<Output = Result<(), JsValue>> {
+    let mut loading = Vec::new();
+    for link in page::find_all(MISSING) {
         let loaded = Promise::new(&mut |done, failed| {
             // An element accepts every listener and attribute.
             let _ = link.add_event_listener_with_callback("load", &done);
             let _ = link.add_event_listener_with_callback("error", &failed);
             let _ = link.set_attribute("rel", "stylesheet");
         });
-        (link, JsFuture::from(loaded))
-    });
+        loading.push((link, JsFuture::from(loaded)));
+        page::next_task().await;
+    }
     async move {
-        let Some((link, loaded)) = loading else { return Ok(()) };
-        if let Err(error) = loaded.await {
+        let mut all = Ok(());
+        for (link, loaded) in loading {
+            let loaded = loaded.await;
             // The browser tries again only if the link changes.
-            link.set_attribute("rel", "alternate")?;
-            return Err(error);
+            let (name, value) =
+                if loaded.is_ok() { ("data-loaded", "") } else { ("rel", "alternate") };
+            link.set_attribute(name, value)?;
+            all = all.and(loaded.map(drop));
         }
-        ARE_LOADED.set(true);
-        if ARE_NEEDED.get() {
-            apply();
-        }
-        Ok(())
+        apply_if_due();
+        all
     }
 }
 
 /// Applies them now, or as soon as they have arrived.
 pub fn need() {
-    if !ARE_NEEDED.replace(true) && ARE_LOADED.get() {
-        apply();
+    if !ARE_NEEDED.replace(true) {
+        apply_if_due();
     }
 }
 
-fn apply() {
-    if let (Some(first), Some(whole)) = (page::find(FIRST), page::find(WHOLE)) {
-        // An element accepts every attribute.
-        let _ = whole.set_attribute("media", "all");
+fn apply_if_due() {
+    if let Some(first) = page::find(FIRST).filter(|_| ARE_NEEDED.get() && !page::has(MISSING)) {
+        for link in page::find_all(ALL) {
+            // An element accepts every attribute.
+            let _ = link.set_attribute("media", "all");
+        }
         first.remove();
     }
 }

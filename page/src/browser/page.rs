@@ -6,10 +6,12 @@
 use std::cell::RefCell;
 
 use gloo_timers::future::TimeoutFuture;
+use wasm_bindgen::prelude::Closure;
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::spawn_local;
 use web_sys::{
-    Document, Element, HtmlElement, HtmlInputElement, MouseEvent, Node, VisibilityState, Window,
+    Document, Element, HtmlElement, HtmlInputElement, MouseEvent, Node, NodeList, VisibilityState,
+    Window,
 };
 
 use kvorum::course::homework_in;
@@ -245,10 +247,18 @@ pub async fn next_task() {
     }
 }
 
+/// Does this in a task of its own. It costs half as much as [`next_task`], which counts in every frame.
+pub fn in_next_task(does: impl FnOnce() + 'static) {
+    if let Some(window) = window() {
+        // The closure frees itself when it is called. A function is never refused.
+        let _ = window.set_timeout_with_callback(Closure::once_into_js(does).unchecked_ref());
+    }
+}
+
 /// Has the browser compute styles and layout now, and not in the next frame.
 pub fn lay_out() {
     // It does so to answer.
-    let _ = find("body").map(|body| body.client_width());
+    let _ = window().and_then(|window| Some(window.document()?.body()?.client_width()));
 }
 
 /// Whether a query about the screen and the system holds.
@@ -403,21 +413,16 @@ pub fn is_seen(selector: &str) -> bool {
 
 /// Moves the focus to the next button inside of what a selector finds, or to the one before.
 pub fn focus_next(within: &str, forward: bool) {
-    let document = window().and_then(|window| window.document());
-    let Some(document) = document else { return };
-    let Ok(buttons) = document.query_selector_all(&format!("{within} button:enabled")) else {
-        return;
-    };
-    let active = document.active_element();
-    let buttons = (0..buttons.length()).filter_map(|at| buttons.item(at)?.dyn_into().ok());
-    let buttons: Vec<HtmlElement> = buttons.collect();
-    let here = buttons.iter().position(|button| active.as_ref() == Some(button.as_ref()));
+    let active = window().and_then(|window| window.document()?.active_element());
+    let buttons = find_all(&format!("{within} button:enabled"));
+    let here = buttons.iter().position(|button| active.as_ref() == Some(button));
     let next = match (here, forward) {
         (Some(here), true) => here + 1,
         (Some(here), false) => here + buttons.len() - 1,
         (None, _) => 0,
     };
-    if let Some(button) = next.checked_rem(buttons.len()).and_then(|next| buttons.get(next)) {
+    let button = next.checked_rem(buttons.len()).and_then(|next| buttons.get(next));
+    if let Some(button) = button.and_then(JsCast::dyn_ref::<HtmlElement>) {
         // An element that can't have the focus keeps it where it is.
         let _ = button.focus();
     }
@@ -432,4 +437,10 @@ pub fn text_of(document: &Document, id: &str) -> Option<Node> {
 
 pub fn find(selector: &str) -> Option<Element> {
     window()?.document()?.query_selector(selector).ok().flatten()
+}
+
+pub fn find_all(selector: &str) -> Vec<Element> {
+    let list = window().and_then(|window| window.document()?.query_selector_all(selector).ok());
+    let count = list.as_ref().map_or(0, NodeList::length);
+    (0..count).filter_map(|at| list.as_ref()?.get(at)?.dyn_into().ok()).collect()
 }

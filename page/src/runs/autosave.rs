@@ -125,10 +125,13 @@ impl Autosave {
             TimeoutFuture::new(SOON_MS).await;
         }
         self.0.session.expect_run(false);
-        if is_new && self.0.store.borrow().is_some() {
+        let store = self.0.store.borrow().clone();
+        if let Some(store) = store.filter(|_| is_new) {
             // The browser compiles a function when it is first called. With all of that, the first saving would block a slow phone.
             page::next_task().await;
             std::hint::black_box(self.0.session.look().archive().to_string());
+            page::next_task().await;
+            store.rehearse().await;
         }
     }
 

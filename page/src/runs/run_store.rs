@@ -7,8 +7,10 @@
 
 use std::rc::Rc;
 
-use idb::builder::{DatabaseBuilder, ObjectStoreBuilder};
-use idb::{Database, Error, KeyPath, Query, Transaction, TransactionMode};
+use idb::{
+    Database, DatabaseEvent, Error, Factory, KeyPath, ObjectStoreParams, Query, Transaction,
+    TransactionMode,
+};
 use js_sys::{JSON, Object, Reflect};
 use wasm_bindgen::JsValue;
 
@@ -70,9 +72,24 @@ impl RunStore {
     ///
     /// The browser has no storage for this page, as in some private windows, or it is damaged.
     pub async fn open() -> Result<Self, Failed> {
-        let store = ObjectStoreBuilder::new(STORE).key_path(Some(KeyPath::new_single("id")));
-        let database = DatabaseBuilder::new(DATABASE).version(1).add_object_store(store);
-        Ok(Self(Rc::new(database.build().await?)))
+        // Without the crate's builder, which would block a slow phone twice as long for this one store.
+        let mut request = Factory::new()?.open(DATABASE, Some(1))?;
+        request.on_upgrade_needed(|event| {
+            let mut by_id = ObjectStoreParams::new();
+            by_id.key_path(Some(KeyPath::new_single("id")));
+            // Without the store, the first saving fails and says so.
+            let _ = event.database().and_then(|it| it.create_object_store(STORE, by_id));
+        });
+        Ok(Self(Rc::new(request.await?)))
+    }
+
+    /// Goes through a transaction that does nothing: the first one takes the browser several times as long as others.
+    pub async fn rehearse(&self) {
+        let Ok(transaction) = self.0.transaction(&[STORE], TransactionMode::ReadOnly) else {
+            return;
+        };
+        drop(transaction.object_store(STORE));
+        let _ = end(transaction).await;
     }
 
     /// Keeps a run in place of what is kept under its id, and of what it replaces: both or nothing. All of it is on

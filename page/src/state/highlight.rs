@@ -7,11 +7,11 @@ use std::cell::Cell;
 use std::rc::Rc;
 
 use serde::{Deserialize, Serialize};
-
-use wasm_bindgen::JsCast;
-use web_sys::{Document, Element, NodeList};
+use web_sys::Element;
 
 use kvorum::playground::{NodeId, Time};
+
+use crate::browser::page;
 
 /// What is pointed at.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -89,24 +89,18 @@ pub struct Marker {
 
 impl Marker {
     /// Marks what is pointed at, if that or the page has changed.
-    pub fn mark(&mut self, document: &Document, lit: Option<Highlight>, revision: u64) {
+    pub fn mark(&mut self, lit: Option<Highlight>, revision: u64) {
         let wanted = lit.map(|highlight| (highlight, revision));
         if self.shown == wanted {
             return;
         }
         self.shown = wanted;
-        for element in elements(document.query_selector_all("[data-lit]").ok()) {
+        for element in page::find_all("[data-lit]") {
             let _ = element.remove_attribute("data-lit");
         }
         let selector = wanted.and_then(|(highlight, _)| highlight.selector());
-        let found = selector.and_then(|selector| document.query_selector_all(&selector).ok());
-        for element in elements(found) {
+        for element in selector.map(|selector| page::find_all(&selector)).unwrap_or_default() {
             let _ = element.set_attribute("data-lit", "");
         }
     }
-}
-
-fn elements(list: Option<NodeList>) -> impl Iterator<Item = Element> {
-    let count = list.as_ref().map_or(0, NodeList::length);
-    (0..count).filter_map(move |at| list.as_ref()?.get(at)?.dyn_into().ok())
 }

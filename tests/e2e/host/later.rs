@@ -34,6 +34,21 @@ async fn plays(page: &Page) -> WebDriverResult<()> {
         .await
 }
 
+/// The names of the files with the later styles.
+async fn later_styles(page: &Page) -> WebDriverResult<Vec<String>> {
+    names(page, "[...document.querySelectorAll('link[href^=\"./later-\"]')]").await
+}
+
+/// The names of the files whose styles are in force.
+async fn applied_styles(page: &Page) -> WebDriverResult<Vec<String>> {
+    names(page, "[...document.styleSheets].filter(it => matchMedia(it.media).matches)").await
+}
+
+async fn names(page: &Page, files: &str) -> WebDriverResult<Vec<String>> {
+    let names = page.script(&format!("return {files}.map(it => it.href.split('/').pop())")).await?;
+    Ok(serde_json::from_value(names)?)
+}
+
 /// What is opened with the mouse or a key, and what shows that it is there.
 const PARTS: [(Opens, (&str, &str)); 8] = [
     (Opens::Button("Lessons"), ("dialog", "Lessons and challenges")),
@@ -75,9 +90,7 @@ async fn on_a_slow_link_each_part_says_that_it_is_on_its_way_and_then_opens() ->
                 site.hold(Held::Not);
                 page.find(role, name).await?;
                 page.is_gone_text(ON_ITS_WAY).await?;
-                let styles =
-                    "return [...document.styleSheets].map(it => `${it.ownerNode.id} ${it.media}`)";
-                assert_eq!(page.script(styles).await?, serde_json::json!(["kvorum-styles all"]));
+                assert_eq!(applied_styles(page).await?, later_styles(page).await?);
             }
             assert_eq!(page.console_errors().await?, Vec::<String>::new());
             Ok(())
@@ -125,6 +138,29 @@ async fn what_does_not_arrive_is_explained_and_asked_for_again_while_the_cluster
             page.find("dialog", "Lessons and challenges").await?;
             page.press(Key::Escape + "").await?;
             plays(page).await?;
+            Ok(())
+        })
+        .await
+}
+
+#[tokio::test]
+async fn the_first_styles_stay_until_each_of_the_later_files_has_arrived() -> Outcome {
+    let plain = Site::open().await;
+    Window::LAPTOP
+        .visit(&plain.blank(), async |page| {
+            first_visit(page, &plain).await?;
+            let later = later_styles(page).await?;
+            let site = Site::open_holding(later[1].clone().leak(), Held::Missing).await;
+            first_visit(page, &site).await?;
+            let first = applied_styles(page).await?;
+            assert!(first.len() == 1 && !later.contains(&first[0]), "{first:?}");
+            page.click("button", "Lessons").await?;
+            page.find("button", "Try again").await?;
+            assert_eq!(applied_styles(page).await?, first);
+            site.hold(Held::Not);
+            page.click("button", "Try again").await?;
+            page.find("dialog", "Lessons and challenges").await?;
+            assert_eq!(applied_styles(page).await?, later);
             Ok(())
         })
         .await

@@ -1,7 +1,7 @@
 //! The styles of a release: thirty files would be asked for one by one, and are larger when each is compressed alone.
 //!
-//! A page whose program is cut in two (`split`) begins with one file of those for its beginning. The other file has all, so that
-//! the order of the rules is the same as in one file, and takes the place of the first (`page/src/browser/later_styles.rs`).
+//! A page whose program is cut in two (`split`) begins with one file of those for its beginning. The other files have all, so that
+//! the order of the rules is the same as in one file, and take the place of the first (`page/src/browser/later_styles.rs`).
 
 use std::fs;
 use std::path::Path;
@@ -35,13 +35,17 @@ const LATER: [&str; 21] = [
     "views",
 ];
 
+/// The most bytes of one of the other files, before they are made small. A browser parses a file in one task, while the
+/// cluster plays.
+const MOST_BYTES: usize = 60_000;
+
 /// Gathers the styles that the page links, in the order of their links.
 ///
 /// # Errors
 ///
 /// A style can't be read or written, or the page links none.
 pub(crate) fn gathered(folder: &Path, page: &str) -> Result<String> {
-    let (mut all, mut first, mut rest) = (String::new(), String::new(), String::new());
+    let (mut all, mut first, mut rest) = (Vec::<String>::new(), String::new(), String::new());
     for line in page.split_inclusive('\n') {
         let Some(name) = linked(line) else {
             rest.push_str(line);
@@ -56,7 +60,10 @@ pub(crate) fn gathered(folder: &Path, page: &str) -> Result<String> {
         if !name.rsplit_once('-').is_some_and(|(stem, _)| LATER.contains(&stem)) {
             first.push_str(&style);
         }
-        all.push_str(&style);
+        match all.last_mut().filter(|part| part.len() + style.len() <= MOST_BYTES) {
+            Some(part) => part.push_str(&style),
+            None => all.push(style),
+        }
     }
     ensure!(!all.is_empty(), "index.html links no styles.");
     let write = |stem: &str, styles: &str| -> Result<String> {
@@ -65,13 +72,18 @@ pub(crate) fn gathered(folder: &Path, page: &str) -> Result<String> {
         Ok(name)
     };
     let links = if page.contains("id=\"kvorum-later\"") {
-        let (first, all) = (write("kvorum", &first)?, write("later", &all)?);
-        format!(
-            "<link rel=\"stylesheet\" id=\"kvorum-first-styles\" href=\"./{first}\">\n\
-            <link rel=\"alternate\" id=\"kvorum-styles\" media=\"not all\" href=\"./{all}\">\n"
-        )
+        let first = write("kvorum", &first)?;
+        let mut links =
+            format!("<link rel=\"stylesheet\" id=\"kvorum-first-styles\" href=\"./{first}\">\n");
+        for part in &all {
+            let part = write("later", part)?;
+            links += &format!(
+                "<link rel=\"alternate\" class=\"kvorum-styles\" media=\"not all\" href=\"./{part}\">\n"
+            );
+        }
+        links
     } else {
-        format!("<link rel=\"stylesheet\" href=\"./{}\">\n", write("kvorum", &all)?)
+        format!("<link rel=\"stylesheet\" href=\"./{}\">\n", write("kvorum", &all.concat())?)
     };
     Ok(rest.replace("@styles@", &links))
 }
@@ -130,6 +142,26 @@ mod tests {
             fs::read_to_string(folder.join(name)).unwrap()
         };
         assert_eq!([read("kvorum"), read("later")], ["a{}c{}", "a{}b{}c{}"]);
+        fs::remove_dir_all(&folder).unwrap();
+    }
+
+    #[test]
+    fn later_styles_come_in_several_files_in_their_order() {
+        let folder = std::env::temp_dir().join(format!("kvorum-parts-{}", std::process::id()));
+        fs::create_dir_all(&folder).unwrap();
+        let styles = ["a", "b", "c", "d", "e"].map(|name| (name, name.repeat(MOST_BYTES / 2)));
+        let mut page = "<link id=\"kvorum-later\">\n".to_owned();
+        for (name, style) in &styles {
+            fs::write(folder.join(format!("{name}.css")), style).unwrap();
+            page += &format!("<link rel=\"stylesheet\" href=\"./{name}.css\">\n");
+        }
+        let page = gathered(&folder, &page).unwrap();
+        let names = page.split("\"./").filter_map(|rest| rest.split('"').next());
+        let later = names.filter(|name| name.starts_with("later-"));
+        let parts: Vec<_> = later.map(|it| fs::read_to_string(folder.join(it)).unwrap()).collect();
+        let sizes: Vec<_> = parts.iter().map(String::len).collect();
+        assert_eq!(sizes, [MOST_BYTES, MOST_BYTES, MOST_BYTES / 2]);
+        assert!(parts.concat() == styles.map(|(_, style)| style).concat());
         fs::remove_dir_all(&folder).unwrap();
     }
 }

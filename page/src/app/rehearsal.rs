@@ -1,0 +1,47 @@
+//! Plays the first messages of a cluster once, unseen, before the real ones come.
+//!
+//! Chromium compiles a function when it is first called. The first event calls 60 kB of them, and the first message on the
+//! stage needs a canvas, a font and more functions: either would stop a slow phone for three frames. Here the same work is
+//! done layer by layer, each in a task that is short enough.
+
+use std::cell::RefCell;
+use std::hint::black_box;
+use std::mem::ManuallyDrop;
+use std::rc::Rc;
+
+use kvorum::cluster::Cluster;
+use kvorum::playground::{ClusterConfig, Input, Playground};
+
+use crate::app::painter::Painter;
+use crate::browser::page;
+
+/// The first event of this cluster is a timeout, at which a node sends messages.
+const CAST: ClusterConfig = ClusterConfig { nodes: 2, seed: 0 };
+
+/// Rehearses the nodes, then the judges and the history, then the words, then the drawing. The two small clusters are never dropped: what drops
+/// them comes with the later part of the program.
+pub(super) async fn rehearse(painter: Rc<RefCell<Painter>>) {
+    page::next_task().await;
+    black_box(ManuallyDrop::new(Cluster::new(CAST)).step());
+    page::next_task().await;
+    let playground = first_event();
+    page::next_task().await;
+    black_box((playground.view(), playground.sentences(0).next_back()));
+    page::next_task().await;
+    painter.borrow_mut().rehearse(playground.motion());
+}
+
+fn first_event() -> ManuallyDrop<Playground> {
+    let mut playground = ManuallyDrop::new(Playground::new(CAST.nodes, CAST.seed));
+    // A new cluster always has a next event.
+    let _ = playground.apply(Input::Step);
+    playground
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn there_is_a_message_to_draw() {
+        assert!(!super::first_event().motion().messages.is_empty());
+    }
+}
