@@ -88,7 +88,7 @@ impl Reducible for Received {
             }
             Arrival::Link(link) => {
                 let mut class = known.unwrap_or_default();
-                class.add_link(&format!("link {}", class.answers.len() + 1), &link);
+                class.paste(&link);
                 class
             }
             Arrival::Class(later) => {

@@ -109,6 +109,21 @@ impl Collected {
         self.push(from.to_string(), String::new(), read(link));
     }
 
+    /// Adds the link of an answer that comes by itself, as when a teacher opens one after the other. One that came in this way
+    /// before counts once.
+    pub fn paste(&mut self, link: &str) {
+        let answer = read(link);
+        let is_pasted =
+            |from: &str| from.strip_prefix("link ").is_some_and(|it| it.parse::<usize>().is_ok());
+        let same = self.answers.iter().find(|old| is_pasted(&old.from) && old.answer == answer);
+        let Some(same) = same.filter(|_| answer.is_ok()) else {
+            return self.push(format!("link {}", self.answers.len() + 1), String::new(), answer);
+        };
+        let doubt = (same.from.clone(), "it came again, and counts once".to_string());
+        self.doubts.retain(|known| *known != doubt);
+        self.doubts.push(doubt);
+    }
+
     /// Whether a file is an archive or a document of an office program, and no text.
     pub fn is_archive(bytes: &[u8]) -> bool {
         archive::is_one(bytes)
@@ -285,6 +300,10 @@ impl Collected {
             let beside = table::person(&heads, cells, &linked);
             let from = format!("{name}:{line}");
             let found: Vec<Found<'_>> = cells.iter().flat_map(|cell| links(cell)).collect();
+            if found.is_empty() && table::sums_up(cells) {
+                self.skip(&from, "it sums up the table");
+                continue;
+            }
             let mut answers: Vec<_> = found.iter().map(|link| read(link.text)).collect();
             if answers.is_empty() {
                 let words =

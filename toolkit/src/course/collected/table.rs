@@ -94,3 +94,10 @@ pub(super) fn person(heads: &[String], cells: &[String], linked: &[bool]) -> Str
         .unwrap_or_default()
         .to_string()
 }
+
+/// Whether a row says what the others add up to. "Sum" is also a name.
+pub(super) fn sums_up(cells: &[String]) -> bool {
+    const WORDS: [&str; 6] = ["total", "totals", "grand total", "average", "summe", "gesamt"];
+    let mut words = cells.iter().map(|cell| cell.trim_matches(|it: char| !it.is_alphabetic()));
+    words.find(|word| !word.is_empty()).is_some_and(|word| WORDS.contains(&&*word.to_lowercase()))
+}

@@ -325,3 +325,25 @@ fn later_files_are_added_and_a_newer_copy_of_a_table_counts_once() {
     assert_eq!(class.columns, ["Name", "Group"]);
     assert_eq!(class.answers[3].cells, ["Bob", "B"]);
 }
+
+#[test]
+fn a_link_that_is_pasted_again_counts_once_and_the_teacher_is_told() {
+    let [one, two] = [0, 1].map(|place| link(CHALLENGES[place].text, "Ada"));
+    let mut class = Collected::default();
+    for link in [&one, &two, &one, &one] {
+        class.paste(link);
+    }
+    assert_eq!(told(&class), ["link 1 Ada: passed", "link 2 Ada: passed"]);
+    let again = ("link 1".to_string(), "it came again, and counts once".to_string());
+    assert_eq!(class.doubts, [again]);
+}
+
+#[test]
+fn a_row_that_sums_up_a_table_is_nobody() {
+    let link = link(CHALLENGES[0].text, "");
+    let table = format!("Name;Points;Link\nTotal;1;{link}\nSum;2;\nTOTAL:;3;\n;Average 1.5;\n");
+    let class = of_text("a.csv", &table);
+    assert_eq!(told(&class), ["a.csv:2 Total: passed", "a.csv:3 Sum: nothing was handed in"]);
+    let skipped: Vec<_> = class.skipped.iter().map(|(row, why)| format!("{row}: {why}")).collect();
+    assert_eq!(skipped, ["a.csv:4: it sums up the table", "a.csv:5: it sums up the table"]);
+}
