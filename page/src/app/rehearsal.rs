@@ -1,7 +1,7 @@
 //! Plays the first messages of a cluster once, unseen, before the real ones come.
 //!
 //! Chromium compiles a function when it is first called. The first event calls 60 kB of them, and the first message on the
-//! stage needs a canvas, a font and more functions: either would stop a slow phone for three frames. Here the same work is
+//! stage needs a canvas, a font and more functions: either can stop a slow phone for three frames. Here the same work is
 //! done layer by layer, each in a task that is short enough.
 
 use std::cell::RefCell;
@@ -18,8 +18,8 @@ use crate::browser::page;
 /// The first event of this cluster is a timeout, at which a node sends messages.
 const CAST: ClusterConfig = ClusterConfig { nodes: 2, seed: 0 };
 
-/// Rehearses the nodes, then the judges and the history, then the words, then the drawing. The two small clusters are never dropped: what drops
-/// them comes with the later part of the program.
+/// Rehearses the nodes, then the judges and the history, then the words, then the drawing. The two small clusters are never
+/// dropped: what drops them comes with the later part of the program.
 pub(super) async fn rehearse(painter: Rc<RefCell<Painter>>) {
     page::next_task().await;
     black_box(ManuallyDrop::new(Cluster::new(CAST)).step());

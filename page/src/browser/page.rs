@@ -247,7 +247,7 @@ pub async fn next_task() {
     }
 }
 
-/// Does this in a task of its own. It costs half as much as [`next_task`], which counts in every frame.
+/// Does this in a task of its own. Unlike [`next_task`] it needs no future, whose cost would count in every frame.
 pub fn in_next_task(does: impl FnOnce() + 'static) {
     if let Some(window) = window() {
         // The closure frees itself when it is called. A function is never refused.

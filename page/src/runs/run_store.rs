@@ -72,7 +72,7 @@ impl RunStore {
     ///
     /// The browser has no storage for this page, as in some private windows, or it is damaged.
     pub async fn open() -> Result<Self, Failed> {
-        // Without the crate's builder, which would block a slow phone twice as long for this one store.
+        // Without the crate's builder, whose migrations a slow phone would have to compile for this one store.
         let mut request = Factory::new()?.open(DATABASE, Some(1))?;
         request.on_upgrade_needed(|event| {
             let mut by_id = ObjectStoreParams::new();
@@ -83,7 +83,7 @@ impl RunStore {
         Ok(Self(Rc::new(request.await?)))
     }
 
-    /// Goes through a transaction that does nothing: the first one takes the browser several times as long as others.
+    /// Goes through a transaction that does nothing: the browser has more to do for the first one than for others.
     pub async fn rehearse(&self) {
         let Ok(transaction) = self.0.transaction(&[STORE], TransactionMode::ReadOnly) else {
             return;
