@@ -103,6 +103,7 @@ fn what_cannot_be_done_is_explained() {
         (&["--no-open", "--page", page(), "--port", &port][..], "in use by another program"),
         (&["class", "--page", page(), "--listen", &address], "kvorum class --listen"),
         (&["--no-open", "--port", "0", "--page", &nothing], "contains no page"),
+        (&["--no-open", "--port", "0", "--page", &nothing], "or leave out --page."),
         (&["etcd", "--no-open", "--port", "0", "--page", page()], "/nowhere/etcd"),
         (&["run", &script, "--save", &below], "Choose another file for --save"),
         (&["export", "csv", &script, "--into", &below], "Choose another folder for --into"),

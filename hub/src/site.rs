@@ -48,13 +48,8 @@ impl Site {
     /// # Errors
     /// That there is no page in the folder.
     pub fn of_folder(folder: &Path) -> Result<Self> {
-        let index = fs::read_to_string(folder.join("index.html")).with_context(|| {
-            format!(
-                "{} contains no page, and this program has none inside. `cargo xtask build` builds one, and `cargo \
-                install` a program that contains it.",
-                folder.display()
-            )
-        })?;
+        let index = fs::read_to_string(folder.join("index.html"))
+            .with_context(|| format!("{} contains no page", folder.display()))?;
         let others = Router::new().fallback_service(ServeDir::new(folder));
         Self::new(index, others).with_context(|| folder.display().to_string())
     }

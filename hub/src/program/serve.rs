@@ -68,13 +68,19 @@ async fn parent_ended() {
 /// built here.
 pub(super) fn site(named: Option<&Path>, inside: &[u8]) -> Result<Site> {
     match named {
-        Some(folder) => Site::of_folder(folder),
+        Some(folder) => Site::of_folder(folder)
+            .map_err(|why| anyhow!("{why:#}. Name another folder, or leave out --page.")),
         None if !inside.is_empty() => Site::inside(inside),
         None => {
             let beside = env::current_exe().ok().map(|program| program.with_file_name("page"));
             // A folder of that name may be something else, as in the repository.
             let beside = beside.filter(|folder| folder.join("index.html").exists());
-            Site::of_folder(&beside.unwrap_or_else(|| "dist".into()))
+            Site::of_folder(&beside.unwrap_or_else(|| "dist".into())).map_err(|why| {
+                anyhow!(
+                    "{why:#}. This program has none inside. `cargo xtask build` builds one, and `cargo install` a \
+                    program that contains it."
+                )
+            })
         }
     }
 }

@@ -132,7 +132,7 @@ fn in_background(input: In<'_, '_>, action: Action) -> Command {
 
 /// What is expected after `behavior`. Only newer versions write other numbers.
 pub(crate) const KNOWN_BEHAVIOR: &str =
-    "a behavior that this version of Kvorum has (a newer one may have more)";
+    "a behavior that this version of Kvorum has (a newer one may have more: install it)";
 
 pub(super) fn cluster(input: In<'_, '_>) -> ModalResult<Command> {
     let nodes = word(input, "a size from 1 to 51", |text| {
