@@ -104,6 +104,11 @@ impl Autosave {
         if waits {
             let _ = autosave.0.session.apply_quietly(Input::Pause);
         }
+        if tab::has_lost_actions() {
+            let words =
+                "What you did before the reload was not saved, because the page was still loading.";
+            autosave.tell_later(Notice::problem(words));
+        }
         if let Some(link) = &link {
             autosave.open_link(link);
         }
@@ -231,6 +236,9 @@ impl Autosave {
 
     /// The same when this may be the last that the page does.
     fn save_last(&self) {
+        if !later::is_here() && self.0.session.look().before_last_action().is_some() {
+            tab::remember_unsaved();
+        }
         let Some(kept) = self.next() else { return };
         let is_short = kept.text.len() <= MOST_LAST;
         match run_store::to_text(&kept).filter(|_| is_short) {

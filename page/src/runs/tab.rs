@@ -3,10 +3,24 @@
 use crate::browser::page;
 
 const RUN: &str = "kvorum-run";
+const UNSAVED: &str = "kvorum-unsaved";
 
 /// Remembers the run that this tab keeps.
 pub(super) fn remember_run(id: &str, line: &str) {
     page::remember(RUN, &format!("{id} {line} {}", page::query()));
+    page::forget(UNSAVED);
+}
+
+/// Remembers that the page may go with actions that it can't save yet: saving comes with the later part of the program.
+pub(super) fn remember_unsaved() {
+    page::remember(UNSAVED, "");
+}
+
+/// Whether this page was reloaded with such actions. It says so once.
+pub(super) fn has_lost_actions() -> bool {
+    let were_unsaved = page::recall(UNSAVED).is_some();
+    page::forget(UNSAVED);
+    were_unsaved && page::is_loaded_again()
 }
 
 /// Whether this tab kept a run, which a reload brings back.

@@ -226,3 +226,24 @@ async fn what_is_done_before_the_rest_is_there_keeps_its_order_and_is_kept() -> 
         })
         .await
 }
+
+#[tokio::test]
+async fn a_reload_before_the_rest_is_there_says_that_actions_were_not_saved() -> Outcome {
+    const LOST: &str = "What you did before the reload was not saved";
+    let site = Site::open_holding("kvorum-later", Held::Missing).await;
+    Window::LAPTOP
+        .visit(&site.blank(), async |page| {
+            first_visit(page, &site).await?;
+            page.leader(&[]).await?;
+            page.click("button", "Kill the leader").await?;
+            page.reload().await?;
+            page.sees(LOST).await?;
+            // Whoever has only watched has lost nothing.
+            page.reload().await?;
+            plays(page).await?;
+            let text = page.script("return document.body.textContent").await?;
+            assert!(!text.to_string().contains(LOST));
+            Ok(())
+        })
+        .await
+}
