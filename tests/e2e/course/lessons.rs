@@ -297,6 +297,9 @@ async fn a_new_user_does_the_four_acts_of_the_tour_and_is_not_asked_again() -> O
             page.shows("region", "Guide", ACTS[3].answer).await?;
             page.click("button", "First lesson").await?;
             page.shows("region", "Guide", "Step 1 of").await?;
+            // A lesson that is left in the middle of a step goes on playing.
+            page.shows("group", "n1", "Leader").await?;
+            page.find("button", "Play").await?;
             page.press(Key::Escape + "").await?;
             page.is_gone("region", "Guide").await?;
             page.reload().await?;
