@@ -9,7 +9,7 @@ use tokio::time::sleep;
 /// How many times slower the processor is than that of this machine.
 const SLOWER: u32 = 6;
 
-/// Long enough that a leader is elected, the rest of the program arrives, and the run is saved.
+/// Mostly long enough that a leader is elected, the rest of the program arrives, and the run is saved.
 const LONG: Duration = Duration::from_secs(14);
 
 /// Notes the instants of frames, and the tasks that take longer than 50 ms, from when cluster time starts (`assets/picture.js`).
@@ -63,6 +63,9 @@ pub(crate) async fn report() -> Result<Map<String, Value>, Box<dyn std::error::E
 async fn watch(page: &Page) -> thirtyfour::error::WebDriverResult<(Vec<f64>, Vec<f64>)> {
     crate::start::noted(page, "playsAt").await?;
     sleep(LONG).await;
+    // After a split vote it takes longer.
+    let saved = "return sessionStorage.getItem('kvorum-run')";
+    page.until("a saved run", async || Ok(page.script(saved).await?.as_str().map(drop))).await?;
     let seen = page.script("return phoneSoFar()").await?;
     assert_eq!(seen[2], true, "the rest of the program arrives and saves the run meanwhile");
     let numbers = |place: usize| -> Vec<f64> {

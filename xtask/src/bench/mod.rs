@@ -68,7 +68,7 @@ How the page starts, in milliseconds from its address, in a browser that has not
   first_cards_ms_throttled    until the program has drawn them; the same connection
   phone_first_cards_ms        until five cards are painted; 390x844, a processor six times slower
   phone_program_ms            until the program has drawn them; the same phone
-On that phone, for the first 14 s in which five nodes play at the automatic speed and the rest of the program arrives:
+On that phone, for at least 14 s in which five nodes play at the automatic speed and the rest of the program arrives:
   phone_frame_ms_p95          the time between two frames: 95 % are shorter
   phone_longest_task_ms       the longest task; 50 if none is longer
 What is loaded before the first cards, compressed:
