@@ -36,7 +36,9 @@ async fn plays(page: &Page) -> WebDriverResult<()> {
 
 /// The names of the files with the later styles.
 async fn later_styles(page: &Page) -> WebDriverResult<Vec<String>> {
-    names(page, "[...document.querySelectorAll('link[href^=\"./later-\"]')]").await
+    let later = names(page, "[...document.querySelectorAll('link[href^=\"./later-\"]')]").await?;
+    assert!(!later.is_empty(), "the page names later styles");
+    Ok(later)
 }
 
 /// The names of the files whose styles are in force.
@@ -238,7 +240,7 @@ async fn a_reload_before_the_rest_is_there_says_that_actions_were_not_saved() ->
             page.click("button", "Kill the leader").await?;
             page.reload().await?;
             page.sees(LOST).await?;
-            // Whoever has only watched has lost nothing.
+            // Without an action, there is no notice.
             page.reload().await?;
             plays(page).await?;
             let text = page.script("return document.body.textContent").await?;
