@@ -1,10 +1,5 @@
 //! The program `kvorum`, with the page inside. `hub/src/program` has its commands, `build.rs` decides when there is a page.
 
-#[cfg(not(unix))]
-compile_error!(
-    "The program kvorum needs Linux or macOS. On other systems, a browser can use the page that another machine serves."
-);
-
 use std::process::ExitCode;
 
 use hub::program::{Name, main as carry_out};

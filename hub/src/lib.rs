@@ -20,6 +20,7 @@ mod live_run;
 pub mod nodes;
 mod pages;
 mod participants;
+mod platform;
 mod polls;
 pub mod program;
 pub mod scratch;

@@ -1,11 +1,12 @@
 //! Temporary folders for the data of clusters that nobody needs afterwards.
 
 use std::env;
-use std::fs::{self, DirBuilder, File};
-use std::os::unix::fs::DirBuilderExt;
+use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow};
+
+use crate::platform;
 
 /// How the names of such folders begin.
 const NAME: &str = "kvorum-cluster-";
@@ -38,7 +39,7 @@ impl Scratch {
         let number = getrandom::u64().map_err(|why| anyhow!("{why}"))?;
         let folder = parent.join(format!("{NAME}{number:016x}"));
         let hold = || {
-            DirBuilder::new().mode(0o700).create(&folder)?;
+            platform::create_private_folder(&folder)?;
             // Others must never find the file unlocked.
             let unfinished = folder.join("unfinished");
             let lock = File::create(&unfinished)?;

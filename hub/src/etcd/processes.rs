@@ -2,14 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use anyhow::{Context, Result, bail};
 use kvorum::observed::What;
-use rustix::process::{Pid, Signal, kill_process};
 use tokio::process::{Child, Command};
 use tokio::sync::{mpsc, oneshot};
 
@@ -17,10 +15,11 @@ use super::cluster::Pace;
 use super::members::Ports;
 use super::program::Program;
 use crate::live::Journal;
+use crate::platform::{self, Signal};
 
 /// A process that runs.
 struct Running {
-    pid: Pid,
+    pid: u32,
     is_paused: bool,
     /// Tells its watcher to end it, and gets an answer when it has ended.
     end: mpsc::Sender<oneshot::Sender<()>>,
@@ -73,8 +72,7 @@ impl Processes {
             .kill_on_drop(true)
             .spawn()
             .with_context(|| format!("{} can't be started.", self.program.file.display()))?;
-        let pid = child.id().and_then(|id| Pid::from_raw(i32::try_from(id).ok()?));
-        let pid = pid.context("A process stopped as soon as it started.")?;
+        let pid = child.id().context("A process stopped as soon as it started.")?;
         let (end, mut ends) = mpsc::channel::<oneshot::Sender<()>>(1);
         self.lock().insert(node, Running { pid, is_paused: false, end });
         let (running, journal) = (Arc::clone(&self.running), Arc::clone(&self.journal));
@@ -82,7 +80,7 @@ impl Processes {
             tokio::select! {
                 ended = child.wait() => {
                     lock(&running).remove(&node);
-                    let signal = ended.ok().and_then(|status| status.signal());
+                    let signal = ended.ok().and_then(platform::ending_signal);
                     let by_signal = signal.map(|signal| format!("by signal {signal}"));
                     let said = by_signal.unwrap_or_else(|| last_words(&log));
                     journal.tell(What::Ended { node, said });
@@ -157,7 +155,10 @@ impl Processes {
         if process.is_paused == is_paused {
             bail!("n{node} is already {}", if is_paused { "paused" } else { "running" });
         }
-        kill_process(process.pid, if is_paused { Signal::STOP } else { Signal::CONT })?;
+        platform::signal_process(
+            process.pid,
+            if is_paused { Signal::Pause } else { Signal::Resume },
+        )?;
         process.is_paused = is_paused;
         Ok(())
     }

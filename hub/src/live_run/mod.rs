@@ -13,7 +13,6 @@ pub(crate) use handle::{Handle, PageId, ParticipantId, ToPage};
 
 use std::collections::BTreeMap;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
-use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
@@ -26,6 +25,7 @@ use tokio::sync::{oneshot, watch};
 
 use crate::broadcast::Broadcast;
 use crate::class::Class;
+use crate::platform;
 use crate::token::Token;
 use handle::Message;
 
@@ -54,7 +54,7 @@ impl Handle {
     pub(crate) fn start(class: Option<(Class, Token)>) -> Result<Self> {
         let (messages, receiver) = channel();
         let (telling, broadcast) = watch::channel(Broadcast::default());
-        thread::Builder::new()
+        platform::thread_builder()
             .name("live run".to_string())
             .spawn(move || LiveRun::new(class, telling).play(&receiver))
             .context("The cluster's thread can't be started.")?;

@@ -1,6 +1,5 @@
 //! One life of a node: the lines that its process reads and prints, from its start to its end.
 
-use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -19,6 +18,7 @@ use super::post::{Inbox, Post};
 use super::process::{Process, explains_better};
 use super::protocol::{self, Message, shortened};
 use crate::live::Journal;
+use crate::platform;
 
 /// The longest line that is read, in bytes.
 const LINE: usize = 4 * 1024 * 1024;
@@ -145,7 +145,7 @@ impl Life {
         // Its children end with it. Then its last lines can be read, unless a child that has left the group keeps the pipes.
         self.lock().process = None;
         let _ = timeout(Duration::from_secs(1), listening).await;
-        let how = match (status.code(), status.signal()) {
+        let how = match (status.code(), platform::ending_signal(status)) {
             (None, Some(signal)) => format!("by signal {signal}"),
             (code, _) => format!("exit status {}", code.unwrap_or_default()),
         };

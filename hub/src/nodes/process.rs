@@ -8,15 +8,14 @@
 //! variable that they have inherited.
 
 use std::io::{self, Write};
-use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Child, ChildStderr, ChildStdin, ChildStdout, Command, ExitStatus, Stdio};
 use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Context, Result, anyhow};
-use rustix::process::{Pid, Signal, kill_process_group};
 
 use super::Program;
+use crate::platform::{self, Signal};
 
 /// The variable that names a node's own folder.
 pub const DATA: &str = "KVORUM_DATA";
@@ -46,14 +45,15 @@ impl Guard {
         let mut command = Command::new("/bin/sh");
         command.args(["-c", SCRIPT, &format!("{MARK}={mark}")]).env("PATH", "/usr/bin:/bin");
         // Ctrl-C in the terminal must not reach it, and nobody waits for its output.
-        command.process_group(0).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
+        platform::lead_new_group(&mut command)?;
+        command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
         let mut shell = command.spawn().context("/bin/sh can't be started")?;
         Ok(Self { pipe: shell.stdin.take().context("/bin/sh has no input")?, mark })
     }
 
-    fn tell(&mut self, sign: char, group: Pid) {
+    fn tell(&mut self, sign: char, group: u32) {
         // If somebody has killed the guard, a process still ends when it is dropped.
-        let _ = self.pipe.write_all(format!("{sign} {}\n", group.as_raw_nonzero()).as_bytes());
+        let _ = self.pipe.write_all(format!("{sign} {group}\n").as_bytes());
     }
 }
 
@@ -61,7 +61,7 @@ impl Guard {
 #[derive(Debug)]
 pub struct Process {
     child: Child,
-    group: Pid,
+    group: u32,
 }
 
 /// The pipes of a process.
@@ -86,8 +86,9 @@ impl Process {
         let mut command = Command::new(program.file());
         command.args(program.arguments()).env(DATA, folder).env(MARK, &guard.mark);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-        let mut child = command.process_group(0).spawn().map_err(|why| program.refused(&why))?;
-        let group = Pid::from_child(&child);
+        platform::lead_new_group(&mut command)?;
+        let mut child = command.spawn().map_err(|why| program.refused(&why))?;
+        let group = child.id();
         guard.tell('+', group);
         let pipes = (child.stdin.take(), child.stdout.take(), child.stderr.take());
         let (Some(stdin), Some(stdout), Some(stderr)) = pipes else {
@@ -101,7 +102,7 @@ impl Process {
     /// # Errors
     /// That the system refuses.
     pub fn pause(&self, is_paused: bool) -> io::Result<()> {
-        Ok(kill_process_group(self.group, if is_paused { Signal::STOP } else { Signal::CONT })?)
+        platform::signal_group(self.group, if is_paused { Signal::Pause } else { Signal::Resume })
     }
 
     /// How it has ended by itself, if it has.
@@ -113,7 +114,7 @@ impl Process {
 impl Drop for Process {
     fn drop(&mut self) {
         // All of them may have ended already, and the first may have left its group.
-        let _ = kill_process_group(self.group, Signal::KILL);
+        let _ = platform::signal_group(self.group, Signal::Kill);
         let _ = self.child.kill();
         let _ = self.child.wait();
         if let Some(guard) = &mut *GUARD.lock().unwrap_or_else(PoisonError::into_inner) {

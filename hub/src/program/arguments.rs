@@ -11,6 +11,7 @@ use super::real::{Save, etcd, nodes};
 use super::serve::{self, to_the_end, with_parent};
 use super::{CAN_NOT, Name, bench, export, grade, import, replay, run, storm, swarm};
 use crate::nodes::Program;
+use crate::platform;
 
 const STATUSES: &str = "Exit status: 0 if all is well, 1 if what was judged has failed (a script, a run, an answer), 2 if the \
     command can't be carried out";
@@ -285,6 +286,7 @@ impl Kvorum {
                     if !existing.endpoints.is_empty() {
                         return serve::endpoints(port, &existing, &options, inside).await;
                     }
+                    platform::check_processes()?;
                     let data = data.map_or_else(etcd::usual_data, Ok)?;
                     let program = etcd::program()?;
                     let order =
@@ -295,6 +297,7 @@ impl Kvorum {
             }
             Some(Command::Nodes { command, setup, data, port, options, storm }) => {
                 let work = async {
+                    platform::check_processes()?;
                     let order = (&Program::new(&command)?, &setup, data.as_deref());
                     serve::nodes(port, order, &storm, &options, inside).await
                 };
@@ -321,7 +324,21 @@ impl Headless {
 }
 
 impl Judging {
+    fn starts_processes(&self) -> bool {
+        let engine = match self {
+            Self::Run { on, .. } => on.as_deref(),
+            Self::Swarm { asked, .. } => asked.on.as_deref(),
+            _ => None,
+        };
+        engine.is_some_and(|engine| engine != "kvorum")
+    }
+
     fn carry_out(self, name: Name) -> ExitCode {
+        if self.starts_processes()
+            && let Err(error) = platform::check_processes()
+        {
+            return refuse(&format!("error: {error}"));
+        }
         match self {
             Self::Run { simulated: true, storm, .. } if storm.is_given() => {
                 refuse("For storms in simulated time, use: kvorum swarm --on PROGRAM")

@@ -11,6 +11,7 @@ use kvorum::playground::{Exportable, Format};
 
 use super::output::print;
 use super::replay::{Played, difference, open};
+use crate::platform;
 
 /// What a run is printed as.
 #[derive(Clone, Copy, Debug)]
@@ -80,6 +81,7 @@ fn save(form: Form, text: &str, folder: &Path) -> io::Result<()> {
         let is_taken = files[..place].iter().any(|(other, _)| {
             other.chars().take(80).map(plain).collect::<String>().eq_ignore_ascii_case(&name)
         });
+        let is_taken = is_taken || platform::is_device_name(&name);
         let number = if is_taken { format!("-{}", place + 1) } else { String::new() };
         let file = folder.join(format!("{name}{number}.{extension}"));
         fs::write(&file, text)?;

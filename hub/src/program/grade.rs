@@ -18,6 +18,7 @@ use serde_json::{Value, json};
 
 use super::files;
 use super::output::{Progress, print};
+use crate::platform::STACK_BYTES;
 
 /// How the table is printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,8 +76,6 @@ pub(super) fn grade(
 /// Plays the storms of programs on all cores.
 #[expect(clippy::disallowed_methods, reason = "the clock only ends the wait for a slow program")]
 fn play(trials: &[Trial], progress: &Progress) -> Vec<(Trial, Verdict)> {
-    /// Programs may nest their calls deeply: as much as the main thread has.
-    const STACK: usize = 8 << 20;
     let (waiting, done) = (Mutex::new(trials.iter().zip(1..)), Mutex::new(Vec::new()));
     let next = || waiting.lock().ok()?.next();
     let work = || {
@@ -93,7 +92,7 @@ fn play(trials: &[Trial], progress: &Progress) -> Vec<(Trial, Verdict)> {
     thread::scope(|scope| {
         for _ in 1..cores.min(trials.len()) {
             // Without a helper, this thread does all the work.
-            let _ = thread::Builder::new().stack_size(STACK).spawn_scoped(scope, work);
+            let _ = thread::Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, work);
         }
         work();
     });

@@ -9,7 +9,7 @@ use clap::{Args, Parser};
 
 use super::real::{Save, etcd};
 use super::serve;
-use crate::{Audience, Token};
+use crate::{Audience, Token, platform};
 
 #[derive(Parser)]
 #[command(name = "hub", version, about = "Serves one live cluster to terminals, pages or a class")]
@@ -58,6 +58,9 @@ impl Arguments {
     }
 
     async fn work(&self, inside: &'static [u8]) -> Result<ExitCode> {
+        if self.etcd.is_some() {
+            platform::check_processes()?;
+        }
         let order = self.etcd.as_ref().map(|program| self.of_etcd.order(program.clone()));
         if let Some(order) = &order
             && !self.of_etcd.run.is_empty()

@@ -32,6 +32,7 @@ use clap::Parser;
 use kvorum::program::install;
 
 use self::arguments::{Headless, Kvorum};
+use crate::platform;
 use crate::ticks::Programs;
 
 /// What a command that can't be carried out exits with.
@@ -72,11 +73,11 @@ impl Name {
 /// there is none.
 pub fn main(name: Name, inside: &'static [u8]) -> ExitCode {
     install(&Programs);
-    match name {
+    platform::run_main(|| match name {
         Name::Kvorum => Kvorum::typed().carry_out(inside),
         Name::Headless => Headless::parse().carry_out(),
         Name::Hub => serve::to_the_end(hub::Arguments::parse().carry_out(inside)),
-    }
+    })
 }
 
 #[cfg(test)]

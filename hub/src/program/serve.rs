@@ -18,7 +18,7 @@ use crate::etcd::Endpoints;
 use crate::live::Live;
 use crate::nodes::Program;
 use crate::scratch::Scratch;
-use crate::{Audience, ClassOptions, Site, Token, addresses};
+use crate::{Audience, ClassOptions, Site, Token, addresses, platform};
 
 /// What all of them are told.
 #[derive(Args)]
@@ -51,16 +51,7 @@ pub(super) async fn with_parent(
 ) -> Result<ExitCode> {
     tokio::select! {
         done = work => done,
-        () = parent_ended(), if is_asked => Ok(ExitCode::SUCCESS),
-    }
-}
-
-/// Waits until another process has become the parent, as happens when a parent ends.
-async fn parent_ended() {
-    use std::os::unix::process::parent_id;
-    let parent = parent_id();
-    while parent_id() == parent {
-        tokio::time::sleep(std::time::Duration::from_millis(300)).await;
+        () = platform::parent_ended(), if is_asked => Ok(ExitCode::SUCCESS),
     }
 }
 

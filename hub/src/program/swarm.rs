@@ -21,7 +21,7 @@ use serde_json::{Value, json};
 
 use super::output::{Progress, print, say};
 use super::{CAN_NOT, Name, files, run, wrong_step};
-use crate::ticks;
+use crate::{platform, ticks};
 
 /// What to do with findings.
 #[derive(Args, Clone, Copy)]
@@ -58,7 +58,7 @@ pub(super) struct Asked {
     program: Option<PathBuf>,
     /// The command of a program that speaks Maelstrom's protocol and asks for ticks; the nodes run it in simulated time
     #[arg(long, value_name = "COMMAND", conflicts_with_all = ["rules", "program"])]
-    on: Option<String>,
+    pub(super) on: Option<String>,
     /// A file that tells which of the program's messages and fields are Raft's
     #[arg(long, value_name = "FILE", requires = "on")]
     mapping: Option<PathBuf>,
@@ -418,7 +418,7 @@ fn run_all(plan: &Plan, is_first_enough: bool) -> (Total, Vec<Report>) {
     let cores = thread::available_parallelism().map_or(1, usize::from);
     thread::scope(|scope| {
         for _ in 0..cores {
-            scope.spawn(|| {
+            let work = || {
                 loop {
                     let seed = next.fetch_add(1, Ordering::Relaxed);
                     if seed >= seeds.end || ticks::trouble().is_some() {
@@ -432,7 +432,8 @@ fn run_all(plan: &Plan, is_first_enough: bool) -> (Total, Vec<Report>) {
                     total.take_in(report, seeds, &progress);
                 }
                 ticks::end_processes();
-            });
+            };
+            platform::thread_builder().spawn_scoped(scope, work).expect("a thread for each core");
         }
     });
     drop(progress);

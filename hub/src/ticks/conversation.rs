@@ -6,12 +6,10 @@ use std::path::Path;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use rustix::event::{PollFd, PollFlags, Timespec, poll};
-use rustix::io::{Errno, ioctl_fionbio};
-
 use super::Stop;
 use crate::nodes::Program;
 use crate::nodes::process::{Pipes, Process};
+use crate::platform;
 
 /// How long a step may take, and the first one, before which a program may have to be compiled.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -44,8 +42,7 @@ fn real_time() -> Instant {
 impl Conversation {
     pub(super) fn start(program: &Program, folder: &Path) -> anyhow::Result<Self> {
         let (process, pipes) = Process::start(program, folder)?;
-        ioctl_fionbio(&pipes.stdin, true)?;
-        ioctl_fionbio(&pipes.stderr, true)?;
+        platform::set_nonblocking(&pipes.stdin, &pipes.stderr)?;
         Ok(Self {
             process,
             pipes,
@@ -122,15 +119,10 @@ impl Conversation {
         let failed = |error: io::Error| Stop::Trouble(format!("its output can't be read: {error}"));
         let mut has_stderr = true;
         while let Some(left) = self.patience.checked_sub(real_time() - self.began) {
-            let mut pipes = vec![PollFd::new(&self.pipes.stdout, PollFlags::IN)];
-            pipes.extend(has_stderr.then(|| PollFd::new(&self.pipes.stderr, PollFlags::IN)));
             let has_unsent = !self.unsent.is_empty();
-            pipes.extend(has_unsent.then(|| PollFd::new(&self.pipes.stdin, PollFlags::OUT)));
-            match poll(&mut pipes, Timespec::try_from(left).ok().as_ref()) {
-                Ok(_) | Err(Errno::INTR) => {}
-                Err(error) => return Err(failed(error.into())),
-            }
-            if !pipes[0].revents().is_empty() {
+            let Pipes { stdin, stdout, stderr } = &self.pipes;
+            let (stderr, stdin) = (has_stderr.then_some(stderr), has_unsent.then_some(stdin));
+            if platform::wait_for_pipes(stdout, stderr, stdin, left).map_err(failed)? {
                 let count = self.pipes.stdout.read(&mut self.buffer).map_err(failed)?;
                 self.output.extend_from_slice(&self.buffer[..count]);
                 return if count == 0 { Err(self.ended()) } else { Ok(()) };

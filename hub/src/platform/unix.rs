@@ -1,0 +1,105 @@
+//! Linux and macOS.
+
+use std::fs::DirBuilder;
+use std::io;
+use std::os::unix::fs::DirBuilderExt;
+use std::os::unix::process::{CommandExt, ExitStatusExt, parent_id};
+use std::path::Path;
+use std::process::{ChildStderr, ChildStdin, ChildStdout, Command, ExitCode, ExitStatus};
+use std::thread;
+use std::time::Duration;
+
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use rustix::io::{Errno, ioctl_fionbio};
+use rustix::process::{self, Pid, kill_process, kill_process_group};
+
+use super::Signal;
+
+/// The stack for programs that nest calls or brackets deeply: as much as the main thread has.
+pub(crate) const STACK_BYTES: usize = 8 << 20;
+
+pub(crate) fn run_main(main: impl FnOnce() -> ExitCode + Send) -> ExitCode {
+    main()
+}
+
+/// A builder for threads that may run JavaScript.
+pub(crate) fn thread_builder() -> thread::Builder {
+    thread::Builder::new()
+}
+
+/// Waits until another process has become the parent, as happens when a parent ends.
+pub(crate) async fn parent_ended() {
+    let parent = parent_id();
+    while parent_id() == parent {
+        tokio::time::sleep(Duration::from_millis(300)).await;
+    }
+}
+
+/// Creates a folder that other users can't read.
+pub(crate) fn create_private_folder(folder: &Path) -> io::Result<()> {
+    DirBuilder::new().mode(0o700).create(folder)
+}
+
+/// Whether a file with this stem would be a device instead.
+pub(crate) fn is_device_name(_stem: &str) -> bool {
+    false
+}
+
+/// Fails on a system where Kvorum can't control processes.
+pub(crate) fn check_processes() -> io::Result<()> {
+    Ok(())
+}
+
+/// Makes the command's process the leader of a new group, which has the same id.
+pub(crate) fn lead_new_group(command: &mut Command) -> io::Result<()> {
+    command.process_group(0);
+    Ok(())
+}
+
+pub(crate) fn signal_process(id: u32, signal: Signal) -> io::Result<()> {
+    Ok(kill_process(pid(id)?, signal.into())?)
+}
+
+pub(crate) fn signal_group(id: u32, signal: Signal) -> io::Result<()> {
+    Ok(kill_process_group(pid(id)?, signal.into())?)
+}
+
+/// The number of the signal that ended a process.
+pub(crate) fn ending_signal(status: ExitStatus) -> Option<i32> {
+    status.signal()
+}
+
+pub(crate) fn set_nonblocking(stdin: &ChildStdin, stderr: &ChildStderr) -> io::Result<()> {
+    ioctl_fionbio(stdin, true)?;
+    Ok(ioctl_fionbio(stderr, true)?)
+}
+
+/// Waits until one of a child's pipes is ready, or the timeout passes. Returns whether `stdout` is ready.
+pub(crate) fn wait_for_pipes(
+    stdout: &ChildStdout,
+    stderr: Option<&ChildStderr>,
+    stdin: Option<&ChildStdin>,
+    timeout: Duration,
+) -> io::Result<bool> {
+    let mut pipes = vec![PollFd::new(stdout, PollFlags::IN)];
+    pipes.extend(stderr.map(|stderr| PollFd::new(stderr, PollFlags::IN)));
+    pipes.extend(stdin.map(|stdin| PollFd::new(stdin, PollFlags::OUT)));
+    match poll(&mut pipes, Timespec::try_from(timeout).ok().as_ref()) {
+        Ok(_) | Err(Errno::INTR) => Ok(!pipes[0].revents().is_empty()),
+        Err(error) => Err(error.into()),
+    }
+}
+
+fn pid(id: u32) -> Result<Pid, Errno> {
+    i32::try_from(id).ok().and_then(Pid::from_raw).ok_or(Errno::SRCH)
+}
+
+impl From<Signal> for process::Signal {
+    fn from(signal: Signal) -> Self {
+        match signal {
+            Signal::Pause => Self::STOP,
+            Signal::Resume => Self::CONT,
+            Signal::Kill => Self::KILL,
+        }
+    }
+}

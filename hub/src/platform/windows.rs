@@ -1,0 +1,93 @@
+//! Windows. `unix.rs` says what each function is for; `cargo xtask windows` runs this file under Wine.
+
+use std::io::{self, ErrorKind};
+use std::path::Path;
+use std::process::{ChildStderr, ChildStdin, ChildStdout, Command, ExitCode, ExitStatus};
+use std::time::Duration;
+use std::{fs, future, panic, thread};
+
+use anstream::AutoStream;
+
+use super::Signal;
+
+/// Windows only reserves these addresses until they are used. In a debug build, the parser of JavaScript needs more than 8 MB
+/// for the 100 levels of brackets that a program may have.
+pub(crate) const STACK_BYTES: usize = 32 << 20;
+
+/// Runs `main` on a new thread, because the main thread has only 1 MB of stack.
+pub(crate) fn run_main(main: impl FnOnce() -> ExitCode + Send) -> ExitCode {
+    // Creating this stream makes the console interpret color codes, which it would otherwise print as text.
+    AutoStream::always_ansi(io::stdout());
+    thread::scope(|scope| {
+        let main = thread_builder().name("main".to_owned()).spawn_scoped(scope, main);
+        let result = main.expect("a new process can start a thread").join();
+        result.unwrap_or_else(|payload| panic::resume_unwind(payload))
+    })
+}
+
+pub(crate) fn thread_builder() -> thread::Builder {
+    thread::Builder::new().stack_size(STACK_BYTES)
+}
+
+/// Never returns. Ctrl-C and closing the window reach all processes of a console, so they end parent and child together.
+pub(crate) async fn parent_ended() {
+    future::pending().await
+}
+
+/// Each user has a temporary folder of their own, and a new folder inherits its permissions.
+pub(crate) fn create_private_folder(folder: &Path) -> io::Result<()> {
+    fs::create_dir(folder)
+}
+
+/// Before Windows 11, `nul.txt` names a device in every folder.
+pub(crate) fn is_device_name(stem: &str) -> bool {
+    matches!(
+        stem.to_ascii_lowercase().as_bytes(),
+        b"con"
+            | b"prn"
+            | b"aux"
+            | b"nul"
+            | [b'c', b'o', b'm', b'0'..=b'9']
+            | [b'l', b'p', b't', b'0'..=b'9']
+    )
+}
+
+pub(crate) fn check_processes() -> io::Result<()> {
+    Err(needs_wsl())
+}
+
+pub(crate) fn lead_new_group(_: &mut Command) -> io::Result<()> {
+    Err(needs_wsl())
+}
+
+pub(crate) fn signal_process(_: u32, _: Signal) -> io::Result<()> {
+    Err(needs_wsl())
+}
+
+pub(crate) fn signal_group(_: u32, _: Signal) -> io::Result<()> {
+    Err(needs_wsl())
+}
+
+pub(crate) fn ending_signal(_: ExitStatus) -> Option<i32> {
+    None
+}
+
+pub(crate) fn set_nonblocking(_: &ChildStdin, _: &ChildStderr) -> io::Result<()> {
+    Err(needs_wsl())
+}
+
+pub(crate) fn wait_for_pipes(
+    _: &ChildStdout,
+    _: Option<&ChildStderr>,
+    _: Option<&ChildStdin>,
+    _: Duration,
+) -> io::Result<bool> {
+    Err(needs_wsl())
+}
+
+fn needs_wsl() -> io::Error {
+    io::Error::new(
+        ErrorKind::Unsupported,
+        "This command starts processes, which Kvorum can't control on Windows: run it in WSL, the Windows Subsystem for Linux.",
+    )
+}
