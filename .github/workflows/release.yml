@@ -1,4 +1,5 @@
 # Builds the archives of a version that was tagged (`git tag v0.2.0`), and publishes them with its section of the changelog.
+# The page is built once, so the programs of all systems contain the same one.
 #
 # Written by GitHub's documentation and read by actionlint; it has never run.
 name: Release
@@ -8,10 +9,14 @@ on:
     tags: ["v*"]
 
 permissions:
-  contents: write
+  contents: read
+
+defaults:
+  run:
+    shell: bash
 
 jobs:
-  release:
+  page:
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
@@ -19,15 +24,77 @@ jobs:
         with:
           persist-credentials: false
       - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
-      - run: cargo xtask release
+      - run: cargo xtask build
+      - uses: actions/upload-artifact@v6
+        with:
+          name: page
+          path: dist
+          if-no-files-found: error
+
+  program:
+    needs: page
+    strategy:
+      matrix:
+        include:
+          - { runner: ubuntu-latest, target: x86_64-unknown-linux-musl }
+          - { runner: macos-latest, target: aarch64-apple-darwin }
+          - { runner: macos-15-intel, target: x86_64-apple-darwin }
+          - { runner: windows-latest, target: x86_64-pc-windows-msvc }
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 60
+    env:
+      ARCHIVE_TARGET: ${{ matrix.target }}
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: rustup toolchain install 1.95 --profile minimal --no-self-update && rustup default 1.95
+      - uses: actions/download-artifact@v7
+        with:
+          name: page
+          path: dist
+      - run: cargo xtask release --no-build --target "$ARCHIVE_TARGET"
+      - name: Try the program
+        run: |
+          "target/$ARCHIVE_TARGET/archive/kvorum" run tests/scripts/figure-8.kvorum
+          "target/$ARCHIVE_TARGET/archive/kvorum" swarm --program programs/raft.js --seeds 0..4
+      - uses: actions/upload-artifact@v6
+        with:
+          name: archive-${{ matrix.target }}
+          path: target/release-archives/*-${{ matrix.target }}.*
+          if-no-files-found: error
+      # Every job packs the same page: one copy is enough.
+      - if: matrix.target == 'x86_64-unknown-linux-musl'
+        uses: actions/upload-artifact@v6
+        with:
+          name: archive-page
+          path: target/release-archives/*-page.zip
+          if-no-files-found: error
+
+  publish:
+    needs: program
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v7
+        with:
+          pattern: archive-*
+          merge-multiple: true
+          path: archives
+      - run: sha256sum kvorum-* > SHA256SUMS
+        working-directory: archives
       - name: Publish
         env:
           GH_TOKEN: ${{ github.token }}
           TAG: ${{ github.ref_name }}
         run: |
           # A tag that is not the version of the workspace finds no archive here, and publishes nothing.
-          test -f "target/release-archives/kvorum-${TAG#v}-page.zip"
+          test -f "archives/kvorum-${TAG#v}-page.zip"
           awk -v heading="## ${TAG#v}," 'index($0, "## ") == 1 { is_it = index($0, heading) == 1; next } is_it' \
-            CHANGELOG.md > target/notes.md
-          gh release create "$TAG" --verify-tag --title "Kvorum ${TAG#v}" --notes-file target/notes.md \
-            target/release-archives/*
+            CHANGELOG.md > notes.md
+          gh release create "$TAG" --verify-tag --title "Kvorum ${TAG#v}" --notes-file notes.md archives/*

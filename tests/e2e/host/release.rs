@@ -41,10 +41,11 @@ fn done(command: &mut Command) -> Output {
 }
 
 /// Packs the page and the program that are built already, so that nothing is compiled beside the other tests.
-fn pack(into: &Path) {
+fn pack(programs: &Path, target: Option<&str>, into: &Path) {
     let cargo = env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let mut command = Command::new(cargo);
-    command.args(["xtask", "release", "--no-build", "--programs"]).arg(files::programs());
+    command.args(["xtask", "release", "--no-build", "--programs"]).arg(programs);
+    command.args(target.map(|target| format!("--target={target}")));
     // There may be no history to take the time from.
     done(command.arg("--into").arg(into).env("SOURCE_DATE_EPOCH", "1797733200"));
 }
@@ -95,9 +96,9 @@ async fn a_class_needs_nothing_but_the_native_archive() -> Outcome {
     let folder = Folder::new("release");
     let machine = folder.0.clone();
     let unpack = move || {
-        pack(&machine);
+        pack(&files::programs(), None, &machine);
         done(Command::new("sha256sum").args(["--check", "SHA256SUMS"]).current_dir(&machine));
-        let name = format!("kvorum-{VERSION}-{}-{}", env::consts::OS, env::consts::ARCH);
+        let name = format!("kvorum-{VERSION}-{}-unknown-linux-musl", env::consts::ARCH);
         let archive = machine.join(format!("{name}.tar.gz"));
         done(Command::new("tar").arg("-xzf").arg(archive).arg("-C").arg(&machine));
         machine.join(name)
@@ -128,6 +129,27 @@ async fn a_class_needs_nothing_but_the_native_archive() -> Outcome {
         set_as_participant(&class)
     };
     assert_eq!(spawn_blocking(ask).await?, (200, r#"{"status":"success"}"#.to_owned()));
+    Ok(())
+}
+
+/// `cargo binstall` looks for `NAME-VERSION-TARGET.zip`, and in it for `NAME-VERSION-TARGET/NAME.exe`.
+#[test]
+fn the_archive_for_windows_is_a_zip_file_that_binstall_finds() -> Outcome {
+    let folder = Folder::new("release-windows");
+    fs::write(folder.0.join("kvorum.exe"), "the program")?;
+    pack(&folder.0, Some("x86_64-pc-windows-gnu"), &folder.0);
+    done(Command::new("sha256sum").args(["--check", "SHA256SUMS"]).current_dir(&folder.0));
+    let name = format!("kvorum-{VERSION}-x86_64-pc-windows-gnu");
+    let unzip = ["-m", "zipfile", "--extract", &format!("{name}.zip"), "."];
+    done(Command::new("python3").args(unzip).current_dir(&folder.0));
+
+    let unpacked = folder.0.join(name);
+    assert_eq!(fs::read_to_string(unpacked.join("kvorum.exe"))?, "the program");
+    assert!(!unpacked.join("hub").exists(), "Windows can't unpack links");
+    let readme = fs::read_to_string(unpacked.join("README.txt"))?;
+    assert!(readme.contains(r".\kvorum class") && readme.contains("WSL"), "{readme}");
+    assert!(!readme.contains('{'), "{readme}");
+    assert!(fs::read_to_string(unpacked.join("licences.html"))?.contains("windows-sys"));
     Ok(())
 }
 

@@ -12,7 +12,7 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 
@@ -24,7 +24,7 @@ const KEPT: [&str; 6] =
     ["HOME", "CARGO_HOME", "RUSTUP_HOME", "RUSTUP_TOOLCHAIN", "HTTPS_PROXY", "SSL_CERT_FILE"];
 
 /// The program, which ends with the check.
-struct Server(Child);
+pub(crate) struct Server(pub(crate) Child);
 
 impl Drop for Server {
     fn drop(&mut self) {
@@ -35,13 +35,14 @@ impl Drop for Server {
 }
 
 pub(super) fn check(root: &Path) -> Result<()> {
+    ensure!(cfg!(unix), "This check hides all tools but `cc`: run it on Linux or macOS.");
     let toolbox = Toolbox::of(root, [].iter())?;
     let folder = toolbox.target()?.join("installed");
     // What an earlier check has left would save time.
     let _ = fs::remove_dir_all(&folder);
     fs::create_dir_all(folder.join("linker"))?;
     let linker = toolbox.file("cc")?;
-    std::os::unix::fs::symlink(linker, folder.join("linker/cc"))?;
+    run_command(Command::new("ln").arg("-s").arg(linker).arg(folder.join("linker/cc")))?;
     let cargo = toolbox.file("cargo")?;
     let path = [cargo.parent().context("Cargo is in no folder.")?, &folder.join("linker")];
 
@@ -77,8 +78,9 @@ pub(super) fn check(root: &Path) -> Result<()> {
 }
 
 /// The whole answer to a request.
-fn ask(host: &str, path: &str) -> Result<String> {
+pub(crate) fn ask(host: &str, path: &str) -> Result<String> {
     let mut stream = TcpStream::connect(host.replace("localhost", "127.0.0.1"))?;
+    stream.set_read_timeout(Some(Duration::from_secs(60)))?;
     write!(stream, "GET {path} HTTP/1.1\r\nhost: {host}\r\nconnection: close\r\n\r\n")?;
     let mut answer = String::new();
     stream.read_to_string(&mut answer)?;

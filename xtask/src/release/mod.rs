@@ -1,13 +1,14 @@
 //! `cargo xtask release`: the archives that people download.
 //!
-//! One has the page, for any static host. The other has the program `kvorum` for machines like this one, which contains the
-//! first, so that a class needs neither Rust nor Trunk. The same commit, built by the same tools, gives the same bytes.
+//! One has the page, for any static host. The other has the program `kvorum` for one target, which contains the page, so that
+//! a class needs neither Rust nor Trunk. The same commit, built by the same tools, gives the same bytes.
 //!
-//! On Linux the program contains musl, so it runs on any distribution. All files in an archive have the time of the
-//! commit.
+//! The program's archive and the folder in it are called `kvorum-VERSION-TARGET`, which `cargo binstall` finds without any
+//! settings. The program contains its C library on Linux (musl) and with Microsoft's tools, so it needs nothing installed. All
+//! files in an archive have the time of the commit.
 
 pub(crate) mod archive;
-mod installed;
+pub(crate) mod installed;
 
 use std::env;
 use std::fs;
@@ -26,6 +27,8 @@ use crate::tools::needs;
 use crate::tools::{Toolbox, has_target, output, run as run_command};
 
 const PROGRAM: &str = "kvorum";
+/// The cargo profile for the fastest and smallest program.
+const PROFILE: &str = "archive";
 /// What the program is called by whoever knows it from before.
 const EARLIER: [&str; 2] = ["headless", "hub"];
 
@@ -33,6 +36,13 @@ const EARLIER: [&str; 2] = ["headless", "hub"];
 pub(crate) const PAGE_ARCHIVE: &str = "KVORUM_PAGE_ARCHIVE";
 
 const README: &str = include_str!("README.txt");
+const UNIX_NOTE: &str = "hub and headless are earlier names of the program.";
+const MACOS_NOTE: &str = "The program is not notarized. If macOS refuses to open it, type:
+
+    xattr -d com.apple.quarantine kvorum";
+const WINDOWS_NOTE: &str = "\
+Commands that start processes, such as etcd and nodes, need WSL, the Windows
+Subsystem for Linux. Use the archive for Linux there.";
 
 /// What to pack, and where.
 #[derive(clap::Args)]
@@ -43,6 +53,9 @@ pub(crate) struct Options {
     /// Use the program `kvorum` from this folder instead of building it, and put the page beside it
     #[arg(long, value_name = "FOLDER")]
     programs: Option<PathBuf>,
+    /// Rust's name for the program's system, such as `x86_64-pc-windows-gnu`; by default, that of this machine
+    #[arg(long)]
+    target: Option<String>,
     /// The folder for the archives
     #[arg(long, value_name = "FOLDER", default_value = "target/release-archives")]
     into: PathBuf,
@@ -65,7 +78,7 @@ pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
         release_page(&toolbox)?;
         toolbox
     };
-    let target = target(&toolbox)?;
+    let target = options.target.clone().map_or_else(|| host_target(&toolbox), Ok)?;
     let page = page(&root.join("dist"))?;
     let packed = page.zip(time)?;
     let native = match &options.programs {
@@ -75,14 +88,13 @@ pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
             native(&toolbox, Archive::default(), &programs, &target)?
         }
     };
-    let system = format!("{}-{}", env::consts::OS, env::consts::ARCH);
-    let files = [
-        (format!("kvorum-{VERSION}-page.zip"), packed),
-        (
-            format!("kvorum-{VERSION}-{system}.tar.gz"),
-            native.below(&format!("kvorum-{VERSION}-{system}")).tar_gz(time)?,
-        ),
-    ];
+    let name = format!("{PROGRAM}-{VERSION}-{target}");
+    let native = native.below(&name);
+    let native = match is_windows(&target) {
+        true => (format!("{name}.zip"), native.zip(time)?),
+        false => (format!("{name}.tar.gz"), native.tar_gz(time)?),
+    };
+    let files = [(format!("{PROGRAM}-{VERSION}-page.zip"), packed), native];
     write(&root.join(&options.into), &files)
 }
 
@@ -124,17 +136,33 @@ fn native(
     programs: &Path,
     target: &str,
 ) -> Result<Archive> {
-    let program = format!("{PROGRAM}{}", env::consts::EXE_SUFFIX);
-    native.add_program(&program, &programs.join(&program), &EARLIER)?;
+    // Windows lets only administrators and developers create links.
+    let (program, links) = match is_windows(target) {
+        true => (format!("{PROGRAM}.exe"), &[][..]),
+        false => (PROGRAM.to_owned(), &EARLIER[..]),
+    };
+    native.add_program(&program, &programs.join(&program), links)?;
     native.add("LICENSE", &toolbox.root().join("LICENSE"))?;
     // README.txt names it.
     native.add("docs/teaching.md", &toolbox.root().join("docs/teaching.md"))?;
     let licences = licences::page(toolbox, &["kvorum"], target)?;
     native.add_text(licences::FILE, licences);
-    let system = format!("{} on {}", env::consts::OS, env::consts::ARCH);
-    native
-        .add_text("README.txt", README.replace("{version}", VERSION).replace("{system}", &system));
+    native.add_text("README.txt", readme(target));
     Ok(native)
+}
+
+fn readme(target: &str) -> String {
+    let (command, note) = match target {
+        _ if is_windows(target) => (r".\kvorum", WINDOWS_NOTE.to_owned()),
+        _ if target.contains("apple") => ("./kvorum", format!("{UNIX_NOTE}\n\n{MACOS_NOTE}")),
+        _ => ("./kvorum", UNIX_NOTE.to_owned()),
+    };
+    let text = README.replace("{version}", VERSION).replace("{target}", target);
+    text.replace("{kvorum}", command).replace("{note}", &note)
+}
+
+fn is_windows(target: &str) -> bool {
+    target.contains("windows")
 }
 
 /// Builds the program for a target, with this page inside. Returns its folder.
@@ -145,16 +173,21 @@ fn built_program(toolbox: &Toolbox, target: &str, page: &[u8]) -> Result<PathBuf
     let archive = toolbox.target()?.join("page.zip");
     fs::write(&archive, page).context("The page for the program can't be written.")?;
     println!("building {PROGRAM} (a few minutes)");
-    let words = ["build", "--release", "--locked", "--package", PROGRAM, "--bin", PROGRAM];
+    let words = ["build", "--profile", PROFILE, "--locked", "--package", PROGRAM, "--bin", PROGRAM];
     let mut command = toolbox.cargo(&words)?;
-    command.env(PAGE_ARCHIVE, archive);
-    run_command(command.args(["--target", target, "--config", "profile.release.strip=true"]))?;
-    Ok(toolbox.target()?.join(target).join("release"))
+    command.env(PAGE_ARCHIVE, archive).args(["--target", target]);
+    if target.ends_with("msvc") {
+        // Otherwise the program would need the Visual C++ runtime, which Windows does not come with.
+        let setting = format!("target.{target}.rustflags=['-Ctarget-feature=+crt-static']");
+        command.args(["--config", &setting]);
+    }
+    run_command(&mut command)?;
+    Ok(toolbox.target()?.join(target).join(PROFILE))
 }
 
 /// What Rust calls machines like this one, whatever is installed there. On Linux that is musl, whose C library is linked into
 /// the program: one for glibc would not start where that is older than here.
-fn target(toolbox: &Toolbox) -> Result<String> {
+fn host_target(toolbox: &Toolbox) -> Result<String> {
     let text = output(toolbox.command("rustc")?.arg("-vV"))?;
     let host = text.lines().find_map(|line| line.strip_prefix("host: "));
     let host = host.context("`rustc -vV` does not name this machine's target.")?;
