@@ -29,6 +29,7 @@ mod test;
 mod times;
 mod tools;
 mod voice;
+mod windows;
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -62,7 +63,7 @@ enum Command {
     Etcd(etcd::Options),
     /// Build the page into dist/, for any static host
     Build,
-    /// Pack the downloads: the page, and the program `kvorum` for machines like this one
+    /// Pack the downloads: the page, and the program `kvorum` for one system
     Release(release::Options),
     /// Run all checks that a change must pass, or only some of them
     #[command(after_help = format!("Steps:\n{}", test::list_of_steps()))]
@@ -70,6 +71,8 @@ enum Command {
         /// Run only steps and tests whose names contain one of these words, such as `e2e` or `a_partition`
         names: Vec<String>,
     },
+    /// Build the program for Windows, run its commands under Wine, and compare them with Linux
+    Windows(windows::Options),
     /// Measure speed and size, and write target/bench.json
     #[command(after_help = bench::FIGURES_OF_START)]
     Bench {
@@ -145,6 +148,7 @@ fn run(command: Command) -> Result<()> {
         Command::Build => build::run(&root),
         Command::Release(options) => release::run(&root, &options),
         Command::Test { names } => test::run(&root, &names),
+        Command::Windows(options) => windows::run(&root, &options),
         Command::Bench { start: true, .. } => bench::start(&root),
         Command::Bench { against: None, .. } => bench::run(&root),
         Command::Bench { against: Some(revision), .. } => bench::against(&root, &revision),

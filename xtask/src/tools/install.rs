@@ -47,8 +47,12 @@ pub(crate) fn tool(tool: &Tool, home: &Path, voice: &Voice) -> Result<()> {
 }
 
 pub(crate) fn wasm_target(voice: &Voice) -> Result<()> {
-    voice.say(&format!("adding the target {WASM_TARGET}"));
-    voice.run(Command::new("rustup").args(["target", "add", WASM_TARGET]), Shown::Progress)
+    target(WASM_TARGET, voice)
+}
+
+pub(crate) fn target(target: &str, voice: &Voice) -> Result<()> {
+    voice.say(&format!("adding the target {target}"));
+    voice.run(Command::new("rustup").args(["target", "add", target]), Shown::Progress)
 }
 
 /// Installs Debian packages if this user may; otherwise says which command to run.

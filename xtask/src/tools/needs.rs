@@ -16,15 +16,20 @@ use crate::tools::{
     geckodriver, has_target, page_tools, wasm_opt,
 };
 use crate::voice::Voice;
+use crate::windows;
 
 enum Need {
     /// The standard library for WebAssembly.
     WasmTarget,
+    /// The standard library for Windows, which is all that [`windows::check`] needs.
+    WindowsTarget,
     Tool(Tool),
     Browser,
     Engines,
     /// A program on the PATH that runs example nodes, and its Debian package.
     Interpreter(&'static str, &'static str),
+    /// Another program on the PATH, and its Debian packages.
+    Debian(&'static str, &'static [&'static str]),
 }
 
 const INTERPRETERS: [Need; 2] =
@@ -89,6 +94,12 @@ pub(crate) fn to_fuzz(root: &Path) -> Result<Toolbox> {
     meet(root, &[Need::Tool(cargo_fuzz())])
 }
 
+/// Installs what building for Windows and running the result needs.
+pub(crate) fn to_run_wine(root: &Path) -> Result<Toolbox> {
+    let linker = Need::Debian(windows::LINKER, &["gcc-mingw-w64-x86-64-win32"]);
+    meet(root, &[Need::WindowsTarget, linker, Need::Debian("wine", &["wine", "wine64"])])
+}
+
 fn page(root: &Path) -> Result<Vec<Need>> {
     Ok([Need::WasmTarget].into_iter().chain(page_tools(root)?.map(Need::Tool)).collect())
 }
@@ -123,7 +134,7 @@ fn meet(root: &Path, needs: &[Need]) -> Result<Toolbox> {
     }
     let tools = needs.iter().filter_map(|need| match need {
         Need::Tool(tool) => Some(tool),
-        Need::WasmTarget | Need::Browser | Need::Engines | Need::Interpreter(..) => None,
+        _ => None,
     });
     Toolbox::of(root, tools)
 }
@@ -148,6 +159,8 @@ fn install(need: &Need) -> bool {
     let voice = Voice::of(need.name());
     let result = match need {
         Need::WasmTarget => install::wasm_target(&voice),
+        Need::WindowsTarget => install::target(windows::TARGET, &voice),
+        Need::Debian(program, packages) => install::debian(packages, program, &voice),
         Need::Tool(tool) => tool.install(&voice),
         Need::Browser => Browser::install(&voice),
         Need::Engines => Engines::install(&voice),
@@ -167,20 +180,24 @@ impl Need {
     fn name(&self) -> &str {
         match self {
             Self::WasmTarget => "Rust for WebAssembly",
+            Self::WindowsTarget => "Rust for Windows",
             Self::Tool(tool) => tool.package,
             Self::Browser => "Chromium",
             Self::Engines => "Firefox and WebKit",
-            Self::Interpreter(program, _) => program,
+            Self::Interpreter(program, _) | Self::Debian(program, _) => program,
         }
     }
 
     fn is_met(&self) -> Result<bool> {
         match self {
             Self::WasmTarget => has_target(WASM_TARGET),
+            Self::WindowsTarget => has_target(windows::TARGET),
             Self::Tool(tool) => tool.is_there(),
             Self::Browser => Ok(Browser::find().is_some()),
             Self::Engines => Ok(Engines::find().is_some()),
-            Self::Interpreter(program, _) => Ok(which::which(program).is_ok()),
+            Self::Interpreter(program, _) | Self::Debian(program, _) => {
+                Ok(which::which(program).is_ok())
+            }
         }
     }
 }
