@@ -8,11 +8,21 @@
 #[cfg_attr(windows, path = "windows.rs")]
 mod os;
 
+use std::thread;
+
 pub(crate) use self::os::{
-    STACK_BYTES, check_processes, create_private_folder, ending_signal, is_device_name,
-    lead_new_group, parent_ended, run_main, set_nonblocking, signal_group, signal_process,
-    thread_builder, wait_for_pipes,
+    check_processes, create_private_folder, ending_signal, is_device_name, lead_new_group,
+    parent_ended, run_main, set_nonblocking, signal_group, signal_process, wait_for_pipes,
 };
+
+/// The system only reserves these addresses until they are used. In a debug build, the parser of JavaScript needs more than
+/// 8 MB for the 100 levels of brackets that a program may have.
+const STACK_BYTES: usize = 32 << 20;
+
+/// A builder for threads that may run JavaScript.
+pub(crate) fn thread_builder() -> thread::Builder {
+    thread::Builder::new().stack_size(STACK_BYTES)
+}
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Signal {

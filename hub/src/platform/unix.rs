@@ -6,7 +6,6 @@ use std::os::unix::fs::DirBuilderExt;
 use std::os::unix::process::{CommandExt, ExitStatusExt, parent_id};
 use std::path::Path;
 use std::process::{ChildStderr, ChildStdin, ChildStdout, Command, ExitCode, ExitStatus};
-use std::thread;
 use std::time::Duration;
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
@@ -15,16 +14,8 @@ use rustix::process::{self, Pid, kill_process, kill_process_group};
 
 use super::Signal;
 
-/// The stack for programs that nest calls or brackets deeply: as much as the main thread has.
-pub(crate) const STACK_BYTES: usize = 8 << 20;
-
 pub(crate) fn run_main(main: impl FnOnce() -> ExitCode + Send) -> ExitCode {
     main()
-}
-
-/// A builder for threads that may run JavaScript.
-pub(crate) fn thread_builder() -> thread::Builder {
-    thread::Builder::new()
 }
 
 /// Waits until another process has become the parent, as happens when a parent ends.

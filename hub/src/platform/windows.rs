@@ -8,11 +8,7 @@ use std::{fs, future, panic, thread};
 
 use anstream::AutoStream;
 
-use super::Signal;
-
-/// Windows only reserves these addresses until they are used. In a debug build, the parser of JavaScript needs more than 8 MB
-/// for the 100 levels of brackets that a program may have.
-pub(crate) const STACK_BYTES: usize = 32 << 20;
+use super::{Signal, thread_builder};
 
 /// Runs `main` on a new thread, because the main thread has only 1 MB of stack.
 pub(crate) fn run_main(main: impl FnOnce() -> ExitCode + Send) -> ExitCode {
@@ -23,10 +19,6 @@ pub(crate) fn run_main(main: impl FnOnce() -> ExitCode + Send) -> ExitCode {
         let result = main.expect("a new process can start a thread").join();
         result.unwrap_or_else(|payload| panic::resume_unwind(payload))
     })
-}
-
-pub(crate) fn thread_builder() -> thread::Builder {
-    thread::Builder::new().stack_size(STACK_BYTES)
 }
 
 /// Never returns. Ctrl-C and closing the window reach all processes of a console, so they end parent and child together.

@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 
 use super::files;
 use super::output::{Progress, print};
-use crate::platform::STACK_BYTES;
+use crate::platform;
 
 /// How the table is printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -92,7 +92,7 @@ fn play(trials: &[Trial], progress: &Progress) -> Vec<(Trial, Verdict)> {
     thread::scope(|scope| {
         for _ in 1..cores.min(trials.len()) {
             // Without a helper, this thread does all the work.
-            let _ = thread::Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, work);
+            let _ = platform::thread_builder().spawn_scoped(scope, work);
         }
         work();
     });
