@@ -5,8 +5,6 @@
 //! the release page), `CHROMIUM`, `CHROMEDRIVER` and `KVORUM_AXE` (the path of axe-core's script).
 //! Everything else, such as the web server, runs in this process.
 
-#![cfg(not(target_arch = "wasm32"))]
-
 mod anything;
 mod cluster;
 mod code;
@@ -15,3 +13,4 @@ mod host;
 mod looks;
 mod page;
 mod runs;
+mod waiting;

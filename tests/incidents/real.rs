@@ -13,8 +13,11 @@ use super::{Engine, Incident, root};
 /// The clusters that run at once. They wait for their timers most of the time.
 const AT_ONCE: usize = 8;
 
-/// A busy machine can cause an election that the story does not have. A script that failed beside the others gets
-/// so many more attempts, alone.
+/// The attempts, alone, of a script that failed beside the others.
+///
+/// Real processes run by real timers. When the machine stalls one of them, the others hold an election that the story does not
+/// have, and the script's next line meets another leader. No condition can wait that away, since the election has happened. A
+/// broken property is never retried.
 const RETRIES: usize = 3;
 
 /// Asserts that every incident passes that the engine can play. `program` is Kvorum, and `on` names the engine to it.

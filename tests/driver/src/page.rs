@@ -8,7 +8,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use thirtyfour::error::{WebDriverErrorInner, WebDriverResult};
+use thirtyfour::error::{WebDriverErrorInfo, WebDriverErrorInner, WebDriverResult};
 use thirtyfour::{WebDriver, WebElement};
 use tokio::time::{sleep, timeout};
 
@@ -280,19 +280,23 @@ impl Page {
         self.until(what, async || self.glimpse(function, arguments).await).await
     }
 
-    /// The function's answer within a few seconds.
+    /// The function's answer within a few seconds. A function that throws a text, and not an error, fails the test at once.
     async fn glimpse(&self, function: &str, arguments: &[Value]) -> WebDriverResult<Option<Value>> {
         let script = format!("{}\nconst ask = {function};\n{GLIMPSE}", include_str!("eyes.js"));
-        let answer = self.driver.execute_async(script, arguments.to_vec()).await;
-        let Some(answer) = unless_gone(answer)? else { return Ok(None) };
+        let answer = self.driver.execute_async(script, arguments.to_vec()).await?;
         let answer = answer.json();
         if let Some(problem) = answer["problem"].as_str() {
             panic!("{problem}; {}", self.state().await);
         }
+        if let Some(error) = answer["error"].as_str() {
+            let info = WebDriverErrorInfo::new(error.to_owned());
+            return Err(WebDriverErrorInner::JavascriptError(info).into());
+        }
         Ok(answer.get("answer").cloned())
     }
 
-    /// Polls until there is an answer.
+    /// Polls until there is an answer. A condition that can't be evaluated yet is waited for like a false one: the page, a
+    /// frame or an element may still be on its way.
     ///
     /// # Panics
     /// If there is none before the deadline; `what` names what is awaited.
@@ -301,18 +305,22 @@ impl Page {
         what: &str,
         mut ask: impl AsyncFnMut() -> WebDriverResult<Option<T>>,
     ) -> WebDriverResult<T> {
+        let mut last_error = String::new();
         let answer = async {
             loop {
-                if let Some(answer) = ask().await? {
-                    return Ok(answer);
+                match ask().await {
+                    Ok(Some(answer)) => return Ok(answer),
+                    Ok(None) => last_error.clear(),
+                    Err(error) if is_too_early(&error) => last_error = format!("{error}; "),
+                    Err(error) => return Err(error),
                 }
                 sleep(PAUSE).await;
             }
         };
-        match timeout(DEADLINE, answer).await {
-            Ok(answer) => answer,
-            Err(_) => panic!("{what} did not come within {DEADLINE:?}; {}", self.state().await),
+        if let Ok(answer) = timeout(DEADLINE, answer).await {
+            return answer;
         }
+        panic!("{what} did not come within {DEADLINE:?}; {last_error}{}", self.state().await)
     }
 
     /// Writes a screenshot to a PNG file.
@@ -344,24 +352,22 @@ const GLIMPSE: &str = "const given = [...arguments], done = given.pop(), end = D
             const answer = (await ask(...given)) ?? false;
             if (answer !== false) return done({ answer });
         } catch (problem) {
-            return done({ problem: String(problem) });
+            return done(typeof problem === 'string' ? { problem } : { error: String(problem) });
         }
         if (looks > 2 && Date.now() > end) done({}); else setTimeout(look, Math.max(20, 3 * (performance.now() - began)));
     };
     look();";
 
-/// `None` if an element has gone meanwhile, or the page that was asked.
-pub(crate) fn unless_gone<T>(answer: WebDriverResult<T>) -> WebDriverResult<Option<T>> {
-    use WebDriverErrorInner::{JavascriptError, StaleElementReference, WebDriverTimeout};
-    let is_gone = |error: &WebDriverErrorInner| match error {
-        StaleElementReference(_) => true,
-        JavascriptError(info) => info.value.message.contains("unloaded"),
+/// Whether the same question may succeed later: its script has failed, or an element or the page has come or gone meanwhile.
+fn is_too_early(error: &WebDriverErrorInner) -> bool {
+    use WebDriverErrorInner::{
+        JavascriptError, NoSuchElement, ScriptTimeout, StaleElementReference, WebDriverTimeout,
+    };
+    match error {
+        JavascriptError(_) | NoSuchElement(_) | StaleElementReference(_) => true,
+        // A script that waits in a page never answers if the page reloads.
+        ScriptTimeout(_) => true,
         WebDriverTimeout(info) => info.value.message.contains("aborted by navigation"),
         _ => false,
-    };
-    match answer {
-        Ok(answer) => Ok(Some(answer)),
-        Err(error) if is_gone(&error) => Ok(None),
-        Err(error) => Err(error),
     }
 }

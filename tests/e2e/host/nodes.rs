@@ -61,22 +61,22 @@ async fn is_broken_and_healed(page: &Page) -> Outcome {
     Ok(())
 }
 
-/// Sets a key, and again if an election comes between.
+/// Sets a key. Real processes may hold an election at any time, and Raft may then refuse a write or leave it unanswered. So this
+/// waits, as a client does, until one of its writes succeeds.
 async fn writes(page: &Page, city: &str) -> Outcome {
     const ANSWER: &str = "line => {
         const tone = document.querySelector(`[aria-label='Request ${line}']`)?.dataset.tone;
         return tone !== 'waiting' && tone;
     }";
-    for attempt in 0..20 {
+    let mut attempt = 0;
+    let succeeds = async || {
+        attempt += 1;
         let value = format!("{city}{attempt}");
         page.set("city", &value, page.leader(&[]).await?).await?;
-        if page.awaits("an answer", ANSWER, &[json!(format!("set city {value}"))]).await?
-            == "success"
-        {
-            return Ok(());
-        }
-    }
-    panic!("{city} was never written; {}", page.state().await);
+        let tone = page.awaits("an answer", ANSWER, &[json!(format!("set city {value}"))]).await?;
+        Ok((tone == "success").then_some(()))
+    };
+    Ok(page.until(&format!("a successful write of {city}"), succeeds).await?)
 }
 
 /// It gossips, n2 prints something else, and a write ends it.

@@ -44,8 +44,8 @@ const KEPT: [(&str, Shown, Scheme, &[Size]); 11] = [
     ("fiftyone", Study, Scheme::Light, &[LAPTOP, PHONE]),
 ];
 
-/// The number of attempts before a difference counts, since a page may be slow to settle.
-const LOOKS: u32 = 4;
+/// The page has settled when it looks the same after this many frames.
+const STILL_FRAMES: u32 = 30;
 
 /// Whether the pictures are taken again instead.
 pub(super) fn are_accepted() -> bool {
@@ -112,20 +112,26 @@ const HOW_TO_ACCEPT: &str =
 /// stores the new picture if it is accepted.
 async fn compare_one(page: &Page, name: &str) -> Result<Option<String>, Failure> {
     let kept = kept(name)?;
-    let mut looks = 0;
-    let (screenshot, new, found) = loop {
-        let screenshot = page.driver().screenshot_as_png().await?;
-        let new = shrink(&screenshot)?;
-        let found = kept.as_ref().map(|kept| difference(kept, &new));
-        if let Some(None) = found {
-            return Ok(None);
-        }
-        looks += 1;
-        if looks == LOOKS {
-            break (screenshot, new, found.flatten());
-        }
-        frames(page, 10).await?;
+    let differs = |screenshot: &[u8]| {
+        let new = shrink(screenshot).expect("a screenshot is a PNG file");
+        kept.as_ref().is_none_or(|kept| difference(kept, &new).is_some())
     };
+    let mut previous = Vec::new();
+    let matches_or_settles = async || {
+        let screenshot = page.driver().screenshot_as_png().await?;
+        if !differs(&screenshot) {
+            return Ok(Some(None));
+        }
+        if screenshot == previous {
+            return Ok(Some(Some(screenshot)));
+        }
+        previous = screenshot;
+        frames(page, STILL_FRAMES).await.map(|()| None)
+    };
+    let what = format!("a page that looks like {name}, or stands still");
+    let Some(screenshot) = page.until(&what, matches_or_settles).await? else { return Ok(None) };
+    let new = shrink(&screenshot)?;
+    let found = kept.and_then(|kept| difference(&kept, &new));
     if are_accepted() {
         fs::create_dir_all(kept_folder())?;
         fs::write(kept_folder().join(name), pack(&new)?)?;

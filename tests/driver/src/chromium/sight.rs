@@ -7,7 +7,7 @@ use thirtyfour::error::WebDriverResult;
 use thirtyfour::{WebElement, WindowHandle};
 
 use super::Scheme;
-use crate::page::{Page, unless_gone};
+use crate::page::Page;
 
 const EYES: &str = include_str!("../eyes.js");
 
@@ -51,7 +51,7 @@ impl Page {
             cdp.send_raw("Accessibility.enable", ()).await?;
             cdp.send_raw("Accessibility.getRootAXNode", ()).await
         };
-        self.until("a page that answers", async || unless_gone(attend().await)).await.map(drop)
+        self.until("a page that answers", async || attend().await.map(Some)).await.map(drop)
     }
 
     /// Sets the preferences of the system.
