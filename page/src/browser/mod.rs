@@ -1,6 +1,7 @@
 //! The page's access to the browser: address, storage, settings, focus, frames, tones, files to save, the
 //! release as it is kept for when there is no network.
 
+pub mod building;
 pub mod connection;
 pub mod download;
 pub mod engine;

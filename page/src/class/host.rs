@@ -20,7 +20,7 @@ use web_sys::EventTarget;
 use yew::Callback;
 
 use crate::browser::connection::{Connection, ConnectionEvent};
-use crate::browser::page;
+use crate::browser::{building, page};
 use crate::class::ClassNews;
 use crate::class::looking::Looking;
 use crate::state::notice::Notice;
@@ -245,11 +245,16 @@ impl Inner {
         *self.again.borrow_mut() = Some(again);
     }
 
-    fn obey(&self, message: FromHub) {
+    fn obey(self: &Rc<Self>, message: FromHub) {
         match message {
             FromHub::Host(run) => {
                 *self.standing.borrow_mut() = Standing::Plays(Box::default());
                 run.into_iter().for_each(|run| self.keeper.take.emit(run));
+                if building::hub_comes_later() {
+                    building::report_joined();
+                    // The page may have been hidden while it waited, and a hidden page can't play the run.
+                    self.hide();
+                }
             }
             FromHub::Hosted => {
                 *self.standing.borrow_mut() = Standing::Hosted;

@@ -10,12 +10,22 @@
 use gloo_events::EventListener;
 use js_sys::{Function, Reflect};
 use wasm_bindgen::JsCast;
+use wasm_bindgen_futures::spawn_local;
 use yew::{Callback, NodeRef};
 
-use crate::browser::page;
+use crate::browser::{building, page};
 
 /// Loads the script, and reports whether it has arrived.
-pub(super) fn load(done: &Callback<bool>) -> Option<()> {
+pub(super) fn load(done: Callback<bool>) {
+    spawn_local(async move {
+        building::await_engine(|| ()).await;
+        if add_script(&done).is_none() {
+            done.emit(false);
+        }
+    });
+}
+
+fn add_script(done: &Callback<bool>) -> Option<()> {
     let link = page::find("#kvorum-editor")?;
     let script = link.owner_document()?.create_element("script").ok()?;
     script.set_attribute("src", &link.get_attribute("href")?).ok()?;

@@ -127,8 +127,8 @@ impl Component for Code {
             Message::Load => {
                 session.load_engine();
                 if matches!(self.script, Arrival::NotAsked | Arrival::Failed) {
-                    let asked = editor::load(&ctx.link().callback(Message::Loaded));
-                    self.script = asked.map_or(Arrival::Failed, |()| Arrival::OnItsWay);
+                    self.script = Arrival::OnItsWay;
+                    editor::load(ctx.link().callback(Message::Loaded));
                 }
             }
             Message::Loaded(true) => self.script = Arrival::Here,
@@ -194,6 +194,8 @@ impl Component for Code {
                         <p role="alert">{ "The editor could not be loaded. Check the connection." }</p>
                         <button type="button" class="button" onclick={ctx.link().callback(|_| Message::Load)}>{ "Try again" }</button>
                     </div>
+                } else if ctx.props().session.is_engine_building() {
+                    <p class="awaited" role="status">{ "The editor opens here when the JavaScript engine is built." }</p>
                 } else {
                     <p class="awaited" role="status">{ "Loading the editor and the JavaScript engine (about 2 MB, once)…" }</p>
                 }

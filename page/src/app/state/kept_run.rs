@@ -6,7 +6,7 @@ use kvorum::class::{Brings, KeptAs, LiveRun};
 use kvorum::playground::formats::entry::Entry;
 use yew::Callback;
 
-use crate::browser::page;
+use crate::browser::{building, page};
 use crate::class::host::Keeper;
 use crate::runs::autosave::Autosave;
 use crate::runs::tab;
@@ -40,8 +40,9 @@ impl KeptRun {
     }
 
     /// What this page brings when it offers to play the live run: a run that its address asks for, or one that is kept.
+    /// A hub that comes later must not replace the run that the user has worked with meanwhile.
     pub fn brings(&self) -> Brings {
-        match page::is_asked_for() {
+        match page::is_asked_for() || building::hub_comes_later() {
             true => Brings::Run,
             false if tab::keeps_a_run() => Brings::Kept,
             false => Brings::Nothing,

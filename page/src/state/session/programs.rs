@@ -8,17 +8,23 @@ use kvorum::playground::{Action, Input, Mirror, RunId, Timed};
 use kvorum::script::has_program;
 use wasm_bindgen_futures::spawn_local;
 
-use crate::browser::engine;
 use crate::browser::later::Arrival;
+use crate::browser::{building, engine};
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 
 /// How often to look whether the engine has arrived, in milliseconds.
 const LOOK_MS: u32 = 20;
 
+/// Tells the user why a program has to wait under a development server.
+const ENGINE_IS_BUILDING: &str = "The JavaScript engine is still being built; the terminal shows the progress. \
+    Programs start by themselves when it is ready.";
+
 #[derive(Default)]
 pub(super) struct Programs {
     engine: Cell<Arrival>,
+    /// Whether the engine is on its way because a development server is still building it.
+    is_building: Cell<bool>,
     /// Whether the playground has been given something that it can't play without the engine.
     is_needed: Cell<bool>,
     /// The last shared run with a program, and whether the user has allowed it to run.
@@ -42,7 +48,25 @@ impl Session {
         }
         self.0.programs.engine.set(Arrival::OnItsWay);
         let (session, loading) = (self.clone(), engine::load());
-        spawn_local(async move { session.end_loading(loading.await) });
+        spawn_local(async move {
+            building::await_engine(|| session.set_building(true)).await;
+            session.set_building(false);
+            session.end_loading(loading.await);
+        });
+    }
+
+    pub fn is_engine_building(&self) -> bool {
+        self.0.programs.is_building.get()
+    }
+
+    fn set_building(&self, is_building: bool) {
+        self.0.programs.is_building.set(is_building);
+        let notice = Notice::news(ENGINE_IS_BUILDING);
+        if is_building {
+            self.tell(notice);
+        } else if self.notice() == Some(notice) {
+            self.forget_notice();
+        }
     }
 
     /// Loads the engine, and waits for it.
@@ -67,9 +91,12 @@ impl Session {
             return Some(lesson);
         }
         self.0.programs.lesson.replace(Some(lesson));
-        self.tell(Notice::news(
-            "Loading the JavaScript engine (about 1 MB, once). The lesson starts by itself.",
-        ));
+        self.tell(Notice::news(match self.is_engine_building() {
+            true => ENGINE_IS_BUILDING,
+            false => {
+                "Loading the JavaScript engine (about 1 MB, once). The lesson starts by itself."
+            }
+        }));
         let session = self.clone();
         spawn_local(async move {
             let arrival = session.await_engine().await;

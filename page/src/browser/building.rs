@@ -1,0 +1,45 @@
+//! The parts that a development server is still building while the page is in use (`xtask/src/serve`).
+//!
+//! A release has none of their marks, so nothing here waits in a release.
+
+use gloo_timers::future::TimeoutFuture;
+use wasm_bindgen::JsCast;
+use wasm_bindgen_futures::JsFuture;
+use web_sys::{RequestInit, Response};
+
+use crate::browser::page;
+
+/// How often to ask for the engine, in milliseconds.
+const POLL_MS: u32 = 1_000;
+
+/// Whether the page was served before its hub was ready.
+pub fn hub_comes_later() -> bool {
+    page::has("meta[name=kvorum-hub-building]")
+}
+
+/// Tells the server that the hub has taken the run of this page. The server holds the requests of terminals until then.
+pub fn report_joined() {
+    // Without the report, they wait a few seconds longer.
+    let _ = page::window().map(|window| window.fetch_with_str("/.joined"));
+}
+
+/// Waits until the JavaScript engine and the editor are built. Calls `on_missing` once if they are not there yet.
+pub async fn await_engine(on_missing: impl FnOnce()) {
+    let link = page::find("#kvorum-engine[data-building]");
+    let Some(address) = link.and_then(|link| link.get_attribute("href")) else { return };
+    if is_missing(&address).await {
+        on_missing();
+        while is_missing(&address).await {
+            TimeoutFuture::new(POLL_MS).await;
+        }
+    }
+}
+
+/// Whether the server answers 404. Any other failure is left to the code that loads the file, which reports it.
+async fn is_missing(address: &str) -> bool {
+    let Some(window) = page::window() else { return false };
+    let head = RequestInit::new();
+    head.set_method("HEAD");
+    let response = JsFuture::from(window.fetch_with_str_and_init(address, &head)).await;
+    response.is_ok_and(|response| response.unchecked_into::<Response>().status() == 404)
+}
