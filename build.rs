@@ -2,9 +2,9 @@
 //!
 //! The page is built here only for an optimized build of the program itself, as `cargo install` makes it. That takes
 //! minutes, and nobody else should wait for it: a debug build serves `dist/`, and for somebody who uses the library there is
-//! no program. This script has no dependencies, which they would have to compile: it starts cargo again, for `xtask/src/alone.rs`.
+//! no program. This script has no dependencies, which they would have to compile: it starts cargo again, for `xtask/src/build.rs`.
 //!
-//! `tests/page_inside.rs` has the tests.
+//! `tests/library/page_inside.rs` has the tests.
 
 use std::env;
 use std::ffi::OsString;
@@ -109,11 +109,11 @@ fn build(root: &Path, archive: &Path) -> Result<(), String> {
     }
     command.current_dir(root).env("CARGO_TARGET_DIR", archive.with_file_name("target"));
     command.args(["run", "--locked", "--package", "xtask", "--profile", "chores"]);
-    // They work on a program of megabytes.
+    // They run once here, so optimizing them would take longer than it saves.
     for package in ["walrus", "wasm-bindgen-cli-support", "wasm-encoder", "wasmparser"] {
-        command.arg("--config").arg(format!("profile.chores.package.{package}.opt-level=1"));
+        command.arg("--config").arg(format!("profile.chores.package.{package}.opt-level=0"));
     }
-    command.args(["--features", "alone", "--", "page"]).arg(archive);
+    command.args(["--", "page"]).arg(archive).env("CARGO_INCREMENTAL", "0");
     let status = command.status().map_err(|why| format!("Cargo did not start: {why}"))?;
     match status.success() {
         true => Ok(()),
@@ -123,7 +123,8 @@ fn build(root: &Path, archive: &Path) -> Result<(), String> {
     }
 }
 
-/// Whether cargo has set a variable for this script alone.
+/// Whether cargo has set a variable for this script alone. `RUSTC_WRAPPER` is the user's: a cache such as sccache serves the
+/// page's build too.
 pub(crate) fn is_of_this_build(name: &str) -> bool {
     const BEGINNINGS: [&str; 6] =
         ["CARGO_CFG_", "CARGO_FEATURE_", "CARGO_MANIFEST_", "CARGO_PKG_", "DEP_", "RUSTC"];
@@ -139,7 +140,8 @@ pub(crate) fn is_of_this_build(name: &str) -> bool {
         "PROFILE",
         "TARGET",
     ];
-    BEGINNINGS.iter().any(|beginning| name.starts_with(beginning)) || NAMES.contains(&name)
+    let has_beginning = BEGINNINGS.iter().any(|beginning| name.starts_with(beginning));
+    (has_beginning || NAMES.contains(&name)) && name != "RUSTC_WRAPPER"
 }
 
 fn has_wasm() -> bool {

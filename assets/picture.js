@@ -1,6 +1,6 @@
 // Shows the first state of the cluster until the program arrives, then repeats the user's input for the program.
 //
-// A release contains that state in a template, rendered by the page's own components (`page/tests/picture.rs`): the whole
+// A release contains that state in a template, rendered by the page's own components (`page/tests/native/picture.rs`): the whole
 // page, with a stage for each form of cards. A page that begins differently (a link, a kept run, another mode) shows only
 // the loading line. The body has `data-starting` until the last input is repeated; cluster time and the tests wait for that.
 

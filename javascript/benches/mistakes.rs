@@ -1,7 +1,7 @@
 //! Searches for each mistake of `programs/mistakes.json` from seed 0 on, shrinks the finding, and prints a table:
 //! `cargo bench -p javascript --bench mistakes [WORD]`.
 
-#[path = "../tests/raft/mistakes.rs"]
+#[path = "../tests/programs/raft/mistakes.rs"]
 #[expect(dead_code, reason = "the search does not use the seeds of the tests")]
 mod mistakes;
 

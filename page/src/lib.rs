@@ -1,7 +1,7 @@
 //! The page: Yew components over the plain data of [`kvorum::playground::view`].
 //!
 //! A module imports only from those above it in this list; those of the fifth line never import each other
-//! (`tests/layers.rs`).
+//! (`tests/library/layers.rs`).
 //!
 //! | modules | what they contain |
 //! |---|---|

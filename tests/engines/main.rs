@@ -3,7 +3,6 @@
 //! `cargo xtask test` runs it. It needs `KVORUM_DIST` (the folder of the release page), `FIREFOX`,
 //! `GECKODRIVER`, `MINIBROWSER`, `WEBKITDRIVER` and `XVFB` (a screen for WebKit's browser).
 
-#![cfg(not(target_arch = "wasm32"))]
 #![expect(
     clippy::disallowed_methods,
     reason = "how long a story took is for people, and decides nothing"

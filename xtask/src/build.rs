@@ -1,20 +1,30 @@
-//! `cargo xtask build`: the page for any static host, in dist/.
+//! Builds the page: `cargo xtask build` into dist/, `cargo xtask serve` into memory, and `cargo install` into the program.
+//!
+//! All three take the same steps, and need nothing but Rust: cargo compiles the page, wasm-bindgen's library connects it to
+//! JavaScript, and `bundle.rs` adds the files that `index.html` names. `seal` then makes a release of it.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::SystemTime;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
+use time::OffsetDateTime;
+use wasm_bindgen_cli_support::Bindgen;
 
-use crate::picture;
+use crate::bundle::{Program, bundle};
+use crate::changes::last_change;
+use crate::release::archive::Archive;
+use crate::seal::{self, Shrinks, offline};
 use crate::split;
 use crate::tools::needs;
 use crate::tools::{Toolbox, WASM_TARGET, run as run_command};
 use crate::voice::{Shown, Voice};
 
-/// What a release page is made of beside the sources of its program.
-const MADE_OF: [&str; 12] = [
+/// The cargo profile of a release page.
+pub(crate) const RELEASE_PROFILE: &str = "web";
+
+/// The inputs of a release page, besides the sources of its program.
+const MADE_OF: [&str; 11] = [
     "Cargo.lock",
     "Cargo.toml",
     "Trunk.toml",
@@ -25,9 +35,11 @@ const MADE_OF: [&str; 12] = [
     "page/editor",
     "styles",
     "docs/kvorum-light.png",
-    "page/tests/picture.rs",
     "xtask/src",
 ];
+
+/// 1980: the first second that a zip archive can hold. Nobody sees the times of the files inside the program.
+const ZIP_EPOCH: i64 = 315_532_800;
 
 pub(crate) fn run(root: &Path) -> Result<()> {
     release_page(&needs::to_build(root)?)?;
@@ -35,101 +47,94 @@ pub(crate) fn run(root: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Builds the release page into dist/, with its first picture.
+/// Builds the release page into dist/.
 pub(crate) fn release_page(toolbox: &Toolbox) -> Result<()> {
-    let mut program = trunk(toolbox, &["build", "--release", "--locked"])?;
-    let picture = picture::beside(|| picture::draw(toolbox), &mut program)?;
-    picture::hang(&toolbox.root().join("dist"), &picture)
+    Voice::of("page").run(&mut compile(toolbox, RELEASE_PROFILE)?, Shown::All)?;
+    release(toolbox, &toolbox.root().join("dist"), Shrinks::Yes)
 }
 
-/// Builds the release page while other steps run. It gets its picture when these have compiled what draws it.
-pub(crate) fn release_page_beside(toolbox: &Toolbox, voice: &Voice) -> Result<()> {
-    voice.run(&mut trunk(toolbox, &["build", "--release", "--locked"])?, Shown::All)
+/// Builds the release page with Rust alone, and packs it into a zip file. `build.rs` of the package kvorum calls this.
+pub(crate) fn packed_page(root: &Path, into: &Path) -> Result<()> {
+    let toolbox = Toolbox::of(root, [].iter())?;
+    run_command(&mut compile(&toolbox, RELEASE_PROFILE)?)?;
+    let folder = toolbox.target()?.join("packed");
+    release(&toolbox, &folder, Shrinks::No)?;
+    let mut archive = Archive::default();
+    archive.add_folder("", &folder)?;
+    let packed = archive.zip(OffsetDateTime::from_unix_timestamp(ZIP_EPOCH)?)?;
+    fs::write(into, packed).with_context(|| format!("{} can't be written.", into.display()))
 }
 
-/// Has cargo compile for WebAssembly as for a release page, so that the same libraries serve both.
+/// Makes a release of the compiled page. `index.html` is written last, so an interrupted build leaves no page.
+fn release(toolbox: &Toolbox, folder: &Path, shrinks: Shrinks) -> Result<()> {
+    let root = toolbox.root();
+    let (page, files) = bundle(root, &bind(&compiled(toolbox, RELEASE_PROFILE)?)?)?;
+    if folder.exists() {
+        fs::remove_dir_all(folder)
+            .with_context(|| format!("{} can't be emptied.", folder.display()))?;
+    }
+    fs::create_dir_all(folder)?;
+    for (name, content) in files {
+        fs::write(folder.join(&name), content)
+            .with_context(|| format!("{name} can't be written."))?;
+    }
+    let page = seal::release(root, folder, &page, shrinks)?;
+    let page = offline::listed(folder, &page)?;
+    fs::write(folder.join("index.html"), page).context("index.html can't be written.")
+}
+
+/// The command that compiles the page's program with a cargo profile.
+pub(crate) fn compile(toolbox: &Toolbox, profile: &str) -> Result<Command> {
+    let mut command =
+        toolbox.cargo(&["build", "--locked", "--package", "page", "--bin", "page"])?;
+    command.args(["--profile", profile, "--target", WASM_TARGET]);
+    if profile == RELEASE_PROFILE {
+        like_a_release(&mut command);
+    }
+    Ok(command)
+}
+
+/// The file that [`compile`] writes.
+pub(crate) fn compiled(toolbox: &Toolbox, profile: &str) -> Result<PathBuf> {
+    let folder = if profile == "dev" { "debug" } else { profile };
+    Ok(toolbox.target()?.join(WASM_TARGET).join(folder).join("page.wasm"))
+}
+
+/// Connects a compiled page to JavaScript.
+pub(crate) fn bind(compiled: &Path) -> Result<Program> {
+    let (mut bindgen, bound) = (Bindgen::new(), compiled.with_file_name("bound"));
+    bindgen.input_path(compiled).web(true)?.typescript(false).demangle(false);
+    bindgen.generate(&bound).context("wasm-bindgen can't read the page.")?;
+    let script = fs::read_to_string(bound.join("page.js"))?;
+    Ok(Program { script, wasm: fs::read(bound.join("page_bg.wasm"))? })
+}
+
+/// Sets the compiler flags of a release page. A command with other flags would compile all its libraries again.
 pub(crate) fn like_a_release(command: &mut Command) -> &mut Command {
     command.env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUSTFLAGS", split::FLAGS)
 }
 
-/// Whether dist/ has no release page, or one that is older than something it is made of.
+/// Whether dist/ has no release page, or one that is older than one of its inputs.
 pub(crate) fn is_outdated(toolbox: &Toolbox) -> Result<bool> {
     let root = toolbox.root();
     let page = root.join("dist/index.html");
-    if !fs::read_to_string(&page).is_ok_and(|page| page.contains(picture::TEMPLATE)) {
+    if !fs::read_to_string(&page).is_ok_and(|page| page.contains(seal::SEALED)) {
         return Ok(true);
     }
     // Beside the program cargo lists its sources: `page.wasm: /a/main.rs /a/lib.rs`.
-    let list = toolbox.target()?.join(WASM_TARGET).join("web/page.d");
+    let list = compiled(toolbox, RELEASE_PROFILE)?.with_extension("d");
     let Ok(list) = fs::read_to_string(list) else { return Ok(true) };
     let sources =
         list.lines().filter_map(|line| line.split_once(": ")).flat_map(|(_, rest)| rest.split(' '));
     let made_of = MADE_OF.iter().map(|name| root.join(name));
     let built = fs::metadata(&page)?.modified()?;
-    Ok(sources.map(PathBuf::from).chain(made_of).any(|path| is_newer(&path, built)))
-}
-
-/// Whether a file, or one in a folder, was changed later or is gone.
-fn is_newer(path: &Path, than: SystemTime) -> bool {
-    let changed = fs::metadata(path).and_then(|it| it.modified());
-    let inside = fs::read_dir(path).into_iter().flatten().flatten();
-    changed.map_or(true, |changed| changed > than)
-        || inside.into_iter().any(|entry| is_newer(&entry.path(), than))
-}
-
-/// Trunk, offline: cargo fetches the crates first, and the tools are installed.
-pub(crate) fn trunk(toolbox: &Toolbox, arguments: &[&str]) -> Result<Command> {
-    run_command(&mut toolbox.cargo(&["fetch", "--quiet"])?)?;
-    let mut command = toolbox.command("trunk")?;
-    command.args(arguments).args(["--offline", "--skip-version-check"]);
-    if arguments.contains(&"--release") {
-        like_a_release(&mut command);
-    }
-    // Trunk's own backtrace does not help when cargo fails.
-    command.env("RUST_BACKTRACE", "0");
-    if std::env::var_os("NO_COLOR").is_some() {
-        // Trunk accepts only `true` and `false`, and stops at the usual `1`.
-        command.env("NO_COLOR", "true");
-    }
-    Ok(command)
+    let mut inputs = sources.map(PathBuf::from).chain(made_of);
+    Ok(inputs.any(|path| last_change(&path).is_none_or(|changed| changed > built)))
 }
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
-
-    #[test]
-    fn what_changed_later_is_found_in_folders_too() {
-        let folder = std::env::temp_dir().join(format!("kvorum-newer-{}", std::process::id()));
-        fs::create_dir_all(folder.join("inside")).unwrap();
-        fs::write(folder.join("inside/file"), "").unwrap();
-        let changed = fs::metadata(folder.join("inside/file")).unwrap().modified().unwrap();
-        assert!(is_newer(&folder, changed - Duration::from_secs(1)));
-        assert!(!is_newer(&folder, changed + Duration::from_secs(1)));
-        assert!(is_newer(&folder.join("gone"), changed));
-        fs::remove_dir_all(&folder).unwrap();
-    }
-
-    /// Trunk builds the page again only when something changes that it watches.
-    #[test]
-    fn all_packages_of_the_page_are_watched() {
-        let root = crate::repository().unwrap();
-        let settings = fs::read_to_string(root.join("Trunk.toml")).unwrap();
-        let watched = settings.lines().find(|line| line.starts_with("watch = ")).unwrap();
-        let manifests = ["page", "toolkit"]
-            .map(|package| fs::read_to_string(root.join(package).join("Cargo.toml")).unwrap())
-            .join("\n");
-        let packages =
-            manifests.split("{ path = \"../").skip(1).filter_map(|it| it.split('"').next());
-        let packages: Vec<_> = packages.chain(["page"]).collect();
-        assert!(packages.len() >= 3);
-        assert!(
-            packages.iter().all(|package| watched.contains(&format!("\"{package}\""))),
-            "{packages:?}: {watched}"
-        );
-    }
 
     #[test]
     fn every_style_is_linked_once() {

@@ -1,6 +1,7 @@
-//! What Trunk makes of `index.html`: each element with `data-trunk` names a file, which is copied beside the page, most of
-//! them under a name that tells its content.
+//! Reads `index.html` as Trunk does: each element with `data-trunk` names a file, which is copied beside the page, most of
+//! them with a fingerprint in the name.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
@@ -14,24 +15,23 @@ pub(crate) struct Program {
     pub(crate) wasm: Vec<u8>,
 }
 
-/// Writes all files of the page into a folder but the page itself, and returns that.
-///
-/// # Errors
-///
-/// A file is missing, or an element is not as expected.
-pub(crate) fn bundle(root: &Path, program: &Program, folder: &Path) -> Result<String> {
+/// The contents of files, by their names.
+pub(crate) type Files = BTreeMap<String, Vec<u8>>;
+
+/// Returns the text of the page, and the files that it names.
+pub(crate) fn bundle(root: &Path, program: &Program) -> Result<(String, Files)> {
     let page = fs::read_to_string(root.join("index.html")).context("index.html is missing.")?;
     let settings = fs::read_to_string(root.join("Trunk.toml")).context("Trunk.toml is missing.")?;
-    let mut bundled = String::new();
+    let (mut bundled, mut files) = (String::new(), Files::new());
     for line in page.split_inclusive('\n') {
         if is_for_trunk(line) {
-            bundled += &element(line, &settings, root, program, folder)
+            bundled += &element(line, &settings, root, program, &mut files)
                 .with_context(|| format!("In index.html: {}", line.trim()))?;
         } else {
             bundled += line;
         }
     }
-    Ok(bundled)
+    Ok((bundled, files))
 }
 
 /// Whether a line is such an element, and not a comment that names one.
@@ -45,24 +45,22 @@ fn element(
     settings: &str,
     root: &Path,
     program: &Program,
-    folder: &Path,
+    files: &mut Files,
 ) -> Result<String> {
     let named = attribute(line, "href").or(attribute(line, "src"));
     let file = root.join(named.context("It names no file.")?);
     let name = file.file_name().and_then(|name| name.to_str()).context("Its file has no name.")?;
     let (stem, kind) = name.rsplit_once('.').context("Its file has no kind.")?;
-    let write = |name: &str, content: &[u8]| {
-        fs::write(folder.join(name), content).with_context(|| format!("{name} can't be written."))
-    };
     let read = || fs::read(&file).with_context(|| format!("{} is missing.", file.display()));
-    let by_content = || {
+    let mut by_content = || -> Result<String> {
         let content = read()?;
         let name = format!("{stem}-{}.{kind}", fingerprint(&content));
-        write(&name, &content).map(|()| name)
+        files.insert(name.clone(), content);
+        Ok(name)
     };
     Ok(match attribute(line, "rel") {
         Some("copy-file") => {
-            write(name, &read()?)?;
+            files.insert(name.to_owned(), read()?);
             String::new()
         }
         Some("css") => format!("<link rel=\"stylesheet\" href=\"./{}\">\n", by_content()?),
@@ -70,8 +68,8 @@ fn element(
         Some("rust") => {
             let script = format!("page-{}.js", fingerprint(program.script.as_bytes()));
             let wasm = format!("page-{}_bg.wasm", fingerprint(&program.wasm));
-            write(&script, program.script.as_bytes())?;
-            write(&wasm, &program.wasm)?;
+            files.insert(script.clone(), program.script.clone().into());
+            files.insert(wasm.clone(), program.wasm.clone());
             let links = settings.split("pattern_script = '''\n").nth(1);
             let links = links.and_then(|rest| rest.split("'''").next());
             let values = [
@@ -102,15 +100,13 @@ mod tests {
     /// The page of this repository, with a program that is none.
     #[test]
     fn the_page_names_its_files_and_nothing_is_left_for_trunk() {
-        let folder = std::env::temp_dir().join(format!("kvorum-bundle-{}", std::process::id()));
-        fs::create_dir_all(&folder).unwrap();
         let program = Program { script: "start()".to_owned(), wasm: b"\0asm".to_vec() };
-        let page = bundle(&crate::repository().unwrap(), &program, &folder).unwrap();
+        let (page, files) = bundle(&crate::repository().unwrap(), &program).unwrap();
         assert!(!page.lines().any(is_for_trunk), "{page}");
         let named = page.split("\"./").skip(1).filter_map(|rest| rest.split('"').next());
         let named: Vec<_> = named.collect();
         for name in &named {
-            assert!(folder.join(name).exists(), "{name} is missing");
+            assert!(files.contains_key(*name), "{name} is missing");
         }
         for (beginning, end) in
             [("page-", ".js"), ("page-", "_bg.wasm"), ("tokens-", ".css"), ("boot-", ".js")]
@@ -118,7 +114,6 @@ mod tests {
             let is_it = |name: &&&str| name.starts_with(beginning) && name.ends_with(end);
             assert_eq!(named.iter().filter(is_it).count(), 1, "{beginning}…{end}: {named:?}");
         }
-        assert!(folder.join("service-worker.js").exists());
-        fs::remove_dir_all(&folder).unwrap();
+        assert!(files.contains_key("service-worker.js"));
     }
 }

@@ -1,24 +1,16 @@
 //! Kvorum's development tasks, run as `cargo xtask COMMAND`: they install missing tools, announce their steps,
-//! and leave the work to cargo, Trunk and a browser.
+//! and leave the work to cargo and a browser.
 //!
-//! The page and the tests don't depend on them: plain `cargo test` and `trunk serve` work on their
-//! own once the tools are on the PATH.
-//!
-//! They are compiled into a folder of their own (the profile `chores`), because Trunk's hook calls them while cargo
-//! compiles the tests.
+//! They are compiled into a folder of their own (the profile `chores`), so that they never wait for another build.
 
-#[cfg(feature = "alone")]
-mod alone;
 mod bench;
 mod build;
-#[cfg(any(test, feature = "alone"))]
 mod bundle;
+mod changes;
 mod class;
 mod etcd;
 mod fuzz;
 mod monkey;
-mod picture;
-mod probe;
 mod release;
 mod screenshots;
 mod seal;
@@ -47,9 +39,9 @@ struct Arguments {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Serve the page at http://127.0.0.1:8080 and rebuild it after every change
+    /// Serve the page at http://localhost:8080 and rebuild it after every change
+    #[command(override_help = format!("Usage: cargo xtask serve [OPTIONS]\n\n{}", serve::HELP))]
     Serve {
-        /// Arguments for `trunk serve`, such as `--port 9000`
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
@@ -79,6 +71,9 @@ enum Command {
         /// Measure only how the page starts and how it plays on a cheap phone, and update these figures
         #[arg(long, conflicts_with = "against")]
         start: bool,
+        /// Measure only `cargo xtask serve` in a fresh clone with empty caches, and update these figures
+        #[arg(long, conflicts_with_all = ["against", "start"])]
+        serve: bool,
         /// Compare with this tag, branch or commit instead, and write target/against.json
         #[arg(long, value_name = "REVISION")]
         against: Option<String>,
@@ -122,14 +117,22 @@ enum Command {
     /// Trunk's hook: finish the page after a build
     #[command(hide = true)]
     Seal,
+    /// Started by Trunk's hook: build the JavaScript engine and the editor into the folder that Trunk serves
+    #[command(hide = true)]
+    Engine,
     /// Build the page with Rust alone, and pack it into this file: for the program that contains it
-    #[cfg(feature = "alone")]
     #[command(hide = true)]
     Page { into: PathBuf },
 }
 
 fn main() -> ExitCode {
-    match run(Arguments::parse().command) {
+    let command = Arguments::parse().command;
+    // Trunk's hook and its child share the terminal with Trunk, which speaks for them.
+    if !matches!(command, Command::Seal | Command::Engine) {
+        // Without the handler, Ctrl-C still ends this program.
+        let _ = ctrlc::set_handler(interrupted);
+    }
+    match run(command) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             let reasons: Vec<_> = error.chain().map(ToString::to_string).collect();
@@ -137,6 +140,12 @@ fn main() -> ExitCode {
             ExitCode::FAILURE
         }
     }
+}
+
+/// The terminal sends Ctrl-C to the child processes too, so they end by themselves.
+fn interrupted() {
+    eprintln!("\nStopped. Finished work is kept: the same command continues from there.");
+    std::process::exit(130);
 }
 
 fn run(command: Command) -> Result<()> {
@@ -149,6 +158,7 @@ fn run(command: Command) -> Result<()> {
         Command::Release(options) => release::run(&root, &options),
         Command::Test { names } => test::run(&root, &names),
         Command::Windows(options) => windows::run(&root, &options),
+        Command::Bench { serve: true, .. } => bench::first_serve(&root),
         Command::Bench { start: true, .. } => bench::start(&root),
         Command::Bench { against: None, .. } => bench::run(&root),
         Command::Bench { against: Some(revision), .. } => bench::against(&root, &revision),
@@ -161,8 +171,8 @@ fn run(command: Command) -> Result<()> {
         }
         Command::Screenshots { no_build, accept } => screenshots::run(&root, no_build, accept),
         Command::Seal => seal::run(),
-        #[cfg(feature = "alone")]
-        Command::Page { into } => alone::run(&root, &into),
+        Command::Engine => seal::code::deliver(&root),
+        Command::Page { into } => build::packed_page(&root, &into),
     }
 }
 

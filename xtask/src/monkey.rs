@@ -7,7 +7,7 @@ use anyhow::Result;
 
 use crate::build::release_page;
 use crate::steps::Steps;
-use crate::test::commands::driven;
+use crate::test::commands::{driven, measurement};
 use crate::tools::needs;
 use crate::tools::run as run_command;
 
@@ -34,7 +34,7 @@ pub(crate) fn run(root: &Path, no_build: bool, play: &Play) -> Result<()> {
     }
     steps.run("monkey", || {
         let mut command = driven(&toolbox, &browser)?;
-        command.args(["--quiet", "--test", "monkey"]);
+        command.args(measurement("monkey"));
         match play {
             Play::Seeds { first, seeds, limit } => {
                 command.env("KVORUM_MONKEY_SEED", first.to_string());

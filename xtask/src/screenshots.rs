@@ -9,7 +9,7 @@ use anyhow::{Context, Result};
 
 use crate::build::release_page;
 use crate::steps::Steps;
-use crate::test::commands::driven;
+use crate::test::commands::{driven, measurement};
 use crate::tools::needs;
 use crate::tools::run as run_command;
 
@@ -36,7 +36,7 @@ pub(crate) fn run(root: &Path, no_build: bool, accept: bool) -> Result<()> {
         let folder = root.join("target/screenshots");
         steps.run("pictures: save them in target/screenshots/ and docs/", || {
             let mut command = driven(&toolbox, &browser)?;
-            command.args(["--test", "screenshots"]).env("KVORUM_PICTURES", &folder);
+            command.args(measurement("screenshots")).env("KVORUM_PICTURES", &folder);
             run_command(command.env("ETCD", toolbox.file("etcd")?))?;
             publish(&folder, &root.join("docs"))
         })?;

@@ -12,13 +12,12 @@ use crate::tools::shown;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Shown {
     All,
-    /// Only the number of packages that cargo has built so far; if the command fails, its last
-    /// lines.
+    /// Only how far cargo is; if the command fails, its last lines.
     Progress,
 }
 
-/// The number of packages between two progress lines.
-const EVERY: usize = 50;
+/// The number of progress lines of a whole build.
+const REPORTS: usize = 10;
 /// The number of last lines of a failed command that are shown.
 const LAST: usize = 60;
 
@@ -42,16 +41,24 @@ impl Voice {
     /// If it can't be started, or says that it failed.
     pub(crate) fn run(&self, command: &mut Command, which: Shown) -> Result<()> {
         let mut last = VecDeque::new();
-        let mut built = 0;
+        let mut reported = 0;
+        if which == Shown::Progress {
+            // Only cargo's progress bar knows the total.
+            command
+                .env("CARGO_TERM_PROGRESS_WHEN", "always")
+                .env("CARGO_TERM_PROGRESS_WIDTH", "80");
+        }
         let result = hear(command, |line| {
-            let is_package = line.trim_start().starts_with("Compiling ");
-            built += usize::from(is_package);
-            match which {
-                Shown::All => self.say(line),
-                Shown::Progress if is_package && built.is_multiple_of(EVERY) => {
-                    self.say(&format!("compiling package {built}"));
-                }
-                Shown::Progress => {}
+            if let Some((done, total)) = progress(line)
+                && done * REPORTS / total > reported
+            {
+                reported = done * REPORTS / total;
+                self.say(&format!("compiled {done} of {total}"));
+            }
+            // A terminal would show only the text after the last carriage return.
+            let line = line.rsplit('\r').next().unwrap_or_default().trim_start_matches("\x1b[K");
+            if which == Shown::All {
+                self.say(line);
             }
             if last.len() == LAST {
                 last.pop_front();
@@ -63,6 +70,14 @@ impl Voice {
         }
         result
     }
+}
+
+/// The numbers of the last progress bar of cargo in a line: `Building [==>  ] 45/230: boa_engine`.
+fn progress(line: &str) -> Option<(usize, usize)> {
+    let (_, bar) = line.rsplit_once("Building [")?;
+    let (done, rest) = bar.split_once("] ")?.1.split_once('/')?;
+    let total = rest.split(|letter: char| !letter.is_ascii_digit()).next()?.parse().ok();
+    Some((done.trim().parse().ok()?, total.filter(|total| *total > 0)?))
 }
 
 /// Runs a command to its end and passes on each line of its standard output and error, in order.
@@ -108,6 +123,13 @@ mod tests {
         let mut command = shell("echo one; echo two >&2; echo three");
         hear(&mut command, |line| lines.push(line.to_owned())).unwrap();
         assert_eq!(lines, ["one", "two", "three"]);
+    }
+
+    #[test]
+    fn the_latest_progress_of_cargo_is_read() {
+        let line = "    Building [>   ] 4/230: libm \r    Building [=>  ] 45/230: boa_gc, syn \r   Compiling yew";
+        assert_eq!(progress(line), Some((45, 230)));
+        assert_eq!(progress("   Compiling yew v0.23.0"), None);
     }
 
     #[test]

@@ -45,7 +45,7 @@ async fn options(folder: &Folder, members: u32) -> Options {
     }
 }
 
-/// Every script for both engines, on the real one; `tests/scripts.rs` runs them on the other.
+/// Every script for both engines, on the real one; `tests/cli/scripts.rs` runs them on the other.
 #[tokio::test]
 async fn the_common_scripts_pass() {
     let scripts = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/real");

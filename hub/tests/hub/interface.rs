@@ -1,5 +1,5 @@
 //! The server's flags and routes since version 0.2.0: all of them keep working. Nothing here is ever changed or taken away;
-//! `tests/interface.rs` has those of the other commands.
+//! `tests/cli/interface.rs` has those of the other commands.
 
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};

@@ -3,6 +3,7 @@
 mod class;
 mod interface;
 mod load;
+mod nodes;
 mod support;
 
 use std::time::Duration;

@@ -21,7 +21,7 @@
 //! | what is asserted, and the rules that it rests on | `invariants.rs` |
 //! | durability: what waits for the disk | `node/disk_promises.rs`, `durable.rs` |
 //!
-//! Each claim of the paper and the thesis has a test in `tests/raft_paper`; `tests/raft_scripts` shows the
+//! Each claim of the paper and the thesis has a test in `tests/library/raft_paper`; `tests/raft_scripts` shows the
 //! protocol at work, message by message.
 //!
 //! # What a node asks of its host

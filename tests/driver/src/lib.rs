@@ -31,6 +31,7 @@ pub mod monkey;
 mod page;
 mod process;
 pub mod room;
+pub mod serve;
 mod site;
 pub mod states;
 pub mod stories;

@@ -40,6 +40,17 @@ impl Process {
         Self { process, keeper: keeper.spawn().expect("there is a shell") }
     }
 
+    pub(crate) fn has_ended(&mut self) -> bool {
+        !matches!(self.process.try_wait(), Ok(None))
+    }
+
+    /// Kills it, and leaves the rest of its group running.
+    pub(crate) fn kill(&mut self) {
+        // It may have ended by itself.
+        let _ = self.process.kill();
+        let _ = self.process.wait();
+    }
+
     /// Its output, if that is piped.
     pub(crate) fn output(&mut self) -> ChildStdout {
         self.process.stdout.take().expect("its output is piped, and was not taken before")

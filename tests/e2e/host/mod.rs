@@ -7,5 +7,5 @@ mod nodes;
 mod offline;
 mod picture;
 mod release;
+mod serve;
 mod start;
-mod terminal;

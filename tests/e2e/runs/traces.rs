@@ -64,9 +64,9 @@ async fn a_recording_is_exported_and_shared_as_a_link() -> Outcome {
 #[tokio::test]
 async fn logs_that_are_dropped_together_are_one_recording() -> Outcome {
     let logs = [
-        include_str!("../../../toolkit/tests/readers/samples/etcd-json-1.log"),
-        include_str!("../../../toolkit/tests/readers/samples/etcd-json-2.log"),
-        include_str!("../../../toolkit/tests/readers/samples/etcd-json-3.log"),
+        include_str!("../../library/readers/samples/etcd-json-1.log"),
+        include_str!("../../library/readers/samples/etcd-json-2.log"),
+        include_str!("../../library/readers/samples/etcd-json-3.log"),
     ];
     let drop = "const carried = new DataTransfer();
         arguments[0].forEach((log, place) => carried.items.add(new File([log], `etcd-${place + 1}.log`)));

@@ -18,7 +18,7 @@ use crate::tools::{Toolbox, output, run as run_command};
 /// How often each version is measured; the median counts.
 const ROUNDS: usize = 3;
 
-/// The cases of `tests/frames` that are measured.
+/// The cases of `tests/measure/frames` that are measured.
 const CASES: [&str; 2] = ["5", "51"];
 
 /// Measures both versions, prints how they compare, and writes it to target/against.json.

@@ -11,15 +11,13 @@ use anyhow::{Context, Result, ensure};
 use serde_json::{Map, Value};
 
 use crate::build::{is_outdated, release_page};
-use crate::probe::Probe;
 use crate::release::PAGE_ARCHIVE;
 use crate::steps::Steps;
-use crate::test::commands::driven;
+use crate::test::commands::{driven, in_browser, measurement};
 use crate::times;
 use crate::tools::browser::Browser;
 use crate::tools::needs;
 use crate::tools::{Toolbox, cache, output};
-use crate::voice::Voice;
 pub(crate) use against::run as against;
 
 type Report = Map<String, Value>;
@@ -28,7 +26,7 @@ type Report = Map<String, Value>;
 const PAYLOAD: [&str; 4] = ["wasm", "js", "css", "html"];
 
 pub(crate) fn run(root: &Path) -> Result<()> {
-    let steps = Steps::new(10);
+    let steps = Steps::new(11);
     let (toolbox, browser) = steps.run("tools", || needs::to_drive(root))?;
     let mut report = steps.run("native: headless bench", || native(&toolbox))?;
     report.extend(
@@ -36,7 +34,7 @@ pub(crate) fn run(root: &Path) -> Result<()> {
             commits(&toolbox)
         })?,
     );
-    report.extend(steps.run("wasm: the core's speed in Chromium", || wasm(&toolbox, &browser))?);
+    report.extend(steps.run("wasm: the core's speed in Chromium", || wasm(&toolbox))?);
     steps.run("page: release build and its size", || {
         release_page(&toolbox)?;
         report.extend(payload(&root.join("dist"), &root.join(COMPRESSED))?.report());
@@ -52,6 +50,7 @@ pub(crate) fn run(root: &Path) -> Result<()> {
     report.extend(steps.run("native: a real etcd, with and without the hub", || etcd(&toolbox))?);
     report
         .extend(steps.run("native: a class of sixty people for five minutes", || class(&toolbox))?);
+    report.extend(steps.run(FIRST_SERVE, || serve(&toolbox, &browser))?);
     steps.finish();
     // The durations of other chores, if they were measured.
     report.extend(times::all(&cache()?));
@@ -78,8 +77,7 @@ What is loaded before the first cards, compressed:
 pub(crate) fn start(root: &Path) -> Result<()> {
     let steps = Steps::new(3);
     let (toolbox, browser) = steps.run("tools", || needs::to_drive(root))?;
-    let known = fs::read_to_string(root.join(REPORT)).unwrap_or_default();
-    let mut report: Report = serde_json::from_str(&known).unwrap_or_default();
+    let mut report = read(root);
     report.extend(steps.run("page: release build and its size", || {
         if is_outdated(&toolbox)? {
             release_page(&toolbox)?;
@@ -95,7 +93,24 @@ pub(crate) fn start(root: &Path) -> Result<()> {
     write(root, &report)
 }
 
+/// Measures only the first `cargo xtask serve`, and updates its figures in target/bench.json.
+pub(crate) fn first_serve(root: &Path) -> Result<()> {
+    let steps = Steps::new(2);
+    let (toolbox, browser) = steps.run("tools", || needs::to_drive(root))?;
+    let mut report = read(root);
+    report.extend(steps.run(FIRST_SERVE, || serve(&toolbox, &browser))?);
+    steps.finish();
+    write(root, &report)
+}
+
+const FIRST_SERVE: &str = "serve: a fresh clone with empty caches";
+
 const REPORT: &str = "target/bench.json";
+
+fn read(root: &Path) -> Report {
+    let known = fs::read_to_string(root.join(REPORT)).unwrap_or_default();
+    serde_json::from_str(&known).unwrap_or_default()
+}
 
 fn write(root: &Path, report: &Report) -> Result<()> {
     let text = serde_json::to_string_pretty(report)?;
@@ -106,23 +121,36 @@ fn write(root: &Path, report: &Report) -> Result<()> {
     Ok(())
 }
 
+/// A cargo command with the profile of the archives. In a version without that profile, `release` had its settings.
+fn optimized(toolbox: &Toolbox, verb: &str) -> Result<Command> {
+    let manifest = fs::read_to_string(toolbox.root().join("Cargo.toml"))?;
+    let profile = if manifest.contains("[profile.archive]") { "archive" } else { "release" };
+    toolbox.cargo(&[verb, "--locked", "--quiet", "--profile", profile])
+}
+
+/// The output of `tests/measure/serve.rs`.
+fn serve(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
+    objects(&output(&mut on_page(toolbox, browser, "serve")?)?)
+}
+
 fn native(toolbox: &Toolbox) -> Result<Report> {
-    let arguments = ["run", "--locked", "--quiet", "--release", "--bin", "headless", "--"];
-    let mut command = toolbox.cargo(&arguments)?;
-    let text = output(command.args(["bench", "--json"]))?;
+    let mut command = optimized(toolbox, "run")?;
+    let text =
+        output(command.args(["--package", "hub", "--bin", "headless", "--", "bench", "--json"]))?;
     serde_json::from_str(&text)
         .with_context(|| format!("`headless bench --json` did not print one JSON object:\n{text}"))
 }
 
-/// The output of `tests/commits`: proposals committed per second by this project and by the crate
+/// The output of `tests/measure/commits`: proposals committed per second by this project and by the crate
 /// `raft`.
 fn commits(toolbox: &Toolbox) -> Result<Report> {
-    let arguments = ["test", "--locked", "--quiet", "--release", "--test", "commits"];
+    let mut command = optimized(toolbox, "test")?;
+    command.args(["--package", "kvorum", "--test", "measure", "--", "commits"]);
     // They are tests of the library: the program that cargo builds beside them needs no page.
-    objects(&output(toolbox.cargo(&arguments)?.env(PAGE_ARCHIVE, ""))?)
+    objects(&output(command.env(PAGE_ARCHIVE, ""))?)
 }
 
-/// What the core is asked in Chromium (`page/src/bin/probe/speed.rs`).
+/// The measurements of `page/tests/speed.rs`.
 const IN_WASM: [&str; 5] = [
     "events_per_second",
     "an_hour_of_history",
@@ -131,19 +159,25 @@ const IN_WASM: [&str; 5] = [
     "finds_made_small",
 ];
 
-fn wasm(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
-    let probe = Probe::build(toolbox, browser, &Voice::of("wasm"))?;
+fn wasm(toolbox: &Toolbox) -> Result<Report> {
     let mut report = Report::new();
-    for measurement in IN_WASM {
-        report.extend(objects(&probe.ask(measurement)?)?);
+    for name in IN_WASM {
+        let mut command = in_browser(toolbox)?;
+        command.args(["--test", "speed", "--", "--nocapture", name]);
+        report.extend(objects(&output(&mut command)?)?);
     }
     Ok(report)
 }
 
-/// A measurement of the release page: `tests/frames`, `tests/searches`, `tests/monkey`.
-fn on_page(toolbox: &Toolbox, browser: &Browser, measurement: &str) -> Result<Command> {
+/// A measurement of `tests/measure` that drives a browser.
+fn on_page(toolbox: &Toolbox, browser: &Browser, name: &str) -> Result<Command> {
     let mut command = driven(toolbox, browser)?;
-    command.args(["--quiet", "--test", measurement]);
+    if toolbox.root().join("tests/measure").exists() {
+        command.args(measurement(name));
+    } else {
+        // `--against` measures versions that have a program for each measurement, too.
+        command.args(["--quiet", "--test", name]);
+    }
     Ok(command)
 }
 
@@ -154,25 +188,23 @@ fn page(toolbox: &Toolbox, browser: &Browser, measurement: &str) -> Result<Repor
     objects(&output(command.env("ETCD", toolbox.file("etcd")?))?)
 }
 
-/// The output of `tests/monkey`: its longest task, and the memory that the page needs.
+/// The output of `tests/measure/monkey`: its longest task, and the memory that the page needs.
 fn monkey(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
     objects(&output(on_page(toolbox, browser, "monkey")?.env("KVORUM_MONKEY_BENCH", "yes"))?)
 }
 
 /// The output of the hub's test with real processes: what the way through the hub costs.
 fn etcd(toolbox: &Toolbox) -> Result<Report> {
-    let arguments =
-        ["test", "--locked", "--quiet", "--release", "--package", "hub", "--test", "etcd"];
-    let mut command = toolbox.cargo(&arguments)?;
+    let mut command = optimized(toolbox, "test")?;
+    command.args(["--package", "hub", "--test", "etcd"]);
     command.args(["measured", "--", "--nocapture"]).env("ETCD", toolbox.file("etcd")?);
     objects(&output(&mut command)?)
 }
 
 /// The output of the hub's load test: how late participants see what the host does, and what that costs the hub.
 fn class(toolbox: &Toolbox) -> Result<Report> {
-    let arguments =
-        ["test", "--locked", "--quiet", "--release", "--package", "hub", "--test", "hub"];
-    let mut command = toolbox.cargo(&arguments)?;
+    let mut command = optimized(toolbox, "test")?;
+    command.args(["--package", "hub", "--test", "hub"]);
     command.args(["sixty", "--", "--nocapture"]).env("KVORUM_CLASS_SECONDS", "300");
     objects(&output(&mut command)?)
 }

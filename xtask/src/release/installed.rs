@@ -67,7 +67,7 @@ pub(super) fn check(root: &Path) -> Result<()> {
     ensure!(answer.contains(r#"{"status":"success"}"#), "It answers: {answer}");
     let page = ask(host, "/")?;
     ensure!(page.contains(crate::seal::SEALED), "It has no release page: {page}");
-    ensure!(page.contains(crate::picture::TEMPLATE), "Its page has no first picture: {page}");
+    ensure!(page.contains(crate::seal::FIRST_PICTURE), "Its page has no first picture: {page}");
     println!(
         "installed in {installed} s, first answer after {:.1} s, {:.1} MB",
         started.elapsed().as_secs_f64(),

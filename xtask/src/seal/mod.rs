@@ -1,16 +1,15 @@
-//! Trunk's hook after a build: tells the page how it is served.
+//! Finishes a bundled page: makes a release of it, or tells a development page how it is served. Trunk calls this as its hook.
 //!
-//! It switches on the content security policy of a release page. The policy is in `index.html` under a name that
-//! browsers ignore, because `trunk serve` inserts an inline script for reloading, which the policy would forbid. It
-//! gathers the styles into one file, cuts the program in two, puts the licences of all that it contains beside it, and
-//! lists the files that a browser keeps for when there is no network. And it says whether a hub answers behind the
-//! page, since a page that asked for one in vain would have an error in its console on every static host.
+//! A release gets its content security policy switched on. The policy is in `index.html` under a name that browsers ignore,
+//! because a development server inserts an inline script for reloading, which the policy would forbid. A release also gets
+//! its styles in one file, its program cut in two, the engine and the editor for programs (`code`), its first picture, its
+//! commit (for `page/src/browser/release.rs`), the licences of all that it contains, and the list of files that a browser
+//! keeps for offline use.
 //!
-//! Every build gets the engine and the editor for programs here (`code`).
-//!
-//! It also writes the commit into the page. `page/src/browser/release.rs` reads it for the help.
+//! Every page is told whether a hub answers behind it. A page that asked for one in vain would have an error in its console
+//! on every static host.
 
-mod code;
+pub(crate) mod code;
 pub(crate) mod licences;
 mod minify;
 pub(crate) mod offline;
@@ -33,6 +32,9 @@ pub(crate) const SEALED: &str = r#"http-equiv="Content-Security-Policy""#;
 const NO_HUB: &str = r#"name="kvorum-hub" content="none""#;
 const WITH_HUB: &str = r#"name="kvorum-hub" content="here""#;
 
+/// The element that contains the first picture.
+pub(crate) const FIRST_PICTURE: &str = "<template id=\"picture\">";
+
 const PICTURE: &str = r#"property="og:image" content="./"#;
 
 /// The variable that is set where a hub answers.
@@ -49,7 +51,8 @@ pub(crate) fn run() -> Result<()> {
     let mut page = fs::read_to_string(&file).context("Trunk wrote no index.html.")?;
     let folder = file.parent().context("index.html has no parent folder.")?;
     if !is_release {
-        page = code::added(&crate::repository()?, folder, &page)?;
+        page = code::announced(&page)?;
+        code::deliver_later()?;
     } else {
         page = release(&crate::repository()?, folder, &page, Shrinks::Yes)?;
         // What is being worked on is never kept.
@@ -58,16 +61,20 @@ pub(crate) fn run() -> Result<()> {
         }
     }
     if has_hub {
-        page = changed(&page, NO_HUB, WITH_HUB)?;
+        page = with_hub(&page)?;
     }
     fs::write(&file, page).context("index.html cannot be written.")
+}
+
+/// Tells a page that a hub answers behind it.
+pub(crate) fn with_hub(page: &str) -> Result<String> {
+    changed(page, NO_HUB, WITH_HUB)
 }
 
 /// Whether a release is made small. That needs Binaryen and esbuild, which need Node.js.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Shrinks {
     Yes,
-    #[cfg_attr(not(feature = "alone"), expect(dead_code, reason = "for a page with Rust alone"))]
     No,
 }
 
@@ -88,7 +95,8 @@ pub(crate) fn release(root: &Path, folder: &Path, page: &str, shrinks: Shrinks) 
     if shrinks == Shrinks::Yes {
         page = minify::release(&toolbox, folder, &page)?;
     }
-    page = code::added(root, folder, &page)?;
+    page = code::added(&toolbox, folder, &page)?;
+    page = with_first_picture(root, &page)?;
     let licences = licences::page(&toolbox, &["page", "engine"], WASM_TARGET)?;
     fs::write(folder.join(FILE), licences).context("The licenses can't be written.")?;
     page = described(&page, commit(root).as_deref())?;
@@ -96,6 +104,14 @@ pub(crate) fn release(root: &Path, folder: &Path, page: &str, shrinks: Shrinks) 
         Ok(address) => addressed(&page, &address),
         Err(_) => Ok(page),
     }
+}
+
+/// Adds the first state of the cluster, which a browser shows before the program arrives. The page's own components draw it, and
+/// a test keeps the file up to date (`page/tests/native/picture.rs`), so a release needs no native build of the page.
+fn with_first_picture(root: &Path, page: &str) -> Result<String> {
+    let picture = fs::read_to_string(root.join("assets/picture.html"));
+    let picture = picture.context("assets/picture.html is missing.")?.replace('\n', "");
+    changed(page, "</body>", &format!("{FIRST_PICTURE}{picture}</template>\n</body>"))
 }
 
 /// The page with what its help says of the release: where the licences are, and of which commit it is. This is no part of

@@ -9,8 +9,8 @@
 //!
 //! `later.txt` lists the names of the functions that load later. The compiler merges a function that has only one
 //! caller into its caller, and then it can't load later: `#[inline(never)]` prevents that for the functions in the
-//! list. `cargo xtask build` reports each name in the list that matches no function. Under `trunk serve` the program
-//! is not cut.
+//! list. `cargo xtask build` reports each name in the list that matches no function. A development page is
+//! not cut.
 
 mod cut;
 mod graph;
@@ -49,7 +49,7 @@ pub(crate) fn release(
     page: &str,
 ) -> Result<String> {
     let name = named(page, "kvorum-wasm")?;
-    let whole = fs::read(folder.join(name)).context("Trunk wrote no program.")?;
+    let whole = fs::read(folder.join(name)).context("The page has no program.")?;
     fs::remove_file(folder.join(name))?;
     let linked = toolbox.target()?.join(WASM_TARGET).join("web/page.wasm");
     let linked = fs::read(linked).context("The linked program is missing.")?;

@@ -45,7 +45,8 @@ pub(crate) fn of(words: &[String], targets: &[(Target, Vec<String>)]) -> Result<
         idle.retain(|word| !name.contains(word.as_str()));
         words.iter().any(|word| name.contains(word.as_str()))
     };
-    for step in Step::ALL.into_iter().filter(|step| fits(step.name())) {
+    let is_named = |step: &Step| fits(step.name()) | step.alias().is_some_and(&mut fits);
+    for step in Step::ALL.into_iter().filter(is_named) {
         choice.insert(step, Part::All);
     }
     for (target, tests) in targets {
@@ -108,6 +109,7 @@ mod tests {
     #[test]
     fn a_word_chooses_steps_targets_and_tests() {
         assert_eq!(chosen(&["fmt"]).unwrap(), ["fmt"]);
+        assert_eq!(chosen(&["trunk"]).unwrap(), ["bundle"]);
         assert_eq!(chosen(&["digests"]).unwrap(), ["digests"]);
         assert_eq!(chosen(&["partition"]).unwrap(), ["e2e: some"]);
         assert_eq!(chosen(&["grades"]).unwrap(), ["digests: some", "e2e: some"]);

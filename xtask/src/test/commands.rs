@@ -1,15 +1,18 @@
 //! The commands behind the steps of the tests, and behind the chores that drive a browser.
 
 use std::env::consts::EXE_SUFFIX;
+use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
+use serde_json::json;
 
+use crate::build::{RELEASE_PROFILE, like_a_release};
 use crate::serve::PROGRAMS;
 use crate::tools::browser::Browser;
 use crate::tools::engines::Engines;
-use crate::tools::{Toolbox, axe, output, run as run_command};
+use crate::tools::{Toolbox, WASM_TARGET, axe, output, run as run_command};
 
 /// `cargo test` for the workspace without these chores. For a package alone cargo would choose other features of the same
 /// libraries, and compile nearly all of them again.
@@ -51,6 +54,45 @@ pub(crate) fn deny(toolbox: &Toolbox) -> Result<Command> {
     let mut command = toolbox.command("cargo-deny")?;
     command.args(["--workspace", "--locked", "check", "licenses", "bans", "sources"]);
     Ok(command)
+}
+
+/// `cargo test` for the page in headless Chrome, with `wasm-bindgen-test`. It has the profile and the flags of the release
+/// page, so that cargo only has to link it.
+pub(crate) fn in_browser(toolbox: &Toolbox) -> Result<Command> {
+    let browser = Browser::found()?;
+    let capabilities = json!({
+        "goog:chromeOptions": { "binary": browser.chromium, "args": CHROME_ARGUMENTS },
+        // The runner asks the page for its output, and a test may keep the page busy for a while.
+        "timeouts": { "script": BROWSER_TIMEOUT_S * 1_000 },
+    });
+    let file = toolbox.target()?.join("webdriver.json");
+    fs::write(&file, capabilities.to_string()).context("webdriver.json can't be written.")?;
+    let mut command = toolbox.cargo(&["test", "--locked", "--package", "page"])?;
+    like_a_release(command.args(["--profile", RELEASE_PROFILE, "--target", WASM_TARGET]));
+    command.env("CHROMEDRIVER", &browser.driver).env("WASM_BINDGEN_TEST_WEBDRIVER_JSON", file);
+    // The runner would prefer these to Chrome's driver.
+    command.env_remove("GECKODRIVER").env_remove("SAFARIDRIVER");
+    command.env("WASM_BINDGEN_TEST_TIMEOUT", BROWSER_TIMEOUT_S.to_string());
+    Ok(command)
+}
+
+/// The time for all tests of a target in the browser.
+const BROWSER_TIMEOUT_S: u32 = 600;
+
+/// A laptop's window, and no requests to other hosts. The runner adds the flags for a headless browser.
+const CHROME_ARGUMENTS: [&str; 7] = [
+    "--window-size=1440,900",
+    "--disable-gpu",
+    "--disable-quic",
+    "--no-first-run",
+    "--disable-background-networking",
+    "--disable-component-update",
+    "--disable-sync",
+];
+
+/// The arguments of `cargo test` that run a measurement of `tests/measure`.
+pub(crate) fn measurement(name: &str) -> [&str; 5] {
+    ["--quiet", "--test", "measure", "--", name]
 }
 
 /// The hub in front of real processes.

@@ -3,8 +3,8 @@
 //!
 //! # Design
 //!
-//! The release page is built while everything native runs. The browser tests come last, because they need both. Where
-//! steps run in parallel, each line of output begins with the name of its step (`voice.rs`). Clippy compiles the
+//! The release page is built while everything native runs. The tests with `wasm-bindgen-test` follow the
+//! page, whose libraries they share. The end-to-end tests come last, because they need the page and the hub. Clippy compiles the
 //! packages for the tests, so that one compilation also lints; plain `cargo test` keeps its own copies of these
 //! packages. A target fails if some of its tests did not run (`tally.rs`). The workflows in `.github/workflows` have
 //! not run on GitHub yet.
@@ -27,14 +27,12 @@ use self::choice::{Choice, Part};
 use self::step::Step;
 use self::tally::Extent;
 use self::targets::Target;
-use crate::build::{is_outdated, release_page_beside};
-use crate::picture;
-use crate::probe::Probe;
+use crate::build::{is_outdated, release_page};
 use crate::steps::{Steps, both};
 use crate::times;
-use crate::tools::browser::Browser;
 use crate::tools::{Toolbox, needs, run as run_command};
-use crate::voice::{Voice, hear};
+use crate::voice::hear;
+use crate::windows;
 
 pub(crate) fn run(root: &Path, words: &[String]) -> Result<()> {
     if !words.is_empty() {
@@ -75,7 +73,7 @@ impl<'a> Run<'a> {
     }
 
     fn all(self) -> Result<()> {
-        const PAGE: [Step; 2] = [Step::Page, Step::Wasm];
+        const PAGE: [Step; 3] = [Step::Page, Step::Wasm, Step::Windows];
         // One core links the page while the other compiles and runs what needs no page.
         thread::scope(|scope| {
             let page = scope.spawn(|| self.some(&PAGE));
@@ -83,9 +81,6 @@ impl<'a> Run<'a> {
             let page = page.join();
             both(native, page.unwrap_or_else(|_| Err(anyhow!("A step of the page panicked."))))
         })?;
-        if self.choice.contains_key(&Step::Page) {
-            picture::hang(&self.toolbox.root().join("dist"), &picture::draw(&self.toolbox)?)?;
-        }
         self.some(&[Step::EndToEnd, Step::Engines])?;
         self.steps.finish();
         Ok(())
@@ -112,15 +107,16 @@ impl<'a> Run<'a> {
     }
 
     fn step(&self, step: Step, part: &Part) -> Result<()> {
-        let (toolbox, voice) = (&self.toolbox, Voice::of(step.name()));
+        let toolbox = &self.toolbox;
         match step {
             Step::Fmt => run_command(&mut toolbox.cargo(&["fmt", "--all", "--check"])?),
             Step::Deny => run_command(&mut commands::deny(toolbox)?),
             Step::Clippy => self.lint(),
-            Step::Page => release_page_beside(toolbox, &voice),
-            Step::Wasm => Probe::build(toolbox, &Browser::found()?, &voice)?.compare(&voice),
+            Step::Page => release_page(toolbox),
+            Step::Wasm => self.tests(step, part, || commands::in_browser(toolbox)),
+            Step::Windows => run_command(&mut windows::check(toolbox)?),
             Step::Native => {
-                if part.names("nodes") {
+                if part.names("hub") {
                     run_command(&mut commands::examples(toolbox)?)?;
                 }
                 self.tests(step, part, || commands::test(toolbox))

@@ -11,12 +11,13 @@ pub(crate) enum Step {
     Etcd,
     Page,
     Wasm,
+    Windows,
     EndToEnd,
     Engines,
 }
 
 impl Step {
-    pub(crate) const ALL: [Self; 10] = [
+    pub(crate) const ALL: [Self; 11] = [
         Self::Fmt,
         Self::Deny,
         Self::Clippy,
@@ -25,6 +26,7 @@ impl Step {
         Self::Etcd,
         Self::Page,
         Self::Wasm,
+        Self::Windows,
         Self::EndToEnd,
         Self::Engines,
     ];
@@ -38,11 +40,17 @@ impl Step {
             Self::Native => "native",
             Self::Chores => "xtask",
             Self::Etcd => "etcd",
-            Self::Page => "trunk",
+            Self::Page => "bundle",
             Self::Wasm => "wasm",
+            Self::Windows => "windows",
             Self::EndToEnd => "e2e",
             Self::Engines => "engines",
         }
+    }
+
+    /// Another word that chooses it, which scripts may contain.
+    pub(crate) fn alias(self) -> Option<&'static str> {
+        (self == Self::Page).then_some("trunk")
     }
 
     pub(crate) fn about(self) -> &'static str {
@@ -54,7 +62,8 @@ impl Step {
             Self::Chores => "the tests of `cargo xtask`",
             Self::Etcd => "the hub with a real etcd",
             Self::Page => "the release page, built into dist/",
-            Self::Wasm => "the core in Chromium, compared with recorded results",
+            Self::Wasm => "the app and the core in headless Chrome, with wasm-bindgen-test",
+            Self::Windows => "the program and these tasks compile for Windows",
             Self::EndToEnd => "the release page in Chromium, end to end",
             Self::Engines => "the release page in Firefox and WebKit",
         }

@@ -53,6 +53,7 @@ pub(crate) fn all(metadata: &str) -> Result<Vec<Target>> {
                 _ if package["name"] == "xtask" => Some(Step::Chores),
                 _ if target["test"] == true => Some(Step::Native),
                 "etcd" => Some(Step::Etcd),
+                "browser" => Some(Step::Wasm),
                 "e2e" => Some(Step::EndToEnd),
                 "engines" => Some(Step::Engines),
                 _ => None,
@@ -205,7 +206,8 @@ mod tests {
             target("bin", "headless", true),
             target("test", "scripts", true),
             target("test", "e2e", false),
-            target("test", "frames", false),
+            target("test", "browser", false),
+            target("test", "measure", false),
         ];
         let package = |name: &str, targets: &[String]| {
             format!(r#"{{"name": "{name}", "targets": [{}]}}"#, targets.join(","))
@@ -218,7 +220,8 @@ mod tests {
             ("kvorum", Some(Step::Native)),
             ("scripts", Some(Step::Native)),
             ("e2e", Some(Step::EndToEnd)),
-            ("frames", None),
+            ("browser", Some(Step::Wasm)),
+            ("measure", None),
             ("xtask", Some(Step::Chores)),
         ];
         assert_eq!(found, expected);

@@ -1,29 +1,37 @@
 //! Installing missing tools. A tool is built in a temporary folder and moved to its place when it
-//! is complete, so an interrupted install never counts.
+//! is complete, so an interrupted install never counts. Cargo's build folder stays until then, so the next
+//! attempt continues from there.
 //!
 //! Tools are compiled with settings for a fast build, and not for fast execution.
 
 use std::ffi::OsStr;
-use std::fs;
+use std::fs::{self, File};
 use std::path::Path;
 use std::process::Command;
 use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Context, Result, bail};
 
-use crate::tools::{Recipe, Source, Tool, WASM_TARGET, output};
+use crate::tools::{Recipe, Source, Tool, output};
 use crate::voice::{Shown, Voice};
 
 /// Installs a tool into `home`.
 pub(crate) fn tool(tool: &Tool, home: &Path, voice: &Voice) -> Result<()> {
     let Tool { package, version, program, source, .. } = tool;
-    let unfinished = home.with_file_name(format!(".{package}-{version}.{}", std::process::id()));
+    let beside = |kind: &str| home.with_file_name(format!(".{package}-{version}.{kind}"));
+    let (unfinished, build) = (beside("unfinished"), beside("build"));
+    let _lock = lock(&beside("lock"))?;
+    if tool.is_in(home) {
+        // Another command has installed it meanwhile.
+        return Ok(());
+    }
+    remove(&unfinished)?;
     fs::create_dir_all(&unfinished)
         .with_context(|| format!("The folder {} cannot be created.", unfinished.display()))?;
     let installed = match source {
         Source::Crates(recipe) => {
             voice.say(&format!("installing {version} ({}, once)", recipe.minutes));
-            from_crates(package, version, *recipe, &unfinished, voice)
+            from_crates(package, version, *recipe, (&unfinished, &build), voice)
         }
         Source::Npm | Source::NpmScript { .. } => {
             voice.say(&format!("installing {version}, which contains {program}, from npm (once)"));
@@ -36,23 +44,36 @@ pub(crate) fn tool(tool: &Tool, home: &Path, voice: &Voice) -> Result<()> {
             })
         }
     };
-    let placed = installed
-        .with_context(|| format!("{package} {version} could not be installed."))
-        .and_then(|()| put_in_place(tool, &unfinished, home));
-    if unfinished.exists() {
-        fs::remove_dir_all(&unfinished)
-            .with_context(|| format!("{} cannot be removed.", unfinished.display()))?;
-    }
-    placed
+    installed.with_context(|| format!("{package} {version} could not be installed."))?;
+    remove(home)?;
+    fs::rename(&unfinished, home)
+        .with_context(|| format!("{} cannot be moved into place.", home.display()))?;
+    remove(&build)
 }
 
-pub(crate) fn wasm_target(voice: &Voice) -> Result<()> {
-    target(WASM_TARGET, voice)
+/// Waits until no other process holds this file. The lock ends with the returned handle, or with the process.
+fn lock(file: &Path) -> Result<File> {
+    let folder = file.parent().context("The cache of tools has no folder.")?;
+    let lock = fs::create_dir_all(folder).and_then(|()| File::create(file)).with_context(|| {
+        format!("{} can't be written. Set KVORUM_TOOLS to another folder.", folder.display())
+    })?;
+    lock.lock().with_context(|| format!("{} can't be locked.", file.display()))?;
+    Ok(lock)
+}
+
+fn remove(folder: &Path) -> Result<()> {
+    if !folder.exists() {
+        return Ok(());
+    }
+    fs::remove_dir_all(folder).with_context(|| format!("{} cannot be removed.", folder.display()))
 }
 
 pub(crate) fn target(target: &str, voice: &Voice) -> Result<()> {
     voice.say(&format!("adding the target {target}"));
-    voice.run(Command::new("rustup").args(["target", "add", target]), Shown::Progress)
+    let added = voice.run(Command::new("rustup").args(["target", "add", target]), Shown::Progress);
+    added.with_context(|| {
+        format!("Rust's target {target} is missing. With rustup (https://rustup.rs): rustup target add {target}")
+    })
 }
 
 /// Installs Debian packages if this user may; otherwise says which command to run.
@@ -88,7 +109,7 @@ fn from_crates(
     package: &str,
     version: &str,
     recipe: Recipe,
-    folder: &Path,
+    (folder, build): (&Path, &Path),
     voice: &Voice,
 ) -> Result<()> {
     let root = |command: &mut Command| -> Result<()> {
@@ -115,7 +136,7 @@ fn from_crates(
     let mut command = Command::new("cargo");
     // In place of what a failed attempt may have left.
     command.args(["install", "--locked", "--force", "--version", version, package]);
-    root(command.args(words(recipe)))
+    root(command.args(words(recipe)).arg("--target-dir").arg(build))
 }
 
 /// The cargo arguments for a recipe. The packages' own profiles would take minutes to optimize.
@@ -140,7 +161,8 @@ fn from_npm(package: &str, version: &str, folder: &Path, voice: &Voice) -> Resul
         debian(&["nodejs", "npm"], "npm", voice)?;
     }
     let flags = ["install", "--no-audit", "--no-fund", "--loglevel=error", "--prefix"];
-    let mut command = Command::new("npm");
+    // On Windows it is `npm.cmd`, which `Command` does not look for.
+    let mut command = Command::new(which::which("npm").context("npm is not on the PATH.")?);
     command.args(flags).arg(folder).arg(format!("{package}@{version}")).current_dir(folder);
     voice.run(&mut command, Shown::Progress)
 }
@@ -154,20 +176,6 @@ fn from_debian(package: &str, folder: &Path, voice: &Voice) -> Result<()> {
     let mut unpack = Command::new("dpkg-deb");
     voice.run(unpack.arg("--extract").arg(&archive).arg(folder), Shown::Progress)?;
     fs::remove_file(archive).context("The package can't be removed.")
-}
-
-/// Moves the finished folder to its place. A complete folder that is already there, from a faster
-/// parallel run, stays; the remains of an interrupted run are deleted.
-fn put_in_place(tool: &Tool, finished: &Path, home: &Path) -> Result<()> {
-    if tool.is_in(home) {
-        return Ok(());
-    }
-    if home.exists() {
-        fs::remove_dir_all(home)
-            .with_context(|| format!("The unfinished {} cannot be removed.", home.display()))?;
-    }
-    fs::rename(finished, home)
-        .with_context(|| format!("{} cannot be moved into place.", home.display()))
 }
 
 fn is_root() -> bool {

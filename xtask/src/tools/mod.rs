@@ -89,9 +89,11 @@ impl Source {
 }
 
 /// Runs commands in the repository with the tools first on the PATH.
+#[derive(Clone)]
 pub(crate) struct Toolbox {
     root: PathBuf,
     path: OsString,
+    is_in_background: bool,
 }
 
 impl Toolbox {
@@ -105,17 +107,24 @@ impl Toolbox {
         folders.extend(env::split_paths(&inherited));
         let path = env::join_paths(folders)
             .context("A tool's folder has a name that the PATH can't contain.")?;
-        Ok(Self { root: root.to_owned(), path })
+        Ok(Self { root: root.to_owned(), path, is_in_background: false })
     }
 
     /// The same tools for another copy of the repository.
     pub(crate) fn beside(&self, root: PathBuf) -> Self {
-        Self { root, path: self.path.clone() }
+        Self { root, ..self.clone() }
+    }
+
+    /// The same tools with a low priority, so that they slow down neither the browser nor a build that somebody waits for.
+    pub(crate) fn in_background(&self) -> Self {
+        Self { is_in_background: true, ..self.clone() }
     }
 
     /// A command that runs in the repository, with the tools first on its PATH.
     pub(crate) fn command(&self, program: &str) -> Result<Command> {
-        let mut command = Command::new(self.file(program)?);
+        let file = self.file(program)?;
+        let mut command =
+            if self.is_in_background { low_priority(&file) } else { Command::new(file) };
         command.current_dir(&self.root).env("PATH", &self.path);
         forget_outer_cargo(&mut command);
         Ok(command)
@@ -150,6 +159,23 @@ impl Toolbox {
         let folder = metadata["target_directory"].as_str();
         folder.map(PathBuf::from).context("`cargo metadata` names no target folder.")
     }
+}
+
+#[cfg(unix)]
+fn low_priority(program: &Path) -> Command {
+    let Ok(nice) = which::which("nice") else { return Command::new(program) };
+    let mut command = Command::new(nice);
+    command.args(["-n", "19"]).arg(program);
+    command
+}
+
+#[cfg(windows)]
+fn low_priority(program: &Path) -> Command {
+    use std::os::windows::process::CommandExt;
+    const BELOW_NORMAL_PRIORITY_CLASS: u32 = 0x4000;
+    let mut command = Command::new(program);
+    command.creation_flags(BELOW_NORMAL_PRIORITY_CLASS);
+    command
 }
 
 /// Runs a command to its end, with inherited output.
@@ -193,40 +219,40 @@ fn forget_outer_cargo(command: &mut Command) {
     }
 }
 
-/// The tools that every build of the page needs.
-pub(crate) fn page_tools(root: &Path) -> Result<[Tool; 2]> {
-    let bindgen = locked_version(root, "wasm-bindgen")?;
-    Ok([
-        Tool {
-            package: "wasm-bindgen-cli",
-            word: bindgen.clone(),
-            version: bindgen,
-            program: "wasm-bindgen",
-            source: Source::Crates(Recipe {
-                minutes: "about three minutes",
-                programs: &["wasm-bindgen"],
-                on_conda_forge: false,
-                // The default features are TLS, for a runner of tests that we leave out.
-                default_features: false,
-                optimized: &["walrus", "wasmparser", "wasm-encoder", "wasm-bindgen-cli-support"],
-            }),
-        },
-        Tool {
-            package: "trunk",
-            word: TRUNK.to_owned(),
-            version: TRUNK.to_owned(),
-            program: "trunk",
-            source: Source::Crates(Recipe {
-                minutes: "about four minutes",
-                programs: &[],
-                on_conda_forge: true,
-                // The default features are for what `--offline` and `--skip-version-check` switch
-                // off, and for https.
-                default_features: false,
-                optimized: &[],
-            }),
-        },
-    ])
+/// The runner of `wasm-bindgen-test`, and the program `wasm-bindgen`, which Trunk starts.
+pub(crate) fn wasm_bindgen(root: &Path) -> Result<Tool> {
+    let version = locked_version(root, "wasm-bindgen")?;
+    Ok(Tool {
+        package: "wasm-bindgen-cli",
+        word: version.clone(),
+        version,
+        program: "wasm-bindgen-test-runner",
+        source: Source::Crates(Recipe {
+            minutes: "about three minutes",
+            programs: &["wasm-bindgen", "wasm-bindgen-test-runner"],
+            on_conda_forge: false,
+            // The default feature is TLS, which a driver on this machine does not need.
+            default_features: false,
+            optimized: &["walrus", "wasmparser", "wasm-encoder", "wasm-bindgen-cli-support"],
+        }),
+    })
+}
+
+pub(crate) fn trunk() -> Tool {
+    Tool {
+        package: "trunk",
+        word: TRUNK.to_owned(),
+        version: TRUNK.to_owned(),
+        program: "trunk",
+        source: Source::Crates(Recipe {
+            minutes: "about four minutes",
+            programs: &[],
+            on_conda_forge: true,
+            // The default features are for what `--offline` and `--skip-version-check` switch off, and for https.
+            default_features: false,
+            optimized: &[],
+        }),
+    }
 }
 
 /// Shrinks a release of the page.
@@ -369,7 +395,8 @@ impl Tool {
 
     /// Whether this cache folder has the tool. It is moved there only when it is complete.
     pub(crate) fn is_in(&self, home: &Path) -> bool {
-        home.join(self.source.programs()).join(self.program).exists()
+        let file = home.join(self.source.programs()).join(self.program);
+        file.exists() || file.with_extension(env::consts::EXE_EXTENSION).exists()
     }
 
     fn is_on_path(&self) -> bool {

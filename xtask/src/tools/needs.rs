@@ -13,7 +13,7 @@ use crate::tools::engines::Engines;
 use crate::tools::install;
 use crate::tools::{
     Tool, Toolbox, WASM_TARGET, axe, cache, cargo_deny, cargo_fuzz, esbuild, etcd, etcdctl,
-    geckodriver, has_target, page_tools, wasm_opt,
+    geckodriver, has_target, trunk, wasm_bindgen, wasm_opt,
 };
 use crate::voice::Voice;
 use crate::windows;
@@ -26,33 +26,35 @@ enum Need {
     Tool(Tool),
     Browser,
     Engines,
-    /// A program on the PATH that runs example nodes, and its Debian package.
-    Interpreter(&'static str, &'static str),
-    /// Another program on the PATH, and its Debian packages.
+    /// A program on the PATH, and its Debian packages.
     Debian(&'static str, &'static [&'static str]),
 }
 
+/// They run the example nodes.
 const INTERPRETERS: [Need; 2] =
-    [Need::Interpreter("python3", "python3"), Need::Interpreter("node", "nodejs")];
+    [Need::Debian("python3", &["python3"]), Need::Debian("node", &["nodejs"])];
 
-/// Installs what `cargo xtask serve` needs; only with `release` also what a release needs.
-pub(crate) fn to_serve(root: &Path, release: bool) -> Result<Toolbox> {
-    let mut needs = page(root)?;
-    if release {
-        needs.extend(to_shrink());
-    }
+/// Installs what `cargo xtask serve` needs.
+pub(crate) fn to_serve(root: &Path) -> Result<Toolbox> {
+    meet(root, &[Need::WasmTarget])
+}
+
+/// Installs what Trunk needs; only with `release` also what a release needs.
+pub(crate) fn to_run_trunk(root: &Path, release: bool) -> Result<Toolbox> {
+    let mut needs = if release { release_page() } else { vec![Need::WasmTarget] };
+    needs.extend(tools([trunk(), wasm_bindgen(root)?]));
     meet(root, &needs)
 }
 
 /// Installs what a release of the page needs.
 pub(crate) fn to_build(root: &Path) -> Result<Toolbox> {
-    to_serve(root, true)
+    meet(root, &release_page())
 }
 
 /// Installs what driving a browser through the page needs.
 pub(crate) fn to_drive(root: &Path) -> Result<(Toolbox, Browser)> {
-    let mut needs = page(root)?;
-    needs.extend(to_shrink().into_iter().chain([Need::Tool(etcd()), Need::Browser]));
+    let mut needs = release_page();
+    needs.extend(tools([wasm_bindgen(root)?, etcd()]).into_iter().chain([Need::Browser]));
     Ok((meet(root, &needs)?, Browser::found()?))
 }
 
@@ -65,12 +67,14 @@ pub(crate) fn to_test(root: &Path, steps: impl Iterator<Item = Step>) -> Result<
             Step::Native => INTERPRETERS.into(),
             Step::Deny => tools([cargo_deny()]).into(),
             Step::Etcd => tools([etcd()]).into(),
-            Step::Page => page(root)?.into_iter().chain(to_shrink()).collect(),
-            Step::Wasm => page(root)?.into_iter().chain([Need::Browser]).collect(),
-            // Its tests also serve a page that they build, and pack a release.
+            Step::Windows => vec![Need::WindowsTarget],
+            Step::Page => release_page(),
+            Step::Wasm => vec![Need::WasmTarget, Need::Tool(wasm_bindgen(root)?), Need::Browser],
+            // Its tests also serve the page, with Trunk too, and pack a release.
             Step::EndToEnd => {
-                let page = page(root)?.into_iter().chain(to_shrink()).chain(INTERPRETERS);
-                page.chain(tools([axe(), etcd(), etcdctl()])).chain([Need::Browser]).collect()
+                let tools = tools([trunk(), wasm_bindgen(root)?, axe(), etcd(), etcdctl()]);
+                let page = release_page().into_iter().chain(INTERPRETERS);
+                page.chain(tools).chain([Need::Browser]).collect()
             }
             Step::Engines => tools([geckodriver()]).into_iter().chain([Need::Engines]).collect(),
         };
@@ -85,8 +89,8 @@ pub(crate) fn to_test(root: &Path, steps: impl Iterator<Item = Step>) -> Result<
 
 /// Installs what showing a real etcd needs.
 pub(crate) fn to_watch_etcd(root: &Path) -> Result<Toolbox> {
-    let mut needs = page(root)?;
-    needs.extend(to_shrink().into_iter().chain([Need::Tool(etcd())]));
+    let mut needs = release_page();
+    needs.push(Need::Tool(etcd()));
     meet(root, &needs)
 }
 
@@ -100,13 +104,9 @@ pub(crate) fn to_run_wine(root: &Path) -> Result<Toolbox> {
     meet(root, &[Need::WindowsTarget, linker, Need::Debian("wine", &["wine", "wine64"])])
 }
 
-fn page(root: &Path) -> Result<Vec<Need>> {
-    Ok([Need::WasmTarget].into_iter().chain(page_tools(root)?.map(Need::Tool)).collect())
-}
-
-/// What makes a release small.
-fn to_shrink() -> [Need; 2] {
-    tools([wasm_opt(), esbuild()])
+/// The target, and the tools that make a release small.
+fn release_page() -> Vec<Need> {
+    vec![Need::WasmTarget, Need::Tool(wasm_opt()), Need::Tool(esbuild())]
 }
 
 fn tools<const N: usize>(tools: [Tool; N]) -> [Need; N] {
@@ -149,7 +149,11 @@ fn side_by_side(missing: &[&Need]) -> Result<()> {
             .collect()
     });
     if !failed.is_empty() {
-        bail!("Could not install {}. The reasons are above.", failed.join(", "));
+        bail!(
+            "Could not install {}; the reasons are above. If a download failed, check the network. Then run the same \
+            command again: it continues where it stopped.",
+            failed.join(", ")
+        );
     }
     Ok(())
 }
@@ -158,13 +162,12 @@ fn side_by_side(missing: &[&Need]) -> Result<()> {
 fn install(need: &Need) -> bool {
     let voice = Voice::of(need.name());
     let result = match need {
-        Need::WasmTarget => install::wasm_target(&voice),
+        Need::WasmTarget => install::target(WASM_TARGET, &voice),
         Need::WindowsTarget => install::target(windows::TARGET, &voice),
         Need::Debian(program, packages) => install::debian(packages, program, &voice),
         Need::Tool(tool) => tool.install(&voice),
         Need::Browser => Browser::install(&voice),
         Need::Engines => Engines::install(&voice),
-        Need::Interpreter(program, package) => install::debian(&[package], program, &voice),
     };
     match &result {
         Ok(()) => voice.say("there"),
@@ -184,7 +187,7 @@ impl Need {
             Self::Tool(tool) => tool.package,
             Self::Browser => "Chromium",
             Self::Engines => "Firefox and WebKit",
-            Self::Interpreter(program, _) | Self::Debian(program, _) => program,
+            Self::Debian(program, _) => program,
         }
     }
 
@@ -195,9 +198,7 @@ impl Need {
             Self::Tool(tool) => tool.is_there(),
             Self::Browser => Ok(Browser::find().is_some()),
             Self::Engines => Ok(Engines::find().is_some()),
-            Self::Interpreter(program, _) | Self::Debian(program, _) => {
-                Ok(which::which(program).is_ok())
-            }
+            Self::Debian(program, _) => Ok(which::which(program).is_ok()),
         }
     }
 }

@@ -63,9 +63,9 @@ const COPIED: [(&str, &str); 10] = [
     ("lessons/paxos.kvorum", "paxos.kvorum"),
     ("famous/step-down.kvorum", "step-down.kvorum"),
     ("programs/raft.js", "crlf/raft.js"),
-    ("toolkit/tests/readers/samples/etcd-json-1.log", "crlf/etcd-1.log"),
-    ("toolkit/tests/readers/samples/etcd-json-2.log", "crlf/etcd-2.log"),
-    ("toolkit/tests/readers/samples/etcd-json-3.log", "crlf/etcd-3.log"),
+    ("tests/library/readers/samples/etcd-json-1.log", "crlf/etcd-1.log"),
+    ("tests/library/readers/samples/etcd-json-2.log", "crlf/etcd-2.log"),
+    ("tests/library/readers/samples/etcd-json-3.log", "crlf/etcd-3.log"),
     ("xtask/src/windows/answers.txt", "answers/class.txt"),
     // The server accepts the page's source, so no page has to be built.
     ("index.html", "page/index.html"),

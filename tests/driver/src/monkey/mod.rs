@@ -6,7 +6,7 @@
 //! seed and from what the page offers at the moment, by name. Real time passes only now and then, so that the same seed
 //! comes by the same states as far as a browser can be made to.
 //!
-//! `cargo xtask monkey` (`tests/monkey`) lets it play for long, and again.
+//! `cargo xtask monkey` (`tests/measure/monkey`) lets it play for long, and again.
 
 pub mod hands;
 mod lines;

@@ -1,5 +1,5 @@
 //! The known states of the page, in one table: for those who judge its layout, its accessibility and its looks
-//! (`tests/e2e/looks`), and for those who take pictures of it (`tests/screenshots.rs`).
+//! (`tests/e2e/looks`), and for those who take pictures of it (`tests/measure/screenshots.rs`).
 //!
 //! Each state belongs to a [`Run`]. The page is opened on that once, and then shows one state after the other.
 

@@ -4,7 +4,8 @@ use std::fs;
 
 use anyhow::{Context, Result, ensure};
 
-use crate::tools::{Toolbox, WASM_TARGET, run};
+use crate::tools::{Toolbox, WASM_TARGET};
+use crate::voice::{Shown, Voice};
 
 /// The engine never asks for random numbers, so the module needs no import for them.
 const FLAGS: &str = "--cfg=getrandom_backend=\"unsupported\"";
@@ -19,7 +20,8 @@ pub(super) fn module(toolbox: &Toolbox) -> Result<Vec<u8>> {
     let mut command = toolbox.cargo(&["rustc", "--locked", "--package", "engine"])?;
     command.args(["--crate-type", "cdylib", "--profile", "engine", "--target", WASM_TARGET]);
     // Cargo prefers this variable to all other flags, which are meant for the page.
-    run(command.arg("--").args(MEMORY).env("CARGO_ENCODED_RUSTFLAGS", FLAGS))?;
+    command.arg("--").args(MEMORY).env("CARGO_ENCODED_RUSTFLAGS", FLAGS);
+    Voice::of("engine").run(&mut command, Shown::Progress)?;
     let file = toolbox.target()?.join(WASM_TARGET).join("engine/engine.wasm");
     let module = fs::read(file).context("Cargo wrote no engine.")?;
     ensure!(module.len() <= MOST_BYTES, "The engine is too large: {} bytes.", module.len());

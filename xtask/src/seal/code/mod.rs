@@ -1,32 +1,106 @@
 //! The two files that the page loads only for programs: the JavaScript engine and the editor.
 //!
-//! Their names begin with `code-`, which tells the service worker to keep them only for people who have used them.
+//! A release contains them. A development page only announces them, because the first build of the engine takes minutes: the
+//! page asks for them until they are there (`page/src/browser/building.rs`).
 
 pub(super) mod editor;
 mod engine;
 
 use std::fs;
 use std::path::Path;
+use std::process::{Command, Stdio};
+use std::time::Duration;
+use std::{env, thread};
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 
 use super::{changed, fingerprint};
+use crate::bundle::Files;
 use crate::tools::Toolbox;
+use crate::voice::Voice;
 
-/// Builds both into the folder of a build, and links them in its page.
-pub(crate) fn added(root: &Path, folder: &Path, page: &str) -> Result<String> {
-    let toolbox = Toolbox::of(root, [].iter())?;
+/// The beginning of their names. It tells the service worker to keep them only for people who have used them.
+pub(crate) const PREFIX: &str = "code-";
+
+struct Part {
+    name: &'static str,
+    extension: &'static str,
+    media_type: &'static str,
+    build: fn(&Toolbox) -> Result<Vec<u8>>,
+}
+
+/// The engine is last, in this list and by name: the page takes its arrival for that of both.
+const PARTS: [Part; 2] = [
+    Part { name: "editor", extension: "js", media_type: "text/javascript", build: editor::script },
+    Part {
+        name: "engine",
+        extension: "wasm",
+        media_type: "application/wasm",
+        build: engine::module,
+    },
+];
+
+impl Part {
+    fn file(&self, version: &str) -> String {
+        format!("{PREFIX}{}{version}.{}", self.name, self.extension)
+    }
+
+    fn link(&self, file: &str, attributes: &str) -> String {
+        let Self { name, media_type, .. } = self;
+        format!(
+            "<link rel=\"alternate\" type=\"{media_type}\" id=\"kvorum-{name}\" href=\"./{file}\"{attributes}>\n"
+        )
+    }
+}
+
+/// Builds both into the folder of a release, and links them in its page.
+pub(super) fn added(toolbox: &Toolbox, folder: &Path, page: &str) -> Result<String> {
     let mut links = String::new();
-    for (part, extension, kind, content) in [
-        ("engine", "wasm", "application/wasm", engine::module(&toolbox)?),
-        ("editor", "js", "text/javascript", editor::script(&toolbox)?),
-    ] {
-        let name = format!("code-{part}-{}.{extension}", fingerprint(&content));
-        println!("{:>5} kB {name}", content.len() / 1_000);
-        fs::write(folder.join(&name), content)?;
-        links += &format!(
-            "<link rel=\"alternate\" type=\"{kind}\" id=\"kvorum-{part}\" href=\"./{name}\">\n"
-        );
+    for part in &PARTS {
+        let content = (part.build)(toolbox)?;
+        let file = part.file(&format!("-{}", fingerprint(&content)));
+        println!("{:>5} kB {file}", content.len() / 1_000);
+        fs::write(folder.join(&file), content)?;
+        links += &part.link(&file, "");
     }
     changed(page, "</head>", &format!("{links}</head>"))
+}
+
+/// Links both in a development page, before they are built.
+pub(crate) fn announced(page: &str) -> Result<String> {
+    let links: String = PARTS.iter().map(|it| it.link(&it.file(""), " data-building")).collect();
+    changed(page, "</head>", &format!("{links}</head>"))
+}
+
+/// Builds the files that a development page announces.
+pub(crate) fn for_development(toolbox: &Toolbox) -> Result<Files> {
+    PARTS.iter().map(|part| Ok((part.file(""), (part.build)(toolbox)?))).collect()
+}
+
+/// Starts `cargo xtask engine` and does not wait for it, since Trunk shows no page until its hook has ended.
+pub(super) fn deliver_later() -> Result<()> {
+    let mut command = Command::new(env::current_exe()?);
+    command.arg("engine").stdin(Stdio::null());
+    command.spawn().map(drop).context("The build of the JavaScript engine did not start.")
+}
+
+/// `cargo xtask engine`: builds both into the folder that Trunk serves.
+pub(crate) fn deliver(root: &Path) -> Result<()> {
+    let variable = |name| env::var_os(name).context("Only Trunk's hook can run this command.");
+    let (staging, dist) = (variable("TRUNK_STAGING_DIR")?, variable("TRUNK_DIST_DIR")?);
+    let toolbox = Toolbox::of(root, [].iter())?.in_background();
+    let files = for_development(&toolbox)?;
+    // After its hook, Trunk empties the served folder and moves the staged files there. It may also have been ended.
+    for _ in (0..100).take_while(|_| Path::new(&staging).exists()) {
+        thread::sleep(Duration::from_millis(100));
+    }
+    for (name, content) in files {
+        // The page must never see half a file.
+        let unfinished = Path::new(&dist).join(format!(".{name}.{}", std::process::id()));
+        fs::write(&unfinished, content)
+            .and_then(|()| fs::rename(&unfinished, Path::new(&dist).join(&name)))
+            .with_context(|| format!("{name} can't be written."))?;
+    }
+    Voice::of("engine").say("ready");
+    Ok(())
 }

@@ -1,0 +1,181 @@
+//! Requests and faults reach the processes.
+
+use std::time::Duration;
+
+use hub::live::Live;
+use hub::nodes::Options;
+use kvorum::cluster::{MessageId, Which};
+use kvorum::observed::What;
+use kvorum::observed::trace::Told;
+use kvorum::playground::{Action, Duration as Span, Handling};
+use kvorum::script::{Command, parse_line};
+use serde_json::json;
+
+use crate::nodes::support::{Nodes, example, options, small};
+
+async fn ask(nodes: &Nodes, line: &str) -> Told {
+    let Ok(Some(Command::Act { action, .. })) = parse_line(line) else { panic!("{line}") };
+    nodes.cluster.act(&action).await.expect("it is sent").expect("an answer")
+}
+
+#[tokio::test]
+async fn a_raft_keeps_its_data_through_kills_and_partitions() {
+    let nodes = Nodes::start(|folder| options(example("python3", "raft.py"), folder)).await;
+    // A busy machine may depose a leader at any time.
+    let surely = async |line, wanted: Told| {
+        for _ in 0..50 {
+            nodes.run("wait leader").await;
+            let Ok(told) = tokio::time::timeout(Duration::from_secs(5), ask(&nodes, line)).await
+            else {
+                continue;
+            };
+            match told {
+                Told::Failed(_) | Told::Unknown | Told::Unread => nodes.run("wait 200ms").await,
+                told => return assert_eq!(told, wanted, "{line}"),
+            }
+        }
+        panic!("`{line}` gets no answer");
+    };
+    surely("set city Oslo", Told::Written).await;
+    nodes.run("kill n1\nkill n2\nkill n3\nrestart n2\nrestart n3").await;
+    surely("get city", Told::Value(Some("Oslo".into()))).await;
+    nodes.run("restart n1\npartition n1 | n2 n3").await;
+    surely("cas city Rome Bern", Told::Differed).await;
+    surely("set 7 12", Told::Written).await;
+    nodes.run("heal").await;
+    surely("get 7", Told::Value(Some("12".into()))).await;
+    nodes.run("expect holds").await;
+    assert_eq!(nodes.problems(), [""; 0]);
+}
+
+/// Keeps one value in its folder.
+const REGISTER: &str = r#"
+if kind == "init": reply(type="init_ok")
+elif kind == "write":
+    with open(folder + "/value", "w") as file: json.dump(body["value"], file)
+    reply(type="write_ok")
+elif os.path.exists(folder + "/value"): reply(type="read_ok", value=json.load(open(folder + "/value")))
+else: reply(type="error", code=20)"#;
+
+#[tokio::test]
+async fn a_folder_survives_a_kill_and_not_a_wipe() {
+    let nodes = Nodes::small(REGISTER).await;
+    nodes.run("set a 1 via n1\nkill n1\nrestart n1\nget a from n1\nexpect answer value 1").await;
+    nodes.run("wipe n1").await;
+    assert_eq!(std::fs::read_dir(nodes.folder.path().join("n1")).unwrap().count(), 0);
+    assert_eq!(ask(&nodes, "get a from n1").await, Told::Unread);
+    nodes.run("restart n1").await;
+    assert_eq!(ask(&nodes, "get a from n1").await, Told::Value(None));
+    // Nobody has expected that.
+    let failed = hub::live::run_script(nodes.cluster.clone(), "wait 1ms").await.unwrap_err();
+    assert!(failed.to_string().to_lowercase().contains("linearizab"), "{failed}");
+}
+
+#[tokio::test]
+async fn a_paused_node_answers_after_it_resumes() {
+    let nodes = Nodes::small(REGISTER).await;
+    nodes.run("pause n2\nset a 1 via n2 &\nwait 300ms").await;
+    assert!(!nodes.folder.path().join("n2/value").exists());
+    nodes.run("resume n2\nwait idle\nget a from n2\nexpect answer value 1").await;
+}
+
+/// Sends numbered messages to n2 when a client says so, and logs those that it gets.
+const TALKER: &str = r#"
+if kind == "init": reply(type="init_ok")
+elif kind == "say":
+    for number in body["numbers"]: send("n2", type="note", number=number)
+    reply(type="say_ok")
+else: log(body["number"])"#;
+
+async fn says(nodes: &Nodes, numbers: impl IntoIterator<Item = u32>) {
+    let numbers: Vec<_> = numbers.into_iter().collect();
+    nodes
+        .cluster
+        .call(1, 1, json!({ "type": "say", "numbers": numbers }))
+        .await
+        .expect("it answers");
+}
+
+#[tokio::test]
+async fn messages_are_dropped_held_and_duplicated() {
+    let latency = Duration::from_secs(3_600);
+    let nodes =
+        Nodes::start(|folder| Options { latency, ..options(small(folder.path(), TALKER), folder) })
+            .await;
+    says(&nodes, [1, 2, 3, 4]).await;
+    let handle = async |id, handling| {
+        let action = Action::Mail { which: Which::Numbered(MessageId(id)), handling };
+        nodes.cluster.act(&action).await.map(drop)
+    };
+    handle(1, Handling::Drop).await.unwrap();
+    handle(3, Handling::Duplicate).await.unwrap();
+    for (id, printed) in [(5, 1), (3, 2)] {
+        handle(id, Handling::Deliver).await.unwrap();
+        nodes.sees("\"printed\"", printed).await;
+    }
+    handle(2, Handling::Delay(Span::from_millis(10))).await.unwrap();
+    nodes.sees("\"printed\"", 3).await;
+    assert_eq!(nodes.printed(2), ["3", "3", "2"]);
+    assert!(handle(1, Handling::Deliver).await.is_err());
+    nodes.run("cut n1 -> n2").await;
+    nodes.sees("\"fate\":\"cut\"", 1).await;
+    assert!(handle(4, Handling::Deliver).await.is_err());
+}
+
+#[tokio::test]
+async fn messages_keep_their_order_and_are_lost_only_by_faults() {
+    let latency = Duration::from_millis(5);
+    let nodes =
+        Nodes::start(|folder| Options { latency, ..options(small(folder.path(), TALKER), folder) })
+            .await;
+    nodes.run("partition n1 | n2 n3").await;
+    says(&nodes, [1_000]).await;
+    nodes.sees("\"fate\":\"cut\"", 1).await;
+    nodes.run("heal\nkill n2").await;
+    says(&nodes, [1_001]).await;
+    nodes.sees("\"fate\":\"unreachable\"", 1).await;
+    nodes.run("restart n2\ncut n2 -> n1").await;
+    says(&nodes, 0..300).await;
+    nodes.sees("\"printed\"", 300).await;
+    assert_eq!(nodes.printed(2), (0..300).map(|number| number.to_string()).collect::<Vec<_>>());
+}
+
+/// As in Maelstrom's own examples: the request goes on unchanged, and another node answers it.
+#[tokio::test]
+async fn a_request_can_be_passed_on_and_services_answer() {
+    let nodes = Nodes::small(
+        r#"
+if kind == "init": reply(type="init_ok")
+elif me == "n1": send("n2", src=message["src"], **body)
+elif message["src"] == "lin-kv": send(asked["src"], **{**body, "in_reply_to": asked["body"]["msg_id"]})
+else:
+    asked = message
+    log(json.dumps(body["key"]))
+    send("lin-kv", **body)"#,
+    )
+    .await;
+    assert_eq!(ask(&nodes, "cas 5 1 2 via n1").await, Told::Mismatch(None));
+    assert_eq!(ask(&nodes, "set 5 1 via n1").await, Told::Written);
+    assert_eq!(ask(&nodes, "cas 5 3 2 via n1").await, Told::Differed);
+    assert_eq!(ask(&nodes, "cas 5 1 007 via n1").await, Told::Written);
+    assert_eq!(ask(&nodes, "get 5 from n1").await, Told::Value(Some("007".into())));
+    assert_eq!(ask(&nodes, "get 05 from n1").await, Told::Value(None));
+    nodes.sees("\"printed\"", 6).await;
+    assert_eq!(nodes.printed(2)[4..], ["5", "\"05\""]);
+}
+
+#[tokio::test]
+async fn without_a_known_leader_a_client_asks_until_a_node_is_available() {
+    let nodes = Nodes::small(
+        r#"
+if kind == "init": reply(type="init_ok")
+elif me != "n2": reply(type="error", code=11, text="not the primary")
+else: reply(type="error", code=13)"#,
+    )
+    .await;
+    assert_eq!(ask(&nodes, "set a 1").await, Told::Unknown);
+    let asked = |what| if let What::Asked { to, .. } = what { Some(to) } else { None };
+    assert_eq!(nodes.events().into_iter().filter_map(asked).collect::<Vec<_>>(), [1, 2]);
+    let failed = Told::Failed("not the primary (error 11)".into());
+    assert_eq!(ask(&nodes, "set a 1 via n3").await, failed);
+}

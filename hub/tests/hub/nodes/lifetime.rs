@@ -1,0 +1,64 @@
+//! No process is left behind, however the command ends.
+
+use std::fs;
+use std::os::unix::process::CommandExt;
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use hub::scratch::Scratch;
+use rustix::process::{Pid, Signal, kill_process_group};
+
+use crate::nodes::support::{Nodes, small, until};
+
+/// Starts a child, and another that leaves the process group; notes all three; and does not end with its input.
+const PARENT: &str = r#"
+children = [subprocess.Popen(["sleep", "600"], start_new_session=leaves).pid for leaves in (False, True)]
+with open(os.path.dirname(sys.argv[0]) + "/pids", "a") as file: file.write("%d %d %d\n" % (os.getpid(), *children))
+reply(type="init_ok")
+time.sleep(600)"#;
+
+/// The three processes of each node.
+fn pids(folder: &Path) -> Vec<Vec<String>> {
+    let text = fs::read_to_string(folder.join("pids")).unwrap_or_default();
+    text.lines().map(|line| line.split(' ').map(str::to_string).collect()).collect()
+}
+
+/// The state of a process: `T` if it is paused, and `None` if it has ended.
+fn state(pid: &str) -> Option<char> {
+    let stat = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
+    stat.rsplit_once(") ")?.1.chars().next().filter(|state| *state != 'Z')
+}
+
+#[tokio::test]
+#[cfg(target_os = "linux")]
+async fn everything_ends_with_the_command() {
+    // Ctrl-C, a closed terminal, and a crash.
+    for signal in [Signal::INT, Signal::HUP, Signal::KILL] {
+        let folder = Scratch::new().unwrap();
+        let script = folder.path().join("wait.kvorum");
+        fs::write(&script, "cluster 2\npause n2\nwait 600s").unwrap();
+        // Tests that were started in the background would pass on that they ignore the first two signals.
+        let mut command = Command::new("env");
+        command.args(["--default-signal", env!("CARGO_BIN_EXE_headless"), "run", "--on"]);
+        command.arg(small(folder.path(), PARENT).to_string()).arg(script);
+        let mut kvorum = command.process_group(0).stdout(Stdio::null()).spawn().unwrap();
+        let all = || pids(folder.path()).concat();
+        until("a pause", || all().iter().any(|pid| state(pid) == Some('T'))).await;
+        until("six processes", || all().iter().filter_map(|pid| state(pid)).count() == 6).await;
+        kill_process_group(Pid::from_child(&kvorum), signal).unwrap();
+        kvorum.wait().unwrap();
+        until("their end", || all().iter().all(|pid| state(pid).is_none())).await;
+    }
+}
+
+#[tokio::test]
+#[cfg(target_os = "linux")]
+async fn the_children_of_a_node_are_paused_and_killed_with_it() {
+    let nodes = Nodes::small(&PARENT.replace("(False, True)", "(False, False)")).await;
+    let count =
+        |wanted| pids(nodes.folder.path()).concat().iter().filter(|it| state(it) == wanted).count();
+    nodes.run("pause n1").await;
+    until("three paused processes", || count(Some('T')) == 3).await;
+    nodes.run("kill n1").await;
+    until("three ended processes", || count(None) == 3 && count(Some('T')) == 0).await;
+}

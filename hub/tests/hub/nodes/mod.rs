@@ -1,0 +1,11 @@
+//! Processes that speak Maelstrom's protocol, with the hub between them. The tests need `python3` and `node`.
+
+mod bad_input;
+mod hands;
+mod incidents;
+mod lifetime;
+#[path = "../../../../tests/incidents/mod.rs"]
+mod scripts;
+mod storms;
+mod support;
+mod ticks;

@@ -1,0 +1,100 @@
+//! Programs in the playground, with the real engine: the views, *Why?*, the search, and everything that a person can do.
+
+#![allow(clippy::unwrap_used, reason = "a test that fails says where")]
+
+mod handling;
+mod rerun;
+mod search;
+mod views;
+mod why;
+
+use javascript::JavaScript;
+use kvorum::playground::view::NodeView;
+use kvorum::playground::{Action, Input, NodeId, Playground, Problem, RealTime, Speed};
+use kvorum::program::{Source, install};
+
+const RAFT: &str = include_str!("../../../../programs/raft.js");
+
+/// No Raft: `n1` answers, and sends copies to the others.
+const COPIES: &str = r#"({
+  store: {},
+  copies: 0,
+  start(node) { Object.assign(this, node.saved); node.setTimer("tick", 100); },
+  timer(node) { node.setTimer("tick", 100); },
+  request(node, id, { type, key, value }) {
+    if (node.id !== "n1") return node.redirect(id, "n1");
+    const before = this.store[key] ?? null;
+    if (type === "set") this.store[key] = value;
+    node.save({ store: this.store });
+    for (const peer of node.peers) node.send(peer, { type: "Copy", store: this.store });
+    node.reply(id, before);
+  },
+  receive(node, from, msg) {
+    this.store = msg.store;
+    this.copies += 1;
+    node.log("got a copy");
+  },
+})"#;
+
+/// Passes a number around forever, and fails at a request.
+const FAILS: &str = r#"({
+  card: ["seen", "absent"],
+  other: true,
+  seen: 0,
+  start(node) { if (node.id === "n1") node.setTimer("begin", 5); },
+  timer(node) { node.send("n2", 1); },
+  receive(node, from, count) { this.seen = count; node.send(from, count + 1); },
+  request(node) { this.missing.field = 1; },
+})"#;
+
+/// Raft whose nodes vote more than once in a term.
+fn votes_twice() -> String {
+    let begin = "answerCandidate(node, from, msg) {";
+    assert!(RAFT.contains(begin));
+    RAFT.replace(begin, &format!("{begin} this.votedFor = null;"))
+}
+
+/// Three nodes, of which these run a program; no nodes means all.
+fn running_on(nodes: &[u32], program: &str) -> Playground {
+    install(&JavaScript);
+    let mut playground = Playground::new(3, 1);
+    let nodes = nodes.iter().copied().map(NodeId).collect();
+    playground.apply(Input::Act(Action::Program { nodes, source: Source::new(program) })).unwrap();
+    playground.apply(Input::Speed(Speed::FASTEST)).unwrap();
+    playground.apply(Input::Pause).unwrap();
+    playground
+}
+
+/// Three nodes with a program, after the lines of a script, which are separated by `;`.
+fn after(program: &str, script: &str) -> Playground {
+    let mut playground = running_on(&[], program);
+    types(&mut playground, script);
+    playground
+}
+
+fn types(playground: &mut Playground, script: &str) {
+    for line in script.split(';') {
+        go(playground, Input::Console(line.to_string())).unwrap();
+    }
+}
+
+/// Follows an input, and finishes the job or the wait that it starts.
+fn go(playground: &mut Playground, input: Input) -> Result<(), Problem> {
+    playground.apply(input)?;
+    while playground.progress().is_some() || playground.script_progress().is_some() {
+        if playground.progress().is_none() {
+            // A broken property pauses a script.
+            playground.apply(Input::Play)?;
+        }
+        playground.apply(Input::Advance(RealTime::from_millis(1)))?;
+    }
+    playground.apply(Input::Pause)
+}
+
+fn node(playground: &Playground, id: usize) -> NodeView {
+    playground.view().nodes.remove(id - 1)
+}
+
+fn events(playground: &Playground) -> String {
+    playground.sentences(0).map(|sentence| sentence.text + "\n").collect()
+}

@@ -1,0 +1,207 @@
+//! `programs/raft.js` in the simulated world, with every judge: random faults break nothing of it, and show each mistake
+//! that is put into it.
+
+#![allow(clippy::unwrap_used, reason = "a test that fails says where")]
+
+mod floods;
+mod incidents;
+mod mistakes;
+mod mixed;
+mod protocols;
+#[path = "../../../../tests/incidents/mod.rs"]
+mod scripts;
+mod stages;
+
+use javascript::JavaScript;
+use kvorum::check::{Property, Run};
+use kvorum::cluster::Action;
+use kvorum::program::{Source, install};
+use kvorum::raft::NodeId;
+use kvorum::script::{Runner, Telling};
+use kvorum::store::Word;
+use kvorum::swarm::{Effort, Finding, Report, Search, shrink};
+
+use self::mistakes::{Mistake, RAFT};
+
+const GAPS: &str = include_str!("../../../../programs/raft-gaps.js");
+
+/// The storm of a seed over a program.
+fn storm(program: &str, seed: u64) -> Report {
+    storm_on(Vec::new(), program, seed)
+}
+
+fn storm_on(nodes: Vec<NodeId>, program: &str, seed: u64) -> Report {
+    install(&JavaScript);
+    let program = Action::Program { nodes, source: Source::new(program) };
+    Search::for_programs().record_after(seed, &[program]).0
+}
+
+fn play(script: &str) -> Result<Run, String> {
+    install(&JavaScript);
+    let mut runner = Runner::new(Telling::Summary);
+    runner.run_script(script).map_err(|failure| failure.to_string())?;
+    Ok(runner.into_run())
+}
+
+/// Plays a script with the program on five nodes.
+fn play_with(program: &str, script: &str) -> Result<Run, String> {
+    play(&format!("cluster 5 seed 1\nprogram {}\n{script}", Word(program)))
+}
+
+fn mistake(words: &str) -> Mistake {
+    Mistake::all().into_iter().find(|mistake| mistake.name.contains(words)).unwrap()
+}
+
+#[test]
+fn storms_break_nothing_of_raft_and_no_step_is_forbidden() {
+    for seed in 0..6 {
+        let report = storm(RAFT, seed);
+        assert_eq!((report.finding, report.wrong_step), (None, None), "seed {seed}");
+    }
+}
+
+#[test]
+fn each_mistake_is_found_and_the_right_line_is_named() {
+    let mut wrong = Vec::new();
+    for mistake in Mistake::all() {
+        let report = storm(&mistake.program, mistake.seed);
+        if report.finding.is_none() || !mistake.is_named_by(report.wrong_step.as_ref()) {
+            wrong.push(format!("{}: {:?}", mistake.name, (report.finding, report.wrong_step)));
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn without_one_line_two_nodes_lead_the_same_term() {
+    let rule = RAFT.lines().find(|line| line.contains("// one vote a term")).unwrap();
+    let script = "timeout n1\ntimeout n2\nwait 1s";
+    assert_eq!(play_with(RAFT, script).unwrap().violations(), []);
+    let run = play_with(&RAFT.replace(rule, ""), script).unwrap();
+    assert!(run.violation_of(Property::ElectionSafety).is_some());
+    let step = run.wrong_step().unwrap();
+    let told = format!("{step}\n{}\n{:?}", step.handled, &step.knew[..3]);
+    expect_test::expect![[r#"
+        n2 votes for n1 in term 1, but has already voted for n2 (paper 5.2, Figure 2)
+        RequestVote from n1 { term: 1, lastLogIndex: 0, lastLogTerm: 0 }
+        [("currentTerm", "1"), ("votedFor", "\"n2\""), ("log", "[]")]"#]]
+    .assert_eq(&told);
+}
+
+#[test]
+fn a_vote_that_is_not_on_disk_shrinks_to_a_short_script() {
+    install(&JavaScript);
+    let mistake = mistake("a vote leaves before");
+    let first = [Action::Program { nodes: Vec::new(), source: Source::new(&*mistake.program) }];
+    let (_, recording) = Search::for_programs().record_after(mistake.seed, &first);
+    let small = shrink(&recording, Property::OneVote, Effort::FOR_PROGRAMS, |_| ()).unwrap();
+    assert!(small.after.actions <= 12, "{:?}", small.after);
+    assert!(mistake.is_named_by(small.wrong_step.as_ref()));
+    let failure = play(&small.script()).unwrap_err();
+    assert!(failure.contains(&small.violation.to_string()), "{failure}");
+}
+
+#[test]
+fn an_answered_write_that_is_lost_is_seen_without_a_read() {
+    let script = "timeout n1\nwait leader\npartition n1\nset color blue via n1
+        wait 1s\nset size 1 via n2\nwait 1s";
+    assert_eq!(play_with(RAFT, script).unwrap().violations(), []);
+    let run = play_with(&mistake("before a majority").program, script).unwrap();
+    assert!(run.violation_of(Property::AcknowledgedWrites).is_some());
+}
+
+#[test]
+fn clients_get_past_a_leader_without_a_majority() {
+    let script = "timeout n1\nwait 200ms\npartition n1 n2
+        clients 1 keys 1 writes 100% every 500ms\nwait commit 1 for at most 4s";
+    play_with(RAFT, script).unwrap();
+}
+
+#[test]
+fn scripts_check_the_terms_votes_and_logs_of_programs() {
+    let script = "timeout n1\nwait leader\nset color blue\nwait commit 1 on all
+        expect term 1\nexpect vote n1 on all\nexpect log 1 on n2\nexpect n2 follows";
+    for (wrong, told) in [
+        ("term 2 on n1", "the term of n1: 1, not 2"),
+        ("no vote on n2", "n2 has voted for n1"),
+        ("log 1 1 on n3", "log: 1, not 1 1"),
+        ("commit 2 on n1", "the commit index of n1: 1, not 2"),
+        ("n1 follows", "n1 leads"),
+    ] {
+        let failure = play_with(RAFT, &format!("{script}\nexpect {wrong}")).unwrap_err();
+        assert!(failure.contains(told), "{failure}");
+    }
+    let failure = play_with("({})", "expect no vote on n1").unwrap_err();
+    assert!(failure.contains("has no field `votedFor`"), "{failure}");
+}
+
+#[test]
+fn scripts_name_examples_and_check_the_memory_of_programs() {
+    let script = "cluster 3\nprogram example raft\ntimeout n1\nwait until memory leader n1 on all
+        expect memory currentTerm 1 on n2\nexpect memory log [] on n2\nexpect memory missing null on n2";
+    play(script).unwrap();
+    for (wrong, told) in [
+        (
+            &*format!("{script}\nexpect memory state leader on all"),
+            "state on n2: `follower`, not `leader`",
+        ),
+        (&format!("{script}\nkill n3\nexpect memory state null on n3"), "n3 is down"),
+        ("cluster 3\nexpect memory state null on n1", "n1 runs no program"),
+        ("program example paxso", "did you mean `program example paxos`?"),
+    ] {
+        let failure = play(wrong).unwrap_err();
+        assert!(failure.contains(told), "{failure}");
+    }
+}
+
+#[test]
+fn a_script_tells_of_programs_without_the_words_of_raft() {
+    install(&JavaScript);
+    let mut runner = Runner::new(Telling::Summary);
+    runner.run_script("cluster 3\nprogram example quorum\nset color blue via n2").unwrap();
+    let story = runner.take_story().join("\n");
+    assert!(story.contains("n2 redirects the client to n1.") && !story.contains("lead"), "{story}");
+}
+
+#[test]
+fn a_run_still_plays_whose_program_the_editor_refuses() {
+    let program = "({ start(node) { let a = 1; let a = 2; this.a = a } })";
+    assert!(kvorum::program::Engine::check(&JavaScript, &Source::new(program)).is_err());
+    play_with(program, "expect memory a 2 on all").unwrap();
+}
+
+#[test]
+fn the_version_with_gaps_runs_without_an_error_but_fails() {
+    let run = play_with(GAPS, "set color blue\nexpect answer none").unwrap();
+    assert_eq!(run.violation_of(Property::Program), None);
+    assert!(storm(GAPS, 0).finding.is_some());
+}
+
+#[test]
+fn a_storm_sees_that_no_answer_comes() {
+    let Some(Finding::Broken(_, violation)) = storm("({})", 0).finding else { panic!("it passes") };
+    assert_eq!(violation.property, Property::Liveness);
+}
+
+/// Each comment that begins with `GAP` replaces a few lines of `raft.js`, and nothing else differs.
+#[test]
+fn with_its_gaps_filled_it_is_raft() {
+    let mut parts = GAPS.split("// GAP ");
+    let mut rest = RAFT.strip_prefix(parts.next().unwrap()).unwrap();
+    for part in parts {
+        let lines = part.split_inclusive('\n').skip(1);
+        let kept: String = lines.skip_while(|line| line.trim().starts_with("//")).collect();
+        let (filling, after) = rest.split_once(&kept).expect(&kept);
+        assert!((1..=5).contains(&filling.lines().count()), "{filling}");
+        rest = after;
+    }
+    assert_eq!(rest, "");
+    assert_eq!(RAFT.lines().chain(GAPS.lines()).find(|line| line.len() > 90), None);
+}
+
+#[test]
+fn a_single_node_may_lose_what_it_has_not_answered() {
+    let script = "wait 1s\ndisk n1 fsync 300ms\nclients 2 keys 2 writes 50% every 200ms
+        wait 1s\nkill n1\nrestart n1\nwait 2s\nexpect holds";
+    play(&format!("cluster 1 seed 1\nprogram {}\n{script}", Word(RAFT))).unwrap();
+}

@@ -1,0 +1,147 @@
+//! The Yew app in a real document: the browser's timers drive its cluster, and the browser's events its buttons.
+
+use gloo_timers::future::TimeoutFuture;
+use wasm_bindgen_test::wasm_bindgen_test;
+
+use crate::mounted::{Mounted, text};
+
+/// Twice real time.
+const FAST: &str = "seed=42&speed=2000";
+const SUMMARY: &str = "[aria-label='The cluster now']";
+const ALL: [u32; 5] = [1, 2, 3, 4, 5];
+
+async fn kill(app: &Mounted, node: u32) {
+    app.click(&format!("Kill n{node}")).await;
+    app.find(&format!("#card-{node}[data-status=down]")).await;
+}
+
+#[wasm_bindgen_test]
+async fn five_followers_are_laid_out_side_by_side() {
+    let app = Mounted::with("seed=42&paused").await;
+    assert_eq!(app.all(".card[data-role=follower]").len(), 5);
+    let are_apart = || {
+        let boxes: Vec<_> =
+            app.all(".card").iter().map(|it| it.get_bounding_client_rect()).collect();
+        let overlaps = |one: usize, other: usize| {
+            let (a, b) = (&boxes[one], &boxes[other]);
+            a.left() < b.right()
+                && b.left() < a.right()
+                && a.top() < b.bottom()
+                && b.top() < a.bottom()
+        };
+        let is_alone =
+            |one: usize| boxes[one].width() > 0.0 && !(0..one).any(|other| overlaps(one, other));
+        (0..5).all(is_alone).then_some(())
+    };
+    app.until("five cards that don't overlap", are_apart).await;
+}
+
+#[wasm_bindgen_test]
+async fn the_address_chooses_the_number_of_nodes() {
+    let app = Mounted::with("seed=42&nodes=3&paused").await;
+    assert_eq!(app.all(".card").len(), 3);
+}
+
+#[wasm_bindgen_test]
+async fn the_timers_of_the_browser_elect_one_leader() {
+    let app = Mounted::with(FAST).await;
+    let leader = app.leader(None).await;
+    app.shows(SUMMARY, &format!("Leader n{leader}")).await;
+    app.until("four followers", || (app.all(".card[data-role=follower]").len() == 4).then_some(()))
+        .await;
+}
+
+#[wasm_bindgen_test]
+async fn a_paused_cluster_waits_for_play() {
+    let app = Mounted::with(&format!("{FAST}&paused")).await;
+    let clock = app.find("#clock").await;
+    let start = text(&clock);
+    // At this speed, a playing cluster would have passed every election timeout.
+    TimeoutFuture::new(500).await;
+    assert_eq!(text(&clock), start);
+    assert!(app.all(".card[data-role=leader]").is_empty());
+    app.click("Play").await;
+    app.leader(None).await;
+    app.until("a clock that moves", || (text(&clock) != start).then_some(())).await;
+}
+
+#[wasm_bindgen_test]
+async fn a_key_that_is_set_is_read_back_and_reaches_every_node() {
+    let app = Mounted::with(FAST).await;
+    app.leader(None).await;
+    let empty = app.digest(&ALL).await;
+    app.set("color", "blue").await;
+    app.gets("color", "blue").await;
+    assert_ne!(app.digest(&ALL).await, empty);
+}
+
+#[wasm_bindgen_test]
+async fn a_key_that_nobody_has_set_is_not_found() {
+    let app = Mounted::with(FAST).await;
+    app.leader(None).await;
+    app.gets("nothing", "not found").await;
+}
+
+#[wasm_bindgen_test]
+async fn a_value_with_markup_stays_text() {
+    let app = Mounted::with(FAST).await;
+    app.leader(None).await;
+    app.set("tag", "<marquee>").await;
+    app.gets("tag", "<marquee>").await;
+    assert!(app.all("marquee").is_empty());
+}
+
+#[wasm_bindgen_test]
+async fn an_added_node_gets_a_card_and_the_data() {
+    let app = Mounted::with(FAST).await;
+    let leader = app.leader(None).await;
+    let empty = app.digest(&ALL).await;
+    app.set("color", "blue").await;
+    app.click("Add node").await;
+    app.find("#card-6[data-role=follower]").await;
+    assert_ne!(app.digest(&[leader, 6]).await, empty);
+    app.shows(SUMMARY, "of 6").await;
+}
+
+#[wasm_bindgen_test]
+async fn a_killed_follower_catches_up_after_its_restart() {
+    let app = Mounted::with(FAST).await;
+    let leader = app.leader(None).await;
+    let (follower, empty) = (leader % 5 + 1, app.digest(&ALL).await);
+    kill(&app, follower).await;
+    app.set("color", "blue").await;
+    app.click(&format!("Restart n{follower}")).await;
+    assert_ne!(app.digest(&ALL).await, empty);
+}
+
+#[wasm_bindgen_test]
+async fn the_data_survives_the_death_of_the_leader() {
+    let app = Mounted::with(FAST).await;
+    let first = app.leader(None).await;
+    app.set("color", "blue").await;
+    kill(&app, first).await;
+    app.leader(Some(first)).await;
+    app.gets("color", "blue").await;
+    app.set("shape", "round").await;
+    app.shows(SUMMARY, "all properties hold").await;
+}
+
+#[wasm_bindgen_test]
+async fn an_isolated_leader_is_replaced_and_follows_after_healing() {
+    let app = Mounted::with(FAST).await;
+    let first = app.leader(None).await;
+    app.click("Isolate leader").await;
+    app.leader(Some(first)).await;
+    app.click("Heal").await;
+    app.find(&format!("#card-{first}[data-role=follower]")).await;
+}
+
+#[wasm_bindgen_test]
+async fn the_keyboard_finds_a_card_and_kills_its_node() {
+    let app = Mounted::with("seed=42&paused").await;
+    app.press("2");
+    app.find("#card-2:focus").await;
+    app.press("k");
+    app.find("#card-2[data-status=down]").await;
+    assert_eq!(app.all(".card[data-status=running]").len(), 4);
+}

@@ -1,0 +1,12 @@
+//! The app and the core as WebAssembly in headless Chrome, with `wasm-bindgen-test`. `cargo xtask test wasm` runs them.
+//!
+//! They are linked with the libraries that cargo has compiled for the release page. So they test the code that people get, and
+//! nothing is compiled twice. Compiled natively, they are only linted.
+
+mod app;
+mod digests;
+mod mounted;
+#[path = "../../../tests/recorded/mod.rs"]
+mod recorded;
+
+wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_browser);

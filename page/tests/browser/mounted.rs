@@ -1,0 +1,163 @@
+//! The app in the document of the tests, used through its elements as a person uses it.
+
+use std::cell::RefCell;
+
+use gloo_timers::future::TimeoutFuture;
+use page::app::App;
+use page::browser::page::now;
+use wasm_bindgen::{JsCast, JsValue};
+use web_sys::{Document, Element, Event, EventInit, HtmlElement, HtmlInputElement};
+use web_sys::{KeyboardEvent, KeyboardEventInit};
+use yew::{AppHandle, Renderer};
+
+/// Only a condition that never becomes true takes this long, even on a busy machine.
+const DEADLINE_MS: f64 = 60_000.0;
+
+/// The styles that give the stage and its cards their sizes.
+const STYLES: &str = concat!(
+    include_str!("../../../styles/tokens.css"),
+    include_str!("../../../styles/base.css"),
+    include_str!("../../../styles/layout.css"),
+    include_str!("../../../styles/controls.css"),
+    include_str!("../../../styles/header.css"),
+    include_str!("../../../styles/stage.css"),
+    include_str!("../../../styles/card.css"),
+    include_str!("../../../styles/transport.css"),
+    include_str!("../../../styles/modes.css"),
+);
+
+thread_local! {
+    /// A failed test drops nothing in WebAssembly, so the next test removes its app.
+    static MOUNTED: RefCell<Option<(AppHandle<App>, Element)>> = const { RefCell::new(None) };
+}
+
+/// The app, until the next one is mounted.
+pub(crate) struct Mounted(Element);
+
+fn document() -> Document {
+    web_sys::window().and_then(|window| window.document()).expect("a document")
+}
+
+impl Mounted {
+    /// Mounts the app with all its panels, and waits for its cards. `query` holds further parameters of the address.
+    pub(crate) async fn with(query: &str) -> Self {
+        if let Some((app, root)) = MOUNTED.take() {
+            app.destroy();
+            root.remove();
+        }
+        let history =
+            web_sys::window().and_then(|window| window.history().ok()).expect("a history");
+        let address = format!("?mode=study&{query}");
+        history.replace_state_with_url(&JsValue::NULL, "", Some(&address)).expect("an address");
+        let holder = document().create_element("div").expect("an element");
+        holder.set_inner_html(&format!("<style>{STYLES}</style><div id=\"app\"></div>"));
+        document().body().expect("a body").prepend_with_node_1(&holder).expect("room for it");
+        let root = holder.last_element_child().expect("the app's element");
+        MOUNTED.set(Some((Renderer::<App>::with_root(root.clone()).render(), holder)));
+        let mounted = Self(root);
+        mounted.find(".card").await;
+        mounted
+    }
+
+    /// Waits until the condition has a value. `what` names it for a failure.
+    pub(crate) async fn until<T>(&self, what: &str, condition: impl Fn() -> Option<T>) -> T {
+        let deadline = now() + DEADLINE_MS;
+        loop {
+            if let Some(value) = condition() {
+                return value;
+            }
+            assert!(now() < deadline, "{what} did not come; the page shows: {}", text(&self.0));
+            TimeoutFuture::new(10).await;
+        }
+    }
+
+    pub(crate) fn all(&self, selector: &str) -> Vec<HtmlElement> {
+        let found = self.0.query_selector_all(selector).expect("a valid selector");
+        (0..found.length()).filter_map(|index| found.item(index)?.dyn_into().ok()).collect()
+    }
+
+    pub(crate) async fn find(&self, selector: &str) -> HtmlElement {
+        self.until(selector, || self.all(selector).into_iter().next()).await
+    }
+
+    /// Waits until an element with this selector contains the words.
+    pub(crate) async fn shows(&self, selector: &str, words: &str) {
+        let shown = || self.all(selector).into_iter().find(|it| text(it).contains(words));
+        self.until(&format!("{words:?} in {selector}"), shown).await;
+    }
+
+    /// Clicks the enabled button with this label or text.
+    pub(crate) async fn click(&self, name: &str) {
+        let is_named = |button: &HtmlElement| {
+            button.get_attribute("aria-label").unwrap_or_else(|| text(button)) == name
+        };
+        let button = || self.all("button:enabled").into_iter().find(is_named);
+        self.until(&format!("the button {name:?}"), button).await.click();
+    }
+
+    /// Types into a field, and lets the app render.
+    pub(crate) async fn fill(&self, selector: &str, value: &str) {
+        let field: HtmlInputElement = self.find(selector).await.unchecked_into();
+        field.set_value(value);
+        let init = EventInit::new();
+        init.set_bubbles(true);
+        let event = Event::new_with_event_init_dict("input", &init).expect("an event");
+        field.dispatch_event(&event).expect("it is delivered");
+        TimeoutFuture::new(0).await;
+    }
+
+    /// Presses a key where the focus is.
+    pub(crate) fn press(&self, key: &str) {
+        let init = KeyboardEventInit::new();
+        init.set_key(key);
+        init.set_bubbles(true);
+        init.set_cancelable(true);
+        let event = KeyboardEvent::new_with_keyboard_event_init_dict("keydown", &init);
+        let target = document().active_element().expect("the body at least");
+        target.dispatch_event(&event.expect("an event")).expect("it is delivered");
+    }
+
+    /// Waits for a card that leads and is not that of `former`, and returns its node.
+    pub(crate) async fn leader(&self, former: Option<u32>) -> u32 {
+        let node = |card: HtmlElement| card.get_attribute("data-node")?.parse().ok();
+        let leaders = || self.all(".card[data-role=leader]").into_iter().filter_map(node);
+        self.until("a leader", || leaders().find(|node| Some(*node) != former)).await
+    }
+
+    /// Waits until the cards of these nodes show the same digest of their stores, and returns it.
+    pub(crate) async fn digest(&self, nodes: &[u32]) -> String {
+        let digest = |node: &u32| {
+            let card = self.all(&format!("#card-{node}")).pop()?;
+            Some(text(&card).split_once('#')?.1.chars().take(4).collect::<String>())
+        };
+        let same = || {
+            let first = digest(&nodes[0])?;
+            nodes.iter().all(|node| digest(node).as_ref() == Some(&first)).then_some(first)
+        };
+        self.until(&format!("the same store on {nodes:?}"), same).await
+    }
+
+    /// Sets a key with the form, and waits for the answer.
+    pub(crate) async fn set(&self, key: &str, value: &str) {
+        self.fill("#key", key).await;
+        self.fill("#value", value).await;
+        self.click("Set").await;
+        self.shows(&answer(&format!("set {key} {value}")), "success").await;
+    }
+
+    /// Gets a key with the form, and waits for this answer.
+    pub(crate) async fn gets(&self, key: &str, expected: &str) {
+        self.fill("#key", key).await;
+        self.click("Get").await;
+        self.shows(&answer(&format!("get {key}")), expected).await;
+    }
+}
+
+/// The selector of the answer to a request of the form.
+fn answer(request: &str) -> String {
+    format!("[aria-label='Request {request}'] .journey-answer")
+}
+
+pub(crate) fn text(element: &Element) -> String {
+    element.text_content().unwrap_or_default().trim().to_owned()
+}

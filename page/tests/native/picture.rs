@@ -1,0 +1,109 @@
+//! The picture that a release begins with (`assets/picture.html`) is the page of a first visit, as its components render it.
+//! `UPDATE_EXPECT=1 cargo test --test native picture` writes the file again.
+//!
+//! `xtask/src/seal` puts it into the page, and `assets/picture.js` shows it. Styles and scripts decide how large the stage is,
+//! so there is one for each form of cards. Invisible parts are left out.
+
+use expect_test::expect_file;
+use kvorum::format::clock::seconds;
+use kvorum::geometry::layout::{Density, Layout};
+use kvorum::playground::{Duration, NodeId, Time};
+use page::app::{App, Props};
+use page::browser::later;
+use page::timeline::strip::{BAR_HEIGHT, BAR_TOP};
+use yew::LocalServerRenderer;
+
+/// For each form of cards, a stage on which five of them have it.
+const STAGES: [(Density, (i32, i32)); 4] = [
+    (Density::Full, (1300, 600)),
+    (Density::Narrow, (400, 540)),
+    (Density::Brief, (400, 300)),
+    (Density::Compact, (390, 230)),
+];
+
+#[tokio::test]
+async fn the_first_picture_is_up_to_date() {
+    later::leave_out();
+    let mut pages = Vec::new();
+    for (density, stage) in STAGES {
+        let five = (1..=5).map(NodeId).collect::<Vec<_>>();
+        let layout = Layout::new(f64::from(stage.0), f64::from(stage.1), &five);
+        assert_eq!(layout.density, density, "{stage:?}");
+        let props = Props { keeps: true, stage };
+        pages.push(LocalServerRenderer::<App>::with_props(props).hydratable(false).render().await);
+    }
+    let (before, rest) = pages[0].split_once("<main").expect("a stage");
+    let (_, rest) = rest.split_once("</main>").expect("its end");
+    let (rest, _) = rest.split_once("</footer>").expect("a footer");
+    let stages: String = pages.iter().map(|page| stage_of(page)).collect();
+    let (rest, after) = rest.split_once(STRIP).expect("a strip of history");
+    let rest = format!("{rest}{STRIP}{}{after}", axis());
+    let page = without_hidden(format!("{before}{stages}{rest}</footer></div>"));
+    let picture = UNUSED.into_iter().fold(page, without_attribute);
+    // One element a line makes changes readable. A release removes the line breaks again.
+    assert!(!picture.contains('\n'), "{picture}");
+    expect_file!["../../../assets/picture.html"].assert_eq(&(picture.replace("><", ">\n<") + "\n"));
+}
+
+const STRIP: &str = "<canvas id=\"timeline-canvas\" aria-hidden=\"true\"></canvas>";
+
+/// The strip of history as it is drawn on its canvas at first: empty.
+fn axis() -> String {
+    let tick = |part: u64| {
+        let at = Time::ZERO + Duration::from_secs(1) / 4 * part;
+        let anchor = ["start", "middle", "middle", "middle", "end"][part as usize];
+        format!(
+            "<text x=\"{}%\" y=\"10\" text-anchor=\"{anchor}\">{}</text>",
+            part * 25,
+            seconds(at)
+        )
+    };
+    let ticks: String = (0..=4).map(tick).collect();
+    format!(
+        "<svg class=\"axis\" aria-hidden=\"true\"><path d=\"M0 {}h9999\" stroke-width=\"{BAR_HEIGHT}\"/>{ticks}<g><rect y=\"{}\" width=\"2\" height=\"{}\"/><circle cx=\"1\" cy=\"{}\" r=\"4\"/></g></svg>",
+        BAR_TOP + BAR_HEIGHT / 2.0,
+        BAR_TOP - 14.0,
+        BAR_HEIGHT + 26.0,
+        BAR_TOP + BAR_HEIGHT + 13.0
+    )
+}
+
+/// The stage of a page.
+fn stage_of(page: &str) -> &str {
+    let (from, to) = (page.find("<main"), page.find("</main>"));
+    &page[from.expect("a stage")..to.expect("its end") + "</main>".len()]
+}
+
+/// What holds a place in the page without anything in it.
+const EMPTY: [&str; 3] = ["li", "div", "span"];
+
+/// The beginnings and ends of the parts that the styles hide where there is only the stage to watch.
+const HIDDEN: [(&str, &str); 6] = [
+    ("<aside", "</aside>"),
+    ("<nav aria-label=\"Views\"", "</nav>"),
+    ("<div class=\"side\"", "</div>"),
+    ("<nav aria-label=\"Panels\"", "</nav>"),
+    ("<select aria-label=\"Branch\"", "</select>"),
+    ("<div class=\"landmarks\"", "</div>"),
+];
+
+fn without_hidden(page: String) -> String {
+    let without_empty =
+        |page: String, tag: &&str| page.replace(&format!("<{tag} hidden=\"hidden\"></{tag}>"), "");
+    let page = EMPTY.iter().fold(page, without_empty);
+    HIDDEN.iter().fold(page, |page, (begins, ends)| {
+        let (before, rest) = page.split_once(begins).expect("a hidden part");
+        let (_, after) = rest.split_once(ends).expect("its end");
+        format!("{before}{after}")
+    })
+}
+
+/// The beginnings of attributes that the picture does not need: tooltips, and positions that its script computes.
+const UNUSED: [&str; 7] =
+    [" title=\"", " data-ring=\"", " style=\"left", " x1=\"", " y1=\"", " x2=\"", " y2=\""];
+
+fn without_attribute(html: String, beginning: &str) -> String {
+    let mut parts = html.split(beginning);
+    let first = parts.next().unwrap_or_default().to_string();
+    first + &parts.filter_map(|part| Some(part.split_once('"')?.1)).collect::<String>()
+}

@@ -1,0 +1,67 @@
+//! The sheets of lessons, and their answer keys.
+
+use kvorum::course::{Entry, LESSONS, Lesson, Sheet};
+use kvorum::drawing::escaped;
+use kvorum::drawing::sheet::{Reader, sheet};
+
+fn sheet_of(text: &str) -> Result<Sheet, String> {
+    Sheet::of(&Lesson::parse(text).expect("a lesson"))
+}
+
+#[test]
+fn every_lesson_has_a_sheet_with_all_its_questions_and_only_the_key_has_answers() {
+    kvorum::program::install(&javascript::JavaScript);
+    for entry in LESSONS {
+        let made = sheet_of(entry.text).unwrap_or_else(|why| panic!("{}: {why}", entry.id));
+        let asked = entry.text.matches("\n#predict ").count();
+        let (student, teacher) = (sheet(&made, Reader::Student), sheet(&made, Reader::Teacher));
+        assert_eq!(student.matches("<svg").count(), asked, "{}", entry.id);
+        assert_eq!(teacher.matches("class=\"right\"").count(), asked, "{}", entry.id);
+        assert!(!student.contains("class=\"right\""), "{}", entry.id);
+        assert!(!student.contains(&escaped(entry.about())), "{}", entry.id);
+        for because in made.questions.iter().filter_map(|it| it.because.as_deref()) {
+            let because = escaped(because.split('`').next().unwrap());
+            assert!(teacher.contains(&because) && !student.contains(&because), "{because}");
+        }
+    }
+}
+
+#[test]
+fn the_key_has_what_came_true_and_the_picture_shows_the_instant_before() {
+    let made = sheet_of(Entry::named("one-copy").unwrap().text).unwrap();
+    let told: Vec<_> = made.questions.iter().map(|it| (it.right, it.view.nodes.len())).collect();
+    assert_eq!(told, [(0, 1), (1, 2), (0, 3)]);
+    let student = sheet(&made, Reader::Student);
+    assert!(student.contains("A third node joins") && !student.contains("So n2 waits"));
+    assert!(sheet(&made, Reader::Teacher).contains("B: No, there is no answer"));
+}
+
+/// The engine decides which answer comes true, so a wrong claim would mark another one as right.
+#[test]
+fn the_right_answers_on_other_protocols_are_those_that_their_lessons_explain() {
+    kvorum::program::install(&javascript::JavaScript);
+    for (id, wanted) in [
+        ("primary-backup", ["Yes, n3 takes over", "Two", "Lima"]),
+        ("quorum", ["Oslo, from n3 alone", "Oslo", "Lima"]),
+        ("paxos", ["Oslo", "Neither", "No"]),
+        ("two-phase-commit", ["Still 70", "No answer", "40/30"]),
+    ] {
+        let made = sheet_of(Entry::named(id).unwrap().text).unwrap();
+        let right: Vec<&str> = made.questions.iter().map(|it| &*it.choices[it.right]).collect();
+        assert_eq!(right, wanted, "{id}");
+    }
+}
+
+#[test]
+fn a_teachers_own_lesson_stays_text_and_one_without_a_right_answer_is_refused() {
+    let lesson = |claim: &str| {
+        format!(
+            "# <script>\n# A & B\n#id own\n#chapter own\ncluster 3 seed 1\n#: Wait.\nwait leader\n\
+            #predict Is <b>n1</b> down?\n#choice `<no>` :: n2 is down\n#choice Yes :: {claim}\nkill n1\n"
+        )
+    };
+    let file = sheet(&sheet_of(&lesson("n1 is down")).unwrap(), Reader::Teacher);
+    assert!(file.contains("<code>&lt;no&gt;</code>") && file.contains("B: Yes"), "{file}");
+    assert!(!file.contains("<script>") && !file.contains("<b>n1"));
+    assert_eq!(sheet_of(&lesson("n3 is down")).unwrap_err(), "no answer to step 2 comes true");
+}

@@ -1,0 +1,280 @@
+//! `kvorum grade`: the answers of a class, of which some are altered, double, or for another challenge.
+//!
+//! `UPDATE_EXPECT=1 cargo test --test cli grading` rewrites the table; read the difference before you commit it.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output, Stdio};
+use std::rc::Rc;
+
+use expect_test::expect_file;
+use kvorum::course::{
+    Answer, Assignment, CHALLENGES, Challenge, Part, STAGES, Stage, Trial, try_solution,
+};
+use kvorum::playground::Duration;
+use kvorum::program::Source;
+use kvorum::script::{Command as Line, parse_line};
+use serde_json::Value;
+
+/// A challenge of a teacher's own.
+const OWN: &str = "# Down\n# Somebody must go.\n#id own-down\n#chapter own\n#challenge\ncluster 3 seed 4\n\
+    #: Kill n3.\n#goal n3 is down :: now n3 is down\n#limit 1 action\n#solution\nkill n3\n";
+
+/// The answer that a challenge's own solution is.
+fn solved(text: &str, name: &str) -> Answer {
+    let challenge = Rc::new(Challenge::parse(text).expect("a challenge"));
+    let (grade, recording, _) = try_solution(&challenge).expect("it can be played");
+    let solved = grade.solved.expect("its solution solves it");
+    Answer { name: name.to_string(), ..Answer::new(&challenge, &recording, solved, 0) }
+}
+
+/// The answer of somebody who did something else.
+fn altered(text: &str, name: &str, alter: impl Fn(&mut Answer)) -> String {
+    let mut answer = solved(text, name);
+    alter(&mut answer);
+    link(&answer)
+}
+
+fn link(answer: &Answer) -> String {
+    format!("http://localhost:8080/#{}", answer.to_fragment())
+}
+
+fn text(id: &str) -> &'static str {
+    CHALLENGES.iter().find(|entry| entry.id == id).expect("a challenge of the course").text
+}
+
+/// Puts another action in the place of the last one.
+fn act(answer: &mut Answer, line: &str) {
+    let Ok(Some(Line::Act { action, .. })) = parse_line(line) else { panic!("{line}") };
+    answer.run.recording.actions.last_mut().expect("a solution").action = action;
+}
+
+/// The answers of 30 students, each in a file of its own.
+fn class() -> Vec<String> {
+    let each = CHALLENGES.iter().zip([
+        "Ada",
+        "Barbara",
+        "Claude",
+        "Dorothy",
+        "Edsger",
+        "Frances",
+        "Grace",
+        "Hedy",
+        "Ivan",
+        "Jean",
+        "Katherine",
+        "Leslie",
+    ]);
+    let mut links: Vec<String> =
+        each.map(|(entry, name)| link(&solved(entry.text, name))).collect();
+    let (quiet, patient) = (text("quiet-election"), text("patient-client"));
+    let ada = links[0].clone();
+    links.extend([
+        // Double: the very link of another, and the same run under another name.
+        ada.clone(),
+        link(&solved(quiet, "Mallory")),
+        // A solution of one's own, and one to a challenge of the teacher's own.
+        altered(quiet, "Niklaus", |answer| answer.hints = 2),
+        link(&solved(OWN, "=1+1")),
+        // Damaged on the way.
+        ada[..ada.len() - 20].to_string(),
+        ada.replacen("1.", "2.", 1),
+        ada.replace("answer=1.", "answer=1.A"),
+        // Not what was asked for.
+        format!("http://localhost:8080/#{}", assignment().to_fragment()),
+        "I could not do it.".to_string(),
+        altered(quiet, "Olga", |answer| answer.challenge = solved(patient, "").challenge),
+        altered(quiet, "Peter", |answer| {
+            let other = solved(patient, "");
+            (answer.challenge, answer.digest) = (other.challenge, other.digest);
+        }),
+        altered(&quiet.replace("#limit 4", "#limit 9"), "Quentin", |answer| answer.own = None),
+        // Another run than it says.
+        altered(quiet, "Radia", |answer| act(answer, "transfer n3")),
+        altered(quiet, "Shafi", |answer| act(answer, "kill n1")),
+        altered(quiet, "Tony", |answer| drop(answer.run.recording.actions.pop())),
+        altered(quiet, "Ursula", |answer| {
+            let last = answer.run.recording.actions.last_mut().expect("a solution");
+            last.when.at += Duration::from_micros(1);
+        }),
+        altered(quiet, "Vint", |answer| answer.run.shown.events -= 1),
+        altered(quiet, "Whitfield", |answer| answer.run.recording.cluster_config.seed = 8),
+    ]);
+    links
+}
+
+fn assignment() -> Assignment {
+    let parts = vec![Part::Own(OWN.to_string())];
+    Assignment { title: "Week 1".to_string(), parts, ..Assignment::default() }
+}
+
+/// Writes each answer to a file of a folder that has nothing else.
+fn folder(name: &str, links: &[String]) -> PathBuf {
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
+    // There is none the first time.
+    let _ = fs::remove_dir_all(&folder);
+    fs::create_dir_all(&folder).expect("the folder for tests can be written to");
+    for (number, link) in (1..).zip(links) {
+        let file = folder.join(format!("{number:02}.txt"));
+        fs::write(file, format!("{link}\n")).expect("the folder for tests can be written to");
+    }
+    folder
+}
+
+fn grade(folder: &Path, arguments: &[&str]) -> Output {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
+    let place = folder.parent().expect("it stands in another folder");
+    let name = folder.file_name().expect("a name");
+    command.current_dir(place).arg("grade").arg(name).args(arguments);
+    command.output().expect("kvorum can be started")
+}
+
+#[test]
+fn a_class_is_graded_and_what_is_wrong_is_named() {
+    let links = class();
+    assert_eq!(links.len(), 30);
+    let folder = folder("answers", &links);
+    let output = grade(&folder, &[]);
+    assert_eq!(output.status.code(), Some(1), "not everybody has passed");
+    let table = String::from_utf8(output.stdout).expect("text");
+    let lines: Vec<&str> = table.lines().map(str::trim_end).collect();
+    let golden = format!("{}/tests/recorded/graded-class.txt", env!("CARGO_MANIFEST_DIR"));
+    expect_file![golden].assert_eq(&(lines.join("\n") + "\n"));
+
+    let rows: Value = serde_json::from_slice(&grade(&folder, &["--json"]).stdout).expect("JSON");
+    let rows = rows.as_array().expect("a list");
+    let passed = rows.iter().filter(|row| row["passed"] == true).count();
+    assert!(table.ends_with(&format!("\n{passed} of 30 answers passed\n")), "{table}");
+    let csv = String::from_utf8(grade(&folder, &["--csv"]).stdout).expect("text");
+    assert_eq!(csv.lines().count(), 31);
+    assert!(csv.contains(",'=1+1,"), "it is no formula: {csv}");
+}
+
+fn built(stage: &'static Stage, name: &str, program: &str) -> String {
+    let answer = Answer::for_stage(&Trial { stage, source: Source::new(program) });
+    link(&Answer { name: name.to_string(), ..answer })
+}
+
+#[test]
+fn programs_are_run_again_and_copies_are_named_but_not_the_usual_solution() {
+    let (store, vote) = (&STAGES[0], &STAGES[3]);
+    let own = store.start().replace(
+        "or null.\n",
+        "or null.\nconst had = this.store.has(op.key);\nconst old = had ? this.store.get(op.key) : null;\n\
+        const writes = op.type === 'set' || (op.type === 'cas' && had && old === op.from);\n\
+        if (writes) this.store.set(op.key, op.value);\nelse if (op.type === 'delete') this.store.delete(op.key);\n\
+        node.save({ store: this.store });\nnode.reply(id, old);\n",
+    );
+    let own = own.replace("never saved.\n", "never saved.\nObject.assign(this, node.saved);\n");
+    let copy =
+        own.replace("old", "previous").replace("store", "data").replace(";\n", "; // mine\n\n");
+    let links = [
+        built(store, "Ada", &store.solution()),
+        built(store, "Barbara", &store.solution().replace("before", "was")),
+        built(store, "Claude", &own),
+        built(store, "Mallory", &copy),
+        built(store, "Dorothy", &store.start()),
+        built(store, "Edsger", &store.start()),
+        built(store, "Frances", "({\n  request() {\n    for (;;) {}\n  },\n})"),
+        built(store, "Grace", "({ oops"),
+        built(vote, "Hedy", &vote.solution().replace("this.votedFor && ", "false && ")),
+        built(vote, "Ivan", include_str!("../../programs/raft.js")),
+        altered(text("quiet-election"), "Jean", |answer| answer.challenge = vote.slug()),
+        // No other answer gets a program to run.
+        altered(OWN, "Oscar", |answer| act(answer, "program \"({})\"")),
+        altered(OWN, "Trudy", |answer| {
+            let own = OWN.replace("seed 4\n", "seed 4\nprogram \"({})\"\n");
+            answer.digest = Challenge::parse(&own).expect("a challenge").digest();
+            answer.own = Some(own);
+        }),
+    ];
+    let folder = folder("programs", &links);
+    let table = String::from_utf8(grade(&folder, &[]).stdout).expect("text");
+    let golden = format!("{}/tests/recorded/graded-programs.txt", env!("CARGO_MANIFEST_DIR"));
+    expect_file![golden].assert_eq(&table);
+
+    let parts = vec![Part::Known(store.slug()), Part::Known(STAGES[1].slug())];
+    let given = format!("#{}", Assignment { parts, ..assignment() }.to_fragment());
+    let csv =
+        String::from_utf8(grade(&folder, &["--csv", "--assignment", &given]).stdout).expect("text");
+    let row = |words: &str| csv.lines().find(|row| row.contains(words)).expect(words);
+    assert!(
+        row("from,").ends_with(",stage,storms,lines") && row("Ada").ends_with(",1,200,7"),
+        "{csv}"
+    );
+    assert!(row("Hedy").contains("not part of the assignment"), "{csv}");
+    assert!(row("Ada,build-backup").contains("not handed in"), "{csv}");
+}
+
+/// `STAGE=8` leaves answers to the slowest stage in `target/tmp/thirty`, to measure with, and `STAGE=all` answers to all
+/// stages in turn.
+#[test]
+fn thirty_different_programs_are_graded() {
+    let name = std::env::var("STAGE").unwrap_or("1".into());
+    let answer = |number: usize| {
+        let stage = match &*name {
+            "all" => &STAGES[number % STAGES.len()],
+            name => Stage::named(name).expect("a stage"),
+        };
+        built(stage, "", &format!("// {number}\n{}", stage.solution()))
+    };
+    let output = grade(&folder("thirty", &(0..30).map(answer).collect::<Vec<_>>()), &[]);
+    let table = String::from_utf8(output.stdout).expect("text");
+    assert!(output.status.success() && !table.contains("the same"), "{table}");
+    assert_eq!(table.matches("200 of 200").count(), 30);
+}
+
+/// What spreadsheets and mail programs make of a list of answers is graded like the list.
+#[test]
+fn a_table_of_two_hundred_is_graded_in_seconds_and_a_pipe_that_closes_is_no_problem() {
+    let links: Vec<String> =
+        CHALLENGES.iter().map(|entry| link(&solved(entry.text, "Ada"))).collect();
+    let rows = (0..200)
+        .map(|place| format!("\"Person {place}\";\"{}\";\"3,5\"\r\n", links[place % links.len()]));
+    let folder = folder("table", &[]);
+    let table = format!("Week 3\r\nName;Link;Points\r\n{}", rows.collect::<String>());
+    fs::write(folder.join("class.csv"), table).expect("the folder for tests can be written to");
+    let rows: Value = serde_json::from_slice(&grade(&folder, &["--json"]).stdout).expect("JSON");
+    let rows = rows.as_array().expect("a list");
+    assert_eq!(rows.iter().filter(|row| row["passed"] == true).count(), 200);
+    assert_eq!(rows[7]["from"], "table/class.csv:10");
+    assert_eq!(rows[7]["columns"]["Points"], "3,5");
+    let csv = String::from_utf8(grade(&folder, &["--csv"]).stdout).expect("text");
+    assert!(csv.starts_with("\u{feff}Name;Points;from;"), "{csv}");
+
+    let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
+    let command = command.args(["grade", "--json"]).arg(&folder);
+    let mut child =
+        command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("it starts");
+    drop(child.stdout.take());
+    let output = child.wait_with_output().expect("it ends");
+    assert_eq!(String::from_utf8_lossy(&output.stderr), "");
+}
+
+/// A script that fails in somebody's CI prints a link that shows it, and what it has done can be opened.
+#[test]
+fn a_script_is_linked_saved_exported_and_replayed() {
+    let folder = folder("runs", &[]);
+    let (script, saved) = (folder.join("a.kvorum"), folder.join("run.kvorum"));
+    let text = "cluster 3 seed 7\r\nwait leader\r\nset color “dark blue”\r\nexpect value color red on all\r\n";
+    fs::write(&script, text).expect("the folder for tests can be written to");
+    let kvorum = |arguments: &[&str]| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
+        command.current_dir(&folder).args(arguments).output().expect("kvorum can be started")
+    };
+    let run = kvorum(&["run", "a.kvorum", "--link", "--save", "run.kvorum"]);
+    assert_eq!(run.status.code(), Some(1));
+    let told = String::from_utf8(run.stdout).expect("text");
+    let link = told.lines().find_map(|line| line.trim().strip_prefix("http")).expect("a link");
+    assert!(saved.exists());
+    for run in [&format!("http{link}"), "a.kvorum", "run.kvorum"] {
+        let replayed = kvorum(&["replay", run]);
+        let told = String::from_utf8(replayed.stdout).expect("text");
+        assert!(told.contains("color = dark blue"), "{run}: {told}");
+    }
+    let exported = kvorum(&["export", "jepsen", "a.kvorum", "--into", "histories"]);
+    assert!(exported.status.success(), "{exported:?}");
+    assert!(folder.join("histories/color.edn").exists());
+    let answer = kvorum(&["replay", &class()[0]]);
+    assert!(String::from_utf8_lossy(&answer.stderr).contains("kvorum grade"), "{answer:?}");
+}

@@ -1,0 +1,10 @@
+//! The program `kvorum` as people use it, and the scripts, documents and homework that it plays.
+
+mod desk;
+mod documents;
+mod exports;
+mod grading;
+mod interface;
+mod replay;
+mod scripts;
+mod terminal;

@@ -1,0 +1,119 @@
+//! `cargo xtask serve` and `trunk serve` as a developer uses them: real processes, the real program `curl`, and a browser beside
+//! them. They get the profile of the release page, which is compiled already.
+
+use std::env;
+use std::fs;
+use std::net::TcpStream;
+use std::os::unix::fs::{PermissionsExt, symlink};
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
+
+use driver::serve::{GET, SET, SUCCESS, Serve, VALUE, typed};
+use driver::{Outcome, Page, Window, files};
+use tokio::time::{sleep, timeout};
+
+const END: Duration = Duration::from_secs(30);
+
+fn xtask_serve(options: &[&str]) -> Command {
+    let mut command = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    command.args(["xtask", "serve", "--cargo-profile", "web"]).args(options);
+    command
+}
+
+/// Trunk serves here, since only Trunk knows the option. It is the one test with fixed ports: the README's lines name one.
+#[tokio::test]
+async fn a_terminal_asks_the_cluster_that_the_page_shows() -> Outcome {
+    let mut serve = Serve::start(&mut xtask_serve(&["--no-autoreload", "true"]), "trunk-serve");
+    serve.says("server listening at", 1).await;
+    assert_eq!(typed(SET).await, SUCCESS, "{}", serve.output());
+    assert_eq!(typed(GET).await, VALUE);
+
+    // The page takes the cluster over as it is, and shows what the terminal asks.
+    Window::LAPTOP
+        .visit("http://localhost:8080/?speed=1000", async |page| {
+            page.sees("myKey = myValue").await?;
+            let asking =
+                tokio::spawn(typed(r#"curl "http://localhost:8080/set?key=color&value=green""#));
+            page.sees("color = green").await?;
+            assert_eq!(asking.await?, SUCCESS);
+            page.sees("c1").await?;
+            page.click("button", "Pause").await?;
+            assert!(typed(GET).await.contains("paused"));
+            page.click("button", "Play").await?;
+            assert_eq!(page.console_errors().await?, Vec::<String>::new());
+            Ok(())
+        })
+        .await?;
+
+    // The page is closed. A request may still go to it; that one ends when the hub has noticed and goes on from there.
+    let first = typed(GET).await;
+    let is_early = first.contains("was closed before it answered");
+    assert!(is_early || first == VALUE, "{first}");
+    assert_eq!(
+        typed(r#"curl "http://localhost:8080/get?key=color""#).await,
+        r#"{"value":"green"}"#
+    );
+    assert_eq!(typed(r#"curl "http://localhost:8080/get?key=other""#).await, "Key not found");
+
+    // Trunk's hook has left the engine to another process.
+    serve.says("engine: ready", 1).await;
+    for file in ["code-editor.js", "code-engine.wasm"] {
+        let head = typed(&format!("curl --head http://localhost:8080/{file}")).await;
+        assert!(head.starts_with("HTTP/1.1 200"), "{file}: {head}");
+    }
+
+    serve.kill();
+    let is_over = async {
+        while TcpStream::connect("127.0.0.1:8081").is_ok() {
+            sleep(Duration::from_millis(100)).await;
+        }
+    };
+    assert!(timeout(END, is_over).await.is_ok(), "the hub ends with the page's server");
+    Ok(())
+}
+
+/// Puts a hub into the folder that starts only once the file `built` is there too. The engine is built after the hub.
+fn slow_hub(folder: &Path) -> std::io::Result<()> {
+    if folder.exists() {
+        fs::remove_dir_all(folder)?;
+    }
+    fs::create_dir_all(folder)?;
+    symlink(files::programs().join("hub"), folder.join("real"))?;
+    let script = "#!/bin/sh\ncd \"${0%/*}\"\nwhile [ ! -e built ]; do sleep 0.05; done\n\
+        exec ./real \"$@\"\n";
+    fs::write(folder.join("hub"), script)?;
+    fs::set_permissions(folder.join("hub"), fs::Permissions::from_mode(0o755))
+}
+
+#[tokio::test]
+async fn the_page_works_first_and_terminals_and_code_join_it_later() -> Outcome {
+    let folder = files::kept("slow-hub");
+    slow_hub(&folder)?;
+    let mut command = xtask_serve(&["--port", "0"]);
+    let mut serve = Serve::start(command.env("KVORUM_PROGRAMS", &folder), "xtask-serve");
+    let address = serve.says("The page is ready: ", 1).await;
+    let curl = async |line: &str| typed(&line.replace("http://localhost:8080", &address)).await;
+    let story = async |page: &Page| {
+        page.set("color", "blue", page.leader(&[]).await?).await?;
+        page.answered("set color blue", "success").await?;
+        let early = curl(SET).await;
+        assert!(early.starts_with("Kvorum is still building the server"), "{early}");
+        page.click("radio", "Code").await?;
+        page.sees("The JavaScript engine is still being built").await?;
+        page.sees("The editor opens here when the JavaScript engine is built.").await?;
+
+        fs::write(folder.join("built"), "")?;
+        serve.says("hub: ready", 1).await;
+        // The hub has joined the cluster of the page, and has not replaced it.
+        assert_eq!(curl(&GET.replace("myKey", "color")).await, r#"{"value":"blue"}"#);
+        assert_eq!(curl(SET).await, SUCCESS);
+        assert_eq!(curl(GET).await, VALUE);
+
+        serve.says("engine: ready", 1).await;
+        page.is_gone_text("The JavaScript engine is still being built").await?;
+        page.click("button", "Run the program on a new cluster").await?;
+        Ok(page.reports("No property is broken so far").await?)
+    };
+    Window::LAPTOP.visit(&format!("{address}/?speed=1000"), story).await
+}

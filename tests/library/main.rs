@@ -1,0 +1,19 @@
+//! The library without a JavaScript engine: Raft, the judges, the readers of logs, and the structure of the code.
+//!
+//! No test here may install an engine, because it would stay for the whole process (`without_engine.rs`).
+
+mod behaviors;
+mod digests;
+mod famous;
+mod layers;
+mod messages;
+mod page_inside;
+mod properties;
+mod raft_paper;
+mod raft_scripts;
+mod readers;
+mod released;
+mod swarm;
+mod texts_and_places;
+mod traces;
+mod without_engine;

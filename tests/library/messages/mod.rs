@@ -1,0 +1,80 @@
+//! What is made of the messages of foreign programs, and what a page shows and offers for each kind of real system.
+
+mod model;
+mod names;
+mod storms;
+mod styles;
+mod systems;
+
+use kvorum::observed::trace::{About, Fate, Mail, System};
+use kvorum::observed::{Dialect, Interpreter, Observation, RaftMessage, Source, TraceEvent, What};
+use kvorum::playground::ViewSource;
+use kvorum::time::Time;
+use serde_json::Value;
+
+/// Does what the hub does: it understands messages, and writes the trace.
+struct Watcher {
+    interpreter: Interpreter,
+    events: Vec<TraceEvent>,
+}
+
+impl Watcher {
+    fn new(system: System, nodes: u32, dialect: Dialect) -> Self {
+        let mut watcher = Self { interpreter: Interpreter::new(dialect), events: Vec::new() };
+        watcher.tell(What::Begun(About { system, ..About::default() }));
+        watcher.tell(What::Members { voters: (1..=nodes).collect(), learners: Vec::new() });
+        watcher
+    }
+
+    fn of_program() -> Self {
+        Self::new(System::Program, 3, Dialect::default())
+    }
+
+    fn tell(&mut self, what: What) {
+        let at = Time::from_micros(1_000 * self.events.len() as u64);
+        self.events.push(TraceEvent { at, what });
+    }
+
+    fn does(&mut self, action: &str) {
+        self.tell(What::Done { action: action.to_string() });
+    }
+
+    /// Returns the number of the message, and what it says.
+    fn sends(&mut self, from: u32, to: u32, body: &Value) -> (u64, RaftMessage) {
+        let (id, message) = (self.events.len() as u64, self.interpreter.understand(from, to, body));
+        let mail = Mail { id, from, to, arrives_at: Time::ZERO, message: message.clone() };
+        self.tell(What::Sent(mail));
+        (id, message)
+    }
+
+    /// Sends and delivers messages, each a line such as `1 2 {"type": "x"}`. Returns what the last one says.
+    fn hears(&mut self, lines: &str) -> RaftMessage {
+        let mut last = RaftMessage::default();
+        for line in lines.trim().lines() {
+            let [from, to, body] = line.trim().splitn(3, ' ').collect::<Vec<_>>()[..] else {
+                panic!("{line}");
+            };
+            let node = |word: &str| word.parse().expect("a node");
+            let body = serde_json::from_str(body).expect(line);
+            let (id, message) = self.sends(node(from), node(to), &body);
+            self.tell(What::Over { id, fate: Fate::Arrived });
+            last = message;
+        }
+        last
+    }
+
+    fn observation(&self) -> Observation {
+        let mut observation = Observation::new(Source::Live);
+        observation.hear(self.events.clone());
+        observation
+    }
+}
+
+fn broken(observation: &Observation) -> Vec<&'static str> {
+    let broken = observation.verdicts().into_iter().filter(|verdict| verdict.broken.is_some());
+    broken.map(|verdict| verdict.property).collect()
+}
+
+fn told(observation: &Observation) -> String {
+    observation.lines(0).map(|line| line.sentence().text + "\n").collect()
+}

@@ -1,0 +1,280 @@
+//! A small Raft with the habits of people's programs, on a network that loses, doubles and reorders.
+
+use std::collections::BTreeSet;
+
+use kvorum::observed::trace::{Fate, System};
+use kvorum::observed::{Kind, What};
+use kvorum::rng::Rng;
+use kvorum::time::Time;
+
+use crate::messages::Watcher;
+use crate::messages::styles::Style;
+
+const NODES: u32 = 3;
+
+/// A rule of Raft that the program lacks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Mistake {
+    ForgetsVote,
+    VotesForOldLogs,
+}
+
+/// An entry's term, and the value that it writes.
+pub(crate) type Entry = (u64, Option<u64>);
+
+/// Indexes are the paper's, and count a dummy entry.
+#[derive(Clone, Debug)]
+pub(crate) enum Request {
+    Vote { is_pre: bool, last: usize, last_term: u64 },
+    Append { prev: usize, prev_term: u64, entries: Vec<Entry>, commit: usize },
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Message {
+    pub(crate) from: u32,
+    pub(crate) to: u32,
+    pub(crate) msg_id: u64,
+    pub(crate) term: u64,
+    pub(crate) request: Request,
+    /// In the answer to the request: yes or no, the node's term before the request, and after it.
+    pub(crate) answer: Option<(bool, u64, u64)>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Node {
+    pub(crate) term: u64,
+    pub(crate) log: Vec<Entry>,
+    pub(crate) leads: bool,
+    pub(crate) commit: usize,
+    vote: Option<u32>,
+    /// Whether it collects pre-votes or votes, and from whom it has them.
+    votes: Option<(bool, BTreeSet<u32>)>,
+    next: [usize; NODES as usize + 1],
+    matched: [usize; NODES as usize + 1],
+    sent: u64,
+}
+
+impl Node {
+    fn term_at(&self, index: usize) -> Option<u64> {
+        index.checked_sub(1).map_or(Some(0), |place| Some(self.log.get(place)?.0))
+    }
+
+    fn enters(&mut self, term: u64) {
+        if term > self.term {
+            (self.term, self.vote, self.votes, self.leads) = (term, None, None, false);
+        }
+    }
+}
+
+pub(crate) struct World {
+    style: &'static Style,
+    mistake: Option<Mistake>,
+    rng: Rng,
+    /// By their numbers.
+    pub(crate) nodes: Vec<Node>,
+    flights: Vec<(u64, Message)>,
+    pub(crate) watcher: Watcher,
+    pub(crate) understood: usize,
+    pub(crate) sent: usize,
+}
+
+impl World {
+    pub(crate) fn new(style: &'static Style, mistake: Option<Mistake>, seed: u64) -> Self {
+        let log = Vec::from_iter(style.has_dummy.then_some((0, None)));
+        let nodes = vec![Node { log, ..Node::default() }; NODES as usize + 1];
+        let watcher = Watcher::new(System::Program, NODES, style.dialect());
+        let (rng, flights) = (Rng::new(seed, 0), Vec::new());
+        Self { style, mistake, rng, nodes, flights, watcher, understood: 0, sent: 0 }
+    }
+
+    pub(crate) fn storm(&mut self, steps: usize) {
+        for _ in 0..steps {
+            let id = self.rng.range(1..=u64::from(NODES)) as u32;
+            match self.rng.range(0..=99) {
+                0..4 => self.restarts(id),
+                4..10 => self.stands(id, self.style.has_pre_votes),
+                10..35 => self.writes(id),
+                _ => self.moves_a_message(),
+            }
+        }
+    }
+
+    /// Delivers everything in order, until one node leads and all have its log.
+    pub(crate) fn calm(&mut self) {
+        for round in 0..60 {
+            while !self.flights.is_empty() {
+                let (id, message) = self.flights.remove(0);
+                self.arrives(id, message);
+            }
+            match (1..=NODES).find(|id| self.nodes[*id as usize].leads) {
+                Some(leader) if round == 30 => self.writes(leader),
+                Some(leader) if round < 59 => self.replicates(leader),
+                Some(_) => {}
+                None => self.stands(round % NODES + 1, self.style.has_pre_votes),
+            }
+        }
+    }
+
+    fn moves_a_message(&mut self) {
+        let Some(last) = self.flights.len().checked_sub(1) else { return };
+        let (id, message) = self.flights.remove(self.rng.range(0..=last as u64) as usize);
+        match self.rng.range(0..=9) {
+            0 | 1 => return self.watcher.tell(What::Over { id, fate: Fate::Dropped }),
+            2 => {
+                let copy = self.watcher.events.len() as u64;
+                self.watcher.tell(What::Duplicated { id, copy, arrives_at: Time::ZERO });
+                self.flights.push((copy, message.clone()));
+            }
+            _ => {}
+        }
+        self.arrives(id, message);
+    }
+
+    fn restarts(&mut self, id: u32) {
+        let Node { term, log, vote, .. } = self.nodes[id as usize].clone();
+        let vote = vote.filter(|_| self.mistake != Some(Mistake::ForgetsVote));
+        self.nodes[id as usize] = Node { term, log, vote, ..Node::default() };
+        self.watcher.does(&format!("kill n{id}"));
+        self.watcher.does(&format!("restart n{id}"));
+    }
+
+    fn send(&mut self, message: Message) {
+        let (id, said) = self.watcher.sends(message.from, message.to, &self.style.write(&message));
+        self.sent += 1;
+        self.understood += usize::from(said.kind != Kind::Other);
+        self.flights.push((id, message));
+    }
+
+    fn asks(&mut self, from: u32, to: u32, term: u64, request: Request) {
+        let node = &mut self.nodes[from as usize];
+        node.sent += 1;
+        let msg_id = node.sent;
+        self.send(Message { from, to, msg_id, term, request, answer: None });
+    }
+
+    fn stands(&mut self, id: u32, is_pre: bool) {
+        let asks_itself = self.style.asks_itself;
+        let node = &mut self.nodes[id as usize];
+        if node.leads {
+            return;
+        }
+        let (term, last) = (node.term + 1, node.log.len());
+        if !is_pre {
+            node.enters(term);
+            node.vote = (!asks_itself).then_some(id);
+        }
+        node.votes = Some((is_pre, (!asks_itself).then_some(id).into_iter().collect()));
+        let request = Request::Vote { is_pre, last, last_term: node.term_at(last).unwrap_or(0) };
+        for to in (1..=NODES).filter(|to| *to != id || asks_itself) {
+            self.asks(id, to, term, request.clone());
+        }
+    }
+
+    fn writes(&mut self, id: u32) {
+        let (value, node) = (self.sent as u64, &mut self.nodes[id as usize]);
+        if node.leads {
+            node.log.push((node.term, Some(value)));
+            self.replicates(id);
+        }
+    }
+
+    fn replicates(&mut self, id: u32) {
+        for to in (1..=NODES).filter(|to| *to != id) {
+            let node = &self.nodes[id as usize];
+            let prev = node.next[to as usize] - 1;
+            // The same entries come in other batches each time.
+            let batch = self.rng.range(1..=4) as usize;
+            let entries = node.log.iter().skip(prev).take(batch).copied().collect();
+            let quirk = node.log.last().filter(|_| prev == 0 && self.style.wraps_around);
+            let prev_term = quirk.map(|entry| entry.0).or(node.term_at(prev)).unwrap_or(0);
+            let request = Request::Append { prev, prev_term, entries, commit: node.commit };
+            self.asks(id, to, node.term, request);
+        }
+    }
+
+    fn arrives(&mut self, id: u64, message: Message) {
+        self.watcher.tell(What::Over { id, fate: Fate::Arrived });
+        match message.answer {
+            None => self.answers(message),
+            Some((agrees, _, term)) => self.is_answered(&message, agrees, term),
+        }
+    }
+
+    fn answers(&mut self, message: Message) {
+        let node = &mut self.nodes[message.to as usize];
+        let before = node.term;
+        if !matches!(message.request, Request::Vote { is_pre: true, .. }) {
+            node.enters(message.term);
+        }
+        let agrees = match &message.request {
+            _ if message.term < node.term => false,
+            Request::Vote { is_pre, last, last_term } => {
+                let own = (node.term_at(node.log.len()).unwrap_or(0), node.log.len());
+                let is_new =
+                    (*last_term, *last) >= own || self.mistake == Some(Mistake::VotesForOldLogs);
+                let grants = is_new && (*is_pre || node.vote.is_none_or(|it| it == message.from));
+                node.vote = if grants && !is_pre { Some(message.from) } else { node.vote };
+                grants
+            }
+            Request::Append { prev, prev_term, entries, commit } => {
+                node.votes = None;
+                let fits = *prev == 0 || node.term_at(*prev) == Some(*prev_term);
+                for (index, entry) in (prev + 1..).zip(entries).filter(|_| fits) {
+                    if node.term_at(index) != Some(entry.0) {
+                        node.log.truncate(index - 1);
+                        node.log.push(*entry);
+                    }
+                }
+                let known = if fits { prev + entries.len() } else { 0 };
+                node.commit = node.commit.max(known.min(*commit));
+                fits
+            }
+        };
+        let answer = Some((agrees, before, node.term));
+        self.send(Message { from: message.to, to: message.from, answer, ..message });
+    }
+
+    fn is_answered(&mut self, message: &Message, agrees: bool, term: u64) {
+        let (id, peer) = (message.to, message.from as usize);
+        let node = &mut self.nodes[id as usize];
+        node.enters(term);
+        match (&message.request, &mut node.votes) {
+            (Request::Vote { is_pre, .. }, Some((wants_pre, votes)))
+                if agrees
+                    && is_pre == wants_pre
+                    && message.term == node.term + u64::from(*is_pre) =>
+            {
+                votes.insert(message.from);
+                match (votes.len() > NODES as usize / 2, is_pre) {
+                    (false, _) => {}
+                    (true, true) => self.stands(id, false),
+                    (true, false) => self.leads(id),
+                }
+            }
+            (Request::Append { prev, entries, .. }, _)
+                if node.leads && message.term == node.term =>
+            {
+                if agrees {
+                    node.matched[peer] = node.matched[peer].max(prev + entries.len());
+                    node.next[peer] = node.matched[peer] + 1;
+                } else {
+                    node.next[peer] = (*prev).max(node.matched[peer] + 1);
+                }
+                // The leader and one follower are a majority.
+                if node.term_at(node.matched[peer]) == Some(node.term) {
+                    node.commit = node.commit.max(node.matched[peer]);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn leads(&mut self, id: u32) {
+        let node = &mut self.nodes[id as usize];
+        (node.leads, node.votes) = (true, None);
+        node.log.extend(self.style.has_no_op.then_some((node.term, None)));
+        node.next.fill(node.log.len() + 1);
+        node.matched.fill(0);
+        self.replicates(id);
+    }
+}

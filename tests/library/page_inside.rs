@@ -1,0 +1,56 @@
+//! When the program gets a page of its own: what `build.rs` decides.
+
+#[allow(dead_code, reason = "the rest of the script works only where cargo starts it")]
+#[path = "../../build.rs"]
+mod script;
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use script::{Page, is_of_this_build};
+
+#[test]
+fn only_an_optimized_build_of_the_program_itself_builds_the_page() {
+    assert_eq!(Page::of(None, "release", true), Page::Built, "cargo install");
+    assert_eq!(Page::of(None, "release", false), Page::None, "somebody else's program");
+    assert_eq!(Page::of(None, "debug", true), Page::None, "cargo test");
+}
+
+#[test]
+fn a_page_that_is_there_is_taken_in_every_build() {
+    for profile in ["release", "debug"] {
+        let page = Page::of(Some("/a/page.zip".into()), profile, true);
+        assert_eq!(page, Page::Given(PathBuf::from("/a/page.zip")));
+        assert_eq!(Page::of(Some("".into()), profile, true), Page::None);
+    }
+}
+
+#[test]
+fn the_page_is_built_with_the_settings_of_the_user_and_not_with_those_of_the_program() {
+    for name in ["CARGO_ENCODED_RUSTFLAGS", "CARGO_CFG_UNIX", "CARGO_PKG_NAME", "RUSTC", "TARGET"] {
+        assert!(is_of_this_build(name), "{name}");
+    }
+    for name in ["CARGO_HOME", "CARGO_NET_OFFLINE", "CARGO_MAKEFLAGS", "PATH", "HTTPS_PROXY"] {
+        assert!(!is_of_this_build(name), "{name}");
+    }
+    assert!(!is_of_this_build("RUSTC_WRAPPER"), "a compiler's cache serves the page too");
+    assert!(is_of_this_build("RUSTC_WORKSPACE_WRAPPER"), "clippy does not");
+}
+
+/// Cargo doesn't compile the script again when the package is built as a dependency first and as the program later. So that
+/// never happens here: the program would have no page.
+#[test]
+fn no_package_here_depends_on_the_program() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    for package in
+        ["hub", "page", "simulation", "tests/driver", "tests/likeness", "toolkit", "xtask"]
+    {
+        let manifest = root.join(package).join("Cargo.toml");
+        let text = fs::read_to_string(&manifest).expect("a package of the workspace");
+        let mut named = text.lines().filter(|line| line.starts_with("kvorum = "));
+        assert!(
+            named.all(|line| line.contains("package = \"toolkit\"")),
+            "{package} uses the program"
+        );
+    }
+}

@@ -1,0 +1,81 @@
+//! Logs and traces of other systems: what is read from them, and that a healthy cluster is never accused.
+
+mod etcd;
+mod hashicorp;
+mod patterns;
+mod raft_trace;
+mod real;
+mod simple;
+
+use kvorum::observed::Cluster;
+use kvorum::observed::readers::{Import, LogFile, Options, Refused, import};
+
+const DOCUMENT: &str = include_str!("../../../docs/your-own-system.md");
+
+/// The code blocks of the document in a language.
+fn blocks(language: &str) -> Vec<&'static str> {
+    let all = DOCUMENT.split("```").skip(1).step_by(2);
+    all.filter_map(|block| block.strip_prefix(language)?.strip_prefix('\n')).collect()
+}
+
+/// Reads texts as the files `1.log`, `2.log` and so on.
+fn try_with(texts: &[impl AsRef<str>], options: &Options) -> Result<Read, Refused> {
+    let names: Vec<_> = (1..=texts.len()).map(|number| format!("{number}.log")).collect();
+    let files = names.iter().zip(texts).map(|(name, text)| LogFile { name, text: text.as_ref() });
+    let import = import(&files.collect::<Vec<_>>(), options)?;
+    let (mut cluster, mut told) = (Cluster::default(), Vec::new());
+    for event in &import.events {
+        assert!(event.at >= cluster.now(), "time goes back: {event:?}");
+        cluster.apply(event);
+        told.extend(cluster.facts().iter().map(|fact| fact.what.to_string()));
+    }
+    Ok(Read { import, cluster, told })
+}
+
+fn read(texts: &[impl AsRef<str>]) -> Read {
+    try_with(texts, &Options::default()).expect("the files are read")
+}
+
+/// An import, played to its end.
+struct Read {
+    import: Import,
+    cluster: Cluster,
+    /// The sentences of the event log.
+    told: Vec<String>,
+}
+
+impl Read {
+    /// `n1 leader 3, n2 follower 3`.
+    fn states(&self) -> String {
+        let states =
+            self.cluster.states().map(|(node, role, term)| format!("{node} {role} {term}"));
+        states.collect::<Vec<_>>().join(", ")
+    }
+
+    fn names(&self) -> Vec<&str> {
+        self.import.nodes.iter().map(|(_, name)| name.as_str()).collect()
+    }
+
+    /// The terms that got a leader, each with the leader's own name.
+    fn elections(&self) -> Vec<(u64, &str)> {
+        let election = |sentence: &String| {
+            let (node, rest) = sentence.split_once(" becomes leader of term ")?;
+            let term = rest.split(['.', ' ']).next()?.parse().ok()?;
+            let (_, name) = self.import.nodes.iter().find(|it| format!("n{}", it.0) == node)?;
+            Some((term, name.as_str()))
+        };
+        self.told.iter().filter_map(election).collect()
+    }
+
+    /// The place of the first sentence with these words.
+    #[track_caller]
+    fn place(&self, words: &str) -> usize {
+        let place = self.told.iter().position(|sentence| sentence.contains(words));
+        place.unwrap_or_else(|| panic!("`{words}` is not in {:#?}", self.told))
+    }
+
+    #[track_caller]
+    fn assert_sound(&self) {
+        assert_eq!(self.cluster.broken(), [""; 0], "{:#?}", self.told);
+    }
+}

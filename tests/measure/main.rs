@@ -1,0 +1,30 @@
+//! Measurements and pictures. They are no tests: `cargo xtask bench`, `monkey` and `screenshots` each run some of them.
+//!
+//! The argument chooses one. They share a program because each program is linked with the whole of Kvorum.
+
+mod commits;
+mod frames;
+mod monkey;
+mod screenshots;
+mod searches;
+mod serve;
+
+use driver::Outcome;
+
+#[tokio::main(flavor = "current_thread")]
+async fn main() -> Outcome {
+    match std::env::args().nth(1).as_deref() {
+        Some("commits") => commits::run(),
+        Some("frames") => frames::run().await?,
+        Some("monkey") => monkey::run().await?,
+        Some("screenshots") => screenshots::run().await?,
+        Some("searches") => searches::run().await?,
+        Some("serve") => serve::run().await?,
+        _ => {
+            return Err(
+                "Name one of commits, frames, monkey, screenshots, searches and serve.".into()
+            );
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,81 @@
+//! Pictures of the release page in known states, to look at and for the README.
+//!
+//! `cargo xtask screenshots` runs it. The states are in `tests/driver/src/states`.
+//! `KVORUM_STATE=charts,walls` takes pictures of those only.
+
+use std::env;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use driver::states::{STATES, Shown, Size, fit, paint, picture};
+use driver::{Hub, Outcome, Page, Scheme, Window, files};
+use thirtyfour::error::WebDriverResult;
+
+const SIZES: [Size; 3] = [(1440, 900), (1280, 720), (390, 844)];
+
+pub(crate) async fn run() -> Outcome {
+    let folder = env::var_os("KVORUM_PICTURES").map(PathBuf::from);
+    let folder = folder.expect("set KVORUM_PICTURES, or run `cargo xtask screenshots`");
+    fs::create_dir_all(&folder)?;
+    Window::LAPTOP
+        .on_site(async |page| {
+            let only = env::var("KVORUM_STATE").ok();
+            let wanted =
+                |name: &str| only.as_ref().is_none_or(|only| only.split(',').any(|it| it == name));
+            let mut run = None;
+            for state in STATES.iter().filter(|state| wanted(state.name)) {
+                if run.replace(state.run) != Some(state.run) {
+                    state.run.open(page).await?;
+                }
+                let is_projected =
+                    matches!(state.name, "projector" | "the spotlight" | "no spotlight");
+                let shown = if is_projected { Shown::Projector } else { Shown::Study };
+                state.show(page, shown).await?;
+                take(page, &folder, |size, scheme| state.picture(size, scheme)).await?;
+            }
+            if wanted("etcd") {
+                of_real_processes(page, &folder).await?;
+            }
+            Ok(())
+        })
+        .await
+}
+
+/// Three real etcd processes: the leader is cut off, and the others have elected another.
+async fn of_real_processes(page: &Page, folder: &Path) -> Outcome {
+    let data = env::temp_dir().join(format!("kvorum-screenshots-{}", std::process::id()));
+    let (etcd, data) = (env::var("ETCD")?, data.display().to_string());
+    let arguments =
+        ["--etcd", &etcd, "--page", &files::page(), "--data", &data, "--fast", "--latency", "250"];
+    let (_hub, addresses) = Hub::start(&arguments, 1).await;
+    page.goto(&format!("{}/?mode=watch", addresses[0])).await?;
+    let leader = page.leader(&[]).await?;
+    page.click("button", "Write city = Oslo").await?;
+    page.sees("city = Oslo").await?;
+    page.click("button", &format!("Cut off n{leader}")).await?;
+    page.leader(&[leader]).await?;
+    take(page, folder, |size, scheme| picture("etcd", size, scheme)).await?;
+    // What is left is in the folder for such things.
+    let _ = fs::remove_dir_all(data);
+    Ok(())
+}
+
+/// Takes the pictures of the page as it is: all sizes, light and dark.
+async fn take(
+    page: &Page,
+    folder: &Path,
+    name: impl Fn(Size, Scheme) -> String,
+) -> WebDriverResult<()> {
+    for scheme in [Scheme::Light, Scheme::Dark] {
+        paint(page, scheme).await?;
+        for size in SIZES {
+            fit(page, size).await?;
+            let file = folder.join(name(size, scheme));
+            page.screenshot(&file).await?;
+            println!("{}", file.display());
+        }
+    }
+    // As the next state expects it.
+    page.resize(SIZES[0].0, SIZES[0].1).await?;
+    page.media(Scheme::Light, true).await
+}

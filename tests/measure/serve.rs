@@ -1,0 +1,119 @@
+//! A newcomer's first minutes: `cargo xtask serve` in a fresh clone of the last commit, with empty caches of cargo and of the
+//! tools. It uses the page while the rest is being built, and prints one JSON line with the seconds from the command:
+//!
+//! | figure | until |
+//! |---|---|
+//! | `serve_first_page_s` | the page has elected a leader |
+//! | `serve_first_curl_s` | both `curl` lines of the README are answered |
+//! | `serve_first_code_s` | a program runs in the mode *Code* |
+//!
+//! `serve_change_s` is the time from a change of one line in the page until the browser shows it, while the hub is being built.
+//! The cluster is paused while the measurement waits, because a headless browser needs a whole core to draw it.
+
+#![expect(clippy::disallowed_methods, reason = "it measures real time, and decides nothing by it")]
+
+use std::path::Path;
+use std::process::Command;
+use std::time::Instant;
+use std::{env, fs};
+
+use driver::serve::{GET, SET, SUCCESS, Serve, VALUE, typed};
+use driver::{Outcome, Page, Window, files};
+use serde_json::json;
+
+const ADDRESS: &str = "http://localhost:8080/?speed=1000";
+
+pub(crate) async fn run() -> Outcome {
+    let folder = files::kept("first-serve");
+    let mut command = fresh_command(&folder)?;
+    let started = Instant::now();
+    let seconds = |since: Instant| since.elapsed().as_secs_f64().round();
+    let mut serve = Serve::start(&mut command, "first-serve");
+    serve.says("The page is ready", 1).await;
+    let measure = async |page: &Page| {
+        page.leader(&[]).await?;
+        let first_page = seconds(started);
+        let early = typed(SET).await;
+        assert!(early.contains("still building"), "{early}");
+
+        page.click("button", "Pause").await?;
+        let changed = Instant::now();
+        change_one_line(&folder.join("kvorum"))?;
+        // Not `find`, whose script would wait in the page that reloads.
+        let heading = "return document.querySelector('h1')?.innerText";
+        let is_changed = async || Ok((page.script(heading).await? == "Changed").then_some(()));
+        page.until("the changed heading", is_changed).await?;
+        let change = seconds(changed);
+
+        // Another address begins a new cluster.
+        page.go("?speed=900").await?;
+        add_kill_set_get(page).await?;
+        page.click("button", "Pause").await?;
+        serve.says("hub: ready", 1).await;
+        page.click("button", "Play").await?;
+        assert_eq!(typed(SET).await, SUCCESS);
+        assert_eq!(typed(GET).await, VALUE);
+        let first_curl = seconds(started);
+        // The hub has joined the cluster that the page had.
+        assert_eq!(typed(&GET.replace("myKey", "color")).await, r#"{"value":"blue"}"#);
+
+        page.click("button", "Pause").await?;
+        page.click("radio", "Code").await?;
+        page.sees("The JavaScript engine is still being built").await?;
+        serve.says("engine: ready", 1).await;
+        page.click("button", "Play").await?;
+        page.click("button", "Run the program on a new cluster").await?;
+        page.reports("No property is broken so far").await?;
+        let figures = json!({
+            "serve_first_page_s": first_page,
+            "serve_change_s": change,
+            "serve_first_curl_s": first_curl,
+            "serve_first_code_s": seconds(started),
+        });
+        println!("{figures}");
+        Ok(())
+    };
+    Window::FIRST.visit(ADDRESS, measure).await?;
+    drop(serve);
+    Ok(fs::remove_dir_all(folder)?)
+}
+
+/// Clones the repository into an empty folder, and returns the README's first command for that clone.
+fn fresh_command(folder: &Path) -> std::io::Result<Command> {
+    if folder.exists() {
+        fs::remove_dir_all(folder)?;
+    }
+    let (clone, home) = (folder.join("kvorum"), folder.join("cargo"));
+    fs::create_dir_all(&home)?;
+    let mut git = Command::new("git");
+    git.args(["clone", "--quiet", env!("CARGO_MANIFEST_DIR")]).arg(&clone);
+    assert!(git.status()?.success(), "git can't clone the repository");
+    let mut command = Command::new("cargo");
+    // The variables of the cargo and the task that started this program would spare it some work.
+    let is_inherited = |name: &str| name.starts_with("CARGO") || name.starts_with("KVORUM_");
+    for (name, _) in env::vars_os().filter(|(name, _)| is_inherited(&name.to_string_lossy())) {
+        command.env_remove(name);
+    }
+    command.env("CARGO_HOME", home).env("KVORUM_TOOLS", folder.join("tools"));
+    command.env("npm_config_cache", folder.join("npm"));
+    command.args(["xtask", "serve"]).current_dir(clone);
+    Ok(command)
+}
+
+fn change_one_line(clone: &Path) -> std::io::Result<()> {
+    let file = clone.join("page/src/panels/header.rs");
+    let (text, heading) = (fs::read_to_string(&file)?, r#"<h1>{ "Kvorum" }"#);
+    assert!(text.contains(heading), "the header has changed");
+    fs::write(file, text.replace(heading, r#"<h1>{ "Changed" }"#))
+}
+
+async fn add_kill_set_get(page: &Page) -> Outcome {
+    let first = page.leader(&[]).await?;
+    page.click("button", "Add node").await?;
+    page.shows("list", "The cluster now", "of 6").await?;
+    page.press_on(first, "Kill").await?;
+    page.set("color", "blue", page.leader(&[first]).await?).await?;
+    page.answered("set color blue", "success").await?;
+    page.get("color").await?;
+    Ok(page.answered("get color", "blue").await?)
+}

@@ -1,0 +1,92 @@
+//! Builds the hub and the JavaScript engine while the page is already in use.
+
+use std::io::{BufRead, BufReader};
+use std::net::SocketAddr;
+use std::process::{Child, Stdio};
+use std::sync::mpsc::{SyncSender, sync_channel};
+use std::thread;
+
+use anyhow::{Context, Result};
+
+use super::server::{Hub, Server};
+use crate::seal::code;
+use crate::tools::Toolbox;
+use crate::voice::Voice;
+
+/// The thread that builds them.
+pub(super) struct Background(SyncSender<()>);
+
+impl Background {
+    /// `address` is that of the page.
+    pub(super) fn start(toolbox: Toolbox, server: Server, address: String) -> Self {
+        let (sender, requests) = sync_channel(1);
+        thread::spawn(move || {
+            let (mut hub, mut has_engine) = (None::<Child>, false);
+            for () in requests {
+                if hub.as_mut().is_none_or(|hub| !matches!(hub.try_wait(), Ok(None))) {
+                    hub = build_hub(&toolbox, &server, &address);
+                }
+                has_engine = build_engine(&toolbox, &server, has_engine);
+            }
+        });
+        Self(sender)
+    }
+
+    /// Builds the hub unless it runs, and brings the engine up to date.
+    pub(super) fn build(&self) {
+        // A request that is already waiting will see this change too.
+        let _ = self.0.try_send(());
+    }
+}
+
+fn build_hub(toolbox: &Toolbox, server: &Server, page: &str) -> Option<Child> {
+    let voice = Voice::of("hub");
+    voice.say("building the server that answers `curl`; the page works meanwhile");
+    server.set_hub(Hub::Building);
+    match start_hub(toolbox) {
+        Ok((hub, address)) => {
+            server.set_hub(Hub::At(address));
+            voice.say(&format!("ready: curl \"{page}/set?key=myKey&value=myValue\""));
+            Some(hub)
+        }
+        Err(error) => {
+            server.set_hub(Hub::Failed);
+            voice.say(&format!("{error:#} {TRY_AGAIN}"));
+            None
+        }
+    }
+}
+
+fn start_hub(toolbox: &Toolbox) -> Result<(Child, SocketAddr)> {
+    let mut command = super::hub(toolbox)?;
+    command.args(["--with-parent", "--listen", "127.0.0.1:0"]).stdout(Stdio::piped());
+    let mut hub = command.spawn().context("The hub did not start.")?;
+    let mut line = String::new();
+    BufReader::new(hub.stdout.as_mut().context("The hub has no output.")?).read_line(&mut line)?;
+    let address = line.split_once("http://").and_then(|(_, address)| address.trim().parse().ok());
+    Ok((hub, address.with_context(|| format!("The hub named no address: {line}"))?))
+}
+
+/// Returns whether the page has an engine now. A rebuild with nothing to compile prints nothing.
+fn build_engine(toolbox: &Toolbox, server: &Server, had_one: bool) -> bool {
+    let voice = Voice::of("engine");
+    if !had_one {
+        voice.say("building the JavaScript engine for the mode Code; the page works meanwhile");
+    }
+    match code::for_development(toolbox) {
+        Ok(files) => {
+            server.publish_code(files);
+            if !had_one {
+                voice.say("ready");
+            }
+            true
+        }
+        Err(error) => {
+            voice.say(&format!("{error:#} {TRY_AGAIN}"));
+            false
+        }
+    }
+}
+
+const TRY_AGAIN: &str = "If a download failed, check the network. The next change of a source file, or the next start, \
+    tries again.";

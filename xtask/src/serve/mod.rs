@@ -1,0 +1,203 @@
+//! `cargo xtask serve`: serves the page on this machine, and rebuilds and reloads it after every change.
+//!
+//! # Design
+//!
+//! The page comes first. The hub, which answers terminals, and the JavaScript engine take longer to compile than the page, so
+//! they are built while the page is in use (`background.rs`), and `server.rs` says so until they are ready.
+//!
+//! Trunk is not involved: on a machine with only Rust, compiling Trunk takes longer than compiling the page. It serves only if
+//! an option asks for it (`trunk.rs`).
+
+mod background;
+mod server;
+mod trunk;
+
+use std::env::{self, consts::EXE_SUFFIX};
+use std::net::{Ipv4Addr, TcpListener};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::SystemTime;
+
+use anyhow::{Context, Result, anyhow};
+use clap::Parser;
+use clap::error::ErrorKind;
+
+use self::background::Background;
+use self::server::Server;
+use crate::build::{bind, compile, compiled};
+use crate::bundle::{Program, bundle};
+use crate::changes::{Watcher, last_change};
+use crate::seal::{self, code};
+use crate::tools::needs;
+use crate::tools::{Toolbox, run as run_command};
+use crate::voice::{Shown, Voice};
+
+/// As `Trunk.toml` says.
+const PORT: u16 = 8080;
+const PROFILE: &str = "serve";
+
+pub(crate) const HELP: &str = "\
+Options:
+  -p, --port <PORT>            The port of the page [default: 8080]
+      --open                   Open the page in a browser
+      --cargo-profile <NAME>   The profile that compiles the page [default: serve]
+
+With any other option of `trunk serve`, such as --release, Trunk is installed and serves the page.";
+
+/// The options that need no Trunk. Trunk has the same ones.
+#[derive(Debug, PartialEq, Eq, Parser)]
+#[command(name = "cargo xtask serve", no_binary_name = true, disable_help_flag = true)]
+struct Options {
+    #[arg(short, long, default_value_t = PORT)]
+    port: u16,
+    #[arg(long)]
+    open: bool,
+    #[arg(long, default_value = PROFILE)]
+    cargo_profile: String,
+}
+
+pub(crate) fn run(root: &Path, arguments: &[String]) -> Result<()> {
+    match Options::try_parse_from(arguments) {
+        Ok(options) => serve(root, &options),
+        Err(error) if error.kind() == ErrorKind::ValueValidation => error.exit(),
+        Err(_) => trunk::serve(root, arguments),
+    }
+}
+
+fn serve(root: &Path, options: &Options) -> Result<()> {
+    let listener = listen(options.port)?;
+    let address = format!("http://localhost:{}", listener.local_addr()?.port());
+    let server = Server::start(listener);
+    let toolbox = needs::to_serve(root)?;
+    let mut watcher = Watcher::new(root)?;
+    let mut builder = Builder::new(&toolbox, &options.cargo_profile)?;
+    println!("Building the page for {address}. Ctrl-C ends it.");
+    builder.build(&server).map_err(|error| {
+        error.context(
+            "The page could not be built; the reason is above. If a download failed, check the network. Then run \
+            `cargo xtask serve` again: it continues where it stopped.",
+        )
+    })?;
+    println!("\nThe page is ready: {address}\n");
+    if options.open && open::that_detached(&address).is_err() {
+        println!("No browser can be opened from here: open the address yourself.");
+    }
+    let background = Background::start(toolbox.in_background(), server.clone(), address);
+    loop {
+        background.build();
+        watcher.wait();
+        match builder.build(&server) {
+            Ok(()) => println!("The page is up to date."),
+            Err(error) => println!("{error:#} The browser keeps the last page."),
+        }
+    }
+}
+
+/// Builds the page again and again.
+struct Builder<'a> {
+    toolbox: &'a Toolbox,
+    profile: &'a str,
+    compiled: PathBuf,
+    /// The last program, and when cargo wrote it. A change of a style does not bind it again.
+    bound: Option<(Option<SystemTime>, Program)>,
+}
+
+impl<'a> Builder<'a> {
+    fn new(toolbox: &'a Toolbox, profile: &'a str) -> Result<Self> {
+        Ok(Self { toolbox, profile, compiled: compiled(toolbox, profile)?, bound: None })
+    }
+
+    fn build(&mut self, server: &Server) -> Result<()> {
+        run_command(&mut compile(self.toolbox, self.profile)?)?;
+        let written = last_change(&self.compiled);
+        let program = match self.bound.take() {
+            Some((known, program)) if known == written => program,
+            _ => bind(&self.compiled)?,
+        };
+        let (_, program) = self.bound.insert((written, program));
+        let (page, files) = bundle(self.toolbox.root(), program)?;
+        server.publish_page(seal::with_hub(&code::announced(&page)?)?, files);
+        Ok(())
+    }
+}
+
+fn listen(port: u16) -> Result<TcpListener> {
+    TcpListener::bind((Ipv4Addr::LOCALHOST, port)).map_err(|error| {
+        let problem = match error.kind() {
+            std::io::ErrorKind::AddrInUse => {
+                format!("Port {port} is in use by another program. End that program, or use")
+            }
+            _ => format!("Port {port} can't be used: {error}. Use"),
+        };
+        let other = if port == PORT { 8090 } else { PORT };
+        anyhow!("{problem} another port: cargo xtask serve --port {other}")
+    })
+}
+
+/// The variable that names a folder with a hub, for tests of these chores: they have built it already, and another build
+/// would share the machine with them.
+pub(crate) const PROGRAMS: &str = "KVORUM_PROGRAMS";
+
+/// Builds the hub, and returns the command that starts it.
+pub(crate) fn hub(toolbox: &Toolbox) -> Result<Command> {
+    let folder = match env::var_os(PROGRAMS) {
+        Some(folder) => PathBuf::from(folder),
+        None => {
+            let words = ["build", "--locked", "--package", "hub", "--bin", "hub"];
+            Voice::of("hub").run(&mut toolbox.cargo(&words)?, Shown::Progress)?;
+            toolbox.target()?.join("debug")
+        }
+    };
+    Ok(Command::new(folder.join(format!("hub{EXE_SUFFIX}"))))
+}
+
+/// Replaces this process by a server, so that ending this program ends that.
+#[cfg(unix)]
+pub(crate) fn become_it(command: &mut Command) -> Result<()> {
+    use std::os::unix::process::CommandExt;
+    Err(command.exec()).context("The server did not start.")
+}
+
+#[cfg(not(unix))]
+pub(crate) fn become_it(command: &mut Command) -> Result<()> {
+    run_command(command).context("The server has ended.")
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use clap::CommandFactory;
+
+    use super::*;
+
+    #[test]
+    fn the_options_are_read_as_trunk_reads_them_and_are_explained() {
+        let read = |line: &str| Options::try_parse_from(line.split_whitespace());
+        let usual = || Options { port: PORT, open: false, cargo_profile: PROFILE.to_owned() };
+        assert_eq!(read("").unwrap(), usual());
+        assert_eq!(read("--open -p 9000").unwrap(), Options { port: 9000, open: true, ..usual() });
+        assert_eq!(read("--port=9001").unwrap().port, 9001);
+        assert_eq!(read("--port many").unwrap_err().kind(), ErrorKind::ValueValidation);
+        assert_eq!(read("--release").unwrap_err().kind(), ErrorKind::UnknownArgument);
+        for option in Options::command().get_arguments() {
+            assert!(HELP.contains(&format!("--{}", option.get_long().unwrap())), "{option}");
+        }
+    }
+
+    #[test]
+    fn trunk_has_the_same_port_and_shares_the_build() {
+        let text = fs::read_to_string(crate::repository().unwrap().join("Trunk.toml")).unwrap();
+        assert!(text.contains(&format!("\nport = {PORT}\n")), "{text}");
+        assert!(text.contains(&format!("\ncargo_profile = \"{PROFILE}\"\n")), "{text}");
+    }
+
+    #[test]
+    fn a_port_in_use_is_refused_with_another_one() {
+        let taken = listen(0).unwrap();
+        let port = taken.local_addr().unwrap().port();
+        let refusal = listen(port).unwrap_err().to_string();
+        assert!(refusal.starts_with(&format!("Port {port} is in use")), "{refusal}");
+        assert!(refusal.ends_with("cargo xtask serve --port 8080"), "{refusal}");
+    }
+}

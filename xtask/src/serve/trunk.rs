@@ -1,0 +1,84 @@
+//! `cargo xtask serve` with options that only Trunk knows: Trunk serves the page, and passes the requests of terminals on to
+//! the hub (`Trunk.toml`).
+
+use std::path::Path;
+
+use anyhow::{Context, Result};
+
+use super::{PORT, become_it, hub, listen};
+use crate::build::{RELEASE_PROFILE, like_a_release};
+use crate::seal;
+use crate::tools::{needs, run as run_command};
+
+/// As `Trunk.toml` says.
+const HUB_PORT: u16 = 8081;
+
+pub(super) fn serve(root: &Path, arguments: &[String]) -> Result<()> {
+    drop(listen(port(arguments)?)?);
+    listen(HUB_PORT).ok().with_context(|| {
+        format!("The hub needs port {HUB_PORT}, which another program uses. End that program.")
+    })?;
+    let has = |word: &str| arguments.iter().any(|argument| argument == word);
+    let toolbox = needs::to_run_trunk(root, has("--release"))?;
+    // Trunk runs offline, so that it uses our tools and downloads none.
+    run_command(&mut toolbox.cargo(&["fetch", "--quiet"])?)?;
+    let mut trunk = toolbox.command("trunk")?;
+    trunk.args(["serve", "--offline", "--skip-version-check"]).args(arguments);
+    // The development page must not replace the release page in dist/.
+    if !arguments.iter().any(|argument| argument.starts_with("--dist") || argument == "-d") {
+        trunk.args(["--dist", "target/trunk"]);
+    }
+    if has("--release") || has(RELEASE_PROFILE) {
+        like_a_release(&mut trunk);
+    }
+    // Trunk's own backtrace does not help when cargo fails.
+    trunk.env("RUST_BACKTRACE", "0");
+    if std::env::var_os("NO_COLOR").is_some() {
+        // Trunk accepts only `true` and `false`, and stops at the usual `1`.
+        trunk.env("NO_COLOR", "true");
+    }
+    let mut hub = hub(&toolbox)?;
+    hub.args(["--with-parent", "--listen", &format!("127.0.0.1:{HUB_PORT}")]);
+    hub.spawn().context("The hub did not start.")?;
+    become_it(trunk.env(seal::HUB, "here"))
+}
+
+/// The port that the page will have, by the arguments for Trunk.
+fn port(arguments: &[String]) -> Result<u16> {
+    let mut words = arguments.iter();
+    while let Some(word) = words.next() {
+        let value = match word.as_str() {
+            "--port" | "-p" => words.next().map(String::as_str),
+            word => word.strip_prefix("--port="),
+        };
+        if let Some(value) = value {
+            return value.parse().with_context(|| format!("`{value}` is not a port number."));
+        }
+    }
+    Ok(PORT)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[test]
+    fn the_port_is_the_one_that_trunk_takes() {
+        let port =
+            |words: &[&str]| port(&words.iter().map(ToString::to_string).collect::<Vec<_>>());
+        assert_eq!(port(&["--open"]).unwrap(), PORT);
+        assert_eq!(port(&["--open", "--port", "9000"]).unwrap(), 9000);
+        assert_eq!(port(&["--port=9001"]).unwrap(), 9001);
+        assert!(port(&["-p", "many"]).is_err());
+    }
+
+    #[test]
+    fn trunk_knows_the_port_of_the_hub() {
+        let text = fs::read_to_string(crate::repository().unwrap().join("Trunk.toml")).unwrap();
+        for line in text.lines().filter(|line| line.starts_with("backend")) {
+            assert!(line.contains(&format!("://127.0.0.1:{HUB_PORT}/")), "{line}");
+        }
+    }
+}
