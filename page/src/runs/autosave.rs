@@ -57,6 +57,8 @@ struct Inner {
     is_guest: bool,
     /// Whether it still looks for the run of this tab. The run that is shown until then is not saved.
     is_looking: Cell<bool>,
+    /// Whether a run was handed over. The hub's may arrive before the storage is open, and is newer than the one kept there.
+    has_opened: Cell<bool>,
     /// Whether it is known if the browser keeps anything for this page.
     is_storage_known: Cell<bool>,
     /// Whether it is writing.
@@ -91,6 +93,7 @@ impl Autosave {
             link: RefCell::default(),
             is_guest,
             is_looking: Cell::new(kept.is_some() || !later::is_here()),
+            has_opened: Cell::new(false),
             is_storage_known: Cell::new(is_guest),
             is_busy: Cell::new(false),
             last: Cell::new(0.0),
@@ -148,6 +151,7 @@ impl Autosave {
         let opened = RunStore::open().await;
         self.0.is_storage_known.set(true);
         let Ok(store) = opened else {
+            let kept = kept.filter(|_| !self.0.has_opened.get());
             let last = last().filter(|last| kept.is_some_and(|(id, _)| id == last.id));
             if let Some(last) = last {
                 return self.open_kept(last);
@@ -168,8 +172,8 @@ impl Autosave {
                 self.0.keeping.borrow_mut().expect(playground.run_id(), entry);
                 false
             }
-            Some((id, line)) => self.reopen(&id, &line).await,
-            None => false,
+            Some((id, line)) if !self.0.has_opened.get() => self.reopen(&id, &line).await,
+            _ => false,
         }
     }
 
@@ -396,6 +400,7 @@ impl Autosave {
         };
         // How it ends is told when it does.
         let is_begun = self.0.session.apply(Input::Open(Box::new(archive))).is_ok();
+        self.0.has_opened.set(is_begun);
         let opening = self.0.session.look().opening_id().filter(|_| is_begun);
         if let (Some(opening), Some(KeptAs { id, line, name })) = (opening, &run.kept_as) {
             let entry = Entry::of_kept(page::draw_id(), name.clone(), id, line);
