@@ -195,7 +195,7 @@ impl Component for Code {
                         <button type="button" class="button" onclick={ctx.link().callback(|_| Message::Load)}>{ "Try again" }</button>
                     </div>
                 } else if ctx.props().session.is_engine_building() {
-                    <p class="awaited" role="status">{ "The editor opens here when the JavaScript engine is built." }</p>
+                    <p class="awaited" role="status">{ "The JavaScript engine is still being built; the terminal shows the progress. The editor opens here when it is ready." }</p>
                 } else {
                     <p class="awaited" role="status">{ "Loading the editor and the JavaScript engine (about 2 MB, once)…" }</p>
                 }

@@ -10,7 +10,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use driver::serve::{GET, SET, SUCCESS, Serve, VALUE, typed};
-use driver::{Outcome, Page, Window, files};
+use driver::{Hub, Outcome, Page, Window, files};
 use tokio::time::{sleep, timeout};
 
 const END: Duration = Duration::from_secs(30);
@@ -100,8 +100,7 @@ async fn the_page_works_first_and_terminals_and_code_join_it_later() -> Outcome 
         let early = curl(SET).await;
         assert!(early.starts_with("Kvorum is still building the server"), "{early}");
         page.click("radio", "Code").await?;
-        page.sees("The JavaScript engine is still being built").await?;
-        page.sees("The editor opens here when the JavaScript engine is built.").await?;
+        page.shows("region", "Code", "The JavaScript engine is still being built").await?;
 
         fs::write(folder.join("built"), "")?;
         serve.says("hub: ready", 1).await;
@@ -116,4 +115,40 @@ async fn the_page_works_first_and_terminals_and_code_join_it_later() -> Outcome 
         Ok(page.reports("No property is broken so far").await?)
     };
     Window::LAPTOP.visit(&format!("{address}/?speed=1000"), story).await
+}
+
+/// Delays the opening of the browser's storage until `window.storageMayOpen` is set.
+const SLOW_STORAGE: &str = "const { set } = Object.getOwnPropertyDescriptor(IDBRequest.prototype, 'onsuccess');
+    Object.defineProperty(IDBOpenDBRequest.prototype, 'onsuccess', { set(handler) {
+        const later = event => window.storageMayOpen ? handler(event) : setTimeout(later, 20, event);
+        set.call(this, handler && later);
+    } });";
+
+/// A development server reloads the page after every change, whatever a terminal is doing.
+#[tokio::test]
+async fn a_write_during_a_reload_outlives_the_run_that_the_browser_has_kept() -> Outcome {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_kvorum"));
+    command.args(["--no-open", "--port", "0", "--page"]).arg(files::page());
+    let (_hub, addresses) = Hub::spawn(&mut command, 1).await;
+    let curl =
+        async |line: &str| typed(&line.replace("http://localhost:8080", &addresses[0])).await;
+    let story = async |page: &Page| {
+        page.leader(&[]).await?;
+        let other_run =
+            "known => { const run = sessionStorage['kvorum-run']; return run !== known && run }";
+        page.awaits("a saved run", other_run, &["".into()]).await?;
+        page.leave().await?;
+        // The first request may still go to the page that has left.
+        let is_written = async || Ok((curl(SET).await == SUCCESS).then_some(()));
+        page.until("a write without a page", is_written).await?;
+
+        page.before_each_page(SLOW_STORAGE).await?;
+        page.go("?speed=1000").await?;
+        page.sees("myKey = myValue").await?;
+        let kept = page.script("window.storageMayOpen = true; return sessionStorage['kvorum-run']");
+        page.awaits("a run that is saved again", other_run, &[kept.await?]).await?;
+        assert_eq!(curl(GET).await, VALUE);
+        Ok(())
+    };
+    Window::LAPTOP.visit(&format!("{}/?speed=1000", addresses[0]), story).await
 }

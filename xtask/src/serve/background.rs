@@ -41,7 +41,7 @@ impl Background {
 
 fn build_hub(toolbox: &Toolbox, server: &Server, page: &str) -> Option<Child> {
     let voice = Voice::of("hub");
-    voice.say("building the server that answers `curl`; the page works meanwhile");
+    voice.say("building the server that answers `curl`, and then the JavaScript engine");
     server.set_hub(Hub::Building);
     match start_hub(toolbox) {
         Ok((hub, address)) => {
@@ -71,7 +71,7 @@ fn start_hub(toolbox: &Toolbox) -> Result<(Child, SocketAddr)> {
 fn build_engine(toolbox: &Toolbox, server: &Server, had_one: bool) -> bool {
     let voice = Voice::of("engine");
     if !had_one {
-        voice.say("building the JavaScript engine for the mode Code; the page works meanwhile");
+        voice.say("building the JavaScript engine for the mode Code");
     }
     match code::for_development(toolbox) {
         Ok(files) => {

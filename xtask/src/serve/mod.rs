@@ -88,7 +88,7 @@ fn serve(root: &Path, options: &Options) -> Result<()> {
         watcher.wait();
         match builder.build(&server) {
             Ok(()) => println!("The page is up to date."),
-            Err(error) => println!("{error:#} The browser keeps the last page."),
+            Err(error) => println!("The browser keeps the last page, because: {error:#}"),
         }
     }
 }

@@ -18,6 +18,8 @@ pub(super) fn serve(root: &Path, arguments: &[String]) -> Result<()> {
     listen(HUB_PORT).ok().with_context(|| {
         format!("The hub needs port {HUB_PORT}, which another program uses. End that program.")
     })?;
+    println!("Only Trunk may know `{}`, so Trunk serves the page.", arguments.join(" "));
+    println!("If that is a typo, press Ctrl-C: `cargo xtask serve --help` lists the options.");
     let has = |word: &str| arguments.iter().any(|argument| argument == word);
     let toolbox = needs::to_run_trunk(root, has("--release"))?;
     // Trunk runs offline, so that it uses our tools and downloads none.

@@ -150,7 +150,7 @@ fn side_by_side(missing: &[&Need]) -> Result<()> {
     });
     if !failed.is_empty() {
         bail!(
-            "Could not install {}; the reasons are above. If a download failed, check the network. Then run the same \
+            "Could not install {}. Do what the lines above say; if a download failed, check the network. Then run the same \
             command again: it continues where it stopped.",
             failed.join(", ")
         );

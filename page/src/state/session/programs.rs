@@ -16,9 +16,11 @@ use crate::state::session::Session;
 /// How often to look whether the engine has arrived, in milliseconds.
 const LOOK_MS: u32 = 20;
 
-/// Tells the user why a program has to wait under a development server.
-const ENGINE_IS_BUILDING: &str = "The JavaScript engine is still being built; the terminal shows the progress. \
-    Programs start by themselves when it is ready.";
+/// They tell the user why a program has to wait under a development server.
+const PROGRAM_WAITS: &str =
+    "The JavaScript engine is still being built. The program starts by itself when it is ready.";
+const LESSON_WAITS: &str =
+    "The JavaScript engine is still being built. The lesson starts by itself when it is ready.";
 
 #[derive(Default)]
 pub(super) struct Programs {
@@ -61,10 +63,11 @@ impl Session {
 
     fn set_building(&self, is_building: bool) {
         self.0.programs.is_building.set(is_building);
-        let notice = Notice::news(ENGINE_IS_BUILDING);
-        if is_building {
-            self.tell(notice);
-        } else if self.notice() == Some(notice) {
+        if is_building && self.0.programs.is_needed.get() {
+            self.tell(Notice::news(PROGRAM_WAITS));
+        } else if is_building {
+            self.tell_change();
+        } else if self.notice() == Some(Notice::news(PROGRAM_WAITS)) {
             self.forget_notice();
         }
     }
@@ -76,7 +79,12 @@ impl Session {
     /// A sentence, if it does not arrive.
     pub async fn await_engine(&self) -> Result<(), &'static str> {
         self.load_engine();
+        let mut is_told = false;
         while self.engine() == Arrival::OnItsWay {
+            if self.is_engine_building() && !std::mem::replace(&mut is_told, true) {
+                let is_lesson = self.0.programs.lesson.borrow().is_some();
+                self.tell(Notice::news(if is_lesson { LESSON_WAITS } else { PROGRAM_WAITS }));
+            }
             TimeoutFuture::new(LOOK_MS).await;
         }
         let why =
@@ -91,12 +99,9 @@ impl Session {
             return Some(lesson);
         }
         self.0.programs.lesson.replace(Some(lesson));
-        self.tell(Notice::news(match self.is_engine_building() {
-            true => ENGINE_IS_BUILDING,
-            false => {
-                "Loading the JavaScript engine (about 1 MB, once). The lesson starts by itself."
-            }
-        }));
+        self.tell(Notice::news(
+            "Loading the JavaScript engine (about 1 MB, once). The lesson starts by itself.",
+        ));
         let session = self.clone();
         spawn_local(async move {
             let arrival = session.await_engine().await;
@@ -138,6 +143,9 @@ impl Session {
         if self.engine() != Arrival::Here && brings_program(input) {
             self.0.programs.is_needed.set(true);
             self.load_engine();
+            if self.is_engine_building() {
+                self.tell(Notice::news(PROGRAM_WAITS));
+            }
         }
         let is_needed = self.0.programs.is_needed.get();
         if is_needed && matches!(input, Input::Mirror(_)) {
