@@ -184,7 +184,8 @@ fn shrink(toolbox: &Toolbox, kept: &Path, name: &str, program: &[u8], into: &Pat
     let [from, to] =
         ["large", "small"].map(|end| kept.join(format!("{name}-{}.{end}", process::id())));
     fs::write(&from, program)?;
-    let mut command = toolbox.command("wasm-opt")?;
+    // It takes all cores, and tests with real processes may run beside it.
+    let mut command = toolbox.in_background().command("wasm-opt")?;
     run_command(command.args(FEATURES).args(OPTIMIZATIONS).arg("-o").args([&to, &from]))?;
     fs::remove_file(&from)?;
     Ok(fs::rename(&to, into)?)

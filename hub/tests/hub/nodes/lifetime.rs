@@ -41,6 +41,8 @@ async fn everything_ends_with_the_command() {
         let mut command = Command::new("env");
         command.args(["--default-signal", env!("CARGO_BIN_EXE_headless"), "run", "--on"]);
         command.arg(small(folder.path(), PARENT).to_string()).arg(script);
+        // Otherwise a busy machine could begin the script without n2, and pause it before it has its children.
+        command.args(["--patience", "60000"]);
         let mut kvorum = command.process_group(0).stdout(Stdio::null()).spawn().unwrap();
         let all = || pids(folder.path()).concat();
         until("a pause", || all().iter().any(|pid| state(pid) == Some('T'))).await;
