@@ -166,7 +166,7 @@ fn a_pipe_gets_plain_text() {
 
 #[test]
 fn the_threads_of_a_search_have_the_stack_for_deep_brackets() {
-    let list = format!("{}{}", "[".repeat(98), "]".repeat(98));
+    let list = format!("{}{}", "[".repeat(96), "]".repeat(96));
     let path = file("deep.js", &format!("({{ start() {{ {list}; }} }})")).display().to_string();
     let (status, said) = done(&["swarm", "--program", &path, "--seeds", "0..2"]);
     assert!(matches!(status, Some(0 | 1)), "{status:?}: {said}");

@@ -40,7 +40,7 @@ fn the_first_screen_begins_with_the_two_commands() {
 
 /// The first word in capitals of a command, unless it is a variable or in the comment.
 fn placeholder(line: &str) -> Option<&str> {
-    let command = line.split(" # ").next()?;
+    let command = line.split("# ").next()?;
     let is_command =
         ["cargo ", "kvorum ", "rustup ", "trunk "].iter().any(|it| command.contains(it));
     let is_capitals =
