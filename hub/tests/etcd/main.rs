@@ -97,7 +97,9 @@ async fn whatever_happens_to_messages_no_member_gets_out_of_step() {
     let mut rng = Rng::new(seed, 0);
     let mut pick = |of: &[&str]| rng.pick(of).unwrap().to_string();
     run(&cluster, "wait leader\ntransfer n1\nwait until leader n1\nset k0 begun").await.unwrap();
-    for round in 0..100 {
+    // A drop needs a message on its way, and a busy machine has fewer. So the rounds go on until there were enough drops.
+    let has_enough_drops = || cluster.trace().matches("\"dropped\"").count() > 10;
+    for round in (0..500).take_while(|round| *round < 100 || !has_enough_drops()) {
         let other = pick(&["n2", "n3"]);
         let link = pick(&["n1 -> ", "<- n1"]);
         let (from, to) =

@@ -114,7 +114,8 @@ impl<'a> Run<'a> {
             Step::Clippy => self.lint(),
             Step::Page => release_page(toolbox),
             Step::Wasm => self.tests(step, part, || commands::in_browser(toolbox)),
-            Step::Windows => run_command(&mut windows::check(toolbox)?),
+            // Tests with real processes may run beside it.
+            Step::Windows => run_command(&mut windows::check(&toolbox.in_background())?),
             Step::Native => {
                 if part.names("hub") {
                     run_command(&mut commands::examples(toolbox)?)?;
