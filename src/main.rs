@@ -1,9 +1,65 @@
-//! The program `kvorum`, with the page inside. `hub/src/program` has its commands, `build.rs` decides when there is a page.
+//! The page: Yew components over the plain data of [`kvorum::playground::view`].
+//!
+//! A module imports only from those above it in this list; those of the fifth line never import each other
+//! (`tests/library/layers.rs`).
+//!
+//! | modules | what they contain |
+//! |---|---|
+//! | `browser` | what is asked of the browser: address, storage of settings, focus, frames |
+//! | `canvas` | how things are drawn on a canvas |
+//! | `state` | what modules share: the session, what is pointed at, keys, the frame scheduler |
+//! | `widgets` | parts that several modules use |
+//! | `stage`, `views`, `panels`, `timeline`, `runs`, `search`, `course`, `class`, `observed` | the parts of the page |
+//! | `code` | the mode *Code*, which uses the search and the files |
+//! | `app` | composes the page; the only module that knows all |
+//!
+//! Nothing here decides anything about the cluster, and only this package knows a browser. It compiles on every target,
+//! so that what needs no browser is tested natively (`page/tests`).
 
-use std::process::ExitCode;
+pub mod app;
+pub mod browser;
+pub mod canvas;
+pub mod class;
+pub mod code;
+pub mod course;
+pub mod observed;
+pub mod panels;
+pub mod runs;
+pub mod search;
+pub mod stage;
+pub mod state;
+pub mod timeline;
+pub mod views;
+pub mod widgets;
 
-use hub::program::{Name, main as carry_out};
+use web_sys::Element;
 
-fn main() -> ExitCode {
-    carry_out(Name::called(), include_bytes!(env!("KVORUM_PAGE")))
+/// Mounts the page into the document; in a worker, which has none, it waits to be told what to search.
+pub fn start() {
+    // assets/boot.js tells the user. It also sees errors that a panic hook can't see.
+    console_error_panic_hook::set_once();
+    if browser::page::window().is_none() {
+        return search::worker::serve();
+    }
+    browser::preferences::recall();
+    let Some(document) = browser::page::window().and_then(|window| window.document()) else {
+        return;
+    };
+    let root = document.get_element_by_id("app").or_else(|| document.body().map(Element::from));
+    let Some(root) = root else { return };
+    if !app::begins_small() {
+        browser::later::on_change(browser::later::say_if_missing);
+        browser::later_styles::need();
+        browser::later::ask();
+        return browser::later::when_here(|| mount(root));
+    }
+    mount(root);
+}
+
+fn mount(root: Element) {
+    yew::Renderer::<app::App>::with_root_and_props(
+        root,
+        app::Props { keeps: true, ..Default::default() },
+    )
+    .render();
 }

@@ -1,5 +1,0 @@
-//! The browser's entry point: mounts the page.
-
-fn main() {
-    page::start();
-}
