@@ -1,4 +1,4 @@
-//! Gives the program its page: `src/main.rs` contains the archive that `KVORUM_PAGE` names.
+//! Gives the program its page: `src/bin/kvorum.rs` contains the archive that `KVORUM_PAGE` names.
 //!
 //! The page is built here only for an optimized build of the program itself, as `cargo install` makes it. That takes
 //! minutes, and nobody else should wait for it: a debug build serves `dist/`, and for somebody who uses the library there is
@@ -6,11 +6,10 @@
 //!
 //! `tests/library/page_inside.rs` has the tests.
 
-use std::env;
 use std::ffi::OsString;
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
+use std::{env, fs};
 
 /// The variable that names an archive of the page which is there already. If it is empty, the program gets no page.
 const GIVEN: &str = "KVORUM_PAGE_ARCHIVE";
@@ -18,22 +17,17 @@ const GIVEN: &str = "KVORUM_PAGE_ARCHIVE";
 const WASM_TARGET: &str = "wasm32-unknown-unknown";
 
 /// What the page is made of.
-const SOURCES: [&str; 16] = [
+const SOURCES: [&str; 11] = [
     "Cargo.lock",
     "Cargo.toml",
     "Trunk.toml",
     "assets",
-    "challenges",
+    "content",
+    "crates",
     "docs/kvorum-light.png",
-    "famous",
     "index.html",
-    "javascript",
-    "lessons",
-    "page",
-    "programs",
-    "simulation",
+    "src",
     "styles",
-    "toolkit",
     "xtask/src",
 ];
 
@@ -76,7 +70,10 @@ fn main() -> ExitCode {
 fn archive() -> Result<PathBuf, String> {
     let variable = |name| env::var_os(name).ok_or(format!("Cargo did not set {name}."));
     let own = PathBuf::from(variable("OUT_DIR")?).join("page.zip");
-    let is_primary = option_env!("CARGO_PRIMARY_PACKAGE").is_some();
+    // The page belongs to this package too: its own build must not start another one.
+    let has_binary =
+        env::var_os("CARGO_FEATURE_PROGRAM").is_some() && variable("TARGET")? != WASM_TARGET;
+    let is_primary = option_env!("CARGO_PRIMARY_PACKAGE").is_some() && has_binary;
     let profile = variable("PROFILE")?;
     match Page::of(env::var_os(GIVEN), &profile.to_string_lossy(), is_primary) {
         Page::None => fs::write(&own, "").map_err(|why| format!("{}: {why}", own.display()))?,

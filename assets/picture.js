@@ -1,6 +1,6 @@
 // Shows the first state of the cluster until the program arrives, then repeats the user's input for the program.
 //
-// A release contains that state in a template, rendered by the page's own components (`page/tests/native/picture.rs`): the whole
+// A release contains that state in a template, rendered by the page's own components (`src/tests/markup/picture.rs`): the whole
 // page, with a stage for each form of cards. A page that begins differently (a link, a kept run, another mode) shows only
 // the loading line. The body has `data-starting` until the last input is repeated; cluster time and the tests wait for that.
 
@@ -90,7 +90,7 @@ function rows(width, height) {
 }
 
 // The places of five cards, of what they agree on and of the clients, and the form of the cards: exactly those of
-// `toolkit/src/geometry/layout.rs`, as a test checks. That itself would be a program of 13 KB, ten times as much as this.
+// `crates/render/src/geometry/layout.rs`, as a test checks. That itself would be a program of 13 KB, ten times as much as this.
 export function layout(width, height) {
   height = Math.max(height, 172);
   // Where all together are larger than the stage, no ring has room for them.

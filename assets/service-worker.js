@@ -4,7 +4,7 @@
 // away what a release has kept at the same address, and goes.
 //
 // A build is kept in a cache of its own, which is complete before the build is shown. The next build waits until no tab
-// shows this one, or until the user takes it (`page/src/browser/offline.rs`). Files are named by their content, so that a tab
+// shows this one, or until the user takes it (`src/browser/offline.rs`). Files are named by their content, so that a tab
 // of an earlier build finds its own in whichever cache has them. What is missing or damaged comes from the network.
 
 const RELEASE = null;

@@ -1,4 +1,6 @@
-//! The page: Yew components over the plain data of [`kvorum::playground::view`].
+//! Kvorum's page: a Yew app over the plain data of [`kvorum_playground::view`]. `trunk serve` builds it.
+//!
+//! Beside it, `library/` lists what other programs may use, and `bin/` starts the command line.
 //!
 //! A module imports only from those above it in this list; those of the fifth line never import each other
 //! (`tests/library/layers.rs`).
@@ -14,28 +16,30 @@
 //! | `app` | composes the page; the only module that knows all |
 //!
 //! Nothing here decides anything about the cluster, and only this package knows a browser. It compiles on every target,
-//! so that what needs no browser is tested natively (`page/tests`).
+//! so that what needs no browser is tested natively (`src/tests`).
 
-pub mod app;
-pub mod browser;
-pub mod canvas;
-pub mod class;
-pub mod code;
-pub mod course;
-pub mod observed;
-pub mod panels;
-pub mod runs;
-pub mod search;
-pub mod stage;
-pub mod state;
-pub mod timeline;
-pub mod views;
-pub mod widgets;
+mod app;
+mod browser;
+mod canvas;
+mod class;
+mod code;
+mod course;
+mod observed;
+mod panels;
+mod runs;
+mod search;
+mod stage;
+mod state;
+#[cfg(test)]
+mod tests;
+mod timeline;
+mod views;
+mod widgets;
 
 use web_sys::Element;
 
 /// Mounts the page into the document; in a worker, which has none, it waits to be told what to search.
-pub fn start() {
+fn main() {
     // assets/boot.js tells the user. It also sees errors that a panic hook can't see.
     console_error_panic_hook::set_once();
     if browser::page::window().is_none() {

@@ -57,7 +57,7 @@ jobs:
       - name: Try the program
         run: |
           "target/$ARCHIVE_TARGET/archive/kvorum" run tests/scripts/figure-8.kvorum
-          "target/$ARCHIVE_TARGET/archive/kvorum" swarm --program programs/raft.js --seeds 0..4
+          "target/$ARCHIVE_TARGET/archive/kvorum" swarm --program content/programs/raft.js --seeds 0..4
       - uses: actions/upload-artifact@v6
         with:
           name: archive-${{ matrix.target }}

@@ -1,5 +1,5 @@
 // The element <code-editor> for a page that was built without npm: a transparent text field in front of its own text in
-// colors, with line numbers and marks. `page/src/code/editor.rs` describes its interface.
+// colors, with line numbers and marks. `src/code/editor.rs` describes its interface.
 
 customElements.define(
   "code-editor",

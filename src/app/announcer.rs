@@ -3,12 +3,12 @@
 //! It says few things, and not too fast: who leads, faults and repairs, members that join and leave, answers to
 //! the visitor, a broken property. The event log has everything else.
 
-use kvorum::playground::NodeId;
-use kvorum::playground::view::{RequestTraceView, Sentence, Summary, Topic};
+use kvorum_playground::view::{RequestTraceView, Sentence, Summary, Topic};
+use kvorum_raft::NodeId;
 
 /// Collects what is to be said and says it a little at a time.
 #[derive(Default)]
-pub struct Announcer {
+pub(crate) struct Announcer {
     next_sentence: u64,
     leader: Option<NodeId>,
     answered: u64,
@@ -19,12 +19,12 @@ pub struct Announcer {
 
 impl Announcer {
     /// The least time between two announcements.
-    pub const PAUSE_MS: f64 = 1_500.0;
+    pub(crate) const PAUSE_MS: f64 = 1_500.0;
     /// The most sentences in one announcement. The oldest of the others are dropped.
     const MOST: usize = 3;
 
     /// Listens to what is new.
-    pub fn listen(
+    pub(crate) fn listen(
         &mut self,
         sentences: impl Iterator<Item = Sentence>,
         summary: &Summary,
@@ -59,29 +59,29 @@ impl Announcer {
     }
 
     /// Whether it says such sentences: faults and repairs, and members that join and leave.
-    pub fn says(topic: Topic, is_detail: bool) -> bool {
+    pub(crate) fn says(topic: Topic, is_detail: bool) -> bool {
         !is_detail && matches!(topic, Topic::Fault | Topic::Membership)
     }
 
     /// Another instant is shown. The sentences of the events on the way there are not announced.
     /// `last` is the last one.
-    pub fn skip(&mut self, last: Option<Sentence>, where_it_is: String) {
+    pub(crate) fn skip(&mut self, last: Option<Sentence>, where_it_is: String) {
         self.next_sentence = last.map_or(self.next_sentence, |last| last.id + 1);
         self.waiting = vec![where_it_is];
     }
 
     /// Begins again with another cluster.
-    pub fn reset(&mut self) {
+    pub(crate) fn reset(&mut self) {
         *self = Self { spoken_at: self.spoken_at, ..Self::default() };
     }
 
     /// The next sentence number that it wants to hear.
-    pub fn wants(&self) -> u64 {
+    pub(crate) fn wants(&self) -> u64 {
         self.next_sentence
     }
 
     /// What the live region says now.
-    pub fn speak(&mut self, now_ms: f64) -> String {
+    pub(crate) fn speak(&mut self, now_ms: f64) -> String {
         if !self.waiting.is_empty() && now_ms - self.spoken_at >= Self::PAUSE_MS {
             self.spoken = self.waiting.drain(..).collect::<Vec<_>>().join(" ");
             self.spoken_at = now_ms;

@@ -3,7 +3,7 @@
 //! Each callback is made once, together with the page. A callback equals only itself, and a component is rendered again
 //! only if one of its properties has changed.
 
-use kvorum::playground::NodeId;
+use kvorum_raft::NodeId;
 use yew::prelude::{Callback, Context};
 
 use crate::app::state::appearance::AppearanceMessage;

@@ -2,9 +2,10 @@
 
 use std::rc::Rc;
 
-use kvorum::format::sentences::brief;
-use kvorum::playground::view::{NodeView, Part, Status};
-use kvorum::playground::{NodeId, ViewSource};
+use kvorum_playground::ViewSource;
+use kvorum_playground::view::{NodeView, Part, Status};
+use kvorum_raft::NodeId;
+use kvorum_render::format::sentences::brief;
 use yew::prelude::{Html, html};
 
 use crate::app::App;

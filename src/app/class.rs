@@ -1,8 +1,8 @@
 //! The page in a class: the bar of a participant, the host's dialog, and to look where the host looks.
 
-use kvorum::class::{ClassQuestion, Command, HostView, for_all};
-use kvorum::format::sentences::sentence;
-use kvorum::playground::{Input, Problem};
+use kvorum_hub_protocol::{ClassQuestion, Command, HostView, for_all};
+use kvorum_playground::{Input, Problem};
+use kvorum_render::format::sentences::sentence;
 use yew::prelude::{Html, html};
 
 use crate::app::App;

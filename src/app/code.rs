@@ -1,9 +1,11 @@
 //! The mode *Code* within the page.
 
-use kvorum::course::Weakness;
-use kvorum::examples::Example;
-use kvorum::playground::{Duration, Input, NodeId, Program};
-use kvorum::program::Source;
+use kvorum_course::Weakness;
+use kvorum_determinism::time::Duration;
+use kvorum_playground::{Input, Program};
+use kvorum_raft::NodeId;
+use kvorum_script::examples::Example;
+use kvorum_sim::program::Source;
 use yew::prelude::{Callback, Html, html};
 
 use crate::app::App;

@@ -4,7 +4,7 @@
 //! page's own state is in parts, each with its own messages: `state/page` has those that need no browser, `app/state`
 //! the others. This file passes each message to its part and does what concerns several parts.
 
-pub mod announcer;
+pub(crate) mod announcer;
 mod awaiting;
 mod background;
 mod callbacks;
@@ -14,18 +14,19 @@ mod code;
 mod keyboard;
 mod middle;
 mod obey;
-pub mod pace;
-pub mod painter;
+pub(crate) mod pace;
+pub(crate) mod painter;
 mod parts;
-pub mod projector;
+pub(crate) mod projector;
 mod rehearsal;
-pub mod state;
+pub(crate) mod state;
 
 use std::rc::Rc;
 
 use gloo_timers::callback::Timeout;
-use kvorum::playground::view::Remark;
-use kvorum::playground::{Duration, Input, Playground};
+use kvorum_determinism::time::Duration;
+use kvorum_playground::view::Remark;
+use kvorum_playground::{Input, Playground};
 use yew::prelude::{Component, Context, ContextProvider, Html, Properties, html};
 
 use crate::app::background::Background;
@@ -58,7 +59,7 @@ use crate::state::session::Session;
 use crate::widgets::permit::Permitted;
 
 /// The messages of the root component.
-pub enum Message {
+pub(crate) enum Message {
     /// Something may have changed: render.
     Refresh,
     /// The rest of the program has arrived, or has failed to.
@@ -86,17 +87,17 @@ pub enum Message {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Properties)]
-pub struct Props {
+pub(crate) struct Props {
     /// Whether runs are kept in the browser, and links opened from the address.
     #[prop_or_default]
-    pub keeps: bool,
+    pub(crate) keeps: bool,
     /// The size of the stage until it is measured.
     #[prop_or_default]
-    pub stage: (i32, i32),
+    pub(crate) stage: (i32, i32),
 }
 
 /// The page.
-pub struct App {
+pub(crate) struct App {
     handles: Handles,
     callbacks: Callbacks,
     snapshot: Snapshot,
@@ -456,7 +457,7 @@ impl App {
 }
 
 /// Whether the page only watches a new cluster at first, for which the beginning of the program is enough.
-pub fn begins_small() -> bool {
+pub(crate) fn begins_small() -> bool {
     let has = |name| page::has_parameter(&page::query(), name);
     page::behind() == Behind::Nothing
         && !page::is_asked_for()

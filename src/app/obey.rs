@@ -2,9 +2,11 @@
 
 use std::rc::Rc;
 
-use kvorum::format::clock::clock_text;
-use kvorum::playground::view::{NodeView, Status};
-use kvorum::playground::{Action, Input, NodeId, Speed};
+use kvorum_playground::view::{NodeView, Status};
+use kvorum_playground::{Input, Speed};
+use kvorum_raft::NodeId;
+use kvorum_render::format::clock::clock_text;
+use kvorum_sim::cluster::Action;
 use yew::prelude::Context;
 
 use crate::app::state::appearance::AppearanceMessage;

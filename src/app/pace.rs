@@ -6,7 +6,7 @@
 
 /// A part of the page that changes with cluster time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Detail {
+pub(crate) enum Detail {
     Strip,
     /// The invisible one over the strip, and the strip in words.
     Slider,
@@ -31,7 +31,7 @@ const PENALTY: u32 = 60;
 
 /// Tracks how well the device keeps up.
 #[derive(Debug, Default)]
-pub struct Pace {
+pub(crate) struct Pace {
     last_ms: f64,
     /// The punctual frames that are still needed to make up for the late ones.
     debt: u32,
@@ -41,7 +41,12 @@ pub struct Pace {
 
 impl Pace {
     /// The details for the frame at `now_ms`. A frame that shows a new rendering has enough to do without them.
-    pub fn frame(&mut self, now_ms: f64, is_playing: bool, is_rendered: bool) -> &'static [Detail] {
+    pub(crate) fn frame(
+        &mut self,
+        now_ms: f64,
+        is_playing: bool,
+        is_rendered: bool,
+    ) -> &'static [Detail] {
         let is_late = now_ms - std::mem::replace(&mut self.last_ms, now_ms) > LATE_MS;
         self.debt = if is_late {
             (self.debt + PENALTY).min(6 * PENALTY)
@@ -53,7 +58,7 @@ impl Pace {
     }
 
     /// The detail that is drawn after that frame, if no rendering follows it.
-    pub fn after_frame(&mut self) -> Option<Detail> {
+    pub(crate) fn after_frame(&mut self) -> Option<Detail> {
         self.takes_turns.then(|| {
             self.turn = (self.turn + 1) % TURNS.len();
             TURNS[self.turn]

@@ -5,17 +5,16 @@
 
 use std::rc::Rc;
 
-use kvorum::format::clock::clock_text;
-use kvorum::geometry::span::Span;
-use kvorum::playground::Time;
-use kvorum::playground::view::Motion;
+use kvorum_determinism::time::Time;
+use kvorum_playground::view::Motion;
+use kvorum_render::format::clock::clock_text;
+use kvorum_render::geometry::span::Span;
 use web_sys::{Document, Node};
 
 use crate::app::pace::Detail;
-use crate::browser::later;
-use crate::browser::page;
 use crate::browser::preferences::wants_less_motion;
 use crate::browser::style_changes::StyleChanges;
+use crate::browser::{later, page};
 use crate::canvas::palette::{Palette, Probes};
 use crate::stage::renderer::{Brush, Interaction, OTHER, StageRenderer};
 use crate::state::handles::Handles;
@@ -28,7 +27,7 @@ use crate::views::clients::Ruler;
 use crate::views::spacetime::SpaceTimeRenderer;
 
 /// The state that is kept from one frame to the next.
-pub struct Painter {
+pub(crate) struct Painter {
     handles: Handles,
     styles: StyleChanges,
     document: Document,
@@ -55,7 +54,7 @@ pub struct Painter {
 
 impl Painter {
     /// Reads the styles in the first frame, and again after each change of the styles.
-    pub fn new(handles: Handles, styles: StyleChanges) -> Option<Self> {
+    pub(crate) fn new(handles: Handles, styles: StyleChanges) -> Option<Self> {
         let document = page::window()?.document()?;
         let probes = Probes::new(&document);
         Some(Self {
@@ -80,7 +79,7 @@ impl Painter {
     }
 
     /// Draws one frame, with these details.
-    pub fn frame(&mut self, now_ms: f64, details: &[Detail]) {
+    pub(crate) fn frame(&mut self, now_ms: f64, details: &[Detail]) {
         if self.styles.take() {
             self.read_styles();
         }
@@ -118,7 +117,7 @@ impl Painter {
     }
 
     /// Draws these messages, and the real ones over them before the browser shows anything.
-    pub fn rehearse(&mut self, motion: Motion) {
+    pub(crate) fn rehearse(&mut self, motion: Motion) {
         let (layout, now_ms) = (self.handles.frame.look().layout.clone(), page::now());
         let brush =
             Brush { document: &self.document, palette: &self.palette, now_ms, is_still: false };
@@ -127,7 +126,7 @@ impl Painter {
     }
 
     /// Draws a detail, in a frame or between two.
-    pub fn draw(&mut self, detail: Detail) {
+    pub(crate) fn draw(&mut self, detail: Detail) {
         let session = &self.handles.session;
         let (now, span) = (session.now(), self.handles.frame.span());
         match detail {

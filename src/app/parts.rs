@@ -1,9 +1,9 @@
 //! The parts of the page, from top to bottom. Its middle is in `middle.rs`.
 
-use kvorum::course::Progress;
-use kvorum::observed::Source;
-use kvorum::playground::Time;
-use kvorum::playground::view::MessageEnd;
+use kvorum_course::Progress;
+use kvorum_determinism::time::Time;
+use kvorum_playground::view::MessageEnd;
+use kvorum_trace::Source;
 use yew::prelude::{Html, html};
 
 use crate::app::{App, projector};

@@ -11,7 +11,7 @@ use crate::state::screen::Screen;
 
 /// A link to the whole page, shown where a frame has only a part of it. `guided`: the lesson at its present step, or the
 /// challenge, that the page is to begin with.
-pub fn way_out(screen: &Screen, guided: Option<Guided>) -> Html {
+pub(crate) fn way_out(screen: &Screen, guided: Option<Guided>) -> Html {
     if screen.embed.is_none() {
         return html! { <span hidden=true /> };
     }
@@ -37,12 +37,12 @@ pub fn way_out(screen: &Screen, guided: Option<Guided>) -> Html {
 }
 
 /// Darkens all but what is around the pointer.
-pub fn spotlight(screen: &Screen) -> Html {
+pub(crate) fn spotlight(screen: &Screen) -> Html {
     html! { <div class="spotlight" aria-hidden="true" hidden={!screen.spotlight} /> }
 }
 
 /// Lets the spotlight follow the pointer, for as long as the listener is kept.
-pub fn follow_pointer() -> Option<EventListener> {
+pub(crate) fn follow_pointer() -> Option<EventListener> {
     let document = page::window()?.document()?;
     let home = document.clone();
     Some(EventListener::new(&document, "pointermove", move |event| {

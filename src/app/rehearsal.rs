@@ -9,8 +9,8 @@ use std::hint::black_box;
 use std::mem::ManuallyDrop;
 use std::rc::Rc;
 
-use kvorum::cluster::Cluster;
-use kvorum::playground::{ClusterConfig, Input, Playground};
+use kvorum_playground::{Input, Playground};
+use kvorum_sim::cluster::{Cluster, ClusterConfig};
 
 use crate::app::painter::Painter;
 use crate::browser::page;

@@ -13,18 +13,18 @@ use crate::browser::page;
 const POLL_MS: u32 = 1_000;
 
 /// Whether the page was served before its hub was ready.
-pub fn hub_comes_later() -> bool {
+pub(crate) fn hub_comes_later() -> bool {
     page::has("meta[name=kvorum-hub-building]")
 }
 
 /// Tells the server that the hub has taken the run of this page. The server holds the requests of terminals until then.
-pub fn report_joined() {
+pub(crate) fn report_joined() {
     // Without the report, they wait a few seconds longer.
     let _ = page::window().map(|window| window.fetch_with_str("/.joined"));
 }
 
 /// Waits until the JavaScript engine and the editor are built. Calls `on_missing` once if they are not there yet.
-pub async fn await_engine(on_missing: impl FnOnce()) {
+pub(crate) async fn await_engine(on_missing: impl FnOnce()) {
     let link = page::find("#kvorum-engine[data-building]");
     let Some(address) = link.and_then(|link| link.get_attribute("href")) else { return };
     if is_missing(&address).await {

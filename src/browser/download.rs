@@ -7,7 +7,7 @@ use web_sys::HtmlAnchorElement;
 use crate::browser::page;
 
 /// Lets the browser save a text or bytes under this name.
-pub fn download(name: &str, content: impl AsRef<[u8]>) {
+pub(crate) fn download(name: &str, content: impl AsRef<[u8]>) {
     let kind = match name.rsplit_once('.').map(|(_, extension)| extension) {
         Some("csv") => "text/csv",
         Some("gif") => "image/gif",
@@ -23,7 +23,7 @@ pub fn download(name: &str, content: impl AsRef<[u8]>) {
 }
 
 /// Lets the browser save what is at this address under this name.
-pub fn download_from(name: &str, url: &str) {
+pub(crate) fn download_from(name: &str, url: &str) {
     let document = page::window().and_then(|window| window.document());
     let link = document.and_then(|document| document.create_element("a").ok());
     let Some(link) = link.and_then(|link| link.dyn_into::<HtmlAnchorElement>().ok()) else {

@@ -1,4 +1,4 @@
-//! The JavaScript engine for programs: a WebAssembly module of its own (`javascript/web`), loaded when it is first needed.
+//! The JavaScript engine for programs: a WebAssembly module of its own (`crates/js-wasm`), loaded when it is first needed.
 //!
 //! A program can crash the engine by using up its memory or its stack. Then only that step fails, and the next one gets a
 //! new instance.
@@ -7,9 +7,9 @@ use std::cell::{Cell, RefCell};
 
 use js_sys::WebAssembly::{Instance, Memory, Module};
 use js_sys::{Function, Object, Reflect, Uint8Array};
-use kvorum::playground::RealTime;
-use kvorum::program::remote::Caller;
-use kvorum::program::{Context, Engine, Event, Failure, Plain, Source, Stepped, Way, install};
+use kvorum_determinism::time::RealTime;
+use kvorum_sim::program::remote::Caller;
+use kvorum_sim::program::{Context, Engine, Event, Failure, Plain, Source, Stepped, Way, install};
 use wasm_bindgen::{JsCast, JsValue};
 
 use crate::browser::{later, offline, page};
@@ -27,7 +27,7 @@ thread_local! {
 
 /// Loads the engine, and resolves to whether it has arrived. Runs with programs can be opened from the call on, but must
 /// not be played before.
-pub fn load() -> impl Future<Output = bool> {
+pub(crate) fn load() -> impl Future<Output = bool> {
     install(&InModule);
     async {
         let address = page::find("#kvorum-engine").and_then(|link| link.get_attribute("href"));
@@ -39,12 +39,12 @@ pub fn load() -> impl Future<Output = bool> {
 }
 
 /// The compiled engine, which a page can pass to its workers.
-pub fn module() -> Option<Module> {
+pub(crate) fn module() -> Option<Module> {
     MODULE.with_borrow(Clone::clone)
 }
 
 /// Runs programs with this compiled engine.
-pub fn take(module: Module) {
+pub(crate) fn take(module: Module) {
     install(&InModule);
     MODULE.set(Some(module));
 }

@@ -17,7 +17,7 @@ use crate::browser::page;
 type Last = Rc<RefCell<Option<Element>>>;
 
 /// Watches for as long as it is kept.
-pub struct FocusGuard {
+pub(crate) struct FocusGuard {
     observer: MutationObserver,
     _mutated: Closure<dyn FnMut()>,
     _listeners: [EventListener; 2],
@@ -25,7 +25,7 @@ pub struct FocusGuard {
 
 impl FocusGuard {
     /// Watches the whole document; `None` where there is none.
-    pub fn watch() -> Option<Self> {
+    pub(crate) fn watch() -> Option<Self> {
         let document = page::window()?.document()?;
         let last = Last::default();
         let gained = EventListener::new(&document, "focusin", {

@@ -16,14 +16,14 @@ use crate::browser::page;
 type Frame = Rc<RefCell<Option<Closure<dyn FnMut(f64)>>>>;
 
 /// Runs for as long as it is kept.
-pub struct FrameLoop {
+pub(crate) struct FrameLoop {
     frame: Frame,
     request: Rc<Cell<Option<i32>>>,
 }
 
 impl FrameLoop {
     /// Calls `each` in every frame with the time in milliseconds.
-    pub fn start(mut each: impl FnMut(f64) + 'static) -> Self {
+    pub(crate) fn start(mut each: impl FnMut(f64) + 'static) -> Self {
         let frame: Frame = Rc::default();
         let request = Rc::new(Cell::new(None));
         let (again, next) = (Rc::clone(&frame), Rc::clone(&request));

@@ -9,28 +9,28 @@ use yew::Callback;
 use crate::browser::{engine, page};
 
 /// What a worker says when it can be given its order.
-pub const READY: &str = "ready";
+pub(crate) const READY: &str = "ready";
 
 /// Why there is no worker.
-pub const NO_WORKERS: &str = "this browser can't start workers";
+pub(crate) const NO_WORKERS: &str = "this browser can't start workers";
 
 /// More workers than this are of no use to a page that is to stay smooth.
 const MOST_WORKERS: u32 = 16;
 
 /// How many workers can work at once.
-pub fn workers() -> u32 {
+pub(crate) fn workers() -> u32 {
     page::cores().min(MOST_WORKERS)
 }
 
 /// A worker, and what listens to it. It ends when it is dropped.
-pub struct Hand {
+pub(crate) struct Hand {
     worker: Worker,
     listeners: Vec<Closure<dyn FnMut(MessageEvent)>>,
 }
 
 impl Hand {
     /// Starts a worker, which gets its order as soon as it listens. `hear` gets its reports, or `failed` and a reason.
-    pub fn hire(order: String, hear: Callback<String>) -> Option<Self> {
+    pub(crate) fn hire(order: String, hear: Callback<String>) -> Option<Self> {
         let options = WorkerOptions::new();
         options.set_type(WorkerType::Module);
         let worker = Worker::new_with_options(&address()?, &options).ok()?;

@@ -7,7 +7,7 @@
 //! # Design
 //!
 //! If the address, the hub or the tab asks for more than a new cluster to watch, the page begins with both parts
-//! (`begins_small` in `page/src/app/mod.rs`). If the first part calls a function that has not arrived yet,
+//! (`begins_small` in `src/app/mod.rs`). If the first part calls a function that has not arrived yet,
 //! [`load_now`] loads the rest at once, and the page does not respond meanwhile. This is a safety net: a test checks that
 //! the page does not need it.
 
@@ -23,7 +23,7 @@ use crate::browser::{later_styles, page};
 
 /// How far the rest of the program is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Arrival {
+pub(crate) enum Arrival {
     #[default]
     NotAsked,
     OnItsWay,
@@ -51,7 +51,7 @@ thread_local! {
     static CHANGED: RefCell<Option<Box<dyn Fn()>>> = const { RefCell::new(None) };
 }
 
-pub fn arrival() -> Arrival {
+pub(crate) fn arrival() -> Arrival {
     let known = ARRIVAL.get();
     let arrival = known.unwrap_or_else(|| match () {
         // Tests that run without a browser have the whole program.
@@ -64,21 +64,21 @@ pub fn arrival() -> Arrival {
 }
 
 /// From now on, the page is rendered as if the rest had yet to come: for the picture that a release begins with.
-pub fn leave_out() {
+pub(crate) fn leave_out() {
     ARRIVAL.set(Some(Arrival::NotAsked));
 }
 
-pub fn is_here() -> bool {
+pub(crate) fn is_here() -> bool {
     arrival() == Arrival::Here
 }
 
 /// Sets what runs when the rest has arrived, or has failed to.
-pub fn on_change(changed: impl Fn() + 'static) {
+pub(crate) fn on_change(changed: impl Fn() + 'static) {
     CHANGED.set(Some(Box::new(changed)));
 }
 
 /// Says in the place of the page that it can't begin, if the rest did not arrive.
-pub fn say_if_missing() {
+pub(crate) fn say_if_missing() {
     let document = page::window().and_then(|window| window.document());
     let line = document.and_then(|document| document.get_element_by_id("boot"));
     if let Some(line) = line.filter(|_| arrival() == Arrival::Failed) {
@@ -91,7 +91,7 @@ pub fn say_if_missing() {
 }
 
 /// Does this as soon as the rest is there, however many attempts that takes: now, if it is.
-pub fn when_here(does: impl FnOnce() + 'static) {
+pub(crate) fn when_here(does: impl FnOnce() + 'static) {
     if is_here() {
         return does();
     }
@@ -100,7 +100,7 @@ pub fn when_here(does: impl FnOnce() + 'static) {
 
 /// Loads the rest, and then does what a user has asked for. If the rest does not arrive, that is forgotten: the user is
 /// told, and can ask again.
-pub fn ask_for(does: impl FnOnce() + 'static) {
+pub(crate) fn ask_for(does: impl FnOnce() + 'static) {
     if is_here() {
         return does();
     }
@@ -109,14 +109,14 @@ pub fn ask_for(does: impl FnOnce() + 'static) {
 }
 
 /// Loads the rest, unless it was asked for already.
-pub fn ask() {
+pub(crate) fn ask() {
     if arrival() == Arrival::NotAsked {
         ask_again();
     }
 }
 
 /// Loads the rest, also after it has failed to arrive.
-pub fn ask_again() {
+pub(crate) fn ask_again() {
     if !is_here() && arrival() != Arrival::OnItsWay {
         ARRIVAL.set(Some(Arrival::OnItsWay));
         load();
@@ -192,7 +192,7 @@ fn link(module: &WebAssembly::Module) -> Result<(), JsValue> {
 ///
 /// It can't be loaded.
 #[inline(never)]
-pub fn load_now() {
+pub(crate) fn load_now() {
     let Some(address) = address().filter(|_| !is_here()) else { return };
     let linked = fetch_now(&address).and_then(|module| link(&module));
     assert!(linked.is_ok(), "the rest of the program can't be loaded");

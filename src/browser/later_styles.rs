@@ -49,7 +49,7 @@ pub(super) async fn ask() -> impl Future<Output = Result<(), JsValue>> {
 }
 
 /// Applies them now, or as soon as they have arrived.
-pub fn need() {
+pub(crate) fn need() {
     if !ARE_NEEDED.replace(true) {
         apply_if_due();
     }

@@ -1,18 +1,18 @@
 //! The page's access to the browser: address, storage, settings, focus, frames, tones, files to save, the
 //! release as it is kept for when there is no network.
 
-pub mod building;
-pub mod connection;
-pub mod download;
-pub mod engine;
-pub mod focus_guard;
-pub mod frame;
-pub mod hand;
-pub mod later;
-pub mod later_styles;
-pub mod offline;
-pub mod page;
-pub mod preferences;
-pub mod release;
-pub mod style_changes;
-pub mod tone;
+pub(crate) mod building;
+pub(crate) mod connection;
+pub(crate) mod download;
+pub(crate) mod engine;
+pub(crate) mod focus_guard;
+pub(crate) mod frame;
+pub(crate) mod hand;
+pub(crate) mod later;
+pub(crate) mod later_styles;
+pub(crate) mod offline;
+pub(crate) mod page;
+pub(crate) mod preferences;
+pub(crate) mod release;
+pub(crate) mod style_changes;
+pub(crate) mod tone;

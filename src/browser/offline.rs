@@ -48,7 +48,7 @@ thread_local! {
 
 /// Keeps the release, if it is one and that is possible. `changed` is called when a new version is here.
 #[inline(never)]
-pub fn begin(changed: Callback<()>) {
+pub(crate) fn begin(changed: Callback<()>) {
     spawn_local(async move {
         page::next_task().await;
         let build = page::release_build().filter(|_| page::behind() == Behind::Nothing);
@@ -61,7 +61,7 @@ pub fn begin(changed: Callback<()>) {
 
 /// Keeps the engine and the editor for programs too, as soon as the release is kept.
 #[inline(never)]
-pub fn keep_code() {
+pub(crate) fn keep_code() {
     let Some(ready) = container().and_then(|container| container.ready().ok()) else { return };
     spawn_local(async move {
         let registration = JsFuture::from(ready).await.map(ServiceWorkerRegistration::from);
@@ -72,17 +72,17 @@ pub fn keep_code() {
 }
 
 /// Whether a new version is here that the user has not put off.
-pub fn has_new_version() -> bool {
+pub(crate) fn has_new_version() -> bool {
     HAS_NEW.get()
 }
 
 /// The user goes on with this version.
-pub fn put_off() {
+pub(crate) fn put_off() {
     HAS_NEW.set(false);
 }
 
 /// Loads the page again, in its new version.
-pub fn take_new_version() {
+pub(crate) fn take_new_version() {
     let waiting = REGISTRATION.with_borrow(|registration| registration.as_ref()?.waiting());
     // Without one, another tab has taken it already.
     let Some((waiting, container)) = waiting.zip(container()) else { return reload() };

@@ -9,30 +9,30 @@ use crate::browser::page;
 
 /// Something to choose.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Preference {
+pub(crate) struct Preference {
     attribute: &'static str,
     /// Where the browser keeps it.
     memory: &'static str,
-    pub title: &'static str,
+    pub(crate) title: &'static str,
     /// Each as in the attribute, and as it is called. The first is the one where nothing was chosen.
-    pub choices: &'static [(&'static str, &'static str)],
+    pub(crate) choices: &'static [(&'static str, &'static str)],
 }
 
-pub const THEME: Preference = Preference {
+pub(crate) const THEME: Preference = Preference {
     attribute: "data-theme",
     memory: "kvorum-theme",
     title: "Colors",
     choices: &[("auto", "Same as system"), ("light", "Light"), ("dark", "Dark")],
 };
 
-pub const MOTION: Preference = Preference {
+pub(crate) const MOTION: Preference = Preference {
     attribute: "data-motion",
     memory: "kvorum-motion",
     title: "Motion",
     choices: &[("auto", "Same as system"), ("less", "Less"), ("full", "Full")],
 };
 
-pub const SIZE: Preference = Preference {
+pub(crate) const SIZE: Preference = Preference {
     attribute: "data-size",
     memory: "kvorum-size",
     title: "Text size",
@@ -40,38 +40,38 @@ pub const SIZE: Preference = Preference {
 };
 
 /// Microseconds of cluster time in each millisecond, as in the address.
-pub const SPEED: Preference = Preference {
+pub(crate) const SPEED: Preference = Preference {
     attribute: "data-speed",
     memory: "kvorum-speed",
     title: "Speed at the start",
     choices: &[("auto", "Automatic"), ("50", "1/20"), ("200", "1/5"), ("1000", "Real time")],
 };
 
-pub const SOUNDS: Preference = Preference {
+pub(crate) const SOUNDS: Preference = Preference {
     attribute: "data-sounds",
     memory: "kvorum-sounds",
     title: "Sounds: a tick for heartbeats, a tone for a new leader",
     choices: &[("off", "Off"), ("on", "On")],
 };
 
-pub const ALL: [&Preference; 5] = [&THEME, &MOTION, &SIZE, &SPEED, &SOUNDS];
+pub(crate) const ALL: [&Preference; 5] = [&THEME, &MOTION, &SIZE, &SPEED, &SOUNDS];
 
 impl Preference {
     /// What is chosen, as in the attribute.
-    pub fn get(&self) -> &'static str {
+    pub(crate) fn get(&self) -> &'static str {
         let value = root().and_then(|root| root.get_attribute(self.attribute));
         self.known(value.as_deref())
     }
 
     /// Chooses, and returns whether the browser keeps it for the next visit.
-    pub fn choose(&self, value: &str) -> bool {
+    pub(crate) fn choose(&self, value: &str) -> bool {
         self.show(value);
         fit_viewport();
         page::keep(self.memory, value)
     }
 
     /// Chooses what comes after the present choice, or the first.
-    pub fn choose_next(&self) {
+    pub(crate) fn choose_next(&self) {
         let place = self.choices.iter().position(|(value, _)| *value == self.get());
         let next = place.map_or(0, |place| (place + 1) % self.choices.len());
         self.choose(self.choices[next].0);
@@ -89,7 +89,7 @@ impl Preference {
 }
 
 /// Shows what was chosen at earlier visits.
-pub fn recall() {
+pub(crate) fn recall() {
     for preference in ALL {
         preference.show(preference.known(page::kept(preference.memory).as_deref()));
     }
@@ -109,7 +109,7 @@ fn fit_viewport() {
 }
 
 /// Whether less is to move: as the user says here, or else to the system.
-pub fn wants_less_motion() -> bool {
+pub(crate) fn wants_less_motion() -> bool {
     match MOTION.get() {
         "less" => true,
         "full" => false,

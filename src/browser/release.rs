@@ -5,16 +5,16 @@ use crate::browser::page;
 
 /// A page that is served for development says nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Release {
+pub(crate) struct Release {
     /// The commit, with a `+` where files differed from it.
-    pub commit: Option<String>,
+    pub(crate) commit: Option<String>,
     /// The address of the licences of all that the program contains.
-    pub licences: Option<String>,
+    pub(crate) licences: Option<String>,
 }
 
 impl Release {
     /// That of this page.
-    pub fn here() -> Self {
+    pub(crate) fn here() -> Self {
         let said = |selector, name| page::find(selector)?.get_attribute(name);
         Self {
             commit: said("meta[name=kvorum-commit]", "content"),

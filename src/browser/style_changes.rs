@@ -13,7 +13,7 @@ const MEDIA: [&str; 3] =
 
 /// Listens to such changes for as long as it is kept; clones share it.
 #[derive(Clone)]
-pub struct StyleChanges(Rc<Shared>);
+pub(crate) struct StyleChanges(Rc<Shared>);
 
 struct Shared {
     is_due: Rc<Cell<bool>>,
@@ -22,7 +22,7 @@ struct Shared {
 
 impl StyleChanges {
     /// Begins to listen to the system. The first call of `take` reports a change.
-    pub fn listen() -> Self {
+    pub(crate) fn listen() -> Self {
         let is_due = Rc::new(Cell::new(true));
         let listener = |query: &str| {
             let list = page::window()?.match_media(query).ok().flatten()?;
@@ -34,12 +34,12 @@ impl StyleChanges {
     }
 
     /// Notes that the page itself has another theme.
-    pub fn note(&self) {
+    pub(crate) fn note(&self) {
         self.0.is_due.set(true);
     }
 
     /// Whether there was a change since this was asked last.
-    pub fn take(&self) -> bool {
+    pub(crate) fn take(&self) -> bool {
         self.0.is_due.take()
     }
 }

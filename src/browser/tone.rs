@@ -10,7 +10,7 @@ thread_local! {
 }
 
 /// Plays a tone that fades away. `pitch` is in hertz, `lasts` in seconds, and `loud` is at most 1.
-pub fn play(pitch: f32, lasts: f64, loud: f32) {
+pub(crate) fn play(pitch: f32, lasts: f64, loud: f32) {
     // Where there is no sound, there is still all that is seen and read.
     let _ = AUDIO.with_borrow_mut(|audio| sound(audio, pitch, lasts, loud));
 }

@@ -1,10 +1,10 @@
 //! Drawing along an axis of time: what the diagrams that move with the clock have in common.
 
-use kvorum::format::clock::clock_text;
-use kvorum::geometry::axis::Axis;
-use kvorum::geometry::message_path::Point;
-use kvorum::geometry::signs::{Color, Sign};
-use kvorum::playground::Time;
+use kvorum_determinism::time::Time;
+use kvorum_render::format::clock::clock_text;
+use kvorum_render::geometry::axis::Axis;
+use kvorum_render::geometry::message_path::Point;
+use kvorum_render::geometry::signs::{Color, Sign};
 use wasm_bindgen::JsValue;
 use web_sys::CanvasRenderingContext2d;
 
@@ -15,24 +15,24 @@ use crate::canvas::signs::{Look, draw_at};
 const TIME: f64 = 56.0;
 
 /// Draws along an axis.
-pub struct Pen<'a> {
-    pub ctx: CanvasRenderingContext2d,
+pub(crate) struct Pen<'a> {
+    pub(crate) ctx: CanvasRenderingContext2d,
     /// The device's pixels per pixel.
-    pub ratio: f64,
-    pub palette: &'a Palette,
-    pub axis: Axis,
+    pub(crate) ratio: f64,
+    pub(crate) palette: &'a Palette,
+    pub(crate) axis: Axis,
     /// From where to where the lines of instants go, in pixels.
-    pub heights: (f64, f64),
+    pub(crate) heights: (f64, f64),
 }
 
 impl Pen<'_> {
     /// What is drawn next is measured in pixels of the page.
-    pub fn begin(&self) {
+    pub(crate) fn begin(&self) {
         let _ = self.ctx.set_transform(self.ratio, 0.0, 0.0, self.ratio, 0.0, 0.0);
     }
 
     /// Instants at regular distances, with their times below.
-    pub fn marks(&self) {
+    pub(crate) fn marks(&self) {
         let (ctx, axis, (top, bottom)) = (&self.ctx, self.axis, self.heights);
         ctx.set_font(&self.palette.fonts.axis);
         ctx.set_text_baseline("middle");
@@ -51,7 +51,7 @@ impl Pen<'_> {
     }
 
     /// The instant that is shown, and the one that is pointed at.
-    pub fn instants(&self, pointed: Option<Time>) {
+    pub(crate) fn instants(&self, pointed: Option<Time>) {
         let (ctx, axis, (top, bottom)) = (&self.ctx, self.axis, self.heights);
         let now = axis.x(axis.now);
         self.stroke([now, top - 4.0, now, bottom], self.palette.get(Color::Ink), 2.0, 1.0);
@@ -67,7 +67,7 @@ impl Pen<'_> {
     }
 
     /// Draws what does not reach beyond the left of the axis.
-    pub fn within(&self, draw: impl FnOnce()) {
+    pub(crate) fn within(&self, draw: impl FnOnce()) {
         self.ctx.save();
         self.ctx.begin_path();
         self.ctx.rect(self.axis.left, 0.0, self.axis.right, self.heights.1 + 40.0);
@@ -77,20 +77,20 @@ impl Pen<'_> {
     }
 
     /// Lines are dashed from here on; with no lengths they are whole.
-    pub fn dashes(&self, lengths: &[f64]) {
+    pub(crate) fn dashes(&self, lengths: &[f64]) {
         let lengths: js_sys::Array = lengths.iter().copied().map(JsValue::from).collect();
         // Only what is no list of numbers is refused.
         let _ = self.ctx.set_line_dash(&lengths);
     }
 
     /// A sign with its middle there, on a thing of this term.
-    pub fn sign(&self, sign: Sign, term: u64, at: Point, scale: f64) {
+    pub(crate) fn sign(&self, sign: Sign, term: u64, at: Point, scale: f64) {
         let look = Look { palette: self.palette, term, label: "" };
         draw_at(&self.ctx, self.ratio, sign, (at, scale), &look);
     }
 
     /// A straight line.
-    pub fn stroke(&self, [x1, y1, x2, y2]: [f64; 4], color: &str, width: f64, alpha: f64) {
+    pub(crate) fn stroke(&self, [x1, y1, x2, y2]: [f64; 4], color: &str, width: f64, alpha: f64) {
         let ctx = &self.ctx;
         ctx.set_global_alpha(alpha);
         ctx.set_stroke_style_str(color);

@@ -1,8 +1,8 @@
 //! How things are drawn on a canvas: signs, sprites, colours, the axis of time.
 
-pub mod axis;
-pub mod palette;
-pub mod picture;
-pub mod signs;
-pub mod sprite_cache;
-pub mod surface;
+pub(crate) mod axis;
+pub(crate) mod palette;
+pub(crate) mod picture;
+pub(crate) mod signs;
+pub(crate) mod sprite_cache;
+pub(crate) mod surface;

@@ -3,67 +3,67 @@
 //! Only the style sheets name colours and typefaces. For each colour there is a hidden element with it as its text
 //! colour, and the browser says which colour that is in the current theme.
 
+use kvorum_render::geometry::signs::Color;
 use wasm_bindgen::JsCast;
 use web_sys::{CssStyleDeclaration, Document, Element, HtmlElement};
 
-pub use kvorum::drawing::colors::{TERM_HUES, hue};
-use kvorum::geometry::signs::Color;
-
 use crate::browser::page;
+
+pub(crate) use kvorum_render::drawing::colors::{TERM_HUES, hue};
 
 /// Colours as the canvas takes them.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Palette {
+pub(crate) struct Palette {
     /// Of no term, and of those that take turns.
     terms: Vec<String>,
     /// As [`Color::ALL`] has them.
     colors: Vec<String>,
-    pub fonts: Fonts,
+    pub(crate) fonts: Fonts,
 }
 
 /// Type as the canvas takes it.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Fonts {
+pub(crate) struct Fonts {
     /// On a message.
-    pub label: String,
+    pub(crate) label: String,
     /// At the marks of the timeline.
-    pub ticks: String,
+    pub(crate) ticks: String,
     /// On a term of the timeline.
-    pub term: String,
+    pub(crate) term: String,
     /// At the marks of a diagram.
-    pub axis: String,
+    pub(crate) axis: String,
     /// In front of a line of a diagram.
-    pub name: String,
+    pub(crate) name: String,
 }
 
 impl Palette {
     /// The colour of a term.
-    pub fn term(&self, term: u64) -> &str {
+    pub(crate) fn term(&self, term: u64) -> &str {
         let turn = term.checked_sub(1).map_or(0, |term| term % TERM_HUES + 1);
         // One of the nine that there are.
         self.terms.get(turn as usize).map_or("", String::as_str)
     }
 
     /// A color of the styles.
-    pub fn get(&self, color: Color) -> &str {
+    pub(crate) fn get(&self, color: Color) -> &str {
         self.colors.get(color as usize).map_or("", String::as_str)
     }
 
     /// A color of a sign, on a thing of this term.
-    pub fn of_sign(&self, color: Color, term: u64) -> &str {
+    pub(crate) fn of_sign(&self, color: Color, term: u64) -> &str {
         if color == Color::Own { self.term(term) } else { self.get(color) }
     }
 }
 
 /// Reads colours from the page.
-pub struct Probes {
+pub(crate) struct Probes {
     terms: Vec<HtmlElement>,
     colors: Vec<HtmlElement>,
 }
 
 impl Probes {
     /// Puts the probes into the document.
-    pub fn new(document: &Document) -> Option<Self> {
+    pub(crate) fn new(document: &Document) -> Option<Self> {
         let home = document.create_element("div").ok()?;
         home.set_attribute("hidden", "").ok()?;
         home.set_attribute("aria-hidden", "true").ok()?;
@@ -78,7 +78,7 @@ impl Probes {
     }
 
     /// The colours of the moment.
-    pub fn read(&self) -> Palette {
+    pub(crate) fn read(&self) -> Palette {
         let read = |probes: &[HtmlElement]| probes.iter().map(color).collect();
         Palette { terms: read(&self.terms), colors: read(&self.colors), fonts: self.fonts() }
     }

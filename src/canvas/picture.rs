@@ -9,7 +9,7 @@ use crate::canvas::palette::Palette;
 use crate::canvas::surface::Surface;
 
 /// A canvas and what it shows: `K` is all that the picture hangs on, beside its size and colours.
-pub struct Picture<K> {
+pub(crate) struct Picture<K> {
     /// The name of the canvas.
     id: &'static str,
     surface: Surface,
@@ -29,18 +29,18 @@ struct Shown<K> {
 
 impl<K: PartialEq> Picture<K> {
     /// For the canvas with this name, which may come and go.
-    pub fn new(id: &'static str) -> Self {
+    pub(crate) fn new(id: &'static str) -> Self {
         Self { id, surface: Surface::default(), finest: 3.0, shows: None }
     }
 
     /// For a canvas that changes in every frame. A third device pixel per pixel would double its cost, and motion hides it.
-    pub fn moving(id: &'static str) -> Self {
+    pub(crate) fn moving(id: &'static str) -> Self {
         Self { finest: 2.0, ..Self::new(id) }
     }
 
     /// Returns the empty canvas and the device's pixels per pixel, if the `wanted` picture is not on it yet. Returns
     /// `None` if it is, or if the page has no such canvas.
-    pub fn begin(
+    pub(crate) fn begin(
         &mut self,
         document: &Document,
         palette: &Rc<Palette>,
@@ -61,7 +61,7 @@ impl<K: PartialEq> Picture<K> {
     }
 
     /// Its size in pixels of the page, as it was begun last.
-    pub fn size(&self) -> (f64, f64) {
+    pub(crate) fn size(&self) -> (f64, f64) {
         self.surface.size()
     }
 }

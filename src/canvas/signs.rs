@@ -3,11 +3,11 @@
 use std::cell::RefCell;
 use std::f64::consts::TAU;
 
-use kvorum::geometry::message_path::Point;
-use kvorum::geometry::signs;
-use kvorum::geometry::signs::{Color, Part, Sign};
-use kvorum::playground::view::MarkKind;
-use kvorum::sorted::SortedMap;
+use kvorum_determinism::sorted::SortedMap;
+use kvorum_playground::view::MarkKind;
+use kvorum_render::geometry::message_path::Point;
+use kvorum_render::geometry::signs;
+use kvorum_render::geometry::signs::{Color, Part, Sign};
 use web_sys::{CanvasRenderingContext2d, Path2d};
 
 use crate::canvas::palette::Palette;
@@ -15,15 +15,15 @@ use crate::canvas::surface::place;
 
 /// The properties of a thing that its sign shows.
 #[derive(Clone, Copy)]
-pub struct Look<'a> {
-    pub palette: &'a Palette,
-    pub term: u64,
-    pub label: &'a str,
+pub(crate) struct Look<'a> {
+    pub(crate) palette: &'a Palette,
+    pub(crate) term: u64,
+    pub(crate) label: &'a str,
 }
 
 impl<'a> Look<'a> {
     /// Of a mark, which has no term and no label.
-    pub fn of_mark(palette: &'a Palette) -> Self {
+    pub(crate) fn of_mark(palette: &'a Palette) -> Self {
         Self { palette, term: 0, label: "" }
     }
 }
@@ -35,7 +35,7 @@ thread_local! {
 }
 
 /// Draws a sign with its middle at the origin.
-pub fn draw(ctx: &CanvasRenderingContext2d, sign: Sign, look: &Look<'_>) {
+pub(crate) fn draw(ctx: &CanvasRenderingContext2d, sign: Sign, look: &Look<'_>) {
     PATHS.with_borrow_mut(|paths| {
         for part in sign {
             let (data, ..) = part.drawn();
@@ -60,7 +60,7 @@ pub fn draw(ctx: &CanvasRenderingContext2d, sign: Sign, look: &Look<'_>) {
 }
 
 /// Draws a sign there, on a canvas with so many of the device's pixels per pixel, and leaves the canvas as it was.
-pub fn draw_at(
+pub(crate) fn draw_at(
     ctx: &CanvasRenderingContext2d,
     ratio: f64,
     sign: Sign,
@@ -74,7 +74,7 @@ pub fn draw_at(
 }
 
 /// Draws the same sign at many places, each part of it at once, and leaves the canvas as it was.
-pub fn draw_crowd(
+pub(crate) fn draw_crowd(
     ctx: &CanvasRenderingContext2d,
     sign: Sign,
     places: &[(i32, i32)],
@@ -107,7 +107,7 @@ fn paint(ctx: &CanvasRenderingContext2d, part: Part, path: &Path2d, look: &Look<
 }
 
 /// A burst where a message was lost; `age` goes from 0 to 1.
-pub fn burst(ctx: &CanvasRenderingContext2d, palette: &Palette, age: f64) {
+pub(crate) fn burst(ctx: &CanvasRenderingContext2d, palette: &Palette, age: f64) {
     ctx.set_global_alpha(1.0 - age);
     draw(ctx, signs::mark(MarkKind::Fault), &Look::of_mark(palette));
     // The rays are lines as those of the cross.

@@ -3,10 +3,10 @@
 //! Drawing a sign needs some twenty calls of the canvas, many of which name a color as text. Copying a sprite needs one.
 //! Hundreds of messages can be in flight, and they have only a few looks.
 
-use kvorum::geometry::message_path::Point;
-use kvorum::geometry::signs::{Sign, half_size, of as sign_of};
-use kvorum::playground::view::{MessageView, Shape};
-use kvorum::sorted::SortedMap;
+use kvorum_determinism::sorted::SortedMap;
+use kvorum_playground::view::{MessageView, Shape};
+use kvorum_render::geometry::message_path::Point;
+use kvorum_render::geometry::signs::{Sign, half_size, of as sign_of};
 use wasm_bindgen::JsCast;
 use web_sys::{CanvasRenderingContext2d, Document, HtmlCanvasElement};
 
@@ -17,7 +17,7 @@ use crate::canvas::surface::place;
 
 /// The sprites of one set of colours in one size.
 #[derive(Default)]
-pub struct SpriteCache {
+pub(crate) struct SpriteCache {
     scale: f64,
     /// By shape, colour and size, and by what is written on it.
     kept: SortedMap<(Shape, u64, Size), SortedMap<String, Stamp>>,
@@ -42,17 +42,17 @@ struct Stamp {
 
 impl SpriteCache {
     /// Another frame is drawn.
-    pub fn next_frame(&mut self) {
+    pub(crate) fn next_frame(&mut self) {
         self.frame += 1;
     }
 
     /// Forgets all: the colours are others.
-    pub fn forget(&mut self) {
+    pub(crate) fn forget(&mut self) {
         self.kept.clear();
     }
 
     /// Forgets those of another size, in device pixels per pixel of a shape.
-    pub fn resize(&mut self, scale: f64) {
+    pub(crate) fn resize(&mut self, scale: f64) {
         if self.scale.to_bits() != scale.to_bits() {
             self.scale = scale;
             self.forget();
@@ -60,7 +60,7 @@ impl SpriteCache {
     }
 
     /// Puts a message's shape on a canvas whose pixels are the device's, with its middle there.
-    pub fn put(
+    pub(crate) fn put(
         &mut self,
         ctx: &CanvasRenderingContext2d,
         document: &Document,

@@ -7,7 +7,7 @@ use crate::browser::page;
 
 /// A canvas as large as its element, in device pixels.
 #[derive(Default)]
-pub struct Surface {
+pub(crate) struct Surface {
     canvas: Option<HtmlCanvasElement>,
     ctx: Option<CanvasRenderingContext2d>,
     size: (f64, f64, f64),
@@ -15,7 +15,7 @@ pub struct Surface {
 
 impl Surface {
     /// Finds the canvas, gives it the measured size and clears it. Gives the device's pixels per pixel.
-    pub fn begin(
+    pub(crate) fn begin(
         &mut self,
         document: &Document,
         id: &str,
@@ -41,19 +41,19 @@ impl Surface {
 
     /// The size of the canvas with this name as it is now, and the device's pixels per pixel; `None` where it is not on
     /// the page.
-    pub fn measure(&self, document: &Document, id: &str) -> Option<(f64, f64, f64)> {
+    pub(crate) fn measure(&self, document: &Document, id: &str) -> Option<(f64, f64, f64)> {
         let known = self.canvas.as_deref().filter(|canvas| canvas.is_connected());
         let element = known.cloned().or_else(|| document.get_element_by_id(id)?.dyn_into().ok())?;
         Some(measure(&element))
     }
 
     /// Whether what was drawn on it is still on the page.
-    pub fn is_kept(&self) -> bool {
+    pub(crate) fn is_kept(&self) -> bool {
         self.canvas.as_ref().is_some_and(|canvas| canvas.is_connected())
     }
 
     /// Its size in pixels of the page.
-    pub fn size(&self) -> (f64, f64) {
+    pub(crate) fn size(&self) -> (f64, f64) {
         (self.size.0, self.size.1)
     }
 }
@@ -68,7 +68,7 @@ fn measure(element: &Element) -> (f64, f64, f64) {
 }
 
 /// What is drawn next has its middle there.
-pub fn place(ctx: &CanvasRenderingContext2d, x: f64, y: f64, scale: f64) {
+pub(crate) fn place(ctx: &CanvasRenderingContext2d, x: f64, y: f64, scale: f64) {
     // Only a canvas without a context refuses this.
     let _ = ctx.set_transform(scale, 0.0, 0.0, scale, x, y);
 }

@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use kvorum::class::{ClassQuestion, Command, HostView, LIMITS, MayAsk};
-use kvorum::format::sentences::sentence;
+use kvorum_hub_protocol::{ClassQuestion, Command, HostView, LIMITS, MayAsk};
+use kvorum_render::format::sentences::sentence;
 use web_sys::{HtmlInputElement, KeyboardEvent, SubmitEvent};
 use yew::prelude::{Callback, Html, Properties, component, html, use_node_ref};
 
@@ -15,15 +15,15 @@ use crate::widgets::question;
 use crate::widgets::text::marked_text::text_with_marks;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub view: Rc<ParticipantView>,
-    pub on_ask: Callback<ClassAsk>,
+pub(crate) struct Props {
+    pub(crate) view: Rc<ParticipantView>,
+    pub(crate) on_ask: Callback<ClassAsk>,
 }
 
 const NAME_ID: &str = "class-name";
 
 #[component]
-pub fn ClassBar(props: &Props) -> Html {
+pub(crate) fn ClassBar(props: &Props) -> Html {
     let Props { view, on_ask } = props;
     let put = view.class.question.as_ref().filter(|_| view.follows());
     let is_open = put.is_some_and(|question| question.tally.is_none());
@@ -117,14 +117,14 @@ fn request_button(view: &ParticipantView, on_ask: &Callback<ClassAsk>) -> Html {
 }
 
 #[derive(Properties, PartialEq)]
-pub struct HostProps {
-    pub class: Rc<HostView>,
-    pub on_ask: Callback<ClassAsk>,
+pub(crate) struct HostProps {
+    pub(crate) class: Rc<HostView>,
+    pub(crate) on_ask: Callback<ClassAsk>,
 }
 
 /// A question of the host's own, on the host's page: the room sees it there, too.
 #[component]
-pub fn HostQuestion(props: &HostProps) -> Html {
+pub(crate) fn HostQuestion(props: &HostProps) -> Html {
     let HostProps { class, on_ask } = props;
     let Some(put) = &class.class.question else { return html! { <section hidden=true /> } };
     let (here, answered) = class.counts();

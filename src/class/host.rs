@@ -9,13 +9,13 @@ use std::rc::{Rc, Weak};
 
 use gloo_events::EventListener;
 use gloo_timers::callback::{Interval, Timeout};
-use kvorum::class::{
+use kvorum_hub_protocol::{
     Asked, Brings, ClientRequest, Command, Extent, FromHub, FromPage, HostView, KeptAs, LIMITS,
     LessonQuestions, LiveRun, NoRequest, Position, Teller, outside_answer, read, write,
 };
-use kvorum::format::sentences::sentence;
-use kvorum::playground::{OutsideAnswer, Ticket};
-use kvorum::script::CurlAnswer;
+use kvorum_playground::{OutsideAnswer, Ticket};
+use kvorum_render::format::sentences::sentence;
+use kvorum_script::CurlAnswer;
 use web_sys::EventTarget;
 use yew::Callback;
 
@@ -39,15 +39,15 @@ const JOINING: &str = "data-joining";
 
 /// What the page around the host does for it.
 #[derive(Clone)]
-pub struct Keeper {
+pub(crate) struct Keeper {
     /// Opens a run in place of the one that is shown.
-    pub take: Callback<LiveRun>,
+    pub(crate) take: Callback<LiveRun>,
     /// Where this browser keeps the run that is shown; the answer is `None` where it does not.
-    pub kept_as: Rc<dyn Fn() -> Option<KeptAs>>,
+    pub(crate) kept_as: Rc<dyn Fn() -> Option<KeptAs>>,
 }
 
 /// Offers to play the live run, for as long as it is kept.
-pub struct Host {
+pub(crate) struct Host {
     inner: Rc<Inner>,
     _timer: Interval,
     _listeners: Vec<EventListener>,
@@ -102,7 +102,7 @@ impl Default for Told {
 impl Host {
     /// Connects to the hub that serves this page.
     #[inline(never)]
-    pub fn start(
+    pub(crate) fn start(
         session: Session,
         (brings, token): (Brings, String),
         keeper: Keeper,
@@ -143,11 +143,11 @@ impl Host {
     }
 
     /// The class, if this page leads one.
-    pub fn class(&self) -> Option<Rc<HostView>> {
+    pub(crate) fn class(&self) -> Option<Rc<HostView>> {
         self.inner.class.borrow().clone()
     }
 
-    pub fn command(&self, command: Command) {
+    pub(crate) fn command(&self, command: Command) {
         self.inner.say(&FromPage::Class(command));
     }
 }

@@ -3,8 +3,8 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use kvorum::class::{Message, write};
-use kvorum::playground::NodeId;
+use kvorum_hub_protocol::{Message, write};
+use kvorum_raft::NodeId;
 use serde::{Deserialize, Serialize};
 
 use crate::state::highlight::{Highlight, Pointer};
@@ -14,42 +14,42 @@ use crate::state::screen::Mode;
 
 /// The view and the cards that somebody has open.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Look {
-    pub mode: Mode,
-    pub view_mode: ViewMode,
-    pub tab: Tab,
+pub(crate) struct Look {
+    pub(crate) mode: Mode,
+    pub(crate) view_mode: ViewMode,
+    pub(crate) tab: Tab,
     /// The node that the inspector shows.
-    pub inspected: Option<NodeId>,
+    pub(crate) inspected: Option<NodeId>,
     /// The nodes that a lesson names, or whose menu is open.
-    pub named: Vec<NodeId>,
-    pub pointed: Option<Highlight>,
+    pub(crate) named: Vec<NodeId>,
+    pub(crate) pointed: Option<Highlight>,
     /// The sentence that is below the stage.
-    pub sentence: String,
+    pub(crate) sentence: String,
     /// Whether the cluster takes no request from outside now.
-    pub refuses_requests: bool,
+    pub(crate) refuses_requests: bool,
 }
 
 impl Message for Look {}
 
 /// A handle to what the user of this page looks at; clones share it.
 #[derive(Clone)]
-pub struct Looking {
+pub(crate) struct Looking {
     look: Rc<RefCell<Look>>,
     pointer: Pointer,
 }
 
 impl Looking {
-    pub fn new(pointer: Pointer) -> Self {
+    pub(crate) fn new(pointer: Pointer) -> Self {
         Self { look: Rc::default(), pointer }
     }
 
     /// The page was rendered again. What is pointed at is known without that.
-    pub fn at(&self, look: Look) {
+    pub(crate) fn at(&self, look: Look) {
         *self.look.borrow_mut() = look;
     }
 
     /// What to tell whoever follows, if it is not what was told last.
-    pub fn news(&self, told: &mut Vec<u8>) -> Option<Vec<u8>> {
+    pub(crate) fn news(&self, told: &mut Vec<u8>) -> Option<Vec<u8>> {
         let pointed = self.pointer.highlight();
         let look = write(&Look { pointed, ..self.look.borrow().clone() });
         (*told != look).then(|| {

@@ -1,14 +1,14 @@
 //! The page in a class: as its host, as a participant, or as a second window of the host's browser.
 
-pub mod bar;
-pub mod host;
-pub mod looking;
-pub mod panel;
-pub mod participant;
+pub(crate) mod bar;
+pub(crate) mod host;
+pub(crate) mod looking;
+pub(crate) mod panel;
+pub(crate) mod participant;
 mod questions;
-pub mod second_window;
+pub(crate) mod second_window;
 
-use kvorum::class::Command;
+use kvorum_hub_protocol::Command;
 
 use crate::browser::page;
 use crate::browser::page::Behind;
@@ -16,7 +16,7 @@ use crate::class::looking::Look;
 
 /// What this page is when it begins.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Part {
+pub(crate) enum Part {
     /// On its own.
     Alone,
     /// It offers to play the hub's live run. In a class only the token makes it the host; elsewhere it is empty.
@@ -28,7 +28,7 @@ pub enum Part {
 
 /// Whom a participant follows.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Whom {
+pub(crate) enum Whom {
     /// The host of the class that the hub holds.
     Host,
     /// Another window of this browser, which has drawn this id.
@@ -40,7 +40,7 @@ const FOLLOW: &str = "follow";
 
 impl Part {
     /// As the address and whoever serves this page say.
-    pub fn here() -> Self {
+    pub(crate) fn here() -> Self {
         if let Some(id) = page::parameter(FOLLOW) {
             return Self::Participant(Whom::Window(id));
         }
@@ -65,7 +65,7 @@ const TOKEN: &str = "kvorum-host";
 
 /// Messages to the page about a class.
 #[derive(Clone, Debug, PartialEq)]
-pub enum ClassNews {
+pub(crate) enum ClassNews {
     /// Something is different: render.
     Changed,
     /// A question was put, which this page can answer.
@@ -76,7 +76,7 @@ pub enum ClassNews {
 
 /// Requests of the user in a class.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ClassAsk {
+pub(crate) enum ClassAsk {
     /// As a participant: to go on with the cluster on one's own.
     TakeCopy,
     /// After the class: that it has ended was read.

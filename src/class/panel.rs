@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use kvorum::class::{ClassQuestion, Command, HostView, MayAsk, Person};
-use kvorum::counts::counted;
+use kvorum_hub_protocol::{ClassQuestion, Command, HostView, MayAsk, Person};
+use kvorum_sim::counts::counted;
 use web_sys::{HtmlTextAreaElement, SubmitEvent};
 use yew::prelude::{Callback, Html, Properties, component, html, use_node_ref, use_state};
 
@@ -18,17 +18,17 @@ use crate::widgets::question;
 use crate::widgets::text::marked_text::text_with_marks;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub is_open: bool,
-    pub session: Session,
+pub(crate) struct Props {
+    pub(crate) is_open: bool,
+    pub(crate) session: Session,
     /// `None` where there is no class: then there is only a second window.
-    pub class: Option<Rc<HostView>>,
-    pub on_ask: Callback<ClassAsk>,
-    pub on_close: Callback<()>,
+    pub(crate) class: Option<Rc<HostView>>,
+    pub(crate) on_ask: Callback<ClassAsk>,
+    pub(crate) on_close: Callback<()>,
 }
 
 #[component]
-pub fn ClassPanel(props: &Props) -> Html {
+pub(crate) fn ClassPanel(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
     let on_command = props.on_ask.reform(ClassAsk::Command);
     let tallies = use_tallies(&props.session, props.class.clone());
@@ -76,13 +76,13 @@ pub fn ClassPanel(props: &Props) -> Html {
 }
 
 #[derive(Properties, PartialEq)]
-pub struct ButtonProps {
-    pub on_key: Callback<Shortcut>,
+pub(crate) struct ButtonProps {
+    pub(crate) on_key: Callback<Shortcut>,
 }
 
 /// The button that leads to the dialog from the list of lessons.
 #[component]
-pub fn ClassButton(props: &ButtonProps) -> Html {
+pub(crate) fn ClassButton(props: &ButtonProps) -> Html {
     let onclick = props.on_key.reform(|_: web_sys::MouseEvent| Shortcut::Class);
     html! { <button type="button" class="button" title="Prepare questions, see who takes part, or open a second window for a projector" {onclick}>{ "Class…" }</button> }
 }

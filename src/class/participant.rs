@@ -5,12 +5,13 @@ use std::rc::{Rc, Weak};
 
 use gloo_events::EventListener;
 use gloo_timers::callback::{Interval, Timeout};
-use kvorum::class::{
+use kvorum_hub_protocol::{
     ClassQuestion, ClassView, ClientRequest, FromParticipant, LIMITS, News, ToParticipant, read,
     tidy, write,
 };
-use kvorum::format::sentences::sentence;
-use kvorum::playground::{Archive, Input, Mirror, NodeId};
+use kvorum_playground::{Archive, Input, Mirror};
+use kvorum_raft::NodeId;
+use kvorum_render::format::sentences::sentence;
 use yew::Callback;
 
 use crate::browser::connection::{Connection, ConnectionEvent};
@@ -41,7 +42,7 @@ const NAME: &str = "kvorum-name";
 
 /// How it is with the connection.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum Standing {
+pub(crate) enum Standing {
     #[default]
     Joining,
     Follows,
@@ -55,41 +56,41 @@ pub enum Standing {
 
 /// A participant as it is shown.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct ParticipantView {
-    pub standing: Standing,
+pub(crate) struct ParticipantView {
+    pub(crate) standing: Standing,
     /// Whether it goes on with the cluster on its own.
-    pub has_copy: bool,
+    pub(crate) has_copy: bool,
     /// Whether this is a second window of the host.
-    pub is_window: bool,
+    pub(crate) is_window: bool,
     /// The number of its client.
-    pub client: Option<u32>,
-    pub name: String,
-    pub class: ClassView,
+    pub(crate) client: Option<u32>,
+    pub(crate) name: String,
+    pub(crate) class: ClassView,
     /// The question that it has answered last, and its choice.
-    pub chosen: Option<(String, u8)>,
+    pub(crate) chosen: Option<(String, u8)>,
     /// What the host reads below its stage.
-    pub sentence: String,
+    pub(crate) sentence: String,
     /// The nodes that the host has before it.
-    pub named: Vec<NodeId>,
+    pub(crate) named: Vec<NodeId>,
     /// Whether the host's cluster takes no request now.
-    pub refuses_requests: bool,
+    pub(crate) refuses_requests: bool,
     /// Whether it was read that the class has ended.
-    pub is_dismissed: bool,
+    pub(crate) is_dismissed: bool,
 }
 
 impl ParticipantView {
     /// Whether it shows what the host does.
-    pub fn follows(&self) -> bool {
+    pub(crate) fn follows(&self) -> bool {
         !self.has_copy && self.standing != Standing::Over
     }
 
     /// Whether it can answer a question.
-    pub fn is_asked(&self) -> bool {
+    pub(crate) fn is_asked(&self) -> bool {
         self.follows() && self.class.question.as_ref().is_some_and(|put| put.tally.is_none())
     }
 
     /// What it has answered to this question.
-    pub fn choice(&self, question: &ClassQuestion) -> Option<u8> {
+    pub(crate) fn choice(&self, question: &ClassQuestion) -> Option<u8> {
         let (_, choice) = self.chosen.as_ref().filter(|(of, _)| *of == key(question))?;
         Some(*choice)
     }
@@ -101,7 +102,7 @@ fn key(question: &ClassQuestion) -> String {
 }
 
 /// Takes part for as long as it is kept.
-pub struct Participant {
+pub(crate) struct Participant {
     inner: Rc<Inner>,
     _timer: Interval,
     _listeners: [Option<EventListener>; 2],
@@ -126,7 +127,7 @@ struct Inner {
 impl Participant {
     /// Joins. Until the host's cluster is there, nothing can be done on this page.
     #[inline(never)]
-    pub fn start(session: Session, whom: Whom, on_news: Callback<ClassNews>) -> Self {
+    pub(crate) fn start(session: Session, whom: Whom, on_news: Callback<ClassNews>) -> Self {
         let is_window = whom != Whom::Host;
         let has_copy = !is_window && takes_up_copy(&session);
         if !has_copy {
@@ -185,12 +186,12 @@ impl Participant {
         Self { inner, _timer: timer, _listeners: [listener, left] }
     }
 
-    pub fn view(&self) -> Rc<ParticipantView> {
+    pub(crate) fn view(&self) -> Rc<ParticipantView> {
         Rc::clone(&self.inner.view.borrow())
     }
 
     /// The host looks there.
-    pub fn host_is_at(&self, look: &Look) {
+    pub(crate) fn host_is_at(&self, look: &Look) {
         self.inner.change(|view| {
             view.sentence.clone_from(&look.sentence);
             view.named.clone_from(&look.named);
@@ -199,19 +200,19 @@ impl Participant {
     }
 
     /// That the class has ended was read.
-    pub fn dismiss(&self) {
+    pub(crate) fn dismiss(&self) {
         self.inner.change(|view| view.is_dismissed = true);
         self.inner.tell();
     }
 
     /// Goes on with the cluster on one's own, from the instant that is shown.
-    pub fn take_copy(&self) {
+    pub(crate) fn take_copy(&self) {
         self.inner.change(|view| view.has_copy = true);
         self.inner.own_cluster();
     }
 
     /// Shows again what the host does.
-    pub fn go_back(&self) {
+    pub(crate) fn go_back(&self) {
         self.inner.change(|view| (view.has_copy, view.standing) = (false, Standing::Joining));
         // A new connection is told the whole run.
         self.inner.connect();
@@ -219,7 +220,7 @@ impl Participant {
     }
 
     /// Answers the question that is put.
-    pub fn answer(&self, choice: u8) {
+    pub(crate) fn answer(&self, choice: u8) {
         let put = self.inner.view.borrow().class.question.clone();
         if let Some(put) = put {
             let chosen = (key(&put), choice);
@@ -230,7 +231,7 @@ impl Participant {
         }
     }
 
-    pub fn rename(&self, name: &str) {
+    pub(crate) fn rename(&self, name: &str) {
         let name = tidy(name, LIMITS.name_letters).unwrap_or_default();
         page::keep(NAME, &name);
         self.inner.change(|view| view.name = name);

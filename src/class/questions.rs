@@ -2,10 +2,10 @@
 
 use std::rc::Rc;
 
-use kvorum::class::{Command, HostView, LONGEST_QUESTIONS, Prepared, Tallies};
-use kvorum::counts::counted;
-use kvorum::digest::Digest;
-use kvorum::format::sentences::sentence;
+use kvorum_determinism::digest::Digest;
+use kvorum_hub_protocol::{Command, HostView, LONGEST_QUESTIONS, Prepared, Tallies};
+use kvorum_render::format::sentences::sentence;
+use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{use_effect_with, use_memo, use_state_eq};
 
@@ -76,10 +76,10 @@ pub(super) fn save_class(tallies: &Kept<Tallies>) {
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
-    pub session: Session,
-    pub class: Option<Rc<HostView>>,
-    pub tallies: Kept<Tallies>,
-    pub on_command: Callback<Command>,
+    pub(crate) session: Session,
+    pub(crate) class: Option<Rc<HostView>>,
+    pub(crate) tallies: Kept<Tallies>,
+    pub(crate) on_command: Callback<Command>,
 }
 
 /// The list, and the text that it comes from. The room may see this dialog, so the text with the right answers is folded.
@@ -170,9 +170,9 @@ fn question(props: &Props, tallies: &Tallies, question: &Prepared) -> Html {
 
 #[derive(Properties, PartialEq)]
 pub(super) struct TallyProps {
-    pub tallies: Kept<Tallies>,
+    pub(crate) tallies: Kept<Tallies>,
     /// The tallies change with it.
-    pub class: Option<Rc<HostView>>,
+    pub(crate) class: Option<Rc<HostView>>,
 }
 
 /// Saves the tallies, or forgets them if that is pressed twice.

@@ -5,7 +5,7 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
 use gloo_timers::callback::Interval;
-use kvorum::class::{
+use kvorum_hub_protocol::{
     ClassView, Extent, FromParticipant, LIMITS, Teller, ToParticipant, question_of, read, write,
 };
 use yew::Callback;
@@ -32,7 +32,7 @@ pub(super) fn names(id: &str) -> (String, String) {
 }
 
 /// The other windows of this page.
-pub struct SecondWindow {
+pub(crate) struct SecondWindow {
     inner: Rc<Inner>,
     timer: RefCell<Option<Interval>>,
 }
@@ -66,7 +66,7 @@ impl Default for Told {
 impl SecondWindow {
     /// Goes on with the windows that this tab had before a reload. A participant has none: a browser gives a new window
     /// what the tab remembers that has opened it.
-    pub fn new(
+    pub(crate) fn new(
         is_participant: bool,
         session: Session,
         looking: Looking,
@@ -92,7 +92,7 @@ impl SecondWindow {
     }
 
     /// Opens another window.
-    pub fn open(&self) {
+    pub(crate) fn open(&self) {
         let id = page::recall(ID).unwrap_or_else(|| {
             let id = page::draw_id();
             page::remember(ID, &id);
@@ -108,7 +108,7 @@ impl SecondWindow {
     }
 
     /// Whether another window shows this page.
-    pub fn is_open(&self) -> bool {
+    pub(crate) fn is_open(&self) -> bool {
         self.inner.is_open.get()
     }
 

@@ -1,9 +1,9 @@
 //! The question before a shared program runs.
 
-use kvorum::counts::counted;
-use kvorum::playground::Input;
-use kvorum::playground::history::program::author;
-use kvorum::program::Source;
+use kvorum_playground::Input;
+use kvorum_playground::history::program::author;
+use kvorum_sim::counts::counted;
+use kvorum_sim::program::Source;
 use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::code::examples;
@@ -11,14 +11,14 @@ use crate::state::session::Session;
 use crate::widgets::dialog::use_dialog;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub session: Session,
+pub(crate) struct Props {
+    pub(crate) session: Session,
     /// Runs when the user has allowed the program.
-    pub on_run: Callback<()>,
+    pub(crate) on_run: Callback<()>,
 }
 
 #[component]
-pub fn Consent(props: &Props) -> Html {
+pub(crate) fn Consent(props: &Props) -> Html {
     let dialog = use_dialog(true);
     let session = props.session.clone();
     let run = props.on_run.reform(move |_| session.consent());

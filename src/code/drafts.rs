@@ -2,7 +2,7 @@
 //!
 //! Editing another program begins another draft, in the place of the oldest one.
 
-use kvorum::program::Source;
+use kvorum_sim::program::Source;
 
 use crate::browser::page;
 

@@ -1,4 +1,4 @@
-//! The element `<code-editor>`, which a script defines that is loaded with the mode (`page/editor`).
+//! The element `<code-editor>`, which a script defines that is loaded with the mode (`assets/editor`).
 //!
 //! | part of its interface | meaning |
 //! |---|---|

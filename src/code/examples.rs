@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use kvorum::course::{Protocol, Weakness};
-use kvorum::examples::{EXAMPLES, Example};
-use kvorum::playground::tidy;
+use kvorum_course::{Protocol, Weakness};
+use kvorum_playground::tidy;
+use kvorum_script::examples::{EXAMPLES, Example};
 
 /// The example with exactly this text.
 pub(super) fn unchanged(text: &str) -> Option<&'static Example> {

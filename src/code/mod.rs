@@ -1,11 +1,11 @@
 //! The mode *Code*: an editor beside the stage, whose program the nodes run. `docs/code.md` describes it for users.
 
 mod building;
-pub mod consent;
+pub(crate) mod consent;
 mod drafts;
 mod editor;
 mod examples;
-pub mod panel;
+pub(crate) mod panel;
 mod report;
 mod search;
 mod toolbar;

@@ -2,12 +2,13 @@
 //! and the program of another run or branch appears in the editor.
 
 use gloo_timers::callback::Timeout;
-use kvorum::check::WrongStep;
-use kvorum::course::{Clue, STAGES, Stage};
-use kvorum::examples::EXAMPLES;
-use kvorum::format::sentences::sentence;
-use kvorum::playground::{Input, NodeId, Program, RunId};
-use kvorum::program::{Failure, Source, engine};
+use kvorum_course::{Clue, STAGES, Stage};
+use kvorum_playground::{Input, Program, RunId};
+use kvorum_raft::NodeId;
+use kvorum_render::format::sentences::sentence;
+use kvorum_script::examples::EXAMPLES;
+use kvorum_sim::check::WrongStep;
+use kvorum_sim::program::{Failure, Source, engine};
 use yew::prelude::{
     AttrValue, Callback, Component, Context, Html, KeyboardEvent, Properties, html,
 };
@@ -34,19 +35,19 @@ use crate::state::session::Session;
 const PAUSE_MS: u32 = 350;
 
 #[derive(Properties)]
-pub struct Props {
-    pub session: Session,
-    pub pool: WorkerPool,
+pub(crate) struct Props {
+    pub(crate) session: Session,
+    pub(crate) pool: WorkerPool,
     /// In other modes the panel is hidden, and the editor keeps its place and its undo history.
-    pub is_shown: bool,
+    pub(crate) is_shown: bool,
     /// Whether the editor scrolls to the line that just ran.
-    pub follows: bool,
-    pub on_key: Callback<Shortcut>,
+    pub(crate) follows: bool,
+    pub(crate) on_key: Callback<Shortcut>,
     /// The id or the number of the stage of *Build it* that is asked for.
-    pub stage: Option<AttrValue>,
-    pub progress: KeptProgress,
-    pub solutions: KeptSolutions,
-    pub on_ask: Callback<Ask>,
+    pub(crate) stage: Option<AttrValue>,
+    pub(crate) progress: KeptProgress,
+    pub(crate) solutions: KeptSolutions,
+    pub(crate) on_ask: Callback<Ask>,
 }
 
 /// The panel reads the session, so it is rendered with the page while it is shown.
@@ -56,7 +57,7 @@ impl PartialEq for Props {
     }
 }
 
-pub enum Message {
+pub(crate) enum Message {
     /// Loads the editor and the engine.
     Load,
     Loaded(bool),
@@ -74,7 +75,7 @@ pub enum Message {
 }
 
 #[derive(Default)]
-pub struct Code {
+pub(crate) struct Code {
     editor: Editor,
     script: Arrival,
     draft: Draft,

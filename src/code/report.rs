@@ -1,13 +1,18 @@
 //! The report below the editor: a mistake, the first wrong step with its story, or what the last change has changed.
 
-use kvorum::check::{Property, WrongStep};
-use kvorum::counts::counted;
-use kvorum::course::{Clue, Weakness};
-use kvorum::examples::Example;
-use kvorum::format::clock::clock_text;
-use kvorum::format::sentences::sentence;
-use kvorum::playground::{Action, Change, Input, NodeId, Playground, Question, Time, Timed};
-use kvorum::program::Failure;
+use kvorum_course::{Clue, Weakness};
+use kvorum_determinism::time::Time;
+use kvorum_playground::{Change, Input, Playground};
+use kvorum_raft::NodeId;
+use kvorum_render::format::clock::clock_text;
+use kvorum_render::format::sentences::sentence;
+use kvorum_script::Question;
+use kvorum_script::examples::Example;
+use kvorum_script::recording::Timed;
+use kvorum_sim::check::{Property, WrongStep};
+use kvorum_sim::cluster::Action;
+use kvorum_sim::counts::counted;
+use kvorum_sim::program::Failure;
 use yew::prelude::{Callback, Html, MouseEvent, html};
 
 use crate::state::keys::Shortcut;

@@ -1,11 +1,11 @@
 //! The search for a storm that breaks the program in the editor.
 
-use kvorum::check::Property;
-use kvorum::counts::counted;
-use kvorum::course::Weakness;
-use kvorum::playground::Program;
-use kvorum::playground::search::coordinator::{Stage, Status};
-use kvorum::playground::search::shard::Search as Storms;
+use kvorum_course::Weakness;
+use kvorum_playground::Program;
+use kvorum_playground::search::coordinator::{Stage, Status};
+use kvorum_playground::search::shard::Search as Storms;
+use kvorum_sim::check::Property;
+use kvorum_sim::counts::counted;
 use web_sys::HtmlSelectElement;
 use yew::prelude::{Callback, Event, Html, Properties, component, html};
 use yew::{TargetCast, use_state};

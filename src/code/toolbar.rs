@@ -1,8 +1,9 @@
 //! The row above the editor: which program it has, which nodes run it, and its file.
 
-use kvorum::counts::counted;
-use kvorum::examples::{EXAMPLES, Example};
-use kvorum::playground::{NodeId, Program};
+use kvorum_playground::Program;
+use kvorum_raft::NodeId;
+use kvorum_script::examples::{EXAMPLES, Example};
+use kvorum_sim::counts::counted;
 use wasm_bindgen::JsValue;
 use web_sys::HtmlSelectElement;
 use yew::prelude::{Callback, Event, Html, Properties, component, html};

@@ -1,7 +1,7 @@
 //! The bar of the guide: below the stage in the mode for lessons, above it in the others.
 
-use kvorum::class::ClassQuestion;
-use kvorum::course::{ACTS, Tour};
+use kvorum_course::{ACTS, Tour};
+use kvorum_hub_protocol::ClassQuestion;
 use web_sys::KeyboardEvent;
 use yew::prelude::{Callback, Html, Properties, component, html};
 
@@ -16,18 +16,18 @@ use crate::widgets::question;
 use crate::widgets::text::word::text_with_words;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub shown: Option<Shown>,
-    pub session: Session,
-    pub on_ask: Callback<Ask>,
+pub(crate) struct Props {
+    pub(crate) shown: Option<Shown>,
+    pub(crate) session: Session,
+    pub(crate) on_ask: Callback<Ask>,
     /// Whether another window shows the stage, so that only the teacher sees this one.
-    pub has_second_window: bool,
+    pub(crate) has_second_window: bool,
     /// How the class has answered, once that is shown.
-    pub tally: Option<ClassQuestion>,
+    pub(crate) tally: Option<ClassQuestion>,
 }
 
 #[component]
-pub fn GuideBar(props: &Props) -> Html {
+pub(crate) fn GuideBar(props: &Props) -> Html {
     let Props { shown, session, on_ask, .. } = props;
     if let Some(Shown::Challenge(view, best, onward)) = shown {
         return html! {

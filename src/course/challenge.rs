@@ -1,11 +1,11 @@
 //! A challenge as the bar shows it: the task, how far it has come, what the limits leave, hints, and what follows once
 //! it is solved.
 
-use kvorum::counts::counted;
-use kvorum::course::{Best, Challenge, ChallengeView, Goal, Solved, When};
-use kvorum::format::durations::span;
-use kvorum::playground::Permission;
-use kvorum::script::GRAMMAR;
+use kvorum_course::{Best, Challenge, ChallengeView, Goal, Solved, When};
+use kvorum_playground::Permission;
+use kvorum_render::format::durations::span;
+use kvorum_script::GRAMMAR;
+use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{UseStateHandle, use_effect_with, use_state_eq};
 
@@ -23,17 +23,17 @@ const NOTES_ID: &str = "teachers-notes";
 const COMMANDS_ID: &str = "allowed-commands";
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub view: ChallengeView,
+pub(crate) struct Props {
+    pub(crate) view: ChallengeView,
     /// The visitor's best solution so far.
-    pub best: Option<Best>,
-    pub onward: Onward,
-    pub session: Session,
-    pub on_ask: Callback<Ask>,
+    pub(crate) best: Option<Best>,
+    pub(crate) onward: Onward,
+    pub(crate) session: Session,
+    pub(crate) on_ask: Callback<Ask>,
 }
 
 #[component]
-pub fn ChallengePart(props: &Props) -> Html {
+pub(crate) fn ChallengePart(props: &Props) -> Html {
     let Props { view, on_ask, .. } = props;
     let is_asked = use_state_eq(|| false);
     // Another challenge, or another try, asks again.

@@ -3,9 +3,9 @@
 use std::rc::Rc;
 
 use gloo_timers::future::TimeoutFuture;
-use kvorum::course::{Experiment, Measured, PROTOCOLS, Protocol, Service};
-use kvorum::format::sentences::sentence;
-use kvorum::playground::Input;
+use kvorum_course::{Experiment, Measured, PROTOCOLS, Protocol, Service};
+use kvorum_playground::Input;
+use kvorum_render::format::sentences::sentence;
 use wasm_bindgen_futures::spawn_local;
 use yew::prelude::{Callback, Html, Properties, UseStateSetter, component, html};
 use yew::{use_effect_with, use_state};
@@ -17,20 +17,20 @@ use crate::state::session::Session;
 use crate::widgets::dialog::use_dialog;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub is_open: bool,
-    pub session: Session,
-    pub on_ask: Callback<Ask>,
+pub(crate) struct Props {
+    pub(crate) is_open: bool,
+    pub(crate) session: Session,
+    pub(crate) on_ask: Callback<Ask>,
     /// Another run has begun.
-    pub on_begun: Callback<()>,
-    pub on_close: Callback<()>,
+    pub(crate) on_begun: Callback<()>,
+    pub(crate) on_close: Callback<()>,
 }
 
 /// The results so far, row by row, or why there are none. `None` until the dialog is opened.
 type Results = Option<Result<Vec<Rc<Measured>>, String>>;
 
 #[component]
-pub fn Comparison(props: &Props) -> Html {
+pub(crate) fn Comparison(props: &Props) -> Html {
     let (dialog, results) = (use_dialog(props.is_open), use_state(|| Results::None));
     {
         let (session, results) = (props.session.clone(), results.clone());

@@ -1,6 +1,6 @@
 //! The contents of the course: its chapters with their lessons and challenges, and what is done of them.
 
-use kvorum::course::{
+use kvorum_course::{
     Best, CHALLENGES, Entry, LESSONS, LessonProgress, Progress, Protocol, STAGES, Slug, Stage,
 };
 use yew::prelude::{Callback, Html, Properties, component, html};
@@ -9,19 +9,19 @@ use crate::state::ask::Ask;
 use crate::widgets::dialog::use_dialog;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub is_open: bool,
-    pub progress: Progress,
-    pub on_ask: Callback<Ask>,
-    pub on_close: Callback<()>,
+pub(crate) struct Props {
+    pub(crate) is_open: bool,
+    pub(crate) progress: Progress,
+    pub(crate) on_ask: Callback<Ask>,
+    pub(crate) on_close: Callback<()>,
     /// More that can be done with the course.
     #[prop_or_default]
-    pub children: Html,
+    pub(crate) children: Html,
 }
 
 /// The dialog.
 #[component]
-pub fn Contents(props: &Props) -> Html {
+pub(crate) fn Contents(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
     let on_close = props.on_close.reform(|_: yew::Event| ());
     let on_ask = {

@@ -1,12 +1,12 @@
 //! The course data that this browser keeps for a visitor: progress, solutions to hand in, and a challenge that is being
 //! made.
 
-use kvorum::course::{Draft, Progress, Solutions};
+use kvorum_course::{Draft, Progress, Solutions};
 
-pub use crate::state::kept::{Kept, Kind};
+pub(crate) use crate::state::kept::{Kept, Kind};
 
 /// What is done of the course.
-pub const PROGRESS: Kind<Progress> = Kind {
+pub(crate) const PROGRESS: Kind<Progress> = Kind {
     memory: "kvorum-progress",
     to_text: Progress::to_text,
     parse: Progress::parse,
@@ -17,7 +17,7 @@ pub const PROGRESS: Kind<Progress> = Kind {
 };
 
 /// What can be handed in.
-pub const SOLUTIONS: Kind<Solutions> = Kind {
+pub(crate) const SOLUTIONS: Kind<Solutions> = Kind {
     memory: "kvorum-solutions",
     to_text: Solutions::to_text,
     parse: Solutions::parse,
@@ -28,7 +28,7 @@ pub const SOLUTIONS: Kind<Solutions> = Kind {
 };
 
 /// A challenge that is being made.
-pub const DRAFT: Kind<Draft> = Kind {
+pub(crate) const DRAFT: Kind<Draft> = Kind {
     memory: "kvorum-draft",
     to_text: Draft::to_text,
     parse: Draft::parse,
@@ -37,6 +37,6 @@ pub const DRAFT: Kind<Draft> = Kind {
     close the page.",
 };
 
-pub type KeptProgress = Kept<Progress>;
-pub type KeptSolutions = Kept<Solutions>;
-pub type KeptDraft = Kept<Draft>;
+pub(crate) type KeptProgress = Kept<Progress>;
+pub(crate) type KeptSolutions = Kept<Solutions>;
+pub(crate) type KeptDraft = Kept<Draft>;

@@ -1,9 +1,9 @@
 //! A lesson as the bar shows it: a sentence or a question, what came of the answer, and what to remember.
 
-use kvorum::course::{Caption, Entry, Outcome, Prediction, Protocol, Question, Trouble};
-use kvorum::format::glossary::RAFT_ONLY;
-use kvorum::format::sentences::sentence;
-use kvorum::playground::view::Sentence;
+use kvorum_course::{Caption, Entry, Outcome, Prediction, Protocol, Question, Trouble};
+use kvorum_playground::view::Sentence;
+use kvorum_render::format::glossary::RAFT_ONLY;
+use kvorum_render::format::sentences::sentence;
 use yew::prelude::{Callback, Html, html};
 
 use crate::course::bar::{back_button, button, next_button};

@@ -1,10 +1,10 @@
 //! The course: lessons, challenges, the tour, and what is done of them.
 
-pub mod bar;
-pub mod challenge;
-pub mod comparison;
-pub mod contents;
-pub mod guide;
-pub mod homework;
-pub mod kept;
-pub mod lesson;
+pub(crate) mod bar;
+pub(crate) mod challenge;
+pub(crate) mod comparison;
+pub(crate) mod contents;
+pub(crate) mod guide;
+pub(crate) mod homework;
+pub(crate) mod kept;
+pub(crate) mod lesson;

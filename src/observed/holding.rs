@@ -10,7 +10,7 @@ use crate::state::session::observed::Hold;
 const MOST: usize = 40;
 
 #[derive(Default)]
-pub struct Holding {
+pub(crate) struct Holding {
     opened: Option<Opened>,
     /// The messages that the hub was asked to hold.
     asked: Vec<u64>,
@@ -21,7 +21,7 @@ pub struct Holding {
 impl Holding {
     /// Holds what is open now, and releases the rest.
     #[inline(never)]
-    pub fn follow(&mut self, session: &Session, opened: Option<Opened>) {
+    pub(crate) fn follow(&mut self, session: &Session, opened: Option<Opened>) {
         let is_same = std::mem::replace(&mut self.opened, opened) == opened;
         let flying: Vec<_> = self
             .asked

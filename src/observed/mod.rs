@@ -6,21 +6,22 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use gloo_timers::callback::Timeout;
-use kvorum::class::{self, LIMITS};
-use kvorum::observed::{FromPage, Observation, Order, Source};
+use kvorum_hub_protocol::LIMITS;
+use kvorum_trace::{FromPage, Observation, Order, Source};
 use yew::prelude::{Callback, Html, Properties, component, html};
 
-pub use self::holding::Holding;
 use crate::browser::connection::{Connection, ConnectionEvent};
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 use crate::state::session::observed::Observed;
 
+pub(crate) use self::holding::Holding;
+
 /// How soon a hub that is gone is looked for again, in milliseconds.
 const AGAIN_MS: u32 = 1_000;
 
 /// Watches the real cluster of the hub; it ends when this is dropped.
-pub struct Observer {
+pub(crate) struct Observer {
     line: Rc<RefCell<Line>>,
 }
 
@@ -33,7 +34,7 @@ struct Line {
 }
 
 impl Observer {
-    pub fn start(session: &Session) -> Self {
+    pub(crate) fn start(session: &Session) -> Self {
         let observer = Self { line: Rc::default() };
         session.observe(Some(Observation::new(Source::Live)));
         connect(&observer.line, session);
@@ -44,7 +45,10 @@ impl Observer {
                 Order::Try(line) => FromPage::Try(line),
                 Order::Type(text) => FromPage::Type(text),
             };
-            line.borrow().connection.iter().for_each(|it| it.send(&class::write(&asked)));
+            line.borrow()
+                .connection
+                .iter()
+                .for_each(|it| it.send(&kvorum_hub_protocol::write(&asked)));
         }));
         observer
     }
@@ -68,7 +72,7 @@ fn connect(line: &Rc<RefCell<Line>>, session: &Session) {
                 }
             }
             ConnectionEvent::Message(bytes) => {
-                match class::read(&bytes, LIMITS.host_message_bytes) {
+                match kvorum_hub_protocol::read(&bytes, LIMITS.host_message_bytes) {
                     Ok(told) => session.hear(told),
                     Err(why) => session.tell(Notice::problem(why.to_string())),
                 }
@@ -94,14 +98,14 @@ fn connect(line: &Rc<RefCell<Line>>, session: &Session) {
 }
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub session: Session,
-    pub observed: Observed,
+pub(crate) struct Props {
+    pub(crate) session: Session,
+    pub(crate) observed: Observed,
 }
 
 /// The part of the header that replaces the controls for simulated clusters.
 #[component]
-pub fn ObservedButtons(props: &Props) -> Html {
+pub(crate) fn ObservedButtons(props: &Props) -> Html {
     let Props { session, observed } = props;
     let on_save = {
         let session = session.clone();

@@ -6,18 +6,17 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use kvorum::counts::counted;
-use kvorum::course::{CHALLENGES, FAMOUS, LESSONS};
-use kvorum::format::sentences::sentence;
-use kvorum::playground::view::{DiskState, NodeView, RoleView, Status};
-use kvorum::playground::{Input, Landmark};
+use kvorum_course::{CHALLENGES, FAMOUS, LESSONS};
+use kvorum_playground::view::{DiskState, NodeView, RoleView, Status};
+use kvorum_playground::{Input, Landmark};
+use kvorum_render::format::sentences::sentence;
+use kvorum_sim::counts::counted;
 use wasm_bindgen::JsCast;
 use web_sys::{
     HtmlDialogElement, HtmlElement, HtmlInputElement, InputEvent, KeyboardEvent, SubmitEvent,
 };
-use yew::TargetCast;
 use yew::prelude::{Callback, Html, NodeRef, Properties, component, html};
-use yew::{use_effect_with, use_force_update, use_mut_ref, use_node_ref};
+use yew::{TargetCast, use_effect_with, use_force_update, use_mut_ref, use_node_ref};
 
 use crate::browser::page;
 use crate::state::handles::Keys;
@@ -28,28 +27,28 @@ use crate::state::session::Session;
 use crate::widgets::dialog::use_dialog;
 
 #[derive(Clone, Properties, PartialEq)]
-pub struct Props {
-    pub is_open: bool,
-    pub session: Session,
-    pub nodes: Vec<Rc<NodeView>>,
-    pub keys: Keys,
-    pub on_key: Callback<Shortcut>,
-    pub on_close: Callback<()>,
+pub(crate) struct Props {
+    pub(crate) is_open: bool,
+    pub(crate) session: Session,
+    pub(crate) nodes: Vec<Rc<NodeView>>,
+    pub(crate) keys: Keys,
+    pub(crate) on_key: Callback<Shortcut>,
+    pub(crate) on_close: Callback<()>,
 }
 
 /// A row of the list.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Command {
+pub(crate) struct Command {
     /// What is read, and what is typed to find it.
-    pub words: String,
+    pub(crate) words: String,
     /// The text beside the row: its key, or the line that does the same.
-    pub hint: String,
-    pub does: Does,
+    pub(crate) hint: String,
+    pub(crate) does: Does,
 }
 
 /// What a row does.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Does {
+pub(crate) enum Does {
     Key(Shortcut),
     Go(Landmark, bool),
     /// A line of the script language.
@@ -76,7 +75,7 @@ type Kept = Rc<RefCell<Draft>>;
 type Set = Callback<Draft>;
 
 #[component]
-pub fn Commands(props: &Props) -> Html {
+pub(crate) fn Commands(props: &Props) -> Html {
     let (dialog, field) = (use_dialog(props.is_open), use_node_ref());
     let (draft, render) = (use_mut_ref(Draft::default), use_force_update());
     let set: Set = {
@@ -264,7 +263,7 @@ fn mistake(props: &Props, text: &str) -> Option<String> {
 }
 
 /// Those that have every word that was typed.
-pub fn fitting(commands: Vec<Command>, text: &str) -> Vec<Command> {
+pub(crate) fn fitting(commands: Vec<Command>, text: &str) -> Vec<Command> {
     let text = text.to_lowercase();
     let fits = |command: &Command| {
         // Counterexamples are also found by the name that they had first.
@@ -283,7 +282,7 @@ fn line(text: &str) -> Command {
 }
 
 /// The line with what could be its last word.
-pub fn longer(text: &str, completions: Vec<String>) -> Vec<Command> {
+pub(crate) fn longer(text: &str, completions: Vec<String>) -> Vec<Command> {
     let begun = text.rfind(char::is_whitespace).map_or(0, |space| space + 1);
     let head = &text[..begun];
     let go_on = completions.into_iter().map(|word| {
@@ -295,7 +294,7 @@ pub fn longer(text: &str, completions: Vec<String>) -> Vec<Command> {
 }
 
 /// Everything that the page can do at this moment, beside lines.
-pub fn commands(nodes: &[Rc<NodeView>], keymap: &Keymap) -> Vec<Command> {
+pub(crate) fn commands(nodes: &[Rc<NodeView>], keymap: &Keymap) -> Vec<Command> {
     let mut all = Vec::new();
     for (place, (_, _, shortcut, what)) in KEYS.into_iter().enumerate() {
         if !matches!(shortcut, Shortcut::Commands | Shortcut::Node(_)) {

@@ -1,9 +1,9 @@
 //! The two dialogs: keys and legend, and a new cluster.
 
-use kvorum::format::words::MESSAGES;
-use kvorum::geometry::signs;
-use kvorum::playground::Input;
-use kvorum::playground::view::{MarkKind, Shape};
+use kvorum_playground::Input;
+use kvorum_playground::view::{MarkKind, Shape};
+use kvorum_render::format::words::MESSAGES;
+use kvorum_render::geometry::signs;
 use web_sys::{HtmlInputElement, InputEvent, SubmitEvent};
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{TargetCast, UseStateHandle, use_effect_with, use_state, use_state_eq};
@@ -22,17 +22,17 @@ use crate::widgets::icons;
 const SIGN: (i32, i32) = (32, 28);
 
 #[derive(Properties, PartialEq)]
-pub struct HelpProps {
-    pub is_open: bool,
-    pub on_close: Callback<()>,
+pub(crate) struct HelpProps {
+    pub(crate) is_open: bool,
+    pub(crate) on_close: Callback<()>,
     /// The user's own keys are listed beside the usual ones.
-    pub keys: Keys,
-    pub on_ask: Callback<Ask>,
-    pub on_key: Callback<Shortcut>,
+    pub(crate) keys: Keys,
+    pub(crate) on_ask: Callback<Ask>,
+    pub(crate) on_key: Callback<Shortcut>,
 }
 
 #[component]
-pub fn Help(props: &HelpProps) -> Html {
+pub(crate) fn Help(props: &HelpProps) -> Html {
     let dialog = use_dialog(props.is_open);
     let on_close = props.on_close.reform(|_: yew::Event| ());
     let on_tour = {
@@ -145,16 +145,16 @@ fn messages() -> Html {
 }
 
 #[derive(Properties, PartialEq)]
-pub struct NewProps {
-    pub is_open: bool,
-    pub session: Session,
-    pub on_close: Callback<()>,
+pub(crate) struct NewProps {
+    pub(crate) is_open: bool,
+    pub(crate) session: Session,
+    pub(crate) on_close: Callback<()>,
     /// After a new cluster has begun.
-    pub on_begun: Callback<()>,
+    pub(crate) on_begun: Callback<()>,
 }
 
 #[component]
-pub fn NewCluster(props: &NewProps) -> Html {
+pub(crate) fn NewCluster(props: &NewProps) -> Html {
     let dialog = use_dialog(props.is_open);
     // The texts as they were typed, also those that were refused.
     let (nodes, seed) = (use_state_eq(String::new), use_state_eq(String::new));

@@ -1,8 +1,9 @@
 //! The line at the top: what the cluster is at this moment, and the page's own buttons.
 
-use kvorum::format::clock::clock_text;
-use kvorum::playground::view::{Broken, Modified, Part, Summary};
-use kvorum::playground::{NodeId, Time};
+use kvorum_determinism::time::Time;
+use kvorum_playground::view::{Broken, Modified, Part, Summary};
+use kvorum_raft::NodeId;
+use kvorum_render::format::clock::clock_text;
 use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::state::keys::Shortcut;
@@ -10,32 +11,32 @@ use crate::widgets::icons;
 use crate::widgets::text::word::word;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub summary: Summary,
+pub(crate) struct Props {
+    pub(crate) summary: Summary,
     /// What the cluster is, where it is a real one.
-    pub engine: Option<String>,
+    pub(crate) engine: Option<String>,
     /// How many nodes are on each side of a partition.
-    pub sides: Vec<usize>,
+    pub(crate) sides: Vec<usize>,
     /// How often faults come at random, in parts per million.
-    pub chaos: u32,
+    pub(crate) chaos: u32,
     /// The end of the branch, if the instant that is shown is before it.
-    pub past: Option<Time>,
+    pub(crate) past: Option<Time>,
     /// The content before the buttons.
-    pub children: Html,
-    pub on_new: Callback<()>,
-    pub on_share: Callback<()>,
+    pub(crate) children: Html,
+    pub(crate) on_new: Callback<()>,
+    pub(crate) on_share: Callback<()>,
     /// Where runs are kept.
-    pub on_runs: Option<Callback<()>>,
-    pub on_help: Callback<()>,
+    pub(crate) on_runs: Option<Callback<()>>,
+    pub(crate) on_help: Callback<()>,
     /// Runs when a button asks for the same as a key.
-    pub on_key: Callback<Shortcut>,
-    pub projector: bool,
+    pub(crate) on_key: Callback<Shortcut>,
+    pub(crate) projector: bool,
     /// Whether the page shows the verdicts when they are asked for.
-    pub has_verdicts: bool,
+    pub(crate) has_verdicts: bool,
 }
 
 #[component]
-pub fn Header(props: &Props) -> Html {
+pub(crate) fn Header(props: &Props) -> Html {
     let Summary {
         leader, rivals, term, quorum, members, running, modified, violation, parts, ..
     } = &props.summary;

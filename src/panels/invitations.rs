@@ -1,6 +1,9 @@
 //! Four things to do, each a click away, in a row that stays as it is: what was done can be taken back at the same place.
 
-use kvorum::playground::{Action, ClientId, Command, Input, Key, NodeId, Operation, Value};
+use kvorum_playground::Input;
+use kvorum_raft::NodeId;
+use kvorum_raft::store::{ClientId, Command, Key, Value};
+use kvorum_sim::cluster::{Action, Operation};
 use yew::prelude::{Callback, Html, Properties, component, html, use_state_eq};
 
 use crate::browser::page;
@@ -9,7 +12,7 @@ use crate::state::session::Session;
 
 /// One of the things to do. The tour asks for one at a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Deed {
+pub(crate) enum Deed {
     Write,
     Kill,
     Cut,
@@ -20,22 +23,22 @@ pub enum Deed {
 const CITIES: [&str; 6] = ["Oslo", "Rome", "Lima", "Cairo", "Tokyo", "Quito"];
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub session: Session,
-    pub leader: Option<NodeId>,
-    pub nodes: Vec<NodeId>,
+pub(crate) struct Props {
+    pub(crate) session: Session,
+    pub(crate) leader: Option<NodeId>,
+    pub(crate) nodes: Vec<NodeId>,
     /// Those of them that are down.
-    pub down: Vec<NodeId>,
+    pub(crate) down: Vec<NodeId>,
     /// Whether the network is cut now.
-    pub is_cut: bool,
+    pub(crate) is_cut: bool,
     /// What can be done now. The others keep their places.
-    pub offered: Vec<Deed>,
+    pub(crate) offered: Vec<Deed>,
     /// Writes a note about what was done.
-    pub on_note: Callback<String>,
+    pub(crate) on_note: Callback<String>,
 }
 
 #[component]
-pub fn Invitations(props: &Props) -> Html {
+pub(crate) fn Invitations(props: &Props) -> Html {
     let written = use_state_eq(|| 0_usize);
     let city = CITIES[*written % CITIES.len()];
     let on_write = {

@@ -3,14 +3,14 @@
 //! `tabs` has the panels of which one is open: events, inspector, verdicts, console, branches. `controls` has the
 //! buttons and sliders for the world.
 
-pub mod commands;
-pub mod controls;
-pub mod dialogs;
-pub mod header;
-pub mod invitations;
-pub mod modes;
-pub mod notices;
-pub mod request;
-pub mod settings;
-pub mod sheets;
-pub mod tabs;
+pub(crate) mod commands;
+pub(crate) mod controls;
+pub(crate) mod dialogs;
+pub(crate) mod header;
+pub(crate) mod invitations;
+pub(crate) mod modes;
+pub(crate) mod notices;
+pub(crate) mod request;
+pub(crate) mod settings;
+pub(crate) mod sheets;
+pub(crate) mod tabs;

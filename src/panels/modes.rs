@@ -7,18 +7,18 @@ use crate::state::page::panels::Sheet;
 use crate::state::screen::Mode;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub mode: Mode,
+pub(crate) struct Props {
+    pub(crate) mode: Mode,
     /// Whether a lesson or a challenge is on.
     #[prop_or_default]
-    pub with_lesson: bool,
+    pub(crate) with_lesson: bool,
     /// Whether the nodes can be given a program.
     #[prop_or_default]
-    pub with_code: bool,
-    pub on_mode: Callback<Mode>,
+    pub(crate) with_code: bool,
+    pub(crate) on_mode: Callback<Mode>,
     /// Opens a panel that is a sheet on a small screen.
     #[prop_or_default]
-    pub on_sheet: Callback<Sheet>,
+    pub(crate) on_sheet: Callback<Sheet>,
 }
 
 /// The tooltip of what leads to this mode, with the key if it does too.
@@ -29,7 +29,7 @@ fn tooltip(title: &str, mode: Mode, props: &Props) -> String {
 
 /// The choice of a mode, at the top.
 #[component]
-pub fn ModeChoice(props: &Props) -> Html {
+pub(crate) fn ModeChoice(props: &Props) -> Html {
     let radio = |mode: Mode| {
         let (name, title) = mode.about();
         let title = tooltip(title, mode, props);
@@ -47,7 +47,7 @@ pub fn ModeChoice(props: &Props) -> Html {
 
 /// The drawers at the sides of the stage. On a phone they are in a row below it.
 #[component]
-pub fn Drawers(props: &Props) -> Html {
+pub(crate) fn Drawers(props: &Props) -> Html {
     let drawer = |mode: Mode, label: &'static str, title: &'static str| {
         let (on_mode, on_sheet) = (props.on_mode.clone(), props.on_sheet.clone());
         let onclick = Callback::from(move |_: web_sys::MouseEvent| {

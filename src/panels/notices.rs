@@ -5,8 +5,9 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use kvorum::playground::view::{JobProgress, ScriptProgress};
-use kvorum::playground::{Input, Time};
+use kvorum_determinism::time::Time;
+use kvorum_playground::Input;
+use kvorum_playground::view::{JobProgress, ScriptProgress};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, FocusEvent, HtmlElement, MouseEvent};
 use yew::prelude::{Callback, Html, Properties, component, html};
@@ -19,21 +20,21 @@ use crate::state::playback::go_to;
 use crate::state::session::Session;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub session: Session,
-    pub notice: Option<Notice>,
-    pub progress: Option<JobProgress>,
-    pub script: Option<ScriptProgress>,
+pub(crate) struct Props {
+    pub(crate) session: Session,
+    pub(crate) notice: Option<Notice>,
+    pub(crate) progress: Option<JobProgress>,
+    pub(crate) script: Option<ScriptProgress>,
     /// Whether something that was asked for waits for the rest of the program.
-    pub is_waiting: bool,
+    pub(crate) is_waiting: bool,
     /// Saves the run as a file.
-    pub on_save: Callback<()>,
+    pub(crate) on_save: Callback<()>,
     /// Runs when a button asks for the same as a key.
-    pub on_key: Callback<Shortcut>,
+    pub(crate) on_key: Callback<Shortcut>,
 }
 
 #[component]
-pub fn Notices(props: &Props) -> Html {
+pub(crate) fn Notices(props: &Props) -> Html {
     // The element that had the focus before a notice got it.
     let came_from = use_mut_ref(|| None::<HtmlElement>);
     let on_focus = remember_origin(came_from.clone());
@@ -131,7 +132,7 @@ fn is_here(element: &HtmlElement) -> bool {
 }
 
 /// The user has read the notice that is shown.
-pub fn read(session: &Session) {
+pub(crate) fn read(session: &Session) {
     // A new version is told of only where there is no other notice.
     if session.notice().is_none() {
         offline::put_off();

@@ -3,30 +3,29 @@
 //! An error in a field is shown beside it, in the words of the store's own limits; nothing is
 //! sent then.
 
-use kvorum::format::sentences::sentence;
-use kvorum::observed::trace::System;
-use kvorum::playground::view::RequestTraceView;
-use kvorum::playground::{
-    Action, ClientId, Command, Consistency, Key, LimitError, NodeId, Operation, Value,
-};
+use kvorum_playground::view::RequestTraceView;
+use kvorum_raft::NodeId;
+use kvorum_raft::store::{ClientId, Command, Key, LimitError, Value};
+use kvorum_render::format::sentences::sentence;
+use kvorum_sim::cluster::{Action, Consistency, Operation};
+use kvorum_trace::trace::System;
 use web_sys::{HtmlInputElement, HtmlSelectElement, InputEvent, SubmitEvent};
-use yew::TargetCast;
 use yew::prelude::{AttrValue, Callback, Html, Properties, UseStateHandle, component, html};
-use yew::{use_state, use_state_eq};
+use yew::{TargetCast, use_state, use_state_eq};
 
 use crate::state::session::Session;
 use crate::widgets::permit::Permit;
 use crate::widgets::request_trace::RequestTrace;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub session: Session,
-    pub nodes: Vec<NodeId>,
-    pub request_traces: Vec<RequestTraceView>,
-    pub is_open: bool,
+pub(crate) struct Props {
+    pub(crate) session: Session,
+    pub(crate) nodes: Vec<NodeId>,
+    pub(crate) request_traces: Vec<RequestTraceView>,
+    pub(crate) is_open: bool,
     /// Whether nodes run a program.
     #[prop_or_default]
-    pub has_programs: bool,
+    pub(crate) has_programs: bool,
 }
 
 /// The contents of the form.
@@ -77,7 +76,7 @@ impl Default for Draft {
 }
 
 #[component]
-pub fn Request(props: &Props) -> Html {
+pub(crate) fn Request(props: &Props) -> Html {
     let draft = use_state(Draft::default);
     // On a small screen the form is short at first, so that the cluster is seen beside it.
     let has_more = use_state_eq(|| false);

@@ -12,16 +12,16 @@ use crate::state::keys::{KEYS, Shortcut, Usual};
 use crate::widgets::dialog::use_dialog;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub is_open: bool,
-    pub keys: Keys,
+pub(crate) struct Props {
+    pub(crate) is_open: bool,
+    pub(crate) keys: Keys,
     /// Runs when something was chosen that the page shows.
-    pub on_change: Callback<()>,
-    pub on_close: Callback<()>,
+    pub(crate) on_change: Callback<()>,
+    pub(crate) on_close: Callback<()>,
 }
 
 #[component]
-pub fn Settings(props: &Props) -> Html {
+pub(crate) fn Settings(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
     let said = use_state(String::new);
     // Says what came of a choice, and renders it.

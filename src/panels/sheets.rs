@@ -11,23 +11,23 @@ const REQUEST: (Sheet, &str, &str) = (Sheet::Request, "request", "Request");
 const LOG: (Sheet, &str, &str) = (Sheet::Log, "log", "Events");
 
 /// Whether a sheet lies over the stage. Where there is room for the panels beside it, none does.
-pub fn is_any_seen() -> bool {
+pub(crate) fn is_any_seen() -> bool {
     page::is_seen(".sheet-buttons [aria-expanded=true]")
 }
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
+pub(crate) struct Props {
     /// The one that is open.
-    pub open: Option<Sheet>,
-    pub on_sheet: Callback<Sheet>,
-    pub mode: Mode,
+    pub(crate) open: Option<Sheet>,
+    pub(crate) on_sheet: Callback<Sheet>,
+    pub(crate) mode: Mode,
     /// Whether a lesson or a challenge is on.
-    pub with_lesson: bool,
-    pub on_mode: Callback<Mode>,
+    pub(crate) with_lesson: bool,
+    pub(crate) on_mode: Callback<Mode>,
 }
 
 #[component]
-pub fn SheetButtons(props: &Props) -> Html {
+pub(crate) fn SheetButtons(props: &Props) -> Html {
     let button = |(sheet, id, label): (Sheet, &'static str, &'static str)| {
         let is_open = props.open == Some(sheet);
         let onclick = props.on_sheet.reform(move |_: web_sys::MouseEvent| {

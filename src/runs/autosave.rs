@@ -11,21 +11,22 @@ use std::rc::{Rc, Weak};
 use gloo_events::EventListener;
 use gloo_timers::callback::{Interval, Timeout};
 use gloo_timers::future::TimeoutFuture;
-use kvorum::class::{KeptAs, LiveRun};
-use kvorum::counts::counted;
-use kvorum::format::clock::clock_text;
-use kvorum::format::sentences::sentence;
-use kvorum::observed::TRACE_MARK;
-use kvorum::playground::formats::entry::{Entry, Keeping};
-use kvorum::playground::{Archive, Bookmark, Input, Recording, RunId, Time};
+use kvorum_determinism::time::Time;
+use kvorum_hub_protocol::{KeptAs, LiveRun};
+use kvorum_playground::formats::entry::{Entry, Keeping};
+use kvorum_playground::{Archive, Bookmark, Input, RunId};
+use kvorum_render::format::clock::clock_text;
+use kvorum_render::format::sentences::sentence;
+use kvorum_script::recording::Recording;
+use kvorum_sim::counts::counted;
+use kvorum_trace::TRACE_MARK;
 use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::spawn_local;
 use yew::Callback;
 
 use crate::browser::{later, page};
-use crate::runs::run_store;
 use crate::runs::run_store::{Failed, MOST_KEPT, RunStore, Stored, StoredRun};
-use crate::runs::tab;
+use crate::runs::{run_store, tab};
 use crate::state::notice::{Notice, Offer};
 use crate::state::session::Session;
 
@@ -45,7 +46,7 @@ const MOST_LAST: usize = 1_000_000;
 
 /// Saves for as long as it is kept; clones share it.
 #[derive(Clone)]
-pub struct Autosave(Rc<Inner>);
+pub(crate) struct Autosave(Rc<Inner>);
 
 struct Inner {
     session: Session,
@@ -80,7 +81,7 @@ impl PartialEq for Autosave {
 impl Autosave {
     /// Opens the run that the address names, or the one that this tab kept before it was reloaded, and
     /// saves from then on.
-    pub fn start(session: Session, is_guest: bool) -> Self {
+    pub(crate) fn start(session: Session, is_guest: bool) -> Self {
         let is_back =
             |link: &String| page::is_loaded_again() && page::recall(LINK).as_ref() == Some(link);
         let is_new = |link: &String| is_guest || !is_back(link);
@@ -209,7 +210,7 @@ impl Autosave {
     }
 
     /// Something was done: saves it soon.
-    pub fn save_soon(&self) {
+    pub(crate) fn save_soon(&self) {
         let mut soon = self.0.soon.borrow_mut();
         if soon.is_none() {
             let autosave = Rc::downgrade(&self.0);
@@ -365,7 +366,7 @@ impl Autosave {
     }
 
     /// Opens a run that is kept here, and goes on keeping it. Whether it is being opened.
-    pub async fn reopen(&self, id: &str, line: &str) -> bool {
+    pub(crate) async fn reopen(&self, id: &str, line: &str) -> bool {
         let Some(store) = self.0.store.borrow().clone() else { return false };
         let standing = self.0.session.standing();
         let found = store.find(id, line).await;
@@ -389,7 +390,7 @@ impl Autosave {
     }
 
     /// Opens a run that is handed over, by the storage or by the hub, and goes on keeping it. Whether it is being opened.
-    pub fn open_run(&self, run: &LiveRun) -> bool {
+    pub(crate) fn open_run(&self, run: &LiveRun) -> bool {
         let archive = match Archive::parse(&run.text) {
             Ok(archive) => archive,
             Err(why) => {
@@ -410,7 +411,7 @@ impl Autosave {
     }
 
     /// Opens the run or the trace that a link holds.
-    pub fn open_link(&self, link: &str) {
+    pub(crate) fn open_link(&self, link: &str) {
         if link.contains(TRACE_MARK) {
             return self.0.session.open_trace_link(link);
         }
@@ -425,7 +426,7 @@ impl Autosave {
     }
 
     /// All that is stored, the newest first; `None` where nothing can be kept.
-    pub async fn list(&self) -> Option<Vec<Stored>> {
+    pub(crate) async fn list(&self) -> Option<Vec<Stored>> {
         later::ask();
         while !self.0.is_storage_known.get() {
             TimeoutFuture::new(SOON_MS).await;
@@ -435,7 +436,7 @@ impl Autosave {
     }
 
     /// Forgets what is stored under a key.
-    pub async fn delete(&self, key: &JsValue) {
+    pub(crate) async fn delete(&self, key: &JsValue) {
         let store = self.0.store.borrow().clone();
         if let Some(store) = store
             && store.delete(key).await.is_err()
@@ -445,7 +446,7 @@ impl Autosave {
     }
 
     /// Names the run that is being kept.
-    pub fn rename(&self, name: &str) {
+    pub(crate) fn rename(&self, name: &str) {
         let name: String = name.trim().chars().take(60).collect();
         if !name.is_empty() {
             let playground = self.0.session.look();
@@ -456,7 +457,7 @@ impl Autosave {
     }
 
     /// The entry of the run that is shown, if it has one by now.
-    pub fn current(&self) -> Option<Entry> {
+    pub(crate) fn current(&self) -> Option<Entry> {
         let run = self.0.session.look().run_id();
         self.0.keeping.borrow_mut().known(run).cloned()
     }

@@ -1,6 +1,6 @@
 //! The runs that are kept in this browser: open one again, name this one, delete.
 
-use kvorum::playground::formats::entry::Entry;
+use kvorum_playground::formats::entry::Entry;
 use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::{HtmlInputElement, MouseEvent};
@@ -15,11 +15,11 @@ use crate::state::handles::Handles;
 use crate::widgets::dialog::use_dialog;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub is_open: bool,
-    pub handles: Handles,
-    pub autosave: Autosave,
-    pub on_close: Callback<()>,
+pub(crate) struct Props {
+    pub(crate) is_open: bool,
+    pub(crate) handles: Handles,
+    pub(crate) autosave: Autosave,
+    pub(crate) on_close: Callback<()>,
 }
 
 /// What the browser keeps.
@@ -32,7 +32,7 @@ enum Found {
 }
 
 #[component]
-pub fn Runs(props: &Props) -> Html {
+pub(crate) fn Runs(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
     let runs = use_state(|| Found::NotYet);
     let reload = {

@@ -1,8 +1,8 @@
 //! Writes the frame that shows a run, a lesson or a challenge in another page, with a preview that is alive.
 
-use kvorum::course::{CHALLENGES, Entry, LESSONS};
-use kvorum::drawing::escaped;
-use kvorum::playground::LinkStart;
+use kvorum_course::{CHALLENGES, Entry, LESSONS};
+use kvorum_playground::LinkStart;
+use kvorum_render::drawing::escaped;
 use web_sys::{HtmlInputElement, HtmlSelectElement, MouseEvent};
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{TargetCast, use_node_ref, use_state};

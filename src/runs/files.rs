@@ -2,13 +2,12 @@
 
 use gloo_events::{EventListener, EventListenerOptions};
 use gloo_file::Blob;
-use kvorum::course::{ANSWER_MARK, Collected, CourseFile, homework_in};
-use kvorum::format::sentences::sentence;
-use kvorum::observed::Observation;
-use kvorum::observed::trace;
-use kvorum::observed::trace::is_trace;
-use kvorum::playground::{Archive, Bookmark, Input, MARK};
-use kvorum::text::decode;
+use kvorum_course::{ANSWER_MARK, Collected, CourseFile, homework_in};
+use kvorum_playground::{Archive, Bookmark, Input, MARK};
+use kvorum_render::format::sentences::sentence;
+use kvorum_script::text::decode;
+use kvorum_trace::trace::is_trace;
+use kvorum_trace::{Observation, trace};
 use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::DragEvent;
@@ -22,7 +21,7 @@ use crate::state::notice::Notice;
 use crate::state::session::Session;
 
 /// Offers the whole run as a file.
-pub fn save(session: &Session, name: &str) {
+pub(crate) fn save(session: &Session, name: &str) {
     let text = session.look().archive().to_string();
     download(&file_name(name, "kvorum"), &text);
 }
@@ -49,7 +48,7 @@ pub(super) fn open_all(session: Session, mut files: Vec<web_sys::File>) {
 
 /// Opens a file: a run that was saved, or a text with a link in it; or runs it, if it is a script; or grades the answers that
 /// it has, if it is a table or an archive of them.
-pub fn open(session: Session, file: web_sys::File) {
+pub(crate) fn open(session: Session, file: web_sys::File) {
     if file.size() > trace::MOST_BYTES as f64 {
         session.tell(Notice::problem("This file is too large to be a run."));
         return;
@@ -151,7 +150,7 @@ fn open_link(session: &Session, autosave: Option<&Autosave>, link: &str) {
 }
 
 /// Listens for files that are dropped on the page, and for links that are put into its address.
-pub fn listen(session: &Session, autosave: Option<Autosave>) -> Vec<EventListener> {
+pub(crate) fn listen(session: &Session, autosave: Option<Autosave>) -> Vec<EventListener> {
     let Some(window) = page::window() else { return Vec::new() };
     let options = EventListenerOptions::enable_prevent_default();
     let over = EventListener::new_with_options(&window, "dragover", options, |event| {

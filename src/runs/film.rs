@@ -4,9 +4,10 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use gloo_timers::future::TimeoutFuture;
-use kvorum::drawing::film;
-use kvorum::drawing::film::Animation;
-use kvorum::playground::{Duration, Film, Time};
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_playground::Film;
+use kvorum_render::drawing::film;
+use kvorum_render::drawing::film::Animation;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::{HtmlInputElement, HtmlSelectElement, InputEvent, MouseEvent};
 use yew::prelude::{Callback, Html, component, html};

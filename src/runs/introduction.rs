@@ -1,7 +1,7 @@
 //! The form for the title and the note of a shared run, and for the instant at which it starts.
 
-use kvorum::playground::{Input, Introduction, LinkStart};
-use kvorum::recording::LIMITS;
+use kvorum_playground::{Input, Introduction, LinkStart};
+use kvorum_script::recording::LIMITS;
 use web_sys::{HtmlInputElement, HtmlTextAreaElement, InputEvent};
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{TargetCast, use_state};

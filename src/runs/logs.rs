@@ -1,11 +1,11 @@
 //! Several files at once: the logs of a cluster's nodes become one recording.
 
 use gloo_file::Blob;
-use kvorum::course::Collected;
-use kvorum::observed::Observation;
-use kvorum::observed::readers::{LogFile, import_dropped};
-use kvorum::observed::trace::MOST_BYTES;
-use kvorum::text::decode;
+use kvorum_course::Collected;
+use kvorum_script::text::decode;
+use kvorum_trace::Observation;
+use kvorum_trace::readers::{LogFile, import_dropped};
+use kvorum_trace::trace::MOST_BYTES;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::File;
 

@@ -1,15 +1,15 @@
 //! Runs that are kept, opened and shared.
 
-pub mod autosave;
-pub mod dialog;
+pub(crate) mod autosave;
+pub(crate) mod dialog;
 mod embed;
-pub mod files;
+pub(crate) mod files;
 mod film;
 mod introduction;
 mod logs;
 mod pictures;
-pub mod run_store;
-pub mod save_as;
-pub mod share;
-pub mod share_trace;
-pub mod tab;
+pub(crate) mod run_store;
+pub(crate) mod save_as;
+pub(crate) mod share;
+pub(crate) mod share_trace;
+pub(crate) mod tab;

@@ -1,7 +1,7 @@
 //! The views as pictures.
 
-use kvorum::drawing::picture::{Chosen, Picture};
-use kvorum::playground::With;
+use kvorum_playground::With;
+use kvorum_render::drawing::picture::{Chosen, Picture};
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{

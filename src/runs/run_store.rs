@@ -3,7 +3,7 @@
 //! IndexedDB, through the crate `idb`. Every call may fail, since storage can be full, blocked, private
 //! or damaged; the page then says so and goes on. Nothing is read before it is written, so that a page that goes has
 //! all on its way before it is gone; that two tabs never write under the same id is
-//! [`kvorum::playground::formats::entry`]'s.
+//! [`kvorum_playground::formats::entry`]'s.
 
 use std::rc::Rc;
 
@@ -15,45 +15,45 @@ use js_sys::{JSON, Object, Reflect};
 use wasm_bindgen::JsValue;
 
 /// How many runs are kept; with more the oldest goes.
-pub const MOST_RUNS: usize = 12;
+pub(crate) const MOST_RUNS: usize = 12;
 
 /// The longest text that is kept, in bytes.
-pub const MOST_KEPT: usize = 4_000_000;
+pub(crate) const MOST_KEPT: usize = 4_000_000;
 
 const DATABASE: &str = "kvorum";
 const STORE: &str = "runs";
 
 /// A run as it is kept.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct StoredRun {
-    pub id: String,
+pub(crate) struct StoredRun {
+    pub(crate) id: String,
     /// The id of the first entry that this one goes on from, or its own.
-    pub line: String,
-    pub name: String,
+    pub(crate) line: String,
+    pub(crate) name: String,
     /// When, in milliseconds since 1970.
-    pub saved: f64,
+    pub(crate) saved: f64,
     /// How much was done in it, in words.
-    pub about: String,
+    pub(crate) about: String,
     /// Whether nothing was done in it: such a run is the first to go.
-    pub is_idle: bool,
+    pub(crate) is_idle: bool,
     /// The entry that goes when this one comes.
-    pub replaces: Option<String>,
-    /// [`Archive`](kvorum::playground::Archive)'s text.
-    pub text: String,
+    pub(crate) replaces: Option<String>,
+    /// [`Archive`](kvorum_playground::Archive)'s text.
+    pub(crate) text: String,
 }
 
 /// An entry of the storage.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Stored {
+pub(crate) struct Stored {
     /// The key, of any kind.
-    pub key: JsValue,
+    pub(crate) key: JsValue,
     /// `None` if another program has written the entry.
-    pub kept: Option<StoredRun>,
+    pub(crate) kept: Option<StoredRun>,
 }
 
 /// Something is not kept, found or deleted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Failed;
+pub(crate) struct Failed;
 
 impl From<Error> for Failed {
     fn from(_: Error) -> Self {
@@ -63,7 +63,7 @@ impl From<Error> for Failed {
 
 /// The open storage; clones share it.
 #[derive(Clone)]
-pub struct RunStore(Rc<Database>);
+pub(crate) struct RunStore(Rc<Database>);
 
 impl RunStore {
     /// Opens it, and makes it if there is none yet.
@@ -71,7 +71,7 @@ impl RunStore {
     /// # Errors
     ///
     /// The browser has no storage for this page, as in some private windows, or it is damaged.
-    pub async fn open() -> Result<Self, Failed> {
+    pub(crate) async fn open() -> Result<Self, Failed> {
         // Without the crate's builder, whose migrations a slow phone would have to compile for this one store.
         let mut request = Factory::new()?.open(DATABASE, Some(1))?;
         request.on_upgrade_needed(|event| {
@@ -84,7 +84,7 @@ impl RunStore {
     }
 
     /// Goes through a transaction that does nothing: the browser has more to do for the first one than for others.
-    pub async fn rehearse(&self) {
+    pub(crate) async fn rehearse(&self) {
         let Ok(transaction) = self.0.transaction(&[STORE], TransactionMode::ReadOnly) else {
             return;
         };
@@ -98,7 +98,7 @@ impl RunStore {
     /// # Errors
     ///
     /// At once where the storage is closed or refuses the run; by the future where it is full or the write is aborted.
-    pub fn keep(
+    pub(crate) fn keep(
         &self,
         kept: &StoredRun,
     ) -> Result<impl Future<Output = Result<(), Failed>> + use<>, Failed> {
@@ -117,7 +117,7 @@ impl RunStore {
     /// # Errors
     ///
     /// The storage can be neither read nor written. Some runs may be gone already.
-    pub async fn tidy(&self, new: &str) -> Result<(), Failed> {
+    pub(crate) async fn tidy(&self, new: &str) -> Result<(), Failed> {
         let all = self.list().await?.into_iter().filter_map(|stored| stored.kept).collect();
         for old in too_many(all, new) {
             self.delete(&JsValue::from_str(&old)).await?;
@@ -130,7 +130,7 @@ impl RunStore {
     /// # Errors
     ///
     /// The storage can't be read.
-    pub async fn list(&self) -> Result<Vec<Stored>, Failed> {
+    pub(crate) async fn list(&self) -> Result<Vec<Stored>, Failed> {
         let transaction = self.0.transaction(&[STORE], TransactionMode::ReadOnly)?;
         let store = transaction.object_store(STORE)?;
         let (keys, values) = (store.get_all_keys(None, None)?, store.get_all(None, None)?);
@@ -147,7 +147,7 @@ impl RunStore {
     /// # Errors
     ///
     /// The storage can't be read.
-    pub async fn find(&self, id: &str, line: &str) -> Result<Option<StoredRun>, Failed> {
+    pub(crate) async fn find(&self, id: &str, line: &str) -> Result<Option<StoredRun>, Failed> {
         let transaction = self.0.transaction(&[STORE], TransactionMode::ReadOnly)?;
         let value = transaction.object_store(STORE)?.get(Query::Key(JsValue::from_str(id)))?;
         if let Some(value) = value.await? {
@@ -162,7 +162,7 @@ impl RunStore {
     /// # Errors
     ///
     /// The storage can't be written.
-    pub async fn delete(&self, key: &JsValue) -> Result<(), Failed> {
+    pub(crate) async fn delete(&self, key: &JsValue) -> Result<(), Failed> {
         let transaction = self.0.transaction(&[STORE], TransactionMode::ReadWrite)?;
         transaction.object_store(STORE)?.delete(Query::Key(key.clone()))?;
         end(transaction.commit()?).await
@@ -186,17 +186,17 @@ fn too_many(mut all: Vec<StoredRun>, new: &str) -> Vec<String> {
 }
 
 /// A run as a text, for what keeps only those.
-pub fn to_text(kept: &StoredRun) -> Option<String> {
+pub(crate) fn to_text(kept: &StoredRun) -> Option<String> {
     JSON::stringify(&write(kept)).ok().map(String::from)
 }
 
 /// Reads what [`to_text`] has written.
-pub fn from_text(text: &str) -> Option<StoredRun> {
+pub(crate) fn from_text(text: &str) -> Option<StoredRun> {
     read(&JSON::parse(text).ok()?)
 }
 
 /// A key in words: `7`, `"x"`.
-pub fn key_words(key: &JsValue) -> String {
+pub(crate) fn key_words(key: &JsValue) -> String {
     let words = JSON::stringify(key).ok().and_then(|words| words.as_string());
     words.unwrap_or_default()
 }

@@ -1,9 +1,9 @@
 //! The run as files that other programs open.
 
 use gloo_timers::future::TimeoutFuture;
-use kvorum::drawing::storyboard::storyboard;
-use kvorum::format::sentences::sentence;
-use kvorum::playground::Format;
+use kvorum_playground::Format;
+use kvorum_render::drawing::storyboard::storyboard;
+use kvorum_render::format::sentences::sentence;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::MouseEvent;
 use yew::prelude::{Callback, Html, Properties, UseStateSetter, component, html};
@@ -16,10 +16,10 @@ use crate::state::handles::Handles;
 use crate::state::session::Session;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub handles: Handles,
+pub(crate) struct Props {
+    pub(crate) handles: Handles,
     /// What the run is called; empty where it has no name of its own.
-    pub name: String,
+    pub(crate) name: String,
 }
 
 /// What the run is saved as.
@@ -45,7 +45,7 @@ impl Form {
 
 /// The list of forms, which opens when it is asked for.
 #[component]
-pub fn SaveAs(props: &Props) -> Html {
+pub(crate) fn SaveAs(props: &Props) -> Html {
     let said = use_state(String::new);
     let session = &props.handles.session;
     let title = if props.name.is_empty() { session.exported().title() } else { props.name.clone() };

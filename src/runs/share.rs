@@ -1,10 +1,10 @@
 //! Sharing the run: its link, the link as a QR code for a class to scan, the run as a file, and a frame for another page.
 //! While a lesson is on, the link can lead to its step instead.
 
-use kvorum::counts::counted;
-use kvorum::course::{Caption, LESSONS};
-use kvorum::format::clock::clock_text;
-use kvorum::playground::{Bookmark, LinkStart};
+use kvorum_course::{Caption, LESSONS};
+use kvorum_playground::{Bookmark, LinkStart};
+use kvorum_render::format::clock::clock_text;
+use kvorum_sim::counts::counted;
 use web_sys::HtmlInputElement;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{TargetCast, UseStateHandle, use_effect_with, use_node_ref, use_state};
@@ -20,14 +20,14 @@ use crate::widgets::dialog::use_dialog;
 use crate::widgets::link::{Code, LONGEST_LINK, copy, select_all};
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub is_open: bool,
-    pub session: Session,
+pub(crate) struct Props {
+    pub(crate) is_open: bool,
+    pub(crate) session: Session,
     /// What the run is called.
-    pub name: String,
+    pub(crate) name: String,
     /// How much of the page was chosen to be shown.
-    pub mode: Option<Mode>,
-    pub on_close: Callback<()>,
+    pub(crate) mode: Option<Mode>,
+    pub(crate) on_close: Callback<()>,
 }
 
 /// A step of a lesson, to which a link can lead.
@@ -76,7 +76,7 @@ fn link_to(session: &Session, mode: Option<Mode>, Target { step, start }: &Targe
 }
 
 #[component]
-pub fn Share(props: &Props) -> Html {
+pub(crate) fn Share(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
     let field = use_node_ref();
     let (link, said) = (use_state(String::new), use_state(String::new));
@@ -210,14 +210,14 @@ fn destination(
 }
 
 #[derive(Properties, PartialEq)]
-pub struct OpenProps {
-    pub session: Session,
-    pub on_chosen: Callback<()>,
+pub(crate) struct OpenProps {
+    pub(crate) session: Session,
+    pub(crate) on_chosen: Callback<()>,
 }
 
 /// The button that opens a file.
 #[component]
-pub fn OpenFile(props: &OpenProps) -> Html {
+pub(crate) fn OpenFile(props: &OpenProps) -> Html {
     let onchange = {
         let (session, on_chosen) = (props.session.clone(), props.on_chosen.clone());
         Callback::from(move |event: yew::Event| {

@@ -1,7 +1,7 @@
 //! Sharing a recording or a live cluster: its link, the trace as a file, and files for other programs.
 
-use kvorum::counts::grouped;
-use kvorum::format::clock::clock_text;
+use kvorum_render::format::clock::clock_text;
+use kvorum_sim::counts::grouped;
 use yew::prelude::{Callback, Html, Properties, classes, component, html};
 use yew::use_memo;
 
@@ -14,14 +14,14 @@ use crate::widgets::dialog::use_dialog;
 use crate::widgets::link::{LONGEST_LINK, Link};
 
 #[derive(Clone, Properties, PartialEq)]
-pub struct Props {
-    pub is_open: bool,
-    pub handles: Handles,
-    pub on_close: Callback<()>,
+pub(crate) struct Props {
+    pub(crate) is_open: bool,
+    pub(crate) handles: Handles,
+    pub(crate) on_close: Callback<()>,
 }
 
 #[component]
-pub fn ShareTrace(props: &Props) -> Html {
+pub(crate) fn ShareTrace(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
     html! {
         <dialog class="dialog share" ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-labelledby="share-title">

@@ -24,7 +24,7 @@ pub(super) fn has_lost_actions() -> bool {
 }
 
 /// Whether this tab kept a run, which a reload brings back.
-pub fn keeps_a_run() -> bool {
+pub(crate) fn keeps_a_run() -> bool {
     run().is_some()
 }
 

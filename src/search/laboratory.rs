@@ -3,13 +3,13 @@
 
 use std::rc::Rc;
 
-use kvorum::counts::{counted, grouped};
-use kvorum::course::Famous;
-use kvorum::format::clock::clock_text;
-use kvorum::playground::RealTime;
-use kvorum::playground::projection::rules::{RuleView, properties};
-use kvorum::playground::search::coordinator::{Stage, Status};
-use kvorum::playground::search::shard::{FaultKind, Find, MOST_NODES, Size, search};
+use kvorum_course::Famous;
+use kvorum_determinism::time::RealTime;
+use kvorum_playground::projection::rules::{RuleView, properties};
+use kvorum_playground::search::coordinator::{Stage, Status};
+use kvorum_playground::search::shard::{FaultKind, Find, MOST_NODES, Size, search};
+use kvorum_render::format::clock::clock_text;
+use kvorum_sim::counts::{counted, grouped};
 use web_sys::{HtmlInputElement, HtmlSelectElement};
 use yew::prelude::{Callback, Html, Properties, UseStateHandle, UseStateSetter, component, html};
 use yew::{TargetCast, use_state};
@@ -19,15 +19,15 @@ use crate::search::worker_pool::{WorkerPool, use_status};
 use crate::state::session::Session;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub session: Session,
-    pub pool: WorkerPool,
+pub(crate) struct Props {
+    pub(crate) session: Session,
+    pub(crate) pool: WorkerPool,
     /// Grows when there is something new.
-    pub feed: u64,
+    pub(crate) feed: u64,
     /// Runs when the user wants to see what was found.
-    pub on_show: Callback<()>,
+    pub(crate) on_show: Callback<()>,
     /// Runs when the user opens the counterexample of the rule at this place of the table.
-    pub on_famous: Callback<usize>,
+    pub(crate) on_famous: Callback<usize>,
 }
 
 /// The settings of a search, apart from the rules.
@@ -53,7 +53,7 @@ impl Default for Question {
 const ANY: &str = "any";
 
 #[component]
-pub fn Laboratory(props: &Props) -> Html {
+pub(crate) fn Laboratory(props: &Props) -> Html {
     let problem = use_state(|| None::<String>);
     let rules = props.session.look().rules();
     let broken = use_state(|| None::<&'static str>);

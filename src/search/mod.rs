@@ -1,5 +1,5 @@
 //! The laboratory of rules, and the search for a run that breaks without them.
 
-pub mod laboratory;
-pub mod worker;
-pub mod worker_pool;
+pub(crate) mod laboratory;
+pub(crate) mod worker;
+pub(crate) mod worker_pool;

@@ -3,7 +3,7 @@
 //! The worker says `ready`, gets the engine for programs if the page has it, is told once what to search, and then reports until the page ends it. The other side is
 //! [`crate::browser::hand`]. An order can also be the storms of a stage ([`trials`]).
 
-use kvorum::playground::search::order::Order;
+use kvorum_playground::search::order::Order;
 use wasm_bindgen::prelude::Closure;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
@@ -13,7 +13,7 @@ use crate::browser::{engine, later};
 use crate::state::session::trials;
 
 /// Waits to be told what to search.
-pub fn serve() {
+pub(crate) fn serve() {
     let Ok(scope) = js_sys::global().dyn_into::<DedicatedWorkerGlobalScope>() else { return };
     later::load_now();
     let listener = scope.clone();

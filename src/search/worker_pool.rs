@@ -1,16 +1,17 @@
 //! The search in the background, with as many workers as the machine has cores.
 //!
 //! The workers share the seeds. The first that finds something ends the others, and goes on making it small; then the
-//! run is opened, and plays until it breaks. What is searched and how is in [`kvorum::playground::search::shard`], what
-//! follows from what a worker says in [`kvorum::playground::search::coordinator`].
+//! run is opened, and plays until it breaks. What is searched and how is in [`kvorum_playground::search::shard`], what
+//! follows from what a worker says in [`kvorum_playground::search::coordinator`].
 
 use std::cell::{Cell, RefCell};
 use std::ops::Range;
 use std::rc::Rc;
 
-use kvorum::playground::search::coordinator::{Coordinator, News, Stage, Status, WorkerId};
-use kvorum::playground::search::shard::Search;
-use kvorum::playground::{Archive, Bookmark, Input, Program, RealTime, RunId, Time};
+use kvorum_determinism::time::{RealTime, Time};
+use kvorum_playground::search::coordinator::{Coordinator, News, Stage, Status, WorkerId};
+use kvorum_playground::search::shard::Search;
+use kvorum_playground::{Archive, Bookmark, Input, Program, RunId};
 use yew::{Callback, use_effect_with, use_force_update};
 
 use crate::browser::hand::{Hand, NO_WORKERS, workers};
@@ -20,7 +21,7 @@ use crate::state::session::Session;
 
 /// A search; clones share it.
 #[derive(Clone)]
-pub struct WorkerPool(Rc<Shared>);
+pub(crate) struct WorkerPool(Rc<Shared>);
 
 struct Shared {
     session: Session,
@@ -42,7 +43,7 @@ impl PartialEq for WorkerPool {
 }
 
 impl WorkerPool {
-    pub fn new(session: Session) -> Self {
+    pub(crate) fn new(session: Session) -> Self {
         Self(Rc::new(Shared {
             session,
             coordinator: RefCell::default(),
@@ -55,32 +56,32 @@ impl WorkerPool {
     }
 
     /// Sets the callback that runs when a run was found that is to be seen at once.
-    pub fn on_found(&self, found: Callback<()>) {
+    pub(crate) fn on_found(&self, found: Callback<()>) {
         *self.0.found.borrow_mut() = found;
     }
 
-    pub fn status(&self) -> Status {
+    pub(crate) fn status(&self) -> Status {
         self.0.coordinator.borrow().status().clone()
     }
 
     /// The seed to begin with where this one is asked for: the same question again looks further.
-    pub fn first_seed(&self, search: &Search, asked: u64) -> u64 {
+    pub(crate) fn first_seed(&self, search: &Search, asked: u64) -> u64 {
         self.0.coordinator.borrow().first_seed(search, asked)
     }
 
     /// Begins to search these seeds, and shows what is found as soon as it is.
-    pub fn begin_and_show(&self, search: &Search, seeds: Range<u64>) {
+    pub(crate) fn begin_and_show(&self, search: &Search, seeds: Range<u64>) {
         self.begin(search, seeds);
         self.0.shows.set(true);
     }
 
     /// Whether the last search was over this program.
-    pub fn has_searched(&self, program: &Program) -> bool {
+    pub(crate) fn has_searched(&self, program: &Program) -> bool {
         self.0.coordinator.borrow().program() == Some(program)
     }
 
     /// Begins to play storms over a program, and shows the instant at which it breaks.
-    pub fn begin_for_program(&self, program: &Program, search: &Search) {
+    pub(crate) fn begin_for_program(&self, program: &Program, search: &Search) {
         const STORMS: u64 = 1_000;
         self.0.coordinator.borrow_mut().set_program(Some(program.clone()));
         let first = self.first_seed(search, 0);
@@ -89,7 +90,7 @@ impl WorkerPool {
     }
 
     /// Begins to search these seeds with Kvorum's own Raft.
-    pub fn begin(&self, search: &Search, seeds: Range<u64>) {
+    pub(crate) fn begin(&self, search: &Search, seeds: Range<u64>) {
         self.0.coordinator.borrow_mut().set_program(None);
         self.share_out(search, seeds);
     }
@@ -113,14 +114,14 @@ impl WorkerPool {
     }
 
     /// Ends the search.
-    pub fn stop(&self) {
+    pub(crate) fn stop(&self) {
         self.0.coordinator.borrow_mut().stop(now());
         self.end_the_idle();
         self.ring();
     }
 
     /// Plays what was found from its beginning.
-    pub fn watch(&self) {
+    pub(crate) fn watch(&self) {
         let Stage::Found(find) = self.status().stage else { return };
         if self.0.opened.get() == Some(self.0.session.look().run_id()) {
             // Any instant can be shown, and goes on.
@@ -189,7 +190,7 @@ impl WorkerPool {
 
 /// The status of the search, for a component that is rendered again whenever it changes.
 #[yew::hook]
-pub fn use_status(pool: &WorkerPool) -> Status {
+pub(crate) fn use_status(pool: &WorkerPool) -> Status {
     let update = use_force_update();
     use_effect_with(pool.clone(), move |pool| {
         let (pool, own) = (pool.clone(), Callback::from(move |()| update.force_update()));

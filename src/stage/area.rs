@@ -6,10 +6,11 @@
 use std::rc::Rc;
 
 use gloo_timers::callback::Timeout;
-use kvorum::format::words::{committed_words, side_letter};
-use kvorum::geometry::layout::{Layout, Rect};
-use kvorum::playground::view::{Committed, NodeView};
-use kvorum::playground::{Action, NodeId};
+use kvorum_playground::view::{Committed, NodeView};
+use kvorum_raft::NodeId;
+use kvorum_render::format::words::{committed_words, side_letter};
+use kvorum_render::geometry::layout::{Layout, Rect};
+use kvorum_sim::cluster::Action;
 use yew::prelude::{Callback, Html, NodeRef, Properties, UseStateSetter, component, html};
 use yew::{use_callback, use_effect_with, use_memo, use_node_ref, use_state, use_state_eq};
 
@@ -34,23 +35,23 @@ const READ_MS: u32 = 10_000;
 const REQUEST: (f64, f64) = (320.0, 330.0);
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub session: Session,
-    pub frame: FrameContext,
-    pub view: StageView,
-    pub marked: Marked,
-    pub overlay: Overlay,
-    pub callbacks: StageCallbacks,
+pub(crate) struct Props {
+    pub(crate) session: Session,
+    pub(crate) frame: FrameContext,
+    pub(crate) view: StageView,
+    pub(crate) marked: Marked,
+    pub(crate) overlay: Overlay,
+    pub(crate) callbacks: StageCallbacks,
     /// Whether the cards are read from far.
-    pub large: bool,
+    pub(crate) large: bool,
     /// The size of the stage until it is measured.
-    pub unmeasured: (i32, i32),
+    pub(crate) unmeasured: (i32, i32),
     /// The form for requests, while it is open on the stage.
-    pub children: Html,
+    pub(crate) children: Html,
 }
 
 #[component]
-pub fn Stage(props: &Props) -> Html {
+pub(crate) fn Stage(props: &Props) -> Html {
     let Props { session, frame, view, overlay, callbacks, .. } = props;
     let stage = use_node_ref();
     let problem = use_state(|| None::<String>);
@@ -211,15 +212,15 @@ fn cards<'a>(
 }
 
 #[derive(Properties, PartialEq)]
-pub struct CentreProps {
-    pub layout: Rc<Layout>,
-    pub committed: Option<Committed>,
-    pub name: &'static str,
+pub(crate) struct CentreProps {
+    pub(crate) layout: Rc<Layout>,
+    pub(crate) committed: Option<Committed>,
+    pub(crate) name: &'static str,
 }
 
 /// What is committed, and who lags behind it.
 #[component]
-pub fn Centre(props: &CentreProps) -> Html {
+pub(crate) fn Centre(props: &CentreProps) -> Html {
     let CentreProps { layout, committed, name } = props;
     let rows = layout.centre_rows;
     if rows == 0 || layout.nodes.is_empty() {
@@ -251,18 +252,18 @@ pub fn Centre(props: &CentreProps) -> Html {
 }
 
 #[derive(Properties, PartialEq)]
-pub struct ClientsProps {
-    pub layout: Rc<Layout>,
+pub(crate) struct ClientsProps {
+    pub(crate) layout: Rc<Layout>,
     /// Whether clients of the workload or with names take part.
-    pub are_others: bool,
+    pub(crate) are_others: bool,
     /// Runs when the user asks for the form for requests; `None` on the stage of another branch.
     #[prop_or_default]
-    pub on_request: Option<Callback<()>>,
+    pub(crate) on_request: Option<Callback<()>>,
 }
 
 /// The visitor, and all other clients if there are some.
 #[component]
-pub fn Clients(props: &ClientsProps) -> Html {
+pub(crate) fn Clients(props: &ClientsProps) -> Html {
     let ClientsProps { layout, are_others, on_request } = props;
     let you = match on_request {
         None => client_place("you", "You", icons::person(), layout.you, true),
@@ -295,7 +296,11 @@ fn client_place(
 
 /// Lays the nodes out on a stage, whenever it has another size or other nodes. `unmeasured` is its size until it is measured.
 #[yew::hook]
-pub fn use_layout(stage: &NodeRef, nodes: &[Rc<NodeView>], unmeasured: (i32, i32)) -> Rc<Layout> {
+pub(crate) fn use_layout(
+    stage: &NodeRef,
+    nodes: &[Rc<NodeView>],
+    unmeasured: (i32, i32),
+) -> Rc<Layout> {
     let size = use_state_eq(|| unmeasured);
     use_size(stage, size.setter());
     let ids: Vec<NodeId> = nodes.iter().map(|node| node.id).collect();

@@ -2,9 +2,9 @@
 
 use std::rc::Rc;
 
-use kvorum::counts::counted;
-use kvorum::format::words::{empty_log_words, safety_key, safety_words};
-use kvorum::playground::view::{EntryView, NodeView, Safety};
+use kvorum_playground::view::{EntryView, NodeView, Safety};
+use kvorum_render::format::words::{empty_log_words, safety_key, safety_words};
+use kvorum_sim::counts::counted;
 use web_sys::Element;
 use yew::prelude::{AttrValue, Callback, Html, Properties, component, html};
 use yew::{MouseEvent, TargetCast};
@@ -14,12 +14,12 @@ use crate::state::page::slots::Slots;
 
 /// The entries that fit on a card.
 #[derive(Clone, Copy)]
-pub struct Room {
+pub(crate) struct Room {
     /// Of the card, in pixels.
-    pub width: f64,
-    pub is_small: bool,
+    pub(crate) width: f64,
+    pub(crate) is_small: bool,
     /// Whether it is read from far.
-    pub is_large: bool,
+    pub(crate) is_large: bool,
 }
 
 impl Room {
@@ -37,7 +37,7 @@ impl Room {
 }
 
 /// The end of a node's log. `slots` are the elements of its blocks, and `name` is that of the card.
-pub fn log(node: &Rc<NodeView>, name: &str, room: Room, slots: &mut Slots) -> Html {
+pub(crate) fn log(node: &Rc<NodeView>, name: &str, room: Room, slots: &mut Slots) -> Html {
     let hidden = node.log.len().saturating_sub(room.blocks(node.log_len));
     let is_cut = node.log_len > node.log.len() as u64 || hidden > 0;
     let newest: Vec<_> = node.log.iter().skip(hidden).rev().collect();

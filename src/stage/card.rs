@@ -5,12 +5,13 @@
 
 use std::rc::Rc;
 
-use kvorum::counts::counted;
-use kvorum::format::words::{blocked_words, role_words, shown_vote};
-use kvorum::geometry::layout::{Density, Rect};
-use kvorum::geometry::signs;
-use kvorum::playground::view::{DiskState, NodeView, Part, RoleView, Status};
-use kvorum::playground::{Action, NodeId};
+use kvorum_playground::view::{DiskState, NodeView, Part, RoleView, Status};
+use kvorum_raft::NodeId;
+use kvorum_render::format::words::{blocked_words, role_words, shown_vote};
+use kvorum_render::geometry::layout::{Density, Rect};
+use kvorum_render::geometry::signs;
+use kvorum_sim::cluster::Action;
+use kvorum_sim::counts::counted;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement, KeyboardEvent};
 use yew::prelude::{AttrValue, Callback, Html, Properties, classes, component, html};
@@ -26,32 +27,32 @@ use crate::widgets::icons;
 use crate::widgets::permit::Permit;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub node: Rc<NodeView>,
-    pub place: Rect,
-    pub density: Density,
+pub(crate) struct Props {
+    pub(crate) node: Rc<NodeView>,
+    pub(crate) place: Rect,
+    pub(crate) density: Density,
     /// Whether it is read from far: larger, and its buttons come when it is pointed at.
     #[prop_or_default]
-    pub large: bool,
+    pub(crate) large: bool,
     /// The side of a partition that it is on: `A`, `B`.
     #[prop_or_default]
-    pub side: Option<char>,
+    pub(crate) side: Option<char>,
     #[prop_or_default]
-    pub selected: bool,
+    pub(crate) selected: bool,
     /// Whether the sentence of a lesson names the node.
     #[prop_or_default]
-    pub named: bool,
+    pub(crate) named: bool,
     #[prop_or_default]
-    pub menu_open: bool,
+    pub(crate) menu_open: bool,
     /// The branch that it belongs to, where that is only looked at: then there is nothing to press on it.
     #[prop_or_default]
-    pub looked_at: Option<AttrValue>,
+    pub(crate) looked_at: Option<AttrValue>,
     #[prop_or_default]
-    pub on_act: Callback<Action>,
+    pub(crate) on_act: Callback<Action>,
     #[prop_or_default]
-    pub on_menu: Callback<NodeId>,
+    pub(crate) on_menu: Callback<NodeId>,
     #[prop_or_default]
-    pub on_inspect: Callback<NodeId>,
+    pub(crate) on_inspect: Callback<NodeId>,
 }
 
 impl Props {
@@ -68,7 +69,7 @@ impl Props {
 }
 
 #[component]
-pub fn Card(props: &Props) -> Html {
+pub(crate) fn Card(props: &Props) -> Html {
     let node = &props.node;
     let style = use_memo(props.place, |place| AttrValue::from(place.style()));
     let blocks = use_mut_ref(Slots::default);

@@ -2,32 +2,32 @@
 
 use std::rc::Rc;
 
-use kvorum::geometry::layout::Layout;
-use kvorum::geometry::message_path;
-use kvorum::playground::NodeId;
-use kvorum::playground::view::{Committed, LinkView, NetworkView, NodeView, Part, Status, View};
+use kvorum_playground::view::{Committed, LinkView, NetworkView, NodeView, Part, Status, View};
+use kvorum_raft::NodeId;
+use kvorum_render::geometry::layout::Layout;
+use kvorum_render::geometry::message_path;
 use yew::prelude::Callback;
 
 use crate::state::page::middle::Opened;
 
 /// The two ends of a link.
-pub type Ends = (NodeId, NodeId);
+pub(crate) type Ends = (NodeId, NodeId);
 
 /// A cluster as a stage shows it.
 #[derive(Clone, PartialEq)]
-pub struct StageView {
-    pub nodes: Vec<Rc<NodeView>>,
-    pub cuts: Vec<Ends>,
-    pub links: Vec<LinkView>,
-    pub network: NetworkView,
-    pub sides: Vec<Vec<NodeId>>,
-    pub committed: Option<Committed>,
-    pub leader: Option<NodeId>,
+pub(crate) struct StageView {
+    pub(crate) nodes: Vec<Rc<NodeView>>,
+    pub(crate) cuts: Vec<Ends>,
+    pub(crate) links: Vec<LinkView>,
+    pub(crate) network: NetworkView,
+    pub(crate) sides: Vec<Vec<NodeId>>,
+    pub(crate) committed: Option<Committed>,
+    pub(crate) leader: Option<NodeId>,
 }
 
 impl StageView {
     /// The nodes of this view are in `nodes`.
-    pub fn new(view: &View, nodes: &[Rc<NodeView>]) -> Self {
+    pub(crate) fn new(view: &View, nodes: &[Rc<NodeView>]) -> Self {
         Self {
             nodes: nodes.to_vec(),
             cuts: view.cuts.clone(),
@@ -39,23 +39,23 @@ impl StageView {
         }
     }
 
-    pub fn node(&self, id: NodeId) -> Option<&Rc<NodeView>> {
+    pub(crate) fn node(&self, id: NodeId) -> Option<&Rc<NodeView>> {
         self.nodes.iter().find(|node| node.id == id)
     }
 
     /// Whether any node has a store, so that committed data can be shown.
-    pub fn has_store(&self) -> bool {
+    pub(crate) fn has_store(&self) -> bool {
         self.nodes.iter().any(|node| node.has(Part::Store))
     }
 
     /// The nodes that are down.
-    pub fn down(&self) -> Vec<NodeId> {
+    pub(crate) fn down(&self) -> Vec<NodeId> {
         let down = self.nodes.iter().filter(|node| node.status == Status::Down);
         down.map(|node| node.id).collect()
     }
 
     /// The links that are drawn, and so can be clicked. Where a partition cuts many, its outline says so.
-    pub fn lines(&self, layout: &Layout) -> Vec<Ends> {
+    pub(crate) fn lines(&self, layout: &Layout) -> Vec<Ends> {
         let links = self.links.iter().map(|link| (link.from, link.to));
         let cuts = self.cuts.iter().copied().filter(|_| self.sides.is_empty());
         message_path::lines(layout, self.leader, links.chain(cuts))
@@ -64,27 +64,27 @@ impl StageView {
 
 /// Which nodes are marked.
 #[derive(Clone, Default, PartialEq, Eq)]
-pub struct Marked {
+pub(crate) struct Marked {
     /// The node that the inspector shows.
-    pub selected: Option<NodeId>,
+    pub(crate) selected: Option<NodeId>,
     /// The nodes that the sentence of a lesson names.
-    pub named: Vec<NodeId>,
+    pub(crate) named: Vec<NodeId>,
 }
 
 /// The card or menu that is open over the stage.
 #[derive(Clone, Default, PartialEq, Eq)]
-pub struct Overlay {
-    pub opened: Option<Opened>,
+pub(crate) struct Overlay {
+    pub(crate) opened: Option<Opened>,
     /// That of the playground, where messages in flight are listed; it matters to them only.
-    pub revision: u64,
+    pub(crate) revision: u64,
 }
 
 /// What the stage calls when the user asks for something.
 #[derive(Clone, PartialEq)]
-pub struct StageCallbacks {
-    pub on_inspect: Callback<NodeId>,
-    pub on_open: Callback<Option<Opened>>,
-    pub on_note: Callback<String>,
+pub(crate) struct StageCallbacks {
+    pub(crate) on_inspect: Callback<NodeId>,
+    pub(crate) on_open: Callback<Option<Opened>>,
+    pub(crate) on_note: Callback<String>,
     /// The user wants to send a request.
-    pub on_request: Callback<()>,
+    pub(crate) on_request: Callback<()>,
 }

@@ -7,11 +7,10 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use gloo_events::EventListener;
-use kvorum::geometry::layout::Layout;
-use kvorum::geometry::message_path;
-use kvorum::geometry::message_path::Point;
-use kvorum::geometry::partition_outline;
-use kvorum::playground::NodeId;
+use kvorum_raft::NodeId;
+use kvorum_render::geometry::layout::Layout;
+use kvorum_render::geometry::message_path::Point;
+use kvorum_render::geometry::{message_path, partition_outline};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, KeyboardEvent, PointerEvent};
 use yew::prelude::{Callback, NodeRef, UseStateSetter};
@@ -24,11 +23,11 @@ use crate::state::frame_context::FrameContext;
 use crate::state::session::Session;
 
 /// The nodes on the two sides of a line.
-pub type Sides = [Vec<NodeId>; 2];
+pub(crate) type Sides = [Vec<NodeId>; 2];
 
 /// What a pointer meant.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Gesture {
+pub(crate) enum Gesture {
     Message(u64),
     Link(NodeId, NodeId),
     /// It clicked where there is nothing.
@@ -38,12 +37,12 @@ pub enum Gesture {
 }
 
 /// The listeners of the stage, and what a line would do that is being drawn.
-pub struct Gestures {
-    pub on_down: Callback<PointerEvent>,
-    pub on_move: Callback<PointerEvent>,
-    pub on_up: Callback<PointerEvent>,
-    pub on_cancel: Callback<PointerEvent>,
-    pub preview: Option<Sides>,
+pub(crate) struct Gestures {
+    pub(crate) on_down: Callback<PointerEvent>,
+    pub(crate) on_move: Callback<PointerEvent>,
+    pub(crate) on_up: Callback<PointerEvent>,
+    pub(crate) on_cancel: Callback<PointerEvent>,
+    pub(crate) preview: Option<Sides>,
 }
 
 /// A pointer that is down.
@@ -65,16 +64,20 @@ const REACH: (f64, f64) = (16.0, 26.0);
 const OCCUPIED: &str = ".card, .menu, .menu-back, button";
 
 /// What is drawn on the stage, and what the frame loop is told.
-pub struct Drawn {
-    pub session: Session,
-    pub frame: FrameContext,
-    pub layout: Rc<Layout>,
-    pub links: Vec<Ends>,
+pub(crate) struct Drawn {
+    pub(crate) session: Session,
+    pub(crate) frame: FrameContext,
+    pub(crate) layout: Rc<Layout>,
+    pub(crate) links: Vec<Ends>,
 }
 
 /// Listens to pointers on the stage.
 #[yew::hook]
-pub fn use_gestures(stage: &NodeRef, drawn: Drawn, on_gesture: Callback<Gesture>) -> Gestures {
+pub(crate) fn use_gestures(
+    stage: &NodeRef,
+    drawn: Drawn,
+    on_gesture: Callback<Gesture>,
+) -> Gestures {
     let press = use_mut_ref(|| None::<Press>);
     let preview = use_state_eq(|| None::<Sides>);
     let ground = Rc::new(Ground { stage: stage.clone(), drawn, press, preview: preview.setter() });

@@ -3,11 +3,14 @@
 
 use std::rc::Rc;
 
-use kvorum::format::durations::latency_words;
-use kvorum::geometry::layout::{Layout, Rect};
-use kvorum::geometry::message_path;
-use kvorum::playground::view::{LinkView, NetworkView};
-use kvorum::playground::{Action, Chance, Duration, LinkChange, NodeId};
+use kvorum_determinism::rng::Chance;
+use kvorum_determinism::time::Duration;
+use kvorum_playground::view::{LinkView, NetworkView};
+use kvorum_raft::NodeId;
+use kvorum_render::format::durations::latency_words;
+use kvorum_render::geometry::layout::{Layout, Rect};
+use kvorum_render::geometry::message_path;
+use kvorum_sim::cluster::{Action, LinkChange};
 use yew::prelude::{Callback, Html, Properties, component, html, use_effect_with};
 
 use crate::browser::page;
@@ -17,27 +20,32 @@ use crate::widgets::popup::{PLACE, beside, keys};
 use crate::widgets::settings::{CHANCES, LATENCIES, chance, percent, single, span};
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub layout: Rc<Layout>,
+pub(crate) struct Props {
+    pub(crate) layout: Rc<Layout>,
     /// Its two ways as they are, each with whether it is cut.
-    pub ways: [(LinkView, bool); 2],
+    pub(crate) ways: [(LinkView, bool); 2],
     /// What a link is like that has nothing of its own.
-    pub network: NetworkView,
-    pub on_act: Callback<Action>,
-    pub on_close: Callback<()>,
+    pub(crate) network: NetworkView,
+    pub(crate) on_act: Callback<Action>,
+    pub(crate) on_close: Callback<()>,
 }
 
 const SIZE: (f64, f64) = (268.0, 330.0);
 
 /// A way as it is: as the network's others unless it has properties of its own.
-pub fn way_of(links: &[LinkView], network: &NetworkView, from: NodeId, to: NodeId) -> LinkView {
+pub(crate) fn way_of(
+    links: &[LinkView],
+    network: &NetworkView,
+    from: NodeId,
+    to: NodeId,
+) -> LinkView {
     let own = links.iter().find(|link| (link.from, link.to) == (from, to));
     let NetworkView { latency, loss, duplicate, .. } = *network;
     own.copied().unwrap_or(LinkView { from, to, latency, loss, duplicate })
 }
 
 #[component]
-pub fn LinkCard(props: &Props) -> Html {
+pub(crate) fn LinkCard(props: &Props) -> Html {
     let [(there, _), (back, _)] = props.ways;
     let (a, b) = (there.from, there.to);
     use_effect_with((a, b), |_| page::focus(&format!("{PLACE} button")));
@@ -125,17 +133,17 @@ fn one_way(props: &Props, way: &LinkView, cut: bool) -> Html {
 }
 
 #[derive(Properties, PartialEq)]
-pub struct ListProps {
-    pub layout: Rc<Layout>,
-    pub node: NodeId,
-    pub cuts: Vec<(NodeId, NodeId)>,
-    pub links: Vec<LinkView>,
-    pub on_open: Callback<Option<Opened>>,
+pub(crate) struct ListProps {
+    pub(crate) layout: Rc<Layout>,
+    pub(crate) node: NodeId,
+    pub(crate) cuts: Vec<(NodeId, NodeId)>,
+    pub(crate) links: Vec<LinkView>,
+    pub(crate) on_open: Callback<Option<Opened>>,
 }
 
 /// The links of a node as a list.
 #[component]
-pub fn LinkList(props: &ListProps) -> Html {
+pub(crate) fn LinkList(props: &ListProps) -> Html {
     let ListProps { layout, node, cuts, links, on_open } = props;
     let node = *node;
     use_effect_with(node, |_| page::focus(&format!("{PLACE} button")));

@@ -5,39 +5,39 @@
 
 use std::rc::Rc;
 
-use kvorum::geometry::layout::Layout;
-use kvorum::geometry::message_path;
-use kvorum::geometry::message_path::Point;
-use kvorum::geometry::signs;
-use kvorum::geometry::signs::Sign;
-use kvorum::playground::view::LinkView;
-use kvorum::playground::{Duration, NodeId};
-use kvorum::sorted::SortedSet;
+use kvorum_determinism::sorted::SortedSet;
+use kvorum_determinism::time::Duration;
+use kvorum_playground::view::LinkView;
+use kvorum_raft::NodeId;
+use kvorum_render::geometry::layout::Layout;
+use kvorum_render::geometry::message_path::Point;
+use kvorum_render::geometry::signs::Sign;
+use kvorum_render::geometry::{message_path, signs};
 use yew::prelude::{Html, Properties, component, html};
 
 use crate::stage::partition_drawing;
 use crate::widgets::icons;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub layout: Rc<Layout>,
-    pub cuts: Vec<(NodeId, NodeId)>,
+pub(crate) struct Props {
+    pub(crate) layout: Rc<Layout>,
+    pub(crate) cuts: Vec<(NodeId, NodeId)>,
     /// The ways that are not as the others.
-    pub links: Vec<LinkView>,
+    pub(crate) links: Vec<LinkView>,
     /// The longest latency of the others.
-    pub latency: Duration,
-    pub sides: Vec<Vec<NodeId>>,
+    pub(crate) latency: Duration,
+    pub(crate) sides: Vec<Vec<NodeId>>,
     /// Whether the sides are only those of a line that is being drawn: it stands for the wall then.
-    pub is_preview: bool,
-    pub down: Vec<NodeId>,
+    pub(crate) is_preview: bool,
+    pub(crate) down: Vec<NodeId>,
     /// The links to draw.
-    pub lines: Vec<(NodeId, NodeId)>,
+    pub(crate) lines: Vec<(NodeId, NodeId)>,
     /// The link whose card is open.
-    pub opened: Option<(NodeId, NodeId)>,
+    pub(crate) opened: Option<(NodeId, NodeId)>,
 }
 
 #[component]
-pub fn Links(props: &Props) -> Html {
+pub(crate) fn Links(props: &Props) -> Html {
     let layout = &props.layout;
     let cuts: SortedSet<(NodeId, NodeId)> = props.cuts.iter().copied().collect();
     let own = |a, b| props.links.iter().find(|link| (link.from, link.to) == (a, b));

@@ -4,9 +4,10 @@
 
 use std::rc::Rc;
 
-use kvorum::geometry::layout::{Density, Layout};
-use kvorum::playground::view::{NodeView, RoleView, Status};
-use kvorum::playground::{Action, NodeId};
+use kvorum_playground::view::{NodeView, RoleView, Status};
+use kvorum_raft::NodeId;
+use kvorum_render::geometry::layout::{Density, Layout};
+use kvorum_sim::cluster::Action;
 use yew::prelude::{Callback, Html, Properties, component, html, use_context, use_effect_with};
 
 use crate::browser::page;
@@ -15,13 +16,13 @@ use crate::widgets::permit::{Permit, Permitted};
 use crate::widgets::popup::{beside, keys};
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub node: Rc<NodeView>,
-    pub layout: Rc<Layout>,
-    pub on_act: Callback<Action>,
-    pub on_inspect: Callback<NodeId>,
-    pub on_open: Callback<Option<Opened>>,
-    pub on_close: Callback<()>,
+pub(crate) struct Props {
+    pub(crate) node: Rc<NodeView>,
+    pub(crate) layout: Rc<Layout>,
+    pub(crate) on_act: Callback<Action>,
+    pub(crate) on_inspect: Callback<NodeId>,
+    pub(crate) on_open: Callback<Option<Opened>>,
+    pub(crate) on_close: Callback<()>,
 }
 
 const WIDTH: f64 = 236.0;
@@ -29,7 +30,7 @@ const WIDTH: f64 = 236.0;
 const ITEM: f64 = 46.0;
 
 #[component]
-pub fn Menu(props: &Props) -> Html {
+pub(crate) fn Menu(props: &Props) -> Html {
     let id = props.node.id;
     let permission = use_context::<Permitted>().flatten();
     use_effect_with(id, move |_| page::focus(".menu button"));

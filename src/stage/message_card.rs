@@ -6,12 +6,13 @@
 
 use std::rc::Rc;
 
-use kvorum::format::clock::clock_text;
-use kvorum::format::durations::span;
-use kvorum::geometry::layout::{Layout, Rect};
-use kvorum::geometry::message_path;
-use kvorum::playground::view::MessageDetail;
-use kvorum::playground::{Action, Duration, Handling, MessageId, Which};
+use kvorum_determinism::time::Duration;
+use kvorum_playground::view::MessageDetail;
+use kvorum_render::format::clock::clock_text;
+use kvorum_render::format::durations::span;
+use kvorum_render::geometry::layout::{Layout, Rect};
+use kvorum_render::geometry::message_path;
+use kvorum_sim::cluster::{Action, Handling, MessageId, Which};
 use web_sys::HtmlInputElement;
 use yew::prelude::{Callback, Html, NodeRef, Properties, component, html};
 use yew::{use_effect_with, use_memo, use_node_ref};
@@ -25,13 +26,13 @@ use crate::widgets::permit::Permit;
 use crate::widgets::popup::{PLACE, beside, keys};
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub session: Session,
-    pub frame: FrameContext,
-    pub layout: Rc<Layout>,
-    pub message: MessageDetail,
-    pub on_act: Callback<Action>,
-    pub on_close: Callback<()>,
+pub(crate) struct Props {
+    pub(crate) session: Session,
+    pub(crate) frame: FrameContext,
+    pub(crate) layout: Rc<Layout>,
+    pub(crate) message: MessageDetail,
+    pub(crate) on_act: Callback<Action>,
+    pub(crate) on_close: Callback<()>,
 }
 
 /// Wide enough for its four buttons; as high as it gets without entries.
@@ -44,7 +45,7 @@ const DELAY: Duration = Duration::from_millis(50);
 const LISTED: usize = 40;
 
 #[component]
-pub fn MessageCard(props: &Props) -> Html {
+pub(crate) fn MessageCard(props: &Props) -> Html {
     let MessageDetail { id, from, to, .. } = &props.message;
     let id = *id;
     let delay = use_node_ref();
@@ -145,16 +146,16 @@ fn buttons(props: &Props, delay: &NodeRef) -> Html {
 }
 
 #[derive(Properties, PartialEq)]
-pub struct ListProps {
-    pub session: Session,
+pub(crate) struct ListProps {
+    pub(crate) session: Session,
     /// That of the playground: other messages may be in flight when it is another.
-    pub revision: u64,
-    pub on_open: Callback<Option<Opened>>,
+    pub(crate) revision: u64,
+    pub(crate) on_open: Callback<Option<Opened>>,
 }
 
 /// The messages in flight as a list, the oldest first.
 #[component]
-pub fn MessageList(props: &ListProps) -> Html {
+pub(crate) fn MessageList(props: &ListProps) -> Html {
     use_effect_with((), |()| page::focus(&format!("{PLACE} button")));
     let (playground, on_open) = (props.session.shown(), &props.on_open);
     let (messages, count) = playground.messages(LISTED);

@@ -1,16 +1,16 @@
 //! The stage: cards, links, messages and what opens on them.
 
-pub mod area;
-pub mod blocks;
-pub mod card;
-pub mod data;
-pub mod gestures;
-pub mod link_card;
-pub mod links;
-pub mod menu;
-pub mod message_card;
-pub mod partition_drawing;
+pub(crate) mod area;
+pub(crate) mod blocks;
+pub(crate) mod card;
+pub(crate) mod data;
+pub(crate) mod gestures;
+pub(crate) mod link_card;
+pub(crate) mod links;
+pub(crate) mod menu;
+pub(crate) mod message_card;
+pub(crate) mod partition_drawing;
 mod process;
 mod program;
-pub mod renderer;
-pub mod split_view;
+pub(crate) mod renderer;
+pub(crate) mod split_view;

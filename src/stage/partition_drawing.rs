@@ -1,16 +1,15 @@
 //! A partition drawn: the ground under each side, and the wall between two sides or around each.
 
+use kvorum_raft::NodeId;
+use kvorum_render::format::words::side_letter;
+use kvorum_render::geometry::layout::Layout;
+use kvorum_render::geometry::message_path::{Point, far};
+use kvorum_render::geometry::partition_outline;
+use kvorum_render::geometry::partition_outline::{between, enclosure};
 use yew::prelude::{Html, html};
 
-use kvorum::format::words::side_letter;
-use kvorum::geometry::layout::Layout;
-use kvorum::geometry::message_path::{Point, far};
-use kvorum::geometry::partition_outline;
-use kvorum::geometry::partition_outline::{between, enclosure};
-use kvorum::playground::NodeId;
-
 /// The tinted ground under each side, and if it stands the wall between two.
-pub fn draw(layout: &Layout, sides: &[Vec<NodeId>], stands: bool) -> Html {
+pub(crate) fn draw(layout: &Layout, sides: &[Vec<NodeId>], stands: bool) -> Html {
     let straight = match sides {
         [a, b] => between(layout, a, b),
         _ => None,

@@ -1,8 +1,8 @@
 //! The parts of a card that only a node of a real cluster has.
 
-use kvorum::format::sentences::sentence;
-use kvorum::format::words::shown_vote;
-use kvorum::playground::view::{NodeView, Part, ProcessView, Status};
+use kvorum_playground::view::{NodeView, Part, ProcessView, Status};
+use kvorum_render::format::sentences::sentence;
+use kvorum_render::format::words::shown_vote;
 use yew::prelude::{Html, html};
 
 use crate::stage::program::failure;

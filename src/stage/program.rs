@@ -1,7 +1,7 @@
 //! The parts of a card that only a node with a program has.
 
-use kvorum::format::sentences::sentence;
-use kvorum::playground::view::{NodeView, ProgramView};
+use kvorum_playground::view::{NodeView, ProgramView};
+use kvorum_render::format::sentences::sentence;
 use yew::prelude::{Html, html};
 
 use crate::widgets::text::marked_text::text_with_marks;

@@ -6,14 +6,13 @@
 
 use std::rc::Rc;
 
-use kvorum::geometry::layout::Layout;
-use kvorum::geometry::message_path;
-use kvorum::geometry::message_path::{MessagePath, Point, opacity, sign_scale};
-use kvorum::geometry::partition_outline;
-use kvorum::geometry::signs::{Color, of as sign_of};
-use kvorum::playground::NodeId;
-use kvorum::playground::view::{MessageView, Motion};
-use kvorum::sorted::SortedMap;
+use kvorum_determinism::sorted::SortedMap;
+use kvorum_playground::view::{MessageView, Motion};
+use kvorum_raft::NodeId;
+use kvorum_render::geometry::layout::Layout;
+use kvorum_render::geometry::message_path::{MessagePath, Point, opacity, sign_scale};
+use kvorum_render::geometry::signs::{Color, of as sign_of};
+use kvorum_render::geometry::{message_path, partition_outline};
 use wasm_bindgen::JsValue;
 use web_sys::{CanvasRenderingContext2d, CanvasWindingRule, Document, Element};
 
@@ -27,13 +26,13 @@ use crate::state::frame_context::Mark;
 use crate::state::highlight::Highlight;
 
 /// The circumference of the rings that cards draw.
-pub const RING_LENGTH: f64 = 100.0;
+pub(crate) const RING_LENGTH: f64 = 100.0;
 
 /// The prefix of a node's number in the name of its ring, on the stage that is only looked at.
-pub const OTHER: &str = "other-";
+pub(crate) const OTHER: &str = "other-";
 
 /// Draws what moves on one stage. It keeps its state from one frame to the next.
-pub struct StageRenderer {
+pub(crate) struct StageRenderer {
     /// The prefix of the numbers of its rings.
     rings_of: &'static str,
     picture: Picture<Scene>,
@@ -46,12 +45,12 @@ pub struct StageRenderer {
 }
 
 /// What a frame is drawn with.
-pub struct Brush<'a> {
-    pub document: &'a Document,
-    pub palette: &'a Rc<Palette>,
-    pub now_ms: f64,
+pub(crate) struct Brush<'a> {
+    pub(crate) document: &'a Document,
+    pub(crate) palette: &'a Rc<Palette>,
+    pub(crate) now_ms: f64,
     /// The user has asked for less motion.
-    pub is_still: bool,
+    pub(crate) is_still: bool,
 }
 
 /// All that the picture hangs on.
@@ -68,13 +67,13 @@ struct Scene {
 
 /// What the user does on a stage.
 #[derive(Clone, Copy, Default, PartialEq)]
-pub struct Interaction {
+pub(crate) struct Interaction {
     /// The message whose card is open.
-    pub mark: Option<Mark>,
+    pub(crate) mark: Option<Mark>,
     /// The line that is being drawn.
-    pub line: Option<(Point, Point)>,
+    pub(crate) line: Option<(Point, Point)>,
     /// What is pointed at.
-    pub lit: Option<Highlight>,
+    pub(crate) lit: Option<Highlight>,
 }
 
 struct TimerRing {
@@ -102,7 +101,7 @@ const BURST_MS: f64 = 450.0;
 
 impl StageRenderer {
     /// For the stage with this canvas and these rings.
-    pub fn new(canvas: &'static str, rings_of: &'static str) -> Self {
+    pub(crate) fn new(canvas: &'static str, rings_of: &'static str) -> Self {
         Self {
             rings_of,
             picture: Picture::moving(canvas),
@@ -115,12 +114,12 @@ impl StageRenderer {
     }
 
     /// The colours are others from now on.
-    pub fn forget_colours(&mut self) {
+    pub(crate) fn forget_colours(&mut self) {
         self.sprites.forget();
     }
 
     /// Draws the messages, the line that the user draws, and the mark of an open message, if anything of it has changed.
-    pub fn draw_messages(
+    pub(crate) fn draw_messages(
         &mut self,
         brush: &Brush<'_>,
         motion: &Rc<Motion>,
@@ -196,7 +195,7 @@ impl StageRenderer {
     }
 
     /// Turns the rings of the election timers.
-    pub fn turn_rings(&mut self, document: &Document, motion: &Motion) {
+    pub(crate) fn turn_rings(&mut self, document: &Document, motion: &Motion) {
         for (node, ring) in self.rings.iter_mut() {
             if !motion.timers.iter().any(|(timed, _)| timed == node) {
                 ring.show(0.0);

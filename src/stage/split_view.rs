@@ -5,11 +5,12 @@
 
 use std::rc::Rc;
 
-use kvorum::format::clock::clock_text;
-use kvorum::format::words::side_letter;
-use kvorum::geometry::layout::Layout;
-use kvorum::playground::view::{BranchView, NodeView, Parting, PartingStep, View};
-use kvorum::playground::{Input, Time};
+use kvorum_determinism::time::Time;
+use kvorum_playground::Input;
+use kvorum_playground::view::{BranchView, NodeView, Parting, PartingStep, View};
+use kvorum_render::format::clock::clock_text;
+use kvorum_render::format::words::side_letter;
+use kvorum_render::geometry::layout::Layout;
 use yew::prelude::{AttrValue, Html, NodeRef, Properties, component, html};
 use yew::{use_effect_with, use_node_ref};
 
@@ -25,13 +26,13 @@ use crate::widgets::text::marked_text::text_with_marks;
 
 /// The branch that is only looked at, as it was seen last; its nodes are in `nodes`.
 #[derive(Clone, Default, PartialEq)]
-pub struct Other {
-    pub view: View,
-    pub nodes: Vec<Rc<NodeView>>,
+pub(crate) struct Other {
+    pub(crate) view: View,
+    pub(crate) nodes: Vec<Rc<NodeView>>,
 }
 
 /// Both branches; `stage` is that of the one that is shown.
-pub fn split_view(
+pub(crate) fn split_view(
     stage: Html,
     (session, frame): (&Session, &FrameContext),
     view: &View,

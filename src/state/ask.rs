@@ -2,11 +2,11 @@
 
 use std::rc::Rc;
 
-use kvorum::course::{Challenge, CourseFile, Weakness};
+use kvorum_course::{Challenge, CourseFile, Weakness};
 
 /// A request to the guide.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Ask {
+pub(crate) enum Ask {
     Tour,
     /// The lesson or the challenge of this id of the course, from its beginning.
     Begin(&'static str),

@@ -4,19 +4,19 @@ use std::borrow::Cow;
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use kvorum::playground::view::MessageEnd;
+use kvorum_playground::view::MessageEnd;
 
 /// Their names by the numbers of their clients; clones share them.
 #[derive(Clone, Default)]
-pub struct ClientNames(Rc<RefCell<Vec<(u32, String)>>>);
+pub(crate) struct ClientNames(Rc<RefCell<Vec<(u32, String)>>>);
 
 impl ClientNames {
-    pub fn set(&self, names: Vec<(u32, String)>) {
+    pub(crate) fn set(&self, names: Vec<(u32, String)>) {
         *self.0.borrow_mut() = names;
     }
 
     /// `Anna (c2)` for somebody with a name, else `c2`.
-    pub fn of(&self, client: MessageEnd) -> String {
+    pub(crate) fn of(&self, client: MessageEnd) -> String {
         let names = self.0.borrow();
         let is_it = |(number, _): &&(u32, String)| client == MessageEnd::Named(*number);
         match names.iter().find(is_it) {
@@ -26,7 +26,7 @@ impl ClientNames {
     }
 
     /// A sentence about a client, with its name in place of `c2`.
-    pub fn in_words<'a>(&self, sentence: &'a str) -> Cow<'a, str> {
+    pub(crate) fn in_words<'a>(&self, sentence: &'a str) -> Cow<'a, str> {
         let names = self.0.borrow();
         let named = names.iter().find_map(|(number, name)| {
             let rest = sentence.strip_prefix(&format!("c{number} "))?;

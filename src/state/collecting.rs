@@ -1,7 +1,7 @@
 //! Files that the user opens or drops, and the answers of a class among them.
 
 use gloo_file::Blob;
-use kvorum::course::{Collected, MOST_COLLECTED};
+use kvorum_course::{Collected, MOST_COLLECTED};
 use wasm_bindgen_futures::spawn_local;
 use web_sys::{File, FileList};
 
@@ -9,12 +9,12 @@ use crate::state::notice::Notice;
 use crate::state::session::Session;
 
 /// The files of a list.
-pub fn files_of(list: &FileList) -> Vec<File> {
+pub(crate) fn files_of(list: &FileList) -> Vec<File> {
     (0..list.length()).filter_map(|place| list.get(place)).collect()
 }
 
 /// Reads files, finds the answers in them, and passes these on to be graded.
-pub fn collect(session: Session, files: Vec<File>) {
+pub(crate) fn collect(session: Session, files: Vec<File>) {
     let length: f64 = files.iter().map(|file| file.size()).sum();
     if length > MOST_COLLECTED as f64 {
         return session
@@ -34,7 +34,7 @@ pub fn collect(session: Session, files: Vec<File>) {
 }
 
 /// Passes answers on to be graded, or says why there are none.
-pub fn grade(session: &Session, mut collected: Collected) {
+pub(crate) fn grade(session: &Session, mut collected: Collected) {
     collected.complete();
     if !collected.answers.is_empty() {
         return session.take_answers(collected);

@@ -8,7 +8,7 @@
 
 /// What is due in a frame.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Due {
+pub(crate) enum Due {
     /// The event log, and what else only grows.
     Feed,
     /// The rest of the page.
@@ -20,7 +20,7 @@ pub enum Due {
 
 /// Decides it for one frame after the other.
 #[derive(Clone, Copy, Debug)]
-pub struct FrameScheduler {
+pub(crate) struct FrameScheduler {
     last: Due,
     /// The revisions of the last feed and of the last rendering.
     fed: u64,
@@ -47,13 +47,13 @@ impl Default for FrameScheduler {
 
 impl FrameScheduler {
     /// The least time between two feeds while time passes, in milliseconds.
-    pub const FEED_MS: f64 = 150.0;
+    pub(crate) const FEED_MS: f64 = 150.0;
     /// The least time between two renderings while time passes, in milliseconds: between two and three frames of
     /// most screens.
-    pub const REFRESH_MS: f64 = 40.0;
+    pub(crate) const REFRESH_MS: f64 = 40.0;
 
     /// What is due in the frame at `now_ms`: `revision` is the playground's.
-    pub fn frame(&mut self, now_ms: f64, revision: u64, is_playing: bool) -> Due {
+    pub(crate) fn frame(&mut self, now_ms: f64, revision: u64, is_playing: bool) -> Due {
         self.has_stopped |= std::mem::replace(&mut self.was_playing, is_playing) && !is_playing;
         let is_feed_due =
             self.fed != revision && (self.has_stopped || now_ms - self.fed_at >= Self::FEED_MS);

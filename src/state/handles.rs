@@ -3,7 +3,7 @@
 use std::cell::{Ref, RefCell};
 use std::rc::Rc;
 
-use kvorum::playground::history::operation_history::{Operations, Version};
+use kvorum_playground::history::operation_history::{Operations, Version};
 
 use crate::browser::page;
 use crate::state::client_names::ClientNames;
@@ -15,18 +15,18 @@ use crate::state::view_choices::ViewChoices;
 
 /// All of them; clones share what they lead to.
 #[derive(Clone, PartialEq)]
-pub struct Handles {
-    pub session: Session,
-    pub frame: FrameContext,
-    pub pointer: Pointer,
-    pub choices: ViewChoices,
-    pub names: ClientNames,
-    pub operations: FoundOperations,
-    pub keys: Keys,
+pub(crate) struct Handles {
+    pub(crate) session: Session,
+    pub(crate) frame: FrameContext,
+    pub(crate) pointer: Pointer,
+    pub(crate) choices: ViewChoices,
+    pub(crate) names: ClientNames,
+    pub(crate) operations: FoundOperations,
+    pub(crate) keys: Keys,
 }
 
 impl Handles {
-    pub fn new(session: Session) -> Self {
+    pub(crate) fn new(session: Session) -> Self {
         Self {
             operations: FoundOperations::new(session.clone()),
             session,
@@ -41,7 +41,7 @@ impl Handles {
 
 /// Which key does what for this user, as the browser keeps it; clones share it.
 #[derive(Clone)]
-pub struct Keys(Rc<RefCell<Keymap>>);
+pub(crate) struct Keys(Rc<RefCell<Keymap>>);
 
 impl Keys {
     const MEMORY: &str = "kvorum-keys";
@@ -51,12 +51,12 @@ impl Keys {
         Self(Rc::new(RefCell::new(Keymap::parse(&kept))))
     }
 
-    pub fn look(&self) -> Ref<'_, Keymap> {
+    pub(crate) fn look(&self) -> Ref<'_, Keymap> {
         self.0.borrow()
     }
 
     /// Changes it, and keeps it for the next visit where that is possible.
-    pub fn change<T>(&self, change: impl FnOnce(&mut Keymap) -> T) -> T {
+    pub(crate) fn change<T>(&self, change: impl FnOnce(&mut Keymap) -> T) -> T {
         let changed = change(&mut self.0.borrow_mut());
         page::keep(Self::MEMORY, &self.look().to_string());
         changed
@@ -71,7 +71,7 @@ impl PartialEq for Keys {
 
 /// The clients' operations. An order through them is looked for once for each version, and not in every frame.
 #[derive(Clone)]
-pub struct FoundOperations {
+pub(crate) struct FoundOperations {
     session: Session,
     known: Rc<RefCell<Option<Found>>>,
 }
@@ -84,7 +84,7 @@ impl FoundOperations {
         Self { session, known: Rc::default() }
     }
 
-    pub fn get(&self) -> Rc<Operations> {
+    pub(crate) fn get(&self) -> Rc<Operations> {
         let version = self.session.shown().operations_version();
         let mut known = self.known.borrow_mut();
         match &*known {

@@ -6,16 +6,16 @@
 use std::cell::Cell;
 use std::rc::Rc;
 
+use kvorum_determinism::time::Time;
+use kvorum_raft::NodeId;
 use serde::{Deserialize, Serialize};
 use web_sys::Element;
-
-use kvorum::playground::{NodeId, Time};
 
 use crate::browser::page;
 
 /// What is pointed at.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Highlight {
+pub(crate) enum Highlight {
     Node(NodeId),
     /// An entry, by its index, in every log.
     Entry(u64),
@@ -28,7 +28,7 @@ pub enum Highlight {
 
 impl Highlight {
     /// The thing that an element shows, or the nearest element around it that shows one.
-    pub fn of(element: &Element) -> Option<Self> {
+    pub(crate) fn of(element: &Element) -> Option<Self> {
         let number = |name: &str| {
             let bearer = element.closest(&format!("[{name}]")).ok().flatten()?;
             bearer.get_attribute(name)?.parse::<u64>().ok()
@@ -41,7 +41,7 @@ impl Highlight {
     }
 
     /// The instant, where it is one.
-    pub fn instant(self) -> Option<Time> {
+    pub(crate) fn instant(self) -> Option<Time> {
         match self {
             Self::Instant(at) => Some(at),
             Self::Node(_) | Self::Entry(_) | Self::Message(_) | Self::Request(_) => None,
@@ -61,16 +61,16 @@ impl Highlight {
 
 /// A handle to what the user points at; clones share it.
 #[derive(Clone, Default)]
-pub struct Pointer(Rc<Cell<Option<Highlight>>>);
+pub(crate) struct Pointer(Rc<Cell<Option<Highlight>>>);
 
 impl Pointer {
     /// The thing that the user points at.
-    pub fn highlight(&self) -> Option<Highlight> {
+    pub(crate) fn highlight(&self) -> Option<Highlight> {
         self.0.get()
     }
 
     /// The user points at something else, or at nothing.
-    pub fn point(&self, highlight: Option<Highlight>) {
+    pub(crate) fn point(&self, highlight: Option<Highlight>) {
         self.0.set(highlight);
     }
 }
@@ -83,13 +83,13 @@ impl PartialEq for Pointer {
 
 /// Keeps the marks on the page's elements.
 #[derive(Default)]
-pub struct Marker {
+pub(crate) struct Marker {
     shown: Option<(Highlight, u64)>,
 }
 
 impl Marker {
     /// Marks what is pointed at, if that or the page has changed.
-    pub fn mark(&mut self, lit: Option<Highlight>, revision: u64) {
+    pub(crate) fn mark(&mut self, lit: Option<Highlight>, revision: u64) {
         let wanted = lit.map(|highlight| (highlight, revision));
         if self.shown == wanted {
             return;

@@ -2,7 +2,7 @@
 
 /// A dialog of homework.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Homework {
+pub(crate) enum Homework {
     /// What a student was given, and what of it is done.
     Assignment,
     /// A solution to hand in.
@@ -21,7 +21,7 @@ pub enum Homework {
 
 impl Homework {
     /// All of them, with what they are called and what they are for.
-    pub const MENU: [(Self, &str, &str); 7] = [
+    pub(crate) const MENU: [(Self, &str, &str); 7] = [
         (Self::Assignment, "My assignment", "Your assignment, and how much of it is done."),
         (Self::Answer, "Hand in a solution", "The challenge that you solved, as a link or a file."),
         (Self::Give, "Make an assignment", "Pick lessons and challenges, and give out one link."),

@@ -11,19 +11,19 @@ use crate::state::notice::Notice;
 use crate::state::session::Session;
 
 /// What is kept, and how.
-pub struct Kind<T> {
+pub(crate) struct Kind<T> {
     /// The name under which the browser keeps it.
-    pub memory: &'static str,
-    pub to_text: fn(&T) -> String,
-    pub parse: fn(&str) -> Option<T>,
+    pub(crate) memory: &'static str,
+    pub(crate) to_text: fn(&T) -> String,
+    pub(crate) parse: fn(&str) -> Option<T>,
     /// What is said where it can't be read.
-    pub is_unreadable: &'static str,
+    pub(crate) is_unreadable: &'static str,
     /// What is said where the browser does not keep it.
-    pub is_not_kept: &'static str,
+    pub(crate) is_not_kept: &'static str,
 }
 
 /// A handle to something that is kept; clones share it.
-pub struct Kept<T: 'static>(Rc<Shared<T>>);
+pub(crate) struct Kept<T: 'static>(Rc<Shared<T>>);
 
 struct Shared<T: 'static> {
     kind: &'static Kind<T>,
@@ -46,13 +46,13 @@ impl<T: 'static> PartialEq for Kept<T> {
 }
 
 impl<T: Clone + Default + PartialEq> Kept<T> {
-    pub fn new(kind: &'static Kind<T>, session: Session) -> Self {
+    pub(crate) fn new(kind: &'static Kind<T>, session: Session) -> Self {
         let (known, is_told) = (RefCell::default(), Cell::new(false));
         Self(Rc::new(Shared { kind, session, known, is_told }))
     }
 
     /// What is kept. Another tab may have changed it.
-    pub fn get(&self) -> T {
+    pub(crate) fn get(&self) -> T {
         let Kind { memory, to_text, parse, is_unreadable, .. } = self.0.kind;
         if let Some(text) = page::kept(memory) {
             match parse(&text) {
@@ -69,7 +69,7 @@ impl<T: Clone + Default + PartialEq> Kept<T> {
     }
 
     /// Changes it, and keeps it if it is another one then.
-    pub fn change(&self, change: impl FnOnce(&mut T)) {
+    pub(crate) fn change(&self, change: impl FnOnce(&mut T)) {
         let before = self.get();
         let mut after = before.clone();
         change(&mut after);
@@ -79,7 +79,7 @@ impl<T: Clone + Default + PartialEq> Kept<T> {
     }
 
     /// Keeps this in place of what there was.
-    pub fn set(&self, new: T) {
+    pub(crate) fn set(&self, new: T) {
         let is_kept = page::keep(self.0.kind.memory, &(self.0.kind.to_text)(&new));
         *self.0.known.borrow_mut() = new;
         if !is_kept {

@@ -1,19 +1,19 @@
 //! State that modules of the page share: the session, the marked item, keys, the frame scheduler, the mode of the page.
 
-pub mod ask;
-pub mod client_names;
-pub mod collecting;
-pub mod frame_context;
-pub mod frame_scheduler;
-pub mod handles;
-pub mod highlight;
-pub mod homework;
-pub mod kept;
-pub mod keys;
-pub mod notice;
-pub mod page;
-pub mod playback;
-pub mod pump;
-pub mod screen;
-pub mod session;
-pub mod view_choices;
+pub(crate) mod ask;
+pub(crate) mod client_names;
+pub(crate) mod collecting;
+pub(crate) mod frame_context;
+pub(crate) mod frame_scheduler;
+pub(crate) mod handles;
+pub(crate) mod highlight;
+pub(crate) mod homework;
+pub(crate) mod kept;
+pub(crate) mod keys;
+pub(crate) mod notice;
+pub(crate) mod page;
+pub(crate) mod playback;
+pub(crate) mod pump;
+pub(crate) mod screen;
+pub(crate) mod session;
+pub(crate) mod view_choices;

@@ -2,21 +2,21 @@
 
 /// A message to the user that does not answer what they have just done.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Notice {
+pub(crate) struct Notice {
     /// Stands above the text; empty where there is none.
-    pub title: String,
-    pub text: String,
+    pub(crate) title: String,
+    pub(crate) text: String,
     /// Whether something went wrong.
-    pub is_problem: bool,
+    pub(crate) is_problem: bool,
     /// Whether it only says why something was refused: it goes with the next thing that is done.
-    pub is_refusal: bool,
+    pub(crate) is_refusal: bool,
     /// What can be done about it, each by a button beside it.
-    pub offers: Vec<Offer>,
+    pub(crate) offers: Vec<Offer>,
 }
 
 /// What a notice offers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Offer {
+pub(crate) enum Offer {
     /// Saves the run as a file.
     Save,
     /// Plays the run from its beginning.
@@ -30,28 +30,28 @@ pub enum Offer {
 }
 
 impl Notice {
-    pub fn problem(text: impl Into<String>) -> Self {
+    pub(crate) fn problem(text: impl Into<String>) -> Self {
         let (title, text, offers) = (String::new(), text.into(), Vec::new());
         Self { title, text, is_problem: true, is_refusal: false, offers }
     }
 
     /// Why something was refused that the user has asked for.
-    pub fn refusal(text: impl Into<String>) -> Self {
+    pub(crate) fn refusal(text: impl Into<String>) -> Self {
         Self { is_refusal: true, ..Self::problem(text) }
     }
 
-    pub fn news(text: impl Into<String>) -> Self {
+    pub(crate) fn news(text: impl Into<String>) -> Self {
         Self { is_problem: false, ..Self::problem(text) }
     }
 
     /// The same notice with a title.
-    pub fn titled(mut self, title: impl Into<String>) -> Self {
+    pub(crate) fn titled(mut self, title: impl Into<String>) -> Self {
         self.title = title.into();
         self
     }
 
     /// The same notice with another offer.
-    pub fn offering(mut self, offer: Offer) -> Self {
+    pub(crate) fn offering(mut self, offer: Offer) -> Self {
         self.offers.push(offer);
         self
     }

@@ -1,14 +1,14 @@
 //! Goes to another instant, and changes the speed.
 
-use kvorum::geometry::scale::nearest;
-use kvorum::playground::{Input, Speed, TimeScale};
+use kvorum_playground::{Input, Speed, TimeScale};
+use kvorum_render::geometry::scale::nearest;
 
 use crate::browser::preferences::SPEED;
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 
 /// Microseconds of cluster time per millisecond of real time, from the slowest to the fastest.
-pub const SPEEDS: &[u64] = &[
+pub(crate) const SPEEDS: &[u64] = &[
     1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000, 20_000, 50_000, 100_000,
     200_000, 500_000, 1_000_000, UNBOUNDED,
 ];
@@ -17,7 +17,7 @@ pub const SPEEDS: &[u64] = &[
 const UNBOUNDED: u64 = TimeScale::UNBOUNDED.get() as u64;
 
 /// Applies an input, and tells the user why if it is refused.
-pub fn go_to(session: &Session, input: Input) {
+pub(crate) fn go_to(session: &Session, input: Input) {
     match session.apply(input) {
         Ok(()) => session.forget_refusal(),
         Err(problem) => session.tell(Notice::refusal(problem)),
@@ -25,19 +25,19 @@ pub fn go_to(session: &Session, input: Input) {
 }
 
 /// The speed with which a new cluster begins.
-pub fn preferred_speed() -> Speed {
+pub(crate) fn preferred_speed() -> Speed {
     SPEED.get().parse().map_or(Speed::Automatic, Speed::new)
 }
 
 /// Sets the speed, in microseconds of cluster time per millisecond.
-pub fn set_speed(session: &Session, speed: u64) {
+pub(crate) fn set_speed(session: &Session, speed: u64) {
     let scale = TimeScale::new(u32::try_from(speed).unwrap_or(u32::MAX));
     // Every speed within the bounds is accepted.
     let _ = session.apply(Input::Speed(Speed::Fixed(scale)));
 }
 
 /// Takes the speed of the list that is next to this scale, faster or slower.
-pub fn change_speed(session: &Session, scale: TimeScale, faster: bool) {
+pub(crate) fn change_speed(session: &Session, scale: TimeScale, faster: bool) {
     let position = nearest(SPEEDS, u64::from(scale.get()));
     let next = if faster { position + 1 } else { position.saturating_sub(1) };
     if let Some(speed) = SPEEDS.get(next) {

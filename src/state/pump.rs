@@ -4,24 +4,24 @@
 //! hidden tab the cluster stands still, and time that the page was away for is never made up.
 
 use gloo_timers::callback::Interval;
-use kvorum::playground::RealTime;
+use kvorum_determinism::time::RealTime;
 
 use crate::state::session::Session;
 
 /// Decides how much real time a tick is worth.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Pacer {
+pub(crate) struct Pacer {
     last: Option<f64>,
 }
 
 impl Pacer {
     /// A tick that comes later than this after the one before counts as one frame.
-    pub const LONGEST_GAP_MS: f64 = 250.0;
+    pub(crate) const LONGEST_GAP_MS: f64 = 250.0;
     /// One frame.
-    pub const FRAME: RealTime = RealTime::from_micros(16_667);
+    pub(crate) const FRAME: RealTime = RealTime::from_micros(16_667);
 
     /// A tick at `now_ms`: how much to advance, if at all.
-    pub fn tick(&mut self, now_ms: f64, hidden: bool) -> Option<RealTime> {
+    pub(crate) fn tick(&mut self, now_ms: f64, hidden: bool) -> Option<RealTime> {
         if hidden {
             self.last = None;
             return None;
@@ -39,7 +39,7 @@ impl Pacer {
 }
 
 /// Runs for as long as it is kept.
-pub struct Pump {
+pub(crate) struct Pump {
     _interval: Interval,
 }
 
@@ -53,7 +53,7 @@ impl Pump {
     const OPENING_MS: f64 = 30.0;
 
     /// Starts to advance the session's cluster.
-    pub fn start(session: Session) -> Self {
+    pub(crate) fn start(session: Session) -> Self {
         let mut pacer = Pacer::default();
         let mut is_starting = true;
         let tick = move || {

@@ -3,13 +3,13 @@
 //!
 //! Attributes of the page tell the styles. Nothing here knows what a panel shows.
 
-use kvorum::format::address::parameter;
+use kvorum_render::format::address::parameter;
 use serde::{Deserialize, Serialize};
 
 use crate::browser::page;
 
 /// The parameters that the address can have, for the dialog that explains them.
-pub const QUERY: [(&str, &str); 10] = [
+pub(crate) const QUERY: [(&str, &str); 10] = [
     ("?seed=42", "The same run each time, with the same number of nodes"),
     ("&nodes=7", "Number of nodes, 1 to 51"),
     ("&speed=50", "Microseconds of cluster time per millisecond"),
@@ -26,11 +26,11 @@ pub const QUERY: [(&str, &str); 10] = [
 ];
 
 /// The parts that an author can ask for, as in the address.
-pub const PARTS: [&str; 5] = ["stage", "timeline", "request", "events", "controls"];
+pub(crate) const PARTS: [&str; 5] = ["stage", "timeline", "request", "events", "controls"];
 
 /// How much of the page is shown.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Mode {
+pub(crate) enum Mode {
     /// The stage, the timeline and one sentence.
     #[default]
     Watch,
@@ -46,14 +46,14 @@ pub enum Mode {
 
 impl Mode {
     /// Those that a key goes through. While a lesson or a challenge is on, it takes the place of what there is to watch.
-    pub fn choices(with_lesson: bool) -> [Self; 3] {
+    pub(crate) fn choices(with_lesson: bool) -> [Self; 3] {
         [if with_lesson { Self::Lesson } else { Self::Watch }, Self::Play, Self::Study]
     }
 
     const MEMORY: &str = "kvorum-mode";
 
     /// As in the address: `watch`, `play`, `study`.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Watch => "watch",
             Self::Play => "play",
@@ -64,7 +64,7 @@ impl Mode {
     }
 
     /// What it is called on the page, and what it shows.
-    pub fn about(self) -> (&'static str, &'static str) {
+    pub(crate) fn about(self) -> (&'static str, &'static str) {
         match self {
             Self::Watch => ("Watch", "The stage, the timeline and one sentence"),
             Self::Play => ("Play", "Requests and faults, too"),
@@ -75,7 +75,7 @@ impl Mode {
     }
 
     /// The mode after this one; the first after the last.
-    pub fn next(self, with_lesson: bool) -> Self {
+    pub(crate) fn next(self, with_lesson: bool) -> Self {
         match self {
             Self::Watch | Self::Lesson => Self::Play,
             Self::Play => Self::Study,
@@ -84,7 +84,7 @@ impl Mode {
     }
 
     /// The mode of this name that can be chosen without a lesson.
-    pub fn named(name: &str) -> Option<Self> {
+    pub(crate) fn named(name: &str) -> Option<Self> {
         Self::choices(false).into_iter().chain([Self::Code]).find(|mode| mode.name() == name)
     }
 
@@ -99,29 +99,29 @@ impl Mode {
     }
 
     /// Whether the address or an earlier visit in this browser chose one.
-    pub fn is_chosen() -> bool {
+    pub(crate) fn is_chosen() -> bool {
         page::has_parameter(&page::query(), "mode") || Self::recall().is_some()
     }
 
     /// Remembers it in this browser, where that is possible.
-    pub fn keep(self) {
+    pub(crate) fn keep(self) {
         page::keep(Self::MEMORY, self.name());
     }
 }
 
 /// How the page is shown.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Screen {
-    pub mode: Mode,
-    pub projector: bool,
-    pub spotlight: bool,
+pub(crate) struct Screen {
+    pub(crate) mode: Mode,
+    pub(crate) projector: bool,
+    pub(crate) spotlight: bool,
     /// The parts that a frame in another page shows, with spaces between them.
-    pub embed: Option<String>,
+    pub(crate) embed: Option<String>,
 }
 
 impl Screen {
     /// Reads a query such as `?projector` or `?embed=stage,request`. Values that make no sense are ignored.
-    pub fn from_query(query: &str) -> Self {
+    pub(crate) fn from_query(query: &str) -> Self {
         let get = |name: &str| parameter(query, name);
         let is_on = |value: &String| value != "0" && value != "false";
         Self {
@@ -133,7 +133,7 @@ impl Screen {
     }
 
     /// As the address of this page says, or else as it was left last in this browser.
-    pub fn here() -> Self {
+    pub(crate) fn here() -> Self {
         let query = page::query();
         let is_asked_for = page::has_parameter(&query, "mode");
         let for_stage = page::has_parameter(&query, "stage").then_some(Mode::Code);
@@ -144,7 +144,7 @@ impl Screen {
 
     /// The mode as the styles know it. A projector shows what there is to watch; a frame in another page shows what was
     /// asked for.
-    pub fn mode_of_styles(&self) -> Option<&'static str> {
+    pub(crate) fn mode_of_styles(&self) -> Option<&'static str> {
         match (&self.embed, self.projector) {
             (Some(_), _) => None,
             (None, true) if self.mode != Mode::Lesson => Some(Mode::Watch.name()),
@@ -155,14 +155,14 @@ impl Screen {
     }
 
     /// Whether cards are read from far, as where there is nothing but the stage to look at.
-    pub fn shows_large_cards(&self) -> bool {
+    pub(crate) fn shows_large_cards(&self) -> bool {
         self.embed.is_none()
             && self.mode != Mode::Code
             && (self.projector || self.mode.is_for_the_stage())
     }
 
     /// Whether the form for requests is beside the stage. Otherwise it opens on the stage.
-    pub fn has_request_panel(&self) -> bool {
+    pub(crate) fn has_request_panel(&self) -> bool {
         match &self.embed {
             Some(parts) => parts.contains("request"),
             None => !self.projector && !self.mode.is_for_the_stage(),
@@ -170,7 +170,7 @@ impl Screen {
     }
 
     /// Whether events, verdicts and the other tabs are shown when they are asked for.
-    pub fn has_tabs(&self) -> bool {
+    pub(crate) fn has_tabs(&self) -> bool {
         match &self.embed {
             Some(parts) => parts.contains("events"),
             None => !self.projector,
@@ -178,7 +178,7 @@ impl Screen {
     }
 
     /// Whether one sentence below the stage says what happens.
-    pub fn has_caption(&self) -> bool {
+    pub(crate) fn has_caption(&self) -> bool {
         self.embed.is_none()
             && match self.mode {
                 Mode::Watch | Mode::Play | Mode::Code => true,

@@ -3,22 +3,23 @@
 use std::cell::Cell;
 use std::rc::Rc;
 
-use kvorum::geometry::spacetime::SHOWN;
-use kvorum::playground::{Duration, NodeId};
+use kvorum_determinism::time::Duration;
+use kvorum_raft::NodeId;
+use kvorum_render::geometry::spacetime::SHOWN;
 
 /// A handle to the choices; clones share it.
 #[derive(Clone, Default)]
-pub struct ViewChoices(Rc<Cell<Choices>>);
+pub(crate) struct ViewChoices(Rc<Cell<Choices>>);
 
 /// What was chosen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Choices {
+pub(crate) struct Choices {
     /// How much time the space-time diagram shows.
-    pub spacetime: Duration,
+    pub(crate) spacetime: Duration,
     /// How much time the clients' operations are shown of; `None` for all.
-    pub operations: Option<Duration>,
+    pub(crate) operations: Option<Duration>,
     /// Which states the view of differences compares.
-    pub compared: Compared,
+    pub(crate) compared: Compared,
 }
 
 impl Default for Choices {
@@ -29,19 +30,19 @@ impl Default for Choices {
 
 /// Which servers are compared, and with what.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Compared {
+pub(crate) struct Compared {
     /// `None` for all.
-    pub who: Option<NodeId>,
+    pub(crate) who: Option<NodeId>,
     /// `None` for the instant that is pinned.
-    pub with: Option<NodeId>,
+    pub(crate) with: Option<NodeId>,
 }
 
 impl ViewChoices {
-    pub fn get(&self) -> Choices {
+    pub(crate) fn get(&self) -> Choices {
         self.0.get()
     }
 
-    pub fn change(&self, change: impl FnOnce(&mut Choices)) {
+    pub(crate) fn change(&self, change: impl FnOnce(&mut Choices)) {
         let mut choices = self.0.get();
         change(&mut choices);
         self.0.set(choices);

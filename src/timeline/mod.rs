@@ -1,5 +1,5 @@
 //! The bottom of the page: the timeline, its slider, and playback.
 
-pub mod scrubber;
-pub mod strip;
-pub mod transport;
+pub(crate) mod scrubber;
+pub(crate) mod strip;
+pub(crate) mod transport;

@@ -3,11 +3,12 @@
 //! A rendering makes the slider. Its value, its maximum and its spoken text change with every event, so only the
 //! painter writes them.
 
-use kvorum::counts::counted;
-use kvorum::format::clock::clock_text;
-use kvorum::geometry::span::Span;
-use kvorum::playground::view::MarkKind;
-use kvorum::playground::{Duration, Input, Time, ViewSource};
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_playground::view::MarkKind;
+use kvorum_playground::{Input, ViewSource};
+use kvorum_render::format::clock::clock_text;
+use kvorum_render::geometry::span::Span;
+use kvorum_sim::counts::counted;
 use wasm_bindgen::JsCast;
 use web_sys::{Document, HtmlInputElement, InputEvent, KeyboardEvent, Node};
 use yew::TargetCast;
@@ -17,14 +18,14 @@ use crate::browser::page;
 use crate::state::session::Session;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub session: Session,
+pub(crate) struct Props {
+    pub(crate) session: Session,
     /// The part of the history that the timeline shows.
-    pub span: Span,
+    pub(crate) span: Span,
 }
 
 #[component]
-pub fn Scrubber(props: &Props) -> Html {
+pub(crate) fn Scrubber(props: &Props) -> Html {
     let oninput = {
         let session = props.session.clone();
         Callback::from(move |event: InputEvent| {
@@ -65,7 +66,7 @@ pub fn Scrubber(props: &Props) -> Html {
 
 /// Moves the handle of the slider. It keeps what it has written last.
 #[derive(Default)]
-pub struct Handle {
+pub(crate) struct Handle {
     input: Option<HtmlInputElement>,
     words: Option<Node>,
     shown: Option<Shown>,
@@ -95,7 +96,7 @@ struct TextKey {
 
 impl Handle {
     /// Moves it to the instant that is shown.
-    pub fn follow(&mut self, document: &Document, playground: &dyn ViewSource, span: Span) {
+    pub(crate) fn follow(&mut self, document: &Document, playground: &dyn ViewSource, span: Span) {
         if self.input.as_ref().is_none_or(|input| !input.is_connected()) {
             let input = document.get_element_by_id("scrubber");
             let input = input.and_then(|input| input.dyn_into().ok());

@@ -5,12 +5,12 @@
 
 use std::rc::Rc;
 
-use kvorum::format::clock::seconds;
-use kvorum::geometry::signs;
-use kvorum::geometry::signs::Color;
-use kvorum::geometry::span::Span;
-use kvorum::playground::view::{MarkKind, Timeline};
-use kvorum::playground::{Duration, Time};
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_playground::view::{MarkKind, Timeline};
+use kvorum_render::format::clock::seconds;
+use kvorum_render::geometry::signs;
+use kvorum_render::geometry::signs::Color;
+use kvorum_render::geometry::span::Span;
 use web_sys::{CanvasRenderingContext2d, Document};
 
 use crate::canvas::palette::Palette;
@@ -18,7 +18,7 @@ use crate::canvas::picture::Picture;
 use crate::canvas::signs::{Look, draw_at, draw_crowd};
 
 /// The strip and what it shows.
-pub struct Strip {
+pub(crate) struct Strip {
     picture: Picture<Drawn>,
 }
 
@@ -30,13 +30,13 @@ impl Default for Strip {
 
 /// The instants that the strip marks beside what happened.
 #[derive(Clone, Copy, Debug)]
-pub struct Instants {
+pub(crate) struct Instants {
     /// The one that is shown.
-    pub now: Time,
+    pub(crate) now: Time,
     /// How far the branch was played.
-    pub end: Time,
+    pub(crate) end: Time,
     /// Where this branch and the one that it is compared with part.
-    pub parting: Option<Time>,
+    pub(crate) parting: Option<Time>,
 }
 
 /// What the picture hangs on: the pixel of now, the extent, how much there was to draw.
@@ -50,12 +50,12 @@ struct Drawn {
     parting: Option<Time>,
 }
 
-pub const BAR_TOP: f64 = 30.0;
-pub const BAR_HEIGHT: f64 = 18.0;
+pub(crate) const BAR_TOP: f64 = 30.0;
+pub(crate) const BAR_HEIGHT: f64 = 18.0;
 
 impl Strip {
     /// Draws it if anything about it has changed.
-    pub fn draw(
+    pub(crate) fn draw(
         &mut self,
         document: &Document,
         palette: &Rc<Palette>,

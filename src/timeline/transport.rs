@@ -1,9 +1,10 @@
 //! The bottom: play, step, speed, clock and the strip of history.
 
-use kvorum::format::clock::clock_text;
-use kvorum::geometry::span::Span;
-use kvorum::playground::view::BranchView;
-use kvorum::playground::{Input, Landmark, Speed, Time};
+use kvorum_determinism::time::Time;
+use kvorum_playground::view::BranchView;
+use kvorum_playground::{Input, Landmark, Speed};
+use kvorum_render::format::clock::clock_text;
+use kvorum_render::geometry::span::Span;
 use web_sys::HtmlSelectElement;
 use yew::TargetCast;
 use yew::prelude::{Callback, Html, Properties, component, html};
@@ -16,24 +17,24 @@ use crate::widgets::icons;
 use crate::widgets::settings::slider::Slider;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub session: Session,
-    pub playing: bool,
-    pub speed: Speed,
+pub(crate) struct Props {
+    pub(crate) session: Session,
+    pub(crate) playing: bool,
+    pub(crate) speed: Speed,
     /// Whether the branch goes on after the instant that is shown.
-    pub past: bool,
-    pub branches: Vec<BranchView>,
+    pub(crate) past: bool,
+    pub(crate) branches: Vec<BranchView>,
     /// The part of the history that the timeline shows.
-    pub span: Span,
+    pub(crate) span: Span,
     /// Whether there is more than the strip shows.
-    pub is_zoomed: bool,
+    pub(crate) is_zoomed: bool,
     /// What the two buttons go to.
-    pub landmark: Landmark,
-    pub on_timeline: Callback<TimelineMessage>,
+    pub(crate) landmark: Landmark,
+    pub(crate) on_timeline: Callback<TimelineMessage>,
 }
 
 #[component]
-pub fn Transport(props: &Props) -> Html {
+pub(crate) fn Transport(props: &Props) -> Html {
     let send = |input: fn() -> Input| {
         let session = props.session.clone();
         Callback::from(move |_: yew::MouseEvent| go_to(&session, input()))

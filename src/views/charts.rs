@@ -5,22 +5,22 @@
 //! which is drawn again only when there is something new. The heading of a chart has the numbers of the interval that
 //! is pointed at or shown, and a table has all numbers.
 
-use kvorum::counts::counted;
-use kvorum::format::clock::{clock_text, seconds};
-use kvorum::format::decimals::{decimal, percent};
-use kvorum::format::durations::span as took;
-use kvorum::geometry::plots::{BANDS, Plots, WIDTH, along};
-use kvorum::geometry::scale::{Decades, HEIGHT, most};
-use kvorum::geometry::signs;
-use kvorum::geometry::span::Span;
-use kvorum::playground::history::charts::{Charts, Interval, Reign};
-use kvorum::playground::view::{MarkKind, Timeline};
-use kvorum::playground::{Duration, Input, Time};
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_playground::Input;
+use kvorum_playground::history::charts::{Charts, Interval, Reign};
+use kvorum_playground::view::{MarkKind, Timeline};
+use kvorum_render::format::clock::{clock_text, seconds};
+use kvorum_render::format::decimals::{decimal, percent};
+use kvorum_render::format::durations::span as took;
+use kvorum_render::geometry::plots::{BANDS, Plots, WIDTH, along};
+use kvorum_render::geometry::scale::{Decades, HEIGHT, most};
+use kvorum_render::geometry::signs;
+use kvorum_render::geometry::span::Span;
+use kvorum_sim::counts::counted;
 use wasm_bindgen::JsCast;
 use web_sys::{Document, Element, HtmlElement};
-use yew::TargetCast;
 use yew::prelude::{Callback, Html, Properties, component, html};
-use yew::{use_state, use_state_eq};
+use yew::{TargetCast, use_state, use_state_eq};
 
 use crate::browser::page;
 use crate::canvas::palette::{TERM_HUES, hue};
@@ -37,17 +37,17 @@ const ROWS: usize = 30;
 const COLUMNS: u64 = 120;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub session: Session,
-    pub pointer: Pointer,
+pub(crate) struct Props {
+    pub(crate) session: Session,
+    pub(crate) pointer: Pointer,
     /// The visible part of the branch.
-    pub span: Span,
+    pub(crate) span: Span,
     /// Grows when there is something new.
-    pub feed: u64,
+    pub(crate) feed: u64,
 }
 
 #[component]
-pub fn Diagrams(props: &Props) -> Html {
+pub(crate) fn Diagrams(props: &Props) -> Html {
     let Props { session, span, .. } = props;
     let pointed = use_state_eq(|| None::<Time>);
     let is_table_open = use_state(|| false);
@@ -381,14 +381,14 @@ fn table(session: &Session, charts: &Charts, (has_commits, has_elections): (bool
 
 /// Moves the veil over what comes after the instant that is shown.
 #[derive(Default)]
-pub struct Veil {
+pub(crate) struct Veil {
     element: Option<HtmlElement>,
     /// In thousandths of the width.
     shown: Option<u64>,
 }
 
 impl Veil {
-    pub fn draw(&mut self, document: &Document, span: Span, now: Time) {
+    pub(crate) fn draw(&mut self, document: &Document, span: Span, now: Time) {
         if self.element.as_ref().is_none_or(|element| !element.is_connected()) {
             let found = document.get_element_by_id("charts-now");
             *self = Self { element: found.and_then(|found| found.dyn_into().ok()), shown: None };

@@ -6,20 +6,21 @@
 
 use std::rc::Rc;
 
-use kvorum::counts::counted;
-use kvorum::format::clock::clock_text;
-use kvorum::format::durations::span;
-use kvorum::geometry::axis::zoomed;
-use kvorum::geometry::operations::{
-    BOTTOM, Chart, LEFT, ROW, THICK, TITLE, TOP, height, known_span, room_beside, shortened,
-};
-use kvorum::geometry::signs;
-use kvorum::geometry::signs::Color;
-use kvorum::playground::history::operation_history::{
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_playground::Input;
+use kvorum_playground::history::operation_history::{
     Bar, KeyHistory, OperationStatus, Operations, Version,
 };
-use kvorum::playground::view::MarkKind;
-use kvorum::playground::{Duration, Input, Time};
+use kvorum_playground::view::MarkKind;
+use kvorum_render::format::clock::clock_text;
+use kvorum_render::format::durations::span;
+use kvorum_render::geometry::axis::zoomed;
+use kvorum_render::geometry::operations::{
+    BOTTOM, Chart, LEFT, ROW, THICK, TITLE, TOP, height, known_span, room_beside, shortened,
+};
+use kvorum_render::geometry::signs;
+use kvorum_render::geometry::signs::Color;
+use kvorum_sim::counts::counted;
 use web_sys::Document;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::use_state_eq;
@@ -40,14 +41,14 @@ use crate::widgets::time_buttons::{moment, zoom_buttons};
 const ROWS: usize = 40;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub handles: Handles,
+pub(crate) struct Props {
+    pub(crate) handles: Handles,
     /// Grows when there is something new.
-    pub feed: u64,
+    pub(crate) feed: u64,
 }
 
 #[component]
-pub fn Clients(props: &Props) -> Html {
+pub(crate) fn Clients(props: &Props) -> Html {
     let handles = &props.handles;
     let session = &handles.session;
     let operations = handles.operations.get();
@@ -285,7 +286,7 @@ fn under(handles: &Handles, event: &yew::MouseEvent) -> Option<(Option<Bar>, Tim
 }
 
 /// Draws the bars, where they are shown.
-pub struct Ruler {
+pub(crate) struct Ruler {
     picture: Picture<Drawn>,
 }
 
@@ -305,7 +306,7 @@ impl Default for Ruler {
 }
 
 impl Ruler {
-    pub fn draw(&mut self, document: &Document, palette: &Rc<Palette>, handles: &Handles) {
+    pub(crate) fn draw(&mut self, document: &Document, palette: &Rc<Palette>, handles: &Handles) {
         let wanted = |_| Drawn {
             version: handles.session.shown().operations_version(),
             now: handles.session.now(),

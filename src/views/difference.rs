@@ -3,10 +3,11 @@
 //! Equal values are left out. The choice of servers is kept in the view choices, so that it is still there after a look
 //! at the stage.
 
-use kvorum::counts::counted;
-use kvorum::format::clock::clock_text;
-use kvorum::playground::view::{NodeDifference, PinView};
-use kvorum::playground::{Input, NodeId, With};
+use kvorum_playground::view::{NodeDifference, PinView};
+use kvorum_playground::{Input, With};
+use kvorum_raft::NodeId;
+use kvorum_render::format::clock::clock_text;
+use kvorum_sim::counts::counted;
 use web_sys::HtmlSelectElement;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{TargetCast, use_force_update};
@@ -17,16 +18,16 @@ use crate::state::view_choices::{Compared, ViewChoices};
 use crate::widgets::difference_table::difference;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub session: Session,
-    pub choices: ViewChoices,
-    pub nodes: Vec<NodeId>,
+pub(crate) struct Props {
+    pub(crate) session: Session,
+    pub(crate) choices: ViewChoices,
+    pub(crate) nodes: Vec<NodeId>,
     /// Grows when there is something new.
-    pub feed: u64,
+    pub(crate) feed: u64,
 }
 
 #[component]
-pub fn Differences(props: &Props) -> Html {
+pub(crate) fn Differences(props: &Props) -> Html {
     let Props { session, choices, nodes, .. } = props;
     let update = use_force_update();
     let on_choice = Callback::from(move |()| update.force_update());

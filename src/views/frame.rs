@@ -41,16 +41,16 @@ const OBSERVED: [(ViewMode, &str, &str); 3] = [
 ];
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
+pub(crate) struct Props {
     /// The cluster, if it is not the page's own.
-    pub observed: Option<Observed>,
-    pub view_mode: ViewMode,
-    pub on_view_mode: Callback<ViewMode>,
+    pub(crate) observed: Option<Observed>,
+    pub(crate) view_mode: ViewMode,
+    pub(crate) on_view_mode: Callback<ViewMode>,
 }
 
 /// The choice of a view, above the middle.
 #[component]
-pub fn ViewModes(props: &Props) -> Html {
+pub(crate) fn ViewModes(props: &Props) -> Html {
     let radio = |(of, label, title): &(ViewMode, &'static str, &'static str)| {
         let of = *of;
         html! {
@@ -110,7 +110,7 @@ fn open_list(list: &HtmlSelectElement) {
 }
 
 /// A view in the place of the stage.
-pub fn view(view_mode: ViewMode, handles: &Handles, body: Html) -> Html {
+pub(crate) fn view(view_mode: ViewMode, handles: &Handles, body: Html) -> Html {
     let pointer = &handles.pointer;
     let on_point = {
         let pointer = pointer.clone();

@@ -10,12 +10,13 @@
 use std::ops::{Range, RangeInclusive};
 use std::rc::Rc;
 
-use kvorum::format::words::{NO_LOGS, NO_LOGS_SEEN, log_words, safety_key, safety_words};
-use kvorum::geometry::signs;
-use kvorum::geometry::signs::Sign;
-use kvorum::playground::NodeId;
-use kvorum::playground::view::{self, EntryView, NodeView, RoleView};
-use kvorum::sorted::SortedMap;
+use kvorum_determinism::sorted::SortedMap;
+use kvorum_playground::view;
+use kvorum_playground::view::{EntryView, NodeView, RoleView};
+use kvorum_raft::NodeId;
+use kvorum_render::format::words::{NO_LOGS, NO_LOGS_SEEN, log_words, safety_key, safety_words};
+use kvorum_render::geometry::signs;
+use kvorum_render::geometry::signs::Sign;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, Event, KeyboardEvent};
 use yew::prelude::{Callback, Html, Properties, component, html};
@@ -28,8 +29,8 @@ use crate::widgets::size::use_size;
 use crate::widgets::text::marked_text::text_with_marks;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub nodes: Vec<Rc<NodeView>>,
+pub(crate) struct Props {
+    pub(crate) nodes: Vec<Rc<NodeView>>,
 }
 
 /// The height of a row in pixels, as the styles have it.
@@ -42,7 +43,7 @@ const BESIDE: usize = 3;
 const FEW: usize = 12;
 
 #[component]
-pub fn Matrix(props: &Props) -> Html {
+pub(crate) fn Matrix(props: &Props) -> Html {
     let scroller = use_node_ref();
     let size = use_state_eq(|| (0_i32, 0_i32));
     use_size(&scroller, size.setter());

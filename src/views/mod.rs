@@ -1,8 +1,8 @@
 //! The views that replace the stage: logs, space-time, clients, charts, differences.
 
-pub mod charts;
-pub mod clients;
-pub mod difference;
-pub mod frame;
-pub mod matrix;
-pub mod spacetime;
+pub(crate) mod charts;
+pub(crate) mod clients;
+pub(crate) mod difference;
+pub(crate) mod frame;
+pub(crate) mod matrix;
+pub(crate) mod spacetime;

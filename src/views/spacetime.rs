@@ -5,18 +5,20 @@
 
 use std::rc::Rc;
 
-use kvorum::counts::counted;
-use kvorum::format::clock::clock_text;
-use kvorum::format::durations::span;
-use kvorum::format::words::MESSAGES;
-use kvorum::geometry::axis::zoomed;
-use kvorum::geometry::message_path::Point;
-use kvorum::geometry::signs;
-use kvorum::geometry::signs::Color;
-use kvorum::geometry::spacetime::{BOTTOM, Chart, LEFT, TOP};
-use kvorum::playground::history::message_trace::{Fate, LineState, MessageTrace, Spacetime};
-use kvorum::playground::view::{MarkKind, MessageEnd, Shape, Status};
-use kvorum::playground::{Duration, Input, NodeId, Time};
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_playground::Input;
+use kvorum_playground::history::message_trace::{Fate, LineState, MessageTrace, Spacetime};
+use kvorum_playground::view::{MarkKind, MessageEnd, Shape, Status};
+use kvorum_raft::NodeId;
+use kvorum_render::format::clock::clock_text;
+use kvorum_render::format::durations::span;
+use kvorum_render::format::words::MESSAGES;
+use kvorum_render::geometry::axis::zoomed;
+use kvorum_render::geometry::message_path::Point;
+use kvorum_render::geometry::signs;
+use kvorum_render::geometry::signs::Color;
+use kvorum_render::geometry::spacetime::{BOTTOM, Chart, LEFT, TOP};
+use kvorum_sim::counts::counted;
 use web_sys::Document;
 use yew::prelude::{Callback, Html, Properties, component, html};
 
@@ -38,14 +40,14 @@ const ROWS: usize = 30;
 const NEAR: f64 = 8.0;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub handles: Handles,
+pub(crate) struct Props {
+    pub(crate) handles: Handles,
     /// Grows when there is something new.
-    pub feed: u64,
+    pub(crate) feed: u64,
 }
 
 #[component]
-pub fn Diagram(props: &Props) -> Html {
+pub(crate) fn Diagram(props: &Props) -> Html {
     let handles = &props.handles;
     let session = &handles.session;
     let diagram = session.shown().spacetime();
@@ -176,7 +178,7 @@ fn distance([x1, y1, x2, y2]: [f64; 4], x: f64, y: f64) -> f64 {
 }
 
 /// Draws it, where it is shown.
-pub struct SpaceTimeRenderer {
+pub(crate) struct SpaceTimeRenderer {
     picture: Picture<Drawn>,
 }
 
@@ -196,7 +198,7 @@ impl Default for SpaceTimeRenderer {
 }
 
 impl SpaceTimeRenderer {
-    pub fn draw(&mut self, document: &Document, palette: &Rc<Palette>, handles: &Handles) {
+    pub(crate) fn draw(&mut self, document: &Document, palette: &Rc<Palette>, handles: &Handles) {
         let session = &handles.session;
         let wanted = |_| Drawn {
             revision: session.revision(),

@@ -7,7 +7,7 @@ use crate::browser::later::Arrival;
 use crate::widgets::dialog::use_dialog;
 
 /// Says that something is on its way, or that it did not arrive, with a way to try again.
-pub fn awaited() -> Html {
+pub(crate) fn awaited() -> Html {
     if later::arrival() != Arrival::Failed {
         return html! { <p class="awaited" role="status">{ "One moment: this part of the page is loading." }</p> };
     }
@@ -21,15 +21,15 @@ pub fn awaited() -> Html {
 }
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub is_open: bool,
-    pub arrival: Arrival,
-    pub on_close: Callback<()>,
+pub(crate) struct Props {
+    pub(crate) is_open: bool,
+    pub(crate) arrival: Arrival,
+    pub(crate) on_close: Callback<()>,
 }
 
 /// The same as a dialog, in the place of any other.
 #[component]
-pub fn AwaitedDialog(props: &Props) -> Html {
+pub(crate) fn AwaitedDialog(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
     html! {
         <dialog class="dialog small" ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-label="Loading">

@@ -5,22 +5,22 @@ use yew::prelude::{Callback, Html, html};
 
 /// What its parts say. Every kind has the same parts, so that a screen reader knows them.
 #[derive(Default)]
-pub struct Parts {
-    pub title: String,
+pub(crate) struct Parts {
+    pub(crate) title: String,
     /// Which step it is, and small buttons.
-    pub beside_title: Html,
+    pub(crate) beside_title: Html,
     /// What is announced.
-    pub text: Html,
+    pub(crate) text: Html,
     /// What came of it, which is announced too.
-    pub outcome: Html,
-    pub trouble: Option<String>,
-    pub buttons: Html,
+    pub(crate) outcome: Html,
+    pub(crate) trouble: Option<String>,
+    pub(crate) buttons: Html,
     /// What is for the teacher alone.
-    pub aside: Html,
+    pub(crate) aside: Html,
 }
 
 /// The bar, called `name`. The styles know its kind and its state; it is hidden where it has no kind.
-pub fn bar(
+pub(crate) fn bar(
     name: &'static str,
     (kind, state): (Option<&'static str>, &'static str),
     parts: Parts,

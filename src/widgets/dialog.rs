@@ -8,7 +8,7 @@ use crate::browser::page;
 
 /// Opens or closes a dialog element as wanted.
 #[yew::hook]
-pub fn use_dialog(is_open: bool) -> NodeRef {
+pub(crate) fn use_dialog(is_open: bool) -> NodeRef {
     let dialog = use_node_ref();
     use_effect_with((is_open, dialog.clone()), |(is_open, dialog)| {
         if let Some(dialog) = dialog.cast::<HtmlDialogElement>() {

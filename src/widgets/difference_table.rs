@@ -1,11 +1,10 @@
 //! The differences of a node, as a table.
 
+use kvorum_playground::view::NodeDifference;
 use yew::prelude::{Html, html};
 
-use kvorum::playground::view::NodeDifference;
-
 /// The rows of a node, and what the two columns are.
-pub fn difference(node: &NodeDifference, one: &str, other: &str) -> Html {
+pub(crate) fn difference(node: &NodeDifference, one: &str, other: &str) -> Html {
     let row = |(what, mine, theirs): &(&'static str, String, String)| {
         html! { <tr key={*what}><th scope="row">{ *what }</th><td>{ mine }</td><td>{ theirs }</td></tr> }
     };

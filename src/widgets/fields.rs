@@ -1,14 +1,14 @@
 //! Longer texts that people bring: typed, or from a file.
 
 use gloo_file::Blob;
-use kvorum::text::decode;
+use kvorum_script::text::decode;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::{HtmlInputElement, HtmlTextAreaElement, InputEvent};
 use yew::TargetCast;
 use yew::prelude::{Callback, Html, html};
 
 /// A field of several lines.
-pub fn area(label: &str, value: &str, rows: u8, on_typed: Callback<String>) -> Html {
+pub(crate) fn area(label: &str, value: &str, rows: u8, on_typed: Callback<String>) -> Html {
     let oninput = Callback::from(move |event: InputEvent| {
         if let Some(area) = event.target_dyn_into::<HtmlTextAreaElement>() {
             on_typed.emit(area.value());
@@ -22,7 +22,7 @@ pub fn area(label: &str, value: &str, rows: u8, on_typed: Callback<String>) -> H
 }
 
 /// A button that opens a text file of at most so many bytes, and passes its text on, or why it can't be read.
-pub fn open_file(
+pub(crate) fn open_file(
     label: &'static str,
     most: usize,
     on_text: Callback<Result<String, String>>,

@@ -1,6 +1,6 @@
 //! A link that can be copied, shown as a QR code, and saved as a file.
 
-use kvorum::counts::counted;
+use kvorum_sim::counts::counted;
 use qrcodegen::{QrCode, QrCodeEcc};
 use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
@@ -13,25 +13,25 @@ use crate::browser::page;
 use crate::widgets::dialog::use_dialog;
 
 /// A longer link is cut by too many of the programs that it goes through.
-pub const LONGEST_LINK: usize = 16_000;
+pub(crate) const LONGEST_LINK: usize = 16_000;
 
 /// The longest text that fits into a QR code, in bytes.
 const LONGEST_CODE: usize = 2_953;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
+pub(crate) struct Props {
     /// The id of its field.
-    pub id: &'static str,
+    pub(crate) id: &'static str,
     /// What it is a link of: `Link to the assignment`.
-    pub label: &'static str,
-    pub link: String,
+    pub(crate) label: &'static str,
+    pub(crate) link: String,
     /// The name of the file that holds it.
-    pub file: String,
+    pub(crate) file: String,
 }
 
 /// A link in a field, with buttons that give it out.
 #[component]
-pub fn Link(props: &Props) -> Html {
+pub(crate) fn Link(props: &Props) -> Html {
     let field = use_node_ref();
     let (said, shows_code) = (use_state(String::new), use_state(|| false));
     {
@@ -80,7 +80,7 @@ pub fn Link(props: &Props) -> Html {
 }
 
 /// Selects what a field holds when it gets the focus.
-pub fn select_all() -> Callback<yew::FocusEvent> {
+pub(crate) fn select_all() -> Callback<yew::FocusEvent> {
     Callback::from(|event: yew::FocusEvent| {
         if let Some(field) = event.target_dyn_into::<HtmlTextAreaElement>() {
             field.select();
@@ -90,7 +90,7 @@ pub fn select_all() -> Callback<yew::FocusEvent> {
 
 /// Copies the text of a field, which is called `what`. Over plain `http` a page has no clipboard, so an older way is
 /// tried too.
-pub fn copy(what: &'static str, text: String, field: NodeRef, said: UseStateSetter<String>) {
+pub(crate) fn copy(what: &'static str, text: String, field: NodeRef, said: UseStateSetter<String>) {
     spawn_local(async move {
         let is_copied = match clipboard() {
             Some(clipboard) => JsFuture::from(clipboard.write_text(&text)).await.is_ok(),
@@ -127,14 +127,14 @@ fn copy_selected(field: &NodeRef) -> bool {
 const LONGEST_READ: usize = 60;
 
 #[derive(Properties, PartialEq)]
-pub struct CodeProps {
-    pub link: String,
-    pub on_close: Callback<()>,
+pub(crate) struct CodeProps {
+    pub(crate) link: String,
+    pub(crate) on_close: Callback<()>,
 }
 
 /// The link as a QR code over the whole screen.
 #[component]
-pub fn Code(props: &CodeProps) -> Html {
+pub(crate) fn Code(props: &CodeProps) -> Html {
     let dialog = use_dialog(true);
     let onclick = props.on_close.reform(|_| ());
     let code = QrCode::encode_text(&props.link, QrCodeEcc::Low).ok();

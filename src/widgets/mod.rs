@@ -1,18 +1,18 @@
 //! Parts that several rooms use: the bar that tells and asks, sliders, icons, popups, dialogs, sentences with marks.
 
-pub mod awaited;
-pub mod bar;
-pub mod dialog;
-pub mod difference_table;
-pub mod fields;
-pub mod icons;
-pub mod link;
-pub mod note;
-pub mod permit;
-pub mod popup;
-pub mod question;
-pub mod request_trace;
-pub mod settings;
-pub mod size;
-pub mod text;
-pub mod time_buttons;
+pub(crate) mod awaited;
+pub(crate) mod bar;
+pub(crate) mod dialog;
+pub(crate) mod difference_table;
+pub(crate) mod fields;
+pub(crate) mod icons;
+pub(crate) mod link;
+pub(crate) mod note;
+pub(crate) mod permit;
+pub(crate) mod popup;
+pub(crate) mod question;
+pub(crate) mod request_trace;
+pub(crate) mod settings;
+pub(crate) mod size;
+pub(crate) mod text;
+pub(crate) mod time_buttons;

@@ -1,7 +1,7 @@
 //! The note about what was done last, and the branch to compare with. It has a row of its own where all panels are shown,
 //! and lies over the stage elsewhere.
 
-use kvorum::playground::Input;
+use kvorum_playground::Input;
 use yew::prelude::{Callback, Html, html};
 
 use crate::state::page::middle::Note;
@@ -10,7 +10,7 @@ use crate::state::session::Session;
 use crate::widgets::text::marked_text::text_with_marks;
 
 /// The note, if there is one.
-pub fn note(session: &Session, note: &Note) -> Html {
+pub(crate) fn note(session: &Session, note: &Note) -> Html {
     let compare = note.compare.map(|branch| {
         let session = session.clone();
         let onclick = Callback::from(move |_: web_sys::MouseEvent| {

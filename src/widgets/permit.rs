@@ -3,23 +3,23 @@
 //! The page says at its root what is permitted, as a context. A control is inside a [`Permit`], which disables it where
 //! its action would be refused, and says why.
 
+use kvorum_playground::Permission;
+use kvorum_render::format::sentences::sentence;
+use kvorum_sim::cluster::Action;
 use yew::prelude::{Html, Properties, component, html, use_context};
 
-use kvorum::format::sentences::sentence;
-use kvorum::playground::{Action, Permission};
-
 /// What the run that is shown permits; `None` where everything can be done.
-pub type Permitted = Option<Permission>;
+pub(crate) type Permitted = Option<Permission>;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
+pub(crate) struct Props {
     /// What the controls do, or something that is written with the same first word.
-    pub action: Option<Action>,
-    pub children: Html,
+    pub(crate) action: Option<Action>,
+    pub(crate) children: Html,
 }
 
 #[component]
-pub fn Permit(props: &Props) -> Html {
+pub(crate) fn Permit(props: &Props) -> Html {
     let permission = use_context::<Permitted>().flatten();
     let refuses = |permission: &Permission| {
         props.action.as_ref().is_some_and(|action| !permission.allows(action))

@@ -1,7 +1,7 @@
 //! Popups on the stage: their place beside a thing, and their keys.
 
-use kvorum::geometry::layout::{Layout, Rect};
-use kvorum::geometry::message_path::Point;
+use kvorum_render::geometry::layout::{Layout, Rect};
+use kvorum_render::geometry::message_path::Point;
 use web_sys::{HtmlInputElement, KeyboardEvent};
 use yew::TargetCast;
 use yew::prelude::Callback;
@@ -14,7 +14,11 @@ const LEAST: f64 = 120.0;
 /// Places a popup below a thing if there is room, else above or beside it: it does not cover what it is about. Where it
 /// fits nowhere, it scrolls on the side with the most room; only where all sides have next to none it covers the thing.
 /// Returns its style, and the point of its edge that faces the thing.
-pub fn beside(layout: &Layout, thing: &Rect, (width, height): (f64, f64)) -> (String, Point) {
+pub(crate) fn beside(
+    layout: &Layout,
+    thing: &Rect,
+    (width, height): (f64, f64),
+) -> (String, Point) {
     let left = (thing.x - width / 2.0).clamp(4.0, (layout.width - width - 4.0).max(4.0));
     let x = thing.x.clamp(left, left + width);
     let end = thing.top() + thing.height;
@@ -48,7 +52,7 @@ const GAP: f64 = 6.0;
 
 /// The keys of a popup. Escape closes it, and then the focus goes back to where it was. Arrow keys move from button to
 /// button.
-pub fn keys(on_close: &Callback<()>) -> Callback<KeyboardEvent> {
+pub(crate) fn keys(on_close: &Callback<()>) -> Callback<KeyboardEvent> {
     let on_close = on_close.clone();
     Callback::from(move |event: KeyboardEvent| {
         // A slider and a field have arrows of their own.
@@ -65,4 +69,4 @@ pub fn keys(on_close: &Callback<()>) -> Callback<KeyboardEvent> {
 }
 
 /// Where it is, as a selector.
-pub const PLACE: &str = ".menu";
+pub(crate) const PLACE: &str = ".menu";

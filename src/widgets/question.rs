@@ -1,13 +1,13 @@
 //! A question that was put to a class: its answers, and how often each was chosen once that is revealed.
 
-use kvorum::class::ClassQuestion;
+use kvorum_hub_protocol::ClassQuestion;
 use yew::prelude::{Callback, Html, html};
 
 use crate::widgets::text::marked_text::text_with_marks;
 
 /// The answers: buttons for whoever may choose, bars after the host has revealed them, else a list.
 #[inline(never)]
-pub fn answers(
+pub(crate) fn answers(
     question: &ClassQuestion,
     chosen: Option<u8>,
     on_answer: Option<&Callback<u8>>,

@@ -1,20 +1,19 @@
 //! A request's trace as a line of hops, and its answer in plain words.
 
+use kvorum_playground::view::{AnswerKind, HopView, RequestTraceView};
+use kvorum_render::format::durations::span;
 use yew::prelude::{Html, Properties, component, html};
 
-use kvorum::format::durations::span;
-use kvorum::playground::view::{AnswerKind, HopView, RequestTraceView};
-
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub request_trace: RequestTraceView,
+pub(crate) struct Props {
+    pub(crate) request_trace: RequestTraceView,
 }
 
 /// More hops than this stand below each other.
 const MOST_IN_A_ROW: usize = 6;
 
 #[component]
-pub fn RequestTrace(props: &Props) -> Html {
+pub(crate) fn RequestTrace(props: &Props) -> Html {
     let RequestTraceView { id, took, answer, hops, .. } = &props.request_trace;
     let line = props.request_trace.line();
     let (tone, words) = match answer {

@@ -7,7 +7,7 @@ use yew::use_effect_with;
 
 /// Keeps the size of an element in a state.
 #[yew::hook]
-pub fn use_size(node: &NodeRef, size: UseStateSetter<(i32, i32)>) {
+pub(crate) fn use_size(node: &NodeRef, size: UseStateSetter<(i32, i32)>) {
     use_effect_with(node.clone(), move |node| {
         let element = node.cast::<Element>();
         let measured = element.clone();

@@ -1,21 +1,22 @@
 //! Buttons that go to an instant, and that show more or less time.
 
-use kvorum::format::clock::clock_text;
-use kvorum::playground::{Input, Time};
+use kvorum_determinism::time::Time;
+use kvorum_playground::Input;
+use kvorum_render::format::clock::clock_text;
 use yew::prelude::{Callback, Html, html};
 
 use crate::state::playback::go_to;
 use crate::state::session::Session;
 
 /// A time that leads to its instant.
-pub fn moment(session: &Session, at: Time) -> Html {
+pub(crate) fn moment(session: &Session, at: Time) -> Html {
     let session = session.clone();
     let onclick = Callback::from(move |_: yew::MouseEvent| go_to(&session, Input::Seek(at)));
     html! { <button type="button" class="moment" title="Go to this instant" {onclick}>{ clock_text(at) }</button> }
 }
 
 /// The buttons that show less time or more: `on_zoom` is told `true` for less.
-pub fn zoom_buttons(on_zoom: &Callback<bool>) -> Html {
+pub(crate) fn zoom_buttons(on_zoom: &Callback<bool>) -> Html {
     let button = |(name, sign, closer): (&'static str, &str, bool)| {
         let onclick = on_zoom.reform(move |_: yew::MouseEvent| closer);
         html! { <button key={name} type="button" class="button" aria-label={name} title={name} {onclick}>{ sign }</button> }

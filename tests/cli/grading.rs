@@ -8,12 +8,12 @@ use std::process::{Command, Output, Stdio};
 use std::rc::Rc;
 
 use expect_test::expect_file;
-use kvorum::course::{
+use kvorum_course::{
     Answer, Assignment, CHALLENGES, Challenge, Part, STAGES, Stage, Trial, try_solution,
 };
-use kvorum::playground::Duration;
-use kvorum::program::Source;
-use kvorum::script::{Command as Line, parse_line};
+use kvorum_determinism::time::Duration;
+use kvorum_script::{Command as Line, parse_line};
+use kvorum_sim::program::Source;
 use serde_json::Value;
 
 /// A challenge of a teacher's own.
@@ -178,7 +178,7 @@ fn programs_are_run_again_and_copies_are_named_but_not_the_usual_solution() {
         built(store, "Frances", "({\n  request() {\n    for (;;) {}\n  },\n})"),
         built(store, "Grace", "({ oops"),
         built(vote, "Hedy", &vote.solution().replace("this.votedFor && ", "false && ")),
-        built(vote, "Ivan", include_str!("../../programs/raft.js")),
+        built(vote, "Ivan", include_str!("../../content/programs/raft.js")),
         altered(text("quiet-election"), "Jean", |answer| answer.challenge = vote.slug()),
         // No other answer gets a program to run.
         altered(OWN, "Oscar", |answer| act(answer, "program \"({})\"")),

@@ -1,12 +1,12 @@
 //! What people have typed into terminals and scripts since version 0.2.0, and what their programs read: all of it keeps
-//! working. Nothing here is ever changed or taken away; `hub/tests/hub/interface.rs` does the same for the programs of
+//! working. Nothing here is ever changed or taken away; `crates/cli/tests/hub/interface.rs` does the same for the programs of
 //! that version, `headless` and `hub`.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-use kvorum::course::{Answer, CHALLENGES, Challenge, Entry, try_solution};
+use kvorum_course::{Answer, CHALLENGES, Challenge, Entry, try_solution};
 use serde_json::Value;
 
 /// The commands with all their flags.

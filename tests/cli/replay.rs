@@ -4,9 +4,10 @@
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-use kvorum::course::FAMOUS;
-use kvorum::observed::Observation;
-use kvorum::playground::{Input, Playground, RealTime, Speed, Time};
+use kvorum_course::FAMOUS;
+use kvorum_determinism::time::{RealTime, Time};
+use kvorum_playground::{Input, Playground, Speed};
+use kvorum_trace::Observation;
 use serde_json::{Value, json};
 
 fn replay(arguments: &[&str]) -> Output {

@@ -9,10 +9,10 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use expect_test::expect_file;
-use kvorum::cluster::Server;
-use kvorum::course::{CHALLENGES, CourseFile, Entry, FAMOUS, LESSONS};
-use kvorum::raft::NodeId;
-use kvorum::script::{Failure, Runner, Telling};
+use kvorum_course::{CHALLENGES, CourseFile, Entry, FAMOUS, LESSONS};
+use kvorum_raft::NodeId;
+use kvorum_script::{Failure, Runner, Telling};
+use kvorum_sim::cluster::Server;
 use serde_json::Value;
 
 /// The files of a folder, all of which must have this extension.
@@ -59,8 +59,10 @@ fn the_scripts_for_both_engines_pass() {
 #[test]
 fn every_golden_file_has_its_script() {
     let scripts_told = scripts("tests/scripts").iter().map(|file| name(file)).collect::<Vec<_>>();
-    let famous_told =
-        scripts("famous").iter().map(|file| format!("famous-{}", name(file))).collect();
+    let famous_told = scripts("content/counterexamples")
+        .iter()
+        .map(|file| format!("famous-{}", name(file)))
+        .collect();
     let mut told = [scripts_told, famous_told].concat();
     told.sort();
     let mut golden: Vec<String> =
@@ -73,7 +75,7 @@ fn every_golden_file_has_its_script() {
 fn every_famous_run_has_its_golden_output_and_is_offered() {
     let mut offered: Vec<&str> = FAMOUS.iter().map(|famous| famous.rule.about().name).collect();
     offered.sort_unstable();
-    let files = scripts("famous");
+    let files = scripts("content/counterexamples");
     assert_eq!(files.iter().map(|file| name(file)).collect::<Vec<_>>(), offered);
     for file in files {
         has_its_golden_output(&file, &format!("famous-{}", name(&file)));
@@ -139,8 +141,8 @@ fn has_its_golden_output(file: &Path, golden: &str) {
 
 #[test]
 fn every_lesson_and_challenge_passes_as_a_script_and_is_offered() {
-    kvorum::program::install(&javascript::JavaScript);
-    for (folder, entries) in [("lessons", LESSONS), ("challenges", CHALLENGES)] {
+    kvorum_sim::program::install(&kvorum_js::JavaScript);
+    for (folder, entries) in [("content/lessons", LESSONS), ("content/challenges", CHALLENGES)] {
         let mut offered: Vec<&str> = entries.iter().map(|offered| offered.id).collect();
         offered.sort_unstable();
         let files = scripts(folder);
@@ -282,7 +284,7 @@ fn a_follower_catches_up_while_the_leader_takes_new_snapshots() {
         let cluster = runner.run().cluster();
         let applied = |id| {
             let node = cluster.server(NodeId(id)).and_then(Server::node).expect("it runs");
-            kvorum::raft::count(node.last_applied())
+            kvorum_raft::count(node.last_applied())
         };
         let (leader, follower) = (applied(1), applied(3));
         assert!(leader - follower <= lag, "{snapshots}: n3 is at {follower} of {leader}");

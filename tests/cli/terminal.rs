@@ -175,7 +175,7 @@ fn the_threads_of_a_search_have_the_stack_for_deep_brackets() {
 /// The whole way of a protocol that somebody writes: a search, its smallest case, a link, and that again.
 #[test]
 fn a_program_is_searched_and_its_first_wrong_step_is_named() {
-    let raft = include_str!("../../programs/raft.js");
+    let raft = include_str!("../../content/programs/raft.js");
     let right = raft.lines().find(|line| line.contains("// one vote a term")).expect("the rule");
     let path = file("my raft.js", &raft.replace(right, ""));
     let path = path.display().to_string();

@@ -184,7 +184,7 @@ async fn a_projector_marks_the_line_that_ran_and_a_phone_only_reads() -> Outcome
 #[tokio::test]
 async fn the_plain_editor_edits_and_marks_too() -> Outcome {
     const PLAIN: &str =
-        concat!(include_str!("../../page/editor/plain.js"), "customElements.define = () => {};");
+        concat!(include_str!("../../assets/editor/plain.js"), "customElements.define = () => {};");
     Window { script: PLAIN, ..Window::FIRST }
         .open(PAUSED, async |page| {
             page.has_program(RAFT).await?;

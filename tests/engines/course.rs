@@ -3,8 +3,8 @@
 use driver::code::native_verdict;
 use driver::states::{TEST, class_table};
 use driver::{Outcome, Page};
-use kvorum::course::{STAGES, Trial};
-use kvorum::program::Source;
+use kvorum_course::{STAGES, Trial};
+use kvorum_sim::program::Source;
 
 /// The gaps fail in as many storms as in this process, and the solution passes.
 pub(crate) async fn stage(page: &Page) -> Outcome {

@@ -16,8 +16,8 @@ use std::time::{Duration, Instant};
 
 use driver::engines::Engine;
 use driver::{Outcome, Page, Site, code, stories};
-use kvorum::course::LESSONS;
-use kvorum::raft::Rule;
+use kvorum_course::LESSONS;
+use kvorum_raft::Rule;
 use tokio::time::timeout;
 
 /// The time for one story on a busy machine of two cores; a browser that hangs takes longer.

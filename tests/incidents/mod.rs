@@ -1,4 +1,4 @@
-//! The scripts of `incidents/`, as the tests of every engine read them.
+//! The scripts of `content/incidents/`, as the tests of every engine read them.
 //!
 //! A script begins with its title, and with fields such as `# Rule: no-op`; `docs/incidents.md` lists them. Which
 //! engines play it follows from its commands.
@@ -10,10 +10,10 @@ pub(crate) mod real;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use kvorum::cluster::{Action, Consistency, Operation};
-use kvorum::observed::trace::System;
-use kvorum::raft::Rule;
-use kvorum::script::{Command, Condition, Expect, Failure, Runner, Wait, parse_script};
+use kvorum_raft::Rule;
+use kvorum_script::{Command, Condition, Expect, Failure, Runner, Wait, parse_script};
+use kvorum_sim::cluster::{Action, Consistency, Operation};
+use kvorum_trace::trace::System;
 
 /// A public failure of a system that uses Raft.
 #[derive(Debug)]
@@ -25,13 +25,15 @@ pub(crate) struct Incident {
 /// The folder of the repository.
 pub(crate) fn root() -> &'static Path {
     let mut folders = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
-    folders.find(|folder| folder.join("incidents").is_dir()).expect("the folder `incidents`")
+    folders
+        .find(|folder| folder.join("content/incidents").is_dir())
+        .expect("the folder `incidents`")
 }
 
 impl Incident {
     /// All of them, by name.
     pub(crate) fn all() -> Vec<Self> {
-        let files = fs::read_dir(root().join("incidents")).expect("the folder can be read");
+        let files = fs::read_dir(root().join("content/incidents")).expect("the folder can be read");
         let mut paths: Vec<PathBuf> = files.map(|file| file.expect("a file").path()).collect();
         paths.sort();
         let read = |path: PathBuf| Self { text: fs::read_to_string(&path).expect("a text"), path };
@@ -108,9 +110,9 @@ impl Incident {
 /// What plays incidents, besides our Raft.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Engine {
-    /// `programs/raft.js`
+    /// `content/programs/raft.js`
     JavaScript,
-    /// `programs/nodes/raft.py`
+    /// `content/programs/nodes/raft.py`
     Python,
     Etcd,
 }

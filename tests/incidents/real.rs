@@ -5,8 +5,8 @@ use std::process::Command;
 use std::sync::Mutex;
 use std::{fs, iter, thread};
 
-use kvorum::observed::{Observation, Source, trace};
-use kvorum::playground::ViewSource;
+use kvorum_playground::ViewSource;
+use kvorum_trace::{Observation, Source, trace};
 
 use super::{Engine, Incident, root};
 

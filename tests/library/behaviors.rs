@@ -6,15 +6,14 @@
 use std::rc::Rc;
 
 use base64ct::{Base64UrlUnpadded, Encoding};
-use kvorum::class::{Extent, Teller};
-use kvorum::course::{Answer, CHALLENGES, Challenge, Grader, Solved};
-use kvorum::digest::Digest;
-use kvorum::playground::{
-    Archive, BadLink, Behavior, Bookmark, Duration, Format, Input, Instant, Playground, Problem,
-    RealTime, Recording, Speed, Unusable,
-};
-use kvorum::recording::RunPosition;
-use kvorum::script::{Question, Runner};
+use kvorum_course::{Answer, CHALLENGES, Challenge, Grader, Solved};
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::time::{Duration, RealTime};
+use kvorum_hub_protocol::{Extent, Teller};
+use kvorum_playground::{Archive, BadLink, Bookmark, Format, Input, Playground, Problem, Speed};
+use kvorum_raft::Behavior;
+use kvorum_script::recording::{Instant, Recording, RunPosition, Unusable};
+use kvorum_script::{Question, Runner};
 use miniz_oxide::deflate::compress_to_vec;
 use miniz_oxide::inflate::decompress_to_vec;
 

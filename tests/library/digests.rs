@@ -4,10 +4,11 @@
 mod recorded;
 
 use expect_test::expect_file;
-use kvorum::digest::Digest;
-use kvorum::playground::{Behavior, Bookmark};
-use kvorum::recording::Instant;
-use kvorum::swarm::Search;
+use kvorum_determinism::digest::Digest;
+use kvorum_playground::Bookmark;
+use kvorum_raft::Behavior;
+use kvorum_script::recording::Instant;
+use kvorum_search::Search;
 
 #[test]
 fn a_recorded_run_has_its_digests() {
@@ -46,7 +47,7 @@ fn runs_of_every_behavior_play_as_they_were_recorded() {
 fn new_runs() -> String {
     let line = |seed| {
         let (report, recording) = Search::default().record(seed);
-        let at = kvorum::time::Time::ZERO + report.lasted;
+        let at = kvorum_determinism::time::Time::ZERO + report.lasted;
         let shown = Instant { events: report.events, at };
         let digest: Option<Digest> = Some(report.digest);
         let bookmark = Bookmark { digest, ..Bookmark::new(recording, shown) };

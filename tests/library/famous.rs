@@ -1,12 +1,13 @@
-//! The counterexamples in `famous/`: each breaks the property that the table names, and the same actions with the
+//! The counterexamples in `content/counterexamples/`: each breaks the property that the table names, and the same actions with the
 //! rule in force break nothing, both in a script and on the page, where both are branches of one
 //! run.
 
-use kvorum::course::{FAMOUS, Famous};
-use kvorum::playground::view::{Parting, Verdict};
-use kvorum::playground::{Archive, Input, Playground, RealTime, Speed, Time};
-use kvorum::raft::Rule;
-use kvorum::script::{Failure, Runner};
+use kvorum_course::{FAMOUS, Famous};
+use kvorum_determinism::time::{RealTime, Time};
+use kvorum_playground::view::{Parting, Verdict};
+use kvorum_playground::{Archive, Input, Playground, Speed};
+use kvorum_raft::Rule;
+use kvorum_script::{Failure, Runner};
 
 #[test]
 fn every_rule_has_one_famous_run_with_a_title_and_a_description() {

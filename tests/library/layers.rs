@@ -1,15 +1,14 @@
-//! Checks the imports between modules: `use` trees and paths in the code. The allowed ones follow from the list of
-//! layers in `ARCHITECTURE.md`. A module in that list imports only from modules in lower
-//! layers, and never from one in its own layer.
+//! Checks the imports inside the largest packages: `use` trees and paths in the code. Between packages, the compiler holds the
+//! layers. The allowed imports follow from the list of layers in `ARCHITECTURE.md`: a module in that list imports only from
+//! modules in lower layers, and never from one in its own layer.
 //!
 //! The tests of an inner module may import everything from the module around it, because they often use the inner one
 //! through the outer one: a test of `playground/history` types lines into a `Playground`. They import nothing from
 //! higher layers.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
-use std::fs;
 use std::path::{Path, PathBuf};
+use std::{fmt, fs};
 
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
@@ -17,8 +16,9 @@ use syn::visit::{self, Visit};
 /// A module's path below the crate: `playground`, `jobs`, `seek`.
 type Module = Vec<String>;
 
-/// The listed module that is a package of its own.
-const PAGE: &str = "page";
+/// The listed packages, and the folders of their sources.
+const PACKAGES: [(&str, &str); 3] =
+    [("sim", "crates/sim/src"), ("playground", "crates/playground/src"), ("page", "src")];
 
 /// The listed modules by path, each with its height within the enclosing one.
 struct Layers(BTreeMap<Module, usize>);
@@ -105,9 +105,14 @@ impl Reader<'_> {
         }
     }
 
-    /// The page is one listed module with a package of its own; the other packages are the whole list.
+    /// The listed package that contains this file, if any.
     fn crate_root(&self) -> Module {
-        self.module.iter().take(1).filter(|listed| *listed == PAGE).cloned().collect()
+        self.module
+            .iter()
+            .take(1)
+            .filter(|listed| PACKAGES.iter().any(|(name, _)| name == listed))
+            .cloned()
+            .collect()
     }
 
     /// The module that a path leads to; `None` if it leads out of the crate.
@@ -115,7 +120,6 @@ impl Reader<'_> {
         let (mut at, mut rest) = (self.module.clone(), path);
         match rest.first()?.as_str() {
             "crate" => (at, rest) = (self.crate_root(), &rest[1..]),
-            "kvorum" | "toolkit" | "simulation" => (at, rest) = (Vec::new(), &rest[1..]),
             "self" => rest = &rest[1..],
             "super" => {
                 while rest.first().is_some_and(|word| word == "super") {
@@ -178,7 +182,7 @@ impl<'ast> Visit<'ast> for Reader<'_> {
 
     fn visit_path(&mut self, path: &'ast syn::Path) {
         let words: Vec<String> = path.segments.iter().map(|word| word.ident.to_string()).collect();
-        if matches!(words[0].as_str(), "crate" | "kvorum" | "super" | "self") && words.len() > 1 {
+        if matches!(words[0].as_str(), "crate" | "super" | "self") && words.len() > 1 {
             self.look_at(&words, path.span().start().line);
         }
         visit::visit_path(self, path);
@@ -219,12 +223,12 @@ fn files_below(root: &Path) -> Vec<(PathBuf, Module)> {
             if module.last().is_some_and(|last| last == "mod" || module == ["lib"]) {
                 module.pop();
             }
-            let is_program = module.first().is_some_and(|first| first == "bin" || first == "main");
-            if is_program {
+            // They share the folder `src` with the app, but are other targets.
+            if module.first().is_some_and(|first| ["bin", "library", "main"].contains(&&**first)) {
                 continue;
             }
-            if root.parent().is_some_and(|package| package.ends_with(PAGE)) {
-                module.insert(0, PAGE.to_owned());
+            if let Some((package, _)) = PACKAGES.iter().find(|(_, folder)| root.ends_with(folder)) {
+                module.insert(0, (*package).to_owned());
             }
             files.push((path, module));
         }
@@ -261,7 +265,7 @@ fn root() -> PathBuf {
 }
 
 fn trees() -> [PathBuf; 3] {
-    ["simulation/src", "toolkit/src", "page/src"].map(|tree| root().join(tree))
+    PACKAGES.map(|(_, folder)| root().join(folder))
 }
 
 #[test]
@@ -280,7 +284,7 @@ fn the_map_has_each_module_and_no_other() {
     let none: Vec<_> = layers.keys().filter(|listed| !is_there(listed)).collect();
     assert!(none.is_empty(), "the map names modules that don't exist: {none:?}");
     let is_named = |module: &Module| {
-        let length = if module[0] == "playground" || module[0] == PAGE { 2 } else { 1 };
+        let length = 2;
         let is_folder = |path: &[String]| {
             files.iter().any(|(file, module)| module == path && file.ends_with("mod.rs"))
         };

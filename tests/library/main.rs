@@ -6,6 +6,10 @@ mod behaviors;
 mod digests;
 mod famous;
 mod layers;
+#[rustfmt::skip]
+#[allow(clippy::all, reason = "a generated list of paths")]
+#[path = "../recorded/library-b7155900.rs"]
+mod offered;
 mod messages;
 mod page_inside;
 mod properties;

@@ -1,10 +1,11 @@
 //! A small swarm of random clusters, and shrinking of finds; `kvorum swarm` runs larger ones.
 
-use kvorum::check::Property;
-use kvorum::cluster::FaultKind;
-use kvorum::playground::{Bookmark, Input, Playground, RealTime};
-use kvorum::raft::Rule;
-use kvorum::swarm::{Effort, Finding, Search, Shrunk, shrink};
+use kvorum_determinism::time::RealTime;
+use kvorum_playground::{Bookmark, Input, Playground};
+use kvorum_raft::Rule;
+use kvorum_search::{Effort, Finding, Search, Shrunk, shrink};
+use kvorum_sim::check::Property;
+use kvorum_sim::cluster::FaultKind;
 
 #[test]
 fn random_clusters_under_random_faults_break_nothing() {
@@ -167,7 +168,7 @@ fn a_find_is_shrunk_and_its_link_breaks_the_same_property() {
         assert!(after.nodes <= 5 && after.actions <= 30, "{line}: {after:?}");
         assert!((after.nodes, after.actions) <= (before.nodes, before.actions), "{line}");
         assert!(sizes.iter().is_sorted_by(|a, b| (a.nodes, a.actions) >= (b.nodes, b.actions)));
-        let is_off = |timed: &kvorum::playground::Timed| {
+        let is_off = |timed: &kvorum_script::recording::Timed| {
             timed.action.to_string().starts_with(&format!("rule {rule} "))
         };
         assert!(small.recording.actions.iter().any(is_off), "{line}: still without the rule");

@@ -1,20 +1,21 @@
 //! Texts, and where things are on the stage.
 
-use kvorum::drawing::colors::Colors;
-use kvorum::format::clock::{clock_text, seconds};
-use kvorum::format::durations::{latency_words, millis, round_span, span};
-use kvorum::format::glossary::{GLOSSARY, words_in};
-use kvorum::format::sentences::{Piece, found, pieces, sentence};
-use kvorum::format::words::{MESSAGES, committed_words};
-use kvorum::geometry::layout::{Density, Layout, Rect};
-use kvorum::geometry::message_path::{link, link_at, message_at, pairs, position};
-use kvorum::geometry::partition_outline::{between, corridors, divide};
-use kvorum::geometry::signs;
-use kvorum::geometry::signs::{Color, Sign};
-use kvorum::playground::view::{
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_playground::view::{
     Committed, MarkKind, MessageEnd, MessageView, RoleView, Shape, Status,
 };
-use kvorum::playground::{Duration, NodeId, Time};
+use kvorum_raft::NodeId;
+use kvorum_render::drawing::colors::Colors;
+use kvorum_render::format::clock::{clock_text, seconds};
+use kvorum_render::format::durations::{latency_words, millis, round_span, span};
+use kvorum_render::format::glossary::{GLOSSARY, words_in};
+use kvorum_render::format::sentences::{Piece, found, pieces, sentence};
+use kvorum_render::format::words::{MESSAGES, committed_words};
+use kvorum_render::geometry::layout::{Density, Layout, Rect};
+use kvorum_render::geometry::message_path::{link, link_at, message_at, pairs, position};
+use kvorum_render::geometry::partition_outline::{between, corridors, divide};
+use kvorum_render::geometry::signs;
+use kvorum_render::geometry::signs::{Color, Sign};
 use regex::Regex;
 
 /// The stage's size in windows of 1440 × 900, 1280 × 720 and 390 × 844: without and with all rows above and below it,

@@ -3,8 +3,9 @@
 
 #![allow(clippy::unwrap_used, reason = "a test that fails says where")]
 
-use kvorum::course::{Experiment, PROTOCOLS};
-use kvorum::playground::{Archive, Input, Playground, RealTime, Time};
+use kvorum_course::{Experiment, PROTOCOLS};
+use kvorum_determinism::time::{RealTime, Time};
+use kvorum_playground::{Archive, Input, Playground};
 
 fn three_branches() -> Playground {
     let mut playground = Playground::new(3, 7);

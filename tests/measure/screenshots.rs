@@ -3,9 +3,8 @@
 //! `cargo xtask screenshots` runs it. The states are in `tests/driver/src/states`.
 //! `KVORUM_STATE=charts,walls` takes pictures of those only.
 
-use std::env;
-use std::fs;
 use std::path::{Path, PathBuf};
+use std::{env, fs};
 
 use driver::states::{STATES, Shown, Size, fit, paint, picture};
 use driver::{Hub, Outcome, Page, Scheme, Window, files};

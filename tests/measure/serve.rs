@@ -101,7 +101,7 @@ fn fresh_command(folder: &Path) -> std::io::Result<Command> {
 }
 
 fn change_one_line(clone: &Path) -> std::io::Result<()> {
-    let file = clone.join("page/src/panels/header.rs");
+    let file = clone.join("src/panels/header.rs");
     let (text, heading) = (fs::read_to_string(&file)?, r#"<h1>{ "Kvorum" }"#);
     assert!(text.contains(heading), "the header has changed");
     fs::write(file, text.replace(heading, r#"<h1>{ "Changed" }"#))

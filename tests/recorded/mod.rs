@@ -4,13 +4,14 @@
 
 use std::rc::Rc;
 
-use kvorum::check::Run;
-use kvorum::cluster::{ClusterConfig, FaultKind};
-use kvorum::course::{CHALLENGES, Challenge, try_solution};
-use kvorum::digest::Digest;
-use kvorum::playground::{Bookmark, Input, Playground, RealTime};
-use kvorum::script::{Command, parse_line};
-use kvorum::swarm::Search;
+use kvorum_course::{CHALLENGES, Challenge, try_solution};
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::time::RealTime;
+use kvorum_playground::{Bookmark, Input, Playground};
+use kvorum_script::{Command, parse_line};
+use kvorum_search::Search;
+use kvorum_sim::check::Run;
+use kvorum_sim::cluster::{ClusterConfig, FaultKind};
 
 /// The actions, each with the number of events before it.
 const ACTIONS: &[(u64, &str)] = &[

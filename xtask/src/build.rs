@@ -16,23 +16,24 @@ use crate::changes::last_change;
 use crate::release::archive::Archive;
 use crate::seal::{self, Shrinks, offline};
 use crate::split;
-use crate::tools::needs;
-use crate::tools::{Toolbox, WASM_TARGET, run as run_command};
+use crate::tools::{Toolbox, WASM_TARGET, needs, run as run_command};
 use crate::voice::{Shown, Voice};
 
 /// The cargo profile of a release page.
 pub(crate) const RELEASE_PROFILE: &str = "web";
 
+/// The arguments with which cargo chooses the Yew app.
+pub(crate) const PAGE: [&str; 6] = ["--package", "kvorum", "--bin", "page", "--features", "page"];
+
 /// The inputs of a release page, besides the sources of its program.
-const MADE_OF: [&str; 11] = [
+const MADE_OF: [&str; 10] = [
     "Cargo.lock",
     "Cargo.toml",
     "Trunk.toml",
     "index.html",
     "assets",
-    "javascript/src",
-    "javascript/web",
-    "page/editor",
+    "crates/js/src",
+    "crates/js-wasm",
     "styles",
     "docs/kvorum-light.png",
     "xtask/src",
@@ -85,9 +86,8 @@ fn release(toolbox: &Toolbox, folder: &Path, shrinks: Shrinks) -> Result<()> {
 
 /// The command that compiles the page's program with a cargo profile.
 pub(crate) fn compile(toolbox: &Toolbox, profile: &str) -> Result<Command> {
-    let mut command =
-        toolbox.cargo(&["build", "--locked", "--package", "page", "--bin", "page"])?;
-    command.args(["--profile", profile, "--target", WASM_TARGET]);
+    let mut command = toolbox.cargo(&["build", "--locked"])?;
+    command.args(PAGE).args(["--profile", profile, "--target", WASM_TARGET]);
     if profile == RELEASE_PROFILE {
         like_a_release(&mut command);
     }

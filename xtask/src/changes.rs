@@ -82,14 +82,7 @@ mod tests {
     fn all_packages_and_contents_of_the_page_are_watched() {
         let root = crate::repository().unwrap();
         let watched = watched(&root).unwrap();
-        let manifests = ["page", "toolkit"]
-            .map(|package| fs::read_to_string(root.join(package).join("Cargo.toml")).unwrap())
-            .join("\n");
-        let packages =
-            manifests.split("{ path = \"../").skip(1).filter_map(|it| it.split('"').next());
-        let needed: Vec<_> = packages.chain(["page", "lessons", "challenges", "famous"]).collect();
-        assert!(needed.len() >= 6);
-        for name in needed {
+        for name in ["src", "crates", "content", "assets", "styles", "index.html"] {
             assert!(watched.iter().any(|it| it == name), "{name} is not in {watched:?}");
         }
     }

@@ -6,10 +6,9 @@ use std::path::Path;
 use anyhow::Result;
 
 use crate::steps::Steps;
-use crate::tools::needs;
-use crate::tools::run as run_command;
+use crate::tools::{needs, run as run_command};
 
-/// The targets of fuzz/Cargo.toml.
+/// The targets of xtask/fuzz/Cargo.toml.
 const TARGETS: [&str; 8] =
     ["parser", "recording", "entry", "snapshot", "record", "course", "class", "wire"];
 
@@ -19,8 +18,16 @@ pub(crate) fn run(root: &Path, seconds: u32) -> Result<()> {
     for target in TARGETS {
         steps.run(&format!("{target}: {seconds} s"), || {
             // No sanitizer: sanitizers need a nightly compiler, and there is no unsafe code.
-            let mut command =
-                toolbox.cargo(&["fuzz", "run", "--sanitizer", "none", target, "--"])?;
+            let mut command = toolbox.cargo(&[
+                "fuzz",
+                "run",
+                "--fuzz-dir",
+                "xtask/fuzz",
+                "--sanitizer",
+                "none",
+                target,
+                "--",
+            ])?;
             command.arg(format!("-max_total_time={seconds}")).arg("-verbosity=0");
             run_command(&mut command)
         })?;

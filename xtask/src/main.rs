@@ -60,7 +60,7 @@ enum Command {
     /// Run all checks that a change must pass, or only some of them
     #[command(after_help = format!("Steps:\n{}", test::list_of_steps()))]
     Test {
-        /// Run only steps and tests whose names contain one of these words, such as `e2e` or `a_partition`
+        /// Steps or test targets to run, and parts of the names of tests to run in them: `e2e a_partition`
         names: Vec<String>,
     },
     /// Build the program for Windows, run its commands under Wine, and compare them with Linux

@@ -8,8 +8,7 @@ use anyhow::Result;
 use crate::build::release_page;
 use crate::steps::Steps;
 use crate::test::commands::{driven, measurement};
-use crate::tools::needs;
-use crate::tools::run as run_command;
+use crate::tools::{needs, run as run_command};
 
 /// The seeds or the file to play.
 pub(crate) enum Play {

@@ -10,8 +10,7 @@ use anyhow::{Context, Result};
 use crate::build::release_page;
 use crate::steps::Steps;
 use crate::test::commands::{driven, measurement};
-use crate::tools::needs;
-use crate::tools::run as run_command;
+use crate::tools::{needs, run as run_command};
 
 /// The README's pictures: their names in target/screenshots/ and in docs/.
 const README: [(&str, &str); 3] = [

@@ -35,7 +35,7 @@ pub(crate) struct Options {
 /// Lints the program and the development tasks for Windows. It links nothing, so it needs only the target [`TARGET`].
 pub(crate) fn check(toolbox: &Toolbox) -> Result<Command> {
     let mut command = toolbox.cargo(&["clippy", "--locked", "--target", TARGET, "--no-deps"])?;
-    command.args(["--package", "kvorum", "--package", "hub", "--package", "xtask"]);
+    command.args(["--package", "kvorum", "--package", "kvorum-cli", "--package", "xtask"]);
     command.args(["--", "--deny", "warnings"]);
     Ok(command)
 }

@@ -6,12 +6,12 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory, Parser, Subcommand};
 use clap_complete::Shell;
+use kvorum_process::nodes::Program;
+use kvorum_process::platform;
 
 use super::real::{Save, etcd, nodes};
 use super::serve::{self, to_the_end, with_parent};
 use super::{CAN_NOT, Name, bench, export, grade, import, replay, run, storm, swarm};
-use crate::nodes::Program;
-use crate::platform;
 
 const STATUSES: &str = "Exit status: 0 if all is well, 1 if what was judged has failed (a script, a run, an answer), 2 if the \
     command can't be carried out";

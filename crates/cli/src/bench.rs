@@ -4,11 +4,12 @@
 use std::process::ExitCode;
 use std::time::Instant;
 
-use kvorum::check::Run;
-use kvorum::playground::{Input, Playground, RealTime, Speed};
-use kvorum::raft::Rule;
-use kvorum::script::{Failure, Runner, spin};
-use kvorum::swarm::{Finding, Search};
+use kvorum_determinism::time::RealTime;
+use kvorum_playground::{Input, Playground, Speed};
+use kvorum_raft::Rule;
+use kvorum_script::{Failure, Runner, spin};
+use kvorum_search::{Finding, Search};
+use kvorum_sim::check::Run;
 use serde_json::json;
 
 use super::output::say;
@@ -54,7 +55,7 @@ fn events_per_second() -> Result<f64, String> {
 
 fn busy() -> Result<Run, Failure> {
     let mut runner = Runner::default();
-    runner.run_script(include_str!("../../../benches/busy.kvorum"))?;
+    runner.run_script(include_str!("../../../content/benchmarks/busy.kvorum"))?;
     Ok(runner.into_run())
 }
 

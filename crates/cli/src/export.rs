@@ -1,17 +1,16 @@
 //! `kvorum export`: prints a run or a trace in a format for other programs.
 
-use std::fs;
-use std::io;
 use std::path::Path;
 use std::process::ExitCode;
+use std::{fs, io};
 
-use kvorum::drawing::picture::{Chosen, Picture};
-use kvorum::drawing::storyboard::storyboard;
-use kvorum::playground::{Exportable, Format};
+use kvorum_playground::{Exportable, Format};
+use kvorum_process::platform;
+use kvorum_render::drawing::picture::{Chosen, Picture};
+use kvorum_render::drawing::storyboard::storyboard;
 
 use super::output::print;
 use super::replay::{Played, difference, open};
-use crate::platform;
 
 /// What a run is printed as.
 #[derive(Clone, Copy, Debug)]

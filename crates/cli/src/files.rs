@@ -4,8 +4,8 @@ use std::fmt::Display;
 use std::fs;
 use std::path::Path;
 
-use kvorum::program::{Source, engine};
-use kvorum::text::{Encoding, decode};
+use kvorum_script::text::{Encoding, decode};
+use kvorum_sim::program::{Source, engine};
 
 /// The text of a file, however it was saved.
 pub(super) fn read(file: &Path) -> Result<String, String> {

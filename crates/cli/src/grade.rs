@@ -1,24 +1,23 @@
 //! `kvorum grade`: grades the answers of a class.
 
 use std::collections::BTreeMap;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::rc::Rc;
 use std::sync::Mutex;
-use std::thread;
 use std::time::Instant;
+use std::{io, thread};
 
-use kvorum::counts::counted;
-use kvorum::course::{
+use kvorum_course::{
     ANSWER_MARK, ASSIGNMENT_MARK, Assignment, Challenge, Collected, Judge, MOST_COLLECTED, Part,
     Row, STORMS, TIME_LIMIT, Trial, Verdict, grades_as_csv,
 };
+use kvorum_process::platform;
+use kvorum_sim::counts::counted;
 use serde_json::{Value, json};
 
 use super::files;
 use super::output::{Progress, print};
-use crate::platform;
 
 /// How the table is printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -6,10 +6,11 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::{Args, Parser};
+use kvorum_process::platform;
+use kvorum_server::{Audience, Token};
 
 use super::real::{Save, etcd};
 use super::serve;
-use crate::{Audience, Token, platform};
 
 #[derive(Parser)]
 #[command(name = "hub", version, about = "Serves one live cluster to terminals, pages or a class")]
@@ -77,14 +78,14 @@ impl Arguments {
         if let Some(order) = &order {
             let site = serve::site(self.of_etcd.page.as_deref(), inside)?;
             let cluster = etcd::started(order, &listener).await?;
-            crate::serve_live(listener, site, cluster).await?;
+            kvorum_server::serve_live(listener, site, cluster).await?;
         } else if let Some(page) = &self.class {
             let site = serve::site(page.as_deref(), inside)?;
             let class = serve::announced(listener.local_addr()?, site, Token::draw()?);
-            crate::serve(listener, Audience::Class(class)).await?;
+            kvorum_server::serve(listener, Audience::Class(class)).await?;
         } else {
             println!("the hub listens on http://{}", listener.local_addr()?);
-            crate::serve(listener, Audience::Terminals).await?;
+            kvorum_server::serve(listener, Audience::Terminals).await?;
         }
         Ok(ExitCode::SUCCESS)
     }

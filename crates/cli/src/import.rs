@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Args;
-use kvorum::counts::{counted, grouped};
-use kvorum::observed::readers::{self, Import, LogFile, Options, Patterns, Refused};
-use kvorum::observed::trace::{self, MOST_BYTES};
-use kvorum::observed::{Dialect, Observation};
+use kvorum_sim::counts::{counted, grouped};
+use kvorum_trace::readers::{Import, LogFile, Options, Patterns, Refused};
+use kvorum_trace::trace::MOST_BYTES;
+use kvorum_trace::{Dialect, Observation, readers, trace};
 
 use super::output::{print, say};
 use super::replay::Report;

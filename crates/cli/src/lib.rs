@@ -29,11 +29,11 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use clap::Parser;
-use kvorum::program::install;
+use kvorum_process::platform;
+use kvorum_process::ticks::Programs;
+use kvorum_sim::program::install;
 
 use self::arguments::{Headless, Kvorum};
-use crate::platform;
-use crate::ticks::Programs;
 
 /// What a command that can't be carried out exits with.
 const CAN_NOT: u8 = 2;

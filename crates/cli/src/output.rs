@@ -9,7 +9,7 @@ use clap::builder::styling::{AnsiColor, Style};
 
 /// Prints a line, as `println!` does, and ends the program where nobody reads it.
 macro_rules! say {
-    ($($words:tt)*) => { $crate::program::output::print(format_args!("{}\n", format_args!($($words)*))) };
+    ($($words:tt)*) => { $crate::output::print(format_args!("{}\n", format_args!($($words)*))) };
 }
 pub(super) use say;
 

@@ -4,18 +4,17 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::process::ExitCode;
 
-use kvorum::counts::{counted, grouped};
-use kvorum::course::{ANSWER_MARK, Answer};
-use kvorum::observed::Observation;
-use kvorum::observed::trace::is_trace;
-use kvorum::playground::history::operation_history::Bar;
-use kvorum::playground::view::{
+use kvorum_course::{ANSWER_MARK, Answer};
+use kvorum_determinism::time::{RealTime, Time};
+use kvorum_playground::history::operation_history::Bar;
+use kvorum_playground::view::{
     Contradiction, ContraryFact, Modified, NodeView, Part, Status, Verdict,
 };
-use kvorum::playground::{
-    Archive, BadLink, Bookmark, Input, MARK, Playground, RealTime, Time, ViewSource,
-};
-use kvorum::script::{Failure, Runner, parse_script};
+use kvorum_playground::{Archive, BadLink, Bookmark, Input, MARK, Playground, ViewSource};
+use kvorum_script::{Failure, Runner, parse_script};
+use kvorum_sim::counts::{counted, grouped};
+use kvorum_trace::Observation;
+use kvorum_trace::trace::is_trace;
 use serde_json::{Value, json};
 
 use super::output::{print, say};

@@ -4,19 +4,19 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use kvorum::check::WrongStep;
-use kvorum::playground::{Archive, Bookmark};
-use kvorum::program::Source;
-use kvorum::recording::{Instant, Recording};
-use kvorum::script::{Runner, Telling};
+use kvorum_playground::{Archive, Bookmark};
+use kvorum_process::nodes::Program;
+use kvorum_process::ticks;
+use kvorum_script::recording::{Instant, Recording};
+use kvorum_script::{Runner, Telling};
+use kvorum_sim::check::WrongStep;
+use kvorum_sim::program::Source;
 use serde_json::{Value, json};
 
 use super::files::{program, read};
 use super::output::{bad, good, say};
 use super::real::nodes;
 use super::{CAN_NOT, wrong_step};
-use crate::nodes::Program;
-use crate::ticks;
 
 /// How scripts are told of.
 #[derive(Clone, Debug, Default)]

@@ -9,16 +9,17 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result, anyhow};
 use clap::Args;
-use kvorum::observed::trace::System;
+use kvorum_process::etcd::Endpoints;
+use kvorum_process::live::Live;
+use kvorum_process::nodes::Program;
+use kvorum_process::platform;
+use kvorum_process::scratch::Scratch;
+use kvorum_server::{Audience, ClassOptions, Site, Token, addresses};
+use kvorum_trace::trace::System;
 use tokio::net::TcpListener;
 
 use super::real::{etcd, nodes};
 use super::{CAN_NOT, storm};
-use crate::etcd::Endpoints;
-use crate::live::Live;
-use crate::nodes::Program;
-use crate::scratch::Scratch;
-use crate::{Audience, ClassOptions, Site, Token, addresses, platform};
 
 /// What all of them are told.
 #[derive(Args)]
@@ -115,7 +116,7 @@ pub(super) async fn own(port: u16, options: &Options, inside: &'static [u8]) -> 
     println!("From a terminal: curl \"{address}/set?key=myKey&value=myValue\"");
     println!("Ctrl-C ends it.");
     open(&address, options);
-    crate::serve(listener, Audience::Own(site)).await.map(|()| ExitCode::SUCCESS)
+    kvorum_server::serve(listener, Audience::Own(site)).await.map(|()| ExitCode::SUCCESS)
 }
 
 /// `kvorum class`: everybody on one cluster.
@@ -131,7 +132,7 @@ pub(super) async fn class(
     let own = addresses::of_host(listens, token.digits());
     let class = announced(listens, site, token);
     open(&own, options);
-    crate::serve(listener, Audience::Class(class)).await.map(|()| ExitCode::SUCCESS)
+    kvorum_server::serve(listener, Audience::Class(class)).await.map(|()| ExitCode::SUCCESS)
 }
 
 /// A class, after its addresses have been printed.
@@ -186,7 +187,9 @@ impl Stage {
 
     async fn show(self, cluster: Arc<dyn Live>, options: &Options) -> Result<ExitCode> {
         open(&self.address, options);
-        crate::serve_live(self.listener, self.site, cluster).await.map(|()| ExitCode::SUCCESS)
+        kvorum_server::serve_live(self.listener, self.site, cluster)
+            .await
+            .map(|()| ExitCode::SUCCESS)
     }
 }
 

@@ -9,19 +9,19 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
 
 use clap::Args;
-use kvorum::check::Property;
-use kvorum::cluster::{Action, FaultKind};
-use kvorum::counts::counted;
-use kvorum::playground::Bookmark;
-use kvorum::raft::{Behavior, Rule};
-use kvorum::recording::Instant;
-use kvorum::swarm::{Effort, Finding, MOST_NODES, Report, Search, Shrunk, Size, shrink};
-use kvorum::time::{Duration, Time};
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_playground::Bookmark;
+use kvorum_process::{platform, ticks};
+use kvorum_raft::{Behavior, Rule};
+use kvorum_script::recording::Instant;
+use kvorum_search::{Effort, Finding, MOST_NODES, Report, Search, Shrunk, Size, shrink};
+use kvorum_sim::check::Property;
+use kvorum_sim::cluster::{Action, FaultKind};
+use kvorum_sim::counts::counted;
 use serde_json::{Value, json};
 
 use super::output::{Progress, print, say};
 use super::{CAN_NOT, Name, files, run, wrong_step};
-use crate::{platform, ticks};
 
 /// What to do with findings.
 #[derive(Args, Clone, Copy)]

@@ -1,6 +1,6 @@
 //! The first wrong step of a program, as text and as JSON.
 
-use kvorum::check::WrongStep;
+use kvorum_sim::check::WrongStep;
 use serde_json::{Value, json};
 
 /// A sentence, and below it the lines of the program: the one that did it, and those that called it. Then the event

@@ -1,7 +1,8 @@
 //! What a page shows of a lesson: the step, its question, and what came of the answer.
 
-use crate::course::Slug;
-use crate::playground::view::Sentence;
+use kvorum_playground::view::Sentence;
+
+use crate::Slug;
 
 /// An answer to a question, and what came of it.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! The course: its lessons and challenges, in their order.
 
-use crate::course::desk::effort::reading_minutes;
-use crate::course::file::heading;
+use crate::desk::effort::reading_minutes;
+use crate::file::heading;
 
 /// A file of the course.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -14,7 +14,7 @@ pub struct Entry {
 
 macro_rules! entries {
     ($folder:literal: $($id:literal),* $(,)?) => {
-        &[$(Entry { id: $id, text: include_str!(concat!("../../../", $folder, "/", $id, ".kvorum")) }),*]
+        &[$(Entry { id: $id, text: include_str!(concat!("../../../content/", $folder, "/", $id, ".kvorum")) }),*]
     };
 }
 

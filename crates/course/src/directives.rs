@@ -3,10 +3,11 @@
 //! A plain run of the file takes them for comments. Here an unknown one is refused, so that no misspelt one is
 //! passed over in silence. One that is indented, or has a space after the `#`, is meant all the same.
 
-use crate::course::{Choice, Goal, Slug, When};
-use crate::playground::Permission;
-use crate::script::{Claim, Command, GRAMMAR, Mistake, Wait, nearest, parse_line};
-use crate::time::Duration;
+use kvorum_determinism::time::Duration;
+use kvorum_playground::Permission;
+use kvorum_script::{Claim, Command, GRAMMAR, Mistake, Wait, nearest, parse_line};
+
+use crate::{Choice, Goal, Slug, When};
 
 /// The separator between a choice and its expectation, and between the text of a goal and the goal.
 const PARTING: &str = " :: ";

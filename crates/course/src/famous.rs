@@ -1,21 +1,22 @@
 //! The counterexamples: for each rule the shortest known run that breaks a property without it.
 //!
-//! A counterexample is a script file of `famous/`, which `kvorum run` executes too. It begins with
+//! A counterexample is a script file of `content/counterexamples/`, which `kvorum run` executes too. It begins with
 //! its title and its description as comments. Then follow the cluster, the rule that is switched,
 //! the other actions, all by time, and at the end the property that breaks. On the page it is a run
 //! of two branches: the script's, and the same actions at the same times with the rule in force.
 //! The files have no recorded event counts: both branches are played when the run is opened, so
 //! they are right for this version.
 
-use crate::check::{Property, Run};
-use crate::cluster::{Action, ClusterConfig};
-use crate::course::file::{Unplayable, heading};
-use crate::playground::{Archive, ArchivedBranch, Speed};
-use crate::raft::Rule;
-use crate::recording::{Instant, Recording};
-use crate::script::{Command, Expect, parse_script};
-use crate::swarm::Replay;
-use crate::time::{Duration, RealTime, Time};
+use kvorum_determinism::time::{Duration, RealTime, Time};
+use kvorum_playground::{Archive, ArchivedBranch, Speed};
+use kvorum_raft::Rule;
+use kvorum_script::recording::{Instant, Recording};
+use kvorum_script::{Command, Expect, parse_script};
+use kvorum_search::Replay;
+use kvorum_sim::check::{Property, Run};
+use kvorum_sim::cluster::{Action, ClusterConfig};
+
+use crate::file::{Unplayable, heading};
 
 /// The real time that it takes to watch a counterexample.
 const WATCHED: RealTime = RealTime::from_secs(20);
@@ -37,7 +38,7 @@ macro_rules! famous {
     ($($rule:ident $name:literal),* $(,)?) => {
         [$(Famous {
             rule: Rule::$rule,
-            text: include_str!(concat!("../../../famous/", $name, ".kvorum")),
+            text: include_str!(concat!("../../../content/counterexamples/", $name, ".kvorum")),
         }),*]
     };
 }

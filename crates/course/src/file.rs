@@ -3,10 +3,12 @@
 use std::fmt;
 use std::rc::Rc;
 
-use crate::course::directives::{Directive, directive};
-use crate::course::{Challenge, Heading, Lesson, LessonStep};
-use crate::playground::{ClusterConfig, Input};
-use crate::script::{Command, Mistake, Wait, parse_line};
+use kvorum_playground::Input;
+use kvorum_script::{Command, Mistake, Wait, parse_line};
+use kvorum_sim::cluster::ClusterConfig;
+
+use crate::directives::{Directive, directive};
+use crate::{Challenge, Heading, Lesson, LessonStep};
 
 /// The greatest length of a file, in bytes, and the greatest number of its steps.
 const LONGEST_FILE: usize = 65_536;

@@ -2,11 +2,12 @@
 
 use std::fmt;
 
+use kvorum_playground::Input;
+use kvorum_script::Claim;
+use kvorum_sim::cluster::ClusterConfig;
 use serde::{Deserialize, Serialize};
 
-use crate::course::file::{CourseFile, Unplayable};
-use crate::playground::{ClusterConfig, Input};
-use crate::script::Claim;
+use crate::file::{CourseFile, Unplayable};
 
 /// The stable name of a lesson, a challenge or a chapter: small letters, digits and hyphens. Progress, addresses and
 /// homework know things by it, so that their order can change.

@@ -11,12 +11,13 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use crate::course::caption::{Caption, Outcome, Prediction, Question, Trouble};
-use crate::course::playthrough::Playthrough;
-use crate::course::{Heading, Lesson, LessonStep};
-use crate::playground::view::JobProgress;
-use crate::playground::{Input, Playground, RunId, Speed, Spot};
-use crate::time::{RealTime, Time};
+use kvorum_determinism::time::{RealTime, Time};
+use kvorum_playground::view::JobProgress;
+use kvorum_playground::{Input, Playground, RunId, Speed, Spot};
+
+use crate::caption::{Caption, Outcome, Prediction, Question, Trouble};
+use crate::playthrough::Playthrough;
+use crate::{Heading, Lesson, LessonStep};
 
 /// How long a sentence is shown when the lesson advances automatically: a base, and an addition for
 /// each character.

@@ -1,14 +1,14 @@
 //! A recording that is played again, one event at a time, with the answers that clients got: what graders and the
 //! outcome of a question look at.
 
-use crate::check::Counted;
-use crate::playground::LogLine;
-use crate::playground::history::branch::{BranchHistory, Destination};
-use crate::playground::history::playback::Playback;
-use crate::playground::view::Sentence;
-use crate::raft::Behavior;
-use crate::recording::{Recording, RunPosition};
-use crate::script::{Answers, Claim, Unmet};
+use kvorum_playground::LogLine;
+use kvorum_playground::history::branch::{BranchHistory, Destination};
+use kvorum_playground::history::playback::Playback;
+use kvorum_playground::view::Sentence;
+use kvorum_raft::Behavior;
+use kvorum_script::recording::{Recording, RunPosition};
+use kvorum_script::{Answers, Claim, Unmet};
+use kvorum_sim::check::Counted;
 
 /// A recording, played up to a position.
 #[derive(Clone, Debug)]
@@ -21,7 +21,7 @@ pub(super) struct Playthrough {
 impl Playthrough {
     /// The beginning of a recording.
     pub(super) fn new(recording: &Recording, behavior: Behavior) -> Self {
-        let end = crate::recording::Instant::default();
+        let end = kvorum_script::recording::Instant::default();
         let (history, playback) = BranchHistory::of(recording.clone(), behavior, end);
         Self { history, playback, answers: Answers::default() }
     }
@@ -97,7 +97,7 @@ impl Playthrough {
         lines.filter(|line| !line.is_detail()).map(LogLine::sentence).collect()
     }
 
-    pub(super) fn digest(&self) -> crate::digest::Digest {
+    pub(super) fn digest(&self) -> kvorum_determinism::digest::Digest {
         self.playback.run.cluster().digest()
     }
 }

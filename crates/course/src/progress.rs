@@ -1,12 +1,12 @@
 //! A visitor's progress in the course, by the ids of lessons and challenges.
 
+use kvorum_determinism::sorted::SortedMap;
+use kvorum_determinism::time::Duration;
 use serde::{Deserialize, Serialize};
 
-use crate::course::challenge::grading::Solved;
-use crate::course::lesson::Slug;
-use crate::course::stages::Stage;
-use crate::sorted::SortedMap;
-use crate::time::Duration;
+use crate::challenge::grading::Solved;
+use crate::lesson::Slug;
+use crate::stages::Stage;
 
 /// The version of the text; another one is refused.
 const VERSION: u32 = 1;
@@ -152,9 +152,10 @@ impl Progress {
 
 #[cfg(test)]
 mod tests {
+    use kvorum_determinism::time::Duration;
+
     use super::{Best, Progress};
-    use crate::course::Slug;
-    use crate::time::Duration;
+    use crate::Slug;
 
     fn best(actions: usize, secs: u64, without_hints: bool) -> Best {
         Best { actions, time: Duration::from_secs(secs), without_hints }

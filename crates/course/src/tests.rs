@@ -9,9 +9,13 @@ mod predictions;
 mod random;
 mod waiting;
 
+use kvorum_determinism::time::{RealTime, Time};
+use kvorum_playground::{Input, Playground, Speed};
+use kvorum_raft::NodeId;
+use kvorum_script::Runner;
+use kvorum_sim::cluster::Action;
+
 use super::*;
-use crate::playground::{Action, Input, NodeId, Playground, RealTime, Speed, Time};
-use crate::script::Runner;
 
 /// The head of a lesson or a challenge, to be followed by its lines.
 const HEAD: &str = "# T\n# x\n#id t\n#chapter t\n";
@@ -35,7 +39,7 @@ fn finish(player: &mut Player, playground: &mut Playground) -> u32 {
 
 /// All lessons, with an engine for those that run a program.
 fn lessons() -> &'static [Entry] {
-    crate::program::install(&javascript::JavaScript);
+    kvorum_sim::program::install(&kvorum_js::JavaScript);
     LESSONS
 }
 
@@ -48,7 +52,10 @@ fn begin(demonstration: &Entry, speed: u32) -> (Player, Playground) {
 }
 
 /// The caption and the state of the cluster.
-fn state(player: &Player, playground: &Playground) -> (Caption, crate::digest::Digest, Time) {
+fn state(
+    player: &Player,
+    playground: &Playground,
+) -> (Caption, kvorum_determinism::digest::Digest, Time) {
     (player.caption(playground), playground.digest(), playground.now())
 }
 

@@ -2,8 +2,8 @@
 //!
 //! An act is done when the cluster shows it, however the user did it: by a button, a card, a key or the console.
 
-use crate::playground::view::{AnswerKind, Status, View};
-use crate::raft::NodeId;
+use kvorum_playground::view::{AnswerKind, Status, View};
+use kvorum_raft::NodeId;
 
 /// An act of the tour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -163,9 +163,11 @@ impl Tour {
 
 #[cfg(test)]
 mod tests {
+    use kvorum_determinism::time::RealTime;
+    use kvorum_playground::view::Speed;
+    use kvorum_playground::{Input, Playground};
+
     use super::{ACTS, Tour};
-    use crate::playground::view::Speed;
-    use crate::playground::{Input, Playground, RealTime};
 
     /// Plays 20 seconds of cluster time and looks after each tenth.
     fn plays(playground: &mut Playground, tour: &mut Tour) -> bool {

@@ -7,10 +7,10 @@
 use std::fmt;
 use std::ops::{Add, AddAssign, Div, Mul, Sub};
 
-use serde::{Deserialize, Serialize};
-
 /// A span of real time, as the page measures it.
 pub use std::time::Duration as RealTime;
+
+use serde::{Deserialize, Serialize};
 
 /// An instant: microseconds of cluster time since the cluster began.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

@@ -1,10 +1,12 @@
 //! A request to the live run, by a terminal or by a participant of a class.
 
+use kvorum_playground::{Playground, Ticket};
+use kvorum_raft::store::ClientId;
+use kvorum_script::CurlAnswer;
+
 use super::client_request::ClientRequest;
 use super::message::FromHub;
 use super::store_request::StoreRequest;
-use crate::playground::{ClientId, Playground, Ticket};
-use crate::script::CurlAnswer;
 
 /// A request to the live run.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,10 +3,13 @@
 
 use std::fmt;
 
+use kvorum_playground::{Input, Playground, Ticket};
+use kvorum_raft::NodeId;
+use kvorum_raft::store::ClientId;
+use kvorum_script::{Command, CurlAnswer, Mistake, parse_line};
+use kvorum_sim::cluster::{Action, Operation};
+
 use super::limits::LIMITS;
-use crate::cluster::{Action, Operation};
-use crate::playground::{ClientId, Input, NodeId, Playground, Ticket};
-use crate::script::{Command, CurlAnswer, Mistake, parse_line};
 
 /// The longest line: what fits into the message of a participant, and the name of its client.
 const MOST_BYTES: usize = LIMITS.participant_message_bytes + 16;
@@ -108,9 +111,11 @@ impl fmt::Display for ClientRequest {
 
 #[cfg(test)]
 mod tests {
+    use kvorum_determinism::time::RealTime;
+    use kvorum_playground::Speed;
+
     use super::*;
-    use crate::class::outside_answer;
-    use crate::playground::{RealTime, Speed};
+    use crate::outside_answer;
 
     /// Sends the line as the client of a participant, and returns the status and the body of the answer.
     fn ask(playground: &mut Playground, line: &str) -> (u16, String) {

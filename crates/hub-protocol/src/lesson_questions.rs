@@ -1,8 +1,9 @@
 //! The questions of a lesson, put to a whole class.
 
+use kvorum_course::Caption;
+
 use super::for_all::for_all;
 use super::state::{ClassQuestion, Command};
-use crate::course::Caption;
 
 /// The question that a lesson asks at its step, without a tally; `None` where it asks nothing.
 pub fn question_of(caption: &Caption) -> Option<ClassQuestion> {
@@ -99,13 +100,15 @@ impl LessonQuestions {
 
 #[cfg(test)]
 mod tests {
+    use kvorum_course::{LESSONS, Lesson, Player};
+    use kvorum_determinism::time::RealTime;
+    use kvorum_playground::Playground;
+
     use super::*;
-    use crate::course::{LESSONS, Lesson, Player};
-    use crate::playground::{Playground, RealTime};
 
     /// The first lesson of the course that asks something, at its question.
     fn at_question() -> (Player, Playground) {
-        crate::program::install(&javascript::JavaScript);
+        kvorum_sim::program::install(&kvorum_js::JavaScript);
         for entry in LESSONS {
             let mut playground = Playground::new(3, 1);
             let lesson = Lesson::parse(entry.text).unwrap();

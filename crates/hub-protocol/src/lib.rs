@@ -1,5 +1,5 @@
 //! The messages between pages and the hub: their types, their limits, and the answers to a terminal's requests. This
-//! module does no I/O. The server is in the package `hub`, the page's side in `page/src/class`.
+//! module does no I/O. The server is in the package `hub`, the page's side in `src/class`.
 //!
 //! The hub holds one *live run*. A page that plays it is its *host*. Without a host, the hub plays the run itself. The
 //! player answers [requests](Asked) to the cluster and reports [news](News) of the run.
@@ -19,7 +19,7 @@
 //!
 //! Each binary frame holds one message; `message.rs` explains its bytes. If the hub ends a connection because of a
 //! message from the page, the closing frame gives the reason as a sentence. Where a network blocks WebSockets, pages of
-//! the first two kinds poll over HTTP instead (`hub/src/polls.rs`).
+//! the first two kinds poll over HTTP instead (`crates/server/src/polls.rs`).
 //!
 //! # A page that can play the run
 //!
@@ -47,7 +47,7 @@
 //! # A page that shows a real etcd
 //!
 //! The hub sends everything that it observes as lines of a trace. The page sends lines of the script language. The
-//! types are in `toolkit/src/observed/trace.rs`.
+//! types are in `crates/trace/src/trace.rs`.
 //!
 //! `hub/messages.md` lists every message, with its bytes.
 
@@ -65,11 +65,11 @@ mod state;
 mod store_request;
 mod tallies;
 
-pub use crate::playground::tidy;
 pub use asked::Asked;
 pub use batch::{add, split};
 pub use client_request::{ClientRequest, NoRequest};
 pub use for_all::for_all;
+pub use kvorum_playground::tidy;
 pub use lesson_questions::{LessonQuestions, question_of};
 pub use limits::{LIMITS, Limits};
 pub use message::{

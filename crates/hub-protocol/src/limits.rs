@@ -1,6 +1,6 @@
 //! The limits of messages and requests, in one table for the page and the hub.
 
-use crate::time::RealTime;
+use kvorum_determinism::time::RealTime;
 
 /// What pages, terminals and the hub may ask of each other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,7 +34,7 @@ pub const LIMITS: Limits = Limits {
     request_bytes: 65_536,
     waiting: 500,
     patience: RealTime::from_secs(30),
-    host_message_bytes: crate::recording::LIMITS.bytes + 4_096,
+    host_message_bytes: kvorum_script::recording::LIMITS.bytes + 4_096,
     participant_message_bytes: 65_536,
     participant_messages: 10,
     participants: 200,

@@ -17,6 +17,12 @@
 
 use std::fmt;
 
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::time::Time;
+use kvorum_playground::{Archive, Playground, Speed};
+use kvorum_script::CurlAnswer;
+use kvorum_script::recording::Instant;
+use kvorum_trace::trace;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -24,12 +30,6 @@ use super::news::News;
 use super::participant::{FromParticipant, ToParticipant};
 use super::state::{Command, HostView};
 use super::store_request::StoreRequest;
-use crate::digest::Digest;
-use crate::observed::trace;
-use crate::playground::{Archive, Playground, Speed};
-use crate::recording::Instant;
-use crate::script::CurlAnswer;
-use crate::time::Time;
 
 /// The version of the messages. A new version adds variants at the end of an enum, and changes none that exist.
 pub const VERSION: u16 = 3;
@@ -240,8 +240,9 @@ pub fn read<T: DeserializeOwned>(bytes: &[u8], most: usize) -> Result<T, Unreada
 
 #[cfg(test)]
 mod tests {
+    use kvorum_raft::NodeId;
+
     use super::*;
-    use crate::raft::NodeId;
 
     fn ask() -> FromHub {
         let parameters = vec![("key".to_string(), "color".to_string())];

@@ -1,13 +1,13 @@
 //! Changes of a run that others follow. A page sends them to the hub or to its second window, the hub to participants.
 
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::time::Time;
+use kvorum_playground::{Archive, Input, Mirror, Playground, RunId, Speed};
+use kvorum_raft::Behavior;
+use kvorum_script::recording::{Instant, Timed, Unusable};
 use serde::{Deserialize, Serialize};
 
 use super::message::Position;
-use crate::digest::Digest;
-use crate::playground::{
-    Archive, Behavior, Input, Instant, Mirror, Playground, RunId, Speed, Timed, Unusable,
-};
-use crate::time::Time;
 
 /// What is new since the last news.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

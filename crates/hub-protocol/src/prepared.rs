@@ -12,9 +12,10 @@
 
 use std::fmt;
 
+use kvorum_playground::tidy;
+
 use super::LIMITS;
 use super::state::{ClassQuestion, Command};
-use crate::playground::tidy;
 
 /// The greatest length of the text, in characters.
 pub const LONGEST_QUESTIONS: usize = 20_000;

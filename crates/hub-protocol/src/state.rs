@@ -1,9 +1,9 @@
 //! What a class is: who takes part, what they may do, and what they were asked.
 
+use kvorum_playground::tidy;
 use serde::{Deserialize, Serialize};
 
 use super::LIMITS;
-use crate::playground::tidy;
 
 /// Whether participants may send requests to the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

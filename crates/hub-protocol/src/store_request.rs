@@ -1,14 +1,14 @@
 //! What a terminal asks: the original store's `set` and `get`, and what stands beside them. Whoever plays the live run
 //! answers, the hub or a page, by the same function.
 
+use kvorum_playground::view::{NodeView, Status};
+use kvorum_playground::{Input, Playground, Ticket};
+use kvorum_raft::NodeId;
+use kvorum_raft::store::{ClientId, Command};
+use kvorum_script::{Curl, CurlAnswer};
+use kvorum_sim::cluster::{Answer, CLIENT_PATIENCE, Operation};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-
-use crate::cluster::{Answer, CLIENT_PATIENCE, Operation};
-use crate::observed;
-use crate::playground::view::{NodeView, Status};
-use crate::playground::{ClientId, Command, Input, NodeId, Playground, Ticket};
-use crate::script::{Curl, CurlAnswer};
 
 /// A request over HTTP.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -105,7 +105,7 @@ fn cluster(playground: &Playground) -> CurlAnswer {
 }
 
 /// The same of a real cluster, as far as it was seen.
-pub fn observed_state(cluster: &observed::Cluster) -> CurlAnswer {
+pub fn observed_state(cluster: &kvorum_trace::Cluster) -> CurlAnswer {
     state(cluster.leader(), cluster.states(), cluster.broken())
 }
 
@@ -129,8 +129,12 @@ fn success(body: &serde_json::Value) -> CurlAnswer {
 
 #[cfg(test)]
 mod tests {
+    use kvorum_determinism::time::RealTime;
+    use kvorum_playground::Speed;
+    use kvorum_raft::store::{Key, Value};
+    use kvorum_sim::cluster::Consistency;
+
     use super::*;
-    use crate::playground::{Consistency, Key, RealTime, Speed, Value};
 
     fn ask(playground: &mut Playground, path: &str, pairs: &[(&str, &str)]) -> (u16, String) {
         let pair = |(name, value): &(&str, &str)| (name.to_string(), value.to_string());

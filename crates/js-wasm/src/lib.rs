@@ -1,4 +1,4 @@
-//! The JavaScript engine as a WebAssembly module. `page/src/browser/engine.rs` calls it.
+//! The JavaScript engine as a WebAssembly module. `src/browser/engine.rs` calls it.
 //!
 //! The module imports nothing, so a program can't reach the page, its storage or the network, even through a bug in the
 //! engine. The page writes a call into a buffer, calls [`answer`], and reads the answer from the buffer.
@@ -7,8 +7,8 @@
 
 use std::cell::RefCell;
 
-use javascript::JavaScript;
-use simulation::program::remote::Callee;
+use kvorum_js::JavaScript;
+use kvorum_sim::program::remote::Callee;
 
 thread_local! {
     static BUFFER: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };

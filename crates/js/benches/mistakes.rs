@@ -1,4 +1,4 @@
-//! Searches for each mistake of `programs/mistakes.json` from seed 0 on, shrinks the finding, and prints a table:
+//! Searches for each mistake of `content/programs/mistakes.json` from seed 0 on, shrinks the finding, and prints a table:
 //! `cargo bench -p javascript --bench mistakes [WORD]`.
 
 #[path = "../tests/programs/raft/mistakes.rs"]
@@ -7,10 +7,10 @@ mod mistakes;
 
 use std::time::Instant;
 
-use javascript::JavaScript;
-use kvorum::cluster::Action;
-use kvorum::program::{Source, install};
-use kvorum::swarm::{Effort, Finding, Search, shrink};
+use kvorum_js::JavaScript;
+use kvorum_search::{Effort, Finding, Search, shrink};
+use kvorum_sim::cluster::Action;
+use kvorum_sim::program::{Source, install};
 
 use self::mistakes::Mistake;
 

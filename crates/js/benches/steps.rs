@@ -1,14 +1,14 @@
-//! How long a step of `programs/raft.js` takes, by the length of its log: `cargo bench -p javascript`.
+//! How long a step of `content/programs/raft.js` takes, by the length of its log: `cargo bench -p javascript`.
 
 use std::time::Instant;
 
-use javascript::JavaScript;
-use kvorum::check::Run;
-use kvorum::cluster::{Action, ClusterConfig, Consistency, ProgramStep, Server, Workload};
-use kvorum::program::{Engine, Plain, Source, install};
-use kvorum::raft::{ByNode, NodeId};
-use kvorum::rng::Chance;
-use kvorum::time::Duration;
+use kvorum_determinism::rng::Chance;
+use kvorum_determinism::time::Duration;
+use kvorum_js::JavaScript;
+use kvorum_raft::{ByNode, NodeId};
+use kvorum_sim::check::Run;
+use kvorum_sim::cluster::{Action, ClusterConfig, Consistency, ProgramStep, Server, Workload};
+use kvorum_sim::program::{Engine, Plain, Source, install};
 
 const STEPS: usize = 5_000;
 
@@ -24,7 +24,7 @@ fn main() {
 fn steps(entries: usize) -> Vec<ProgramStep> {
     let mut run = Run::new(ClusterConfig { nodes: 5, seed: 1 });
     run.cluster_mut().be_quiet();
-    let source = Source::new(include_str!("../../programs/raft.js"));
+    let source = Source::new(include_str!("../../../content/programs/raft.js"));
     let workload = Workload {
         clients: 4,
         keys: 3,

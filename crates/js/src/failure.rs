@@ -2,7 +2,7 @@
 
 use boa_engine::error::{EngineError, RuntimeLimitError};
 use boa_engine::{Context as Engine, JsError};
-use simulation::program::Failure;
+use kvorum_sim::program::Failure;
 
 use crate::memory::Refused;
 use crate::node;

@@ -1,6 +1,6 @@
 //! Runs the programs of nodes, written in JavaScript, natively and in WebAssembly alike.
 //!
-//! [`JavaScript`] is the [`Engine`] that `simulation::program` asks for. `docs/programs.md` has the rules as people who write
+//! [`JavaScript`] is the [`Engine`] that `kvorum_sim::program` asks for. `docs/programs.md` has the rules as people who write
 //! programs see them.
 //!
 //! # Design
@@ -25,7 +25,7 @@ mod walk;
 use std::cell::RefCell;
 use std::mem::ManuallyDrop;
 
-use simulation::program::{Context, Engine, Event, Failure, Plain, Source, Stepped, Way};
+use kvorum_sim::program::{Context, Engine, Event, Failure, Plain, Source, Stepped, Way};
 
 use crate::program::Program;
 

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use boa_engine::property::PropertyDescriptor;
 use boa_engine::{Context as Engine, JsObject, JsResult, JsValue, js_string};
-use simulation::program::{Context, Effect, Event, Failure, Plain, Stepped, Way};
+use kvorum_sim::program::{Context, Effect, Event, Failure, Plain, Stepped, Way};
 
 use crate::failure::{self, Limit};
 use crate::memory::{self, Kept, Kinds, write};

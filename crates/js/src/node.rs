@@ -10,11 +10,11 @@ use boa_engine::vm::SourcePath;
 use boa_engine::{
     Context as Engine, JsArgs, JsError, JsNativeError, JsResult, JsValue, NativeFunction, js_string,
 };
-use simulation::program::{Context, Does, Effect, Plain, Wanted};
-use simulation::raft::NodeId;
-use simulation::rng::Rng;
-use simulation::store::Value;
-use simulation::time::{Duration, Time};
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::NodeId;
+use kvorum_raft::store::Value;
+use kvorum_sim::program::{Context, Does, Effect, Plain, Wanted};
 
 use crate::failure::Limit;
 use crate::memory::{Kinds, Largest, read_value, text_of, write};

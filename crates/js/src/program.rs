@@ -1,6 +1,6 @@
 //! A program with the machines that run it.
 
-use simulation::program::{Context, Does, Event, Failure, Plain, Source, Stepped, Way};
+use kvorum_sim::program::{Context, Does, Event, Failure, Plain, Source, Stepped, Way};
 
 use crate::failure::Limit;
 use crate::machine::{Budget, Machine, Step};

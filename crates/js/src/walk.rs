@@ -5,7 +5,7 @@
 
 use boa_engine::vm::SourcePath;
 use boa_engine::{Context as Engine, JsObject, JsValue, js_string};
-use simulation::program::Way;
+use kvorum_sim::program::Way;
 
 /// The fields of a memory that have a meaning for judges: the names of the paper.
 const FIELDS: [&str; 5] = ["state", "currentTerm", "votedFor", "commitIndex", "log"];

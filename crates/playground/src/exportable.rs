@@ -1,8 +1,9 @@
 //! The common interface of everything that can be exported: a run, or a trace.
 
+use kvorum_determinism::time::Time;
+
 use super::view::Motion;
 use super::{Export, Film, Format, Playground, Sketch, ViewSource};
-use crate::time::Time;
 
 /// A source of files for other programs, and of pictures. The methods of [`Playground`] with the same names have more
 /// documentation.

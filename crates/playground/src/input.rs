@@ -2,19 +2,19 @@
 
 use std::fmt;
 
-use crate::cluster::{Action, Operation, Refused};
-use crate::playground::formats::Archive;
-use crate::playground::history::{Introduction, Limit, Program};
-use crate::playground::permission::Permission;
-use crate::playground::reducer::mirror::Mirror;
-use crate::playground::reducer::outside::Ticket;
-use crate::playground::view::Spot;
-use crate::playground::view::{Landmark, Speed};
-use crate::program::Failure;
-use crate::raft::NodeId;
-use crate::script::{Command, InVain, Mistake, Nobody, Question};
-use crate::store::ClientId;
-use crate::time::{RealTime, Time};
+use kvorum_determinism::time::{RealTime, Time};
+use kvorum_raft::NodeId;
+use kvorum_raft::store::ClientId;
+use kvorum_script::{Command, InVain, Mistake, Nobody, Question};
+use kvorum_sim::cluster::{Action, Operation, Refused};
+use kvorum_sim::program::Failure;
+
+use crate::formats::Archive;
+use crate::history::{Introduction, Limit, Program};
+use crate::permission::Permission;
+use crate::reducer::mirror::Mirror;
+use crate::reducer::outside::Ticket;
+use crate::view::{Landmark, Speed, Spot};
 
 /// An input of the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,7 +25,7 @@ pub enum Input {
     /// skipped.
     Together(Vec<Action>),
     /// Sends a request from outside of the page, as a client of its own. It never begins a branch.
-    /// [`Playground::take_outside_answers`](crate::playground::Playground::take_outside_answers)
+    /// [`Playground::take_outside_answers`](crate::Playground::take_outside_answers)
     /// returns how it ended.
     Outside {
         ticket: Ticket,
@@ -81,7 +81,7 @@ pub enum Input {
     /// Opens a stored or shared run at the instant at which it was left. The run is played up to
     /// there in pieces while real time advances. Until then nothing else changes, and changes of
     /// the current run are refused.
-    /// [`Playground::opening_id`](crate::playground::Playground::opening_id) returns the id that
+    /// [`Playground::opening_id`](crate::Playground::opening_id) returns the id that
     /// the run will have.
     Open(Box<Archive>),
     /// Does nothing: no run is refused because it plays differently here.
@@ -149,7 +149,7 @@ impl Input {
             #[expect(deprecated, reason = "programs from before have it")]
             Self::OpenByTime => Class::Playback,
             Self::Mirror(_) => Class::Mirrors,
-            Self::Console(line) => crate::playground::reducer::console::class_of(line),
+            Self::Console(line) => crate::reducer::console::class_of(line),
         }
     }
 }

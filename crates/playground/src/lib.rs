@@ -8,7 +8,7 @@ mod exportable;
 pub mod formats;
 pub mod history;
 mod input;
-pub(crate) mod jobs;
+pub mod jobs;
 mod looking;
 mod permission;
 pub mod projection;
@@ -17,16 +17,22 @@ pub mod search;
 pub mod view;
 mod view_source;
 
-pub use crate::cluster::{
-    Action, ClockChange, ClusterConfig, Consistency, DiskState, Handling, LinkChange, MessageId,
-    Operation, Rate, Timing, Topic, Which, Workload,
-};
-pub use crate::raft::{Behavior, NodeId};
-pub use crate::recording::{Instant, Recording, Timed, Unusable};
-pub use crate::rng::Chance;
-pub use crate::script::Question;
-pub use crate::store::{ClientId, Command, Key, LimitError, Value};
-pub use crate::time::{Duration, RealTime, Time};
+use kvorum_determinism::time::{Duration, RealTime, Time};
+use kvorum_raft::Behavior;
+use kvorum_sim::check::Run;
+use kvorum_sim::cluster::{Action, ClusterConfig, RequestId, RequestTrace};
+
+use history::branch::BranchHistory;
+use history::run::ShownRun;
+use jobs::Job;
+use reducer::automatic_speed::AutomaticSpeed;
+use reducer::console::Console;
+use reducer::mirror::Target;
+use reducer::outside::Outside;
+use reducer::runs::Shown;
+use reducer::script_run::ScriptRun;
+use view::Remark;
+
 pub use exportable::Exportable;
 pub use formats::{
     Archive, ArchivedBranch, BadLink, Bookmark, Format, LinkStart, MARK, MOST_BYTES,
@@ -43,19 +49,6 @@ pub use reducer::outside::{OutsideAnswer, Ticket};
 pub use reducer::programs::Change;
 pub use view::{Landmark, RunId, Speed, Spot, TimeScale};
 pub use view_source::ViewSource;
-
-use crate::check::Run;
-use crate::cluster::{RequestId, RequestTrace};
-use history::branch::BranchHistory;
-use history::run::ShownRun;
-use jobs::Job;
-use reducer::automatic_speed::AutomaticSpeed;
-use reducer::console::Console;
-use reducer::mirror::Target;
-use reducer::outside::Outside;
-use reducer::runs::Shown;
-use reducer::script_run::ScriptRun;
-use view::Remark;
 
 /// The maximum number of events that one `Advance` handles, so that a frame stays short. The rest
 /// is not made up later; time just passes more slowly.
@@ -132,7 +125,7 @@ impl Playground {
 
     /// The same playground, each `Advance` of which handles fewer events: for scripts from elsewhere, whose conditions may
     /// take long to look at after each.
-    pub(crate) fn in_small_pieces(mut self) -> Self {
+    pub fn in_small_pieces(mut self) -> Self {
         self.events_per_advance = EVENTS_PER_SMALL_ADVANCE;
         self
     }

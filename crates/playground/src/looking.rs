@@ -1,5 +1,9 @@
 //! The methods with which a page reads a playground: plain data, as of the instant that is shown.
 
+use kvorum_raft::{NodeId, Rule};
+use kvorum_sim::check::WrongStep;
+use kvorum_sim::cluster::{Action, ClusterConfig};
+
 use super::history::Introduction;
 use super::history::charts::Charts;
 use super::history::event_log::LogLine;
@@ -13,9 +17,6 @@ use super::view::{
     TimeScale, Timeline, Verdict, View,
 };
 use super::{Playground, Problem};
-use crate::check::WrongStep;
-use crate::cluster::{Action, ClusterConfig};
-use crate::raft::{NodeId, Rule};
 
 impl Playground {
     /// The title and the note that are shared with the run.
@@ -138,7 +139,7 @@ impl Playground {
 
     /// What is wrong with a console line or a script, if it can't be read.
     pub fn mistake_in(&self, text: &str) -> Option<Problem> {
-        crate::script::parse_script(text).err().map(Problem::Mistake)
+        kvorum_script::parse_script(text).err().map(Problem::Mistake)
     }
 
     /// The words that can complete a console line.
@@ -149,7 +150,7 @@ impl Playground {
         let mut keys: Vec<String> = stores.flatten().map(|(key, _)| key.to_string()).collect();
         keys.sort_unstable();
         keys.dedup();
-        crate::script::complete(line, &nodes, &keys)
+        kvorum_script::complete(line, &nodes, &keys)
     }
 
     /// The keys in the store of the running server that has executed most.

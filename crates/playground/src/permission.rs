@@ -1,13 +1,14 @@
 //! The actions that are allowed in a run: a challenge allows some actions, or forbids some.
 //!
 //! The playground itself refuses what a challenge forbids. On the page, each control for such an action is inside a
-//! `Permit` (`page/src/widgets/permit.rs`), which disables it.
+//! `Permit` (`src/widgets/permit.rs`), which disables it.
 
 use std::fmt;
 use std::sync::LazyLock;
 
+use kvorum_sim::cluster::{Action, Cluster};
+
 use super::{Playground, Problem};
-use crate::cluster::{Action, Cluster};
 
 /// The actions that may be done in a run, by the first word of each as it is written.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -110,7 +111,7 @@ impl Playground {
 
 #[cfg(test)]
 mod tests {
-    use crate::playground::{Input, Permission, Playground, Problem};
+    use crate::{Input, Permission, Playground, Problem};
 
     #[test]
     fn what_a_run_does_not_permit_is_refused_however_it_is_done() {

@@ -1,5 +1,9 @@
 //! The common interface of everything that a page can show: a playground, or an observed cluster.
 
+use kvorum_determinism::time::Time;
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::Action;
+
 use super::history::charts::Charts;
 use super::history::event_log::LogLine;
 use super::history::message_trace::Spacetime;
@@ -9,9 +13,6 @@ use super::view::{
     View,
 };
 use super::{Permission, Playground};
-use crate::cluster::Action;
-use crate::raft::NodeId;
-use crate::time::Time;
 
 /// A source of everything that a page shows. The methods of [`Playground`] with the same names have more documentation.
 pub trait ViewSource {

@@ -34,7 +34,7 @@ impl Scratch {
     }
 
     /// The same in this folder.
-    pub(crate) fn below(parent: &Path) -> Result<Self> {
+    pub fn below(parent: &Path) -> Result<Self> {
         forget_interrupted(parent);
         let number = getrandom::u64().map_err(|why| anyhow!("{why}"))?;
         let folder = parent.join(format!("{NAME}{number:016x}"));

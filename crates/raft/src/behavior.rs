@@ -12,7 +12,7 @@
 
 use std::fmt;
 
-use crate::time::Duration;
+use kvorum_determinism::time::Duration;
 
 /// The behavior that a run was made with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

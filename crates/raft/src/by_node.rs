@@ -2,8 +2,9 @@
 
 use std::ops::{Deref, DerefMut, Index};
 
+use kvorum_determinism::sorted::SortedMap;
+
 use super::message::NodeId;
-use crate::sorted::SortedMap;
 
 /// A [`SortedMap`] that finds a server faster. Names are numbers from 1 on, none of them is given twice, and most
 /// clusters have all of them: so a server mostly stands where its number says, and never behind that.
@@ -69,7 +70,7 @@ impl<V> Index<&NodeId> for ByNode<V> {
 
 impl<'a, V> IntoIterator for &'a ByNode<V> {
     type Item = (&'a NodeId, &'a V);
-    type IntoIter = crate::sorted::Iter<'a, NodeId, V>;
+    type IntoIter = kvorum_determinism::sorted::Iter<'a, NodeId, V>;
 
     fn into_iter(self) -> Self::IntoIter {
         self.0.iter()

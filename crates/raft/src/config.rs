@@ -7,8 +7,9 @@
 use std::fmt;
 use std::sync::Arc;
 
+use kvorum_determinism::digest::Digester;
+
 use super::message::NodeId;
-use crate::digest::Digester;
 
 /// A configuration of the cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -2,13 +2,14 @@
 //!
 //! The caller keeps one `Effects` and `Node::step` fills it, so that a step allocates no new one.
 
+use kvorum_determinism::time::Duration;
+
 use super::change::{Accepted, Change};
 use super::config::Config;
 use super::durable::Write;
 use super::input::ReadId;
 use super::message::{Data, Envelope, Index, NodeId, Position, Term};
 use super::quorum::Agreement;
-use crate::time::Duration;
 
 /// What the host is to do after a step. The docs of this module (`raft/mod.rs`) say in which order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

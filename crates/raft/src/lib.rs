@@ -55,12 +55,12 @@
 //! ```
 //! use std::collections::{BTreeMap, VecDeque};
 //!
-//! use simulation::raft::{
+//! use kvorum_raft::{
 //!     Accepted, Change, Config, Data, Durable, Effects, Envelope, Input, Node, NodeId, Payload,
 //!     ReadAnswer, ReadId, ReadMode, Settings, Write,
 //! };
-//! use simulation::rng::Rng;
-//! use simulation::time::Time;
+//! use kvorum_determinism::rng::Rng;
+//! use kvorum_determinism::time::Time;
 //!
 //! struct Machine {
 //!     node: Node,
@@ -201,6 +201,7 @@ mod node;
 mod quorum;
 mod rules;
 mod settings;
+pub mod store;
 
 pub use behavior::{Behavior, UnknownBehavior};
 pub use by_node::ByNode;

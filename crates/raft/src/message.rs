@@ -7,10 +7,10 @@ use std::fmt;
 use std::num::NonZeroU64;
 use std::sync::Arc;
 
+use kvorum_determinism::digest::{Digest, Digester};
 use serde::{Deserialize, Serialize};
 
 use super::config::Config;
-use crate::digest::{Digest, Digester};
 
 /// A server of the cluster. It is written as `n3` for people, and as the number 3 by `serde`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

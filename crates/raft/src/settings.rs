@@ -1,9 +1,10 @@
 //! The timing and the limits of a server, and the rules that it keeps.
 
+use kvorum_determinism::time::Duration;
+
 use super::behavior::Behavior;
 use super::invariants::Lapses;
 use super::rules::{Rule, Rules};
-use crate::time::Duration;
 
 /// The timing and the limits of a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::cluster::{Action, Answer, YOU};
-use crate::store::ClientId;
+use kvorum_raft::store::ClientId;
+use kvorum_sim::cluster::{Action, Answer, YOU};
 
 /// The last answer of each client, and who asked last.
 #[derive(Clone, Debug)]

@@ -2,10 +2,11 @@
 
 use std::fmt;
 
+use kvorum_sim::check::Run;
+use kvorum_sim::cluster::Answer;
+
 use super::expect::Unmet;
 use super::{Command, Mistake, parse_line};
-use crate::check::Run;
-use crate::cluster::Answer;
 
 /// The command whose words a claim has.
 const EXPECT: &str = "expect ";
@@ -73,9 +74,10 @@ impl fmt::Display for Claim {
 
 #[cfg(test)]
 mod tests {
+    use kvorum_raft::NodeId;
+    use kvorum_sim::cluster::{Action, ClusterConfig};
+
     use super::*;
-    use crate::cluster::{Action, ClusterConfig};
-    use crate::raft::NodeId;
 
     #[test]
     fn a_claim_names_whoever_leads_when_it_is_asked() {

@@ -1,12 +1,13 @@
 //! Completion: the words with which a line can go on. The table of commands names them, and the parser refuses those
 //! that are not allowed there.
 
+use kvorum_raft::store::ClientId;
+use kvorum_raft::{MessageKind, Rule};
+use kvorum_sim::check::Property;
+
 use super::grammar::GRAMMAR;
 use super::parse::{parse_line, requests};
-use crate::check::Property;
 use crate::examples::Example;
-use crate::raft::{MessageKind, Rule};
-use crate::store::ClientId;
 
 /// The words that can complete the last word of `line`, or come next after a space. `nodes` and `keys` are the
 /// names that exist at the moment.

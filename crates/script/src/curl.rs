@@ -4,10 +4,11 @@
 //! A host named after a node asks that node. New beside the original are `reads=stale`, and `from=n3` and
 //! `via=n3`, which mean what they mean in the script language.
 
+use kvorum_raft::NodeId;
+use kvorum_raft::store::{Command, Key, LimitError, Outcome, Value};
+use kvorum_sim::cluster::{Answer, Consistency, Operation};
+
 use super::mistake::nearest;
-use crate::cluster::{Answer, Consistency, Operation};
-use crate::raft::NodeId;
-use crate::store::{Command, Key, LimitError, Outcome, Value};
 
 /// A request in the original's words.
 #[derive(Clone, Debug, PartialEq, Eq)]

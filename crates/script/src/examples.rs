@@ -1,6 +1,6 @@
 //! The programs that come with Kvorum, by the names that scripts and the editor know.
 
-/// A file of `programs/`.
+/// A file of `content/programs/`.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Example {
     /// The name of its file, without `.js`.
@@ -16,7 +16,7 @@ macro_rules! example {
         Example {
             name: $name,
             about: $about,
-            text: include_str!(concat!("../../programs/", $folder, $name, ".js")),
+            text: include_str!(concat!("../../../content/programs/", $folder, $name, ".js")),
             switch: $switch,
         }
     };

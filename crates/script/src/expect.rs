@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use kvorum_raft::store::Outcome;
+use kvorum_raft::{Config, Entry, Index, Node, NodeId, Role, Term, count};
+use kvorum_sim::check::{Property, Run};
+use kvorum_sim::cluster::{Answer, Cluster, Server, Stance, Status};
+use kvorum_sim::program::Plain;
+
 use super::{Bound, Expect, ExpectedAnswer, Scope, Standing};
-use crate::check::{Property, Run};
-use crate::cluster::{Answer, Cluster, Server, Stance, Status};
-use crate::program::Plain;
-use crate::raft::{Config, Entry, Index, Node, NodeId, Role, Term, count};
-use crate::store::Outcome;
 
 /// Why a cluster with programs can't be asked for something.
 pub(super) const NOT_SEEN: &str = "nodes run a program, whose store, members, leases and snapshots Kvorum can't see: \
@@ -153,7 +154,7 @@ impl Expect {
             }),
             Self::Value { key, value, on } => each(cluster, *on, |server| {
                 let held = server.store().and_then(|store| store.get(key));
-                let name = |value: Option<&crate::store::Value>| {
+                let name = |value: Option<&kvorum_raft::store::Value>| {
                     value.map_or("nothing".to_string(), |value| format!("`{value}`"))
                 };
                 same(&format!("{key} on {}", server.id()), name(value.as_ref()), name(held))
@@ -345,11 +346,7 @@ fn running_server(cluster: &Cluster, node: NodeId) -> Result<&Server, Unmet> {
 }
 
 /// Whether something is as wanted; `what` names it where it is not.
-pub(crate) fn same<T: PartialEq + fmt::Display>(
-    what: &str,
-    wanted: T,
-    held: T,
-) -> Result<(), Unmet> {
+pub fn same<T: PartialEq + fmt::Display>(what: &str, wanted: T, held: T) -> Result<(), Unmet> {
     if wanted == held { Ok(()) } else { Err(Unmet(format!("{what}: {held}, not {wanted}"))) }
 }
 
@@ -367,7 +364,7 @@ fn within(what: &str, bound: Bound, wanted: u64, held: u64) -> Result<(), Unmet>
 }
 
 /// The items with spaces between them, or `none`.
-pub(crate) fn join<T: fmt::Display>(items: &[T]) -> String {
+pub fn join<T: fmt::Display>(items: &[T]) -> String {
     if items.is_empty() {
         return "none".to_string();
     }
@@ -375,10 +372,7 @@ pub(crate) fn join<T: fmt::Display>(items: &[T]) -> String {
 }
 
 /// Whether the last answer is the expected one.
-pub(crate) fn check_answer(
-    expected: &ExpectedAnswer,
-    answer: Option<&Answer>,
-) -> Result<(), Unmet> {
+pub fn check_answer(expected: &ExpectedAnswer, answer: Option<&Answer>) -> Result<(), Unmet> {
     let Some(answer) = answer else {
         return Err(Unmet("no request has been answered yet".to_string()));
     };

@@ -1,5 +1,6 @@
 //! The table of commands: what `help` prints, where completion takes its words from, and what reads each of them.
 
+use kvorum_sim::cluster::{Action, Handling, Status};
 use winnow::prelude::ModalResult;
 
 use super::Command;
@@ -8,7 +9,6 @@ use super::parse::repeat::repeat;
 use super::parse::words::In;
 use super::parse::{at, cluster, machines, members, network, requests, settings};
 use super::question::question;
-use crate::cluster::{Action, Handling, Status};
 
 /// Reads the words after a command's name.
 type Read = fn(In<'_, '_>) -> ModalResult<Command>;
@@ -277,8 +277,9 @@ pub const GRAMMAR: &[Form] = &[
 
 #[cfg(test)]
 mod tests {
+    use kvorum_sim::check::Counted;
+
     use super::*;
-    use crate::check::Counted;
 
     #[test]
     fn every_example_is_a_correct_line_of_its_command() {

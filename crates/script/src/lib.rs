@@ -15,37 +15,40 @@ mod answers;
 mod claim;
 mod complete;
 mod curl;
+pub mod examples;
 mod expect;
 mod grammar;
 mod mistake;
 mod names;
 mod parse;
 mod question;
+pub mod recording;
 mod runner;
+pub mod text;
 mod trace;
 mod wait;
+
+use kvorum_determinism::time::Time;
+use kvorum_raft::store::{Key, Value};
+use kvorum_raft::{Behavior, Index, NodeId, Term};
+use kvorum_sim::check::{Counted, Property};
+use kvorum_sim::cluster::{Action, ClusterConfig};
 
 pub use answers::Answers;
 pub use claim::Claim;
 pub use complete::complete;
 pub use curl::{Curl, CurlAnswer};
 pub use expect::Unmet;
-pub(crate) use expect::{check_answer, join, same};
+pub use expect::{check_answer, join, same};
 pub use grammar::{Form, GRAMMAR};
 pub use mistake::Mistake;
-pub(crate) use mistake::nearest;
+pub use mistake::nearest;
 pub use names::{Nobody, Unresolved};
-pub(crate) use parse::{KNOWN_BEHAVIOR, parse_recorded};
+pub use parse::{KNOWN_BEHAVIOR, parse_recorded};
 pub use parse::{parse_line, parse_script};
 pub use question::Question;
 pub use runner::{Done, Failure, Runner, Telling, spin};
 pub use wait::{Condition, InVain, Wait};
-
-use crate::check::{Counted, Property};
-use crate::cluster::{Action, ClusterConfig};
-use crate::raft::{Behavior, Index, NodeId, Term};
-use crate::store::{Key, Value};
-use crate::time::Time;
 
 /// A line of the language.
 #[derive(Clone, Debug, PartialEq, Eq)]

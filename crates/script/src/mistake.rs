@@ -105,7 +105,7 @@ fn meant(line: &str, at: usize, found: &str, words: &[&'static str]) -> Option<S
 
 /// The word that is written nearly like `found`, if one is: a third of its letters may be wrong, missing, too many
 /// or in another order, and one of a short word.
-pub(crate) fn nearest(found: &str, words: &[&'static str]) -> Option<&'static str> {
+pub fn nearest(found: &str, words: &[&'static str]) -> Option<&'static str> {
     let small = found.to_lowercase();
     let far = |word: &str| strsim::osa_distance(&small, &word.to_lowercase());
     let is_near = |word: &&str| match word.len() {

@@ -6,13 +6,13 @@
 
 use std::fmt;
 
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::{Cluster, Server, Status};
 use winnow::prelude::ModalResult;
 
 use super::Command;
 use super::parse::command;
 use super::parse::words::{In, Reading, Words, expected, optional};
-use crate::cluster::{Cluster, Server, Status};
-use crate::raft::NodeId;
 
 /// How the names are replaced.
 #[derive(Clone, Debug, Default)]

@@ -14,6 +14,9 @@ pub(super) mod settings;
 pub(super) mod values;
 pub(super) mod words;
 
+use kvorum_determinism::time::Time;
+use kvorum_raft::Behavior;
+use kvorum_sim::cluster::{Action, ClusterConfig, MAX_NODES};
 use winnow::prelude::{ModalResult, Parser};
 use winnow::stream::Stream;
 
@@ -21,9 +24,6 @@ use super::Command;
 use super::grammar::GRAMMAR;
 use super::mistake::Mistake;
 use super::names::{Names, Unresolved};
-use crate::cluster::{Action, ClusterConfig, MAX_NODES};
-use crate::raft::Behavior;
-use crate::time::Time;
 use values::{duration, number};
 use words::{
     In, Reading, Words, at_end, bare, expected, one_of, optional, skip_space, take_rest, word,
@@ -41,7 +41,7 @@ pub fn parse_line(line: &str) -> Result<Option<Command>, Mistake> {
 }
 
 /// Reads a line that this program has written into a recording.
-pub(crate) fn parse_recorded(line: &str) -> Option<Command> {
+pub fn parse_recorded(line: &str) -> Option<Command> {
     let state = Reading { is_recorded: true, ..Reading::default() };
     content.parse(Words { input: line, state }).ok().flatten()
 }
@@ -131,7 +131,7 @@ fn in_background(input: In<'_, '_>, action: Action) -> Command {
 }
 
 /// What is expected after `behavior`. Only newer versions write other numbers.
-pub(crate) const KNOWN_BEHAVIOR: &str =
+pub const KNOWN_BEHAVIOR: &str =
     "a behavior that this version of Kvorum has (a newer one may have more: install it)";
 
 pub(super) fn cluster(input: In<'_, '_>) -> ModalResult<Command> {

@@ -2,17 +2,20 @@
 
 use std::fmt;
 
+use kvorum_determinism::time::Time;
+use kvorum_raft::NodeId;
+use kvorum_sim::check::Run;
+use kvorum_sim::cluster::{
+    Action, Answer, ClusterConfig, Fact, Operation, Refused, RequestId, YOU,
+};
+use kvorum_sim::program::Source;
+
 use super::answers::Answers;
 use super::curl::CurlAnswer;
 use super::expect::Unmet;
 use super::grammar::GRAMMAR;
 use super::trace::{self, Event};
 use super::{Command, InVain, Mistake, Nobody, Wait, parse_script};
-use crate::check::Run;
-use crate::cluster::{Action, Answer, ClusterConfig, Fact, Operation, Refused, RequestId, YOU};
-use crate::program::Source;
-use crate::raft::NodeId;
-use crate::time::Time;
 
 /// The longest value that the story prints whole.
 const LONG: usize = 200;

@@ -6,9 +6,8 @@
 
 use std::collections::BTreeMap;
 
+use kvorum_sim::cluster::{Cluster, Endpoint, FieldValue, Flight, Upcoming};
 use serde::Serialize;
-
-use crate::cluster::{Cluster, Endpoint, FieldValue, Flight, Upcoming};
 
 /// What is written down of an event before it happens.
 #[derive(Serialize)]

@@ -3,13 +3,14 @@
 
 use std::fmt;
 
+use kvorum_determinism::time::Duration;
+use kvorum_raft::store::Store;
+use kvorum_raft::{Index, Node, count};
+use kvorum_sim::check::Run;
+use kvorum_sim::cluster::{Answer, Cluster, Server, Status};
+
 use super::Expect;
 use super::expect::{NOT_SEEN, State, Unmet, each_lag, has_field};
-use crate::check::Run;
-use crate::cluster::{Answer, Cluster, Server, Status};
-use crate::raft::{Index, Node, count};
-use crate::store::Store;
-use crate::time::Duration;
 
 /// A condition or an answer that a script waits for.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -8,14 +8,15 @@
 //! The search on the page and `kvorum swarm --aim-at RULE` aim about half of their runs. Without an aim, a seed
 //! gives the same run whatever this file contains.
 
-use super::Search;
-use crate::cluster::{
+use kvorum_determinism::rng::{Chance, Rng};
+use kvorum_determinism::time::Duration;
+use kvorum_raft::{Change, NodeId, Rule};
+use kvorum_sim::cluster::{
     Action, ClockChange, Cluster, Consistency, FaultKind, LinkChange, Operation, Rate, Server,
     Status, Timing, Workload, YOU,
 };
-use crate::raft::{Change, NodeId, Rule};
-use crate::rng::{Chance, Rng};
-use crate::time::Duration;
+
+use super::Search;
 
 /// The random stream of aimed runs.
 const STREAM: u64 = 7;

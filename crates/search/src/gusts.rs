@@ -4,15 +4,16 @@
 //! terms fails in other ways: when different nodes are asked about one key at about the same time. So a gust has a few
 //! requests for one key, each to a node of its own choice, and a few faults between them.
 
-use super::{Finding, Search, World};
-use crate::cluster::{
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::Duration;
+use kvorum_raft::NodeId;
+use kvorum_raft::store::{ClientId, Command, Key, Value};
+use kvorum_sim::cluster::{
     Action, Cluster, Consistency, FaultKind, FaultMix, Operation, Server, Status,
 };
-use crate::program::Plain;
-use crate::raft::NodeId;
-use crate::rng::Rng;
-use crate::store::{ClientId, Command, Key, Value};
-use crate::time::Duration;
+use kvorum_sim::program::Plain;
+
+use super::{Finding, Search, World};
 
 /// The random stream of gusts.
 const STREAM: u64 = 9;

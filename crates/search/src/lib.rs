@@ -16,18 +16,19 @@ mod scenario;
 mod shrink;
 mod simpler;
 
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::{Index, Node, NodeId, Rule};
+use kvorum_script::recording::{Instant, Recording, Timed};
+use kvorum_sim::check::{Property, Run, Violation, WrongStep};
+use kvorum_sim::cluster::{Action, Cluster, ClusterConfig, FaultKind, Server, Status};
+
+use crate::aim::Aim;
+use crate::scenario::{Later, Scenario};
+
 pub use replay::Replay;
 pub use shrink::{Effort, Shrunk, Size, shrink};
-
-use crate::check::{Property, Run, Violation, WrongStep};
-use crate::cluster::{Action, Cluster, ClusterConfig, FaultKind, Server, Status};
-use crate::digest::Digest;
-use crate::raft::{Index, Node, NodeId, Rule};
-use crate::recording::{Instant, Recording, Timed};
-use crate::rng::Rng;
-use crate::swarm::aim::Aim;
-use crate::swarm::scenario::{Later, Scenario};
-use crate::time::{Duration, Time};
 
 /// The random stream of the swarm; the cluster uses others of the same seed.
 const STREAM: u64 = 3;

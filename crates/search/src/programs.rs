@@ -1,15 +1,16 @@
 //! How a storm differs if nodes run a program. A program's step takes a hundred times as long as one of our Raft, and its
 //! store can't be seen. So the storm has fewer requests, and it ends as soon as a client has read every key.
 
-use super::{Finding, Search, World};
-use crate::cluster::{
+use kvorum_determinism::rng::{Chance, Rng};
+use kvorum_determinism::time::Duration;
+use kvorum_raft::NodeId;
+use kvorum_raft::store::Key;
+use kvorum_sim::cluster::{
     Action, CLIENT_PATIENCE, Cluster, Consistency, FaultKind, LinkChange, Operation, ServerEvent,
     YOU,
 };
-use crate::raft::NodeId;
-use crate::rng::{Chance, Rng};
-use crate::store::Key;
-use crate::time::Duration;
+
+use super::{Finding, Search, World};
 
 /// The random stream of the opening.
 const STREAM: u64 = 8;

@@ -1,10 +1,10 @@
 //! Plays a run by the times of its actions, with any number of events between them: what the same
 //! actions do under another rule, size or seed.
 
-use crate::check::{Property, Run};
-use crate::cluster::{Action, ClusterConfig};
-use crate::recording::{Instant, Timed};
-use crate::time::Time;
+use kvorum_determinism::time::Time;
+use kvorum_script::recording::{Instant, Timed};
+use kvorum_sim::check::{Property, Run};
+use kvorum_sim::cluster::{Action, ClusterConfig};
 
 /// A run that is being played.
 #[derive(Debug)]

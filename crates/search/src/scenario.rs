@@ -1,14 +1,15 @@
 //! The scenario of a run: its size, network, clients and faults, and the repair.
 
-use super::aim::Aim;
-use super::{Search, World};
-use crate::cluster::{
+use kvorum_determinism::rng::{Chance, Rng};
+use kvorum_determinism::time::Duration;
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::{
     Action, Cluster, Consistency, DiskState, FaultKind, FaultMix, LinkChange, Server, Status,
     Timing, Workload, drift, later_fault,
 };
-use crate::raft::NodeId;
-use crate::rng::{Chance, Rng};
-use crate::time::Duration;
+
+use super::aim::Aim;
+use super::{Search, World};
 
 /// The scenario of a run.
 pub(super) struct Scenario {

@@ -10,13 +10,14 @@
 
 use std::collections::BTreeMap;
 
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::NodeId;
+use kvorum_script::recording::{Instant, Recording, Timed};
+use kvorum_sim::check::{Property, Run, Violation, WrongStep};
+use kvorum_sim::cluster::{Action, ClusterConfig};
+
 use super::{Replay, simpler};
-use crate::check::{Property, Run, Violation, WrongStep};
-use crate::cluster::{Action, ClusterConfig};
-use crate::digest::Digest;
-use crate::raft::NodeId;
-use crate::recording::{Instant, Recording, Timed};
-use crate::time::{Duration, Time};
 
 /// The minimum number of servers of a shrunk run: fewer do not show what a majority is.
 const FEWEST_NODES: u32 = 3;

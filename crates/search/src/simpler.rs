@@ -1,9 +1,9 @@
 //! Simpler forms of actions, for shrinking.
 
-use crate::cluster::{Action, LinkChange, Operation, Timing, Workload};
-use crate::raft::{Change, NodeId};
-use crate::rng::Chance;
-use crate::time::Duration;
+use kvorum_determinism::rng::Chance;
+use kvorum_determinism::time::Duration;
+use kvorum_raft::{Change, NodeId};
+use kvorum_sim::cluster::{Action, LinkChange, Operation, Timing, Workload};
 
 /// Simpler forms of an action, the simplest first.
 pub(super) fn simpler(action: &Action) -> Vec<Action> {

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use kvorum::class::{ClassView, News, Position, ToParticipant};
+use kvorum_hub_protocol::{ClassView, News, Position, ToParticipant};
 
 /// What all participants are told, as it is now.
 #[derive(Debug, Default)]

@@ -3,11 +3,11 @@
 
 use std::time::{Duration, Instant};
 
-use kvorum::class::{
+use kvorum_hub_protocol::{
     Asked, ClassQuestion, ClassView, Command, HostView, LIMITS, MayAsk, Person, StoreRequest, tidy,
 };
-use kvorum::playground::ClientId;
-use kvorum::script::CurlAnswer;
+use kvorum_raft::store::ClientId;
+use kvorum_script::CurlAnswer;
 
 /// The state of a class.
 #[derive(Debug)]
@@ -259,7 +259,7 @@ impl Class {
 
 #[cfg(test)]
 mod tests {
-    use kvorum::class::{ClientRequest, FromHub, StoreRequest};
+    use kvorum_hub_protocol::{ClientRequest, FromHub, StoreRequest};
 
     use super::*;
 

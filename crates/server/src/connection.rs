@@ -53,8 +53,11 @@ impl Connection {
     }
 
     /// Sends a message. `None` where the page does not take it in time.
-    pub(crate) async fn send<T: kvorum::class::Message>(&mut self, message: &T) -> Option<()> {
-        let bytes = kvorum::class::write(message);
+    pub(crate) async fn send<T: kvorum_hub_protocol::Message>(
+        &mut self,
+        message: &T,
+    ) -> Option<()> {
+        let bytes = kvorum_hub_protocol::write(message);
         match &mut self.line {
             Line::Socket(socket) => in_time(socket, Message::Binary(bytes.into())).await,
             Line::Polls(polls) => timeout(SILENCE, polls.send(bytes)).await.ok()?,

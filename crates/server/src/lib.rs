@@ -3,7 +3,7 @@
 //!
 //! A separate thread plays the run, or leaves that to a page ([`live_run`]). The server's tasks reach this thread
 //! through a channel: [`terminal`] answers HTTP requests, [`pages`] talks to pages that can play the run, and
-//! [`participants`] to those that follow it. [`kvorum::class`] defines and explains the messages. Nothing is written to
+//! [`participants`] to those that follow it. [`kvorum_hub_protocol`] defines and explains the messages. Nothing is written to
 //! disk.
 //!
 //! Instead of the live run, the hub can serve a real cluster ([`live`]): processes of [`etcd`] or of any program ([`nodes`]).
@@ -13,21 +13,14 @@ pub mod addresses;
 mod broadcast;
 mod class;
 mod connection;
-pub mod etcd;
 mod inside;
-pub mod live;
 mod live_run;
-pub mod nodes;
 mod pages;
 mod participants;
-mod platform;
 mod polls;
-pub mod program;
-pub mod scratch;
+mod real_cluster;
 mod site;
-pub mod storm;
 mod terminal;
-mod ticks;
 mod token;
 mod told;
 
@@ -42,7 +35,8 @@ use axum::http::StatusCode;
 use axum::middleware::{from_fn_with_state, map_response};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{any, get, post};
-use kvorum::class::LIMITS;
+use kvorum_hub_protocol::LIMITS;
+use kvorum_process::live::Live;
 use serde::Deserialize;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
@@ -50,13 +44,13 @@ use tokio::sync::Semaphore;
 use crate::access::Access;
 use crate::class::Class;
 use crate::connection::{Connection, Line};
-use crate::live::Live;
 use crate::live_run::Handle;
 use crate::polls::PollingPages;
 use crate::site::Behind;
+use crate::told::{Peer, Told};
+
 pub use crate::site::Site;
 pub use crate::token::Token;
-use crate::told::{Peer, Told};
 
 /// The most connections of pages at once: some more than participants, who may come back before they were missed.
 const CONNECTIONS: usize = LIMITS.participants + 50;
@@ -120,19 +114,6 @@ pub async fn serve(listener: TcpListener, audience: Audience) -> Result<()> {
     axum::serve(Told(listener), service).await.context("The hub's server stopped with an error.")
 }
 
-/// Serves a page that shows a real etcd cluster, for ever.
-///
-/// # Errors
-/// That the server breaks off.
-#[deprecated = "use `serve_live`"]
-pub async fn serve_etcd(
-    listener: TcpListener,
-    site: Site,
-    cluster: Arc<etcd::Cluster>,
-) -> Result<()> {
-    serve_live(listener, site, cluster).await
-}
-
 /// Serves a page that shows a real cluster, for ever.
 ///
 /// # Errors
@@ -140,7 +121,7 @@ pub async fn serve_etcd(
 pub async fn serve_live(listener: TcpListener, site: Site, cluster: Arc<dyn Live>) -> Result<()> {
     let terminals = terminal::PATHS.into_iter();
     let router = terminals
-        .fold(Router::new(), |router, path| router.route(path, any(live::answer)))
+        .fold(Router::new(), |router, path| router.route(path, any(real_cluster::answer)))
         .route("/hub/etcd", get(watch))
         .with_state(cluster)
         .merge(site.before(Behind::Etcd))
@@ -152,8 +133,9 @@ pub async fn serve_live(listener: TcpListener, site: Site, cluster: Arc<dyn Live
 
 /// A page connects that shows a real cluster.
 async fn watch(State(cluster): State<Arc<dyn Live>>, upgrade: WebSocketUpgrade) -> Response {
-    upgrade
-        .on_upgrade(|socket| live::talk(cluster, Connection::new(Line::Socket(Box::new(socket)))))
+    upgrade.on_upgrade(|socket| {
+        real_cluster::talk(cluster, Connection::new(Line::Socket(Box::new(socket))))
+    })
 }
 
 /// Whom a page wants to be.

@@ -1,6 +1,6 @@
 //! The messages from and to a page that can play the live run.
 
-use kvorum::class::{self, FromPage, LIMITS};
+use kvorum_hub_protocol::{FromPage, LIMITS};
 use tokio::sync::mpsc;
 
 use crate::connection::Connection;
@@ -17,7 +17,7 @@ pub(crate) async fn talk(live_run: Handle, mut connection: Connection) {
         tokio::select! {
             received = connection.receive() => {
                 let Some(bytes) = received else { break };
-                match class::read::<FromPage>(&bytes, LIMITS.host_message_bytes) {
+                match kvorum_hub_protocol::read::<FromPage>(&bytes, LIMITS.host_message_bytes) {
                     Ok(message) => live_run.said(page, message, to.clone()),
                     Err(why) => {
                         connection.refuse(&why.to_string()).await;

@@ -4,10 +4,10 @@
 
 use std::time::{Duration, Instant};
 
-use kvorum::class::{
-    self, Asked, ClientRequest, FromParticipant, LIMITS, NoRequest, ToParticipant,
+use kvorum_hub_protocol::{
+    Asked, ClientRequest, FromParticipant, LIMITS, NoRequest, ToParticipant,
 };
-use kvorum::script::CurlAnswer;
+use kvorum_script::CurlAnswer;
 use tokio::sync::mpsc;
 
 use crate::broadcast::Told;
@@ -100,7 +100,7 @@ impl Participant {
         if self.pace.exceeds() {
             return Err(format!("more than {} messages in a second", LIMITS.participant_messages));
         }
-        let message = class::read(bytes, LIMITS.participant_message_bytes);
+        let message = kvorum_hub_protocol::read(bytes, LIMITS.participant_message_bytes);
         match (message.map_err(|why| why.to_string())?, self.id.clone()) {
             (FromParticipant::Join { id, name, client }, known) => {
                 let id = known.unwrap_or(id);

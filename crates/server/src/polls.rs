@@ -12,7 +12,6 @@ use std::time::Duration;
 use axum::body::Bytes;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
-use kvorum::class;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::time::timeout;
 
@@ -68,7 +67,7 @@ impl PollingPages {
         begin: impl FnOnce(Polls),
     ) -> Response {
         let end = self.end(id.clone(), begin);
-        let Some(messages) = class::split(&body) else {
+        let Some(messages) = kvorum_hub_protocol::split(&body) else {
             return (StatusCode::BAD_REQUEST, "the messages are damaged").into_response();
         };
         // An empty one is a sign of life.
@@ -81,7 +80,7 @@ impl PollingPages {
         let mut answer = Vec::new();
         let mut next = timeout(WAIT, from_hub.recv()).await;
         while let Ok(Some(message)) = next {
-            class::add(&mut answer, &message);
+            kvorum_hub_protocol::add(&mut answer, &message);
             next = Ok(from_hub.try_recv().ok());
         }
         if answer.is_empty() && end.to_hub.is_closed() {

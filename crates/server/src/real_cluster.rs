@@ -5,18 +5,17 @@ use std::time::Duration;
 
 use axum::extract::{Request, State};
 use axum::response::Response;
-use kvorum::class::{self, LIMITS};
-use kvorum::cluster::Answer;
-use kvorum::observed::trace::System;
-use kvorum::observed::{FromObserver, FromPage, Unable};
-use kvorum::playground::{Action, ClientId};
-use kvorum::script::{Curl, CurlAnswer};
+use kvorum_hub_protocol::LIMITS;
+use kvorum_process::live::{Live, Script};
+use kvorum_raft::store::ClientId;
+use kvorum_script::{Curl, CurlAnswer};
+use kvorum_sim::cluster::{Action, Answer};
+use kvorum_trace::trace::System;
+use kvorum_trace::{FromObserver, FromPage, Unable};
 use serde_json::json;
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::time::sleep;
 
-use super::Live;
-use super::script::Script;
 use crate::connection::Connection;
 use crate::terminal;
 
@@ -37,7 +36,7 @@ pub(crate) async fn talk(cluster: Arc<dyn Live>, mut connection: Connection) {
         tokio::select! {
             received = connection.receive() => {
                 let Some(bytes) = received else { return };
-                match class::read::<FromPage>(&bytes, LIMITS.host_message_bytes) {
+                match kvorum_hub_protocol::read::<FromPage>(&bytes, LIMITS.host_message_bytes) {
                     Ok(asked) => drop(tokio::spawn(obey(Arc::clone(&cluster), asked, to.clone()))),
                     Err(why) => return connection.refuse(&why.to_string()).await,
                 }
@@ -109,7 +108,7 @@ pub(crate) async fn answer(State(cluster): State<Arc<dyn Live>>, request: Reques
     terminal::respond(match terminal::read(request).await {
         Err(answer) => answer,
         Ok(asked) => match asked.path.as_str() {
-            "cluster" => cluster.journal().look(class::observed_state),
+            "cluster" => cluster.journal().look(kvorum_hub_protocol::observed_state),
             "keys" if system != System::Etcd => CurlAnswer {
                 status: 501,
                 ..CurlAnswer::unavailable("the keys of this cluster can't be listed".to_string())
@@ -123,7 +122,9 @@ pub(crate) async fn answer(State(cluster): State<Arc<dyn Live>>, request: Reques
                 Curl { call: Ok(operation), via } => {
                     let action = Action::Request { client: ClientId::YOU, operation, via };
                     match cluster.act(&action).await {
-                        Ok(Some(told)) => class::outside_answer(Some(&Answer::from(&told))),
+                        Ok(Some(told)) => {
+                            kvorum_hub_protocol::outside_answer(Some(&Answer::from(&told)))
+                        }
                         Ok(None) => CurlAnswer::unavailable("there is no answer".to_string()),
                         // Asking again would not help.
                         Err(error) if error.is::<Unable>() && system != System::Etcd => {

@@ -112,7 +112,7 @@ mod tests {
 
     #[test]
     fn the_page_has_one_place_to_say_so() {
-        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../index.html");
+        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../index.html");
         assert_eq!(std::fs::read_to_string(page).unwrap().matches(NO_HUB).count(), 1);
         assert!(Site::of_folder(Path::new("/nowhere")).is_err());
     }

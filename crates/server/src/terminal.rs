@@ -7,9 +7,9 @@ use axum::body::{Body, Bytes, HttpBody, to_bytes};
 use axum::extract::{FromRequest, Multipart, Request, State};
 use axum::http::{HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use kvorum::class::{LIMITS, StoreRequest};
-use kvorum::script::CurlAnswer;
-use kvorum::text::decode;
+use kvorum_hub_protocol::{LIMITS, StoreRequest};
+use kvorum_script::CurlAnswer;
+use kvorum_script::text::decode;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
 

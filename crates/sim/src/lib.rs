@@ -1,17 +1,12 @@
-//! The core of Kvorum: a Raft cluster, the world around it, and the judges of what happens there.
+//! A simulated cluster: the world around the Raft nodes, and the judges of what happens there.
 //!
-//! A run is a pure function of its configuration and its timed actions. The package `toolkit` builds on this one, names its
-//! modules as its own, and says in which order to read them.
+//! [`cluster`] has the network, disks, clocks and clients. It keeps one queue of events, and each `step` handles the next one,
+//! so a run is a pure function of its configuration and its timed actions. A node runs `kvorum_raft`, or a user's
+//! [`program`]. The judges in [`check`] look at the cluster after every event, and report the properties that broke.
 //!
-//! `#[inline(never)]` keeps functions apart that a page loads later than the rest (`xtask/src/split/later.txt`).
+//! `#[inline(never)]` marks functions that the page loads later than the rest (`xtask/src/split/later.txt`).
 
 pub mod check;
 pub mod cluster;
 pub mod counts;
-pub mod digest;
 pub mod program;
-pub mod raft;
-pub mod rng;
-pub mod sorted;
-pub mod store;
-pub mod time;

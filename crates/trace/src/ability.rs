@@ -2,10 +2,11 @@
 
 use std::fmt;
 
+use kvorum_playground::Permission;
+use kvorum_script::{Command, Condition, Expect, Wait};
+use kvorum_sim::cluster::{Action, Consistency, Operation};
+
 use super::trace::System;
-use crate::cluster::{Action, Consistency, Operation};
-use crate::playground::Permission;
-use crate::script::{Command, Condition, Expect, Wait};
 
 /// Why something can't be done with a real cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

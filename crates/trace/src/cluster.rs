@@ -2,18 +2,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_playground::view::MessageEnd;
+use kvorum_raft::{Agreement, Half, MessageKind, NodeId, Note, majority};
+use kvorum_script::{Command, parse_line};
+use kvorum_sim::cluster::{
+    Action, CallEvent, Endpoint, Fact, Handling, Loss, MailKind, Shift, Status as Process, What,
+};
+
 use super::flight::{Body, Flight};
 use super::judges::{Judges, When};
 use super::member::{Member, Role, Stored};
 use super::requests::Requests;
 use super::trace::{About, Fate, Mail, Status, System, TraceEvent, What as Seen};
-use crate::cluster::{
-    Action, CallEvent, Endpoint, Fact, Handling, Loss, MailKind, Shift, Status as Process, What,
-};
-use crate::playground::view::MessageEnd;
-use crate::raft::{Agreement, Half, MessageKind, NodeId, Note, majority};
-use crate::script::{Command, parse_line};
-use crate::time::{Duration, Time};
 
 /// With this delay a message goes on that was held to be looked at.
 pub const LET_GO: Duration = Duration::from_micros(1);
@@ -404,7 +405,7 @@ pub(super) fn action_of(line: &str) -> Option<Action> {
 }
 
 fn end(end: MessageEnd) -> Endpoint {
-    use crate::store::ClientId;
+    use kvorum_raft::store::ClientId;
     match end {
         MessageEnd::Node(node) => Endpoint::Node(node),
         MessageEnd::You => Endpoint::Client(ClientId::YOU),

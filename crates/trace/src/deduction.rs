@@ -9,11 +9,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use kvorum_raft::{Index, NodeId, Note, Position, RefusedVote, StepDown, Term};
+use kvorum_sim::cluster::{Shift, Stance, Status};
+
 use super::cluster::Cluster;
 use super::member::{Log, Member, Role};
 use super::message::{EMPTY, Entry, Kind, RaftMessage};
-use crate::cluster::{Shift, Stance, Status};
-use crate::raft::{Index, NodeId, Note, Position, RefusedVote, StepDown, Term};
 
 impl Cluster {
     /// A message was sent.

@@ -1,10 +1,11 @@
 //! Whether a real cluster is as a script expects it, as far as it was seen.
 
+use kvorum_raft::NodeId;
+use kvorum_script::{Condition, Expect, Scope, Standing, Unmet, check_answer, join, same};
+use kvorum_sim::cluster::{Answer, Status};
+
 use super::cluster::Cluster;
 use super::member::{Member, Role};
-use crate::cluster::{Answer, Status};
-use crate::raft::NodeId;
-use crate::script::{Condition, Expect, Scope, Standing, Unmet, check_answer, join, same};
 
 impl Cluster {
     /// Whether something has come that a script waits for; `answer` is that of the last request.

@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use kvorum_playground::view::excerpt;
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::{Action, Fault, Recovered, Status, What, Which};
+
 use super::cluster::Cluster;
 use super::member::Member;
-use crate::cluster::{Action, Fault, Recovered, Status, What, Which};
-use crate::playground::view::excerpt;
-use crate::raft::NodeId;
 
 /// The longest line of a process that is shown, in characters.
 const LONGEST: usize = 500;

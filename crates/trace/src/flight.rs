@@ -1,11 +1,12 @@
 //! Everything in flight: messages between members, requests and their answers.
 
+use kvorum_determinism::time::Time;
+use kvorum_playground::view::{MessageDetail, MessageEnd, MessageView, Shape, WireText};
+use kvorum_raft::NodeId;
+
 use super::cluster::HELD;
 use super::message::RaftMessage;
 use super::trace::Mail;
-use crate::playground::view::{MessageDetail, MessageEnd, MessageView, Shape, WireText};
-use crate::raft::NodeId;
-use crate::time::Time;
 
 /// A message on its way.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use kvorum_determinism::time::Time;
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::Status;
 use serde::{Deserialize, Serialize};
 
 use super::message::Entry;
 use super::trace::Health;
-use crate::cluster::Status;
-use crate::raft::NodeId;
-use crate::time::Time;
 
 /// How many entries of a log are kept.
 const KEPT: usize = 256;

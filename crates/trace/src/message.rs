@@ -1,8 +1,7 @@
 //! A message between members of a real cluster, with what it says: the fields of etcd's `raftpb.Message` that Raft has.
 
+use kvorum_playground::view::{Shape, label_of_type};
 use serde::{Deserialize, Serialize};
-
-use crate::playground::view::{Shape, label_of_type};
 
 /// What a message says. What it does not say is left out, also where it is written down.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

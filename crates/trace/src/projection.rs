@@ -2,22 +2,24 @@
 
 use std::sync::Arc;
 
+use kvorum_determinism::time::Time;
+use kvorum_playground::history::message_trace;
+use kvorum_playground::history::message_trace::{LineState, MessageTrace};
+use kvorum_playground::projection::cluster::cut_sides;
+use kvorum_playground::projection::request_trace;
+use kvorum_playground::view::{
+    Broken, Committed, EntryText, EntryView, FollowerView, MessageDetail, Motion, NetworkView,
+    NodeView, Part, Parts, ProcessView, ProgressStateView, RoleView, Safety, Summary, Verdict,
+    View,
+};
+use kvorum_raft::{Config, NodeId, majority};
+use kvorum_sim::cluster::Status;
+
 use super::cluster::Cluster;
 use super::flight::Flight;
 use super::member::{Member, Role};
 use super::message::{Entry, IN_ETCD};
 use super::trace::{Fate, System};
-use crate::cluster::Status;
-use crate::playground::history::message_trace::{self, LineState, MessageTrace};
-use crate::playground::projection::cluster::cut_sides;
-use crate::playground::projection::request_trace;
-use crate::playground::view::{
-    Broken, Committed, EntryText, EntryView, FollowerView, MessageDetail, Motion, NetworkView,
-    NodeView, Part, Parts, ProcessView, ProgressStateView, RoleView, Safety, Summary, Verdict,
-    View,
-};
-use crate::raft::{Config, NodeId, majority};
-use crate::time::Time;
 
 /// The number of last entries of a log in a card's data.
 const LOG_TAIL: usize = 64;

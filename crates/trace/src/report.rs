@@ -1,12 +1,12 @@
 //! What a node writes down about itself, in its log or in a trace.
 
+use kvorum_determinism::time::Time;
+use kvorum_raft::{NodeId, Term};
+use kvorum_sim::cluster::{Shift, Stance};
 use serde::{Deserialize, Serialize};
 
 use super::cluster::Cluster;
 use super::member::{Member, Role};
-use crate::cluster::{Shift, Stance};
-use crate::raft::{NodeId, Term};
-use crate::time::Time;
 
 /// A node's own record of its state. What it leaves out stays as it was.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,13 +2,16 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use kvorum_determinism::time::Time;
+use kvorum_playground::view::MessageEnd;
+use kvorum_raft::{NodeId, Position};
+use kvorum_sim::cluster::{
+    Action, Answer, CallEvent, Hop, Operation, RequestId, RequestTrace, What,
+};
+
 use super::cluster::{Cluster, action_of};
 use super::flight::{Body, Flight};
 use super::message::brief;
-use crate::cluster::{Action, Answer, CallEvent, Hop, Operation, RequestId, RequestTrace, What};
-use crate::playground::view::MessageEnd;
-use crate::raft::{NodeId, Position};
-use crate::time::Time;
 
 /// How many ended requests are kept.
 const ENDED: usize = 8;

@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
+use kvorum_determinism::time::Duration;
+use kvorum_raft::{NodeId, Note, StepDown, Term};
+use kvorum_sim::cluster::{Shift, Stance};
+
 use super::cluster::Cluster;
 use super::member::{Member, Role};
 use super::trace::{Health, Status};
-use crate::cluster::{Shift, Stance};
-use crate::raft::{NodeId, Note, StepDown, Term};
-use crate::time::Duration;
 
 /// How late an answer can be that a member gives of itself.
 const LATE: Duration = Duration::from_millis(1_500);

@@ -1,14 +1,17 @@
 //! What is made of traces: two of real runs (etcd 3.5.1, kept in `tests/observed`), and small ones that a judge must reject.
 
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_playground::view::{RoleView, View};
+use kvorum_playground::{Input, Playground, ViewSource};
+use kvorum_raft::NodeId;
+use kvorum_script::parse_line;
+use kvorum_sim::cluster::Action;
+
 use super::trace::{self, About, Mail, Status, Told, TraceEvent, What};
 use super::{
     Entry, Kind, Observation, Order, RaftMessage, Source, begin_twin, check_command,
     read_raft_trace,
 };
-use crate::playground::view::{RoleView, View};
-use crate::playground::{Action, Input, NodeId, Playground, ViewSource};
-use crate::script::parse_line;
-use crate::time::{Duration, Time};
 
 const KILLED: &str = include_str!("../../../tests/observed/leader_killed.trace");
 const PARTITIONED: &str = include_str!("../../../tests/observed/leader_partitioned.trace");
@@ -333,7 +336,7 @@ fn a_trace_is_known_by_what_is_in_it() {
         assert!(trace::is_trace(&form), "{form}");
         assert_eq!(length(&form), length(OF_RAFT), "{form}");
     }
-    assert_eq!(length(OF_RAFT).1, Some(crate::time::Time::from_micros(7_000)));
+    assert_eq!(length(OF_RAFT).1, Some(kvorum_determinism::time::Time::from_micros(7_000)));
 }
 
 #[test]
@@ -373,7 +376,7 @@ fn a_twin_has_the_members_of_the_real_cluster_in_their_states() {
     let view = playground.view();
     let nodes: Vec<_> =
         view.nodes.iter().map(|node| (node.id.0, node.status, node.is_learner)).collect();
-    use crate::cluster::Status::{Down, Running};
+    use kvorum_sim::cluster::Status::{Down, Running};
     assert_eq!(
         nodes,
         [(1, Running, false), (3, Down, false), (4, Running, false), (5, Running, true)]

@@ -3,15 +3,15 @@
 
 use std::fmt;
 
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::store::{Outcome, Value};
+use kvorum_raft::{NodeId, Refusal};
+use kvorum_sim::cluster::Answer;
 use serde::{Deserialize, Serialize};
 
 use super::message::RaftMessage;
 use super::readers::is_log;
 use super::report::Report;
-use crate::cluster::Answer;
-use crate::raft::{NodeId, Refusal};
-use crate::store::{Outcome, Value};
-use crate::time::{Duration, Time};
 
 /// The longest trace that is read, in bytes: hours of a cluster that is followed by eye.
 pub const MOST_BYTES: usize = 64 * 1024 * 1024;

@@ -1,13 +1,12 @@
 //! A simulated cluster beside a real one: as large, as fast, with the same leader and the same data. Whatever is
 //! asked of one is asked of the other, and each finds its own way.
 
-use crate::cluster::Status;
-use crate::playground::view::View;
-use crate::playground::{
-    Action, ClientId, Command, Input, Key, LinkChange, NodeId, Operation, Playground, RealTime,
-    Speed, Timing, Value,
-};
-use crate::time::Duration;
+use kvorum_determinism::time::{Duration, RealTime};
+use kvorum_playground::view::View;
+use kvorum_playground::{Input, Playground, Speed};
+use kvorum_raft::NodeId;
+use kvorum_raft::store::{ClientId, Command, Key, Value};
+use kvorum_sim::cluster::{Action, LinkChange, Operation, Status, Timing};
 
 /// The time in which it gets its leader and its data, at its own speed, and then its followers their new timers.
 const FIRST: Duration = Duration::from_secs(2);

@@ -10,7 +10,7 @@ use crate::state::screen::{Mode, Screen};
 
 /// What the page can be told about its look.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum AppearanceMessage {
+pub(crate) enum AppearanceMessage {
     /// Takes the theme after the one that is shown, and keeps that choice.
     NextTheme,
     /// The user has chosen something in the settings.
@@ -27,7 +27,7 @@ pub enum AppearanceMessage {
 const OF_TAB: &str = "kvorum-mode-of-tab";
 
 /// How the page looks.
-pub struct Appearance {
+pub(crate) struct Appearance {
     screen: Screen,
     /// The mode before the lesson or the challenge that is on.
     before_lesson: Option<Mode>,
@@ -39,7 +39,7 @@ pub struct Appearance {
 
 impl Appearance {
     /// As the address and the choice of an earlier visit say.
-    pub fn here() -> Self {
+    pub(crate) fn here() -> Self {
         let mut screen = Screen::here();
         let is_mode_chosen = Mode::is_chosen();
         if page::behind() == Behind::Etcd && !page::has_parameter(&page::query(), "mode") {
@@ -50,7 +50,7 @@ impl Appearance {
         Self { screen, before_lesson: None, is_mode_chosen, styles: StyleChanges::listen() }
     }
 
-    pub fn update(&mut self, message: AppearanceMessage) {
+    pub(crate) fn update(&mut self, message: AppearanceMessage) {
         match message {
             AppearanceMessage::NextTheme => {
                 THEME.choose_next();
@@ -76,7 +76,7 @@ impl Appearance {
     }
 
     /// A lesson or a challenge has begun. `is_shown`: whether the page shows it and what it needs alone.
-    pub fn begin_lesson(&mut self, is_shown: bool) {
+    pub(crate) fn begin_lesson(&mut self, is_shown: bool) {
         self.before_lesson.get_or_insert(self.screen.mode);
         if is_shown {
             self.screen.mode = Mode::Lesson;
@@ -84,7 +84,7 @@ impl Appearance {
     }
 
     /// None is on any more. Who chose another mode meanwhile keeps it.
-    pub fn end_lesson(&mut self) {
+    pub(crate) fn end_lesson(&mut self) {
         if let Some(before) = self.before_lesson.take()
             && self.screen.mode == Mode::Lesson
         {
@@ -93,26 +93,26 @@ impl Appearance {
     }
 
     /// Whether a lesson or a challenge is on.
-    pub fn has_lesson(&self) -> bool {
+    pub(crate) fn has_lesson(&self) -> bool {
         self.before_lesson.is_some()
     }
 
-    pub fn screen(&self) -> &Screen {
+    pub(crate) fn screen(&self) -> &Screen {
         &self.screen
     }
 
     /// The mode, if somebody chose it. That of a lesson comes with the lesson.
-    pub fn chosen_mode(&self) -> Option<Mode> {
+    pub(crate) fn chosen_mode(&self) -> Option<Mode> {
         Some(self.screen.mode).filter(|mode| self.is_mode_chosen && *mode != Mode::Lesson)
     }
 
     /// A handle that tells whether the styles are others.
-    pub fn styles(&self) -> StyleChanges {
+    pub(crate) fn styles(&self) -> StyleChanges {
         self.styles.clone()
     }
 
     /// Whether the page is shown in a frame of another page.
-    pub fn is_embedded(&self) -> bool {
+    pub(crate) fn is_embedded(&self) -> bool {
         self.screen.embed.is_some()
     }
 }

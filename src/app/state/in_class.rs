@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use kvorum::class::{Brings, HostView};
+use kvorum_hub_protocol::{Brings, HostView};
 use yew::Callback;
 
 use crate::app::state::kept_run::KeptRun;
@@ -13,7 +13,7 @@ use crate::class::second_window::SecondWindow;
 use crate::class::{ClassAsk, ClassNews, Part};
 use crate::state::handles::Handles;
 
-pub struct InClass {
+pub(crate) struct InClass {
     host: Option<Rc<Host>>,
     participant: Option<Participant>,
     second_window: SecondWindow,
@@ -22,7 +22,7 @@ pub struct InClass {
 
 impl InClass {
     /// `resumes`: the page continues a lesson or a challenge after a reload, which is then the run of the class.
-    pub fn start(
+    pub(crate) fn start(
         part: Part,
         handles: &Handles,
         kept_run: &KeptRun,
@@ -65,46 +65,46 @@ impl InClass {
     }
 
     /// Whether others see what this page shows.
-    pub fn is_watched(&self) -> bool {
+    pub(crate) fn is_watched(&self) -> bool {
         self.led().is_some() || self.has_second_window()
     }
 
     /// The user looks at something else.
-    pub fn looks_at(&self, look: Look) {
+    pub(crate) fn looks_at(&self, look: Look) {
         self.looking.at(look);
     }
 
     /// The class, if this page leads one.
-    pub fn led(&self) -> Option<Rc<HostView>> {
+    pub(crate) fn led(&self) -> Option<Rc<HostView>> {
         self.host.as_ref()?.class()
     }
 
-    pub fn participant(&self) -> Option<Rc<ParticipantView>> {
+    pub(crate) fn participant(&self) -> Option<Rc<ParticipantView>> {
         self.participant.as_ref().map(Participant::view)
     }
 
     /// Whether this page shows what another does.
-    pub fn follows(&self) -> bool {
+    pub(crate) fn follows(&self) -> bool {
         self.participant().is_some_and(|view| view.follows())
     }
 
-    pub fn has_second_window(&self) -> bool {
+    pub(crate) fn has_second_window(&self) -> bool {
         self.second_window.is_open()
     }
 
     /// The host looks there.
-    pub fn host_is_at(&self, look: &Look) {
+    pub(crate) fn host_is_at(&self, look: &Look) {
         self.participant.iter().for_each(|it| it.host_is_at(look));
     }
 
     /// What the clients of the class are called, by their numbers.
-    pub fn names(&self) -> Vec<(u32, String)> {
+    pub(crate) fn names(&self) -> Vec<(u32, String)> {
         let led = self.led().map(|class| class.class.names.clone());
         led.or_else(|| Some(self.participant()?.class.names.clone())).unwrap_or_default()
     }
 
     /// Does what the user asks. A request is the page's own affair.
-    pub fn obey(&self, ask: &ClassAsk) {
+    pub(crate) fn obey(&self, ask: &ClassAsk) {
         match (ask, &self.participant, &self.host) {
             (ClassAsk::SecondWindow, ..) => self.second_window.open(),
             (ClassAsk::Command(command), _, Some(host)) => host.command(command.clone()),

@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use kvorum::class::{Brings, KeptAs, LiveRun};
-use kvorum::playground::formats::entry::Entry;
+use kvorum_hub_protocol::{Brings, KeptAs, LiveRun};
+use kvorum_playground::formats::entry::Entry;
 use yew::Callback;
 
 use crate::browser::{building, page};
@@ -13,7 +13,7 @@ use crate::runs::tab;
 use crate::state::session::Session;
 
 /// The run that is saved while it is played, where runs are kept at all.
-pub struct KeptRun {
+pub(crate) struct KeptRun {
     autosave: Option<Autosave>,
     /// The page is shown in a frame of another page, which does not list the runs of this browser.
     is_guest: bool,
@@ -21,27 +21,27 @@ pub struct KeptRun {
 
 impl KeptRun {
     /// `keeps`: whether runs are kept in the browser.
-    pub fn start(session: &Session, keeps: bool, is_guest: bool) -> Self {
+    pub(crate) fn start(session: &Session, keeps: bool, is_guest: bool) -> Self {
         let autosave = keeps.then(|| Autosave::start(session.clone(), is_guest));
         Self { autosave, is_guest }
     }
 
-    pub fn autosave(&self) -> Option<&Autosave> {
+    pub(crate) fn autosave(&self) -> Option<&Autosave> {
         self.autosave.as_ref()
     }
 
-    pub fn save_soon(&self) {
+    pub(crate) fn save_soon(&self) {
         self.autosave.iter().for_each(Autosave::save_soon);
     }
 
     /// Whether the user can look through the runs that are kept.
-    pub fn is_listed(&self) -> bool {
+    pub(crate) fn is_listed(&self) -> bool {
         self.autosave.is_some() && !self.is_guest
     }
 
     /// What this page brings when it offers to play the live run: a run that its address asks for, or one that is kept.
     /// A hub that comes later must not replace the run that the user has worked with meanwhile.
-    pub fn brings(&self) -> Brings {
+    pub(crate) fn brings(&self) -> Brings {
         match page::is_asked_for() || building::hub_comes_later() {
             true => Brings::Run,
             false if tab::keeps_a_run() => Brings::Kept,
@@ -50,7 +50,7 @@ impl KeptRun {
     }
 
     /// What the host of a live run needs, where runs are kept.
-    pub fn keeper(&self) -> Option<Keeper> {
+    pub(crate) fn keeper(&self) -> Option<Keeper> {
         let autosave = self.autosave.clone().filter(|_| !self.is_guest)?;
         let opening = autosave.clone();
         let take = Callback::from(move |run: LiveRun| {
@@ -64,7 +64,7 @@ impl KeptRun {
     }
 
     /// What the run is called, also where nothing is kept.
-    pub fn name(&self, session: &Session) -> String {
+    pub(crate) fn name(&self, session: &Session) -> String {
         let kept = self.autosave.as_ref().and_then(Autosave::current);
         kept.map_or_else(|| session.look().title(), |kept| kept.name)
     }

@@ -1,9 +1,9 @@
 //! The states of the page that need a browser, or that are made again from the playground.
 
-pub mod appearance;
-pub mod focus;
-pub mod in_class;
-pub mod kept_run;
-pub mod narrator;
-pub mod snapshot;
-pub mod sounds;
+pub(crate) mod appearance;
+pub(crate) mod focus;
+pub(crate) mod in_class;
+pub(crate) mod kept_run;
+pub(crate) mod narrator;
+pub(crate) mod snapshot;
+pub(crate) mod sounds;

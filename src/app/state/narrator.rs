@@ -1,15 +1,15 @@
 //! Says in words what happens: to a screen reader, and to a class that reads it below the stage.
 
-use kvorum::format::clock::clock_text;
-use kvorum::playground::view::View;
-use kvorum::playground::{LogLine, ViewSource};
+use kvorum_playground::view::View;
+use kvorum_playground::{LogLine, ViewSource};
+use kvorum_render::format::clock::clock_text;
 
 use crate::app::announcer::Announcer;
 use crate::state::page::caption::Caption;
 
 /// The texts for screen readers and for the caption below the stage.
 #[derive(Default)]
-pub struct Narrator {
+pub(crate) struct Narrator {
     announcer: Announcer,
     /// How often the playground had jumped to another instant when the announcer listened last.
     jumps: u64,
@@ -23,7 +23,7 @@ pub struct Narrator {
 
 impl Narrator {
     /// Listens to what is new and says some of it. `view` is the one that is rendered.
-    pub fn listen(&mut self, playground: &dyn ViewSource, view: &View, now_ms: f64) {
+    pub(crate) fn listen(&mut self, playground: &dyn ViewSource, view: &View, now_ms: f64) {
         let mut new = playground.lines(self.announcer.wants());
         if playground.jumps() == self.jumps {
             let new = new.filter(|line| Announcer::says(line.topic(), line.is_detail()));
@@ -38,7 +38,7 @@ impl Narrator {
     }
 
     /// Writes the caption at `now_ms`. One that was not shown before begins with the last sentence.
-    pub fn write_caption(&mut self, playground: &dyn ViewSource, now_ms: f64) {
+    pub(crate) fn write_caption(&mut self, playground: &dyn ViewSource, now_ms: f64) {
         let jumps = Some(playground.jumps());
         if self.caption_jumps == jumps {
             let new = playground.lines(self.caption.wants()).filter(|line| line.is_news());
@@ -53,36 +53,36 @@ impl Narrator {
     }
 
     /// No caption is shown from now on.
-    pub fn hide_caption(&mut self) {
+    pub(crate) fn hide_caption(&mut self) {
         self.caption_jumps = None;
     }
 
     /// Whether a caption is shown.
-    pub fn has_caption(&self) -> bool {
+    pub(crate) fn has_caption(&self) -> bool {
         self.caption_jumps.is_some()
     }
 
     /// Puts words into the caption at once: what the user has just done.
-    pub fn say_in_caption(&mut self, text: String, now_ms: f64) {
+    pub(crate) fn say_in_caption(&mut self, text: String, now_ms: f64) {
         self.caption.say(text, now_ms);
     }
 
     /// In how many milliseconds the caption has another text, if it is known.
-    pub fn next_caption_in(&self, now_ms: f64) -> Option<f64> {
+    pub(crate) fn next_caption_in(&self, now_ms: f64) -> Option<f64> {
         self.caption.remaining_ms(now_ms)
     }
 
     /// Another cluster has begun.
-    pub fn reset(&mut self) {
+    pub(crate) fn reset(&mut self) {
         self.announcer.reset();
         self.caption = Caption::default();
     }
 
-    pub fn spoken(&self) -> &str {
+    pub(crate) fn spoken(&self) -> &str {
         &self.spoken
     }
 
-    pub fn caption(&self) -> &str {
+    pub(crate) fn caption(&self) -> &str {
         self.caption.text()
     }
 }

@@ -2,28 +2,29 @@
 
 use std::rc::Rc;
 
-use kvorum::playground::view::{NodeView, View};
-use kvorum::playground::{NodeId, ViewSource};
+use kvorum_playground::ViewSource;
+use kvorum_playground::view::{NodeView, View};
+use kvorum_raft::NodeId;
 
 use crate::stage::split_view::Other;
 
 /// What was seen of the playground.
 #[derive(Default)]
-pub struct Snapshot {
+pub(crate) struct Snapshot {
     /// The nodes of this view are in `nodes`.
-    pub view: View,
-    pub nodes: Vec<Rc<NodeView>>,
+    pub(crate) view: View,
+    pub(crate) nodes: Vec<Rc<NodeView>>,
     /// The branch that is beside the one that is shown.
-    pub other: Option<Other>,
+    pub(crate) other: Option<Other>,
     /// Whether anything in the world is broken or slow.
-    pub is_broken: bool,
+    pub(crate) is_broken: bool,
     /// Grows when it is time to show what only grows, as the event log.
-    pub feed: u64,
+    pub(crate) feed: u64,
 }
 
 impl Snapshot {
     /// Looks at it again; `other` is what is beside it, if that is seen.
-    pub fn take(&mut self, playground: &dyn ViewSource, other: Option<View>) {
+    pub(crate) fn take(&mut self, playground: &dyn ViewSource, other: Option<View>) {
         let mut view = playground.view();
         self.nodes = unchanged_kept(&self.nodes, std::mem::take(&mut view.nodes));
         self.view = view;
@@ -35,15 +36,15 @@ impl Snapshot {
         self.is_broken = playground.is_broken();
     }
 
-    pub fn has(&self, node: NodeId) -> bool {
+    pub(crate) fn has(&self, node: NodeId) -> bool {
         self.nodes.iter().any(|known| known.id == node)
     }
 
-    pub fn leader(&self) -> Option<NodeId> {
+    pub(crate) fn leader(&self) -> Option<NodeId> {
         self.view.summary.leader
     }
 
-    pub fn node_ids(&self) -> Vec<NodeId> {
+    pub(crate) fn node_ids(&self) -> Vec<NodeId> {
         self.nodes.iter().map(|node| node.id).collect()
     }
 }

@@ -1,15 +1,16 @@
 //! The sounds of the page, if the user has switched them on: a quiet tick for each round of heartbeats, a tone for a
 //! new leader, and a low one when it is gone.
 
-use kvorum::playground::view::Shape;
-use kvorum::playground::{NodeId, ViewSource};
+use kvorum_playground::ViewSource;
+use kvorum_playground::view::Shape;
+use kvorum_raft::NodeId;
 
 use crate::browser::preferences::SOUNDS;
 use crate::browser::tone;
 
 /// The state of the cluster when sounds were last chosen.
 #[derive(Default)]
-pub struct Sounds {
+pub(crate) struct Sounds {
     /// How often the playground had jumped to another instant: what lies between makes no sound.
     jumps: u64,
     leader: Option<NodeId>,
@@ -23,7 +24,12 @@ impl Sounds {
     const PAUSE_MS: f64 = 90.0;
 
     /// Lets hear what is new. `leader` is the one that is shown.
-    pub fn listen(&mut self, playground: &dyn ViewSource, leader: Option<NodeId>, now_ms: f64) {
+    pub(crate) fn listen(
+        &mut self,
+        playground: &dyn ViewSource,
+        leader: Option<NodeId>,
+        now_ms: f64,
+    ) {
         if SOUNDS.get() != "on" {
             return;
         }

@@ -12,7 +12,7 @@ use socket::Socket;
 use windows::Windows;
 
 /// What happens on a connection.
-pub enum ConnectionEvent {
+pub(crate) enum ConnectionEvent {
     Open,
     Message(Vec<u8>),
     /// It has ended, or could not be made; with the other side's reason, if it gave one.
@@ -23,7 +23,7 @@ pub enum ConnectionEvent {
 type OnEvent = Rc<dyn Fn(ConnectionEvent)>;
 
 /// A connection; it ends when this is dropped.
-pub struct Connection(Line);
+pub(crate) struct Connection(Line);
 
 enum Line {
     /// A WebSocket, or polls once that was tried in vain.
@@ -36,7 +36,7 @@ enum Line {
 
 impl Connection {
     /// Connects to a path of the hub: by a WebSocket, or by polls where the network lets none through.
-    pub fn to_hub(path: &'static str, on_event: impl Fn(ConnectionEvent) + 'static) -> Self {
+    pub(crate) fn to_hub(path: &'static str, on_event: impl Fn(ConnectionEvent) + 'static) -> Self {
         let (on_event, polls): (OnEvent, _) = (Rc::new(on_event), Rc::<RefCell<_>>::default());
         let poll = {
             let (polls, on_event) = (Rc::downgrade(&polls), Rc::clone(&on_event));
@@ -65,7 +65,7 @@ impl Connection {
     }
 
     /// Hears what other windows of this browser say under one name, and speaks to those that listen to the other.
-    pub fn to_windows(
+    pub(crate) fn to_windows(
         hears: &str,
         says: &str,
         on_event: impl Fn(ConnectionEvent) + 'static,
@@ -73,7 +73,7 @@ impl Connection {
         Self(Line::Windows(Windows::open(hears, says, Rc::new(on_event))))
     }
 
-    pub fn send(&self, message: &[u8]) {
+    pub(crate) fn send(&self, message: &[u8]) {
         match &self.0 {
             Line::Hub { socket, polls } => match (&*polls.borrow(), socket) {
                 (Some(polls), _) => polls.send(message),

@@ -4,7 +4,6 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
 use js_sys::{ArrayBuffer, Uint8Array};
-use kvorum::class;
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{RequestInit, Response};
@@ -41,7 +40,7 @@ impl Polls {
                         if !std::mem::replace(&mut is_open, true) {
                             on_event(ConnectionEvent::Open);
                         }
-                        for message in class::split(&messages).unwrap_or_default() {
+                        for message in kvorum_hub_protocol::split(&messages).unwrap_or_default() {
                             on_event(ConnectionEvent::Message(message.to_vec()));
                         }
                     }
@@ -53,7 +52,7 @@ impl Polls {
     }
 
     pub(super) fn send(&self, message: &[u8]) {
-        class::add(&mut self.0.to_send.borrow_mut(), message);
+        kvorum_hub_protocol::add(&mut self.0.to_send.borrow_mut(), message);
     }
 }
 

@@ -10,7 +10,6 @@ use wasm_bindgen::JsCast;
 use web_sys::{BinaryType, CloseEvent, MessageEvent, WebSocket};
 
 use super::{ConnectionEvent, OnEvent};
-
 use crate::browser::page;
 
 /// It ends when this is dropped.

@@ -2,9 +2,9 @@
 
 mod view;
 
-use kvorum::course::{Answer, Failed, Stage, Stopwatch, Trial, Verdict};
-use kvorum::playground::Input;
-use kvorum::program::Source;
+use kvorum_course::{Answer, Failed, Stage, Stopwatch, Trial, Verdict};
+use kvorum_playground::Input;
+use kvorum_sim::program::Source;
 use yew::Callback;
 
 use crate::browser::hand::Hand;
@@ -15,7 +15,7 @@ use crate::course::homework::is_locked;
 use crate::state::ask::Ask;
 use crate::state::session::trials::{self, Report};
 
-pub enum Step {
+pub(crate) enum Step {
     /// Begins the test, or stops it.
     Test,
     Heard(Report),

@@ -1,8 +1,8 @@
 //! What a stage shows around the editor: its task above, its buttons and its verdict below.
 
-use kvorum::check::WrongStep;
-use kvorum::course::{Clue, Failed, STAGES, STORMS, Stage};
-use kvorum::format::sentences::sentence;
+use kvorum_course::{Clue, Failed, STAGES, STORMS, Stage};
+use kvorum_render::format::sentences::sentence;
+use kvorum_sim::check::WrongStep;
 use web_sys::HtmlSelectElement;
 use yew::TargetCast;
 use yew::prelude::{Callback, Event, Html, html};

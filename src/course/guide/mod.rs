@@ -1,6 +1,6 @@
 //! The guide of a visitor, which is a lesson, a challenge or the tour of the page.
 //!
-//! Lessons and challenges play on the session's playground ([`kvorum::course`]); the tour only points at parts of
+//! Lessons and challenges play on the session's playground ([`kvorum_course`]); the tour only points at parts of
 //! the page, by an attribute that the styles know. All are left at any step, and in none is anything on
 //! the page locked. `shown.rs` says what the bar is to show, `noting.rs` notes what is done, and `tour.rs` walks
 //! through the tour.
@@ -13,13 +13,12 @@ mod tour;
 use std::cell::Cell;
 use std::rc::Rc;
 
-use kvorum::course::{Challenge, CourseFile, Entry, Lesson, Player, Stopwatch};
-use kvorum::format::sentences::sentence;
-use kvorum::playground::{Input, Speed};
+use kvorum_course::{Challenge, CourseFile, Entry, Lesson, Player, Stopwatch};
+use kvorum_playground::{Input, Speed};
+use kvorum_render::format::sentences::sentence;
 
 use crate::browser::page;
 use crate::course::guide::place::Place;
-pub use crate::course::guide::shown::{Guided, Onward, Shown, act, is_over, named};
 use crate::course::guide::tour::TourProgress;
 use crate::course::kept::{KeptProgress, KeptSolutions, PROGRESS, SOLUTIONS};
 use crate::state::ask::Ask;
@@ -27,8 +26,10 @@ use crate::state::keys::Focus;
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 
+pub(crate) use crate::course::guide::shown::{Guided, Onward, Shown, act, is_over, named};
+
 /// The guide of a page.
-pub struct Guide {
+pub(crate) struct Guide {
     session: Session,
     progress: KeptProgress,
     solutions: KeptSolutions,
@@ -48,7 +49,7 @@ pub struct Guide {
 }
 
 impl Guide {
-    pub fn new(session: Session, offers: bool, keeps_speed: bool) -> Self {
+    pub(crate) fn new(session: Session, offers: bool, keeps_speed: bool) -> Self {
         let tour = (offers && page::is_first_visit()).then_some(TourProgress::Offered);
         let progress = KeptProgress::new(&PROGRESS, session.clone());
         let solutions = KeptSolutions::new(&SOLUTIONS, session.clone());
@@ -69,13 +70,13 @@ impl Guide {
     }
 
     /// Whether a lesson or a challenge was on in this tab before it was reloaded, and is yet to continue.
-    pub fn resumes(&self) -> bool {
+    pub(crate) fn resumes(&self) -> bool {
         self.left.is_some()
     }
 
     /// Begins what was on in this tab before it was reloaded, or else what the address names. A challenge goes on once its
     /// run is back.
-    pub fn begin_what_is_due(&mut self) {
+    pub(crate) fn begin_what_is_due(&mut self) {
         let left = self.left.as_ref().and_then(|left| Some((Entry::named(&left.id)?, left.number)));
         match left {
             Some((entry, step)) if !entry.is_challenge() => {
@@ -87,7 +88,7 @@ impl Guide {
     }
 
     /// Goes on with the challenge that was on in this tab, if its run is back by now. Returns whether it does.
-    pub fn take_up_challenge(&mut self) -> bool {
+    pub(crate) fn take_up_challenge(&mut self) -> bool {
         let left = self.left.as_ref().filter(|_| !self.session.expects_run());
         let entry = left.and_then(|left| Entry::named(&left.id));
         entry.is_some_and(|entry| entry.is_challenge() && self.begin(entry.id, 1))
@@ -95,7 +96,7 @@ impl Guide {
 
     /// Begins what the address names, as in `?lesson=split-vote&step=3`, at that step, or `?challenge=quiet-election`.
     #[inline(never)]
-    pub fn begin_what_the_address_names(&mut self) {
+    pub(crate) fn begin_what_the_address_names(&mut self) {
         match Entry::asked_for(page::parameter) {
             Ok(Some((entry, step))) => {
                 self.begin(entry.id, step);
@@ -106,7 +107,7 @@ impl Guide {
     }
 
     /// Does what is asked. Whether another run has begun with it.
-    pub fn obey(&mut self, ask: &Ask) -> bool {
+    pub(crate) fn obey(&mut self, ask: &Ask) -> bool {
         match ask {
             Ask::Tour => return self.begin_tour(),
             Ask::Begin(id) => return self.begin(id, 1),
@@ -149,18 +150,18 @@ impl Guide {
     }
 
     /// Whether a lesson or a challenge is on.
-    pub fn has_lesson(&self) -> bool {
+    pub(crate) fn has_lesson(&self) -> bool {
         use Shown::{AfterLesson, Challenge, Lesson};
         matches!(self.shown, Some(Lesson(_) | AfterLesson(..) | Challenge(..)))
     }
 
     /// What is done of the course.
-    pub fn progress(&self) -> &KeptProgress {
+    pub(crate) fn progress(&self) -> &KeptProgress {
         &self.progress
     }
 
     /// What can be handed in.
-    pub fn solutions(&self) -> &KeptSolutions {
+    pub(crate) fn solutions(&self) -> &KeptSolutions {
         &self.solutions
     }
 
@@ -257,7 +258,7 @@ impl Guide {
     }
 
     /// Looks how far it has come, and notes what is done.
-    pub fn look(&mut self) {
+    pub(crate) fn look(&mut self) {
         if let Some(TourProgress::On(tour)) = &mut self.tour {
             tour.look(&self.session.view());
         }
@@ -280,13 +281,13 @@ impl Guide {
     }
 
     /// What the bar is to show, if anything.
-    pub fn shown(&self) -> Option<&Shown> {
+    pub(crate) fn shown(&self) -> Option<&Shown> {
         self.shown.as_ref()
     }
 }
 
 /// What a key asks of a lesson or the tour, wherever the focus is.
-pub fn key(key: &str, focus: Focus) -> Option<Ask> {
+pub(crate) fn key(key: &str, focus: Focus) -> Option<Ask> {
     match (key, focus) {
         (_, Focus::Text) => None,
         ("Escape", _) => Some(Ask::Leave),
@@ -297,7 +298,7 @@ pub fn key(key: &str, focus: Focus) -> Option<Ask> {
 }
 
 /// Which answer a key gives to a question.
-pub fn answer_key(key: &str, focus: Focus) -> Option<Ask> {
+pub(crate) fn answer_key(key: &str, focus: Focus) -> Option<Ask> {
     let number = key.parse::<usize>().ok().filter(|number| (1..=9).contains(number))?;
     (focus != Focus::Text).then_some(Ask::Answer(Some(number - 1)))
 }

@@ -1,6 +1,6 @@
 //! Looking at the lesson or the challenge that is on: what is done of it is noted.
 
-use kvorum::course::{Answer, Caption, ChallengeView, Stopwatch};
+use kvorum_course::{Answer, Caption, ChallengeView, Stopwatch};
 
 use crate::browser::page;
 use crate::course::guide::Guide;

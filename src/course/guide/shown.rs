@@ -1,14 +1,14 @@
 //! The content of the guide's bar, and its links.
 
-use kvorum::course::{
+use kvorum_course::{
     Best, CHALLENGES, Caption, ChallengeView, Entry, LESSONS, Progress, Slug, Tour,
 };
-use kvorum::format::sentences::{Piece, pieces};
-use kvorum::playground::NodeId;
+use kvorum_raft::NodeId;
+use kvorum_render::format::sentences::{Piece, pieces};
 
 /// What is shown in the bar.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Shown {
+pub(crate) enum Shown {
     Offer,
     Tour(Tour),
     Lesson(Caption),
@@ -19,25 +19,25 @@ pub enum Shown {
 
 /// Where to go from the end of a lesson or a challenge.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Onward {
-    pub lesson: Option<&'static Entry>,
-    pub challenge: Option<&'static Entry>,
+pub(crate) struct Onward {
+    pub(crate) lesson: Option<&'static Entry>,
+    pub(crate) challenge: Option<&'static Entry>,
     /// The comparison of the protocols follows the last lesson.
-    pub compares: bool,
+    pub(crate) compares: bool,
 }
 
 /// A lesson or a challenge of the course, as an address names it.
-pub struct Guided {
+pub(crate) struct Guided {
     /// The name of the parameter.
-    pub kind: &'static str,
-    pub id: Slug,
+    pub(crate) kind: &'static str,
+    pub(crate) id: Slug,
     /// The present step of a lesson.
-    pub step: Option<usize>,
+    pub(crate) step: Option<usize>,
 }
 
 impl Shown {
     /// As the styles know it.
-    pub fn kind(&self) -> &'static str {
+    pub(crate) fn kind(&self) -> &'static str {
         match self {
             Self::Offer | Self::Tour(_) => "tour",
             Self::Lesson(_) => "lesson",
@@ -47,7 +47,7 @@ impl Shown {
     }
 
     /// What is on, if an address can name it.
-    pub fn guided(&self) -> Option<Guided> {
+    pub(crate) fn guided(&self) -> Option<Guided> {
         let guided = match self {
             Self::Offer | Self::Tour(_) => return None,
             Self::Lesson(at) | Self::AfterLesson(at, _) => {
@@ -83,7 +83,7 @@ pub(super) fn onward_from(id: &Slug, progress: &Progress) -> Onward {
 }
 
 /// Which act of the tour it is, as the styles know it.
-pub fn act(shown: Option<&Shown>) -> Option<String> {
+pub(crate) fn act(shown: Option<&Shown>) -> Option<String> {
     match shown {
         // Once the user has chosen something there is nothing to point at.
         Some(Shown::Tour(tour)) if tour.is_asking() => Some(tour.act().1.to_string()),
@@ -92,7 +92,7 @@ pub fn act(shown: Option<&Shown>) -> Option<String> {
 }
 
 /// The nodes that the sentence of a lesson names.
-pub fn named(shown: Option<&Shown>) -> Vec<NodeId> {
+pub(crate) fn named(shown: Option<&Shown>) -> Vec<NodeId> {
     let Some(Shown::Lesson(caption)) = shown else { return Vec::new() };
     let number = |piece| match piece {
         Piece::Node(name) => name[1..].parse().ok().map(NodeId),
@@ -102,6 +102,6 @@ pub fn named(shown: Option<&Shown>) -> Vec<NodeId> {
 }
 
 /// Whether the last step has come to its end.
-pub fn is_over(caption: &Caption) -> bool {
+pub(crate) fn is_over(caption: &Caption) -> bool {
     caption.is_last() && !caption.is_waiting && !caption.asks()
 }

@@ -1,8 +1,9 @@
 //! The tour of the page, which only points at parts of it.
 
-use kvorum::course::{LESSONS, Tour};
-use kvorum::playground::view::Status;
-use kvorum::playground::{Action, Input};
+use kvorum_course::{LESSONS, Tour};
+use kvorum_playground::Input;
+use kvorum_playground::view::Status;
+use kvorum_sim::cluster::Action;
 
 use crate::browser::page;
 use crate::course::guide::Guide;

@@ -1,7 +1,7 @@
 //! A student hands in a solution: a link or a file that holds the run.
 
-use kvorum::counts::counted;
-use kvorum::course::{Answer, Trial};
+use kvorum_course::{Answer, Trial};
+use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{use_effect_with, use_state, use_state_eq};
 
@@ -22,22 +22,22 @@ fn memory_of_pass(trial: &Trial) -> String {
 }
 
 /// Notes that a program has passed, so that its author learns of it before they hand in another one.
-pub fn note_pass(trial: &Trial) {
+pub(crate) fn note_pass(trial: &Trial) {
     // Where nothing is kept, the dialog advises to test the program.
     page::keep(&memory_of_pass(trial), &trial.source.digest().to_string());
 }
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub is_open: bool,
-    pub session: Session,
-    pub progress: KeptProgress,
-    pub solutions: KeptSolutions,
-    pub on_close: Callback<()>,
+pub(crate) struct Props {
+    pub(crate) is_open: bool,
+    pub(crate) session: Session,
+    pub(crate) progress: KeptProgress,
+    pub(crate) solutions: KeptSolutions,
+    pub(crate) on_close: Callback<()>,
 }
 
 #[component]
-pub fn HandIn(props: &Props) -> Html {
+pub(crate) fn HandIn(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
     // With the titles of their challenges; first what was solved last.
     let answers = use_state(Vec::<(String, Answer)>::new);

@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use kvorum::counts::counted;
-use kvorum::course::{Assignment, Best, CourseFile, Effort, LessonProgress, Part, Progress};
+use kvorum_course::{Assignment, Best, CourseFile, Effort, LessonProgress, Part, Progress};
+use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::course::homework::parts::head;
@@ -12,17 +12,17 @@ use crate::state::ask::Ask;
 use crate::widgets::dialog::use_dialog;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub is_open: bool,
-    pub progress: KeptProgress,
+pub(crate) struct Props {
+    pub(crate) is_open: bool,
+    pub(crate) progress: KeptProgress,
     /// The link of the assignment; empty where none was opened.
-    pub link: String,
-    pub on_ask: Callback<Ask>,
-    pub on_close: Callback<()>,
+    pub(crate) link: String,
+    pub(crate) on_ask: Callback<Ask>,
+    pub(crate) on_close: Callback<()>,
 }
 
 #[component]
-pub fn Given(props: &Props) -> Html {
+pub(crate) fn Given(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
     // Nothing is read while it is closed.
     let assignment = props.is_open.then(|| Assignment::parse(&props.link).ok()).flatten();

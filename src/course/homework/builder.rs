@@ -6,11 +6,11 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use gloo_timers::callback::Timeout;
-use kvorum::course::{
+use kvorum_course::{
     Assignment, Beginning, Challenge, Commands, Draft, Fact, Part, facts, is_early_enough,
 };
-use kvorum::format::clock::clock_text;
-use kvorum::format::sentences::sentence;
+use kvorum_render::format::clock::clock_text;
+use kvorum_render::format::sentences::sentence;
 use yew::prelude::{Callback, Html, Properties, component, hook, html};
 use yew::{use_effect_with, use_force_update, use_memo, use_mut_ref};
 
@@ -24,11 +24,11 @@ use crate::widgets::dialog::use_dialog;
 use crate::widgets::link::Link;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub is_open: bool,
-    pub session: Session,
-    pub on_ask: Callback<Ask>,
-    pub on_close: Callback<()>,
+pub(crate) struct Props {
+    pub(crate) is_open: bool,
+    pub(crate) session: Session,
+    pub(crate) on_ask: Callback<Ask>,
+    pub(crate) on_close: Callback<()>,
 }
 
 /// The contents of the dialog.
@@ -97,7 +97,7 @@ fn use_form(session: &Session, is_open: bool) -> (Rc<RefCell<Form>>, Change) {
 }
 
 #[component]
-pub fn Builder(props: &Props) -> Html {
+pub(crate) fn Builder(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
     let (form, change) = use_form(&props.session, props.is_open);
     let check = {
@@ -299,7 +299,7 @@ fn outcome(props: &Props, outcome: &Outcome) -> Html {
     };
     html! {
         <>
-            <p class="homework-verdict" data-passed="true">{ format!("It works. Its solution takes {}.", kvorum::counts::counted(challenge.par as u64, "action", "actions")) }</p>
+            <p class="homework-verdict" data-passed="true">{ format!("It works. Its solution takes {}.", kvorum_sim::counts::counted(challenge.par as u64, "action", "actions")) }</p>
             <div class="row">
                 <button type="button" class="button" onclick={save}>{ "Save the challenge as a file" }</button>
                 <button type="button" class="button" onclick={attempt}>{ "Try it" }</button>

@@ -4,9 +4,9 @@ use std::cell::Cell;
 use std::rc::Rc;
 
 use gloo_timers::future::TimeoutFuture;
-use kvorum::counts::counted;
-use kvorum::course::{Assignment, Collected, Judge, Row, STORMS, grades_as_csv};
-use kvorum::format::sentences::sentence;
+use kvorum_course::{Assignment, Collected, Judge, Row, STORMS, grades_as_csv};
+use kvorum_render::format::sentences::sentence;
+use kvorum_sim::counts::counted;
 use wasm_bindgen_futures::spawn_local;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{use_effect_with, use_memo, use_state, use_state_eq};
@@ -27,9 +27,9 @@ const SHOW_EVERY: usize = 10;
 
 #[derive(Properties)]
 pub(super) struct Props {
-    pub session: Session,
-    pub collected: Rc<Collected>,
-    pub on_close: Callback<()>,
+    pub(crate) session: Session,
+    pub(crate) collected: Rc<Collected>,
+    pub(crate) on_close: Callback<()>,
 }
 
 impl PartialEq for Props {

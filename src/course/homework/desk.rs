@@ -1,7 +1,7 @@
 //! The teacher's desk: what a class got wrong most, and a row for each student.
 
-use kvorum::counts::counted;
-use kvorum::course::{Assignment, Hurdle, Mark, Overview, Row, Student, Task};
+use kvorum_course::{Assignment, Hurdle, Mark, Overview, Row, Student, Task};
+use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, html};
 
 use crate::browser::download::download;

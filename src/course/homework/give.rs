@@ -1,10 +1,10 @@
 //! A teacher picks lessons and challenges, and gives out one link.
 
-use kvorum::counts::counted;
-use kvorum::course::{
+use kvorum_course::{
     Assignment, CHALLENGES, CourseFile, Effort, Entry, LESSONS, MOST_PARTS, Part, STAGES, Slug,
 };
-use kvorum::format::sentences::sentence;
+use kvorum_render::format::sentences::sentence;
+use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{UseStateHandle, use_state, use_state_eq};
 
@@ -16,13 +16,13 @@ use crate::widgets::link::Link;
 const LONGEST: usize = 65_536;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub is_open: bool,
-    pub on_close: Callback<()>,
+pub(crate) struct Props {
+    pub(crate) is_open: bool,
+    pub(crate) on_close: Callback<()>,
 }
 
 #[component]
-pub fn Give(props: &Props) -> Html {
+pub(crate) fn Give(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
     let (title, note) = (use_state_eq(String::new), use_state_eq(String::new));
     let (parts, problem) = (use_state(Vec::<Part>::new), use_state(|| None::<String>));

@@ -1,7 +1,7 @@
 //! The goal of a challenge that is being made: parts that are ticked or typed, each with its own words.
 
-use kvorum::course::{DraftGoal, Fact, When};
-use kvorum::format::sentences::sentence;
+use kvorum_course::{DraftGoal, Fact, When};
+use kvorum_render::format::sentences::sentence;
 use web_sys::{HtmlInputElement, KeyboardEvent};
 use yew::TargetCast;
 use yew::prelude::{Callback, Html, html};

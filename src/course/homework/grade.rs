@@ -4,12 +4,12 @@ use std::cell::Cell;
 use std::rc::Rc;
 
 use gloo_timers::callback::Timeout;
-use kvorum::counts::counted;
-use kvorum::course::{
+use kvorum_course::{
     Answer, BadHomework, Challenge, Collected, Entry, Grade, Grading, Solved, homework_in,
 };
-use kvorum::format::sentences::sentence;
-use kvorum::playground::{Archive, Bookmark, Input};
+use kvorum_playground::{Archive, Bookmark, Input};
+use kvorum_render::format::sentences::sentence;
+use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{UseStateSetter, use_effect_with, use_state};
 
@@ -24,25 +24,25 @@ use crate::widgets::dialog::use_dialog;
 const EVENTS: u32 = 500;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub is_open: bool,
-    pub session: Session,
+pub(crate) struct Props {
+    pub(crate) is_open: bool,
+    pub(crate) session: Session,
     /// The link of the answer; empty where none was opened.
-    pub link: String,
+    pub(crate) link: String,
     /// The answers of a class, where those were opened instead.
-    pub collected: Option<Shared<Collected>>,
+    pub(crate) collected: Option<Shared<Collected>>,
     /// Another link was put in.
-    pub on_link: Callback<String>,
+    pub(crate) on_link: Callback<String>,
     /// Files were chosen.
-    pub on_files: Callback<Vec<web_sys::File>>,
+    pub(crate) on_files: Callback<Vec<web_sys::File>>,
     /// The class is taken off the desk.
-    pub on_clear: Callback<()>,
-    pub on_close: Callback<()>,
+    pub(crate) on_clear: Callback<()>,
+    pub(crate) on_close: Callback<()>,
 }
 
 /// What several parts of the page look at. It is another one where it is held elsewhere.
 #[derive(Clone)]
-pub struct Shared<T>(pub Rc<T>);
+pub(crate) struct Shared<T>(pub(crate) Rc<T>);
 
 impl<T> PartialEq for Shared<T> {
     fn eq(&self, other: &Self) -> bool {
@@ -59,7 +59,7 @@ enum Judgement {
 }
 
 #[component]
-pub fn GradeAnswer(props: &Props) -> Html {
+pub(crate) fn GradeAnswer(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
     let judgement = use_state(|| Judgement::None);
     {

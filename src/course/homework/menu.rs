@@ -6,12 +6,12 @@ use crate::state::homework::Homework;
 use crate::state::keys::Shortcut;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub on_key: Callback<Shortcut>,
+pub(crate) struct Props {
+    pub(crate) on_key: Callback<Shortcut>,
 }
 
 #[component]
-pub fn HomeworkMenu(props: &Props) -> Html {
+pub(crate) fn HomeworkMenu(props: &Props) -> Html {
     let item = |(homework, words, about): (Homework, &'static str, &'static str)| {
         let onclick = props.on_key.reform(move |_| Shortcut::Homework(homework));
         html! {

@@ -2,25 +2,25 @@
 //!
 //! Each is a dialog. Assignments and answers are links, and open wherever a link in the address does.
 
-pub mod answer;
-pub mod assignment;
-pub mod builder;
+pub(crate) mod answer;
+pub(crate) mod assignment;
+pub(crate) mod builder;
 mod class_grades;
 mod desk;
-pub mod give;
+pub(crate) mod give;
 mod goals;
-pub mod grade;
+pub(crate) mod grade;
 mod menu;
 mod parts;
-pub mod progress_file;
+pub(crate) mod progress_file;
 mod sheets;
 
 use std::cell::RefCell;
 use std::rc::Rc;
 
 use gloo_events::EventListener;
-use kvorum::course::{ASSIGNMENT_MARK, Answer, Assignment, Collected, Slug};
-use kvorum::format::sentences::sentence;
+use kvorum_course::{ASSIGNMENT_MARK, Answer, Assignment, Collected, Slug};
+use kvorum_render::format::sentences::sentence;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{Reducible, use_effect_with, use_reducer, use_state_eq};
 
@@ -30,7 +30,6 @@ use crate::course::homework::assignment::Given;
 use crate::course::homework::builder::Builder;
 use crate::course::homework::give::Give;
 use crate::course::homework::grade::{GradeAnswer, Shared};
-pub use crate::course::homework::menu::HomeworkMenu;
 use crate::course::homework::progress_file::ProgressFile;
 use crate::course::homework::sheets::Sheets;
 use crate::course::kept::{KeptProgress, KeptSolutions};
@@ -41,11 +40,13 @@ use crate::state::keys::Shortcut;
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 
+pub(crate) use crate::course::homework::menu::HomeworkMenu;
+
 /// The name under which the browser keeps the link of the assignment that was opened last.
 const MEMORY: &str = "kvorum-assignment";
 
 /// Whether the student's assignment locks the solution of a task. The lock opens once the task is solved.
-pub fn is_locked(task: &Slug, is_solved: bool) -> bool {
+pub(crate) fn is_locked(task: &Slug, is_solved: bool) -> bool {
     thread_local! {
         /// The last result: a bar asks at each rendering, and reading an assignment reads all its parts.
         static KNOWN: RefCell<Option<(Vec<String>, Slug, bool)>> = const { RefCell::new(None) };
@@ -102,22 +103,22 @@ impl Reducible for Received {
 }
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub session: Session,
+pub(crate) struct Props {
+    pub(crate) session: Session,
     /// The dialog that is open.
-    pub open: Option<Homework>,
+    pub(crate) open: Option<Homework>,
     /// Opens another one.
-    pub on_key: Callback<Shortcut>,
-    pub progress: KeptProgress,
-    pub solutions: KeptSolutions,
-    pub on_ask: Callback<Ask>,
+    pub(crate) on_key: Callback<Shortcut>,
+    pub(crate) progress: KeptProgress,
+    pub(crate) solutions: KeptSolutions,
+    pub(crate) on_ask: Callback<Ask>,
     /// This dialog has closed itself.
-    pub on_closed: Callback<Homework>,
+    pub(crate) on_closed: Callback<Homework>,
 }
 
 /// All dialogs of homework.
 #[component]
-pub fn HomeworkDialogs(props: &Props) -> Html {
+pub(crate) fn HomeworkDialogs(props: &Props) -> Html {
     let assignment = use_state_eq(|| page::kept(MEMORY).unwrap_or_default());
     let received = use_reducer(Received::default);
     let follow = {

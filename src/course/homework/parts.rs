@@ -7,6 +7,7 @@ use yew::prelude::{Callback, Html, html};
 use crate::browser::page;
 use crate::browser::page::Behind;
 use crate::state::collecting::files_of;
+
 pub(super) use crate::widgets::fields::{area, open_file};
 
 /// The head of a dialog: its title, and the button that closes it.

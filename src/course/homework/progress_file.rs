@@ -1,7 +1,7 @@
 //! Progress as a file, and its end.
 
-use kvorum::counts::counted;
-use kvorum::course::{Progress, Solutions};
+use kvorum_course::{Progress, Solutions};
+use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{use_effect_with, use_state, use_state_eq};
 
@@ -17,15 +17,15 @@ const FILE: &str = "kvorum-progress.json";
 const LONGEST: usize = 300_000;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub is_open: bool,
-    pub progress: KeptProgress,
-    pub solutions: KeptSolutions,
-    pub on_close: Callback<()>,
+pub(crate) struct Props {
+    pub(crate) is_open: bool,
+    pub(crate) progress: KeptProgress,
+    pub(crate) solutions: KeptSolutions,
+    pub(crate) on_close: Callback<()>,
 }
 
 #[component]
-pub fn ProgressFile(props: &Props) -> Html {
+pub(crate) fn ProgressFile(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
     let (said, asks) = (use_state(String::new), use_state_eq(|| false));
     {

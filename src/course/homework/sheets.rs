@@ -1,8 +1,8 @@
 //! A teacher saves the sheet of a lesson, to print it.
 
-use kvorum::course::{Entry, LESSONS, Lesson, Sheet};
-use kvorum::drawing::sheet::{Reader, sheet};
-use kvorum::format::sentences::sentence;
+use kvorum_course::{Entry, LESSONS, Lesson, Sheet};
+use kvorum_render::drawing::sheet::{Reader, sheet};
+use kvorum_render::format::sentences::sentence;
 use wasm_bindgen_futures::spawn_local;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::use_state_eq;
@@ -17,9 +17,9 @@ const LONGEST: usize = 65_536;
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
-    pub is_open: bool,
-    pub session: Session,
-    pub on_close: Callback<()>,
+    pub(crate) is_open: bool,
+    pub(crate) session: Session,
+    pub(crate) on_close: Callback<()>,
 }
 
 #[component]

@@ -1,6 +1,7 @@
 //! The chaos dial: faults that come by themselves, drawn from the run's seed; and the way back.
 
-use kvorum::playground::{Action, Input};
+use kvorum_playground::Input;
+use kvorum_sim::cluster::Action;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::use_state;
 
@@ -9,17 +10,17 @@ use crate::widgets::permit::Permit;
 use crate::widgets::settings::{CHANCES, chance, percent, single};
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub session: Session,
+pub(crate) struct Props {
+    pub(crate) session: Session,
     /// Parts per million, 0 while it is off.
-    pub level: u32,
+    pub(crate) level: u32,
     /// Whether anything in the world is broken or slow.
-    pub is_broken: bool,
-    pub on_messages: Callback<()>,
+    pub(crate) is_broken: bool,
+    pub(crate) on_messages: Callback<()>,
 }
 
 #[component]
-pub fn Chaos(props: &Props) -> Html {
+pub(crate) fn Chaos(props: &Props) -> Html {
     let problem = use_state(|| None::<String>);
     let on_level = {
         let (session, problem) = (props.session.clone(), problem.setter());

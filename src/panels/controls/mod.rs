@@ -3,15 +3,16 @@
 //! Every change is an action like any other. What the cluster refuses is said beside the control that
 //! asked for it.
 
-pub mod chaos;
-pub mod partition;
+pub(crate) mod chaos;
+pub(crate) mod partition;
 
-use kvorum::counts::counted;
-use kvorum::format::sentences::sentence;
-use kvorum::playground::view::NetworkView;
-use kvorum::playground::{
-    Action, Chance, Consistency, Duration, LinkChange, NodeId, Timing, Workload,
-};
+use kvorum_determinism::rng::Chance;
+use kvorum_determinism::time::Duration;
+use kvorum_playground::view::NetworkView;
+use kvorum_raft::NodeId;
+use kvorum_render::format::sentences::sentence;
+use kvorum_sim::cluster::{Action, Consistency, LinkChange, Timing, Workload};
+use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, UseStateSetter, component, html};
 use yew::use_state;
 
@@ -23,18 +24,18 @@ use crate::widgets::settings::{CHANCES, LATENCIES, chance, percent, range, singl
 use crate::widgets::text::marked_text::text_with_marks;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub session: Session,
-    pub network: NetworkView,
-    pub nodes: Vec<NodeId>,
-    pub leader: Option<NodeId>,
-    pub sides: Vec<Vec<NodeId>>,
-    pub is_cut: bool,
+pub(crate) struct Props {
+    pub(crate) session: Session,
+    pub(crate) network: NetworkView,
+    pub(crate) nodes: Vec<NodeId>,
+    pub(crate) leader: Option<NodeId>,
+    pub(crate) sides: Vec<Vec<NodeId>>,
+    pub(crate) is_cut: bool,
     /// Whether anything in the world is broken or slow.
-    pub is_broken: bool,
-    pub on_messages: Callback<()>,
-    pub is_open: bool,
-    pub on_new: Callback<()>,
+    pub(crate) is_broken: bool,
+    pub(crate) on_messages: Callback<()>,
+    pub(crate) is_open: bool,
+    pub(crate) on_new: Callback<()>,
 }
 
 /// Milliseconds.
@@ -45,7 +46,7 @@ const HEARTBEATS: [u64; 12] = [5, 10, 20, 30, 40, 50, 75, 100, 150, 200, 300, 50
 const CLIENTS: [u64; 9] = [0, 1, 2, 3, 5, 8, 10, 15, 20];
 
 #[component]
-pub fn Controls(props: &Props) -> Html {
+pub(crate) fn Controls(props: &Props) -> Html {
     let on_add = {
         let session = props.session.clone();
         move || {

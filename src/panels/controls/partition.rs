@@ -1,8 +1,9 @@
 //! The sides of a partition with their nodes, and the buttons that split and heal the network.
 
-use kvorum::playground::view::Part;
-use kvorum::playground::{Action, NodeId};
-use kvorum::sorted::SortedSet;
+use kvorum_determinism::sorted::SortedSet;
+use kvorum_playground::view::Part;
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::Action;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{use_effect_with, use_state, use_state_eq};
 
@@ -10,17 +11,17 @@ use crate::state::session::Session;
 use crate::widgets::permit::Permit;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub session: Session,
-    pub nodes: Vec<NodeId>,
-    pub leader: Option<NodeId>,
+pub(crate) struct Props {
+    pub(crate) session: Session,
+    pub(crate) nodes: Vec<NodeId>,
+    pub(crate) leader: Option<NodeId>,
     /// Those of the partition that is in force.
-    pub sides: Vec<Vec<NodeId>>,
-    pub is_cut: bool,
+    pub(crate) sides: Vec<Vec<NodeId>>,
+    pub(crate) is_cut: bool,
 }
 
 #[component]
-pub fn Partition(props: &Props) -> Html {
+pub(crate) fn Partition(props: &Props) -> Html {
     // None until somebody chooses: then the first side that is in force, or the smaller half.
     let chosen = use_state_eq(|| None::<SortedSet<NodeId>>);
     {

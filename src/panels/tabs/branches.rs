@@ -1,9 +1,10 @@
 //! The branches of the run: the tree in which they left each other, and two of them compared.
 
-use kvorum::counts::grouped;
-use kvorum::format::clock::clock_text;
-use kvorum::playground::view::{BranchView, ComparisonView, Parting, PartingStep};
-use kvorum::playground::{Duration, Input, Time};
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_playground::Input;
+use kvorum_playground::view::{BranchView, ComparisonView, Parting, PartingStep};
+use kvorum_render::format::clock::clock_text;
+use kvorum_sim::counts::grouped;
 use wasm_bindgen::JsCast;
 use web_sys::HtmlInputElement;
 use yew::prelude::{Callback, Html, Properties, UseStateHandle, component, html};
@@ -15,19 +16,19 @@ use crate::widgets::difference_table::difference;
 use crate::widgets::text::marked_text::text_with_marks;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub session: Session,
-    pub branches: Vec<BranchView>,
-    pub comparison: Option<ComparisonView>,
+pub(crate) struct Props {
+    pub(crate) session: Session,
+    pub(crate) branches: Vec<BranchView>,
+    pub(crate) comparison: Option<ComparisonView>,
     /// The instant that is shown.
-    pub now: Time,
+    pub(crate) now: Time,
     /// Grows when the branches may have gone further.
-    pub feed: u64,
-    pub on_view_mode: Callback<ViewMode>,
+    pub(crate) feed: u64,
+    pub(crate) on_view_mode: Callback<ViewMode>,
 }
 
 #[component]
-pub fn Branches(props: &Props) -> Html {
+pub(crate) fn Branches(props: &Props) -> Html {
     let problem = use_state(|| None::<String>);
     // The branch that the user is asked about, before it is deleted.
     let doomed = use_state(|| None::<usize>);

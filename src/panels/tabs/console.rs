@@ -3,21 +3,20 @@
 //! The core understands and answers; this has only the line's history and its completion, and takes a script that is
 //! pasted.
 
-use kvorum::playground::Input;
-use kvorum::playground::view::{ConsoleKind, ConsoleLine};
+use kvorum_playground::Input;
+use kvorum_playground::view::{ConsoleKind, ConsoleLine};
 use wasm_bindgen::JsCast;
 use web_sys::{ClipboardEvent, Element, HtmlInputElement, InputEvent, KeyboardEvent, SubmitEvent};
-use yew::TargetCast;
 use yew::prelude::{Callback, Html, Properties, UseStateHandle, component, html};
-use yew::{use_effect_with, use_node_ref, use_state};
+use yew::{TargetCast, use_effect_with, use_node_ref, use_state};
 
 use crate::state::session::Session;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub session: Session,
+pub(crate) struct Props {
+    pub(crate) session: Session,
     /// Grows when there may be new lines.
-    pub lines: u64,
+    pub(crate) lines: u64,
 }
 
 /// The line that is being typed, and those before it.
@@ -31,7 +30,7 @@ struct Line {
 }
 
 #[component]
-pub fn Console(props: &Props) -> Html {
+pub(crate) fn Console(props: &Props) -> Html {
     let line = use_state(|| Line { history: typed_before(&props.session), ..Line::default() });
     let output = use_node_ref();
     let newest = props.session.shown().console(0).next_back().map_or(0, |line| line.id + 1);
@@ -157,7 +156,7 @@ fn on_key(session: &Session, line: &UseStateHandle<Line>, event: &KeyboardEvent)
 }
 
 /// The line with its last word completed as far as all candidates agree, and what is left to choose.
-pub fn complete(line: &str, candidates: Vec<String>) -> (String, Vec<String>) {
+pub(crate) fn complete(line: &str, candidates: Vec<String>) -> (String, Vec<String>) {
     let word = line.rfind(char::is_whitespace).map_or(line, |space| &line[space + 1..]);
     let head = &line[..line.len() - word.len()];
     match candidates.as_slice() {

@@ -6,14 +6,13 @@
 //! scrolls or has the focus in the list. The app updates the list a few times a second, so that a fast run costs no
 //! more than a slow one.
 
-use kvorum::format::sentences::found;
-use kvorum::playground::view::{Sentence, Topic};
-use kvorum::playground::{Input, LogLine};
+use kvorum_playground::view::{Sentence, Topic};
+use kvorum_playground::{Input, LogLine};
+use kvorum_render::format::sentences::found;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement, HtmlInputElement, InputEvent, KeyboardEvent};
-use yew::TargetCast;
 use yew::prelude::{Callback, Html, Properties, UseStateHandle, UseStateSetter, component, html};
-use yew::{use_mut_ref, use_node_ref, use_state, use_state_eq};
+use yew::{TargetCast, use_mut_ref, use_node_ref, use_state, use_state_eq};
 
 use crate::browser::page;
 use crate::state::page::slots::Slots;
@@ -23,10 +22,10 @@ use crate::widgets::size::use_size;
 use crate::widgets::text::marked_text::text_with_marks;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub session: Session,
+pub(crate) struct Props {
+    pub(crate) session: Session,
     /// Grows when there are new sentences to show.
-    pub feed: u64,
+    pub(crate) feed: u64,
 }
 
 const SHOWN: usize = 160;
@@ -45,7 +44,7 @@ const TOPICS: [(Topic, &str); 7] = [
 ];
 
 #[component]
-pub fn Events(props: &Props) -> Html {
+pub(crate) fn Events(props: &Props) -> Html {
     let details = use_state(|| false);
     let left_out = use_state(Vec::<Topic>::new);
     let search = use_state_eq(String::new);

@@ -2,14 +2,16 @@
 
 use std::rc::Rc;
 
-use kvorum::counts::counted;
-use kvorum::format::durations::span;
-use kvorum::format::sentences::sentence;
-use kvorum::format::words::{empty_log_words, role_words, safety_key, safety_words};
-use kvorum::playground::view::{
+use kvorum_determinism::time::Time;
+use kvorum_playground::view::{
     EntryView, Explanation, FollowerView, NodeView, Part, ProgressStateView, Status,
 };
-use kvorum::playground::{NodeId, Question, Time};
+use kvorum_raft::NodeId;
+use kvorum_render::format::durations::span;
+use kvorum_render::format::sentences::sentence;
+use kvorum_render::format::words::{empty_log_words, role_words, safety_key, safety_words};
+use kvorum_script::Question;
+use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::canvas::palette::hue;
@@ -21,20 +23,20 @@ use crate::widgets::text::marked_text::text_with_marks;
 use crate::widgets::text::word::name_with_word;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub session: Session,
-    pub pointer: Pointer,
-    pub nodes: Vec<Rc<NodeView>>,
-    pub selected: Option<NodeId>,
-    pub on_select: Callback<NodeId>,
+pub(crate) struct Props {
+    pub(crate) session: Session,
+    pub(crate) pointer: Pointer,
+    pub(crate) nodes: Vec<Rc<NodeView>>,
+    pub(crate) selected: Option<NodeId>,
+    pub(crate) on_select: Callback<NodeId>,
     /// What was asked last, with its answer.
-    pub reason: Option<Rc<Explanation>>,
+    pub(crate) reason: Option<Rc<Explanation>>,
     /// After how many events the instant is that is shown.
-    pub events: u64,
+    pub(crate) events: u64,
 }
 
 #[component]
-pub fn Inspector(props: &Props) -> Html {
+pub(crate) fn Inspector(props: &Props) -> Html {
     let chosen =
         props.selected.and_then(|selected| props.nodes.iter().find(|node| node.id == selected));
     let Some(node) = chosen.or_else(|| props.nodes.first()) else {

@@ -1,8 +1,8 @@
 //! The machine under a node: its disk, its clock and its processor, to be changed.
 
-use kvorum::format::durations::millis;
-use kvorum::playground::view::NodeView;
-use kvorum::playground::{Action, ClockChange, DiskState, Rate};
+use kvorum_playground::view::NodeView;
+use kvorum_render::format::durations::millis;
+use kvorum_sim::cluster::{Action, ClockChange, DiskState, Rate};
 use web_sys::HtmlSelectElement;
 use yew::TargetCast;
 use yew::prelude::{Callback, Html, html};
@@ -20,7 +20,7 @@ const TAKES: [u64; 9] = [0, 1, 2, 5, 10, 20, 50, 100, 200];
 const RATES: [u64; 15] = [50, 70, 80, 90, 95, 98, 99, 100, 101, 102, 105, 110, 120, 150, 200];
 
 /// How slow and how wrong it is, to be changed.
-pub fn sliders(session: &Session, node: &NodeView) -> Html {
+pub(crate) fn sliders(session: &Session, node: &NodeView) -> Html {
     let (id, name) = (node.id, node.id.to_string());
     let on_fsync = act(session, move |fsync| Some(Action::Disk { node: id, fsync }));
     let on_cpu = act(session, move |takes| Some(Action::Cpu { node: id, takes }));

@@ -1,19 +1,20 @@
 //! Events, inspector, verdicts, console and branches: five panels of which one is open.
 
-pub mod branches;
-pub mod console;
-pub mod events;
-pub mod inspector;
-pub mod machine;
+pub(crate) mod branches;
+pub(crate) mod console;
+pub(crate) mod events;
+pub(crate) mod inspector;
+pub(crate) mod machine;
 mod process;
 mod program;
-pub mod reason;
-pub mod verdicts;
+pub(crate) mod reason;
+pub(crate) mod verdicts;
 
 use std::rc::Rc;
 
-use kvorum::playground::view::{BranchView, ComparisonView, Explanation, NodeView};
-use kvorum::playground::{NodeId, Time};
+use kvorum_determinism::time::Time;
+use kvorum_playground::view::{BranchView, ComparisonView, Explanation, NodeView};
+use kvorum_raft::NodeId;
 use web_sys::KeyboardEvent;
 use yew::prelude::{Callback, Html, Properties, component, html};
 
@@ -37,32 +38,32 @@ const TABS: [(Tab, &str, &str); 5] = [
 ];
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub session: Session,
-    pub pointer: Pointer,
-    pub tab: Tab,
-    pub on_tab: Callback<Tab>,
-    pub nodes: Vec<Rc<NodeView>>,
-    pub selected: Option<NodeId>,
-    pub on_select: Callback<NodeId>,
-    pub on_view_mode: Callback<ViewMode>,
+pub(crate) struct Props {
+    pub(crate) session: Session,
+    pub(crate) pointer: Pointer,
+    pub(crate) tab: Tab,
+    pub(crate) on_tab: Callback<Tab>,
+    pub(crate) nodes: Vec<Rc<NodeView>>,
+    pub(crate) selected: Option<NodeId>,
+    pub(crate) on_select: Callback<NodeId>,
+    pub(crate) on_view_mode: Callback<ViewMode>,
     /// Grows when there are new sentences to show.
-    pub feed: u64,
+    pub(crate) feed: u64,
     /// Grows when the console may have new lines.
-    pub lines: u64,
-    pub is_open: bool,
+    pub(crate) lines: u64,
+    pub(crate) is_open: bool,
     /// What was asked last, with its answer.
-    pub reason: Option<Rc<Explanation>>,
+    pub(crate) reason: Option<Rc<Explanation>>,
     /// After how many events the instant is that is shown, for an answer.
-    pub events: u64,
-    pub branches: Vec<BranchView>,
-    pub comparison: Option<ComparisonView>,
+    pub(crate) events: u64,
+    pub(crate) branches: Vec<BranchView>,
+    pub(crate) comparison: Option<ComparisonView>,
     /// The instant that is shown; it matters to a comparison only.
-    pub now: Time,
+    pub(crate) now: Time,
 }
 
 #[component]
-pub fn Tabs(props: &Props) -> Html {
+pub(crate) fn Tabs(props: &Props) -> Html {
     let onkeydown = {
         let (on_tab, tab) = (props.on_tab.clone(), props.tab);
         Callback::from(move |event: KeyboardEvent| {

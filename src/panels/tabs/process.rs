@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use kvorum::format::sentences::sentence;
-use kvorum::playground::Time;
-use kvorum::playground::view::ProcessView;
+use kvorum_determinism::time::Time;
+use kvorum_playground::view::ProcessView;
+use kvorum_render::format::sentences::sentence;
 use yew::prelude::{Html, html};
 
 use crate::widgets::text::marked_text::text_with_marks;

@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
-use kvorum::counts::counted;
-use kvorum::format::clock::clock_text;
-use kvorum::playground::view::{NodeView, ProgramView, excerpt, fields};
-use kvorum::playground::{Question, Time};
-use kvorum::program::Plain;
+use kvorum_determinism::time::Time;
+use kvorum_playground::view::{NodeView, ProgramView, excerpt, fields};
+use kvorum_render::format::clock::clock_text;
+use kvorum_script::Question;
+use kvorum_sim::counts::counted;
+use kvorum_sim::program::Plain;
 use yew::prelude::{Html, html};
 
 use crate::panels::tabs::reason::why;

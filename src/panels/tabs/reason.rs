@@ -5,9 +5,10 @@
 
 use std::rc::Rc;
 
-use kvorum::playground::view::{CauseKind, CauseView, Explanation};
-use kvorum::playground::{Input, Question};
-use kvorum::sorted::SortedSet;
+use kvorum_determinism::sorted::SortedSet;
+use kvorum_playground::Input;
+use kvorum_playground::view::{CauseKind, CauseView, Explanation};
+use kvorum_script::Question;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{use_effect_with, use_state_eq};
 
@@ -21,16 +22,16 @@ use crate::widgets::text::marked_text::text_with_marks;
 const ASKING: &str = ".why:focus, .verdict-asks button:focus";
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub session: Session,
-    pub pointer: Pointer,
-    pub explanation: Rc<Explanation>,
+pub(crate) struct Props {
+    pub(crate) session: Session,
+    pub(crate) pointer: Pointer,
+    pub(crate) explanation: Rc<Explanation>,
     /// After how many events the instant is that is shown.
-    pub events: u64,
+    pub(crate) events: u64,
 }
 
 #[component]
-pub fn Reason(props: &Props) -> Html {
+pub(crate) fn Reason(props: &Props) -> Html {
     let details = use_state_eq(|| false);
     let Explanation { question, at, answer, unseen } = &*props.explanation;
     // The focus moves to the answer only if the button that asked has it still.
@@ -148,7 +149,7 @@ fn row(props: &Props, row: &Row<'_>) -> Html {
 }
 
 /// A small button that asks for the reason of something: `Why term 3 on n2?`.
-pub fn why(session: &Session, question: Question, what: &str) -> Html {
+pub(crate) fn why(session: &Session, question: Question, what: &str) -> Html {
     let onclick = {
         let session = session.clone();
         Callback::from(move |_: yew::MouseEvent| {

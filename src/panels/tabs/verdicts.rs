@@ -6,12 +6,14 @@
 
 use std::rc::Rc;
 
-use kvorum::counts::counted;
-use kvorum::format::sentences::sentence;
-use kvorum::playground::view::{
+use kvorum_determinism::time::Time;
+use kvorum_playground::Input;
+use kvorum_playground::view::{
     CauseView, Contradiction, ContraryFact, Explanation, TurningPoint, Verdict,
 };
-use kvorum::playground::{Input, Question, Time};
+use kvorum_render::format::sentences::sentence;
+use kvorum_script::Question;
+use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{use_effect_with, use_state_eq};
 
@@ -24,16 +26,16 @@ use crate::widgets::text::marked_text::text_with_marks;
 use crate::widgets::text::word::text_with_new_words;
 
 #[derive(Properties, PartialEq)]
-pub struct Props {
-    pub session: Session,
-    pub pointer: Pointer,
+pub(crate) struct Props {
+    pub(crate) session: Session,
+    pub(crate) pointer: Pointer,
     /// Grows when there is something new.
-    pub feed: u64,
+    pub(crate) feed: u64,
     /// What was asked last, with its answer.
-    pub reason: Option<Rc<Explanation>>,
+    pub(crate) reason: Option<Rc<Explanation>>,
     /// After how many events the instant is that is shown, for an answer.
-    pub events: u64,
-    pub on_view_mode: Callback<ViewMode>,
+    pub(crate) events: u64,
+    pub(crate) on_view_mode: Callback<ViewMode>,
 }
 
 /// The property that the view of the clients draws.
@@ -56,7 +58,7 @@ struct Judged {
 }
 
 #[component]
-pub fn Verdicts(props: &Props) -> Html {
+pub(crate) fn Verdicts(props: &Props) -> Html {
     let opened = use_state_eq(|| None::<&'static str>);
     let playground = props.session.look();
     let shown = props.session.shown();

@@ -2,13 +2,13 @@
 
 use std::fmt;
 
-use kvorum::playground::NodeId;
+use kvorum_raft::NodeId;
 
 use crate::state::keys::{Focus, KEYS, Shortcut, Usual};
 
 /// Which key does what.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Keymap {
+pub(crate) struct Keymap {
     /// Keys that the user has chosen, each with the place of its row in [`KEYS`].
     own: Vec<(String, usize)>,
     /// Whether the usual keys do nothing: with speech input, or a hand that shakes, letters come by chance
@@ -18,7 +18,7 @@ pub struct Keymap {
 
 /// Why a key can't be chosen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum NotFree {
+pub(crate) enum NotFree {
     /// It leads through the page, or means nothing alone.
     Needed,
     /// It does this already.
@@ -47,7 +47,7 @@ const NEEDED: [&str; 16] = [
 
 impl Keymap {
     /// Reads what [`Display`](fmt::Display) writes. What makes no sense is left out.
-    pub fn parse(text: &str) -> Self {
+    pub(crate) fn parse(text: &str) -> Self {
         let mut keymap = Self::default();
         for line in text.lines() {
             match line.split_once('\t') {
@@ -68,7 +68,7 @@ impl Keymap {
     /// # Errors
     ///
     /// The key is not free; then nothing has changed.
-    pub fn choose(&mut self, place: usize, key: &str) -> Result<(), NotFree> {
+    pub(crate) fn choose(&mut self, place: usize, key: &str) -> Result<(), NotFree> {
         if NEEDED.contains(&key) || key.is_empty() {
             return Err(NotFree::Needed);
         }
@@ -83,13 +83,13 @@ impl Keymap {
     }
 
     /// Whether the usual keys do something.
-    pub fn has_usual(&self) -> bool {
+    pub(crate) fn has_usual(&self) -> bool {
         !self.is_usual_off
     }
 
     /// Switches the usual keys off or on again. Chosen keys that are usual ones of something else are theirs again, and
     /// returned.
-    pub fn use_usual(&mut self, is_on: bool) -> Vec<String> {
+    pub(crate) fn use_usual(&mut self, is_on: bool) -> Vec<String> {
         self.is_usual_off = !is_on;
         if is_on {
             // Those that were chosen for what they do anyway need no choice any more.
@@ -101,18 +101,18 @@ impl Keymap {
     }
 
     /// The text of the key for the command at this place of [`KEYS`]: the chosen one, or else the usual one.
-    pub fn written(&self, place: usize) -> &str {
+    pub(crate) fn written(&self, place: usize) -> &str {
         let usual = if self.is_usual_off { "" } else { KEYS[place].1 };
         self.chosen(place).map_or(usual, key_name)
     }
 
     /// Takes away the key that was chosen for it.
-    pub fn forget(&mut self, place: usize) {
+    pub(crate) fn forget(&mut self, place: usize) {
         self.own.retain(|(_, of)| *of != place);
     }
 
     /// The key that was chosen for the command at this place of [`KEYS`].
-    pub fn chosen(&self, place: usize) -> Option<&str> {
+    pub(crate) fn chosen(&self, place: usize) -> Option<&str> {
         self.own.iter().find(|(_, of)| *of == place).map(|(key, _)| key.as_str())
     }
 
@@ -125,7 +125,7 @@ impl Keymap {
 
     /// What a key does, if anything. `modified` means that Ctrl, Alt or Meta is held: those keys are the
     /// browser's.
-    pub fn shortcut(&self, key: &str, focus: Focus, modified: bool) -> Option<Shortcut> {
+    pub(crate) fn shortcut(&self, key: &str, focus: Focus, modified: bool) -> Option<Shortcut> {
         let is_palette = modified && matches!(key, "k" | "K");
         if focus == Focus::Text && !is_palette {
             return None;
@@ -165,7 +165,7 @@ impl fmt::Display for Keymap {
 }
 
 /// How a key is written for people: the browser calls the space bar " ", which nobody would see.
-pub fn key_name(key: &str) -> &str {
+pub(crate) fn key_name(key: &str) -> &str {
     if key == " " { "Space" } else { key }
 }
 

@@ -2,17 +2,18 @@
 //!
 //! The keys are a plain table, so that the dialogs that list them and the listener that obeys them can't differ.
 
-pub mod keymap;
+pub(crate) mod keymap;
 
-use kvorum::playground::view::{NodeView, RoleView, Status};
-use kvorum::playground::{Action, NodeId};
+use kvorum_playground::view::{NodeView, RoleView, Status};
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::Action;
 
 use crate::state::homework::Homework;
 use crate::state::page::middle::ViewMode;
 
 /// The command of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Shortcut {
+pub(crate) enum Shortcut {
     PlayOrPause,
     Step,
     StepBack,
@@ -68,7 +69,7 @@ pub enum Shortcut {
 
 impl Shortcut {
     /// Whether it means something for a cluster that is not the page's own.
-    pub fn is_for_observed(self) -> bool {
+    pub(crate) fn is_for_observed(self) -> bool {
         !matches!(
             self,
             Self::Runs
@@ -86,7 +87,7 @@ impl Shortcut {
 
 /// Where the focus was when a key was pressed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Focus {
+pub(crate) enum Focus {
     /// In a field that takes text: letters belong to it.
     Text,
     /// On a choice that only the space bar changes, or in an open menu.
@@ -100,10 +101,10 @@ pub enum Focus {
 }
 
 /// A row of the table: the usual keys, how they are written, and what they do.
-pub type Usual = (&'static [&'static str], &'static str, Shortcut, &'static str);
+pub(crate) type Usual = (&'static [&'static str], &'static str, Shortcut, &'static str);
 
 /// The default keys in the order of the dialog. [`Keymap`](keymap::Keymap) has those of this user.
-pub const KEYS: [Usual; 45] = [
+pub(crate) const KEYS: [Usual; 45] = [
     (&[" "], "Space", Shortcut::PlayOrPause, "Play or pause"),
     (&[".", "ArrowRight"], ". or →", Shortcut::Step, "Step: exactly one event, then pause"),
     (&[",", "ArrowLeft"], ", or ←", Shortcut::StepBack, "Step back: one event, then pause"),
@@ -173,7 +174,7 @@ pub const KEYS: [Usual; 45] = [
 
 /// What a key does to the node whose card has the focus.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum NodeKey {
+pub(crate) enum NodeKey {
     Act(Action),
     Inspect,
     Menu,
@@ -185,7 +186,7 @@ pub enum NodeKey {
 }
 
 /// The keys of a card, as the dialog lists them.
-pub const NODE_KEYS: [(&str, &str); 9] = [
+pub(crate) const NODE_KEYS: [(&str, &str); 9] = [
     ("k", "Kill or restart it"),
     ("p", "Pause or resume it"),
     ("t", "Its election timer runs out now"),
@@ -198,7 +199,7 @@ pub const NODE_KEYS: [(&str, &str); 9] = [
 ];
 
 /// What a key does on the card of this node, if anything.
-pub fn node_key(key: &str, node: &NodeView) -> Option<NodeKey> {
+pub(crate) fn node_key(key: &str, node: &NodeView) -> Option<NodeKey> {
     let (id, is_up) = (node.id, node.status == Status::Running);
     let follows = is_up && node.role != Some(RoleView::Leader);
     Some(match key {

@@ -5,10 +5,10 @@
 
 use std::collections::VecDeque;
 
-use kvorum::playground::view::{Sentence, Topic};
+use kvorum_playground::view::{Sentence, Topic};
 
 /// The least time that a sentence is shown, in milliseconds of real time.
-pub const HOLD_MS: f64 = 2_500.0;
+pub(crate) const HOLD_MS: f64 = 2_500.0;
 
 /// The most headlines that wait; the oldest are left out first, since a viewer could no longer connect them with what
 /// the stage shows.
@@ -40,7 +40,7 @@ impl Rank {
 
 /// The sentence that is shown, and those that wait for it.
 #[derive(Debug, Default)]
-pub struct Caption {
+pub(crate) struct Caption {
     text: String,
     since_ms: f64,
     headlines: VecDeque<String>,
@@ -52,13 +52,18 @@ pub struct Caption {
 
 impl Caption {
     /// The number of the first sentence that it wants to hear.
-    pub fn wants(&self) -> u64 {
+    pub(crate) fn wants(&self) -> u64 {
         self.wants
     }
 
     /// Hears what is new at `now_ms`, and changes the text if that was shown long enough. While time stands still (the
     /// viewer steps), there is nothing to be missed: the latest sentence is shown at once.
-    pub fn hear(&mut self, new: impl Iterator<Item = Sentence>, now_ms: f64, is_still: bool) {
+    pub(crate) fn hear(
+        &mut self,
+        new: impl Iterator<Item = Sentence>,
+        now_ms: f64,
+        is_still: bool,
+    ) {
         for sentence in new {
             if sentence.id < self.wants {
                 continue;
@@ -94,34 +99,35 @@ impl Caption {
     }
 
     /// Shows this text at once.
-    pub fn say(&mut self, text: String, now_ms: f64) {
+    pub(crate) fn say(&mut self, text: String, now_ms: f64) {
         (self.text, self.since_ms, self.next) = (text, now_ms, None);
         self.headlines.clear();
     }
 
     /// How long the shown sentence still stays although another one waits, in milliseconds; `None` if none waits.
-    pub fn remaining_ms(&self, now_ms: f64) -> Option<f64> {
+    pub(crate) fn remaining_ms(&self, now_ms: f64) -> Option<f64> {
         let waits = !self.headlines.is_empty() || self.next.is_some();
         waits.then(|| (self.since_ms + HOLD_MS - now_ms).max(0.0))
     }
 
     /// Another instant is shown: `last` is the last sentence before it, and `wants` the first after it.
-    pub fn jump(&mut self, last: Option<Sentence>, wants: u64, now_ms: f64) {
+    pub(crate) fn jump(&mut self, last: Option<Sentence>, wants: u64, now_ms: f64) {
         let text = last.map_or(String::new(), |sentence| sentence.plain);
         *self = Self { text, since_ms: now_ms, wants, ..Self::default() };
     }
 
     /// Empty before anything has happened.
-    pub fn text(&self) -> &str {
+    pub(crate) fn text(&self) -> &str {
         &self.text
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use kvorum_determinism::time::Time;
+    use kvorum_playground::view::{Sentence, Topic};
+
     use super::{Caption, HOLD_MS};
-    use kvorum::playground::Time;
-    use kvorum::playground::view::{Sentence, Topic};
 
     fn sentence(id: u64, text: &str, topic: Topic) -> Sentence {
         let (headline, detail) = (text.contains("leader"), id >= 100);

@@ -1,13 +1,13 @@
 //! The middle of the page: which view is shown there, what is open on the stage, and the note over it.
 
-use kvorum::observed::Source;
-use kvorum::observed::trace::System;
-use kvorum::playground::NodeId;
+use kvorum_raft::NodeId;
+use kvorum_trace::Source;
+use kvorum_trace::trace::System;
 use serde::{Deserialize, Serialize};
 
 /// The view in the middle of the page.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ViewMode {
+pub(crate) enum ViewMode {
     #[default]
     Stage,
     SplitView,
@@ -22,7 +22,7 @@ pub enum ViewMode {
 impl ViewMode {
     /// Why it can't show a cluster that is not the page's own, if it can't.
     #[inline(never)]
-    pub fn refuses(self, source: Source, system: System) -> Option<&'static str> {
+    pub(crate) fn refuses(self, source: Source, system: System) -> Option<&'static str> {
         match self {
             Self::Difference | Self::Rules => {
                 Some("That view replays a run, which only works with a simulated cluster.")
@@ -38,14 +38,14 @@ impl ViewMode {
     }
 
     /// Whether it is the stage itself.
-    pub fn is_stage(self) -> bool {
+    pub(crate) fn is_stage(self) -> bool {
         self == Self::Stage
     }
 }
 
 /// What is open on the stage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Opened {
+pub(crate) enum Opened {
     /// What can be done to a node.
     Menu(NodeId),
     /// The links of a node.
@@ -62,18 +62,18 @@ pub enum Opened {
 
 impl Opened {
     /// Whether it shows messages in flight, which can only be read while time stands still.
-    pub fn wants_a_pause(self) -> bool {
+    pub(crate) fn wants_a_pause(self) -> bool {
         matches!(self, Self::Messages | Self::Message(_))
     }
 }
 
 /// What is said of what was done last.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Note {
+pub(crate) struct Note {
     /// Empty where there is nothing to say.
-    pub text: String,
+    pub(crate) text: String,
     /// The branch that it offers to compare with.
-    pub compare: Option<usize>,
+    pub(crate) compare: Option<usize>,
 }
 
 impl From<String> for Note {
@@ -84,7 +84,7 @@ impl From<String> for Note {
 
 /// What the middle of the page can be told.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum MiddleMessage {
+pub(crate) enum MiddleMessage {
     /// Shows another view.
     View(ViewMode),
     /// Opens something on the stage in place of what is open, or closes it.
@@ -95,7 +95,7 @@ pub enum MiddleMessage {
 
 /// What a message has changed on the stage, for the code that moves the focus.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum StageChange {
+pub(crate) enum StageChange {
     /// Something is open where nothing was.
     Opened,
     /// What was open is closed.
@@ -106,14 +106,14 @@ pub enum StageChange {
 
 /// The state of the middle of the page.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Middle {
+pub(crate) struct Middle {
     view_mode: ViewMode,
     opened: Option<Opened>,
     note: Note,
 }
 
 impl Middle {
-    pub fn update(&mut self, message: MiddleMessage) -> StageChange {
+    pub(crate) fn update(&mut self, message: MiddleMessage) -> StageChange {
         match message {
             MiddleMessage::View(view_mode) => {
                 (self.view_mode, self.note) = (view_mode, Note::default());
@@ -140,7 +140,7 @@ impl Middle {
     }
 
     /// Closes the card of a node or a message that is gone: `has` is asked for nodes, `is_in_flight` for messages.
-    pub fn close_what_is_gone(
+    pub(crate) fn close_what_is_gone(
         &mut self,
         has: impl Fn(NodeId) -> bool,
         is_in_flight: impl Fn(u64) -> bool,
@@ -161,19 +161,19 @@ impl Middle {
     }
 
     /// Another cluster has begun: what is open is about the one before.
-    pub fn forget_opened(&mut self) {
+    pub(crate) fn forget_opened(&mut self) {
         self.opened = None;
     }
 
-    pub fn view_mode(&self) -> ViewMode {
+    pub(crate) fn view_mode(&self) -> ViewMode {
         self.view_mode
     }
 
-    pub fn opened(&self) -> Option<Opened> {
+    pub(crate) fn opened(&self) -> Option<Opened> {
         self.opened
     }
 
-    pub fn note(&self) -> &Note {
+    pub(crate) fn note(&self) -> &Note {
         &self.note
     }
 }

@@ -3,9 +3,9 @@
 //!
 //! Each state has an enum of the messages that change it. Nothing here needs a browser.
 
-pub mod caption;
-pub mod middle;
-pub mod panels;
-pub mod slots;
-pub mod stage;
-pub mod timeline;
+pub(crate) mod caption;
+pub(crate) mod middle;
+pub(crate) mod panels;
+pub(crate) mod slots;
+pub(crate) mod stage;
+pub(crate) mod timeline;

@@ -1,12 +1,13 @@
 //! The panels around the stage: which tab, sheet and dialog is open, and which node the inspector shows.
 
-use crate::state::homework::Homework;
-use kvorum::playground::NodeId;
+use kvorum_raft::NodeId;
 use serde::{Deserialize, Serialize};
+
+use crate::state::homework::Homework;
 
 /// Which of the tabs beside the stage.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Tab {
+pub(crate) enum Tab {
     #[default]
     Events,
     Inspector,
@@ -17,7 +18,7 @@ pub enum Tab {
 
 /// The panels that are sheets on a phone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Sheet {
+pub(crate) enum Sheet {
     Controls,
     Request,
     Log,
@@ -25,7 +26,7 @@ pub enum Sheet {
 
 /// Which dialog is open.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Dialog {
+pub(crate) enum Dialog {
     Help,
     /// The course: its lessons and challenges.
     Lessons,
@@ -43,7 +44,7 @@ pub enum Dialog {
 
 /// What the panels can be told.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum PanelMessage {
+pub(crate) enum PanelMessage {
     /// Selects a tab; a sheet stays as it is.
     SelectTab(Tab),
     /// Selects a tab and opens the sheet that it is in.
@@ -62,14 +63,14 @@ pub enum PanelMessage {
 
 impl PanelMessage {
     /// Whether it asks for a tab to be seen.
-    pub fn shows_a_tab(self) -> bool {
+    pub(crate) fn shows_a_tab(self) -> bool {
         matches!(self, Self::ShowTab(_) | Self::Inspect(_))
     }
 }
 
 /// Which panels are open.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Panels {
+pub(crate) struct Panels {
     tab: Tab,
     sheet: Option<Sheet>,
     dialog: Option<Dialog>,
@@ -77,7 +78,7 @@ pub struct Panels {
 }
 
 impl Panels {
-    pub fn update(&mut self, message: PanelMessage) {
+    pub(crate) fn update(&mut self, message: PanelMessage) {
         match message {
             PanelMessage::SelectTab(tab) => self.tab = tab,
             PanelMessage::ShowTab(tab) => (self.tab, self.sheet) = (tab, Some(Sheet::Log)),
@@ -101,29 +102,29 @@ impl Panels {
     }
 
     /// Another cluster has begun: its nodes are other nodes.
-    pub fn deselect(&mut self) {
+    pub(crate) fn deselect(&mut self) {
         self.selected = None;
     }
 
-    pub fn tab(&self) -> Tab {
+    pub(crate) fn tab(&self) -> Tab {
         self.tab
     }
 
-    pub fn sheet(&self) -> Option<Sheet> {
+    pub(crate) fn sheet(&self) -> Option<Sheet> {
         self.sheet
     }
 
-    pub fn is_open(&self, dialog: Dialog) -> bool {
+    pub(crate) fn is_open(&self, dialog: Dialog) -> bool {
         self.dialog == Some(dialog)
     }
 
     /// Whether any dialog is open.
-    pub fn has_dialog(&self) -> bool {
+    pub(crate) fn has_dialog(&self) -> bool {
         self.dialog.is_some()
     }
 
     /// The dialog of homework that is open.
-    pub fn homework(&self) -> Option<Homework> {
+    pub(crate) fn homework(&self) -> Option<Homework> {
         match self.dialog {
             Some(Dialog::Homework(homework)) => Some(homework),
             _ => None,
@@ -131,12 +132,12 @@ impl Panels {
     }
 
     /// The node that was selected last.
-    pub fn selected(&self) -> Option<NodeId> {
+    pub(crate) fn selected(&self) -> Option<NodeId> {
         self.selected
     }
 
     /// The node that the inspector shows, while the inspector is seen.
-    pub fn inspected(&self) -> Option<NodeId> {
+    pub(crate) fn inspected(&self) -> Option<NodeId> {
         self.selected.filter(|_| self.tab == Tab::Inspector)
     }
 }

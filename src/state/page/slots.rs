@@ -1,11 +1,11 @@
 //! The elements of a list whose things come at one end and go at the other.
 
-use kvorum::sorted::SortedMap;
+use kvorum_determinism::sorted::SortedMap;
 
 /// Which element shows what. A new thing gets the element of one that is no longer shown, since that costs less than a
 /// new element; and where all are new, none has to move.
 #[derive(Default)]
-pub struct Slots {
+pub(crate) struct Slots {
     /// By the numbers of the things.
     taken: SortedMap<u64, usize>,
     free: Vec<usize>,
@@ -13,7 +13,7 @@ pub struct Slots {
 
 impl Slots {
     /// The slots of the things with these numbers, the highest first.
-    pub fn of(&mut self, shown: &[u64]) -> Vec<usize> {
+    pub(crate) fn of(&mut self, shown: &[u64]) -> Vec<usize> {
         let Self { taken, free } = self;
         taken.retain(|number, slot| {
             let stays = shown.binary_search_by(|shown| number.cmp(shown)).is_ok();

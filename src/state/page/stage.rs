@@ -8,12 +8,12 @@ const MEMORY: &str = "kvorum-stage";
 
 /// The id or the number of the stage that the address names, or else of the one that was worked on last. A link to a
 /// run comes before both.
-pub fn recall() -> Option<AttrValue> {
+pub(crate) fn recall() -> Option<AttrValue> {
     let asked = page::parameter("stage");
     let kept = page::kept(MEMORY).filter(|_| asked.is_none() || page::is_loaded_again());
     kept.or(asked).filter(|name| !name.is_empty() && page::link().is_none()).map(AttrValue::from)
 }
 
-pub fn keep(id: Option<&str>) {
+pub(crate) fn keep(id: Option<&str>) {
     page::keep(MEMORY, id.unwrap_or_default());
 }

@@ -1,11 +1,12 @@
 //! The timeline: how much of it is shown, and what its buttons go to.
 
-use kvorum::geometry::span::Span;
-use kvorum::playground::{Duration, Landmark, Time};
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_playground::Landmark;
+use kvorum_render::geometry::span::Span;
 
 /// What the timeline can be told.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TimelineMessage {
+pub(crate) enum TimelineMessage {
     /// The buttons for next and previous go to these from now on.
     Landmark(Landmark),
     /// Shows less time around now, so that it is seen larger.
@@ -16,7 +17,7 @@ pub enum TimelineMessage {
 
 /// How the timeline is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Timeline {
+pub(crate) struct Timeline {
     landmark: Landmark,
     /// How much of it is shown; `None` for all.
     width: Option<Duration>,
@@ -30,7 +31,7 @@ impl Default for Timeline {
 
 impl Timeline {
     /// `shown` is what of the run is shown now, which goes to `end`.
-    pub fn update(&mut self, message: TimelineMessage, shown: Span, end: Time) {
+    pub(crate) fn update(&mut self, message: TimelineMessage, shown: Span, end: Time) {
         match message {
             TimelineMessage::Landmark(landmark) => self.landmark = landmark,
             TimelineMessage::ZoomIn => self.width = shown.zoomed(true, end),
@@ -38,20 +39,22 @@ impl Timeline {
         }
     }
 
-    pub fn landmark(&self) -> Landmark {
+    pub(crate) fn landmark(&self) -> Landmark {
         self.landmark
     }
 
     /// What of a run that goes to `end` is shown at `now`.
-    pub fn span(&self, now: Time, end: Time) -> Span {
+    pub(crate) fn span(&self, now: Time, end: Time) -> Span {
         Span::new(now, end, self.width)
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use kvorum_determinism::time::Time;
+    use kvorum_playground::Landmark;
+
     use super::{Timeline, TimelineMessage};
-    use kvorum::playground::{Landmark, Time};
 
     #[test]
     fn zooming_in_shows_less_and_zooming_out_again_shows_all() {

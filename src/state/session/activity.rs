@@ -2,12 +2,13 @@
 
 use std::rc::Rc;
 
-use kvorum::course::{
+use kvorum_course::{
     Attempt, Caption, Challenge, ChallengeView, CourseFile, Lesson, Looked, Player, Preparation,
     Trouble, Unplayable,
 };
-use kvorum::format::sentences::sentence;
-use kvorum::playground::{Input, Playground, RealTime};
+use kvorum_determinism::time::RealTime;
+use kvorum_playground::{Input, Playground};
+use kvorum_render::format::sentences::sentence;
 
 use crate::browser::page;
 use crate::state::notice::Notice;
@@ -51,7 +52,7 @@ fn has_news(attempt: &mut Attempt, playground: &Playground) -> bool {
 
 impl Session {
     /// Begins a lesson in place of what is shown. One with a program may have to wait. Returns whether it has begun.
-    pub fn begin_lesson(&self, lesson: Lesson) -> bool {
+    pub(crate) fn begin_lesson(&self, lesson: Lesson) -> bool {
         self.0.preparation.take();
         self.forget_awaited_lesson();
         let Some(lesson) = self.unless_it_awaits_the_engine(lesson) else { return false };
@@ -68,7 +69,7 @@ impl Session {
     /// # Errors
     ///
     /// Why it can't be begun. Then all stays as it is.
-    pub fn begin_challenge(&self, challenge: Rc<Challenge>) -> Result<bool, Unplayable> {
+    pub(crate) fn begin_challenge(&self, challenge: Rc<Challenge>) -> Result<bool, Unplayable> {
         self.forget_awaited_lesson();
         let known = self.0.preparation.take().filter(|known| *known.challenge() == challenge);
         let mut preparation = match known {
@@ -90,7 +91,7 @@ impl Session {
     }
 
     /// Goes on with a challenge that was begun in the run that is shown, with so many hints. Returns whether it was.
-    pub fn take_up_challenge(&self, challenge: &Rc<Challenge>, hints: usize) -> bool {
+    pub(crate) fn take_up_challenge(&self, challenge: &Rc<Challenge>, hints: usize) -> bool {
         let Ok(preparation) = Preparation::begin(Rc::clone(challenge)) else { return false };
         self.with_playground(|on, playground| {
             let attempt = preparation.take_up(playground, hints).ok().flatten();
@@ -101,12 +102,12 @@ impl Session {
     }
 
     /// Whether a lesson is on.
-    pub fn has_lesson(&self) -> bool {
+    pub(crate) fn has_lesson(&self) -> bool {
         self.with_playground(|activity, _| matches!(activity, Some(Activity::Lesson(_))))
     }
 
     /// Goes on by a piece on the way to the start of a challenge. Returns whether there is more to do.
-    pub fn go_on_preparing(&self) -> bool {
+    pub(crate) fn go_on_preparing(&self) -> bool {
         let gone_on = match &mut *self.0.preparation.borrow_mut() {
             Some(on_the_way) if !on_the_way.is_ready() => on_the_way
                 .go_on()
@@ -129,7 +130,7 @@ impl Session {
 
     /// Leaves the lesson or the challenge that is on. The cluster stays, and everything can be done in it. What a lesson has
     /// broken or switched off on the way is repaired.
-    pub fn leave_activity(&self) {
+    pub(crate) fn leave_activity(&self) {
         self.with_playground(|activity, playground| {
             let Some(left) = activity.take() else { return };
             // The playground refuses neither.
@@ -149,7 +150,7 @@ impl Session {
     }
 
     /// Changes the lesson that is on, if one is.
-    pub fn with_lesson(&self, change: impl FnOnce(&mut Player, &mut Playground)) {
+    pub(crate) fn with_lesson(&self, change: impl FnOnce(&mut Player, &mut Playground)) {
         self.with_playground(|activity, playground| {
             if let Some(Activity::Lesson(player)) = activity {
                 change(player, playground);
@@ -158,7 +159,7 @@ impl Session {
     }
 
     /// Changes the challenge that is on, if one is, and returns what came of it.
-    pub fn with_challenge<T>(
+    pub(crate) fn with_challenge<T>(
         &self,
         change: impl FnOnce(&mut Attempt, &mut Playground) -> T,
     ) -> Option<T> {
@@ -170,7 +171,7 @@ impl Session {
 
     /// Lets real time pass for what is on. It ends if another run has begun. What goes wrong with a lesson, and how
     /// far a challenge has come, is told also while the cluster is paused.
-    pub fn advance_activity(&self, real: RealTime) {
+    pub(crate) fn advance_activity(&self, real: RealTime) {
         let has_changed = self.with_playground(|activity, playground| {
             if activity.as_ref().is_some_and(|activity| !activity.is_on(playground)) {
                 *activity = None;
@@ -191,7 +192,7 @@ impl Session {
     }
 
     /// What the lesson that is on shows.
-    pub fn caption(&self) -> Option<Caption> {
+    pub(crate) fn caption(&self) -> Option<Caption> {
         self.with_playground(|activity, playground| match activity {
             Some(Activity::Lesson(player)) if player.is_on(playground) => {
                 Some(player.caption(playground))
@@ -201,7 +202,7 @@ impl Session {
     }
 
     /// How far the challenge that is on has come.
-    pub fn challenge(&self) -> Option<ChallengeView> {
+    pub(crate) fn challenge(&self) -> Option<ChallengeView> {
         self.with_playground(|activity, playground| match activity {
             Some(Activity::Challenge(attempt)) if attempt.is_on(playground) => Some(attempt.view()),
             _ => None,

@@ -1,9 +1,10 @@
 //! Counterexamples, shown as two branches side by side: with a rule and without it.
 
-use kvorum::course::FAMOUS;
-use kvorum::format::sentences::sentence;
-use kvorum::playground::view::JobProgress;
-use kvorum::playground::{Input, RealTime};
+use kvorum_course::FAMOUS;
+use kvorum_determinism::time::RealTime;
+use kvorum_playground::Input;
+use kvorum_playground::view::JobProgress;
+use kvorum_render::format::sentences::sentence;
 
 use crate::state::session::Session;
 
@@ -14,7 +15,7 @@ impl Session {
     /// # Errors
     ///
     /// As [`Session::apply`].
-    pub fn begin_famous(&self, place: usize) -> Result<(), String> {
+    pub(crate) fn begin_famous(&self, place: usize) -> Result<(), String> {
         let Some(famous) = FAMOUS.get(place) else { return Ok(()) };
         let archive = famous.archive().map_err(|problem| sentence(&problem.to_string()))?;
         self.apply_quietly(Input::Open(Box::new(archive)))?;

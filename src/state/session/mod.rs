@@ -6,22 +6,24 @@
 
 mod activity;
 mod famous;
-pub mod observed;
+pub(crate) mod observed;
 mod outside;
 mod programs;
 mod recording;
 mod shared;
-pub mod trials;
+pub(crate) mod trials;
 
 use std::cell::{Cell, Ref, RefCell};
 use std::rc::Rc;
 
-use kvorum::class::ClientRequest;
-use kvorum::course::{Collected, CourseFile, Preparation};
-use kvorum::format::sentences::sentence;
-use kvorum::observed::{Observation, Order};
-use kvorum::playground::view::{MessageEnd, Motion, View};
-use kvorum::playground::{Action, Input, LinkStart, Playground, RealTime, RunId, Time, ViewSource};
+use kvorum_course::{Collected, CourseFile, Preparation};
+use kvorum_determinism::time::{RealTime, Time};
+use kvorum_hub_protocol::ClientRequest;
+use kvorum_playground::view::{MessageEnd, Motion, View};
+use kvorum_playground::{Input, LinkStart, Playground, RunId, ViewSource};
+use kvorum_render::format::sentences::sentence;
+use kvorum_sim::cluster::Action;
+use kvorum_trace::{Observation, Order};
 use yew::Callback;
 
 use crate::browser::later;
@@ -31,7 +33,7 @@ use programs::Programs;
 
 /// A handle to the playground; clones share it.
 #[derive(Clone)]
-pub struct Session(Rc<Shared>);
+pub(crate) struct Session(Rc<Shared>);
 
 struct Shared {
     playground: RefCell<Playground>,
@@ -78,7 +80,7 @@ impl PartialEq for Session {
 }
 
 impl Session {
-    pub fn new(playground: Playground) -> Self {
+    pub(crate) fn new(playground: Playground) -> Self {
         Self(Rc::new(Shared {
             playground: RefCell::new(playground),
             listeners: Listeners::default(),
@@ -99,28 +101,28 @@ impl Session {
     }
 
     /// Sets the callback that runs when the user has changed something.
-    pub fn on_change(&self, changed: Callback<()>) {
+    pub(crate) fn on_change(&self, changed: Callback<()>) {
         *self.0.listeners.changed.borrow_mut() = changed;
     }
 
     /// Sets the callback that runs before another run may take the place of the one that is shown.
-    pub fn on_leave(&self, leaving: Callback<()>) {
+    pub(crate) fn on_leave(&self, leaving: Callback<()>) {
         *self.0.listeners.leaving.borrow_mut() = leaving;
     }
 
     /// Sets the callback that begins a lesson or a challenge from a file.
-    pub fn on_file(&self, file: Callback<CourseFile>) {
+    pub(crate) fn on_file(&self, file: Callback<CourseFile>) {
         *self.0.listeners.file.borrow_mut() = file;
     }
 
     /// Sets the callback that grades the answers of a class.
-    pub fn on_answers(&self, answers: Callback<Rc<Collected>>) {
+    pub(crate) fn on_answers(&self, answers: Callback<Rc<Collected>>) {
         self.0.ungraded.take().into_iter().for_each(|collected| answers.emit(collected));
         *self.0.listeners.answers.borrow_mut() = Some(answers);
     }
 
     /// The answers of a class were opened.
-    pub fn take_answers(&self, collected: Collected) {
+    pub(crate) fn take_answers(&self, collected: Collected) {
         let taking = self.0.listeners.answers.borrow().clone();
         match taking {
             Some(taking) => taking.emit(Rc::new(collected)),
@@ -130,57 +132,57 @@ impl Session {
     }
 
     /// Asks for the dialogs of homework, which a page that only shows the stage has not rendered yet.
-    pub fn expect_homework(&self) {
+    pub(crate) fn expect_homework(&self) {
         if !self.0.has_homework.replace(true) {
             self.tell_change();
         }
     }
 
-    pub fn has_homework(&self) -> bool {
+    pub(crate) fn has_homework(&self) -> bool {
         self.0.has_homework.get()
     }
 
     /// Sets the callback that passes a request on to the page whose cluster is shown.
-    pub fn on_request(&self, request: Callback<ClientRequest>) {
+    pub(crate) fn on_request(&self, request: Callback<ClientRequest>) {
         *self.0.listeners.request.borrow_mut() = request;
     }
 
     /// A lesson or a challenge was opened as a file.
-    pub fn take_file(&self, file: CourseFile) {
+    pub(crate) fn take_file(&self, file: CourseFile) {
         let taking = self.0.listeners.file.borrow().clone();
         taking.emit(file);
     }
 
     /// Tells that another run may take the place of the one that is shown.
-    pub fn leave(&self) {
+    pub(crate) fn leave(&self) {
         let leaving = self.0.listeners.leaving.borrow().clone();
         leaving.emit(());
     }
 
     /// The ids of the run that is shown and of the run that is being opened.
-    pub fn standing(&self) -> (RunId, Option<RunId>) {
+    pub(crate) fn standing(&self) -> (RunId, Option<RunId>) {
         (self.look().run_id(), self.look().opening_id())
     }
 
     /// Shows the user a notice.
-    pub fn tell(&self, notice: Notice) {
+    pub(crate) fn tell(&self, notice: Notice) {
         *self.0.notice.borrow_mut() = Some(notice);
         self.tell_change();
     }
 
     /// The last notice, until the user has read it.
-    pub fn notice(&self) -> Option<Notice> {
+    pub(crate) fn notice(&self) -> Option<Notice> {
         self.0.notice.borrow().clone()
     }
 
     /// The user has read the notice.
-    pub fn forget_notice(&self) {
+    pub(crate) fn forget_notice(&self) {
         *self.0.notice.borrow_mut() = None;
         self.tell_change();
     }
 
     /// Something else was done since: why it was refused before is of no interest any more.
-    pub fn forget_refusal(&self) {
+    pub(crate) fn forget_refusal(&self) {
         if self.0.notice.borrow().as_ref().is_some_and(|notice| notice.is_refusal) {
             self.forget_notice();
         }
@@ -196,7 +198,7 @@ impl Session {
     /// # Errors
     ///
     /// The sentence that says why it was refused. Then nothing has changed.
-    pub fn apply(&self, input: Input) -> Result<(), String> {
+    pub(crate) fn apply(&self, input: Input) -> Result<(), String> {
         let result = self.apply_quietly(input);
         self.tell_change();
         result
@@ -207,7 +209,7 @@ impl Session {
     /// # Errors
     ///
     /// As [`Session::apply`].
-    pub fn act(&self, action: Action) -> Result<(), String> {
+    pub(crate) fn act(&self, action: Action) -> Result<(), String> {
         self.apply(Input::Act(action))
     }
 
@@ -216,7 +218,7 @@ impl Session {
     /// # Errors
     ///
     /// As [`Session::apply`].
-    pub fn apply_quietly(&self, input: Input) -> Result<(), String> {
+    pub(crate) fn apply_quietly(&self, input: Input) -> Result<(), String> {
         let is_early = match later::is_here() {
             true => self.waits_for_the_engine(&input),
             false => self.waits_for_the_rest(&input),
@@ -258,7 +260,7 @@ impl Session {
     }
 
     /// The run that this tab kept is on its way, or no longer. What waited for it is done now.
-    pub fn expect_run(&self, expects: bool) {
+    pub(crate) fn expect_run(&self, expects: bool) {
         if self.0.expects_run.replace(expects) && !expects {
             self.go_on_waiting();
             self.tell_change();
@@ -266,7 +268,7 @@ impl Session {
     }
 
     /// Whether the run that this tab kept is on its way.
-    pub fn expects_run(&self) -> bool {
+    pub(crate) fn expects_run(&self) -> bool {
         self.0.expects_run.get()
     }
 
@@ -278,8 +280,10 @@ impl Session {
 
     /// Whether an input needs the part of the program that comes later.
     fn is_for_the_rest(&self, input: &Input) -> bool {
-        use Input::{Act, Bisect, Compare, Console, Mirror, Open, Together, Undo, Why};
-        use Input::{Branch, Fork, Next, Pin, Previous, Return, Seek, SeekEnd, StepBack};
+        use Input::{
+            Act, Bisect, Branch, Compare, Console, Fork, Mirror, Next, Open, Pin, Previous, Return,
+            Seek, SeekEnd, StepBack, Together, Undo, Why,
+        };
         match input {
             Bisect(_) | Compare(_) | Console(_) | Mirror(_) | Open(_) | Undo | Why(_) => true,
             // Time travel copies the whole cluster.
@@ -295,13 +299,13 @@ impl Session {
     }
 
     /// Whether something that was asked for waits for the rest of the program.
-    pub fn is_waiting(&self) -> bool {
+    pub(crate) fn is_waiting(&self) -> bool {
         !self.0.awaiting.borrow().is_empty()
     }
 
     /// The rest of the program has arrived, or has failed to. Does what waited for it, in the order in which it was asked
     /// for; what can't be done without the rest is forgotten, and can be asked for again.
-    pub fn go_on_waiting(&self) {
+    pub(crate) fn go_on_waiting(&self) {
         if self.0.expects_run.get() {
             return;
         }
@@ -315,7 +319,7 @@ impl Session {
     }
 
     /// Lets real time pass. A long job may fail meanwhile: then the user gets a notice.
-    pub fn pass(&self, real: RealTime) {
+    pub(crate) fn pass(&self, real: RealTime) {
         if let Some(observation) = self.0.observation.borrow_mut().as_mut() {
             observation.advance(real);
             if !self.0.has_twin.get() || !observation.is_playing() {
@@ -340,16 +344,16 @@ impl Session {
     }
 
     /// A look at the playground.
-    pub fn look(&self) -> Ref<'_, Playground> {
+    pub(crate) fn look(&self) -> Ref<'_, Playground> {
         self.0.playground.borrow()
     }
 
-    pub fn view(&self) -> View {
+    pub(crate) fn view(&self) -> View {
         self.shown().view()
     }
 
     /// What moves. The messages of this participant of a class are those of the user.
-    pub fn motion(&self) -> Motion {
+    pub(crate) fn motion(&self) -> Motion {
         let mut motion = self.shown().motion();
         if let Some(own) = self.0.own_client.get() {
             let ends = motion.messages.iter_mut().flat_map(|it| [&mut it.from, &mut it.to]);
@@ -360,30 +364,30 @@ impl Session {
     }
 
     /// The number of the client that is this user's, in a cluster of another page.
-    pub fn own_client(&self) -> Option<u32> {
+    pub(crate) fn own_client(&self) -> Option<u32> {
         self.0.own_client.get()
     }
 
-    pub fn set_own_client(&self, client: Option<u32>) {
+    pub(crate) fn set_own_client(&self, client: Option<u32>) {
         self.0.own_client.set(client);
     }
 
-    pub fn revision(&self) -> u64 {
+    pub(crate) fn revision(&self) -> u64 {
         self.shown().revision()
     }
 
     /// The instant that is shown.
-    pub fn now(&self) -> Time {
+    pub(crate) fn now(&self) -> Time {
         self.shown().now()
     }
 
     /// Whether the next piece of work can be done at once, since it depends on no clock.
-    pub fn is_busy(&self) -> bool {
+    pub(crate) fn is_busy(&self) -> bool {
         self.0.observation.borrow().is_none() && self.look().is_busy() && !self.is_held()
     }
 
     /// Whether another run is being opened.
-    pub fn is_opening(&self) -> bool {
+    pub(crate) fn is_opening(&self) -> bool {
         self.look().opening_id().is_some()
     }
 }

@@ -2,13 +2,14 @@
 
 use std::cell::Ref;
 
-use kvorum::format::sentences::sentence;
-use kvorum::observed::trace::System;
-use kvorum::observed::{
+use kvorum_playground::view::{ConsoleKind, Motion, View};
+use kvorum_playground::{Input, ViewSource};
+use kvorum_render::format::sentences::sentence;
+use kvorum_sim::cluster::{Action, Handling, MessageId, Which};
+use kvorum_trace::trace::System;
+use kvorum_trace::{
     FromObserver, HELD, LET_GO, Observation, Order, Source, TRACE_MARK, begin_twin, trace,
 };
-use kvorum::playground::view::{ConsoleKind, Motion, View};
-use kvorum::playground::{Action, Handling, Input, MessageId, ViewSource, Which};
 use yew::Callback;
 
 use crate::browser::page;
@@ -17,16 +18,16 @@ use crate::state::session::Session;
 
 /// The name of the observed engine, and where its events come from.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Observed {
+pub(crate) struct Observed {
     /// `etcd 3.5.1`.
-    pub engine: String,
-    pub source: Source,
-    pub system: System,
+    pub(crate) engine: String,
+    pub(crate) source: Source,
+    pub(crate) system: System,
 }
 
 /// Whether a message of a real cluster is held.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Hold {
+pub(crate) enum Hold {
     /// Its card is open.
     Read,
     /// It is in a list, for so short a time that its cluster goes on.
@@ -36,7 +37,7 @@ pub enum Hold {
 
 impl Session {
     /// What the page shows: the playground, or what is observed.
-    pub fn shown(&self) -> Ref<'_, dyn ViewSource> {
+    pub(crate) fn shown(&self) -> Ref<'_, dyn ViewSource> {
         match Ref::filter_map(self.0.observation.borrow(), Option::as_ref) {
             Ok(observation) => Ref::map(observation, |it| it as &dyn ViewSource),
             Err(_) => Ref::map(self.look(), |it| it as &dyn ViewSource),
@@ -44,7 +45,7 @@ impl Session {
     }
 
     /// Shows this instead of the playground; `None` to show that again.
-    pub fn observe(&self, observation: Option<Observation>) {
+    pub(crate) fn observe(&self, observation: Option<Observation>) {
         if observation.is_none() {
             // A reload must not bring it back.
             page::take_fragment(TRACE_MARK);
@@ -55,7 +56,7 @@ impl Session {
     }
 
     /// Lets a simulated cluster begin beside the real one, if there is none yet.
-    pub fn begin_twin(&self) {
+    pub(crate) fn begin_twin(&self) {
         if self.is_live() && !self.0.has_twin.replace(true) {
             let real = self.view();
             begin_twin(&mut self.0.playground.borrow_mut(), &real);
@@ -63,7 +64,7 @@ impl Session {
     }
 
     /// The second stage: a simulated cluster beside a real one, or another branch.
-    pub fn other_view(&self) -> Option<View> {
+    pub(crate) fn other_view(&self) -> Option<View> {
         match self.0.observation.borrow().is_some() {
             true => self.0.has_twin.get().then(|| self.look().view()),
             false => self.look().other_view(),
@@ -71,7 +72,7 @@ impl Session {
     }
 
     /// The moving parts on the second stage: those of the simulated twin or of the other branch.
-    pub fn other_motion(&self) -> Option<Motion> {
+    pub(crate) fn other_motion(&self) -> Option<Motion> {
         match self.0.observation.borrow().is_some() {
             true => self.0.has_twin.get().then(|| self.look().motion()),
             false => self.look().other_motion(),
@@ -79,7 +80,7 @@ impl Session {
     }
 
     /// What is observed, if anything is.
-    pub fn observed(&self) -> Option<Observed> {
+    pub(crate) fn observed(&self) -> Option<Observed> {
         let observation = self.0.observation.borrow();
         let observation = observation.as_ref()?;
         let gone = if observation.is_lost() { ", disconnected" } else { "" };
@@ -88,22 +89,22 @@ impl Session {
     }
 
     /// Whether a real cluster is shown, which does not wait for anybody.
-    pub fn is_live(&self) -> bool {
+    pub(crate) fn is_live(&self) -> bool {
         self.0.observation.borrow().as_ref().is_some_and(|it| it.source() == Source::Live)
     }
 
     /// All that was observed, as the text of a file.
-    pub fn trace(&self) -> Option<String> {
+    pub(crate) fn trace(&self) -> Option<String> {
         self.0.observation.borrow().as_ref().map(Observation::text)
     }
 
     /// Sets the callback that passes on what is to be done to a real cluster.
-    pub fn on_order(&self, order: Callback<Order>) {
+    pub(crate) fn on_order(&self, order: Callback<Order>) {
         *self.0.listeners.order.borrow_mut() = order;
     }
 
     /// The hub tells something of the real cluster.
-    pub fn hear(&self, told: FromObserver) {
+    pub(crate) fn hear(&self, told: FromObserver) {
         match told {
             FromObserver::Trace(text) => match trace::read(&text) {
                 Ok(events) => self.with_observation(|observation| observation.hear(events)),
@@ -121,12 +122,12 @@ impl Session {
     }
 
     /// While this is set, news of the hub are a change at once: a fast message has arrived before the page's next look.
-    pub fn set_catching(&self, is_catching: bool) {
+    pub(crate) fn set_catching(&self, is_catching: bool) {
         self.0.is_catching.set(is_catching);
     }
 
     /// The hub is gone, or is there again.
-    pub fn set_lost(&self, is_lost: bool) {
+    pub(crate) fn set_lost(&self, is_lost: bool) {
         self.with_observation(|observation| observation.set_lost(is_lost));
         self.tell_change();
     }
@@ -138,7 +139,7 @@ impl Session {
     }
 
     /// Holds a message of a real cluster while somebody looks at it, or resumes it. It may be there already.
-    pub fn hold(&self, message: u64, hold: Hold) {
+    pub(crate) fn hold(&self, message: u64, hold: Hold) {
         let glance = || self.0.observation.borrow().as_ref().map_or(LET_GO, Observation::glance);
         let handling = Handling::Delay(match hold {
             Hold::Read => HELD,

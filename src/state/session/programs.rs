@@ -3,9 +3,11 @@
 use std::cell::{Cell, RefCell};
 
 use gloo_timers::future::TimeoutFuture;
-use kvorum::course::{CourseFile, Lesson};
-use kvorum::playground::{Action, Input, Mirror, RunId, Timed};
-use kvorum::script::has_program;
+use kvorum_course::{CourseFile, Lesson};
+use kvorum_playground::{Input, Mirror, RunId};
+use kvorum_script::has_program;
+use kvorum_script::recording::Timed;
+use kvorum_sim::cluster::Action;
 use wasm_bindgen_futures::spawn_local;
 
 use crate::browser::later::Arrival;
@@ -38,13 +40,13 @@ pub(super) struct Programs {
 }
 
 impl Session {
-    pub fn engine(&self) -> Arrival {
+    pub(crate) fn engine(&self) -> Arrival {
         self.0.programs.engine.get()
     }
 
     /// Loads the engine, unless it is here or on its way.
     #[inline(never)]
-    pub fn load_engine(&self) {
+    pub(crate) fn load_engine(&self) {
         if matches!(self.engine(), Arrival::Here | Arrival::OnItsWay) {
             return;
         }
@@ -57,7 +59,7 @@ impl Session {
         });
     }
 
-    pub fn is_engine_building(&self) -> bool {
+    pub(crate) fn is_engine_building(&self) -> bool {
         self.0.programs.is_building.get()
     }
 
@@ -77,7 +79,7 @@ impl Session {
     /// # Errors
     ///
     /// A sentence, if it does not arrive.
-    pub async fn await_engine(&self) -> Result<(), &'static str> {
+    pub(crate) async fn await_engine(&self) -> Result<(), &'static str> {
         self.load_engine();
         let mut is_told = false;
         while self.engine() == Arrival::OnItsWay {
@@ -166,33 +168,33 @@ impl Session {
         self.0.programs.shared.set(run.map(|run| (run, false)));
     }
 
-    pub fn asks_for_consent(&self) -> bool {
+    pub(crate) fn asks_for_consent(&self) -> bool {
         let shared = self.0.programs.shared.get();
         matches!(shared, Some((run, false)) if self.look().opening_id() == Some(run))
     }
 
     /// The user allows the shared program to run.
-    pub fn consent(&self) {
+    pub(crate) fn consent(&self) {
         self.0.programs.shared.update(|shared| shared.map(|(run, _)| (run, true)));
         self.tell_change();
     }
 
     /// A file with a program was opened.
-    pub fn drop_program(&self, text: &str) {
+    pub(crate) fn drop_program(&self, text: &str) {
         self.0.programs.dropped.replace(Some(text.replace("\r\n", "\n").replace('\r', "\n")));
         self.tell_change();
     }
 
-    pub fn has_dropped_program(&self) -> bool {
+    pub(crate) fn has_dropped_program(&self) -> bool {
         self.0.programs.dropped.borrow().is_some()
     }
 
-    pub fn take_dropped_program(&self) -> Option<String> {
+    pub(crate) fn take_dropped_program(&self) -> Option<String> {
         self.0.programs.dropped.take()
     }
 
     /// Whether somebody has shared the shown run together with its program.
-    pub fn shows_shared_program(&self) -> bool {
+    pub(crate) fn shows_shared_program(&self) -> bool {
         self.0.programs.shared.get().is_some_and(|(run, _)| run == self.look().run_id())
     }
 }

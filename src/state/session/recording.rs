@@ -4,11 +4,11 @@
 use std::cell::Ref;
 use std::rc::Rc;
 
-use kvorum::format::clock::clock_text;
-use kvorum::format::sentences::sentence;
-use kvorum::observed::{Observation, TRACE_MARK};
-use kvorum::playground::view::{Contradiction, Explanation};
-use kvorum::playground::{Exportable, Input, ViewSource};
+use kvorum_playground::view::{Contradiction, Explanation};
+use kvorum_playground::{Exportable, Input, ViewSource};
+use kvorum_render::format::clock::clock_text;
+use kvorum_render::format::sentences::sentence;
+use kvorum_trace::{Observation, TRACE_MARK};
 
 use crate::browser::download::download;
 use crate::browser::page;
@@ -17,7 +17,7 @@ use crate::state::session::Session;
 
 impl Session {
     /// Shows a recording from a file. If a property breaks in it, it opens there.
-    pub fn open_recording(&self, mut recording: Observation) {
+    pub(crate) fn open_recording(&self, mut recording: Observation) {
         let notice = recording.contradictions().first().map(|first| {
             // Every instant of a recording can be shown.
             let _ = recording.apply(Input::Return(first.broken_by.spot));
@@ -29,7 +29,7 @@ impl Session {
     }
 
     /// Shows the recording in a link, at the instant that was shared.
-    pub fn open_trace_link(&self, link: &str) {
+    pub(crate) fn open_trace_link(&self, link: &str) {
         let recording = match Observation::of_link(link) {
             Ok(recording) => recording,
             Err(why) => return self.tell(Notice::problem(sentence(&why))),
@@ -54,18 +54,18 @@ impl Session {
     }
 
     /// Offers all that was observed as a file.
-    pub fn save_recording(&self) {
+    pub(crate) fn save_recording(&self) {
         let name = format!("{}.trace", self.exported().title().replace([' ', '/'], "-"));
         self.trace().iter().for_each(|text| download(&name, text));
     }
 
     /// The fragment of a link to what is observed, unless that is too long for a link.
-    pub fn trace_fragment(&self) -> Option<String> {
+    pub(crate) fn trace_fragment(&self) -> Option<String> {
         self.0.observation.borrow().as_ref()?.to_fragment()
     }
 
     /// What the page shows, for files and pictures.
-    pub fn exported(&self) -> Ref<'_, dyn Exportable> {
+    pub(crate) fn exported(&self) -> Ref<'_, dyn Exportable> {
         match Ref::filter_map(self.0.observation.borrow(), Option::as_ref) {
             Ok(observation) => Ref::map(observation, |it| it as &dyn Exportable),
             Err(_) => Ref::map(self.look(), |it| it as &dyn Exportable),
@@ -73,7 +73,7 @@ impl Session {
     }
 
     /// The latest explanation of what the page shows.
-    pub fn explanation(&self) -> Option<Rc<Explanation>> {
+    pub(crate) fn explanation(&self) -> Option<Rc<Explanation>> {
         match &*self.0.observation.borrow() {
             Some(observation) => observation.explanation(),
             None => self.look().explanation(),

@@ -1,15 +1,16 @@
 //! A run that somebody has shared, in a link or a file. Once it is open, the page says what it is about and where it
 //! stands.
 
-use kvorum::format::clock::clock_text;
-use kvorum::playground::{Archive, Input, LinkStart, Playground, Time};
+use kvorum_determinism::time::Time;
+use kvorum_playground::{Archive, Input, LinkStart, Playground};
+use kvorum_render::format::clock::clock_text;
 
 use crate::state::notice::{Notice, Offer};
 use crate::state::session::Session;
 
 impl Session {
     /// Begins to open it. How it ends is told when it does.
-    pub fn open_shared(&self, archive: Archive) {
+    pub(crate) fn open_shared(&self, archive: Archive) {
         let start = archive.start;
         let _ = self.apply_quietly(Input::Open(Box::new(archive)));
         self.0.shared.set(self.look().opening_id().map(|run| (run, start)));
@@ -18,7 +19,7 @@ impl Session {
     }
 
     /// Introduces it, once it is open and has come to where it is to start.
-    pub fn introduce_shared(&self) {
+    pub(crate) fn introduce_shared(&self) {
         let Some((run, start)) = self.0.shared.get() else { return };
         let notice = {
             let playground = self.look();

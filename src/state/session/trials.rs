@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use gloo_timers::future::TimeoutFuture;
-use kvorum::course::{HandedIn, Judge, STORMS, TIME_LIMIT, Trial, Verdict};
+use kvorum_course::{HandedIn, Judge, STORMS, TIME_LIMIT, Trial, Verdict};
 use yew::Callback;
 
 use crate::browser::hand::{Hand, NO_WORKERS, workers};
@@ -26,13 +26,13 @@ const TELLING: u64 = 10;
 const LOOK_MS: u32 = 30;
 
 /// What a worker reports.
-pub enum Report {
+pub(crate) enum Report {
     Played(u64),
     Over(Verdict),
 }
 
 /// Tests a student's program, for as long as the result is kept.
-pub fn test(trial: &Trial, on_report: &Callback<Report>) -> Option<Hand> {
+pub(crate) fn test(trial: &Trial, on_report: &Callback<Report>) -> Option<Hand> {
     begin(TEST, trial, on_report)
 }
 
@@ -53,10 +53,10 @@ fn begin(purpose: &str, trial: &Trial, on_report: &Callback<Report>) -> Option<H
 
 /// The verdicts that a page has found, by the text of each trial. A class is graded again whenever an answer or an assignment
 /// is added, and storms take seconds.
-pub type Known = RefCell<BTreeMap<String, Verdict>>;
+pub(crate) type Known = RefCell<BTreeMap<String, Verdict>>;
 
 /// Why programs were left without verdicts.
-pub enum Unfinished {
+pub(crate) enum Unfinished {
     GivenUp,
     /// No program can be played, which says nothing about any of them.
     NoEngine,
@@ -68,7 +68,7 @@ pub enum Unfinished {
 /// # Errors
 ///
 /// Why some programs have no verdict.
-pub async fn learn(
+pub(crate) async fn learn(
     judge: &mut Judge,
     (answers, known): (&[HandedIn], &Known),
     session: &Session,
@@ -114,7 +114,7 @@ pub async fn learn(
 }
 
 /// In a worker: carries out an order, if it is about a trial.
-pub fn serve(order: &str, tell: &dyn Fn(&str)) -> Option<()> {
+pub(crate) fn serve(order: &str, tell: &dyn Fn(&str)) -> Option<()> {
     let (purpose, trial) = order.split_once('\n')?;
     let trial = Trial::parse(trial)?;
     let (end, told) = (js_sys::Date::now() + TIME_LIMIT.as_millis() as f64, Cell::new(0));

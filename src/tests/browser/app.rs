@@ -3,7 +3,7 @@
 use gloo_timers::future::TimeoutFuture;
 use wasm_bindgen_test::wasm_bindgen_test;
 
-use crate::mounted::{Mounted, text};
+use super::mounted::{Mounted, text};
 
 /// Twice real time.
 const FAST: &str = "seed=42&speed=2000";

@@ -2,7 +2,7 @@
 
 use wasm_bindgen_test::wasm_bindgen_test;
 
-use crate::recorded;
+use super::recorded;
 
 /// Compares line by line, so that a failure shows the first difference.
 fn assert_same(played: &str, recorded: &str) {

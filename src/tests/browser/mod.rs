@@ -8,5 +8,7 @@ mod digests;
 mod mounted;
 #[path = "../../../tests/recorded/mod.rs"]
 mod recorded;
+#[cfg(feature = "speed")]
+mod speed;
 
 wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_browser);

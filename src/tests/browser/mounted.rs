@@ -3,12 +3,15 @@
 use std::cell::RefCell;
 
 use gloo_timers::future::TimeoutFuture;
-use page::app::App;
-use page::browser::page::now;
 use wasm_bindgen::{JsCast, JsValue};
-use web_sys::{Document, Element, Event, EventInit, HtmlElement, HtmlInputElement};
-use web_sys::{KeyboardEvent, KeyboardEventInit};
+use web_sys::{
+    Document, Element, Event, EventInit, HtmlElement, HtmlInputElement, KeyboardEvent,
+    KeyboardEventInit,
+};
 use yew::{AppHandle, Renderer};
+
+use crate::app::App;
+use crate::browser::page::now;
 
 /// Only a condition that never becomes true takes this long, even on a busy machine.
 const DEADLINE_MS: f64 = 60_000.0;

@@ -1,15 +1,14 @@
 //! Measures the speed of the core in a browser, and the cost of an hour of history. `cargo xtask bench` reads the JSON that they
 //! print. It runs each in a browser of its own, since memory freed by one would be used again by the next.
 
-use kvorum::playground::search::shard::{Search, Shard, WorkerReport};
-use kvorum::playground::{Duration, Input, Playground, Question, RealTime, Speed, Time};
-use kvorum::raft::Rule;
-use kvorum::rng::Rng;
-use kvorum::script::{Runner, spin};
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::{Duration, RealTime, Time};
+use kvorum_playground::search::shard::{Search, Shard, WorkerReport};
+use kvorum_playground::{Input, Playground, Speed};
+use kvorum_raft::Rule;
+use kvorum_script::{Question, Runner, spin};
 use wasm_bindgen::JsCast;
 use wasm_bindgen_test::{console_log, wasm_bindgen_test};
-
-wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_browser);
 
 /// Milliseconds, to the clock's resolution.
 fn now() -> f64 {
@@ -21,7 +20,7 @@ fn now() -> f64 {
 fn events_per_second() {
     const EVENTS: u32 = 1_000_000;
     let mut runner = Runner::default();
-    let busy = include_str!("../../benches/busy.kvorum");
+    let busy = include_str!("../../../content/benchmarks/busy.kvorum");
     assert_eq!(runner.run_script(busy), Ok(()));
     let mut run = runner.into_run();
     // A browser compiles quickly at first, and well what is still running after some time.
@@ -90,7 +89,8 @@ fn an_hour_of_history() {
 /// A cluster with a workload that was played for so long.
 fn played(nodes: u32, length: Duration) -> Playground {
     let mut playground = Playground::new(nodes, 1);
-    let workload = include_str!("../../benches/hour.kvorum").lines().last().unwrap_or_default();
+    let workload =
+        include_str!("../../../content/benchmarks/hour.kvorum").lines().last().unwrap_or_default();
     let inputs = [Input::Console(workload.to_string()), Input::Speed(Speed::FASTEST), Input::Play];
     for input in inputs {
         assert_eq!(playground.apply(input), Ok(()));

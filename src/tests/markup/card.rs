@@ -2,18 +2,20 @@
 
 use std::rc::Rc;
 
-use kvorum::geometry::layout::{Density, Rect};
-use kvorum::playground::view::{
+use kvorum_determinism::time::Duration;
+use kvorum_playground::view::{
     DiskState, EntryText, EntryView, NodeView, Part, Parts, ProgramView, RoleView, Safety, Status,
     Summary,
 };
-use kvorum::playground::{Duration, Input, NodeId, Playground};
-use kvorum::raft::Config;
-use page::panels::header;
-use page::stage::card;
-use page::stage::card::Card;
+use kvorum_playground::{Input, Playground};
+use kvorum_raft::{Config, NodeId};
+use kvorum_render::geometry::layout::{Density, Rect};
 use roxmltree::{Document, Node};
 use yew::{Callback, LocalServerRenderer};
+
+use crate::panels::header;
+use crate::stage::card;
+use crate::stage::card::Card;
 
 /// The one element of a document with this attribute and value.
 fn find<'a>(document: &'a Document, name: &str, value: &str) -> Node<'a, 'a> {

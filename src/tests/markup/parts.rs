@@ -3,23 +3,27 @@
 
 use std::rc::Rc;
 
-use kvorum::counts::counted;
-use kvorum::course::{CHALLENGES, LESSONS};
-use kvorum::playground::view::{
+use kvorum_course::{CHALLENGES, LESSONS};
+use kvorum_determinism::time::{Duration, RealTime, Time};
+use kvorum_playground::view::{
     AnswerKind, AnswerView, MessageEnd, NodeView, RequestTraceView, RoleView, Sentence, Status,
     Summary, Topic,
 };
-use kvorum::playground::{Action, Duration, Input, NodeId, Playground, RealTime, Speed, Time};
-use page::app::announcer::Announcer;
-use page::browser::page::Beginning;
-use page::panels::commands::{Does, commands, fitting, longer};
-use page::panels::tabs::console::complete;
-use page::state::frame_scheduler::{Due, FrameScheduler};
-use page::state::keys::keymap::Keymap;
-use page::state::keys::{Focus, KEYS, NODE_KEYS, NodeKey, Shortcut, node_key};
-use page::state::pump::Pacer;
-use page::state::screen::{Mode, Screen};
-use page::state::session::Session;
+use kvorum_playground::{Input, Playground, Speed};
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::Action;
+use kvorum_sim::counts::counted;
+
+use crate::app::announcer::Announcer;
+use crate::browser::page::Beginning;
+use crate::panels::commands::{Does, commands, fitting, longer};
+use crate::panels::tabs::console::complete;
+use crate::state::frame_scheduler::{Due, FrameScheduler};
+use crate::state::keys::keymap::Keymap;
+use crate::state::keys::{Focus, KEYS, NODE_KEYS, NodeKey, Shortcut, node_key};
+use crate::state::pump::Pacer;
+use crate::state::screen::{Mode, Screen};
+use crate::state::session::Session;
 
 #[test]
 fn the_pacer_gives_the_time_between_two_ticks() {

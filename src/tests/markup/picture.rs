@@ -5,13 +5,15 @@
 //! so there is one for each form of cards. Invisible parts are left out.
 
 use expect_test::expect_file;
-use kvorum::format::clock::seconds;
-use kvorum::geometry::layout::{Density, Layout};
-use kvorum::playground::{Duration, NodeId, Time};
-use page::app::{App, Props};
-use page::browser::later;
-use page::timeline::strip::{BAR_HEIGHT, BAR_TOP};
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::NodeId;
+use kvorum_render::format::clock::seconds;
+use kvorum_render::geometry::layout::{Density, Layout};
 use yew::LocalServerRenderer;
+
+use crate::app::{App, Props};
+use crate::browser::later;
+use crate::timeline::strip::{BAR_HEIGHT, BAR_TOP};
 
 /// For each form of cards, a stage on which five of them have it.
 const STAGES: [(Density, (i32, i32)); 4] = [

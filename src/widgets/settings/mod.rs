@@ -1,32 +1,33 @@
 //! Settings: a name, a value and its sliders; and the values that several of them offer.
 
-pub mod slider;
+pub(crate) mod slider;
 
-use kvorum::format::durations::{latency_words, millis};
-use kvorum::playground::{Chance, Duration};
+use kvorum_determinism::rng::Chance;
+use kvorum_determinism::time::Duration;
+use kvorum_render::format::durations::{latency_words, millis};
 use yew::prelude::{AttrValue, Callback, Html, html};
 
 use slider::Slider;
 
 /// Milliseconds.
-pub const LATENCIES: [u64; 16] =
+pub(crate) const LATENCIES: [u64; 16] =
     [1, 2, 5, 10, 15, 20, 30, 40, 50, 75, 100, 150, 200, 300, 500, 1_000];
 
 /// Per cent.
-pub const CHANCES: [u64; 16] = [0, 1, 2, 5, 10, 15, 20, 25, 30, 40, 50, 60, 70, 80, 90, 100];
+pub(crate) const CHANCES: [u64; 16] = [0, 1, 2, 5, 10, 15, 20, 25, 30, 40, 50, 60, 70, 80, 90, 100];
 
 /// So many per cent as the cluster takes them.
-pub fn chance(percent: u64) -> Option<Chance> {
+pub(crate) fn chance(percent: u64) -> Option<Chance> {
     u32::try_from(percent * 10_000).ok().and_then(Chance::from_ppm)
 }
 
 /// Parts per million in per cent.
-pub fn percent(ppm: u32) -> u64 {
+pub(crate) fn percent(ppm: u32) -> u64 {
     u64::from(ppm / 10_000)
 }
 
 /// A setting with one slider.
-pub fn single(
+pub(crate) fn single(
     name: impl Into<AttrValue>,
     stops: &'static [u64],
     value: u64,
@@ -40,7 +41,7 @@ pub fn single(
 }
 
 /// A setting with one slider for a span of time; the stops are milliseconds.
-pub fn span(
+pub(crate) fn span(
     name: impl Into<AttrValue>,
     stops: &'static [u64],
     value: Duration,
@@ -53,7 +54,7 @@ pub fn span(
 }
 
 /// A setting with two sliders, for the least and the most of a span of time; the stops are milliseconds.
-pub fn range(
+pub(crate) fn range(
     name: &'static str,
     (least, most): (Duration, Duration),
     stops: &'static [u64],

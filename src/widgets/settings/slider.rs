@@ -3,27 +3,26 @@
 //! The value shown is the cluster's, not the slider's: what the console sets is seen here too, even
 //! where it lies between two stops.
 
+use kvorum_render::geometry::scale::nearest;
 use web_sys::{HtmlInputElement, InputEvent};
 use yew::TargetCast;
 use yew::prelude::{AttrValue, Callback, Html, Properties, component, html};
 
-use kvorum::geometry::scale::nearest;
-
 #[derive(Properties, PartialEq)]
-pub struct Props {
+pub(crate) struct Props {
     /// The accessible name.
-    pub name: AttrValue,
-    pub stops: &'static [u64],
-    pub value: u64,
+    pub(crate) name: AttrValue,
+    pub(crate) stops: &'static [u64],
+    pub(crate) value: u64,
     /// What a screen reader says for the value.
-    pub words: AttrValue,
-    pub on_change: Callback<u64>,
+    pub(crate) words: AttrValue,
+    pub(crate) on_change: Callback<u64>,
     #[prop_or_default]
-    pub id: Option<AttrValue>,
+    pub(crate) id: Option<AttrValue>,
 }
 
 #[component]
-pub fn Slider(props: &Props) -> Html {
+pub(crate) fn Slider(props: &Props) -> Html {
     let last = props.stops.len().saturating_sub(1);
     let position = nearest(props.stops, props.value);
     let oninput = {

@@ -2,12 +2,11 @@
 
 use std::ops::Range;
 
+use kvorum_render::format::sentences::{Piece, pieces};
 use yew::prelude::{Html, html};
 
-use kvorum::format::sentences::{Piece, pieces};
-
 /// A sentence, with what was found in it marked.
-pub fn text_with_marks(text: &str, marks: &[Range<usize>]) -> Html {
+pub(crate) fn text_with_marks(text: &str, marks: &[Range<usize>]) -> Html {
     let mut at = 0;
     let mut shown = Vec::new();
     for piece in pieces(text) {

@@ -1,4 +1,4 @@
 //! Sentences with what stands out in them: names, code, what was found, and words that are explained.
 
-pub mod marked_text;
-pub mod word;
+pub(crate) mod marked_text;
+pub(crate) mod word;

@@ -2,7 +2,7 @@
 //!
 //! The line is a popover of the browser, so that it lies over everything, and Escape and a click elsewhere close it.
 
-use kvorum::format::glossary::{Entry, GLOSSARY, entry_of, words_in};
+use kvorum_render::format::glossary::{Entry, GLOSSARY, entry_of, words_in};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement, MouseEvent};
 use yew::TargetCast;
@@ -12,7 +12,7 @@ use crate::browser::page;
 use crate::widgets::text::marked_text::text_with_marks;
 
 /// The word, which opens its line. A word that the glossary does not have stays as it is.
-pub fn word(text: &str, of: &str) -> Html {
+pub(crate) fn word(text: &str, of: &str) -> Html {
     entry_of(of).map_or_else(|| html! { { text.to_string() } }, |entry| button(text, entry))
 }
 
@@ -50,19 +50,19 @@ fn place(word: &Element, line: &str) {
 }
 
 /// A single name. If it has a word in it, all of it opens the line.
-pub fn name_with_word(name: &str) -> Html {
+pub(crate) fn name_with_word(name: &str) -> Html {
     let found = words_in(name).into_iter().next();
     found.map_or_else(|| html! { { name.to_string() } }, |(_, entry)| button(name, entry))
 }
 
 /// A sentence whose words can be asked about.
-pub fn text_with_words(text: &str) -> Html {
+pub(crate) fn text_with_words(text: &str) -> Html {
     text_with_new_words(text, &mut Vec::new())
 }
 
 /// Marks the words of one of several sentences. A word that an earlier sentence explains is in `known` and stays as it
 /// is.
-pub fn text_with_new_words(text: &str, known: &mut Vec<&'static str>) -> Html {
+pub(crate) fn text_with_new_words(text: &str, known: &mut Vec<&'static str>) -> Html {
     let (mut shown, mut done) = (Vec::new(), 0);
     for (range, entry) in words_in(text) {
         // Text between two marks is code, whose words are not explained.
@@ -80,11 +80,11 @@ pub fn text_with_new_words(text: &str, known: &mut Vec<&'static str>) -> Html {
 }
 
 /// The id of the whole glossary, for a button that opens it.
-pub const GLOSSARY_ID: &str = "glossary";
+pub(crate) const GLOSSARY_ID: &str = "glossary";
 
 /// All lines, and the glossary, closed. They stand once on the page, and are rendered once.
 #[component]
-pub fn WordLines() -> Html {
+pub(crate) fn WordLines() -> Html {
     let line = |entry: &Entry| {
         html! { <p key={entry.word} id={id(entry)} class="word-line" popover="auto"><b>{ entry.word }</b>{ ": " }{ entry.line }</p> }
     };

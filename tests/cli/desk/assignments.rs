@@ -1,6 +1,6 @@
 //! Locks, estimates, and the time that students work.
 
-use kvorum::course::{Assignment, CHALLENGES, Entry, LESSONS, Part, Progress, Slug, Stopwatch};
+use kvorum_course::{Assignment, CHALLENGES, Entry, LESSONS, Part, Progress, Slug, Stopwatch};
 
 const OWN: &str = "# Down\n# Somebody must go.\n#id own-down\n#chapter own\n#challenge\ncluster 3 seed 4\n\
     #: Kill n3.\n#goal n3 is down :: now n3 is down\n#limit 1 action\n#solution\nkill n3\n";

@@ -2,11 +2,11 @@
 
 use std::rc::Rc;
 
-use kvorum::course::{
+use kvorum_course::{
     Answer, Assignment, Attempt, Challenge, Collected, Entry, Judge, Mark, Overview, Part, Row,
     Slug, try_solution,
 };
-use kvorum::playground::{Input, Playground};
+use kvorum_playground::{Input, Playground};
 
 use crate::desk::cells;
 

@@ -1,7 +1,7 @@
 //! Prepared questions, and how classes answered.
 
-use kvorum::class::{ClassQuestion, Command, HostView, Person, Prepared, Tallies};
-use kvorum::text::decode;
+use kvorum_hub_protocol::{ClassQuestion, Command, HostView, Person, Prepared, Tallies};
+use kvorum_script::text::decode;
 use proptest::prelude::proptest;
 
 use crate::desk::cells;

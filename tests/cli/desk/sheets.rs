@@ -1,8 +1,8 @@
 //! The sheets of lessons, and their answer keys.
 
-use kvorum::course::{Entry, LESSONS, Lesson, Sheet};
-use kvorum::drawing::escaped;
-use kvorum::drawing::sheet::{Reader, sheet};
+use kvorum_course::{Entry, LESSONS, Lesson, Sheet};
+use kvorum_render::drawing::escaped;
+use kvorum_render::drawing::sheet::{Reader, sheet};
 
 fn sheet_of(text: &str) -> Result<Sheet, String> {
     Sheet::of(&Lesson::parse(text).expect("a lesson"))
@@ -10,7 +10,7 @@ fn sheet_of(text: &str) -> Result<Sheet, String> {
 
 #[test]
 fn every_lesson_has_a_sheet_with_all_its_questions_and_only_the_key_has_answers() {
-    kvorum::program::install(&javascript::JavaScript);
+    kvorum_sim::program::install(&kvorum_js::JavaScript);
     for entry in LESSONS {
         let made = sheet_of(entry.text).unwrap_or_else(|why| panic!("{}: {why}", entry.id));
         let asked = entry.text.matches("\n#predict ").count();
@@ -39,7 +39,7 @@ fn the_key_has_what_came_true_and_the_picture_shows_the_instant_before() {
 /// The engine decides which answer comes true, so a wrong claim would mark another one as right.
 #[test]
 fn the_right_answers_on_other_protocols_are_those_that_their_lessons_explain() {
-    kvorum::program::install(&javascript::JavaScript);
+    kvorum_sim::program::install(&kvorum_js::JavaScript);
     for (id, wanted) in [
         ("primary-backup", ["Yes, n3 takes over", "Two", "Lima"]),
         ("quorum", ["Oslo, from n3 alone", "Oslo", "Lima"]),

@@ -3,14 +3,14 @@
 
 use std::fs;
 
-use kvorum::course::{CourseFile, check_challenge};
-use kvorum::script::Runner;
+use kvorum_course::{CourseFile, check_challenge};
+use kvorum_script::Runner;
 
 use super::made::{blocks, path};
 
 #[test]
 fn every_example_in_the_language_passes() {
-    kvorum::program::install(&javascript::JavaScript);
+    kvorum_sim::program::install(&kvorum_js::JavaScript);
     let folder = fs::read_dir(path("docs")).expect("the documents");
     let files =
         folder.map(|file| file.expect("a document").file_name().into_string().expect("a name"));

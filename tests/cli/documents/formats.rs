@@ -4,14 +4,14 @@
 use std::rc::Rc;
 
 use base64ct::{Base64UrlUnpadded, Encoding};
-use kvorum::course::{
+use kvorum_course::{
     Answer, Assignment, Challenge, Entry, Part as Task, Slug, check_challenge, try_solution,
 };
-use kvorum::observed::trace::{self, About, Told, TraceEvent, What};
-use kvorum::playground::{
-    Archive, Bookmark, Duration, Input, Introduction, LinkStart, Playground, Speed, Time,
-};
-use kvorum::recording::{LIMITS, Limits, Recording};
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_playground::{Archive, Bookmark, Input, Introduction, LinkStart, Playground, Speed};
+use kvorum_script::recording::{LIMITS, Limits, Recording};
+use kvorum_trace::trace;
+use kvorum_trace::trace::{About, Told, TraceEvent, What};
 use miniz_oxide::inflate::decompress_to_vec;
 use xxhash_rust::xxh64::xxh64;
 
@@ -23,7 +23,7 @@ use super::source::{Written, limits, types};
 const SCRIPT: &str =
     "cluster 3 seed 9\ntimeout n1\nwait leader\nset color blue\nkill n1\nwait 300ms";
 
-const TRACE: &str = "toolkit/src/observed/trace.rs";
+const TRACE: &str = "crates/trace/src/trace.rs";
 
 #[test]
 fn the_formats_document_has_examples_that_other_readers_can_read() {
@@ -157,7 +157,7 @@ fn limits_of_a_run() -> String {
         ("title", title.to_string()),
         ("note", note.to_string()),
     ];
-    limits("toolkit/src/recording/limits.rs", &values)
+    limits("crates/script/src/recording/limits.rs", &values)
 }
 
 /// The beginning of a trace, and a request.
@@ -196,11 +196,7 @@ fn parts_of_events() -> String {
         &["About", "System", "Status", "Health", "Mail", "Fate", "Told"],
     );
     of_trace
-        + &types(Written::Json, "toolkit/src/observed/report.rs", &["Report"])
-        + &types(Written::Json, "toolkit/src/observed/member.rs", &["Role"])
-        + &types(
-            Written::Json,
-            "toolkit/src/observed/message.rs",
-            &["RaftMessage", "Kind", "Entry"],
-        )
+        + &types(Written::Json, "crates/trace/src/report.rs", &["Report"])
+        + &types(Written::Json, "crates/trace/src/member.rs", &["Role"])
+        + &types(Written::Json, "crates/trace/src/message.rs", &["RaftMessage", "Kind", "Entry"])
 }

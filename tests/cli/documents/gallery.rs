@@ -1,11 +1,12 @@
 //! `docs/gallery.md`: links to situations. They are made here, read again from the document, and opened by what the page
 //! opens them with: each then shows what is said of it.
 
-use kvorum::course::{CourseFile, Entry, Famous, Lesson, Player};
-use kvorum::format::address::{Beginning, parameter};
-use kvorum::playground::{Bookmark, Duration, Input, MARK, Playground, Speed};
-use kvorum::raft::Rule;
-use kvorum::recording::{Instant, Recording};
+use kvorum_course::{CourseFile, Entry, Famous, Lesson, Player};
+use kvorum_determinism::time::Duration;
+use kvorum_playground::{Bookmark, Input, MARK, Playground, Speed};
+use kvorum_raft::Rule;
+use kvorum_render::format::address::{Beginning, parameter};
+use kvorum_script::recording::{Instant, Recording};
 
 use super::incidents::{broken, summary};
 use super::made::{Part, assert_made, block, blocks, read};

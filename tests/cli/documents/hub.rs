@@ -3,12 +3,13 @@
 
 use std::fmt::Debug;
 
-use kvorum::class::{
-    self, Brings, FromHub, FromPage, FromParticipant, LIMITS, Limits, Message, StoreRequest,
+use kvorum_determinism::time::RealTime;
+use kvorum_hub_protocol::{
+    Brings, FromHub, FromPage, FromParticipant, LIMITS, Limits, Message, StoreRequest,
     ToParticipant,
 };
-use kvorum::playground::{Input, Playground, RealTime, Speed, Ticket};
-use kvorum::script::CurlAnswer;
+use kvorum_playground::{Input, Playground, Speed, Ticket};
+use kvorum_script::CurlAnswer;
 use serde::de::DeserializeOwned;
 
 use super::made::{Part, assert_made, code, read, table};
@@ -24,22 +25,22 @@ fn the_hubs_document_has_the_messages_of_the_code() {
     let parts: [Part; 8] = [
         ("bytes", bytes_of_a_message()),
         ("examples", examples()),
-        ("page", types(Written::Bytes, "toolkit/src/class/message.rs", &["FromPage", "FromHub"])),
+        (
+            "page",
+            types(Written::Bytes, "crates/hub-protocol/src/message.rs", &["FromPage", "FromHub"]),
+        ),
         (
             "participant",
             types(
                 Written::Bytes,
-                "toolkit/src/class/participant.rs",
+                "crates/hub-protocol/src/participant.rs",
                 &["FromParticipant", "ToParticipant"],
             ),
         ),
         ("types", types_in_messages()),
-        (
-            "etcd",
-            types(Written::Bytes, "toolkit/src/observed/trace.rs", &["FromPage", "FromObserver"]),
-        ),
+        ("etcd", types(Written::Bytes, "crates/trace/src/trace.rs", &["FromPage", "FromObserver"])),
         ("limits", of_pages),
-        ("version", format!("The version of the messages is {}.", class::VERSION)),
+        ("version", format!("The version of the messages is {}.", kvorum_hub_protocol::VERSION)),
     ];
     assert_made(MESSAGES, &parts);
     read_examples();
@@ -74,7 +75,7 @@ fn ask(playground: &mut Playground, path: &str) -> CurlAnswer {
         loop {
             apply(playground, Input::Advance(RealTime::from_millis(10)));
             if let Some((_, answer)) = playground.take_outside_answers().first() {
-                return class::outside_answer(answer.as_ref());
+                return kvorum_hub_protocol::outside_answer(answer.as_ref());
             }
         }
     })
@@ -99,13 +100,17 @@ fn bytes_of_a_message() -> String {
         (&[0], "`client` is not there"),
     ];
     let whole: Vec<u8> = pieces.iter().flat_map(|(bytes, _)| bytes.to_vec()).collect();
-    assert_eq!(whole, class::write(&message));
+    assert_eq!(whole, kvorum_hub_protocol::write(&message));
     let rows = pieces.map(|(bytes, meaning)| vec![code(&hex(bytes)), meaning.to_string()]);
     table(&["bytes", "meaning"], rows)
 }
 
 fn example<T: Message + Debug>(name: &str, message: &T) -> Vec<String> {
-    vec![code(name), code(&format!("{message:?}")), code(&hex(&class::write(message)))]
+    vec![
+        code(name),
+        code(&format!("{message:?}")),
+        code(&hex(&kvorum_hub_protocol::write(message))),
+    ]
 }
 
 fn examples() -> String {
@@ -149,20 +154,23 @@ fn read_examples() {
 }
 
 fn told<T: DeserializeOwned + Debug>(bytes: &[u8]) -> String {
-    format!("{:?}", class::read::<T>(bytes, LIMITS.participant_message_bytes).expect("a message"))
+    format!(
+        "{:?}",
+        kvorum_hub_protocol::read::<T>(bytes, LIMITS.participant_message_bytes).expect("a message")
+    )
 }
 
 fn types_in_messages() -> String {
     let of_run = types(
         Written::Bytes,
-        "toolkit/src/class/message.rs",
+        "crates/hub-protocol/src/message.rs",
         &["Brings", "LiveRun", "KeptAs", "Position"],
     );
     let of_class = ["MayAsk", "ClassQuestion", "ClassView", "Person", "HostView", "Command"];
     of_run
-        + &types(Written::Bytes, "toolkit/src/class/news.rs", &["News"])
-        + &types(Written::Bytes, "toolkit/src/class/store_request.rs", &["StoreRequest"])
-        + &types(Written::Bytes, "toolkit/src/class/state.rs", &of_class)
+        + &types(Written::Bytes, "crates/hub-protocol/src/news.rs", &["News"])
+        + &types(Written::Bytes, "crates/hub-protocol/src/store_request.rs", &["StoreRequest"])
+        + &types(Written::Bytes, "crates/hub-protocol/src/state.rs", &of_class)
 }
 
 /// Those of terminals, which come first, and those of pages.
@@ -193,7 +201,7 @@ fn limits_of_the_hub() -> [String; 2] {
         ("choices", choices.to_string()),
         ("look_bytes", look_bytes.to_string()),
     ];
-    let table = limits("toolkit/src/class/limits.rs", &values);
+    let table = limits("crates/hub-protocol/src/limits.rs", &values);
     let lines: Vec<&str> = table.lines().collect();
     let (head, rows) = lines.split_at(2);
     let (of_terminals, of_pages) = rows.split_at(3);

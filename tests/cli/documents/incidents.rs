@@ -1,8 +1,8 @@
-//! `incidents/` on our Raft, and `docs/incidents.md`: what a script says goes wrong is what does go wrong.
+//! `content/incidents/` on our Raft, and `docs/incidents.md`: what a script says goes wrong is what does go wrong.
 
 use std::collections::BTreeSet;
 
-use kvorum::script::Runner;
+use kvorum_script::Runner;
 
 use super::made::{assert_made, code, table};
 use super::scripts::{Engine, Incident};
@@ -144,8 +144,8 @@ fn the_document_lists_every_incident() {
         let lacks: Vec<String> =
             engine.lacks().iter().map(|rule| code(rule.about().name)).collect();
         let flags = match engine {
-            Engine::JavaScript => "--program programs/raft.js",
-            Engine::Python => "--on \"python3 programs/nodes/raft.py\"",
+            Engine::JavaScript => "--program content/programs/raft.js",
+            Engine::Python => "--on \"python3 content/programs/nodes/raft.py\"",
             Engine::Etcd => "--on etcd",
         };
         let command = code(&format!("kvorum run {flags} FILE"));

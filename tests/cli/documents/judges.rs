@@ -1,8 +1,8 @@
 //! `docs/judges.md`: the tables of the properties and of the rules, and what counts as modified.
 
-use kvorum::check::Property;
-use kvorum::playground::Recording;
-use kvorum::raft::Rule;
+use kvorum_raft::Rule;
+use kvorum_script::recording::Recording;
+use kvorum_sim::check::Property;
 
 use super::made::{Part, assert_made, code, table};
 
@@ -25,7 +25,7 @@ fn properties() -> String {
 }
 
 fn rules() -> String {
-    let row = |about: &kvorum::raft::About| {
+    let row = |about: &kvorum_raft::About| {
         let name = match about.rule.on_by_default() {
             true => code(about.name),
             false => format!("{} (off at first)", code(about.name)),

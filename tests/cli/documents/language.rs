@@ -3,18 +3,18 @@
 use std::collections::BTreeSet;
 use std::fmt::Debug;
 
-use kvorum::check::{Counted, SLOW};
-use kvorum::cluster::{
+use kvorum_raft::store::{Key, Value};
+use kvorum_raft::{MessageKind, Settings};
+use kvorum_script::{Command, Form, GRAMMAR, Wait, parse_line};
+use kvorum_sim::check::{Counted, SLOW};
+use kvorum_sim::cluster::{
     CLIENT_PATIENCE, Cluster, ClusterConfig, Consistency, Disk, Link, MAX_NODES, Snapshots,
 };
-use kvorum::raft::{MessageKind, Settings};
-use kvorum::script::{Command, Form, GRAMMAR, Wait, parse_line};
-use kvorum::store::{Key, Value};
 
 use super::made::{Part, assert_made, block, code, read, table};
 use super::source::{Item, items, names_of_table};
 
-const SCRIPT: &str = "toolkit/src/script/mod.rs";
+const SCRIPT: &str = "crates/script/src/lib.rs";
 
 /// An expectation of each kind.
 const EXPECTATIONS: &[&str] = &[
@@ -93,7 +93,7 @@ fn the_languages_document_has_the_tables_of_the_code() {
 #[test]
 fn every_directive_of_a_lesson_is_explained() {
     let text = read("docs/language.md");
-    for name in names_of_table("toolkit/src/course/directives.rs", "DIRECTIVES") {
+    for name in names_of_table("crates/course/src/directives.rs", "DIRECTIVES") {
         assert!(text.contains(&format!("| `#{name}")), "#{name} is not explained");
     }
 }
@@ -205,7 +205,7 @@ fn expectations() -> String {
 }
 
 fn counted() -> String {
-    let items = items("simulation/src/check/tally/mod.rs", "Counted");
+    let items = items("crates/sim/src/check/tally/mod.rs", "Counted");
     assert_eq!(items.len(), Counted::TABLE.len());
     let row = |((name, counted), item): (&(&str, Counted), Item)| {
         assert_eq!(variant(counted), item.name);
@@ -221,8 +221,8 @@ fn waits() -> String {
         other => panic!("{line}: {other:?}"),
     };
     let span =
-        items("toolkit/src/script/wait.rs", "Wait").into_iter().filter(|item| item.name == "For");
-    let all = span.chain(items("toolkit/src/script/wait.rs", "Condition")).collect();
+        items("crates/script/src/wait.rs", "Wait").into_iter().filter(|item| item.name == "For");
+    let all = span.chain(items("crates/script/src/wait.rs", "Condition")).collect();
     let table = table(&["wait", "until"], kinds(all, WAITS, kind));
     format!(
         "{table}\nWithout `for at most`, a script gives up after {} of cluster time.",
@@ -231,7 +231,7 @@ fn waits() -> String {
 }
 
 fn reads() -> String {
-    let items = items("simulation/src/cluster/clients/client.rs", "Consistency");
+    let items = items("crates/sim/src/cluster/clients/client.rs", "Consistency");
     let row = |(consistency, item): (Consistency, Item)| {
         assert_eq!(variant(&consistency), item.name);
         vec![code(consistency.name()), item.about]
@@ -249,7 +249,7 @@ fn questions() -> String {
         other => panic!("{line}: {other:?}"),
     };
     // The page's buttons ask for a broken property and for a field of a program's memory; the language does not.
-    let mut all = items("toolkit/src/script/question.rs", "Question");
+    let mut all = items("crates/script/src/question.rs", "Question");
     all.retain(|item| !["Broken", "Field"].contains(&item.name.as_str()));
     table(&["question", "what it explains"], kinds(all, QUESTIONS, kind))
 }

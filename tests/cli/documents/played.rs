@@ -1,6 +1,7 @@
 //! Plays what documents show, in a playground as the page has one.
 
-use kvorum::playground::{Bookmark, Input, Playground, RealTime, Speed};
+use kvorum_determinism::time::RealTime;
+use kvorum_playground::{Bookmark, Input, Playground, Speed};
 
 /// A playground in which a script was run to its end, whatever it breaks.
 pub(crate) fn play(script: &str) -> Playground {

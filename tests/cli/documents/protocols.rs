@@ -1,14 +1,14 @@
 //! `docs/protocols.md`: its comparison is the one that the page measures.
 
-use kvorum::course::{Experiment, PROTOCOLS, Protocol};
-use kvorum::examples::Example;
-use kvorum::program::install;
+use kvorum_course::{Experiment, PROTOCOLS, Protocol};
+use kvorum_script::examples::Example;
+use kvorum_sim::program::install;
 
 use super::made::{assert_made, code, table};
 
 #[test]
 fn the_comparison_is_measured() {
-    install(&javascript::JavaScript);
+    install(&kvorum_js::JavaScript);
     let results = |experiments: &[Experiment]| {
         let titles = experiments.iter().map(|experiment| experiment.title());
         let row = |protocol: &Protocol| {

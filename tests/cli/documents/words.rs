@@ -1,6 +1,6 @@
 //! `docs/README.md`: the words that the page explains.
 
-use kvorum::format::glossary::{Entry, GLOSSARY};
+use kvorum_render::format::glossary::{Entry, GLOSSARY};
 
 use super::made::{assert_made, table};
 

@@ -6,10 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
 
 use clojure_reader::edn::{self, Edn};
-use kvorum::drawing::picture::{Chosen, Picture};
-use kvorum::drawing::storyboard::storyboard;
-use kvorum::playground::formats::{SHIVIZ_PARSER, TooLong};
-use kvorum::playground::{Format, Input, Playground, RealTime, Speed};
+use kvorum_determinism::time::RealTime;
+use kvorum_playground::formats::{SHIVIZ_PARSER, TooLong};
+use kvorum_playground::{Format, Input, Playground, Speed};
+use kvorum_render::drawing::picture::{Chosen, Picture};
+use kvorum_render::drawing::storyboard::storyboard;
 use regex::Regex;
 
 /// An election, requests with all kinds of answers, a partition without a majority, and a kill.

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use kvorum::drawing::film::{Animation, SIZE, frame};
-use kvorum::drawing::picture::{Chosen, Picture};
-use kvorum::drawing::stage::{PICTURE, stage};
-use kvorum::drawing::storyboard::storyboard;
-use kvorum::format::clock::clock_text;
-use kvorum::geometry::signs;
-use kvorum::playground::{Duration, Input, Playground, RealTime, Speed, Time};
+use kvorum_determinism::time::{Duration, RealTime, Time};
+use kvorum_playground::{Input, Playground, Speed};
+use kvorum_render::drawing::film::{Animation, SIZE, frame};
+use kvorum_render::drawing::picture::{Chosen, Picture};
+use kvorum_render::drawing::stage::{PICTURE, stage};
+use kvorum_render::drawing::storyboard::storyboard;
+use kvorum_render::format::clock::clock_text;
+use kvorum_render::geometry::signs;
 use regex::Regex;
 use roxmltree::{Document, Node, ParsingOptions};
 

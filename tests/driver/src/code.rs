@@ -1,14 +1,15 @@
 //! The mode *Code*, in any browser.
 
-use kvorum::course::{Entry, STORMS, Trial, Verdict};
-use kvorum::playground::{Bookmark, Input, Playground, RealTime};
-use kvorum::program::install;
+use kvorum_course::{Entry, STORMS, Trial, Verdict};
+use kvorum_determinism::time::RealTime;
+use kvorum_playground::{Bookmark, Input, Playground};
+use kvorum_sim::program::install;
 use serde_json::json;
 use thirtyfour::error::WebDriverResult;
 
 use crate::{Outcome, Page, stories};
 
-pub const RAFT: &str = include_str!("../../../programs/raft.js");
+pub const RAFT: &str = include_str!("../../../content/programs/raft.js");
 
 /// The comment in the line of [`RAFT`] that keeps a node from voting twice.
 pub const VOTE_RULE: &str = "// one vote a term";
@@ -74,7 +75,7 @@ pub async fn counterexample(page: &Page) -> Outcome {
 
 /// The lesson on Paxos plays as in this process, and leads to the program in which workers find the duel.
 pub async fn paxos(page: &Page) -> Outcome {
-    install(&javascript::JavaScript);
+    install(&kvorum_js::JavaScript);
     page.go("?seed=1&speed=2000").await?;
     stories::lesson(page, Entry::named("paxos").ok_or("no such lesson")?.text).await?;
     page.click("button", "Lessons").await?;
@@ -88,13 +89,13 @@ pub async fn paxos(page: &Page) -> Outcome {
 
 /// The verdict that a program gets in this process.
 pub fn native_verdict(trial: &Trial) -> Verdict {
-    install(&javascript::JavaScript);
+    install(&kvorum_js::JavaScript);
     trial.play(STORMS, &|_| true)
 }
 
 /// The digest that a link's run has in this process.
 pub fn native_digest(link: &str) -> String {
-    install(&javascript::JavaScript);
+    install(&kvorum_js::JavaScript);
     let mut playground = Playground::new(1, 0);
     let archive = Bookmark::parse(link).expect("a link").into();
     playground.apply(Input::Open(Box::new(archive))).expect("it opens");

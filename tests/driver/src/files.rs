@@ -1,9 +1,8 @@
 //! Where the tests find programs and the page, and where they write.
 
-use std::env;
 use std::ffi::OsString;
-use std::fs;
 use std::path::PathBuf;
+use std::{env, fs};
 
 /// The program that this environment variable names.
 pub fn program(variable: &str) -> OsString {

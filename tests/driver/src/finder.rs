@@ -3,8 +3,8 @@
 use std::fmt;
 use std::time::Duration;
 
-use kvorum::playground::search::shard::Size;
-use kvorum::raft::Rule;
+use kvorum_playground::search::shard::Size;
+use kvorum_raft::Rule;
 use thirtyfour::error::WebDriverResult;
 use tokio::time::{sleep, timeout};
 

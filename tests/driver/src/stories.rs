@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
-use kvorum::course::Lesson;
-use kvorum::raft::Rule;
-use kvorum::script::Runner;
+use kvorum_course::Lesson;
+use kvorum_raft::Rule;
+use kvorum_script::Runner;
 use serde_json::json;
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;

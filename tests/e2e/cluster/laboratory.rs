@@ -3,8 +3,8 @@
 
 use driver::stories::{self, WITHIN, shared};
 use driver::{Outcome, Page, Site, Window};
-use kvorum::raft::Rule;
-use kvorum::swarm::{Effort, Search, Size, shrink};
+use kvorum_raft::Rule;
+use kvorum_search::{Effort, Search, Size, shrink};
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 

@@ -3,7 +3,9 @@
 
 use driver::states::{broken_link, broken_run};
 use driver::{Outcome, Page, Window};
-use kvorum::playground::{Input, Playground, Question, RealTime};
+use kvorum_determinism::time::RealTime;
+use kvorum_playground::{Input, Playground};
+use kvorum_script::Question;
 use thirtyfour::Key;
 
 use super::scripts::drop_file;

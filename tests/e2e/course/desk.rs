@@ -3,7 +3,7 @@
 use driver::code::native_verdict;
 use driver::states::{built, class_table, link_of};
 use driver::{Held, Outcome, Page, Site, Window, files};
-use kvorum::course::{Answer, Assignment, Entry, Part, STAGES};
+use kvorum_course::{Answer, Assignment, Entry, Part, STAGES};
 use roxmltree::{Document, ParsingOptions};
 use thirtyfour::Key;
 

@@ -5,7 +5,7 @@ use std::process::Command;
 use std::rc::Rc;
 
 use driver::{Outcome, Page, Site, Window};
-use kvorum::course::{
+use kvorum_course::{
     Answer, Assignment, CHALLENGES, Challenge, Entry, LESSONS, Part, try_solution,
 };
 use serde_json::{Value, json};

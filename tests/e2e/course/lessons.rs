@@ -2,13 +2,13 @@
 
 use driver::stories::{self, choose, shared, step};
 use driver::{Outcome, Page, Window};
-use kvorum::course::{ACTS, Entry, Lesson};
+use kvorum_course::{ACTS, Entry, Lesson};
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
 const FAST: &str = "?seed=1&speed=2000";
 
-/// One after the other in one page. `toolkit/src/course/tests` plays all of them, without a page.
+/// One after the other in one page. `crates/course/src/tests` plays all of them, without a page.
 #[tokio::test]
 async fn lessons_end_in_the_state_of_their_scripts() -> Outcome {
     Window::LAPTOP

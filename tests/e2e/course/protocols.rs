@@ -3,9 +3,9 @@
 use driver::code::{native_digest, paxos};
 use driver::stories::shared;
 use driver::{Held, Outcome, Site, Window};
-use kvorum::course::{Experiment, PROTOCOLS};
-use kvorum::examples::Example;
-use kvorum::program::install;
+use kvorum_course::{Experiment, PROTOCOLS};
+use kvorum_script::examples::Example;
+use kvorum_sim::program::install;
 use thirtyfour::Key;
 
 const COMPARISON: &str = "Raft and other protocols";
@@ -46,7 +46,7 @@ async fn each_lesson_leads_by_keyboard_to_its_failure() -> Outcome {
 
 #[tokio::test]
 async fn the_comparison_has_the_results_of_this_process_and_opens_their_runs() -> Outcome {
-    install(&javascript::JavaScript);
+    install(&kvorum_js::JavaScript);
     Window::LAPTOP
         .open("?seed=1&paused", async |page| {
             page.press("L").await?;

@@ -4,9 +4,9 @@ use std::path::Path;
 
 use driver::states::{TEST, built, link_of};
 use driver::{Outcome, Page, Window};
-use kvorum::counts::counted;
-use kvorum::course::{Answer, Assignment, Part, STAGES, Trial};
-use kvorum::program::Source;
+use kvorum_course::{Answer, Assignment, Part, STAGES, Trial};
+use kvorum_sim::counts::counted;
+use kvorum_sim::program::Source;
 use serde_json::{Value, json};
 use thirtyfour::Key;
 

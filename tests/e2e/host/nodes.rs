@@ -19,8 +19,11 @@ async fn nodes(program: &[&str], latency: &str) -> (Hub, String) {
 #[tokio::test]
 async fn rafts_in_three_languages_are_elected_written_to_killed_cut_and_healed() -> Outcome {
     let rust = files::programs().join("examples/raft").display().to_string();
-    let programs: [&[&str]; 3] =
-        [&["python3", "programs/nodes/raft.py"], &["node", "programs/nodes/raft.js"], &[&rust]];
+    let programs: [&[&str]; 3] = [
+        &["python3", "content/programs/nodes/raft.py"],
+        &["node", "content/programs/nodes/raft.js"],
+        &[&rust],
+    ];
     for (place, program) in programs.into_iter().enumerate() {
         let (_hub, address) = nodes(program, "20").await;
         Window::LAPTOP

@@ -5,8 +5,8 @@ use std::process::Command;
 
 use driver::stories::{self, PROGRAM};
 use driver::{Held, Hub, Outcome, Page, Site, Window, files};
-use kvorum::geometry::layout::Layout;
-use kvorum::playground::NodeId;
+use kvorum_raft::NodeId;
+use kvorum_render::geometry::layout::Layout;
 use serde_json::{Value, json};
 use thirtyfour::error::WebDriverResult;
 

@@ -1,13 +1,12 @@
 //! A release as people get it: the archives, and what the page says of itself.
 
-use std::env;
-use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
+use std::{env, fs};
 
 use driver::{Hub, Outcome, Window, files};
-use kvorum::class::{
+use kvorum_hub_protocol::{
     FromParticipant, LIMITS, StoreRequest, ToParticipant, add, read, split, write,
 };
 use tokio::task::spawn_blocking;

@@ -1,13 +1,12 @@
 //! `cargo xtask serve` and `trunk serve` as a developer uses them: real processes, the real program `curl`, and a browser beside
 //! them. They get the profile of the release page, which is compiled already.
 
-use std::env;
-use std::fs;
 use std::net::TcpStream;
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
+use std::{env, fs};
 
 use driver::serve::{GET, SET, SUCCESS, Serve, VALUE, typed};
 use driver::{Hub, Outcome, Page, Window, files};

@@ -9,11 +9,10 @@
 //! picture of the difference below `target/`.
 
 use std::collections::BTreeSet;
-use std::env;
 use std::error::Error;
-use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
+use std::{env, fs};
 
 use base64ct::{Base64, Encoding};
 use driver::states::Shown::{self, Projector, Study};

@@ -3,7 +3,7 @@
 use driver::room::{CUT_OFF, fits};
 use driver::states::{Size, broken_link, fit};
 use driver::{Outcome, Page, Scheme, Window};
-use kvorum::raft::Rule;
+use kvorum_raft::Rule;
 use serde_json::{Value, json};
 use thirtyfour::ElementRect;
 use thirtyfour::error::WebDriverResult;

@@ -3,9 +3,9 @@
 
 use driver::stories::shared;
 use driver::{Outcome, Page, Window};
-use kvorum::course::Famous;
-use kvorum::raft::Rule;
-use kvorum::script::Runner;
+use kvorum_course::Famous;
+use kvorum_raft::Rule;
+use kvorum_script::Runner;
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 

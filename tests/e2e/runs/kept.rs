@@ -2,7 +2,7 @@
 //! and in two tabs with the same run.
 
 use driver::{Outcome, Page, Window};
-use kvorum::playground::{Archive, ArchivedBranch, Input, Playground};
+use kvorum_playground::{Archive, ArchivedBranch, Input, Playground};
 use serde_json::{Value, json};
 use thirtyfour::error::WebDriverResult;
 

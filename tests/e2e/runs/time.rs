@@ -4,7 +4,8 @@ use std::path::Path;
 
 use driver::stories::{self, FAST, is_kept, shared};
 use driver::{Outcome, Page, Site, Window};
-use kvorum::playground::{Input, Playground, RealTime, Speed};
+use kvorum_determinism::time::RealTime;
+use kvorum_playground::{Input, Playground, Speed};
 use serde_json::{Value, json};
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;

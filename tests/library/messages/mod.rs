@@ -6,10 +6,10 @@ mod storms;
 mod styles;
 mod systems;
 
-use kvorum::observed::trace::{About, Fate, Mail, System};
-use kvorum::observed::{Dialect, Interpreter, Observation, RaftMessage, Source, TraceEvent, What};
-use kvorum::playground::ViewSource;
-use kvorum::time::Time;
+use kvorum_determinism::time::Time;
+use kvorum_playground::ViewSource;
+use kvorum_trace::trace::{About, Fate, Mail, System};
+use kvorum_trace::{Dialect, Interpreter, Observation, RaftMessage, Source, TraceEvent, What};
 use serde_json::Value;
 
 /// Does what the hub does: it understands messages, and writes the trace.

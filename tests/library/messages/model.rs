@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use kvorum::observed::trace::{Fate, System};
-use kvorum::observed::{Kind, What};
-use kvorum::rng::Rng;
-use kvorum::time::Time;
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::Time;
+use kvorum_trace::trace::{Fate, System};
+use kvorum_trace::{Kind, What};
 
 use crate::messages::Watcher;
 use crate::messages::styles::Style;

@@ -1,8 +1,8 @@
 //! Single messages: what is understood, what is left alone, and the mapping file.
 
-use kvorum::observed::{Dialect, Kind};
-use kvorum::playground::ViewSource;
-use kvorum::playground::view::Shape;
+use kvorum_playground::ViewSource;
+use kvorum_playground::view::Shape;
+use kvorum_trace::{Dialect, Kind};
 use serde_json::json;
 
 use crate::messages::{Watcher, broken};
@@ -116,7 +116,7 @@ fn any_message_has_its_type_and_its_json_within_bounds() {
 fn a_mapping_can_take_a_meaning_away() {
     let mut watcher = Watcher::of_program();
     let dialect = Dialect::read("\u{feff}{\"types\": {\"other\": [\"RequestVote\"]}}");
-    watcher.interpreter = kvorum::observed::Interpreter::new(dialect.expect("a mapping"));
+    watcher.interpreter = kvorum_trace::Interpreter::new(dialect.expect("a mapping"));
     assert_eq!(watcher.hears(STANDS).kind, Kind::Other);
 }
 

@@ -1,6 +1,6 @@
 //! A correct Raft is never accused, however it writes its messages, and a mistake is found in every style.
 
-use kvorum::playground::ViewSource;
+use kvorum_playground::ViewSource;
 
 use crate::messages::model::{Mistake, World};
 use crate::messages::styles::STYLES;

@@ -1,6 +1,6 @@
 //! The ways in which programs write the messages of Raft.
 
-use kvorum::observed::Dialect;
+use kvorum_trace::Dialect;
 use serde_json::{Map, Value, json};
 
 use crate::messages::model::{Entry, Message, Request};

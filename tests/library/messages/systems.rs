@@ -1,11 +1,12 @@
 //! What each kind of system can do, and that nothing is said of it that was not seen.
 
-use kvorum::observed::trace::{Fate, Health, Status, System, Told};
-use kvorum::observed::{Dialect, What};
-use kvorum::playground::view::{Part, RoleView};
-use kvorum::playground::{NodeId, ViewSource};
-use kvorum::script::{Command, parse_line};
-use kvorum::time::Time;
+use kvorum_determinism::time::Time;
+use kvorum_playground::ViewSource;
+use kvorum_playground::view::{Part, RoleView};
+use kvorum_raft::NodeId;
+use kvorum_script::{Command, parse_line};
+use kvorum_trace::trace::{Fate, Health, Status, System, Told};
+use kvorum_trace::{Dialect, What};
 
 use crate::messages::{Watcher, broken, told};
 

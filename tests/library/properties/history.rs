@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use kvorum::check::{Linearizability, conflict};
-use kvorum::cluster::{Answer, CallEvent, Consistency, Operation, RequestId, YOU};
-use kvorum::store::{Command, Key, Outcome, Value};
+use kvorum_raft::store::{Command, Key, Outcome, Value};
+use kvorum_sim::check::{Linearizability, conflict};
+use kvorum_sim::cluster::{Answer, CallEvent, Consistency, Operation, RequestId, YOU};
 use proptest::prelude::{Strategy, any, prop, prop_assert, prop_assert_eq, proptest};
 
 /// An operation with its answer, pending from one instant to another.

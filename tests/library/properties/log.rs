@@ -1,6 +1,6 @@
 //! The log against the simplest model: a list of entries with their indexes.
 
-use kvorum::raft::{Data, Entry, Index, Log, Payload, Position, Term, count};
+use kvorum_raft::{Data, Entry, Index, Log, Payload, Position, Term, count};
 use proptest::prelude::{Just, Strategy, any, prop, prop_assert_eq, proptest};
 use proptest::prop_oneof;
 

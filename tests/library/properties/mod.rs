@@ -6,12 +6,12 @@ mod history;
 mod log;
 mod store;
 
-use kvorum::cluster::{Action, Cluster, Consistency, Operation};
-use kvorum::raft::NodeId;
-use kvorum::script::{Command, Mistake, Runner, complete, parse_line, parse_script};
-use kvorum::store::{
+use kvorum_raft::NodeId;
+use kvorum_raft::store::{
     ClientId, Command as Write, Key, Request, Seq, SessionId, Stamp, Store, Value,
 };
+use kvorum_script::{Command, Mistake, Runner, complete, parse_line, parse_script};
+use kvorum_sim::cluster::{Action, Cluster, Consistency, Operation};
 use proptest::prelude::{Just, Strategy, any, prop, prop_assert, prop_assert_eq, proptest};
 use proptest::prop_oneof;
 

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use kvorum::digest::Digest;
-use kvorum::store::{
+use kvorum_determinism::digest::Digest;
+use kvorum_raft::store::{
     ClientId, Command, Damaged, Key, Outcome, Request, Seq, SessionId, Stamp, Store, Value,
 };
 use proptest::prelude::{Strategy, any, prop, prop_assert, prop_assert_eq, proptest};

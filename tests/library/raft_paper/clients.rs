@@ -1,9 +1,9 @@
 //! What clients rely on: the paper's section 8, the thesis's 6.2 and 6.3.
 
-use kvorum::raft::{Data, Input, NodeId, ReadAnswer, ReadId, ReadMode, Refusal, Settings};
-use kvorum::store::{
+use kvorum_raft::store::{
     ClientId, Command, Key, Outcome, Request, Seq, SessionId, Stamp, Store, Value,
 };
+use kvorum_raft::{Data, Input, NodeId, ReadAnswer, ReadId, ReadMode, Refusal, Settings};
 
 use crate::raft_paper::server::{Server, ask, position};
 

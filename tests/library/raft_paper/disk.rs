@@ -1,6 +1,6 @@
 //! What is on disk and what may be lost: Figure 2's persistent state, the thesis's 3.8 and 10.2.1.
 
-use kvorum::raft::{Appended, Effects, Input, Message, Note, Role, Term};
+use kvorum_raft::{Appended, Effects, Input, Message, Note, Role, Term};
 
 use crate::raft_paper::server::{
     Server, ask, granted, heartbeat, index, position, result, sent_to,

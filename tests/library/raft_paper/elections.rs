@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use kvorum::raft::{
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::Time;
+use kvorum_raft::{
     Appended, Config, Data, Durable, Input, Message, MessageKind, Node, NodeId, Role, Rule,
     Settings, Snapshot, Term,
 };
-use kvorum::rng::Rng;
-use kvorum::time::Time;
 
 use crate::raft_paper::server::{
     Server, ask, at, config, entries, granted, index, kinds, position, result,

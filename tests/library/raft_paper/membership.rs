@@ -1,6 +1,6 @@
 //! Changes of the membership: the paper's section 6, the thesis's 4.1, 4.2 and 4.3.
 
-use kvorum::raft::{
+use kvorum_raft::{
     Accepted, Appended, Change, Config, Durable, Entry, Input, Log, Message, MessageKind, NodeId,
     Note, Payload, Position, Refusal, Term,
 };

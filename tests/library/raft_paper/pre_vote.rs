@@ -1,7 +1,7 @@
 //! Disruptive servers, and what keeps them from disturbing a leader: the end of the paper's section
 //! 6, the thesis's 4.2.3 and 9.6.
 
-use kvorum::raft::{Effects, Input, Message, MessageKind, NodeId, Role, Rule, Term};
+use kvorum_raft::{Effects, Input, Message, MessageKind, NodeId, Role, Rule, Term};
 
 use crate::raft_paper::server::{Server, ask, heartbeat, kinds, position};
 

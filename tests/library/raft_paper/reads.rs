@@ -1,9 +1,9 @@
 //! Reads without the log: the paper's section 8, the thesis's 6.4.
 
-use kvorum::raft::{
+use kvorum_determinism::time::Time;
+use kvorum_raft::{
     Change, Effects, Input, Message, NodeId, Note, ReadAnswer, ReadId, ReadMode, Term,
 };
-use kvorum::time::Time;
 
 use crate::raft_paper::server::{Server, at, index, position, sent_to};
 

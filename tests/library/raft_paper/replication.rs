@@ -1,6 +1,6 @@
 //! Replication and commitment: the paper's sections 5.3, 5.4.2 and 5.5.
 
-use kvorum::raft::{
+use kvorum_raft::{
     Appended, Data, Effects, Envelope, Input, Message, NodeId, Note, Progress, Refusal, Role, Rule,
     Settings, Term,
 };

@@ -3,12 +3,12 @@
 //! There is no network: a test makes the messages of the others. The disk finishes a write when the
 //! test says so, and a crash loses unfinished writes.
 
-use kvorum::raft::{
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::Time;
+use kvorum_raft::{
     Appended, Config, Data, Durable, Effects, Entry, Envelope, Index, Input, Log, Message,
     MessageKind, Node, NodeId, Payload, Position, Role, Rule, Settings, Term, Write, majority,
 };
-use kvorum::rng::Rng;
-use kvorum::time::Time;
 
 /// A time more than a second after the start, so that no earlier leader is protected any more.
 pub(crate) fn at(millis: u64) -> Time {

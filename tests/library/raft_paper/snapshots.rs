@@ -1,7 +1,7 @@
 //! Snapshots: the paper's section 7 and Figure 13.
 
-use kvorum::digest::Digest;
-use kvorum::raft::{
+use kvorum_determinism::digest::Digest;
+use kvorum_raft::{
     Appended, Change, Data, Durable, Effects, Entry, GivenUp, Index, Input, Log, Message, NodeId,
     Note, Payload, Settings, Snapshot, SnapshotInfo, Term,
 };

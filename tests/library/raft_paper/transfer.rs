@@ -1,6 +1,6 @@
 //! Leadership transfer: the thesis's 3.10.
 
-use kvorum::raft::{
+use kvorum_raft::{
     Accepted, Change, Data, Effects, Input, Message, NodeId, Note, Refusal, Term, TransferEnd,
 };
 

@@ -25,13 +25,13 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::error::Error;
 
 use goldenscript::{Command, Context, Runner};
-use kvorum::cluster::What;
-use kvorum::raft::{
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::{
     Change, Config, Data, Durable, Effects, Envelope, Input, Node, NodeId, Payload, ReadAnswer,
     ReadId, ReadMode, Rule, Settings, Ticket, Write,
 };
-use kvorum::rng::Rng;
-use kvorum::time::{Duration, Time};
+use kvorum_sim::cluster::What;
 
 use super::text;
 

@@ -1,6 +1,6 @@
 //! How messages, writes and states are written in a golden script: one line each.
 
-use kvorum::raft::{
+use kvorum_raft::{
     Accepted, Appended, Entry, Index, Message, Node, Payload, Position, ProgressState, ReadAnswer,
     Refusal, Role, Write, count,
 };

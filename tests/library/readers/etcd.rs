@@ -1,6 +1,6 @@
 //! Lines of etcd that the samples lack.
 
-use kvorum::observed::What;
+use kvorum_trace::What;
 
 use super::read;
 

@@ -1,6 +1,6 @@
 //! Lines of hashicorp/raft that the samples lack.
 
-use kvorum::raft::NodeId;
+use kvorum_raft::NodeId;
 
 use super::read;
 

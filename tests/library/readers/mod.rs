@@ -7,8 +7,8 @@ mod raft_trace;
 mod real;
 mod simple;
 
-use kvorum::observed::Cluster;
-use kvorum::observed::readers::{Import, LogFile, Options, Refused, import};
+use kvorum_trace::Cluster;
+use kvorum_trace::readers::{Import, LogFile, Options, Refused, import};
 
 const DOCUMENT: &str = include_str!("../../../docs/your-own-system.md");
 

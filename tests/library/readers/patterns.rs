@@ -1,7 +1,7 @@
 //! Tables of patterns: that of MIT's course, and those that people write.
 
-use kvorum::observed::What;
-use kvorum::observed::readers::{LogFile, Options, Patterns, Refused, import_dropped};
+use kvorum_trace::What;
+use kvorum_trace::readers::{LogFile, Options, Patterns, Refused, import_dropped};
 
 use super::{Read, blocks, read, try_with};
 

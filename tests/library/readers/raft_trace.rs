@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use kvorum::observed::What;
+use kvorum_trace::What;
 use serde_json::{Value, json};
 
 use super::read;

@@ -2,10 +2,10 @@
 
 use std::fs;
 
-use kvorum::observed::trace::{self, is_trace};
-use kvorum::observed::{Observation, What};
-use kvorum::playground::{Input, ViewSource};
-use kvorum::text::decode;
+use kvorum_playground::{Input, ViewSource};
+use kvorum_script::text::decode;
+use kvorum_trace::trace::is_trace;
+use kvorum_trace::{Observation, What, trace};
 
 use super::read;
 
@@ -152,7 +152,7 @@ fn a_log_opens_as_a_file_and_its_trace_gives_the_same_view() {
         assert!(is_trace(&log), "{system}");
         let opened = Observation::of_file(&log).unwrap().at_end();
         assert!(opened.view().summary.leader.is_some(), "{system}");
-        assert_eq!(trace::read(&opened.text()), kvorum::observed::readers::read(&log));
+        assert_eq!(trace::read(&opened.text()), kvorum_trace::readers::read(&log));
     }
 }
 

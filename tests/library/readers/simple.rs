@@ -2,8 +2,8 @@
 
 use std::process::Command;
 
-use kvorum::observed::Dialect;
-use kvorum::observed::readers::Options;
+use kvorum_trace::Dialect;
+use kvorum_trace::readers::Options;
 
 use super::{blocks, read, try_with};
 
@@ -24,7 +24,7 @@ fn the_documents_traces_open() {
 
 #[test]
 fn the_writers_are_short_and_what_they_write_opens() {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/programs/traces");
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/content/programs/traces");
     for (language, file) in [("python", "write.py"), ("go", "write.go")] {
         let text = std::fs::read_to_string(format!("{folder}/{file}")).unwrap();
         assert_eq!(blocks(language), [&text]);

@@ -3,7 +3,7 @@
 mod shared;
 mod why;
 
-use kvorum::observed::Observation;
+use kvorum_trace::Observation;
 
 /// Two runs of a real etcd, and two small traces with broken properties.
 const KILLED: &str = include_str!("../../observed/leader_killed.trace");

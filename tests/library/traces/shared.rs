@@ -1,10 +1,12 @@
 //! Traces as links, as files for other programs, and as pictures.
 
-use kvorum::drawing::picture::{Chosen, Picture};
-use kvorum::observed::trace::{self, TraceEvent, What};
-use kvorum::observed::{Observation, Source};
-use kvorum::playground::view::MarkKind;
-use kvorum::playground::{Exportable, Format, Input, NodeId, Time, ViewSource};
+use kvorum_determinism::time::Time;
+use kvorum_playground::view::MarkKind;
+use kvorum_playground::{Exportable, Format, Input, ViewSource};
+use kvorum_raft::NodeId;
+use kvorum_render::drawing::picture::{Chosen, Picture};
+use kvorum_trace::trace::{TraceEvent, What};
+use kvorum_trace::{Observation, Source, trace};
 
 use super::{KILLED, PARTITIONED, Story, TWO_LEADERS, ended};
 

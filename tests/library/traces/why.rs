@@ -1,9 +1,11 @@
 //! *Why?* for traces.
 
 use expect_test::expect;
-use kvorum::observed::{Observation, Source, trace};
-use kvorum::playground::view::Explanation;
-use kvorum::playground::{Duration, Input, Question, RealTime, Time, ViewSource};
+use kvorum_determinism::time::{Duration, RealTime, Time};
+use kvorum_playground::view::Explanation;
+use kvorum_playground::{Input, ViewSource};
+use kvorum_script::Question;
+use kvorum_trace::{Observation, Source, trace};
 
 use super::{KILLED, PARTITIONED, REPLACED, Story, TWO_LEADERS, ended};
 

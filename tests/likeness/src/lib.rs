@@ -6,10 +6,11 @@
 
 use color_quant::NeuQuant;
 use dify::diff::get_results;
-pub use image::RgbaImage;
 use image::imageops::{fast_blur, thumbnail};
 use image::{ImageResult, Rgba};
 use png::{ColorType, Compression, Encoder, EncodingError};
+
+pub use image::RgbaImage;
 
 /// The factor by which a stored picture is smaller than the screenshot.
 const SCALE: u32 = 2;

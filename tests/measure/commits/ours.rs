@@ -1,11 +1,11 @@
-//! Our implementation: hosts one `raft::Node` with its disk, as `simulation/src/cluster` does, without the
+//! Our implementation: hosts one `raft::Node` with its disk, as `crates/sim/src/cluster` does, without the
 //! simulation.
 
-use kvorum::raft::{
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::Time;
+use kvorum_raft::{
     Config, Data, Durable, Effects, Entry, Envelope, Input, Node, NodeId, Payload, Settings, Ticket,
 };
-use kvorum::rng::Rng;
-use kvorum::time::Time;
 
 use super::{Command, Machine, Outbox};
 

@@ -17,6 +17,7 @@ use driver::{Outcome, Page, Window, finder};
 use serde_json::{Map, Value};
 use thirtyfour::error::WebDriverResult;
 use tokio::time::sleep;
+
 use watch::{Frames, watch};
 
 /// The duration of one measurement.

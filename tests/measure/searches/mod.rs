@@ -10,7 +10,7 @@ use std::env;
 use std::time::Duration;
 
 use driver::{Outcome, Page, Window};
-use kvorum::raft::Rule;
+use kvorum_raft::Rule;
 use serde_json::{Map, Value};
 
 /// How long a search may say nothing new.

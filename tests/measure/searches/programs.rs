@@ -6,7 +6,7 @@ use driver::{Outcome, Page};
 use serde_json::{Map, Value};
 use thirtyfour::error::WebDriverResult;
 
-const MISTAKES: &str = include_str!("../../../programs/mistakes.json");
+const MISTAKES: &str = include_str!("../../../content/programs/mistakes.json");
 
 /// The page's own clock, in seconds.
 async fn now(page: &Page) -> WebDriverResult<f64> {

@@ -3,11 +3,8 @@
 
 use std::fmt::Debug;
 
-use kvorum::class::{
-    ClientRequest, FromHub, FromPage, FromParticipant, Message, ToParticipant, add, read, split,
-    write,
-};
-use kvorum::playground::{Archive, Playground};
+use kvorum_hub_protocol::{ClientRequest, FromHub, FromPage, FromParticipant, Message, ToParticipant, add, read, split, write};
+use kvorum_playground::{Archive, Playground};
 use serde::de::DeserializeOwned;
 
 const MOST: usize = 1_000_000;
@@ -28,7 +25,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     }
     if let Some(FromHub::Ask { request, .. }) = read_again(bytes) {
         // Whatever it asks for, it is understood or refused.
-        let _ = kvorum::script::Curl::from_request(&request.path, &request.parameters);
+        let _ = kvorum_script::Curl::from_request(&request.path, &request.parameters);
     }
     if let Some(FromParticipant::Request(line)) = read_again(bytes)
         && let Ok(request) = ClientRequest::parse(&line)

@@ -1,7 +1,7 @@
 //! Bytes of a log entry: not a request, or one that a store executes.
 #![no_main]
 
-use kvorum::store::{Request, Store};
+use kvorum_raft::store::{Request, Store};
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     if let Some(request) = Request::decode(bytes) {

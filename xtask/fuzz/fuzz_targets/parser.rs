@@ -2,8 +2,8 @@
 //! can stand there, and a name that stands for servers is gone once the line is run.
 #![no_main]
 
-use kvorum::cluster::{Action, Cluster, ClusterConfig};
-use kvorum::script::{Command, complete, parse_line, parse_script};
+use kvorum_sim::cluster::{Action, Cluster, ClusterConfig};
+use kvorum_script::{Command, complete, parse_line, parse_script};
 
 libfuzzer_sys::fuzz_target!(|text: &str| {
     let _ = parse_script(text);

@@ -2,8 +2,8 @@
 //! up, so that the code behind them is reached.
 #![no_main]
 
-use kvorum::cluster::decode_write;
-use kvorum::digest::Digest;
+use kvorum_sim::cluster::decode_write;
+use kvorum_determinism::digest::Digest;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let _ = decode_write(bytes);

@@ -2,7 +2,8 @@
 //! again.
 #![no_main]
 
-use kvorum::playground::{Archive, Bookmark, Recording};
+use kvorum_playground::{Archive, Bookmark};
+use kvorum_script::recording::Recording;
 
 libfuzzer_sys::fuzz_target!(|text: &str| {
     if let Ok(recording) = Recording::parse(text) {

@@ -2,8 +2,8 @@
 //! code behind it is reached.
 #![no_main]
 
-use kvorum::digest::Digest;
-use kvorum::store::Store;
+use kvorum_determinism::digest::Digest;
+use kvorum_raft::store::Store;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let _ = Store::restore(bytes);

@@ -1,9 +1,9 @@
 //! Bytes between members of a real cluster, and traces of one: cut into the same bytes, and refused or shown.
 #![no_main]
 
-use hub::etcd::{Frame, Frames, Stream};
-use kvorum::observed::Observation;
-use kvorum::playground::ViewSource;
+use kvorum_process::etcd::{Frame, Frames, Stream};
+use kvorum_trace::Observation;
+use kvorum_playground::ViewSource;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     for stream in [Stream::Message, Stream::Append] {

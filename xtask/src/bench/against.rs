@@ -12,8 +12,7 @@ use serde_json::{Value, json};
 use super::{COMPRESSED, Report, native, objects, on_page, payload};
 use crate::steps::Steps;
 use crate::tools::browser::Browser;
-use crate::tools::needs;
-use crate::tools::{Toolbox, output, run as run_command};
+use crate::tools::{Toolbox, needs, output, run as run_command};
 
 /// How often each version is measured; the median counts.
 const ROUNDS: usize = 3;

@@ -16,8 +16,8 @@ use crate::steps::Steps;
 use crate::test::commands::{driven, in_browser, measurement};
 use crate::times;
 use crate::tools::browser::Browser;
-use crate::tools::needs;
-use crate::tools::{Toolbox, cache, output};
+use crate::tools::{Toolbox, cache, needs, output};
+
 pub(crate) use against::run as against;
 
 type Report = Map<String, Value>;
@@ -135,8 +135,10 @@ fn serve(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
 
 fn native(toolbox: &Toolbox) -> Result<Report> {
     let mut command = optimized(toolbox, "run")?;
+    // `--against` measures versions in which the package has its earlier name, too.
+    let package = if toolbox.root().join("crates").exists() { "kvorum-cli" } else { "hub" };
     let text =
-        output(command.args(["--package", "hub", "--bin", "headless", "--", "bench", "--json"]))?;
+        output(command.args(["--package", package, "--bin", "headless", "--", "bench", "--json"]))?;
     serde_json::from_str(&text)
         .with_context(|| format!("`headless bench --json` did not print one JSON object:\n{text}"))
 }
@@ -150,7 +152,7 @@ fn commits(toolbox: &Toolbox) -> Result<Report> {
     objects(&output(command.env(PAGE_ARCHIVE, ""))?)
 }
 
-/// The measurements of `page/tests/speed.rs`.
+/// The measurements of `src/tests/browser/speed.rs`.
 const IN_WASM: [&str; 5] = [
     "events_per_second",
     "an_hour_of_history",
@@ -163,7 +165,7 @@ fn wasm(toolbox: &Toolbox) -> Result<Report> {
     let mut report = Report::new();
     for name in IN_WASM {
         let mut command = in_browser(toolbox)?;
-        command.args(["--test", "speed", "--", "--nocapture", name]);
+        command.args(["--features", "speed", "--", "--nocapture", name]);
         report.extend(objects(&output(&mut command)?)?);
     }
     Ok(report)
@@ -196,7 +198,7 @@ fn monkey(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
 /// The output of the hub's test with real processes: what the way through the hub costs.
 fn etcd(toolbox: &Toolbox) -> Result<Report> {
     let mut command = optimized(toolbox, "test")?;
-    command.args(["--package", "hub", "--test", "etcd"]);
+    command.args(["--package", "kvorum-cli", "--test", "etcd"]);
     command.args(["measured", "--", "--nocapture"]).env("ETCD", toolbox.file("etcd")?);
     objects(&output(&mut command)?)
 }
@@ -204,7 +206,7 @@ fn etcd(toolbox: &Toolbox) -> Result<Report> {
 /// The output of the hub's load test: how late participants see what the host does, and what that costs the hub.
 fn class(toolbox: &Toolbox) -> Result<Report> {
     let mut command = optimized(toolbox, "test")?;
-    command.args(["--package", "hub", "--test", "hub"]);
+    command.args(["--package", "kvorum-cli", "--test", "hub"]);
     command.args(["sixty", "--", "--nocapture"]).env("KVORUM_CLASS_SECONDS", "300");
     objects(&output(&mut command)?)
 }

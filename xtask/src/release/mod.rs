@@ -10,21 +10,18 @@
 pub(crate) mod archive;
 pub(crate) mod installed;
 
-use std::env;
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::{env, fs};
 
 use anyhow::{Context, Result, ensure};
 use time::OffsetDateTime;
 
 use crate::build::release_page;
 use crate::release::archive::Archive;
-use crate::seal::SEALED;
-use crate::seal::digest;
 use crate::seal::licences::{self, VERSION};
-use crate::tools::needs;
-use crate::tools::{Toolbox, has_target, output, run as run_command};
+use crate::seal::{SEALED, digest};
+use crate::tools::{Toolbox, has_target, needs, output, run as run_command};
 
 const PROGRAM: &str = "kvorum";
 /// The cargo profile for the fastest and smallest program.

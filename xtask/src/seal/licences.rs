@@ -87,9 +87,13 @@ fn contained(
     let edges = ["--edges", "normal,no-proc-macro", "--prefix", "none", "--format", "{p}"];
     let mut command = toolbox.cargo(&["tree", "--locked", "--target", target])?;
     command.args(edges);
-    packages.iter().for_each(|package| {
-        command.args(["--package", package]);
-    });
+    for package in packages {
+        match *package {
+            // The app is a feature of the root package.
+            "page" => command.args(["--package", "kvorum", "--features", "kvorum/page"]),
+            package => command.args(["--package", package]),
+        };
+    }
     let tree = output(&mut command)?;
     // `yew v0.23.0`, and more where it was listed before.
     let pair = |line: &str| {

@@ -3,7 +3,7 @@
 //! A release gets its content security policy switched on. The policy is in `index.html` under a name that browsers ignore,
 //! because a development server inserts an inline script for reloading, which the policy would forbid. A release also gets
 //! its styles in one file, its program cut in two, the engine and the editor for programs (`code`), its first picture, its
-//! commit (for `page/src/browser/release.rs`), the licences of all that it contains, and the list of files that a browser
+//! commit (for `src/browser/release.rs`), the licences of all that it contains, and the list of files that a browser
 //! keeps for offline use.
 //!
 //! Every page is told whether a hub answers behind it. A page that asked for one in vain would have an error in its console
@@ -15,9 +15,8 @@ mod minify;
 pub(crate) mod offline;
 mod styles;
 
-use std::env;
-use std::fs;
 use std::path::{Path, PathBuf};
+use std::{env, fs};
 
 use anyhow::{Context, Result, ensure};
 use sha2::{Digest, Sha256};
@@ -97,7 +96,7 @@ pub(crate) fn release(root: &Path, folder: &Path, page: &str, shrinks: Shrinks) 
     }
     page = code::added(&toolbox, folder, &page)?;
     page = with_first_picture(root, &page)?;
-    let licences = licences::page(&toolbox, &["page", "engine"], WASM_TARGET)?;
+    let licences = licences::page(&toolbox, &["page", "kvorum-js-wasm"], WASM_TARGET)?;
     fs::write(folder.join(FILE), licences).context("The licenses can't be written.")?;
     page = described(&page, commit(root).as_deref())?;
     match env::var(ADDRESS) {
@@ -107,7 +106,7 @@ pub(crate) fn release(root: &Path, folder: &Path, page: &str, shrinks: Shrinks) 
 }
 
 /// Adds the first state of the cluster, which a browser shows before the program arrives. The page's own components draw it, and
-/// a test keeps the file up to date (`page/tests/native/picture.rs`), so a release needs no native build of the page.
+/// a test keeps the file up to date (`src/tests/markup/picture.rs`), so a release needs no native build of the page.
 fn with_first_picture(root: &Path, page: &str) -> Result<String> {
     let picture = fs::read_to_string(root.join("assets/picture.html"));
     let picture = picture.context("assets/picture.html is missing.")?.replace('\n', "");

@@ -1,7 +1,7 @@
 //! The styles of a release: thirty files would be asked for one by one, and are larger when each is compressed alone.
 //!
 //! A page whose program is cut in two (`split`) begins with one file of those for its beginning. The other files have all, so that
-//! the order of the rules is the same as in one file, and take the place of the first (`page/src/browser/later_styles.rs`).
+//! the order of the rules is the same as in one file, and take the place of the first (`src/browser/later_styles.rs`).
 
 use std::fs;
 use std::path::Path;

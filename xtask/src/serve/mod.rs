@@ -12,7 +12,8 @@ mod background;
 mod server;
 mod trunk;
 
-use std::env::{self, consts::EXE_SUFFIX};
+use std::env::consts::EXE_SUFFIX;
+use std::env::{self};
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -28,8 +29,7 @@ use crate::build::{bind, compile, compiled};
 use crate::bundle::{Program, bundle};
 use crate::changes::{Watcher, last_change};
 use crate::seal::{self, code};
-use crate::tools::needs;
-use crate::tools::{Toolbox, run as run_command};
+use crate::tools::{Toolbox, needs, run as run_command};
 use crate::voice::{Shown, Voice};
 
 /// As `Trunk.toml` says.
@@ -143,7 +143,7 @@ pub(crate) fn hub(toolbox: &Toolbox) -> Result<Command> {
     let folder = match env::var_os(PROGRAMS) {
         Some(folder) => PathBuf::from(folder),
         None => {
-            let words = ["build", "--locked", "--package", "hub", "--bin", "hub"];
+            let words = ["build", "--locked", "--package", "kvorum-cli", "--bin", "hub"];
             Voice::of("hub").run(&mut toolbox.cargo(&words)?, Shown::Progress)?;
             toolbox.target()?.join("debug")
         }

@@ -18,7 +18,7 @@ use crate::seal::{code, fingerprint};
 /// The route that names the current build. The page asks for it, and reloads when the answer changes.
 const BUILD_ROUTE: &str = "/.build";
 
-/// Tells the page that no hub answers yet, so that it keeps its own run when the hub arrives (`page/src/browser/building.rs`).
+/// Tells the page that no hub answers yet, so that it keeps its own run when the hub arrives (`src/browser/building.rs`).
 const HUB_IS_BUILDING: &str = "<meta name=\"kvorum-hub-building\">\n";
 
 /// The route by which such a page reports that the hub has taken its run.

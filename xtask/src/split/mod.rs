@@ -1,11 +1,11 @@
 //! Cuts the program of a release in two: what draws the first cards, and the rest, which the page loads when it has
-//! time or when something of it is asked for (`page/src/browser/later.rs`).
+//! time or when something of it is asked for (`src/browser/later.rs`).
 //!
 //! What is cut off is named below by modules, whose functions are entered from elsewhere only when somebody asks for
 //! them; with them goes all that nothing else refers to. The graph of what refers to what is the linker's own
 //! (`graph.rs`), so that data can go, too. Where the beginning calls something that is not there yet, a function in its
 //! place loads the rest first, while everything stands still: that keeps the program right, and the page avoids it
-//! (`page/src/app/awaiting.rs`).
+//! (`src/app/awaiting.rs`).
 //!
 //! `later.txt` lists the names of the functions that load later. The compiler merges a function that has only one
 //! caller into its caller, and then it can't load later: `#[inline(never)]` prevents that for the functions in the

@@ -1,4 +1,7 @@
 //! Which steps and tests the words behind `cargo xtask test` choose.
+//!
+//! A word that is the name of a step or of a test target chooses it. Any other word is a filter for cargo: it narrows the choice
+//! to the tests whose names contain it.
 
 use std::collections::BTreeMap;
 
@@ -7,69 +10,53 @@ use anyhow::{Result, bail};
 use super::step::Step;
 use super::targets::Target;
 
-/// What is run of each step; a step that is missing is left out.
-pub(crate) type Choice = BTreeMap<Step, Part>;
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Choice {
+    /// A step that is missing does not run.
+    pub(crate) steps: BTreeMap<Step, Part>,
+    pub(crate) filters: Vec<String>,
+}
 
+/// The targets that a step runs.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Part {
     All,
-    Some {
-        /// The targets of which every test is run.
-        whole: Vec<Target>,
-        /// The targets of which those tests are run whose names contain one of the words.
-        partly: Vec<Target>,
-    },
+    Only(Vec<Target>),
 }
 
-impl Part {
-    /// Whether it chooses tests of this target by name.
-    pub(crate) fn names(&self, target: &str) -> bool {
-        let Self::Some { whole, partly } = self else { return false };
-        whole.iter().chain(partly).any(|it| it.name == target)
-    }
-}
-
-pub(crate) fn everything() -> Choice {
-    Step::ALL.into_iter().map(|step| (step, Part::All)).collect()
-}
-
-/// The steps, the targets and the tests whose names contain one of the words. Each target comes with the names of its tests.
-///
-/// # Errors
-///
-/// A word fits nothing.
-pub(crate) fn of(words: &[String], targets: &[(Target, Vec<String>)]) -> Result<Choice> {
-    let mut choice = Choice::new();
-    let mut idle: Vec<&String> = words.iter().collect();
-    let mut fits = |name: &str| {
-        idle.retain(|word| !name.contains(word.as_str()));
-        words.iter().any(|word| name.contains(word.as_str()))
-    };
-    let is_named = |step: &Step| fits(step.name()) | step.alias().is_some_and(&mut fits);
-    for step in Step::ALL.into_iter().filter(is_named) {
-        choice.insert(step, Part::All);
-    }
-    for (target, tests) in targets {
-        let Some(step) = target.step else { continue };
-        let is_whole = fits(&target.name);
-        let has_some = tests.iter().filter(|test| fits(test)).count() > 0;
-        if !is_whole && !has_some {
-            continue;
+impl Choice {
+    /// No word chooses everything; filters alone apply to every step that has tests.
+    pub(crate) fn new(words: &[String], targets: &[Target]) -> Result<Self> {
+        let (mut steps, mut filters) = (BTreeMap::new(), Vec::new());
+        for word in words {
+            let is_named = |step: &Step| step.name() == word || step.alias() == Some(word);
+            let mut named = targets.iter().filter(|target| target.name == *word).peekable();
+            if let Some(step) = Step::ALL.into_iter().find(is_named) {
+                steps.insert(step, Part::All);
+            } else if named.peek().is_some() {
+                for target in named {
+                    let Some(step) = target.step else { bail!("`{word}` has no tests.") };
+                    if let Part::Only(only) = steps.entry(step).or_insert(Part::Only(Vec::new())) {
+                        only.push(target.clone());
+                    }
+                }
+            } else if word.chars().all(|c| c.is_alphanumeric() || "_:".contains(c)) {
+                filters.push(word.clone());
+            } else {
+                bail!("No step and no test has `{word}` in its name. The steps:\n{}", list());
+            }
         }
-        let none = || Part::Some { whole: Vec::new(), partly: Vec::new() };
-        if let Part::Some { whole, partly } = choice.entry(step).or_insert_with(none) {
-            if is_whole { whole } else { partly }.push(target.clone());
+        if steps.is_empty() {
+            let has_tests = |step: &Step| targets.iter().any(|target| target.step == Some(*step));
+            let all = Step::ALL.into_iter().filter(|step| filters.is_empty() || has_tests(step));
+            steps = all.map(|step| (step, Part::All)).collect();
         }
+        Ok(Self { steps, filters })
     }
-    if !idle.is_empty() {
-        let idle: Vec<_> = idle.iter().map(|word| format!("`{word}`")).collect();
-        bail!("No step and no test has {} in its name. The steps:\n{}", idle.join(" or "), steps());
-    }
-    Ok(choice)
 }
 
 /// The steps by their names, one a line.
-pub(crate) fn steps() -> String {
+pub(crate) fn list() -> String {
     let lines = Step::ALL.map(|step| format!("  {:<8} {}", step.name(), step.about()));
     lines.join("\n")
 }
@@ -79,53 +66,46 @@ mod tests {
     use super::*;
     use crate::test::targets::Kind;
 
-    fn target(name: &str, step: Option<Step>, tests: &[&str]) -> (Target, Vec<String>) {
-        let tests = tests.iter().map(ToString::to_string).collect();
-        (Target::new(name, Kind::Tests, step), tests)
-    }
-
-    /// What the words choose among a few targets: `step`, `target` or `target: some` on each line.
+    /// The steps or targets that the words choose among a few targets, and then the filters in quotes.
     fn chosen(words: &[&str]) -> Result<Vec<String>> {
         let targets = [
-            target("digests", Some(Step::Native), &["a_run_has_its_digests", "grades"]),
-            target("scripts", Some(Step::Native), &["figure_8"]),
-            target("e2e", Some(Step::EndToEnd), &["faults::a_partition_heals", "start::grades"]),
-            target("frames", None, &["a_partition"]),
+            ("library", Some(Step::Native)),
+            ("cli", Some(Step::Native)),
+            ("e2e", Some(Step::EndToEnd)),
+            ("measure", None),
         ];
+        let targets = targets.map(|(name, step)| Target::new(name, Kind::Tests, step));
         let words: Vec<_> = words.iter().map(ToString::to_string).collect();
+        let Choice { steps, filters } = Choice::new(&words, &targets)?;
         let mut lines = Vec::new();
-        for (step, part) in of(&words, &targets)? {
+        for (step, part) in steps {
             match part {
                 Part::All => lines.push(step.name().to_owned()),
-                Part::Some { whole, partly } => {
-                    lines.extend(whole.into_iter().map(|target| target.name));
-                    lines.extend(partly.into_iter().map(|target| format!("{}: some", target.name)));
-                }
+                Part::Only(targets) => lines.extend(targets.into_iter().map(|target| target.name)),
             }
         }
+        lines.extend(filters.iter().map(|filter| format!("'{filter}'")));
         Ok(lines)
     }
 
     #[test]
     fn a_word_chooses_steps_targets_and_tests() {
+        assert_eq!(chosen(&[]).unwrap(), Step::ALL.map(Step::name));
         assert_eq!(chosen(&["fmt"]).unwrap(), ["fmt"]);
         assert_eq!(chosen(&["trunk"]).unwrap(), ["bundle"]);
-        assert_eq!(chosen(&["digests"]).unwrap(), ["digests"]);
-        assert_eq!(chosen(&["partition"]).unwrap(), ["e2e: some"]);
-        assert_eq!(chosen(&["grades"]).unwrap(), ["digests: some", "e2e: some"]);
-        assert_eq!(chosen(&["faults::", "figure"]).unwrap(), ["scripts: some", "e2e: some"]);
-        // A step runs everything in it, so that nothing of it is chosen again.
-        assert_eq!(chosen(&["e2e", "deny", "partition"]).unwrap(), ["deny", "e2e"]);
+        assert_eq!(chosen(&["cli"]).unwrap(), ["cli"]);
+        assert_eq!(chosen(&["cli", "native"]).unwrap(), ["native"]);
+        assert_eq!(chosen(&["partition"]).unwrap(), ["native", "e2e", "'partition'"]);
+        assert_eq!(chosen(&["e2e", "deny", "faults::"]).unwrap(), ["deny", "e2e", "'faults::'"]);
     }
 
     #[test]
     fn a_word_that_fits_nothing_is_an_error_that_lists_the_steps() {
-        let error = chosen(&["fmt", "nonsense"]).unwrap_err().to_string();
-        assert!(error.starts_with("No step and no test has `nonsense` in its name."), "{error}");
+        let error = chosen(&["fmt", "no-sense"]).unwrap_err().to_string();
+        assert!(error.starts_with("No step and no test has `no-sense` in its name."), "{error}");
         for step in Step::ALL {
             assert!(error.contains(&format!("\n  {} ", step.name())), "{error}");
         }
-        // What measures is no test.
-        assert!(chosen(&["frames"]).is_err());
+        assert!(chosen(&["measure"]).is_err());
     }
 }

@@ -8,7 +8,7 @@ use std::process::Command;
 use anyhow::{Context, Result};
 use serde_json::json;
 
-use crate::build::{RELEASE_PROFILE, like_a_release};
+use crate::build::{PAGE, RELEASE_PROFILE, like_a_release};
 use crate::serve::PROGRAMS;
 use crate::tools::browser::Browser;
 use crate::tools::engines::Engines;
@@ -57,7 +57,7 @@ pub(crate) fn deny(toolbox: &Toolbox) -> Result<Command> {
 }
 
 /// `cargo test` for the page in headless Chrome, with `wasm-bindgen-test`. It has the profile and the flags of the release
-/// page, so that cargo only has to link it.
+/// page, so that both share their libraries.
 pub(crate) fn in_browser(toolbox: &Toolbox) -> Result<Command> {
     let browser = Browser::found()?;
     let capabilities = json!({
@@ -67,7 +67,8 @@ pub(crate) fn in_browser(toolbox: &Toolbox) -> Result<Command> {
     });
     let file = toolbox.target()?.join("webdriver.json");
     fs::write(&file, capabilities.to_string()).context("webdriver.json can't be written.")?;
-    let mut command = toolbox.cargo(&["test", "--locked", "--package", "page"])?;
+    let mut command = toolbox.cargo(&["test", "--locked"])?;
+    command.args(PAGE);
     like_a_release(command.args(["--profile", RELEASE_PROFILE, "--target", WASM_TARGET]));
     command.env("CHROMEDRIVER", &browser.driver).env("WASM_BINDGEN_TEST_WEBDRIVER_JSON", file);
     // The runner would prefer these to Chrome's driver.

@@ -1,5 +1,5 @@
 //! `cargo xtask test`: everything that must hold before a change lands. CI runs this and nothing else. With words it
-//! runs only the steps and tests that have one of them in their names, and installs and builds only what these need.
+//! runs only some steps and tests (`choice.rs`), and installs and builds only what these need.
 //!
 //! # Design
 //!
@@ -18,21 +18,22 @@ mod targets;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::Command;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
 
 use anyhow::{Result, anyhow, ensure};
 
-pub(crate) use self::choice::steps as list_of_steps;
 use self::choice::{Choice, Part};
 use self::step::Step;
 use self::tally::Extent;
 use self::targets::Target;
 use crate::build::{is_outdated, release_page};
 use crate::steps::{Steps, both};
-use crate::times;
 use crate::tools::{Toolbox, needs, run as run_command};
 use crate::voice::hear;
-use crate::windows;
+use crate::{times, windows};
+
+pub(crate) use self::choice::list as list_of_steps;
 
 pub(crate) fn run(root: &Path, words: &[String]) -> Result<()> {
     if !words.is_empty() {
@@ -46,30 +47,27 @@ pub(crate) fn run(root: &Path, words: &[String]) -> Result<()> {
 }
 
 /// One run of the tests.
-struct Run<'a> {
+struct Run {
     steps: Steps,
     toolbox: Toolbox,
     choice: Choice,
     targets: Vec<Target>,
-    words: &'a [String],
+    /// The number of tests that passed so far.
+    passed: AtomicU64,
 }
 
-impl<'a> Run<'a> {
+impl Run {
     /// Chooses the steps, and installs what they need.
-    fn begin(root: &Path, words: &'a [String]) -> Result<Self> {
+    fn begin(root: &Path, words: &[String]) -> Result<Self> {
         let cargo = Toolbox::of(root, [].iter())?;
         let targets = targets::all(&cargo.metadata()?)?;
-        let mut choice = choice::everything();
-        if !words.is_empty() {
-            let named = targets.iter().map(|target| Ok((target.clone(), target.tests()?)));
-            choice = choice::of(words, &named.collect::<Result<Vec<_>>>()?)?;
-            if choice.keys().any(|step| step.needs_page()) && is_outdated(&cargo)? {
-                choice.insert(Step::Page, Part::All);
-            }
+        let mut choice = Choice::new(words, &targets)?;
+        if choice.steps.keys().any(|step| step.needs_page()) && is_outdated(&cargo)? {
+            choice.steps.insert(Step::Page, Part::All);
         }
-        let steps = Steps::new(choice.len() + 1);
-        let toolbox = steps.run("tools", || needs::to_test(root, choice.keys().copied()))?;
-        Ok(Self { steps, toolbox, choice, targets, words })
+        let steps = Steps::new(choice.steps.len() + 1);
+        let toolbox = steps.run("tools", || needs::to_test(root, choice.steps.keys().copied()))?;
+        Ok(Self { steps, toolbox, choice, targets, passed: AtomicU64::new(0) })
     }
 
     fn all(self) -> Result<()> {
@@ -82,6 +80,9 @@ impl<'a> Run<'a> {
             both(native, page.unwrap_or_else(|_| Err(anyhow!("A step of the page panicked."))))
         })?;
         self.some(&[Step::EndToEnd, Step::Engines])?;
+        let filters = &self.choice.filters;
+        let has_match = filters.is_empty() || self.passed.load(Ordering::Relaxed) > 0;
+        ensure!(has_match, "No test has `{}` in its name.", filters.join("` or `"));
         self.steps.finish();
         Ok(())
     }
@@ -99,7 +100,7 @@ impl<'a> Run<'a> {
 
     /// Runs those of some steps that are chosen, one after another.
     fn some(&self, steps: &[Step]) -> Result<()> {
-        let chosen = steps.iter().filter_map(|step| self.choice.get_key_value(step));
+        let chosen = steps.iter().filter_map(|step| self.choice.steps.get_key_value(step));
         for (step, part) in chosen {
             self.steps.run(&step.title(), || self.step(*step, part))?;
         }
@@ -117,7 +118,7 @@ impl<'a> Run<'a> {
             // Tests with real processes may run beside it.
             Step::Windows => run_command(&mut windows::check(&toolbox.in_background())?),
             Step::Native => {
-                if part.names("hub") {
+                if *part != Part::All || !self.choice.filters.is_empty() {
                     run_command(&mut commands::examples(toolbox)?)?;
                 }
                 self.tests(step, part, || commands::test(toolbox))
@@ -128,7 +129,7 @@ impl<'a> Run<'a> {
             Step::Engines => {
                 let engines = || commands::in_other_engines(toolbox);
                 let seconds = times::of(|| self.tests(step, part, engines))?;
-                if *part == Part::All {
+                if self.choice.filters.is_empty() {
                     times::note(&toolbox.root().join("target"), "test_engines_s", seconds)?;
                 }
                 Ok(())
@@ -142,7 +143,10 @@ impl<'a> Run<'a> {
             commands::clippy(&self.toolbox)?.is_some(),
             "Clippy is missing: rustup component add clippy"
         );
-        let others = self.targets.iter().filter(|target| target.step != Some(Step::Chores));
+        let others = self
+            .targets
+            .iter()
+            .filter(|target| !matches!(target.step, Some(Step::Chores | Step::Wasm)));
         let mut workspace = commands::test(&self.toolbox)?;
         workspace.args(arguments(others)).arg("--no-run");
         let mut chores = commands::test_chores(&self.toolbox)?;
@@ -163,23 +167,20 @@ impl<'a> Run<'a> {
 
     /// Runs the chosen tests of a step. `command` is a `cargo test` that names no targets yet.
     fn tests(&self, step: Step, part: &Part, command: impl Fn() -> Result<Command>) -> Result<()> {
-        let Part::Some { whole, partly } = part else {
-            let targets = || self.targets.iter().filter(|target| target.step == Some(step));
-            let mut command = command()?;
-            // By itself cargo takes the same targets, and adds the examples in the documentation.
-            if !matches!(step, Step::Native | Step::Chores) {
-                command.args(arguments(targets()));
-            }
-            return tally::run(&mut command, targets(), Extent::All);
+        let targets: Vec<_> = match part {
+            Part::All => self.targets.iter().filter(|target| target.step == Some(step)).collect(),
+            Part::Only(targets) => targets.iter().collect(),
         };
-        if !whole.is_empty() {
-            tally::run(command()?.args(arguments(whole)), whole, Extent::All)?;
+        let mut command = command()?;
+        // For these steps, the command takes the same targets by itself, and adds the examples in the documentation.
+        let is_implied = *part == Part::All && matches!(step, Step::Native | Step::Chores);
+        if !is_implied && step != Step::Wasm {
+            command.args(arguments(targets.iter().copied()));
         }
-        if !partly.is_empty() {
-            let mut command = command()?;
-            command.args(arguments(partly)).arg("--").args(self.words);
-            tally::run(&mut command, partly, Extent::Some)?;
-        }
+        let filters = &self.choice.filters;
+        let extent = if filters.is_empty() { Extent::All } else { Extent::Filtered };
+        let passed = tally::run(command.arg("--").args(filters), targets, extent)?;
+        self.passed.fetch_add(passed, Ordering::Relaxed);
         Ok(())
     }
 }

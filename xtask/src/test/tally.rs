@@ -23,23 +23,26 @@ struct Tally {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Extent {
     All,
-    /// Those that somebody has chosen, at least one.
-    Some,
+    /// Only those that match a filter, which may be none.
+    Filtered,
 }
 
-/// Runs tests, and checks that each of these targets had as many as it should.
+/// Runs tests, and checks that each of these targets had as many as it should. Returns how many passed.
 pub(crate) fn run<'t>(
     command: &mut Command,
     targets: impl IntoIterator<Item = &'t Target>,
     extent: Extent,
-) -> Result<()> {
+) -> Result<u64> {
     let mut tally = Tally::default();
     hear(command, |line| {
         println!("{line}");
         tally.hear(line);
     })?;
     let expected: Vec<_> = targets.into_iter().map(|target| target.name.as_str()).collect();
-    tally.judge(&expected, extent)
+    if extent == Extent::All {
+        tally.judge(&expected)?;
+    }
+    Ok(tally.total())
 }
 
 impl Tally {
@@ -61,20 +64,19 @@ impl Tally {
         }
     }
 
-    fn judge(&self, expected: &[&str], extent: Extent) -> Result<()> {
+    fn total(&self) -> u64 {
+        self.passed.values().sum()
+    }
+
+    fn judge(&self, expected: &[&str]) -> Result<()> {
         ensure!(!expected.is_empty(), "There are no tests to run.");
         let ran = |target: &str| self.passed.get(target).is_some_and(|passed| *passed > 0);
         let idle: Vec<&str> = expected.iter().copied().filter(|target| !ran(target)).collect();
         if !idle.is_empty() {
             bail!("No tests ran in: {}.", idle.join(", "));
         }
-        let is_whole = extent == Extent::Some || self.skipped == 0;
-        ensure!(is_whole, "{} tests were skipped.", self.skipped);
-        println!(
-            "{} tests in {} targets passed",
-            self.passed.values().sum::<u64>(),
-            self.passed.len()
-        );
+        ensure!(self.skipped == 0, "{} tests were skipped.", self.skipped);
+        println!("{} tests in {} targets passed", self.total(), self.passed.len());
         Ok(())
     }
 }
@@ -93,7 +95,7 @@ mod tests {
     fn judged(text: &str, expected: &[&str]) -> Result<()> {
         let mut tally = Tally::default();
         text.lines().for_each(|line| tally.hear(line));
-        tally.judge(expected, Extent::All)
+        tally.judge(expected)
     }
 
     const SCRIPTS: &str = "     Running tests/scripts.rs (target/debug/deps/scripts-3b0c)
@@ -126,11 +128,10 @@ test result: ok. 0 passed; 0 failed; 0 ignored; 0 measured; 0 filtered out; fini
     }
 
     #[test]
-    fn of_chosen_tests_others_are_left_out_but_one_must_run() {
+    fn filtered_tests_are_not_counted() {
         let mut tally = Tally::default();
         let text = SCRIPTS.replace("0 filtered out", "5 filtered out");
         text.lines().for_each(|line| tally.hear(line));
-        tally.judge(&["scripts"], Extent::Some).unwrap();
-        assert!(tally.judge(&["swarm"], Extent::Some).is_err());
+        assert_eq!(tally.total(), 3);
     }
 }

@@ -8,8 +8,7 @@ use std::process::Command;
 use anyhow::{Context, Result};
 
 use crate::tools::browser::program;
-use crate::tools::install;
-use crate::tools::output;
+use crate::tools::{install, output};
 use crate::voice::Voice;
 
 pub(crate) struct Engines {

@@ -7,16 +7,14 @@ use std::thread;
 use anyhow::{Result, bail};
 
 use crate::test::step::Step;
-use crate::times;
 use crate::tools::browser::Browser;
 use crate::tools::engines::Engines;
-use crate::tools::install;
 use crate::tools::{
     Tool, Toolbox, WASM_TARGET, axe, cache, cargo_deny, cargo_fuzz, esbuild, etcd, etcdctl,
-    geckodriver, has_target, trunk, wasm_bindgen, wasm_opt,
+    geckodriver, has_target, install, trunk, wasm_bindgen, wasm_opt,
 };
 use crate::voice::Voice;
-use crate::windows;
+use crate::{times, windows};
 
 enum Need {
     /// The standard library for WebAssembly.

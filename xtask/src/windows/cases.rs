@@ -60,9 +60,9 @@ pub(super) const REFUSED: [&str; 7] = [
 const COPIED: [(&str, &str); 10] = [
     ("tests/scripts/figure-8.kvorum", "figure-8.kvorum"),
     // It runs an included program, whose digest depends on the line endings of the checkout.
-    ("lessons/paxos.kvorum", "paxos.kvorum"),
-    ("famous/step-down.kvorum", "step-down.kvorum"),
-    ("programs/raft.js", "crlf/raft.js"),
+    ("content/lessons/paxos.kvorum", "paxos.kvorum"),
+    ("content/counterexamples/step-down.kvorum", "step-down.kvorum"),
+    ("content/programs/raft.js", "crlf/raft.js"),
     ("tests/library/readers/samples/etcd-json-1.log", "crlf/etcd-1.log"),
     ("tests/library/readers/samples/etcd-json-2.log", "crlf/etcd-2.log"),
     ("tests/library/readers/samples/etcd-json-3.log", "crlf/etcd-3.log"),

@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use hub::program::{Name, main as carry_out};
+use kvorum_cli::{Name, main as carry_out};
 
 fn main() -> ExitCode {
     carry_out(Name::Hub, &[])

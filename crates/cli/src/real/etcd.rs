@@ -8,13 +8,13 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use clap::Args;
-use kvorum::observed::trace::System;
+use kvorum_process::etcd::{Cluster, Credentials, Options, Pace, Program};
+use kvorum_trace::trace::System;
 use tokio::net::TcpListener;
 
 use super::Save;
 use super::nodes::Setup;
-use crate::etcd::{Cluster, Credentials, Options, Pace, Program};
-use crate::program::storm;
+use crate::storm;
 
 /// The cluster that is asked for.
 pub(crate) struct Order {

@@ -10,13 +10,13 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use anyhow::{Context, Result};
-use kvorum::observed::trace::System;
-use kvorum::script::Command;
+use kvorum_process::live::{Live, read_script, run_script};
+use kvorum_process::scratch::Scratch;
+use kvorum_script::Command;
+use kvorum_trace::trace::System;
 
 use super::CAN_NOT;
 use super::output::{bad, good};
-use crate::live::{Live, read_script, run_script};
-use crate::scratch::Scratch;
 
 /// Where the recordings of scripts go.
 #[derive(Clone, Copy)]
@@ -42,7 +42,7 @@ pub(super) async fn run_scripts<L: Live>(
         let text = fs::read(file).context("it can't be read");
         unread += usize::from(text.is_err());
         let script = text.and_then(|bytes| {
-            let text = kvorum::text::decode(&bytes).0.to_string();
+            let text = kvorum_script::text::decode(&bytes).0.to_string();
             read_script(&text, system).map(|commands| (text, commands))
         });
         let done = match script {

@@ -8,13 +8,13 @@ use std::time::Duration;
 
 use anyhow::{Result, anyhow};
 use clap::{Args, value_parser};
-use kvorum::observed::trace::{self, System};
-use kvorum::observed::{Dialect, What};
+use kvorum_process::live::{Journal, Live};
+use kvorum_process::nodes::{Cluster, MOST_NODES, Options, Program};
+use kvorum_trace::trace::System;
+use kvorum_trace::{Dialect, What, trace};
 
 use super::{Save, run_scripts};
-use crate::live::{Journal, Live};
-use crate::nodes::{Cluster, MOST_NODES, Options, Program};
-use crate::program::files::read;
+use crate::files::read;
 
 /// The delay of messages on the page: long enough to be seen, and short enough for usual election timeouts.
 const WATCHED: Duration = Duration::from_millis(50);

@@ -4,14 +4,13 @@ use std::time::Duration;
 
 use anyhow::{Result, anyhow};
 use clap::Args;
-
-use crate::storm::{Faults, LATENCY, Plan, Workload, read_duration};
+use kvorum_process::storm::{Faults, LATENCY, Plan, Workload, read_duration};
 
 /// The storm that is asked for, if any.
 #[derive(Args, Clone, Debug, Default)]
 #[group(id = "storm-flags")]
 #[command(next_help_heading = "Storms")]
-pub(in crate::program) struct Asked {
+pub(crate) struct Asked {
     /// Send requests and cause random faults for this long, such as 60s or 2m, and judge the answers
     #[arg(long, value_name = "DURATION", value_parser = read_duration)]
     storm: Option<Duration>,
@@ -28,12 +27,12 @@ pub(in crate::program) struct Asked {
 }
 
 impl Asked {
-    pub(in crate::program) fn is_given(&self) -> bool {
+    pub(crate) fn is_given(&self) -> bool {
         self.storm.is_some()
     }
 
     /// The delay of messages in milliseconds that a storm needs, where they would have none.
-    pub(in crate::program) fn latency(&self) -> Option<u64> {
+    pub(crate) fn latency(&self) -> Option<u64> {
         self.storm.map(|_| LATENCY.as_millis() as u64)
     }
 

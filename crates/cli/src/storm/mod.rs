@@ -1,26 +1,26 @@
-//! `--storm`: plays a [storm](crate::storm), prints its result, and saves its recording.
+//! `--storm`: plays a [storm](kvorum_process::storm), prints its result, and saves its recording.
 
 mod arguments;
 
-use std::env;
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
+use std::{env, fs};
 
 use anyhow::{Context, Result, ensure};
-use kvorum::observed::trace::{self, System};
-use kvorum::observed::{Observation, What};
+use kvorum_process::live::span;
+use kvorum_process::nodes::Program;
+use kvorum_process::scratch::Scratch;
+use kvorum_process::storm::{Plan, Target, Workload};
+use kvorum_process::{etcd, nodes, storm};
+use kvorum_trace::trace::System;
+use kvorum_trace::{Observation, What, trace};
 
-pub(super) use self::arguments::Asked;
 use super::output::{bad, good, print, say};
 use super::real::nodes::{Setup, print_problems};
 use super::replay;
-use crate::etcd;
-use crate::live::span;
-use crate::nodes::{self, Program};
-use crate::scratch::Scratch;
-use crate::storm::{self, Plan, Target, Workload};
+
+pub(super) use self::arguments::Asked;
 
 /// `run --on ENGINE --storm`.
 pub(super) async fn run(

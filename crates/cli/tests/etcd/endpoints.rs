@@ -6,9 +6,9 @@ use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
 
-use hub::etcd::{Cluster, Credentials, Endpoints, run_script};
-use hub::live::Live;
-use kvorum::observed::{What, trace};
+use kvorum_process::etcd::{Cluster, Credentials, Endpoints, run_script};
+use kvorum_process::live::Live;
+use kvorum_trace::{What, trace};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 use serde_json::{Value, json};
 

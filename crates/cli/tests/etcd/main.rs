@@ -1,7 +1,7 @@
 //! Real etcd processes, with the hub between them: `$ETCD` names the program.
 
 mod endpoints;
-#[path = "../../../tests/incidents/mod.rs"]
+#[path = "../../../../tests/incidents/mod.rs"]
 mod incidents;
 mod speed;
 mod storm;
@@ -10,10 +10,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use hub::etcd::{Cluster, Options, Pace, Program, run_script};
-use kvorum::observed::{Observation, Source, trace};
-use kvorum::playground::ViewSource;
-use kvorum::rng::Rng;
+use kvorum_determinism::rng::Rng;
+use kvorum_playground::ViewSource;
+use kvorum_process::etcd::{Cluster, Options, Pace, Program, run_script};
+use kvorum_trace::{Observation, Source, trace};
 
 /// A folder that goes with its test.
 struct Folder(PathBuf);
@@ -48,7 +48,7 @@ async fn options(folder: &Folder, members: u32) -> Options {
 /// Every script for both engines, on the real one; `tests/cli/scripts.rs` runs them on the other.
 #[tokio::test]
 async fn the_common_scripts_pass() {
-    let scripts = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/real");
+    let scripts = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/real");
     let mut files: Vec<_> =
         std::fs::read_dir(scripts).unwrap().map(|entry| entry.unwrap().path()).collect();
     files.sort();

@@ -5,7 +5,7 @@ use std::fs;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hub::etcd::{Cluster, Options};
+use kvorum_process::etcd::{Cluster, Options};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use hub::etcd::{Cluster, Options};
-use hub::storm::{self, LATENCY, Plan, Workload};
+use kvorum_process::etcd::{Cluster, Options};
+use kvorum_process::storm;
+use kvorum_process::storm::{LATENCY, Plan, Workload};
 
 use crate::{Folder, options};
 

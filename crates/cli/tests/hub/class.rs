@@ -5,12 +5,13 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 use futures_util::{SinkExt, StreamExt};
-use hub::{Audience, ClassOptions, Site, Token};
-use kvorum::class::{
+use kvorum_determinism::time::RealTime;
+use kvorum_hub_protocol::{
     Brings, ClassQuestion, ClassView, Command, FromHub, FromPage, FromParticipant, HostView,
     LIMITS, MayAsk, StoreRequest, ToParticipant, VERSION, add, read, split, write,
 };
-use kvorum::playground::{Input, Playground, RealTime};
+use kvorum_playground::{Input, Playground};
+use kvorum_server::{Audience, ClassOptions, Site, Token};
 use reqwest::StatusCode;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
@@ -28,7 +29,10 @@ async fn class() -> (SocketAddr, String) {
     // The repository has an `index.html` that will do.
     let site = Site::of_folder(&Path::new(env!("CARGO_MANIFEST_DIR")).join("..")).unwrap();
     let addresses = vec![format!("http://{address}/")];
-    tokio::spawn(hub::serve(listener, Audience::Class(ClassOptions { site, token, addresses })));
+    tokio::spawn(kvorum_server::serve(
+        listener,
+        Audience::Class(ClassOptions { site, token, addresses }),
+    ));
     (address, digits)
 }
 

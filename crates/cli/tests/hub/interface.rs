@@ -39,7 +39,7 @@ fn every_flag_is_understood() {
     for flags in FLAGS {
         assert!(is_understood(hub, flags), "hub {flags}");
     }
-    for command in include_str!("../../../tests/recorded/commands.txt").lines() {
+    for command in include_str!("../../../../tests/recorded/commands.txt").lines() {
         assert!(is_understood(headless, command), "headless {command}");
     }
     assert!(!is_understood(hub, "--no-such-flag"), "the test can fail");

@@ -5,22 +5,20 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::env;
-use std::fs;
 use std::io::{BufRead, BufReader};
 use std::net::SocketAddr;
 use std::process::{Child, Command, Stdio};
 use std::rc::Rc;
-use std::thread;
 use std::time::{Duration, Instant};
+use std::{env, fs, thread};
 
 use futures_util::future::join_all;
 use futures_util::{SinkExt, StreamExt};
-use kvorum::class::{
+use kvorum_hub_protocol::{
     Extent, FromHub, FromPage, FromParticipant, LIMITS, Teller, ToParticipant, VERSION,
     outside_answer, read, write,
 };
-use kvorum::playground::{Input, Playground, Ticket};
+use kvorum_playground::{Input, Playground, Ticket};
 use serde_json::json;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
@@ -47,7 +45,7 @@ struct Program {
 
 impl Program {
     fn start() -> Self {
-        let root = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
+        let root = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
         let page = env::var("KVORUM_DIST").unwrap_or_else(|_| root.to_string());
         let mut process = Command::new(env!("CARGO_BIN_EXE_hub"))
             .args(["--with-parent", "--listen", "127.0.0.1:0", "--class", &page])

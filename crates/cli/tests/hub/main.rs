@@ -9,7 +9,7 @@ mod support;
 use std::time::Duration;
 
 use futures_util::{SinkExt, StreamExt};
-use kvorum::class::{Brings, FromHub, FromPage, LIMITS, Position, VERSION, write};
+use kvorum_hub_protocol::{Brings, FromHub, FromPage, LIMITS, Position, VERSION, write};
 use reqwest::{Method, StatusCode};
 use tokio::task::JoinSet;
 use tokio::time::timeout;

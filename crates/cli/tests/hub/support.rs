@@ -5,12 +5,13 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use futures_util::{SinkExt, StreamExt};
-use hub::Audience;
-use kvorum::class::{
+use kvorum_determinism::time::RealTime;
+use kvorum_hub_protocol::{
     Asked, Brings, ClientRequest, Extent, FromHub, FromPage, LIMITS, LiveRun, Teller,
     outside_answer, read, write,
 };
-use kvorum::playground::{Archive, Input, Playground, RealTime, Speed, Ticket};
+use kvorum_playground::{Archive, Input, Playground, Speed, Ticket};
+use kvorum_server::Audience;
 use reqwest::{Method, StatusCode};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
@@ -24,7 +25,7 @@ pub(crate) const DEADLINE: Duration = Duration::from_secs(60);
 pub(crate) async fn hub() -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
-    tokio::spawn(hub::serve(listener, Audience::Terminals));
+    tokio::spawn(kvorum_server::serve(listener, Audience::Terminals));
     address
 }
 

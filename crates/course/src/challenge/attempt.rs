@@ -2,14 +2,15 @@
 
 use std::rc::Rc;
 
-use crate::course::challenge::grading::{Grade, Grader, Solved};
-use crate::course::challenge::preparation::Preparation;
-use crate::course::challenge::{Challenge, Start, play};
-use crate::course::file::Unplayable;
-use crate::course::homework::Answer;
-use crate::playground::view::JobProgress;
-use crate::playground::{Input, Playground, RunId};
-use crate::recording::{Recording, RunPosition};
+use kvorum_playground::view::JobProgress;
+use kvorum_playground::{Input, Playground, RunId};
+use kvorum_script::recording::{Recording, RunPosition};
+
+use crate::challenge::grading::{Grade, Grader, Solved};
+use crate::challenge::preparation::Preparation;
+use crate::challenge::{Challenge, Start, play};
+use crate::file::Unplayable;
+use crate::homework::Answer;
 
 /// The greatest number of events that are graded at once. Each may take long, by the goals of a file from elsewhere.
 const EVENTS_PER_LOOK: u32 = 100;
@@ -184,7 +185,7 @@ impl Attempt {
 
     fn return_to_start(&self, playground: &mut Playground) {
         let spot =
-            crate::playground::Spot { run: self.run, branch: 0, position: self.start.position };
+            kvorum_playground::Spot { run: self.run, branch: 0, position: self.start.position };
         // The first branch of a run exists as long as the run.
         let _ = playground.apply(Input::GiveUp);
         let _ = playground.apply(Input::Return(spot));

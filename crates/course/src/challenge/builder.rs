@@ -9,16 +9,18 @@
 use std::fmt;
 use std::rc::Rc;
 
+use kvorum_determinism::digest::Digest;
+use kvorum_playground::{BadLink, Bookmark, Playground};
+use kvorum_raft::Behavior;
+use kvorum_script::parse_line;
+use kvorum_script::recording::{Instant, Recording, RunPosition, Timed};
+use kvorum_sim::cluster::ClusterConfig;
 use serde::{Deserialize, Serialize};
 
-use crate::course::challenge::soundness::{Unsound, check_challenge};
-use crate::course::challenge::{Challenge, Start, When};
-use crate::course::file::Unplayable;
-use crate::course::lesson::Slug;
-use crate::digest::Digest;
-use crate::playground::{BadLink, Behavior, Bookmark, ClusterConfig, Instant, Playground, Timed};
-use crate::recording::{Recording, RunPosition};
-use crate::script::parse_line;
+use crate::challenge::soundness::{Unsound, check_challenge};
+use crate::challenge::{Challenge, Start, When};
+use crate::file::Unplayable;
+use crate::lesson::Slug;
 
 /// What the ids of own challenges begin with, so that none is that of a challenge of the course.
 const OWN: &str = "own-";
@@ -164,7 +166,7 @@ fn lines(recording: &Recording, from: RunPosition, to: RunPosition) -> String {
             let can_wait = matches!(parse_line(&background), Ok(Some(_)));
             text += if can_wait { &background } else { &line };
         } else {
-            text += &format!("at {} {line}", when.at.since(crate::time::Time::ZERO));
+            text += &format!("at {} {line}", when.at.since(kvorum_determinism::time::Time::ZERO));
         }
         text.push('\n');
         here = *when;
@@ -308,5 +310,5 @@ fn id(title: &str) -> Slug {
 
 /// The number of events up to an instant from which a challenge can still begin.
 pub fn is_early_enough(instant: Instant) -> bool {
-    instant.events <= crate::course::challenge::MOST_EVENTS
+    instant.events <= crate::challenge::MOST_EVENTS
 }

@@ -1,15 +1,16 @@
 //! Facts about an instant of a run, from which a teacher chooses the goal of a challenge.
 
-use crate::check::Counted;
-use crate::counts::counted;
-use crate::course::challenge::When;
-use crate::course::challenge::builder::Beginning;
-use crate::course::playthrough::Playthrough;
-use crate::playground::Playground;
-use crate::playground::view::{RoleView, Status, View};
-use crate::recording::RunPosition;
-use crate::script::Claim;
-use crate::store::Word;
+use kvorum_playground::Playground;
+use kvorum_playground::view::{RoleView, Status, View};
+use kvorum_raft::store::Word;
+use kvorum_script::Claim;
+use kvorum_script::recording::RunPosition;
+use kvorum_sim::check::Counted;
+use kvorum_sim::counts::counted;
+
+use crate::challenge::When;
+use crate::challenge::builder::Beginning;
+use crate::playthrough::Playthrough;
 
 /// The greatest number of events of a run of which the present facts are told: a second of work.
 const MOST_EVENTS: u64 = 300_000;
@@ -109,7 +110,7 @@ fn candidates(view: &View) -> Vec<(String, String)> {
     add(format!("The voters are {}", names(false)), format!("members {}", names(false)));
     add(format!("The learners are {}", names(true)), format!("learners {}", names(true)));
     add("All running nodes store the same data".to_string(), "agree".to_string());
-    for property in crate::check::Property::ALL {
+    for property in kvorum_sim::check::Property::ALL {
         add(format!("{property} is broken"), format!("violates {property}"));
     }
     add("No property is broken".to_string(), "holds".to_string());

@@ -7,12 +7,16 @@ use std::fmt;
 use std::mem::take;
 use std::rc::Rc;
 
-use crate::course::challenge::{Challenge, Start, When};
-use crate::course::file::Unplayable;
-use crate::course::playthrough::Playthrough;
-use crate::digest::Digest;
-use crate::playground::{Action, Behavior, Bookmark, Duration, Playground};
-use crate::recording::{Recording, RunPosition};
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::time::Duration;
+use kvorum_playground::{Bookmark, Playground};
+use kvorum_raft::Behavior;
+use kvorum_script::recording::{Recording, RunPosition};
+use kvorum_sim::cluster::Action;
+
+use crate::challenge::{Challenge, Start, When};
+use crate::file::Unplayable;
+use crate::playthrough::Playthrough;
 
 /// The greatest number of events of a run that is graded at once: some seconds of work.
 const MOST_EVENTS: u64 = 5_000_000;
@@ -212,10 +216,7 @@ impl Grading {
     /// # Errors
     ///
     /// Those of [`Grading::begin`].
-    pub(in crate::course) fn of(
-        challenge: &Rc<Challenge>,
-        run: &Bookmark,
-    ) -> Result<Self, Ungradable> {
+    pub(crate) fn of(challenge: &Rc<Challenge>, run: &Bookmark) -> Result<Self, Ungradable> {
         let done = run.done.unwrap_or(run.recording.actions.len());
         let end = RunPosition { instant: run.shown, done };
         let mut untried: Vec<Behavior> = match run.behavior {

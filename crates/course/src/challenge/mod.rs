@@ -11,16 +11,18 @@ pub(super) mod soundness;
 
 use std::rc::Rc;
 
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::time::{Duration, RealTime};
+use kvorum_playground::{Input, Permission, Playground, Speed};
+use kvorum_raft::Behavior;
+use kvorum_script::Claim;
+use kvorum_script::recording::{Recording, RunPosition};
+use kvorum_sim::cluster::ClusterConfig;
 use serde::{Deserialize, Serialize};
 
-use crate::course::directives::Directive;
-use crate::course::file::{CourseFile, Unplayable};
-use crate::course::{Heading, Slug};
-use crate::digest::Digest;
-use crate::playground::{ClusterConfig, Duration, Input, Permission, Playground, RealTime, Speed};
-use crate::raft::Behavior;
-use crate::recording::{Recording, RunPosition};
-use crate::script::Claim;
+use crate::directives::Directive;
+use crate::file::{CourseFile, Unplayable};
+use crate::{Heading, Slug};
 
 /// The greatest number of events of a set-up: less than a second of work.
 pub(super) const MOST_EVENTS: u64 = 150_000;
@@ -251,7 +253,7 @@ impl Playing {
         if playground.script_progress().is_none() {
             return Ok(true);
         }
-        let failed = |problem: crate::playground::Problem| Unplayable::SetUp(problem.to_string());
+        let failed = |problem: kvorum_playground::Problem| Unplayable::SetUp(problem.to_string());
         // A run pauses where a property breaks, and the script waits for more.
         if !playground.is_playing() {
             playground.apply(Input::Play).map_err(failed)?;

@@ -3,12 +3,14 @@
 
 use std::rc::Rc;
 
-use crate::course::challenge::attempt::Attempt;
-use crate::course::challenge::grading::Grader;
-use crate::course::challenge::{Challenge, Playing, Start};
-use crate::course::file::Unplayable;
-use crate::course::playthrough::Playthrough;
-use crate::playground::{Behavior, Input, Playground};
+use kvorum_playground::{Input, Playground};
+use kvorum_raft::Behavior;
+
+use crate::challenge::attempt::Attempt;
+use crate::challenge::grading::Grader;
+use crate::challenge::{Challenge, Playing, Start};
+use crate::file::Unplayable;
+use crate::playthrough::Playthrough;
 
 /// The number of events of a piece.
 const EVENTS: u32 = 500;

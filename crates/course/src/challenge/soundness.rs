@@ -3,13 +3,14 @@
 use std::fmt;
 use std::rc::Rc;
 
-use crate::course::challenge::attempt::try_solution;
-use crate::course::challenge::grading::{Grader, Solved};
-use crate::course::challenge::{Challenge, Start};
-use crate::course::file::Unplayable;
-use crate::playground::{Instant, Playground};
-use crate::recording::RunPosition;
-use crate::time::Duration;
+use kvorum_determinism::time::Duration;
+use kvorum_playground::Playground;
+use kvorum_script::recording::{Instant, RunPosition};
+
+use crate::challenge::attempt::try_solution;
+use crate::challenge::grading::{Grader, Solved};
+use crate::challenge::{Challenge, Start};
+use crate::file::Unplayable;
 
 /// How long nothing is done, in cluster time, and the greatest number of events of that.
 const IDLE: Duration = Duration::from_secs(60);
@@ -45,7 +46,7 @@ impl fmt::Display for Unsound {
                 write!(f, "the solution does not meet: {}", goals.join("; "))
             }
             Self::OverLimits(actions, time) => {
-                let actions = crate::counts::counted(*actions as u64, "action", "actions");
+                let actions = kvorum_sim::counts::counted(*actions as u64, "action", "actions");
                 write!(f, "the solution needs {actions} and {time}, which exceeds the limits")
             }
         }

@@ -8,8 +8,8 @@ use std::io::{Cursor, Read};
 use calamine::{Data, Reader, open_workbook_auto_from_rs};
 use zip::ZipArchive;
 
-use crate::course::collected::MOST_COLLECTED;
-use crate::course::collected::table::Rows;
+use crate::collected::MOST_COLLECTED;
+use crate::collected::table::Rows;
 
 const MOST_FILES: usize = 10_000;
 

@@ -3,8 +3,7 @@
 use std::borrow::Cow;
 
 use base64ct::{Base64, Encoding};
-
-use crate::text::decode;
+use kvorum_script::text::decode;
 
 /// The header of a part in Base64.
 const PACKED: &str = "content-transfer-encoding: base64";

@@ -10,12 +10,13 @@ mod table;
 
 use std::collections::BTreeMap;
 
-use crate::course::collected::archive::Opened;
-use crate::course::collected::table::Rows;
-use crate::course::homework::{ANSWER_MARK, ASSIGNMENT_MARK, Answer, BadHomework};
-use crate::playground::MARK;
-use crate::playground::formats::packed::{packed_letters, places};
-use crate::text::{Encoding, decode};
+use kvorum_playground::MARK;
+use kvorum_playground::formats::packed::{packed_letters, places};
+use kvorum_script::text::{Encoding, decode};
+
+use crate::collected::archive::Opened;
+use crate::collected::table::Rows;
+use crate::homework::{ANSWER_MARK, ASSIGNMENT_MARK, Answer, BadHomework};
 
 /// The greatest length of a file, and of all that an archive unpacks to, in bytes.
 pub const MOST_COLLECTED: u64 = 64 << 20;

@@ -3,17 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
+use kvorum_playground::{Bookmark, Introduction};
 use serde::Serialize;
 
-use crate::course::challenge::Challenge;
-use crate::course::challenge::grading::{Grade, Grading, Solved};
-use crate::course::collected::{Collected, HandedIn};
-use crate::course::desk::spreadsheet::{as_csv, cell};
-use crate::course::file::CourseFile;
-use crate::course::homework::{Answer, Assignment, BadHomework};
-use crate::course::stages::STORMS;
-use crate::course::stages::{Shape, Stage, Trial, Verdict};
-use crate::playground::{Bookmark, Introduction};
+use crate::challenge::Challenge;
+use crate::challenge::grading::{Grade, Grading, Solved};
+use crate::collected::{Collected, HandedIn};
+use crate::desk::spreadsheet::{as_csv, cell};
+use crate::file::CourseFile;
+use crate::homework::{Answer, Assignment, BadHomework};
+use crate::stages::{STORMS, Shape, Stage, Trial, Verdict};
 
 /// An answer and how it was graded.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
@@ -229,13 +228,13 @@ impl Judge {
 }
 
 /// Equal for names that differ only in capitals and spaces.
-pub(in crate::course) fn person_key(name: &str) -> String {
+pub(crate) fn person_key(name: &str) -> String {
     name.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase()
 }
 
 /// Whose answer each row is. People whom a table lists apart stay apart, even if their answers have the same name: two can
 /// be called Alex, and one can hand in the link of another.
-pub(in crate::course) fn names(rows: &[Row]) -> Vec<&str> {
+pub(crate) fn names(rows: &[Row]) -> Vec<&str> {
     let mut listed: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for row in rows.iter().filter(|row| !row.listed.is_empty()) {
         listed.entry(person_key(&row.name)).or_default().insert(person_key(&row.listed));

@@ -2,10 +2,10 @@
 
 use std::fmt;
 
-use crate::course::catalog::Entry;
-use crate::course::file::CourseFile;
-use crate::course::homework::{Assignment, Part};
-use crate::course::stages::Stage;
+use crate::catalog::Entry;
+use crate::file::CourseFile;
+use crate::homework::{Assignment, Part};
+use crate::stages::Stage;
 
 /// How much work something is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -70,7 +70,7 @@ impl Assignment {
 }
 
 /// How long the lesson with this text takes.
-pub(in crate::course) fn reading_minutes(text: &str) -> usize {
+pub(crate) fn reading_minutes(text: &str) -> usize {
     let letters: usize = text.lines().filter_map(|it| it.strip_prefix("#: ")).map(str::len).sum();
     let count = |start: &str| text.lines().filter(|line| line.starts_with(start)).count();
     // Fifteen letters a second, what moves after each sentence, and time to think at a question.

@@ -5,15 +5,16 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::counts::counted;
-use crate::course::catalog::{CHALLENGES, Entry};
-use crate::course::collected::NoAnswer;
-use crate::course::collected::report::{Row, names, person_key};
-use crate::course::desk::spreadsheet::{as_csv, cell};
-use crate::course::file::CourseFile;
-use crate::course::homework::{Assignment, Part};
-use crate::course::lesson::Slug;
-use crate::course::stages::{STAGES, Stage};
+use kvorum_sim::counts::counted;
+
+use crate::catalog::{CHALLENGES, Entry};
+use crate::collected::NoAnswer;
+use crate::collected::report::{Row, names, person_key};
+use crate::desk::spreadsheet::{as_csv, cell};
+use crate::file::CourseFile;
+use crate::homework::{Assignment, Part};
+use crate::lesson::Slug;
+use crate::stages::{STAGES, Stage};
 
 /// The greatest number of tasks. An answer can name any task, and each one is a column for all students.
 const MOST_TASKS: usize = 60;

@@ -1,8 +1,9 @@
 //! The questions of a lesson, for paper. A lesson's file does not say which answer is right, so the lesson is played.
 
-use crate::course::{Heading, Lesson, LessonStep, Player, Trouble};
-use crate::playground::Playground;
-use crate::playground::view::{Motion, View};
+use kvorum_playground::Playground;
+use kvorum_playground::view::{Motion, View};
+
+use crate::{Heading, Lesson, LessonStep, Player, Trouble};
 
 /// How often a step is urged on before it is given up: each broken property pauses it once.
 const MOST_PAUSES: usize = 20;

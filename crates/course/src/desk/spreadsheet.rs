@@ -1,10 +1,7 @@
 //! Tables that a teacher opens in a spreadsheet.
 
 /// The records as CSV, with a byte order mark, by which spreadsheets recognize UTF-8. No cell becomes a formula.
-pub(crate) fn as_csv(
-    records: impl IntoIterator<Item = Vec<String>>,
-    delimiter: Option<char>,
-) -> String {
+pub fn as_csv(records: impl IntoIterator<Item = Vec<String>>, delimiter: Option<char>) -> String {
     let mut writer = csv::WriterBuilder::new()
         .delimiter(delimiter.and_then(|delimiter| u8::try_from(delimiter).ok()).unwrap_or(b','))
         .from_writer(Vec::new());
@@ -17,7 +14,7 @@ pub(crate) fn as_csv(
 }
 
 /// A number as a cell, which is empty if there is none.
-pub(crate) fn cell(number: Option<impl ToString>) -> String {
+pub fn cell(number: Option<impl ToString>) -> String {
     number.map(|number| number.to_string()).unwrap_or_default()
 }
 

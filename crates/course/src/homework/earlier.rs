@@ -1,9 +1,10 @@
 //! Answers that were made before the words of a challenge changed. What the challenge asks for is the same, so they are
 //! graded like any other.
 
-use crate::course::catalog::Entry;
-use crate::course::challenge::Challenge;
-use crate::digest::Digest;
+use kvorum_determinism::digest::Digest;
+
+use crate::catalog::Entry;
+use crate::challenge::Challenge;
 
 /// The challenges whose words have changed since version 0.2.0, each with the digest of its text in that version.
 const EARLIER: [(&str, u64); 12] = [

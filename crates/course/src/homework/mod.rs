@@ -11,19 +11,19 @@ pub(super) mod solutions;
 use std::fmt;
 use std::rc::Rc;
 
+use kvorum_determinism::digest::Digest;
+use kvorum_playground::formats::packed::{Unpackable, fragment, pack, unpack};
+use kvorum_playground::{BadLink, Bookmark};
+use kvorum_raft::UnknownBehavior;
+use kvorum_script::has_program;
+use kvorum_script::recording::{Recording, RunPosition};
 use serde::{Deserialize, Serialize};
 
-use crate::course::catalog::Entry;
-use crate::course::challenge::Challenge;
-use crate::course::challenge::grading::{Grade, Grading, Solved, Ungradable};
-use crate::course::file::{CourseFile, Unplayable};
-use crate::course::lesson::Slug;
-use crate::digest::Digest;
-use crate::playground::formats::packed::{Unpackable, fragment, pack, unpack};
-use crate::playground::{BadLink, Bookmark};
-use crate::raft::UnknownBehavior;
-use crate::recording::{Recording, RunPosition};
-use crate::script::has_program;
+use crate::catalog::Entry;
+use crate::challenge::Challenge;
+use crate::challenge::grading::{Grade, Grading, Solved, Ungradable};
+use crate::file::{CourseFile, Unplayable};
+use crate::lesson::Slug;
 
 /// The beginnings of the fragments of an assignment's link and of an answer's.
 pub const ASSIGNMENT_MARK: &str = "assignment=";

@@ -1,12 +1,13 @@
 //! Stages as homework. The run of such an answer has one action, which starts the program; whoever grades plays the
 //! stage's storms over it.
 
-use crate::cluster::ClusterConfig;
-use crate::course::homework::{Answer, Part};
-use crate::course::stages::{Stage, Trial};
-use crate::digest::Digest;
-use crate::playground::{Bookmark, Program};
-use crate::recording::{Instant, Recording, Timed};
+use kvorum_determinism::digest::Digest;
+use kvorum_playground::{Bookmark, Program};
+use kvorum_script::recording::{Instant, Recording, Timed};
+use kvorum_sim::cluster::ClusterConfig;
+
+use crate::homework::{Answer, Part};
+use crate::stages::{Stage, Trial};
 
 impl Part {
     /// The stage, if it is one. Then it has no [`file`](Part::file).

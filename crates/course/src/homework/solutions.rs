@@ -1,11 +1,11 @@
 //! The solutions that can be handed in: the best one of each challenge, with all that its answer holds.
 
+use kvorum_determinism::time::Duration;
 use serde::{Deserialize, Serialize};
 
-use crate::course::challenge::grading::Solved;
-use crate::course::homework::Answer;
-use crate::course::lesson::Slug;
-use crate::time::Duration;
+use crate::challenge::grading::Solved;
+use crate::homework::Answer;
+use crate::lesson::Slug;
 
 /// The version of the text; another one is refused.
 const VERSION: u32 = 1;

@@ -4,17 +4,18 @@
 
 use std::fmt;
 
-use crate::check::{Property, Run};
-use crate::cluster::Status;
-use crate::counts::counted;
-use crate::course::Protocol;
-use crate::playground::formats::{Archive, Bookmark};
-use crate::playground::{RealTime, Speed};
-use crate::program::{Does, Event, Plain};
-use crate::raft::NodeId;
-use crate::recording::{Instant, Recording, Timed};
-use crate::script::{Failure, Runner};
-use crate::time::Duration;
+use kvorum_determinism::time::{Duration, RealTime};
+use kvorum_playground::Speed;
+use kvorum_playground::formats::{Archive, Bookmark};
+use kvorum_raft::NodeId;
+use kvorum_script::recording::{Instant, Recording, Timed};
+use kvorum_script::{Failure, Runner};
+use kvorum_sim::check::{Property, Run};
+use kvorum_sim::cluster::Status;
+use kvorum_sim::counts::counted;
+use kvorum_sim::program::{Does, Event, Plain};
+
+use crate::Protocol;
 
 /// How long the run of an experiment takes to watch.
 const WATCHED: RealTime = RealTime::from_secs(20);
@@ -193,7 +194,7 @@ fn serve(runner: &mut Runner) -> Result<(String, Service), Failure> {
 
 /// The whole run, shown at the instant at which the experiment began.
 fn archive(runner: &Runner, began: Instant) -> Archive {
-    let timed = |done: &crate::script::Done| Timed {
+    let timed = |done: &kvorum_script::Done| Timed {
         when: Instant { events: done.events, at: done.at },
         action: done.action.clone(),
     };

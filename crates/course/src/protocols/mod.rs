@@ -3,17 +3,17 @@
 
 mod comparison;
 
-pub use comparison::{Experiment, Measured, Service};
+use kvorum_search::Search;
+use kvorum_sim::check::Property;
+use kvorum_sim::cluster::FaultKind;
 
-use crate::check::Property;
-use crate::cluster::FaultKind;
-use crate::swarm::Search;
+pub use comparison::{Experiment, Measured, Service};
 
 /// A protocol that Kvorum has as a program.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Protocol {
     pub title: &'static str,
-    /// The name of its [example](crate::examples). Beside Raft, also the id of its lesson.
+    /// The name of its [example](kvorum_script::examples). Beside Raft, also the id of its lesson.
     pub name: &'static str,
     /// Raft has its counterexamples instead.
     pub weakness: Option<Weakness>,

@@ -2,14 +2,13 @@
 //!
 //! The storm is played once more, and its steps are searched for the slips that students make most.
 
+use kvorum_playground::view::{LONG, excerpt};
+use kvorum_raft::{MessageKind, NodeId};
+use kvorum_script::recording::{Instant, Recording};
+use kvorum_sim::check::Run;
+use kvorum_sim::cluster::{Action, ProgramStep, Server};
+use kvorum_sim::program::{Does, Effect, Event, Plain, Wanted};
 use serde::{Deserialize, Serialize};
-
-use crate::check::Run;
-use crate::cluster::{Action, ProgramStep, Server};
-use crate::playground::view::{LONG, excerpt};
-use crate::program::{Does, Effect, Event, Plain, Wanted};
-use crate::raft::{MessageKind, NodeId};
-use crate::recording::{Instant, Recording};
 
 /// Messages that the given code sends all the time, and that need no answer.
 const HEARTBEATS: [&str; 2] = ["Ping", "AppendEntries"];

@@ -1,9 +1,9 @@
 //! Compares programs by their words and signs, apart from comments and spacing.
 
+use kvorum_determinism::digest::Digest;
 use strsim::generic_levenshtein;
 
-use crate::course::stages::Stage;
-use crate::digest::Digest;
+use crate::stages::Stage;
 
 /// A program is somebody's own if they wrote this many words and signs, and this many of them differ from the solution.
 /// Less is what anybody writes who gets a small gap right.
@@ -15,10 +15,10 @@ const KEYWORDS: &str = "break case continue default delete do else false for fun
 
 /// A program without its names: equal for programs that differ only in names, comments and layout.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(in crate::course) struct Shape(u64);
+pub(crate) struct Shape(u64);
 
 impl Shape {
-    pub(in crate::course) fn of(program: &str) -> Self {
+    pub(crate) fn of(program: &str) -> Self {
         // Fields and methods are numbered in the order of their first use.
         let mut fields = std::collections::BTreeMap::new();
         let digest = skeleton(program).into_iter().fold(Digest::default(), |digest, token| {
@@ -34,7 +34,7 @@ impl Shape {
     }
 
     /// Whether two students would hardly write this program independently.
-    pub(in crate::course) fn is_distinctive(stage: &Stage, program: &str) -> bool {
+    pub(crate) fn is_distinctive(stage: &Stage, program: &str) -> bool {
         let own = skeleton(program);
         let differs = |other: &str, least: usize| {
             let theirs = skeleton(other);

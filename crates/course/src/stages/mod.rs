@@ -12,13 +12,13 @@ mod trial;
 mod versions;
 mod weather;
 
-pub use crate::course::stages::clues::Clue;
+use crate::lesson::Slug;
+use crate::stages::weather::Weather;
+
+pub use crate::stages::clues::Clue;
 pub(super) use likeness::Shape;
 pub use table::STAGES;
 pub use trial::{Failed, STORMS, TIME_LIMIT, Trial, Verdict};
-
-use crate::course::lesson::Slug;
-use crate::course::stages::weather::Weather;
 
 /// A step on the way from a store on one node to Raft.
 #[derive(Debug)]

@@ -5,14 +5,16 @@
 
 use std::ops::RangeInclusive;
 
-use crate::check::Run;
-use crate::cluster::{Action, Cluster, ClusterConfig, Consistency, LinkChange, Operation, YOU};
-use crate::program::Source;
-use crate::raft::NodeId;
-use crate::rng::{Chance, Rng};
-use crate::store::{ClientId, Command, Key, Value};
-use crate::swarm::Replay;
-use crate::time::{Duration, Time};
+use kvorum_determinism::rng::{Chance, Rng};
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::NodeId;
+use kvorum_raft::store::{ClientId, Command, Key, Value};
+use kvorum_search::Replay;
+use kvorum_sim::check::Run;
+use kvorum_sim::cluster::{
+    Action, Cluster, ClusterConfig, Consistency, LinkChange, Operation, YOU,
+};
+use kvorum_sim::program::Source;
 
 /// The random stream of a stage's storms.
 const STREAM: u64 = 40;

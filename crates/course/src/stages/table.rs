@@ -1,9 +1,9 @@
 //! The eight stages and their texts.
 
-use crate::course::stages::Stage;
-use crate::course::stages::weather::{self, Weather};
+use crate::stages::weather::Weather;
+use crate::stages::{Stage, weather};
 
-const RAFT: &str = include_str!("../../../../programs/stages/raft.js");
+const RAFT: &str = include_str!("../../../../content/programs/stages/raft.js");
 
 /// All stages, in their order.
 pub static STAGES: [Stage; 8] = [
@@ -25,7 +25,7 @@ pub static STAGES: [Stage; 8] = [
         minutes: 10,
         difficulty: "easy",
         epilogue: None,
-        source: include_str!("../../../../programs/stages/store.js"),
+        source: include_str!("../../../../content/programs/stages/store.js"),
         weather: Weather::new(&[1], weather::store),
     },
     Stage {
@@ -48,7 +48,7 @@ pub static STAGES: [Stage; 8] = [
             "The link is cut, and each node thinks that the other is dead. n1 answers `set x v2` alone, and then really dies. \
             n2 still has `v1`: the write is lost. No way to fill the gaps can prevent that.",
         ),
-        source: include_str!("../../../../programs/stages/backup.js"),
+        source: include_str!("../../../../content/programs/stages/backup.js"),
         weather: Weather { shrinks: false, ..Weather::new(&[2], weather::backup) },
     },
     Stage {

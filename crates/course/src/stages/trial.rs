@@ -3,18 +3,18 @@
 
 use std::fmt;
 
+use kvorum_determinism::time::{RealTime, Time};
+use kvorum_playground::{Bookmark, Speed};
+use kvorum_script::recording::{Instant, Recording};
+use kvorum_search::{Effort, Replay, shrink};
+use kvorum_sim::check::{Property, Violation, WrongStep};
+use kvorum_sim::cluster::{Action, ClusterConfig};
+use kvorum_sim::program::{Source, engine};
 use serde::{Deserialize, Serialize};
 
-use crate::check::{Property, Violation, WrongStep};
-use crate::cluster::{Action, ClusterConfig};
-use crate::course::stages::clues::{Clue, Steps};
-use crate::course::stages::storm::{Flow, Halt, Storm};
-use crate::course::stages::{Stage, weather};
-use crate::playground::{Bookmark, Speed};
-use crate::program::{Source, engine};
-use crate::recording::{Instant, Recording};
-use crate::swarm::{Effort, Replay, shrink};
-use crate::time::{RealTime, Time};
+use crate::stages::clues::{Clue, Steps};
+use crate::stages::storm::{Flow, Halt, Storm};
+use crate::stages::{Stage, weather};
 
 /// The number of storms that a stage has.
 pub const STORMS: u64 = 200;

@@ -27,7 +27,7 @@ fn contains(range: &str, wanted: Version) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::course::STAGES;
+    use crate::STAGES;
 
     #[test]
     fn a_line_is_in_the_versions_that_the_mark_above_it_names() {
@@ -39,6 +39,6 @@ mod tests {
     #[test]
     fn the_stages_lead_to_the_whole_raft() {
         let whole = version(STAGES[7].source, (9, false));
-        assert_eq!(whole, include_str!("../../../../programs/raft.js"));
+        assert_eq!(whole, include_str!("../../../../content/programs/raft.js"));
     }
 }

@@ -1,10 +1,11 @@
 //! The storms of each stage. They aim at what the stage's gaps decide, and avoid what only a later stage can survive.
 //! Each has about a hundred events, so that a class is graded in seconds.
 
-use crate::cluster::{Action, Cluster, Server, ServerEvent};
-use crate::course::stages::storm::{Flow, Halt, Storm, get};
-use crate::raft::NodeId;
-use crate::time::Duration;
+use kvorum_determinism::time::Duration;
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::{Action, Cluster, Server, ServerEvent};
+
+use crate::stages::storm::{Flow, Halt, Storm, get};
 
 const N1: NodeId = NodeId(1);
 const N2: NodeId = NodeId(2);

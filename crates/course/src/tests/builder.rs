@@ -1,11 +1,12 @@
 //! A challenge of a teacher's own: its file says what the draft says, and only a sound one is given out.
 
+use kvorum_playground::{Input, Permission, Playground, Speed};
+
 use super::FRAME;
-use crate::course::{
+use crate::{
     Assignment, Beginning, Challenge, Commands, Draft, DraftGoal, Fact, Part, Unfinished, Unsound,
     When, facts, grade,
 };
-use crate::playground::{Input, Permission, Playground, Speed};
 
 fn types(playground: &mut Playground, line: &str) {
     playground.apply(Input::Console(line.to_string())).unwrap();

@@ -2,13 +2,15 @@
 
 use std::rc::Rc;
 
+use kvorum_determinism::time::Time;
+use kvorum_playground::{Input, Playground, Speed};
+use kvorum_script::recording::RunPosition;
+
 use super::{FRAME, HEAD};
-use crate::course::{
+use crate::{
     Attempt, CHALLENGES, Challenge, Solutions, Ungradable, Unplayable, check_challenge, grade,
     try_solution,
 };
-use crate::playground::{Input, Playground, Speed, Time};
-use crate::recording::RunPosition;
 
 fn challenges() -> impl Iterator<Item = (&'static str, Rc<Challenge>)> {
     CHALLENGES.iter().map(|entry| {
@@ -43,8 +45,8 @@ fn what_is_forbidden_is_refused_and_never_graded() {
         let mut playground = Playground::new(1, 1);
         let start = challenge.play_set_up(&mut playground).unwrap();
         for line in ["kill n1", "rule no-op off", "timeout n2", "transfer n2", "heal", "set a b"] {
-            let Ok(Some(crate::script::Command::Act { action, .. })) =
-                crate::script::parse_line(line)
+            let Ok(Some(kvorum_script::Command::Act { action, .. })) =
+                kvorum_script::parse_line(line)
             else {
                 panic!("{line}")
             };
@@ -53,7 +55,7 @@ fn what_is_forbidden_is_refused_and_never_graded() {
                 assert!(refused.is_err(), "{id}: {line}");
                 let mut recording = start.recording.clone();
                 let when = start.position.instant;
-                recording.actions.push(crate::playground::Timed { when, action });
+                recording.actions.push(kvorum_script::recording::Timed { when, action });
                 let end = RunPosition { done: recording.actions.len(), ..start.position };
                 let graded = grade(&challenge, &recording, end);
                 assert!(matches!(graded, Err(Ungradable::NotPermitted(_))), "{id}: {line}");
@@ -205,7 +207,7 @@ fn an_altered_recording_passes_only_if_it_reaches_the_goal_by_itself() {
     let (_, recording, end) = try_solution(&challenge).unwrap();
     let start = challenge.play_set_up(&mut Playground::new(1, 1)).unwrap();
     let own = start.recording.actions.len();
-    let graded = |change: &dyn Fn(&mut crate::playground::Recording, &mut RunPosition)| {
+    let graded = |change: &dyn Fn(&mut kvorum_script::recording::Recording, &mut RunPosition)| {
         let (mut recording, mut end) = (recording.clone(), end);
         change(&mut recording, &mut end);
         grade(&challenge, &recording, end)

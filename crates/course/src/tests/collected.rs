@@ -7,7 +7,7 @@ use base64ct::{Base64, Encoding};
 use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
-use crate::course::{
+use crate::{
     Answer, Assignment, CHALLENGES, Challenge, Collected, Judge, Part, Row, grades_as_csv,
     try_solution,
 };
@@ -241,10 +241,8 @@ fn an_assignment_says_what_counts_and_what_is_missing() {
         #: Kill n3.\n#goal n3 is down :: now n3 is down\n#limit 1 action\n#solution\nkill n3\n";
     // The same id, and a goal that is met by anything.
     let easy = own.replace("#limit 1 action\n", "").replace("kill n3\n", "kill n1\nkill n3\n");
-    let parts = vec![
-        Part::Own(own.to_string()),
-        Part::Known(crate::course::Slug::new(CHALLENGES[0].id).unwrap()),
-    ];
+    let parts =
+        vec![Part::Own(own.to_string()), Part::Known(crate::Slug::new(CHALLENGES[0].id).unwrap())];
     let assignment = Assignment { parts, ..Assignment::default() };
     let text = [
         link(own, "Ada"),
@@ -294,7 +292,7 @@ fn a_table_of_grades_has_no_formula_from_outside() {
 
 #[test]
 fn an_assignment_in_the_place_of_an_answer_is_named() {
-    let parts = vec![Part::Known(crate::course::Slug::new(CHALLENGES[0].id).unwrap())];
+    let parts = vec![Part::Known(crate::Slug::new(CHALLENGES[0].id).unwrap())];
     let assignment = Assignment { parts, ..Assignment::default() };
     let link = format!("http://127.0.0.1:8080/#{}", assignment.to_fragment());
     let mut collected = of_text("Ada.txt", &link);

@@ -2,9 +2,10 @@
 
 use std::rc::Rc;
 
+use kvorum_playground::{Input, Playground};
+
 use super::HEAD;
-use crate::course::{Challenge, Preparation, Unplayable};
-use crate::playground::{Input, Playground};
+use crate::{Challenge, Preparation, Unplayable};
 
 fn challenge(set_up: &str) -> Result<Rc<Challenge>, Unplayable> {
     let text = format!("{HEAD}#challenge\ncluster 5\n{set_up}\n#: a\n#goal never n1 is down\n");

@@ -1,8 +1,9 @@
 //! Questions: nobody sees the answer before choosing, and the engine decides.
 
+use kvorum_playground::{Input, Playground, Speed};
+
 use super::{FRAME, HEAD, finish, lessons};
-use crate::course::{Lesson, Player, Prediction};
-use crate::playground::{Input, Playground, Speed};
+use crate::{Lesson, Player, Prediction};
 
 fn begin(lesson: Lesson) -> (Player, Playground) {
     let mut playground = Playground::new(3, 1);
@@ -80,7 +81,7 @@ fn outcomes(lesson: &Lesson) -> Vec<(String, Vec<String>)> {
         assert_eq!(caption.trouble, None, "{}: {}", caption.title, caption.sentence);
         let step = &lesson.steps[caption.number - 1];
         if let Some(choices) = &step.choices {
-            let is_true = |choice: &&crate::course::Choice| playground.check(&choice.claim).is_ok();
+            let is_true = |choice: &&crate::Choice| playground.check(&choice.claim).is_ok();
             let right = choices.iter().filter(is_true).map(|choice| choice.label.clone());
             outcomes.push((step.sentence.clone(), right.collect()));
         }

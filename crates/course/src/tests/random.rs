@@ -5,16 +5,16 @@
 //! Each seed is one user who gives some dozens of inputs. `KVORUM_SEEDS=0..1000` sets the range of
 //! seeds; a seed that fails is printed, and should be added to [`FAILED`].
 
-use crate::check::Property;
-use crate::cluster::Action;
-use crate::course::{FAMOUS, Lesson, Player, Trouble};
-use crate::playground::history::operation_history::Operations;
-use crate::playground::view::{JobProgress, Speed, Spot};
-use crate::playground::{
-    Archive, Bookmark, Input, Landmark, Playground, Problem, RealTime, Time, With,
-};
-use crate::rng::Rng;
-use crate::script::{Command as Line, Condition, Question, Wait, parse_line};
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::{RealTime, Time};
+use kvorum_playground::history::operation_history::Operations;
+use kvorum_playground::view::{JobProgress, Speed, Spot};
+use kvorum_playground::{Archive, Bookmark, Input, Landmark, Playground, Problem, With};
+use kvorum_script::{Command as Line, Condition, Question, Wait, parse_line};
+use kvorum_sim::check::Property;
+use kvorum_sim::cluster::Action;
+
+use crate::{FAMOUS, Lesson, Player, Trouble};
 
 /// Seeds that once failed: a user returned to a position of another run, and time passed over recorded actions of the
 /// current one. Seed 33 finds the latter again without `rest` in `jobs/comparison.rs`.
@@ -312,7 +312,7 @@ impl RandomUser {
         };
         if self.draw(4) == 0 {
             let current = archive.current;
-            archive.branches[current].digest = Some(crate::digest::Digest(1));
+            archive.branches[current].digest = Some(kvorum_determinism::digest::Digest(1));
         }
         Input::Open(Box::new(archive))
     }

@@ -1,7 +1,8 @@
 //! How long somebody has to wait in a lesson before it goes on, in real time.
 
+use kvorum_playground::Speed;
+
 use super::*;
-use crate::playground::Speed;
 
 /// Nobody looks on for longer than this while a step plays.
 const LONGEST_WAIT: RealTime = RealTime::from_secs(15);

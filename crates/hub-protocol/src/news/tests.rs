@@ -3,10 +3,12 @@
 
 use std::env;
 
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::{RealTime, Time};
+use kvorum_playground::{Archive, Input, Landmark, Playground, Speed};
+
 use super::{Extent, Teller};
-use crate::class::{ToParticipant, read, write};
-use crate::playground::{Archive, Input, Landmark, Playground, RealTime, Speed, Time};
-use crate::rng::Rng;
+use crate::{ToParticipant, read, write};
 
 /// What the host types.
 const LINES: [&str; 14] = [

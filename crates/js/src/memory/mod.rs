@@ -9,14 +9,14 @@ mod refused;
 mod write;
 
 use boa_engine::{Context as Engine, JsObject, JsString, JsValue};
-use simulation::program::Plain;
+use kvorum_sim::program::Plain;
+
+use self::read::Reader;
 
 pub(crate) use self::kept::Kept;
 pub(crate) use self::read::address;
 pub(crate) use self::refused::Refused;
 pub(crate) use self::write::write;
-
-use self::read::Reader;
 
 /// What plain objects, lists, maps and sets inherit from, which is how they are known.
 pub(crate) struct Kinds {

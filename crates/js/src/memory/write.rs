@@ -4,7 +4,7 @@ use boa_engine::builtins::object::OrdinaryObject;
 use boa_engine::object::builtins::{JsArray, JsMap, JsSet};
 use boa_engine::property::PropertyKey;
 use boa_engine::{Context as Engine, JsObject, JsResult, JsValue, js_string};
-use simulation::program::Plain;
+use kvorum_sim::program::Plain;
 
 /// Makes a value that shares nothing with any other.
 pub(crate) fn write(plain: &Plain, engine: &mut Engine) -> JsResult<JsValue> {

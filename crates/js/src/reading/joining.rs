@@ -15,7 +15,7 @@ use boa_engine::ast::expression::literal::LiteralKind;
 use boa_engine::ast::expression::operator::assign::AssignOp;
 use boa_engine::ast::expression::operator::binary::{ArithmeticOp, BinaryOp};
 use boa_engine::ast::visitor::{VisitWith, Visitor};
-use simulation::program::Failure;
+use kvorum_sim::program::Failure;
 
 use super::Place;
 use super::tracing::{index, insert, start};

@@ -25,14 +25,14 @@ use boa_engine::ast::statement::Statement;
 use boa_engine::ast::{Position, Script, Spanned, StatementListItem};
 use boa_engine::interner::{Interner, ToInternedString};
 use boa_engine::parser::{Error, Parser};
-use simulation::program::Failure;
-
-pub(crate) use self::joining::{JOINED, restore};
-pub(crate) use self::tracing::{Mark, NOTE, Traced, trace};
+use kvorum_sim::program::Failure;
 
 use self::outside::Outside;
 use self::rules::Rules;
 use crate::failure::at;
+
+pub(crate) use self::joining::{JOINED, restore};
+pub(crate) use self::tracing::{Mark, NOTE, Traced, trace};
 
 /// The longest text, in bytes.
 const LONGEST: usize = 200_000;

@@ -13,7 +13,7 @@ use boa_engine::ast::property::{MethodDefinitionKind, PropertyName};
 use boa_engine::ast::visitor::{VisitWith, Visitor};
 use boa_engine::ast::{Span, Spanned};
 use boa_engine::interner::Interner;
-use simulation::program::Failure;
+use kvorum_sim::program::Failure;
 
 use super::place;
 use crate::failure::at;

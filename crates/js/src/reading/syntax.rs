@@ -3,7 +3,7 @@
 use boa_engine::interner::Interner;
 use boa_engine::parser::Error;
 use boa_engine::parser::lexer::error::Error as LexError;
-use simulation::program::Failure;
+use kvorum_sim::program::Failure;
 
 use super::{Place, parse, place};
 use crate::failure::{at, position};

@@ -20,12 +20,11 @@ use boa_engine::{
     NativeFunction, Source, js_string,
 };
 
+use crate::reading::{Mark, NOTE, Outline};
+use crate::{node, walk};
+
 pub(crate) use self::freeze::freeze;
 pub(crate) use self::guards::spend;
-
-use crate::node;
-use crate::reading::{Mark, NOTE, Outline};
-use crate::walk;
 
 /// How often the loops of one function call can go around.
 pub(crate) const MOST_ROUNDS: u64 = 100_000;

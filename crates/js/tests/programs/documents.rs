@@ -2,14 +2,14 @@
 
 #![allow(clippy::unwrap_used, reason = "a test that fails says where")]
 
-use javascript::JavaScript;
-use kvorum::check::Property;
-use kvorum::cluster::Action;
-use kvorum::program::{Source, install};
-use kvorum::script::{Runner, Telling};
-use kvorum::swarm::Search;
+use kvorum_js::JavaScript;
+use kvorum_script::{Runner, Telling};
+use kvorum_search::Search;
+use kvorum_sim::check::Property;
+use kvorum_sim::cluster::Action;
+use kvorum_sim::program::{Source, install};
 
-const PAGE: &str = include_str!("../../../docs/programs.md");
+const PAGE: &str = include_str!("../../../../docs/programs.md");
 
 /// The first block of this language.
 fn block(language: &str) -> &'static str {
@@ -20,7 +20,7 @@ fn block(language: &str) -> &'static str {
 #[test]
 fn the_first_program_passes_its_script_and_storms() {
     install(&JavaScript);
-    assert_eq!(block("js"), include_str!("../../../programs/store.js").trim_end());
+    assert_eq!(block("js"), include_str!("../../../../content/programs/store.js").trim_end());
     let program = Source::new(block("js"));
     let mut runner = Runner::with_program(Telling::Summary, program.clone());
     runner.run_script(block("kvorum")).unwrap();

@@ -8,17 +8,18 @@
 
 use std::fmt::{self, Write};
 
-use crate::cluster::Action;
-use crate::digest::Digest;
-use crate::playground::formats::{Bookmark, LinkStart};
-use crate::playground::history::Introduction;
-use crate::playground::history::names::{letters, tidy_name};
-use crate::playground::view::Speed;
-use crate::program::Source;
-use crate::raft::Behavior;
-use crate::recording::{Instant, LIMITS, Recording, Unusable, VERSION};
-use crate::sorted::SortedSet;
-use crate::time::Time;
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::sorted::SortedSet;
+use kvorum_determinism::time::Time;
+use kvorum_raft::Behavior;
+use kvorum_script::recording::{Instant, LIMITS, Recording, Unusable, VERSION};
+use kvorum_sim::cluster::Action;
+use kvorum_sim::program::Source;
+
+use crate::formats::{Bookmark, LinkStart};
+use crate::history::Introduction;
+use crate::history::names::{letters, tidy_name};
+use crate::view::Speed;
 
 /// The greatest length of a text that is read, in bytes.
 pub const MOST_BYTES: usize = LIMITS.bytes;
@@ -342,7 +343,7 @@ mod tests {
         ] {
             assert_eq!(Archive::parse(&saved), Ok(archive()), "{saved}");
         }
-        assert!(crate::script::parse_script(&text).is_ok());
+        assert!(kvorum_script::parse_script(&text).is_ok());
     }
 
     #[test]
@@ -353,7 +354,7 @@ mod tests {
             let text = said.to_string();
             assert_eq!(Archive::parse(&text).as_ref(), Ok(&said));
             assert_eq!(said.shown_alone().introduction, said.introduction);
-            assert!(crate::script::parse_script(&text).is_ok());
+            assert!(kvorum_script::parse_script(&text).is_ok());
         }
     }
 

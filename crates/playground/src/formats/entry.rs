@@ -6,8 +6,9 @@
 //! entry is deleted in the same transaction that saves the new one. Both share the *line* of the
 //! first entry, by which a tab finds a run that another tab has opened since.
 
-use crate::playground::view::RunId;
-use crate::time::Time;
+use kvorum_determinism::time::Time;
+
+use crate::view::RunId;
 
 /// A storage entry of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -101,12 +102,13 @@ impl Keeping {
 mod tests {
     use std::collections::BTreeMap;
 
-    use crate::cluster::Action;
-    use crate::playground::formats::Archive;
-    use crate::playground::formats::entry::{Entry, Keeping};
-    use crate::playground::{Input, Playground, RealTime};
-    use crate::raft::NodeId;
-    use crate::time::Time;
+    use kvorum_determinism::time::{RealTime, Time};
+    use kvorum_raft::NodeId;
+    use kvorum_sim::cluster::Action;
+
+    use crate::formats::Archive;
+    use crate::formats::entry::{Entry, Keeping};
+    use crate::{Input, Playground};
 
     /// A page without a browser: a playground whose runs are saved.
     struct Page {
@@ -123,9 +125,7 @@ mod tests {
             let mut before = Playground::new(5, 7);
             before.apply(Input::Act(Action::Kill(NodeId(1)))).expect("it runs");
             for _ in 0..400 {
-                before
-                    .apply(Input::Speed(crate::playground::view::Speed::FASTEST))
-                    .expect("a speed");
+                before.apply(Input::Speed(crate::view::Speed::FASTEST)).expect("a speed");
                 before.apply(Input::Advance(RealTime::from_millis(100))).expect("time passes");
             }
             let kept = BTreeMap::from([("old".to_string(), before.archive().to_string())]);

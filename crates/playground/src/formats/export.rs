@@ -6,12 +6,13 @@
 use std::borrow::Cow;
 use std::fmt;
 
+use kvorum_determinism::time::Time;
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::{Body, CallEvent, Flight};
+
 use super::{event_list, jepsen, shiviz};
-use crate::cluster::{Body, CallEvent, Flight};
-use crate::playground::history::LogLine;
-use crate::playground::view::{MessageEnd, Sentence, type_of};
-use crate::raft::NodeId;
-use crate::time::Time;
+use crate::history::LogLine;
+use crate::view::{MessageEnd, Sentence, type_of};
 
 /// The greatest length of a file from the page, in bytes: what browsers and spreadsheets still open.
 pub const MOST_EXPORTED: usize = 64 * 1024 * 1024;
@@ -108,39 +109,39 @@ impl std::error::Error for TooLong {}
 
 /// What an event or an action of a run adds to a file.
 #[derive(Debug)]
-pub(crate) struct Step<'a> {
-    pub(crate) at: Time,
+pub struct Step<'a> {
+    pub at: Time,
     /// The message that a server or a client received.
-    pub(crate) received: Option<Mail>,
+    pub received: Option<Mail>,
     /// What the event log says of it.
-    pub(crate) told: Vec<Told>,
+    pub told: Vec<Told>,
     /// The messages that were sent, in the order of their ids.
-    pub(crate) sent: Vec<Mail>,
+    pub sent: Vec<Mail>,
     /// What clients began and ended.
-    pub(crate) calls: &'a [CallEvent],
+    pub calls: &'a [CallEvent],
 }
 
 /// A sentence of the event log, and the server that it is about first of all.
 #[derive(Debug)]
-pub(crate) struct Told {
+pub struct Told {
     pub(crate) node: Option<NodeId>,
     pub(crate) sentence: Sentence,
 }
 
 impl Told {
-    pub(crate) fn of(line: LogLine<'_>) -> Self {
+    pub fn of(line: LogLine<'_>) -> Self {
         Self { node: line.node(), sentence: line.sentence() }
     }
 }
 
 /// A message.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Mail {
-    pub(crate) id: u64,
+pub struct Mail {
+    pub id: u64,
     /// `AppendEntries`, `request`.
-    pub(crate) kind: Cow<'static, str>,
-    pub(crate) from: MessageEnd,
-    pub(crate) to: MessageEnd,
+    pub kind: Cow<'static, str>,
+    pub from: MessageEnd,
+    pub to: MessageEnd,
 }
 
 impl Mail {

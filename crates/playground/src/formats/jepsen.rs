@@ -9,9 +9,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::cluster::{Answer, CallEvent, Operation, RequestId};
-use crate::store::{ClientId, Command, Key, Outcome, Value};
-use crate::time::Time;
+use kvorum_determinism::time::Time;
+use kvorum_raft::store::{ClientId, Command, Key, Outcome, Value};
+use kvorum_sim::cluster::{Answer, CallEvent, Operation, RequestId};
 
 /// Writes the history.
 #[derive(Debug, Default)]

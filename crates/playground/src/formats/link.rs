@@ -7,15 +7,16 @@
 use std::fmt;
 use std::iter::Peekable;
 
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::{Behavior, UnknownBehavior};
+use kvorum_script::recording::{Instant, LIMITS, Recording, Timed};
+use kvorum_script::{Command, parse_recorded};
+use kvorum_sim::cluster::ClusterConfig;
+
 use super::packed::{Unpackable, pack, unpack};
-use crate::cluster::ClusterConfig;
-use crate::digest::Digest;
-use crate::playground::history::Introduction;
-use crate::playground::view::Speed;
-use crate::raft::{Behavior, UnknownBehavior};
-use crate::recording::{Instant, LIMITS, Recording, Timed};
-use crate::script::{Command, parse_recorded};
-use crate::time::{Duration, Time};
+use crate::history::Introduction;
+use crate::view::Speed;
 
 /// A recording and the instant that was shown.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -149,7 +150,7 @@ impl Bookmark {
     /// it was shared, then the digest there, and the number of actions done if that is needed. Then the
     /// behavior, what was said of the run, and where to start, each in a line of its own, if at all. Each further
     /// line is an action, after the number of events and microseconds since the one before.
-    pub(crate) fn to_text(&self) -> String {
+    pub fn to_text(&self) -> String {
         let ClusterConfig { nodes, seed } = self.recording.cluster_config;
         let Instant { events, at } = self.shown;
         let mut text = format!("{nodes} {seed} {events} {} {}", at.as_micros(), self.speed.get());
@@ -177,7 +178,7 @@ impl Bookmark {
     /// # Errors
     ///
     /// The first line that is not as it should be, or that it goes beyond the limits of a run.
-    pub(crate) fn from_text(text: &str) -> Result<Self, BadLink> {
+    pub fn from_text(text: &str) -> Result<Self, BadLink> {
         let mut lines = text.lines().enumerate().peekable();
         let (_, first) = lines.next().unwrap_or_default();
         let numbers: Option<Vec<u64>> = first.split(' ').map(|word| word.parse().ok()).collect();
@@ -193,7 +194,7 @@ impl Bookmark {
             _ => return Err(BadLink::Line(1)),
         };
         let nodes = u32::try_from(nodes).map_err(|_| BadLink::Line(1))?;
-        if nodes == 0 || nodes as usize > crate::cluster::MAX_NODES {
+        if nodes == 0 || nodes as usize > kvorum_sim::cluster::MAX_NODES {
             return Err(BadLink::Line(1));
         }
         let behavior = read_behavior(&mut lines)?;
@@ -274,10 +275,10 @@ fn read_line(line: &str, last: Instant) -> Option<Timed> {
 #[cfg(test)]
 mod tests {
     use base64ct::{Base64UrlUnpadded, Encoding};
+    use kvorum_script::parse_line;
     use miniz_oxide::deflate::compress_to_vec;
 
     use super::*;
-    use crate::script::parse_line;
 
     fn bookmark(lines: &[(u64, u64, &str)]) -> Bookmark {
         let timed = |(events, micros, line): &(u64, u64, &str)| {

@@ -5,10 +5,10 @@
 pub(crate) mod archive;
 pub mod entry;
 mod event_list;
-pub(crate) mod export;
+pub mod export;
 mod jepsen;
 pub(crate) mod link;
-pub(crate) mod packed;
+pub mod packed;
 mod shiviz;
 
 pub use archive::{Archive, ArchivedBranch, MOST_BYTES};

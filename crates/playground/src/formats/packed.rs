@@ -8,15 +8,14 @@
 //! lines, and the rest is left over.
 
 use base64ct::{Base64UrlUnpadded, Encoding};
+use kvorum_determinism::digest::Digest;
+use kvorum_script::recording::LIMITS;
 use miniz_oxide::deflate::compress_to_vec;
 use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_with_limit};
 
-use crate::digest::Digest;
-use crate::recording::LIMITS;
-
 /// Why a text can't be unpacked.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Unpackable {
+pub enum Unpackable {
     /// It has no such mark.
     NoMark,
     /// Its version is not supported.
@@ -28,7 +27,7 @@ pub(crate) enum Unpackable {
 }
 
 /// The fragment of a URL that holds a text, without the `#`.
-pub(crate) fn pack(mark: &str, version: &str, text: &str) -> String {
+pub fn pack(mark: &str, version: &str, text: &str) -> String {
     let checksum = Digest::of(text.as_bytes()).0.to_le_bytes();
     let packed = compress_to_vec(text.as_bytes(), 9);
     let bytes = [&checksum[..4], &packed].concat();
@@ -40,22 +39,22 @@ pub(crate) fn pack(mark: &str, version: &str, text: &str) -> String {
 /// # Errors
 ///
 /// Why there is none.
-pub(crate) fn unpack(mark: &str, version: &str, text: &str) -> Result<String, Unpackable> {
+pub fn unpack(mark: &str, version: &str, text: &str) -> Result<String, Unpackable> {
     let place = places(text, mark).next().ok_or(Unpackable::NoMark)?;
     unpack_at(version, &text[place.behind..])
 }
 
 /// The place of a link's fragment in a text.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Place {
+pub struct Place {
     /// The first byte of its mark.
-    pub(crate) at: usize,
+    pub at: usize,
     /// The first byte behind it.
     behind: usize,
 }
 
 /// The places of all links with this mark.
-pub(crate) fn places<'t>(text: &'t str, mark: &'t str) -> impl Iterator<Item = Place> + 't {
+pub fn places<'t>(text: &'t str, mark: &'t str) -> impl Iterator<Item = Place> + 't {
     let name = mark.strip_suffix('=').unwrap_or(mark);
     text.match_indices(name).filter_map(move |(at, name)| {
         // `rerun=1.` is no link, `%23run%3D1.` is one.
@@ -72,14 +71,14 @@ pub(crate) fn places<'t>(text: &'t str, mark: &'t str) -> impl Iterator<Item = P
 }
 
 /// The first link's fragment with this mark, without what is around it and in it.
-pub(crate) fn fragment(text: &str, mark: &str) -> Option<String> {
+pub fn fragment(text: &str, mark: &str) -> Option<String> {
     let rest = &text[places(text, mark).next()?.behind..];
     let (version, packed) = rest.split_once('.')?;
     Some(format!("{mark}{version}.{}", letters(packed)))
 }
 
 /// The packed letters of the link with which a text begins.
-pub(crate) fn packed_letters(text: &str) -> String {
+pub fn packed_letters(text: &str) -> String {
     text.split_once('.').map(|(_, rest)| letters(rest)).unwrap_or_default()
 }
 
@@ -149,8 +148,9 @@ fn decode(mut letters: String) -> Option<Vec<u8>> {
 
 #[cfg(test)]
 mod tests {
+    use kvorum_determinism::rng::Rng;
+
     use super::*;
-    use crate::rng::Rng;
 
     /// Texts of many lengths, so that every remainder of the alphabet's four letters occurs.
     fn samples() -> impl Iterator<Item = (String, String)> {

@@ -5,9 +5,10 @@
 
 use std::collections::BTreeMap;
 
+use kvorum_determinism::time::Time;
+
 use super::export::{Mail, Step, Told, seconds};
-use crate::playground::view::MessageEnd;
-use crate::time::Time;
+use crate::view::MessageEnd;
 
 /// The regular expression with which ShiViz parses the log.
 pub const SHIVIZ_PARSER: &str = r"(?<event>.*)\n(?<host>\S*) (?<clock>\{.*\})";

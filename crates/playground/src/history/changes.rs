@@ -2,9 +2,9 @@
 
 use std::collections::VecDeque;
 
-use crate::cluster::{Fault, What};
-use crate::raft::{Index, NodeId, Note};
-use crate::recording::RunPosition;
+use kvorum_raft::{Index, NodeId, Note};
+use kvorum_script::recording::RunPosition;
+use kvorum_sim::cluster::{Fault, What};
 
 /// The maximum number of changes that are kept: more than an hour of a quiet cluster has.
 const KEPT: usize = 10_000;

@@ -3,18 +3,19 @@
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use crate::check::Violation;
-use crate::cluster::{Fact, Topic, What};
-use crate::playground::view::{Broken, Sentence};
-use crate::raft::NodeId;
-use crate::time::Time;
+use kvorum_determinism::time::Time;
+use kvorum_raft::NodeId;
+use kvorum_sim::check::Violation;
+use kvorum_sim::cluster::{Fact, Topic, What};
+
+use crate::view::{Broken, Sentence};
 
 /// The number of facts that are kept.
 const FACTS: usize = 500;
 
 /// The latest facts as of an instant. They are formatted only when they are displayed.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct EventLog {
+pub struct EventLog {
     latest: VecDeque<Rc<LogItem>>,
     /// The number of items in all.
     count: u64,
@@ -23,7 +24,7 @@ pub(crate) struct EventLog {
     /// The number of broken properties that were reported.
     broken: usize,
     /// Whether nodes run programs, so that sentences must not presume Raft.
-    pub(crate) has_programs: bool,
+    pub has_programs: bool,
 }
 
 /// An item of the event log.
@@ -49,7 +50,7 @@ impl EventLog {
 
     /// Adds a fact of a real cluster, which never waits. Printed lines replace each other once they fill a third of the log,
     /// and so do lost messages. Older items then get the next higher id.
-    pub(crate) fn note_observed(&mut self, fact: Fact) {
+    pub fn note_observed(&mut self, fact: Fact) {
         let oldest_of_many = |is_kind: fn(&LogItem) -> bool| {
             let mut items = self.latest.iter().enumerate().filter(|(_, it)| is_kind(it));
             let (oldest, _) = items.next()?;
@@ -70,7 +71,7 @@ impl EventLog {
     }
 
     /// Adds a broken property, with the words that name it and say how.
-    pub(crate) fn violated_as(&mut self, at: Time, property: &'static str, words: &str) {
+    pub fn violated_as(&mut self, at: Time, property: &'static str, words: &str) {
         let told = LogItem::Violation(at, words.into());
         self.violation = Some((property, told.clone()));
         self.broken += 1;
@@ -78,7 +79,7 @@ impl EventLog {
     }
 
     /// The number of broken properties that were reported.
-    pub(crate) fn broken(&self) -> usize {
+    pub fn broken(&self) -> usize {
         self.broken
     }
 
@@ -118,22 +119,18 @@ impl EventLog {
     }
 
     /// The last event that is no detail, in plain words; empty if there is none.
-    pub(crate) fn caption(&self) -> String {
+    pub fn caption(&self) -> String {
         let last = self.lines(0, 0).rev().find(|line| line.is_news());
         last.map_or(String::new(), |line| line.sentence().plain)
     }
 
     /// The numbers of the items that are kept.
-    pub(crate) fn numbers(&self) -> std::ops::Range<u64> {
+    pub fn numbers(&self) -> std::ops::Range<u64> {
         self.count - self.latest.len() as u64..self.count
     }
 
     /// The lines from id `from` on, as far as they are kept; the id of an item is its number plus `base`.
-    pub(crate) fn lines(
-        &self,
-        from: u64,
-        base: u64,
-    ) -> impl DoubleEndedIterator<Item = LogLine<'_>> + '_ {
+    pub fn lines(&self, from: u64, base: u64) -> impl DoubleEndedIterator<Item = LogLine<'_>> + '_ {
         let numbers = self.numbers();
         let first = from.saturating_sub(base).clamp(numbers.start, numbers.end);
         // At most as many as are kept.

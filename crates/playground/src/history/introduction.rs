@@ -1,7 +1,8 @@
 //! The title and the note that somebody shares with a run.
 
-use crate::playground::history::names::tidy;
-use crate::recording::LIMITS;
+use kvorum_script::recording::LIMITS;
+
+use crate::history::names::tidy;
 
 /// The title of a run, which is one line, and a note of several. Both can be empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

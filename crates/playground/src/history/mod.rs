@@ -2,17 +2,17 @@
 //! operations, message traces and charts. All of it belongs to one run, and is as of an instant of
 //! one branch.
 
-pub(crate) mod branch;
+pub mod branch;
 pub(crate) mod changes;
 pub mod charts;
-pub(crate) mod event_index;
-pub(crate) mod event_log;
+pub mod event_index;
+pub mod event_log;
 mod introduction;
 pub(crate) mod limits;
 pub mod message_trace;
 pub(crate) mod names;
 pub mod operation_history;
-pub(crate) mod playback;
+pub mod playback;
 pub mod program;
 pub(crate) mod run;
 

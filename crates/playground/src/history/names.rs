@@ -1,6 +1,6 @@
 //! Names: the default ones of branches, and how any text for people is made one line.
 
-use crate::recording::LIMITS;
+use kvorum_script::recording::LIMITS;
 
 /// `A` for the first branch, `B` for the second, `AA` after `Z`.
 pub(crate) fn letters(place: usize) -> String {

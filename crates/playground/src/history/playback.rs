@@ -3,15 +3,16 @@
 
 use std::collections::VecDeque;
 
-use crate::check::Run;
-use crate::cluster::{Action, ClusterConfig, Handling, Refused, RequestId, RequestTrace};
-use crate::playground::history::event_index::EventIndex;
-use crate::playground::history::event_log::EventLog;
-use crate::playground::history::message_trace::{MessageTraces, Touch};
-use crate::playground::history::operation_history::OperationHistory;
-use crate::program::engine;
-use crate::raft::{Behavior, NodeId};
-use crate::recording::{Instant, RunPosition};
+use kvorum_raft::{Behavior, NodeId};
+use kvorum_script::recording::{Instant, RunPosition};
+use kvorum_sim::check::Run;
+use kvorum_sim::cluster::{Action, ClusterConfig, Handling, Refused, RequestId, RequestTrace};
+use kvorum_sim::program::engine;
+
+use crate::history::event_index::EventIndex;
+use crate::history::event_log::EventLog;
+use crate::history::message_trace::{MessageTraces, Touch};
+use crate::history::operation_history::OperationHistory;
 
 /// The number of requests made by hand that are shown.
 pub(crate) const MAX_REQUEST_TRACES: usize = 5;
@@ -31,15 +32,15 @@ fn takes_away(action: &Action) -> bool {
 
 /// Everything that belongs to an instant.
 #[derive(Clone, Debug)]
-pub(crate) struct Playback {
-    pub(crate) run: Run,
-    pub(crate) event_log: EventLog,
+pub struct Playback {
+    pub run: Run,
+    pub event_log: EventLog,
     pub(crate) message_traces: MessageTraces,
     pub(crate) operation_history: OperationHistory,
     /// The latest ended requests made by hand, the newest first.
     pub(crate) ended: VecDeque<RequestTrace>,
     /// The number of the branch's actions that were done.
-    pub(crate) done: usize,
+    pub done: usize,
     /// The work to get here, in events; see [`WORK_OF_SERVERS`] and [`WORK_OF_FLIGHTS`].
     pub(crate) work: u64,
     /// The node whose program did something last, and the lines that did it.
@@ -80,7 +81,7 @@ impl Playback {
     }
 
     /// The instant, and the number of the branch's actions that were done by then.
-    pub(crate) fn position(&self) -> RunPosition {
+    pub fn position(&self) -> RunPosition {
         RunPosition { instant: self.instant(), done: self.done }
     }
 

@@ -1,10 +1,11 @@
 //! The program that a branch begins with.
 
-use crate::cluster::Action;
-use crate::playground::history::names::tidy;
-use crate::program::Source;
-use crate::raft::NodeId;
-use crate::recording::{Instant, LIMITS, Recording};
+use kvorum_raft::NodeId;
+use kvorum_script::recording::{Instant, LIMITS, Recording};
+use kvorum_sim::cluster::Action;
+use kvorum_sim::program::Source;
+
+use crate::history::names::tidy;
 
 /// A program, and the nodes that run it from the beginning of a branch.
 #[derive(Clone, Debug, PartialEq, Eq)]

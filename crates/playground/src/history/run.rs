@@ -1,16 +1,17 @@
 //! The branches of a run, and the instant of one of them that is shown.
 
-use crate::cluster::{Action, ClusterConfig};
-use crate::digest::Digest;
-use crate::playground::history::Introduction;
-use crate::playground::history::branch::{BranchHistory, Destination};
-use crate::playground::history::limits::{HEAD_BYTES, Limit};
-use crate::playground::history::names::letters;
-use crate::playground::history::playback::Playback;
-use crate::playground::view::{RunId, Spot};
-use crate::raft::Behavior;
-use crate::recording::{Instant, RunPosition, Timed};
-use crate::time::Time;
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::time::Time;
+use kvorum_raft::Behavior;
+use kvorum_script::recording::{Instant, RunPosition, Timed};
+use kvorum_sim::cluster::{Action, ClusterConfig};
+
+use crate::history::Introduction;
+use crate::history::branch::{BranchHistory, Destination};
+use crate::history::limits::{HEAD_BYTES, Limit};
+use crate::history::names::letters;
+use crate::history::playback::Playback;
+use crate::view::{RunId, Spot};
 
 /// The maximum number of branches that are kept with their keyframes and marks: those shown last. A
 /// long branch takes a megabyte or more.

@@ -1,9 +1,9 @@
 //! Waiting for something while time passes: an answer, or what a script waits for.
 
-use crate::check::Run;
-use crate::cluster::{Answer, RequestId, RequestTrace};
-use crate::script::{Condition, InVain, Wait};
-use crate::time::{Duration, Time};
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_script::{Condition, InVain, Wait};
+use kvorum_sim::check::Run;
+use kvorum_sim::cluster::{Answer, RequestId, RequestTrace};
 
 /// Something that is awaited, since when, and for how long.
 #[derive(Debug)]

@@ -12,17 +12,18 @@
 
 use std::collections::VecDeque;
 
-use crate::check::{Property, Run};
-use crate::cluster::Action;
-use crate::playground::history::branch::Destination;
-use crate::playground::history::playback::Playback;
-use crate::playground::history::run::ShownRun;
-use crate::playground::jobs::STEPS;
-use crate::playground::jobs::causality::Reasons;
-use crate::playground::view::{Spot, TurningPoint};
-use crate::raft::Rule;
-use crate::recording::{RunPosition, Timed};
-use crate::time::{Duration, Time};
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::Rule;
+use kvorum_script::recording::{RunPosition, Timed};
+use kvorum_sim::check::{Property, Run};
+use kvorum_sim::cluster::Action;
+
+use crate::history::branch::Destination;
+use crate::history::playback::Playback;
+use crate::history::run::ShownRun;
+use crate::jobs::STEPS;
+use crate::jobs::causality::Reasons;
+use crate::view::{Spot, TurningPoint};
 
 /// The time after the original break up to which a trial is played.
 const AFTER: Duration = Duration::from_secs(1);
@@ -256,11 +257,11 @@ fn play(
 
 #[cfg(test)]
 mod tests {
+    use kvorum_script::Question;
+
     use super::*;
-    use crate::playground::Input;
-    use crate::playground::Playground;
-    use crate::playground::tests::driver::{act, go, pass, play_script, playing};
-    use crate::script::Question;
+    use crate::tests::driver::{act, go, pass, play_script, playing};
+    use crate::{Input, Playground};
 
     /// A cluster in which a server that lacks a committed entry is elected leader.
     fn broken() -> Playground {
@@ -316,7 +317,7 @@ mod tests {
     }
 
     /// Asks for the explanation at the end and again at the beginning, then for the turning point.
-    fn found_again(playground: &mut Playground, end: crate::recording::Instant) -> String {
+    fn found_again(playground: &mut Playground, end: kvorum_script::recording::Instant) -> String {
         let property = "leader-completeness";
         go(playground, Input::Seek(end.at)).unwrap();
         go(playground, Input::Why(Question::Broken(property))).unwrap();

@@ -5,15 +5,16 @@
 //! their recordings differ, so only from there on they are played side by side. An action that
 //! changes nothing yet, such as a rule switch, makes them diverge only where it has an effect.
 
-use crate::cluster::{Cluster, Server};
-use crate::playground::history::branch::{BranchHistory, Destination};
-use crate::playground::history::playback::Playback;
-use crate::playground::history::run::ShownRun;
-use crate::playground::jobs::STEPS;
-use crate::playground::projection::difference::of_clusters;
-use crate::playground::view::{ComparisonView, Parting, PartingStep};
-use crate::recording::Instant;
-use crate::time::Time;
+use kvorum_determinism::time::Time;
+use kvorum_script::recording::Instant;
+use kvorum_sim::cluster::{Cluster, Server};
+
+use crate::history::branch::{BranchHistory, Destination};
+use crate::history::playback::Playback;
+use crate::history::run::ShownRun;
+use crate::jobs::STEPS;
+use crate::projection::difference::of_clusters;
+use crate::view::{ComparisonView, Parting, PartingStep};
 
 /// The maximum number of steps for which two branches with different actions are followed without a
 /// difference.

@@ -6,20 +6,19 @@
 
 use std::fmt::Debug;
 
-use crate::cluster::{Cluster, Endpoint, Flight, Status, Upcoming};
-use crate::playground::formats::export::{
-    Format, MOST_EXPORTED, Mail, Step, Told, TooLong, Writer,
-};
-use crate::playground::history::branch::{BranchHistory, Destination};
-use crate::playground::history::playback::Playback;
-use crate::playground::jobs::STEPS;
-use crate::playground::projection::{cluster, motion};
-use crate::playground::view::{MarkKind, Motion, View};
-use crate::recording::RunPosition;
-use crate::time::Duration;
+use kvorum_determinism::time::Duration;
+use kvorum_script::recording::RunPosition;
+use kvorum_sim::cluster::{Cluster, Endpoint, Flight, Status, Upcoming};
+
+use crate::formats::export::{Format, MOST_EXPORTED, Mail, Step, Told, TooLong, Writer};
+use crate::history::branch::{BranchHistory, Destination};
+use crate::history::playback::Playback;
+use crate::jobs::STEPS;
+use crate::projection::{cluster, motion};
+use crate::view::{MarkKind, Motion, View};
 
 /// Something that is played again from its beginning, in pieces.
-pub(crate) trait Replay: Debug {
+pub trait Replay: Debug {
     /// Plays the next piece, and shows each step of it. Returns whether that was all.
     fn go_on(&mut self, look: &mut dyn FnMut(&Step<'_>, &Aftermath<'_>)) -> bool;
 
@@ -28,11 +27,11 @@ pub(crate) trait Replay: Debug {
 }
 
 /// The result of a step.
-pub(crate) struct Aftermath<'a> {
+pub struct Aftermath<'a> {
     /// The marks that it has made on the timeline.
-    pub(crate) marks: &'a [MarkKind],
+    pub marks: &'a [MarkKind],
     /// Looks at the stage.
-    pub(crate) stage: &'a dyn Fn() -> (View, Motion),
+    pub stage: &'a dyn Fn() -> (View, Motion),
 }
 
 /// A file that is being written.
@@ -45,7 +44,7 @@ pub struct Export {
 }
 
 impl Export {
-    pub(crate) fn new(replay: Box<dyn Replay>, format: Format) -> Self {
+    pub fn new(replay: Box<dyn Replay>, format: Format) -> Self {
         Self { replay, writer: Writer::new(format), most: MOST_EXPORTED }
     }
 

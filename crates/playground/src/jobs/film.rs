@@ -3,15 +3,16 @@
 
 use std::fmt::Debug;
 
-use crate::playground::history::branch::{BranchHistory, Destination};
-use crate::playground::history::playback::Playback;
-use crate::playground::jobs::STEPS;
-use crate::playground::projection::{cluster, motion};
-use crate::playground::view::Frame;
-use crate::time::Time;
+use kvorum_determinism::time::Time;
+
+use crate::history::branch::{BranchHistory, Destination};
+use crate::history::playback::Playback;
+use crate::jobs::STEPS;
+use crate::projection::{cluster, motion};
+use crate::view::Frame;
 
 /// Something that is played from one frame to the next: a branch, or a trace.
-pub(crate) trait Footage: Debug {
+pub trait Footage: Debug {
     /// Plays the next piece on the way to an instant. Returns its frame once it is reached.
     fn approach(&mut self, at: Time) -> Option<Frame>;
 }
@@ -54,7 +55,7 @@ pub struct Film {
 }
 
 impl Film {
-    pub(crate) fn new(footage: Box<dyn Footage>, (from, to): (Time, Time), frames: u32) -> Self {
+    pub fn new(footage: Box<dyn Footage>, (from, to): (Time, Time), frames: u32) -> Self {
         Self { footage, from, to, frames, made: 0 }
     }
 

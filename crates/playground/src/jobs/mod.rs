@@ -3,10 +3,10 @@
 
 pub(crate) mod awaiting;
 pub(crate) mod bisect;
-pub(crate) mod causality;
+pub mod causality;
 pub(crate) mod comparison;
-pub(crate) mod export;
-pub(crate) mod film;
+pub mod export;
+pub mod film;
 pub(crate) mod opening;
 pub(crate) mod rerun;
 pub(crate) mod seek;
@@ -19,7 +19,7 @@ use rerun::Rerun;
 use seek::Seek;
 
 /// The work of one piece of a job, in events.
-pub(crate) const STEPS: u32 = 4_000;
+pub const STEPS: u32 = 4_000;
 
 /// A long-running job.
 #[derive(Debug)]

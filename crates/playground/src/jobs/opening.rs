@@ -8,14 +8,15 @@
 //! Only the branch that is shown is played here. The others are compared in the same way when they are shown
 //! ([`Branch::check`]).
 
-use crate::playground::formats::archive::{Archive, ArchivedBranch};
-use crate::playground::history::branch::{BranchHistory, Destination};
-use crate::playground::history::playback::Playback;
-use crate::playground::history::run::{Branch, LeftAt, ShownRun};
-use crate::playground::jobs::STEPS;
-use crate::playground::view::RunId;
-use crate::raft::Behavior;
-use crate::recording::Instant;
+use kvorum_raft::Behavior;
+use kvorum_script::recording::Instant;
+
+use crate::formats::archive::{Archive, ArchivedBranch};
+use crate::history::branch::{BranchHistory, Destination};
+use crate::history::playback::Playback;
+use crate::history::run::{Branch, LeftAt, ShownRun};
+use crate::jobs::STEPS;
+use crate::view::RunId;
 
 /// A run that is being opened.
 #[derive(Debug)]

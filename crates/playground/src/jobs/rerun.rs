@@ -5,12 +5,13 @@
 
 use std::collections::VecDeque;
 
-use crate::playground::history::Program;
-use crate::playground::history::branch::{BranchHistory, Destination};
-use crate::playground::history::playback::Playback;
-use crate::playground::jobs::STEPS;
-use crate::recording::{Instant, Timed};
-use crate::time::Time;
+use kvorum_determinism::time::Time;
+use kvorum_script::recording::{Instant, Timed};
+
+use crate::history::Program;
+use crate::history::branch::{BranchHistory, Destination};
+use crate::history::playback::Playback;
+use crate::jobs::STEPS;
 
 /// A rerun in progress.
 #[derive(Debug)]

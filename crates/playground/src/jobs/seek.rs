@@ -3,12 +3,13 @@
 //! A seek is played in pieces, so that the page stays responsive. Until it is done, the page keeps
 //! showing the current instant.
 
-use crate::playground::history::branch::Destination;
-use crate::playground::history::playback::Playback;
-use crate::playground::history::run::ShownRun;
-use crate::playground::jobs::STEPS;
-use crate::playground::view::Landmark;
-use crate::recording::{Instant, RunPosition};
+use kvorum_script::recording::{Instant, RunPosition};
+
+use crate::history::branch::Destination;
+use crate::history::playback::Playback;
+use crate::history::run::ShownRun;
+use crate::jobs::STEPS;
+use crate::view::Landmark;
 
 /// A seek in progress.
 #[derive(Debug)]

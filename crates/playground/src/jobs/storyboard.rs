@@ -1,10 +1,11 @@
 //! Choosing the key instants of a branch: elections, faults, commits of requests, and broken properties. The
 //! branch is played again for this, as for every export.
 
-use crate::cluster::Topic;
-use crate::playground::formats::export::Step;
-use crate::playground::jobs::export::{Aftermath, Replay};
-use crate::playground::view::{KeyInstant, MarkKind, Storyboard};
+use kvorum_sim::cluster::Topic;
+
+use crate::formats::export::Step;
+use crate::jobs::export::{Aftermath, Replay};
+use crate::view::{KeyInstant, MarkKind, Storyboard};
 
 /// The most instants of a storyboard: some twenty pages.
 const MOST: usize = 60;
@@ -31,7 +32,7 @@ struct Chosen {
 }
 
 impl Sketch {
-    pub(crate) fn new(replay: Box<dyn Replay>) -> Self {
+    pub fn new(replay: Box<dyn Replay>) -> Self {
         let chosen = Chosen { instants: Vec::new(), kinds: [(0, 1); KINDS.len()] };
         Self { replay, chosen }
     }

@@ -1,22 +1,24 @@
 //! Builds the view of a cluster.
 
-use crate::check::{Property, Run};
-use crate::cluster::{Clock, Cluster, DiskState, Link, Offset, Rate, RequestTrace, Server, Status};
-use crate::digest::Digest;
-use crate::playground::history::playback::{MAX_REQUEST_TRACES, Playback};
-use crate::playground::projection::{program, request_trace};
-use crate::playground::view::{
-    Broken, Committed, EntryText, EntryView, FollowerView, LinkView, Modified, NetworkView,
-    NodeView, ProgressStateView, RoleView, Safety, StoreHead, Summary, Verdict, View,
-};
-use crate::playground::view::{LONG, cut};
-use crate::raft::{
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::rng::Chance;
+use kvorum_determinism::sorted::SortedSet;
+use kvorum_determinism::time::Duration;
+use kvorum_raft::store::Store;
+use kvorum_raft::{
     Entry, Index, Log, Node, NodeId, ProgressState, Role, Rule, Snapshot, count, majority,
 };
-use crate::rng::Chance;
-use crate::sorted::SortedSet;
-use crate::store::Store;
-use crate::time::Duration;
+use kvorum_sim::check::{Property, Run};
+use kvorum_sim::cluster::{
+    Clock, Cluster, DiskState, Link, Offset, Rate, RequestTrace, Server, Status,
+};
+
+use crate::history::playback::{MAX_REQUEST_TRACES, Playback};
+use crate::projection::{program, request_trace};
+use crate::view::{
+    Broken, Committed, EntryText, EntryView, FollowerView, LONG, LinkView, Modified, NetworkView,
+    NodeView, ProgressStateView, RoleView, Safety, StoreHead, Summary, Verdict, View, cut,
+};
 
 /// The number of last log entries in a card's data.
 pub(super) const LOG_TAIL: usize = 64;
@@ -238,7 +240,7 @@ fn role(node: &Node) -> RoleView {
     }
 }
 
-fn follower_view((id, progress): (&NodeId, &crate::raft::Progress)) -> FollowerView {
+fn follower_view((id, progress): (&NodeId, &kvorum_raft::Progress)) -> FollowerView {
     FollowerView {
         id: *id,
         match_index: count(progress.match_index),
@@ -294,7 +296,7 @@ impl Heads {
         if let Some((_, head)) = self.0.iter().find(|(known, _)| *known == digest) {
             return StoreHead::clone(head);
         }
-        let pair = |(key, value): (&crate::store::Key, &crate::store::Value)| {
+        let pair = |(key, value): (&kvorum_raft::store::Key, &kvorum_raft::store::Value)| {
             (cut(key.to_string()), cut(value.as_str().chars().take(LONG + 1).collect()))
         };
         let head: StoreHead = store.entries().take(STORE_HEAD).map(pair).collect();
@@ -358,7 +360,7 @@ fn sides(cluster: &Cluster) -> Vec<Vec<NodeId>> {
 }
 
 /// Groups of servers that can reach each other in both directions; empty if all can.
-pub(crate) fn cut_sides(
+pub fn cut_sides(
     servers: impl Iterator<Item = NodeId>,
     is_cut: impl Fn(NodeId, NodeId) -> bool,
 ) -> Vec<Vec<NodeId>> {
@@ -382,7 +384,7 @@ pub(crate) fn cut_sides(
     if sides.len() < 2 { Vec::new() } else { sides }
 }
 
-fn request_traces(playback: &Playback) -> Vec<crate::playground::view::RequestTraceView> {
+fn request_traces(playback: &Playback) -> Vec<crate::view::RequestTraceView> {
     let cluster = playback.run.cluster();
     let own = |request_trace: &&RequestTrace| request_trace.client.is_by_hand();
     let mut request_traces: Vec<&RequestTrace> =

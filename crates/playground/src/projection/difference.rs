@@ -8,14 +8,13 @@
 
 mod programs;
 
-use crate::cluster::{Cluster, Server, what};
-use crate::playground::projection::cluster::{Heads, nodes};
-use crate::playground::projection::program::{Pairs, store_of};
-use crate::playground::view::Spot;
-use crate::playground::view::cut;
-use crate::playground::view::{NodeDifference, NodeView};
-use crate::raft::{Index, Log, NodeId, count};
-use crate::sorted::SortedSet;
+use kvorum_determinism::sorted::SortedSet;
+use kvorum_raft::{Index, Log, NodeId, count};
+use kvorum_sim::cluster::{Cluster, Server, what};
+
+use crate::projection::cluster::{Heads, nodes};
+use crate::projection::program::{Pairs, store_of};
+use crate::view::{NodeDifference, NodeView, Spot, cut};
 
 /// The maximum number of log entries or keys in one row.
 const MOST: usize = 4;

@@ -3,13 +3,13 @@
 //!
 //! Nothing is changed here: every change is an [`Action`] like any other.
 
-use crate::cluster::Action;
-use crate::cluster::{
-    Body, ClientAnswer, ClockChange, Cluster, Disk, DiskState, Flight, LinkChange, Offset, Rate,
-    Reply, Server, Status,
+use kvorum_determinism::time::Duration;
+use kvorum_sim::cluster::{
+    Action, Body, ClientAnswer, ClockChange, Cluster, Disk, DiskState, Flight, LinkChange, Offset,
+    Rate, Reply, Server, Status,
 };
-use crate::playground::view::{MessageDetail, excerpt};
-use crate::time::Duration;
+
+use crate::view::{MessageDetail, excerpt};
 
 /// The details of a message in flight; `None` once it has arrived or is lost.
 pub(crate) fn message(cluster: &Cluster, id: u64) -> Option<MessageDetail> {

@@ -1,11 +1,11 @@
 //! Projects a cluster's state to the plain data of [`view`](super::view).
 
-pub(crate) mod cluster;
+pub mod cluster;
 pub(crate) mod difference;
 pub(crate) mod inspection;
 pub(crate) mod motion;
 pub(crate) mod program;
-pub(crate) mod request_trace;
+pub mod request_trace;
 pub mod rules;
 
 pub use difference::With;

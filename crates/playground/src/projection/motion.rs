@@ -1,12 +1,11 @@
 //! The moving parts: messages in flight and election timers.
 
-use crate::cluster::{Body, Cluster, Flight, Status};
-use crate::playground::view::{
-    MessageView, Motion, Shape, TimeScale, label_of_type, term_of, type_of,
-};
-use crate::program::Plain;
-use crate::raft::Message;
-use crate::time::{Duration, RealTime, Time};
+use kvorum_determinism::time::{Duration, RealTime, Time};
+use kvorum_raft::Message;
+use kvorum_sim::cluster::{Body, Cluster, Flight, Status};
+use kvorum_sim::program::Plain;
+
+use crate::view::{MessageView, Motion, Shape, TimeScale, label_of_type, term_of, type_of};
 
 /// The shortest real time for which a label can be read.
 const READABLE: RealTime = RealTime::from_millis(150);

@@ -2,16 +2,17 @@
 
 use std::sync::Arc;
 
+use kvorum_determinism::digest::Digester;
+use kvorum_raft::{NodeId, count};
+use kvorum_sim::check::Property;
+use kvorum_sim::cluster::{Cluster, Server, Stance, Status};
+use kvorum_sim::program::Plain;
+
 use super::cluster::{LOG_TAIL, STORE_HEAD, short};
-use crate::check::Property;
-use crate::cluster::{Cluster, Server, Stance, Status};
-use crate::digest::Digester;
-use crate::playground::view::{
+use crate::view::{
     Committed, EntryText, EntryView, FollowerView, LONG, NodeView, Part, Parts, ProgramView,
     ProgressStateView, RoleView, Safety, StoreHead, Summary, excerpt, fields,
 };
-use crate::program::Plain;
-use crate::raft::{NodeId, count};
 
 /// The most fields on a card.
 const ON_CARD: usize = 4;

@@ -1,16 +1,17 @@
 //! The trace of a request as a list of hops: those it has passed and those still ahead.
 
-use crate::cluster::{Answer, Consistency, Hop, Operation, RequestTrace, YOU};
-use crate::playground::view::{AnswerKind, AnswerView, HopView, RequestTraceView};
-use crate::raft::NodeId;
-use crate::store::Outcome;
-use crate::time::Time;
+use kvorum_determinism::time::Time;
+use kvorum_raft::NodeId;
+use kvorum_raft::store::Outcome;
+use kvorum_sim::cluster::{Answer, Consistency, Hop, Operation, RequestTrace, YOU};
+
+use crate::view::{AnswerKind, AnswerView, HopView, RequestTraceView};
 
 /// How many servers have an entry of a leader, and how many it needs; `None` where nobody knows it.
 pub(crate) type Copies<'a> = &'a dyn Fn(NodeId, u64) -> Option<(usize, usize)>;
 
 /// The view of a request as of `now`. `copies` is `None` for programs, which may need neither a leader nor a majority.
-pub(crate) fn request_trace(
+pub fn request_trace(
     request_trace: &RequestTrace,
     now: Time,
     copies: Option<Copies>,

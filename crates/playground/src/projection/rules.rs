@@ -1,8 +1,8 @@
 //! The protocol's rules as a user sees and switches them.
 
-use crate::check::Property;
-use crate::cluster::{Action, Cluster};
-use crate::raft::Rule;
+use kvorum_raft::Rule;
+use kvorum_sim::check::Property;
+use kvorum_sim::cluster::{Action, Cluster};
 
 /// A rule, and whether it is on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,7 +48,7 @@ pub fn properties() -> impl Iterator<Item = &'static str> {
 /// All rules, with their state at this instant.
 pub(crate) fn rules(cluster: &Cluster) -> Vec<RuleView> {
     let rules = cluster.settings().rules;
-    let view = |about: &crate::raft::About| RuleView {
+    let view = |about: &kvorum_raft::About| RuleView {
         name: about.name,
         title: about.title,
         guards: about.guards,

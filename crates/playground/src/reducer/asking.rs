@@ -2,18 +2,19 @@
 
 use std::rc::Rc;
 
-use crate::playground::history::branch::Destination;
-use crate::playground::jobs::Job;
-use crate::playground::jobs::bisect::Bisection;
-use crate::playground::jobs::causality::Inquiry;
-use crate::playground::jobs::seek::Arrival;
-use crate::playground::view::{Contradiction, Explanation, TurningPoint};
-use crate::playground::{Playground, Problem};
-use crate::script::Question;
+use kvorum_script::Question;
+
+use crate::history::branch::Destination;
+use crate::jobs::Job;
+use crate::jobs::bisect::Bisection;
+use crate::jobs::causality::Inquiry;
+use crate::jobs::seek::Arrival;
+use crate::view::{Contradiction, Explanation, TurningPoint};
+use crate::{Playground, Problem};
 
 impl Playground {
     /// Starts to find the causes of something at the instant that is shown.
-    pub(in crate::playground) fn ask_why(&mut self, question: Question, for_console: bool) {
+    pub(crate) fn ask_why(&mut self, question: Question, for_console: bool) {
         self.playing = false;
         let inquiry = self.shown.reasons.ask(&self.shown.run, question, for_console);
         self.end_job();
@@ -21,14 +22,14 @@ impl Playground {
     }
 
     /// Drops a question that was not answered yet.
-    pub(in crate::playground) fn give_up_asking(&mut self, inquiry: &Inquiry) {
+    pub(crate) fn give_up_asking(&mut self, inquiry: &Inquiry) {
         if inquiry.for_console {
             self.console.asked_in_vain();
         }
     }
 
     /// Plays the next piece of the replay for an explanation.
-    pub(in crate::playground) fn go_on_asking(&mut self, inquiry: Inquiry) {
+    pub(crate) fn go_on_asking(&mut self, inquiry: Inquiry) {
         self.revision += 1;
         if !inquiry.go_on(&mut self.shown.reasons, &self.shown.run) {
             self.job = Some(Job::Asking(inquiry));
@@ -55,7 +56,7 @@ impl Playground {
     /// # Errors
     /// Those of going to that instant, if it is found at once.
     #[inline(never)]
-    pub(in crate::playground) fn bisect(&mut self, name: &'static str) -> Result<(), Problem> {
+    pub(crate) fn bisect(&mut self, name: &'static str) -> Result<(), Problem> {
         self.playing = false;
         self.shown.turning_point = None;
         match Bisection::new(&self.shown.run, &self.shown.reasons, name) {
@@ -74,10 +75,7 @@ impl Playground {
     ///
     /// # Errors
     /// Those of going there.
-    pub(in crate::playground) fn go_on_bisecting(
-        &mut self,
-        mut bisection: Box<Bisection>,
-    ) -> Result<(), Problem> {
+    pub(crate) fn go_on_bisecting(&mut self, mut bisection: Box<Bisection>) -> Result<(), Problem> {
         self.revision += 1;
         match bisection.go_on(&mut self.shown.run) {
             None => {

@@ -1,10 +1,11 @@
 //! The comparison of the branch that is shown with another.
 
-use crate::playground::jobs::comparison::Comparison;
-use crate::playground::projection::{cluster, motion};
-use crate::playground::view::{ClockView, Motion, View};
-use crate::playground::{Playground, Problem};
-use crate::time::Time;
+use kvorum_determinism::time::Time;
+
+use crate::jobs::comparison::Comparison;
+use crate::projection::{cluster, motion};
+use crate::view::{ClockView, Motion, View};
+use crate::{Playground, Problem};
 
 impl Playground {
     /// Starts to compare another branch with the one that is shown, or stops (`None`).
@@ -12,7 +13,7 @@ impl Playground {
     /// # Errors
     /// [`Problem::NoBranch`] if there is no such branch or it is the one that is shown.
     #[inline(never)]
-    pub(in crate::playground) fn compare(&mut self, with: Option<usize>) -> Result<(), Problem> {
+    pub(crate) fn compare(&mut self, with: Option<usize>) -> Result<(), Problem> {
         let Some(with) = with else {
             self.shown.comparison = None;
             return Ok(());
@@ -27,7 +28,7 @@ impl Playground {
 
     /// Continues the comparison, if there is one, and follows the instant that is shown.
     #[inline(never)]
-    pub(in crate::playground) fn go_on_comparing(&mut self) {
+    pub(crate) fn go_on_comparing(&mut self) {
         let Some(mut comparison) = self.shown.comparison.take() else { return };
         let (with, ours) = comparison.branches();
         if ours != self.shown.run.current {

@@ -5,13 +5,14 @@
 
 use std::collections::VecDeque;
 
-use crate::cluster::{Action, Answer, RequestId, RequestTrace, YOU};
-use crate::counts::counted;
-use crate::playground::input::Class;
-use crate::playground::view::{ConsoleKind, ConsoleLine, Explanation, cut};
-use crate::playground::{Playground, Problem};
-use crate::script::{Answers, Command, Curl, CurlAnswer, GRAMMAR, parse_line, parse_script};
-use crate::sorted::SortedMap;
+use kvorum_determinism::sorted::SortedMap;
+use kvorum_script::{Answers, Command, Curl, CurlAnswer, GRAMMAR, parse_line, parse_script};
+use kvorum_sim::cluster::{Action, Answer, RequestId, RequestTrace, YOU};
+use kvorum_sim::counts::counted;
+
+use crate::input::Class;
+use crate::view::{ConsoleKind, ConsoleLine, Explanation, cut};
+use crate::{Playground, Problem};
 
 /// The maximum number of lines that are kept.
 const LINES: usize = 500;
@@ -100,7 +101,7 @@ impl Console {
     }
 
     /// Prints what was typed.
-    pub(in crate::playground) fn echoes(&mut self, line: &str) {
+    pub(crate) fn echoes(&mut self, line: &str) {
         // The command `program` contains the whole text of a program.
         let shorten = |line: &str| {
             let words = line.split('"').next().unwrap_or_default();
@@ -116,12 +117,12 @@ impl Console {
     }
 
     /// Prints an output.
-    pub(in crate::playground) fn says(&mut self, text: String) {
+    pub(crate) fn says(&mut self, text: String) {
         self.print(ConsoleKind::Output, text);
     }
 
     /// Prints a problem.
-    pub(in crate::playground) fn complains(&mut self, problem: &Problem) {
+    pub(crate) fn complains(&mut self, problem: &Problem) {
         self.print(ConsoleKind::Error, problem.to_string());
     }
 
@@ -197,10 +198,7 @@ impl Playground {
 
     /// Performs an action and prints what was done; of a request the answer is printed when it
     /// arrives.
-    pub(in crate::playground) fn act_in_console(
-        &mut self,
-        action: &Action,
-    ) -> Result<Option<RequestId>, Problem> {
+    pub(crate) fn act_in_console(&mut self, action: &Action) -> Result<Option<RequestId>, Problem> {
         let request = self.act(action)?;
         match request {
             Some(id) => self.console.awaits(id, Style::Plain),
@@ -210,7 +208,7 @@ impl Playground {
     }
 
     /// Executes a command that takes no time.
-    pub(in crate::playground) fn execute(&mut self, command: Command) -> Result<(), Problem> {
+    pub(crate) fn execute(&mut self, command: Command) -> Result<(), Problem> {
         match command {
             Command::Cluster(cluster_config, behavior) => {
                 self.found(cluster_config, behavior);
@@ -244,7 +242,7 @@ impl Playground {
     }
 
     /// Sends a request in the original store's words, unless it is bad.
-    pub(in crate::playground) fn curl(&mut self, curl: Curl) -> Result<Option<RequestId>, Problem> {
+    pub(crate) fn curl(&mut self, curl: Curl) -> Result<Option<RequestId>, Problem> {
         let operation = match curl.call {
             Ok(operation) => operation,
             Err(answer) => {

@@ -4,14 +4,15 @@
 //!
 //! Also returning to a position of a script, to repeat what was done there.
 
-use crate::cluster::{Action, RequestTrace};
-use crate::playground::history::branch::Destination;
-use crate::playground::jobs::awaiting::{Awaited, What};
-use crate::playground::jobs::seek::Arrival;
-use crate::playground::view::Spot;
-use crate::playground::{Playground, Problem};
-use crate::script::{Claim, Command, Condition, Unmet, Wait};
-use crate::time::{Duration, Time};
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_script::{Claim, Command, Condition, Unmet, Wait};
+use kvorum_sim::cluster::{Action, RequestTrace};
+
+use crate::history::branch::Destination;
+use crate::jobs::awaiting::{Awaited, What};
+use crate::jobs::seek::Arrival;
+use crate::view::Spot;
+use crate::{Playground, Problem};
 
 /// How long is waited, in cluster time, before it is said that the awaited may never come, unless the wait has a
 /// limit of its own.
@@ -25,7 +26,7 @@ impl Playground {
     /// # Errors
     /// Why it can't be done.
     #[inline(never)]
-    pub(in crate::playground) fn follow(&mut self, command: Command) -> Result<(), Problem> {
+    pub(crate) fn follow(&mut self, command: Command) -> Result<(), Problem> {
         match command {
             Command::Act { action, background: true } => self.act(&action).map(drop),
             Command::Act { action, background: false } => self.ask(&action),
@@ -78,7 +79,7 @@ impl Playground {
 
     /// Pauses if the awaited condition is met; called after every event, with the requests that it
     /// ended.
-    pub(in crate::playground) fn look_for_awaited(&mut self, finished: &[RequestTrace]) {
+    pub(crate) fn look_for_awaited(&mut self, finished: &[RequestTrace]) {
         let Some(awaited) = &self.shown.awaited else { return };
         let last = self.console.last_answer();
         if awaited.has_come(&mut self.shown.run.playback.run, finished, last) {
@@ -122,7 +123,7 @@ impl Playground {
     ///
     /// # Errors
     /// [`Problem::NoBranch`] if the position is not of this run.
-    pub(in crate::playground) fn return_to(&mut self, spot: Spot) -> Result<(), Problem> {
+    pub(crate) fn return_to(&mut self, spot: Spot) -> Result<(), Problem> {
         if spot.run != self.shown.run.id || spot.branch >= self.shown.run.branches.len() {
             return Err(Problem::NoBranch);
         }

@@ -3,15 +3,16 @@
 //! Nothing of the other's state is told but its recording and its position, since a run is a function of those.
 //! Whatever the other does, going back and beginning branches included, the mirror reaches its digest.
 
-use crate::digest::Digest;
-use crate::playground::history::branch::{BranchHistory, Destination};
-use crate::playground::history::run::ShownRun;
-use crate::playground::jobs::seek::Arrival;
-use crate::playground::view::Speed;
-use crate::playground::{EVENTS_PER_ADVANCE, Permission, Playground, Problem};
-use crate::raft::Behavior;
-use crate::recording::{Instant, Recording, RunPosition, Timed};
-use crate::time::{Duration, RealTime};
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::time::{Duration, RealTime};
+use kvorum_raft::Behavior;
+use kvorum_script::recording::{Instant, Recording, RunPosition, Timed};
+
+use crate::history::branch::{BranchHistory, Destination};
+use crate::history::run::ShownRun;
+use crate::jobs::seek::Arrival;
+use crate::view::Speed;
+use crate::{EVENTS_PER_ADVANCE, Permission, Playground, Problem};
 
 /// A message to a playground that mirrors another one.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -36,7 +37,7 @@ pub enum Mirror {
 
 /// The position to be shown, and the cluster's digest there.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::playground) struct Target {
+pub(crate) struct Target {
     position: RunPosition,
     digest: Option<Digest>,
     /// Whether another digest was found there.
@@ -75,7 +76,7 @@ impl Playground {
     /// # Errors
     /// Those of seeking.
     #[inline(never)]
-    pub(in crate::playground) fn mirror(&mut self, mirror: Mirror) -> Result<(), Problem> {
+    pub(crate) fn mirror(&mut self, mirror: Mirror) -> Result<(), Problem> {
         match mirror {
             Mirror::Run(recording, behavior) => {
                 self.take_recording(recording, behavior);
@@ -153,10 +154,7 @@ impl Playground {
     ///
     /// # Errors
     /// Those of seeking.
-    pub(in crate::playground) fn approach_mirrored(
-        &mut self,
-        real: RealTime,
-    ) -> Result<(), Problem> {
+    pub(crate) fn approach_mirrored(&mut self, real: RealTime) -> Result<(), Problem> {
         let Some(target) = self.mirrored else { return Ok(()) };
         let (to, here) = (target.position, self.shown.run.playback.position());
         if here == to && target.digest.is_none() {
@@ -193,7 +191,7 @@ impl Playground {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::playground::Input;
+    use crate::Input;
 
     fn told(other: &Playground) -> [Input; 2] {
         let position = Mirror::Position {

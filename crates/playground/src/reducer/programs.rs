@@ -3,17 +3,18 @@
 //! A changed program plays the shown branch again ([`Rerun`]). The result takes the name of that branch, and the version
 //! before the last change is kept for comparison.
 
-use crate::check::{Property, Run};
-use crate::cluster::Server;
-use crate::playground::history::Program;
-use crate::playground::history::run::Branch;
-use crate::playground::jobs::Job;
-use crate::playground::jobs::rerun::Rerun;
-use crate::playground::{Playground, Problem};
-use crate::program::{Plain, Source, engine};
-use crate::raft::NodeId;
-use crate::recording::Timed;
-use crate::time::Time;
+use kvorum_determinism::time::Time;
+use kvorum_raft::NodeId;
+use kvorum_script::recording::Timed;
+use kvorum_sim::check::{Property, Run};
+use kvorum_sim::cluster::Server;
+use kvorum_sim::program::{Plain, Source, engine};
+
+use crate::history::Program;
+use crate::history::run::Branch;
+use crate::jobs::Job;
+use crate::jobs::rerun::Rerun;
+use crate::{Playground, Problem};
 
 /// The name of the branch with the previous program.
 const BEFORE: &str = "Before the change";
@@ -63,7 +64,7 @@ impl Playground {
     /// # Errors
     /// What is wrong with the program, or why it can't run here.
     #[inline(never)]
-    pub(in crate::playground) fn take_program(&mut self, program: Program) -> Result<(), Problem> {
+    pub(crate) fn take_program(&mut self, program: Program) -> Result<(), Problem> {
         let action = program.clone().into_action();
         self.check_permission(&action)?;
         engine().ok_or(Problem::NeedsEngine)?.check(&program.source).map_err(Problem::Program)?;
@@ -84,7 +85,7 @@ impl Playground {
 
     /// Plays the next piece of a rerun, and shows it once it has arrived.
     #[inline(never)]
-    pub(in crate::playground) fn go_on_rerunning(&mut self, mut rerun: Box<Rerun>) {
+    pub(crate) fn go_on_rerunning(&mut self, mut rerun: Box<Rerun>) {
         if !rerun.go_on() {
             self.job = Some(Job::Rerunning(rerun));
             return;

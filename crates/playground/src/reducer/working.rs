@@ -4,20 +4,20 @@
 //! of the run that is still shown: they would be lost as soon as the other run is open, so they are
 //! refused until then.
 
-use crate::playground::input::Class;
-use crate::playground::jobs::Job;
-use crate::playground::view::JobProgress;
-use crate::playground::{Input, Playground, Problem};
+use crate::input::Class;
+use crate::jobs::Job;
+use crate::view::JobProgress;
+use crate::{Input, Playground, Problem};
 
 impl Playground {
     /// Starts a job, and ends the running one.
-    pub(in crate::playground) fn begin_job(&mut self, job: Job) {
+    pub(crate) fn begin_job(&mut self, job: Job) {
         self.end_job();
         self.job = Some(job);
     }
 
     /// Ends the running job, unfinished.
-    pub(in crate::playground) fn end_job(&mut self) {
+    pub(crate) fn end_job(&mut self) {
         if let Some(Job::Asking(inquiry)) = self.job.take() {
             self.give_up_asking(&inquiry);
         }
@@ -27,7 +27,7 @@ impl Playground {
     ///
     /// # Errors
     /// The failure of the job.
-    pub(in crate::playground) fn go_on_with(&mut self, job: Job) -> Result<(), Problem> {
+    pub(crate) fn go_on_with(&mut self, job: Job) -> Result<(), Problem> {
         self.revision += 1;
         match job {
             Job::Opening(opening) => self.go_on_opening(opening),
@@ -48,7 +48,7 @@ impl Playground {
     ///
     /// # Errors
     /// The problem, if the input can't be followed while the job runs.
-    pub(in crate::playground) fn make_way_for(&mut self, input: &Input) -> Result<(), Problem> {
+    pub(crate) fn make_way_for(&mut self, input: &Input) -> Result<(), Problem> {
         let class = input.class();
         if self.is_mirror() && !matches!(class, Class::Time | Class::Mirrors) {
             return Err(Problem::IsMirror);

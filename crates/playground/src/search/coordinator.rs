@@ -3,16 +3,17 @@
 //!
 //! Reports of a worker that was terminated may still be in transit, even after the next search has
 //! begun. So every worker has an id, and reports of workers that are no longer active are ignored.
-//! The workers themselves are started, received from and terminated by `page/src/search/worker_pool.rs`.
+//! The workers themselves are started, received from and terminated by `src/search/worker_pool.rs`.
 //! There is no clock here: real time is passed in with each report.
 
 use std::ops::Range;
 
-use crate::playground::formats::Archive;
-use crate::playground::history::Program;
-use crate::playground::search::order::Order;
-use crate::playground::search::shard::{Find, Search, Shard, Size, WorkerReport};
-use crate::time::RealTime;
+use kvorum_determinism::time::RealTime;
+
+use crate::formats::Archive;
+use crate::history::Program;
+use crate::search::order::Order;
+use crate::search::shard::{Find, Search, Shard, Size, WorkerReport};
 
 /// The id of a worker of one search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -220,8 +221,9 @@ impl Coordinator {
 
 #[cfg(test)]
 mod tests {
+    use kvorum_raft::Rule;
+
     use super::*;
-    use crate::raft::Rule;
 
     const fn ms(millis: u64) -> RealTime {
         RealTime::from_millis(millis)

@@ -2,16 +2,17 @@
 
 use std::fmt;
 
-use crate::playground::history::Program;
-use crate::playground::search::shard::{Shard, WorkerReport};
-use crate::program::Source;
-use crate::raft::NodeId;
-use crate::swarm::Effort;
+use kvorum_raft::NodeId;
+use kvorum_search::Effort;
+use kvorum_sim::program::Source;
+
+use crate::history::Program;
+use crate::search::shard::{Shard, WorkerReport};
 
 /// A worker's task.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Order {
-    /// With [`Search::for_programs`](crate::swarm::Search::for_programs), a program meets the storms of `kvorum swarm --program`.
+    /// With [`Search::for_programs`](kvorum_search::Search::for_programs), a program meets the storms of `kvorum swarm --program`.
     pub shard: Shard,
     /// `None` for Kvorum's own Raft.
     pub program: Option<Program>,

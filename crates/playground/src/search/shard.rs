@@ -6,18 +6,19 @@
 
 use std::fmt;
 
-use crate::check::Property;
-use crate::cluster::Action;
-use crate::playground::formats::{Archive, Bookmark};
-use crate::playground::projection::rules::RuleView;
-use crate::playground::view::Speed;
-use crate::raft::Rule;
-use crate::recording::{Instant, Recording};
-use crate::swarm::{Effort, Finding, Shrunk, shrink};
-use crate::time::{RealTime, Time};
+use kvorum_determinism::time::{RealTime, Time};
+use kvorum_raft::Rule;
+use kvorum_script::recording::{Instant, Recording};
+use kvorum_search::{Effort, Finding, Shrunk, shrink};
+use kvorum_sim::check::Property;
+use kvorum_sim::cluster::Action;
 
-pub use crate::cluster::FaultKind;
-pub use crate::swarm::{MOST_NODES, Search, Size};
+use crate::formats::{Archive, Bookmark};
+use crate::projection::rules::RuleView;
+use crate::view::Speed;
+
+pub use kvorum_search::{MOST_NODES, Search, Size};
+pub use kvorum_sim::cluster::FaultKind;
 
 /// The number of events between two progress reports.
 const TELLING: u64 = 100_000;
@@ -258,8 +259,8 @@ impl WorkerReport {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::playground::view::{MarkKind, MarkView};
-    use crate::playground::{Input, Playground};
+    use crate::view::{MarkKind, MarkView};
+    use crate::{Input, Playground};
 
     fn shard(rule: Rule, seeds: std::ops::Range<u64>) -> Shard {
         let search = Search { most_nodes: 5, ..Search::for_rule(rule) };

@@ -1,14 +1,15 @@
 //! Helpers with which the tests of this folder drive a playground as a user would, and observe it.
 
-use crate::cluster::ClusterConfig;
-use crate::digest::Digest;
-use crate::playground::history::message_trace::Spacetime;
-use crate::playground::history::operation_history::Operations;
-use crate::playground::view::Speed;
-use crate::playground::{Input, Playground, Problem};
-use crate::recording::Instant;
-use crate::script::{Command, Wait, parse_script};
-use crate::time::{Duration, RealTime};
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::time::{Duration, RealTime};
+use kvorum_script::recording::Instant;
+use kvorum_script::{Command, Wait, parse_script};
+use kvorum_sim::cluster::ClusterConfig;
+
+use crate::history::message_trace::Spacetime;
+use crate::history::operation_history::Operations;
+use crate::view::Speed;
+use crate::{Input, Playground, Problem};
 
 /// A cluster that is played in real time.
 pub(crate) fn playing(nodes: u32, seed: u64) -> Playground {

@@ -2,10 +2,11 @@
 
 pub(crate) mod driver;
 
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::{Handling, MessageId, Which};
+
 use super::*;
-use crate::playground::view::{
-    AnswerKind, Broken, ConsoleKind, Modified, RoleView, Safety, Shape, Status,
-};
+use crate::view::{AnswerKind, Broken, ConsoleKind, Modified, RoleView, Safety, Shape, Status};
 
 fn line(playground: &mut Playground, line: &str) -> Result<(), Problem> {
     playground.apply(Input::Console(line.to_string()))

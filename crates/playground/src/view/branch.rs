@@ -2,8 +2,8 @@
 
 use std::collections::VecDeque;
 
-use crate::raft::NodeId;
-use crate::time::Time;
+use kvorum_determinism::time::Time;
+use kvorum_raft::NodeId;
 
 /// A job that takes a while, with its progress in percent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -100,7 +100,7 @@ pub struct NodeDifference {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PinView {
     /// Where to return to.
-    pub spot: crate::playground::view::Spot,
+    pub spot: crate::view::Spot,
     pub at: Time,
     /// The name of its branch.
     pub branch: String,

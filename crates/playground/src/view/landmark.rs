@@ -39,7 +39,7 @@ impl fmt::Display for Landmark {
 
 impl Landmark {
     /// Whether marks of this kind belong to it.
-    pub(crate) fn includes(self, kind: MarkKind) -> bool {
+    pub fn includes(self, kind: MarkKind) -> bool {
         match self {
             Self::Election => kind == MarkKind::Elected,
             Self::Commit => kind == MarkKind::Commit,

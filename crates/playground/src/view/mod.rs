@@ -19,20 +19,21 @@ mod verdict;
 use std::fmt;
 use std::sync::Arc;
 
-pub use crate::cluster::{Awaited, Blocked, BlockedOn, DiskState, Status, Topic};
-use crate::raft::NodeId;
-use crate::time::{Duration, Time};
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::NodeId;
+
 pub use branch::{
     BranchView, ComparisonView, JobProgress, MarkKind, MarkView, NodeDifference, Parting,
     PartingStep, PinView, ScriptProgress, TermView, Timeline,
 };
+pub use kvorum_sim::cluster::{Awaited, Blocked, BlockedOn, DiskState, Status, Topic};
 pub use landmark::Landmark;
 pub(crate) use motion::term_of;
 pub use motion::{MessageDetail, MessageEnd, MessageView, Motion, Shape, WireText};
 pub use node::{EntryText, EntryView, FollowerView, NodeView, ProgressStateView, RoleView, Safety};
 pub use process::ProcessView;
 pub use program::{Part, Parts, ProgramView, excerpt, fields};
-pub(crate) use program::{label_of_type, type_of};
+pub use program::{label_of_type, type_of};
 pub use speed::{Speed, TimeScale};
 pub use spot::{RunId, Spot};
 pub use storyboard::{Frame, KeyInstant, Storyboard};
@@ -92,7 +93,7 @@ pub struct LinkView {
 pub struct ClockView {
     pub now: Time,
     pub playing: bool,
-    pub speed: crate::playground::view::Speed,
+    pub speed: crate::view::Speed,
     /// Events handled so far.
     pub events: u64,
     /// How far this branch was played.
@@ -304,7 +305,7 @@ pub enum ConsoleKind {
 }
 
 /// The longest text of an entry, in characters.
-pub(crate) const LONG: usize = 80;
+pub const LONG: usize = 80;
 
 /// Cuts a text to [`LONG`] characters.
 pub(crate) fn cut(mut text: String) -> String {

@@ -2,12 +2,13 @@
 
 use std::fmt;
 
+use kvorum_determinism::time::Time;
+use kvorum_raft::store::ClientId;
+use kvorum_raft::{Appended, Message, MessageKind, NodeId};
+use kvorum_sim::cluster::{Body, Endpoint, YOU};
+use kvorum_sim::program::Plain;
+
 use super::{excerpt, fields, type_of};
-use crate::cluster::{Body, Endpoint, YOU};
-use crate::program::Plain;
-use crate::raft::{Appended, Message, MessageKind, NodeId};
-use crate::store::ClientId;
-use crate::time::Time;
 
 /// Everything that changes from frame to frame.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -113,10 +114,10 @@ pub struct WireText {
 
 impl MessageDetail {
     /// The name of the field that a held message has.
-    pub(crate) const HELD: &str = "held";
+    pub const HELD: &str = "held";
 
     /// The name of the field that a message of a real cluster has if it is no longer in flight.
-    pub(crate) const ENDED: &str = "too late to hold";
+    pub const ENDED: &str = "too late to hold";
 
     /// The longest value of a program's message that is shown, in characters.
     pub(crate) const LONGEST: usize = 240;

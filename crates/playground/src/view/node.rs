@@ -3,12 +3,13 @@
 use std::fmt;
 use std::sync::Arc;
 
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::{Config, NodeId, Payload};
+use kvorum_sim::cluster::{Blocked, DiskState, Status, what};
+use kvorum_sim::program::Plain;
+
 use super::program::entry_words;
 use super::{Part, Parts, ProcessView, ProgramView, StoreHead, cut};
-use crate::cluster::{Blocked, DiskState, Status, what};
-use crate::program::Plain;
-use crate::raft::{Config, NodeId, Payload};
-use crate::time::{Duration, Time};
 
 /// The role of a server, as the page names it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -125,7 +126,7 @@ impl NodeView {
     }
 
     /// A server of which nothing is known but its process.
-    pub(crate) fn blank(id: NodeId, status: Status) -> Self {
+    pub fn blank(id: NodeId, status: Status) -> Self {
         Self {
             id,
             status,

@@ -3,8 +3,9 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use kvorum_determinism::time::Time;
+
 use super::Parts;
-use crate::time::Time;
 
 /// The additional data of a node that is a real process.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -3,9 +3,10 @@
 use std::fmt::{self, Write};
 use std::sync::Arc;
 
+use kvorum_determinism::time::Time;
+use kvorum_sim::program::Plain;
+
 use super::LONG;
-use crate::program::Plain;
-use crate::time::Time;
 
 /// A part of Raft's state. Kvorum's own nodes have all parts; a program has those that its memory names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -108,13 +109,13 @@ pub fn excerpt(data: &dyn fmt::Display, most: usize) -> String {
 
 /// The `type` of a message, as one short line.
 #[inline(never)]
-pub(crate) fn type_of(message: &Plain) -> Option<String> {
+pub fn type_of(message: &Plain) -> Option<String> {
     let name = message.get("type")?.as_str().filter(|name| !name.is_empty())?;
     Some(excerpt(&name, 40).replace(char::is_control, " "))
 }
 
 /// The type of a message as the label of its sign, which has room for 12 letters.
-pub(crate) fn label_of_type(name: &str) -> String {
+pub fn label_of_type(name: &str) -> String {
     excerpt(&name, if name.chars().count() > 12 { 11 } else { 12 })
 }
 

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::time::{Duration, RealTime};
+use kvorum_determinism::time::{Duration, RealTime};
 
 /// The speed of playback, as it was chosen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::recording::RunPosition;
+use kvorum_script::recording::RunPosition;
 
 /// The id of a run of a playground. Ids are never reused, not even that of a run that failed to
 /// open.
@@ -26,7 +26,7 @@ impl fmt::Display for RunId {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Spot {
     /// The run that it belongs to; in another run it has no meaning.
-    pub(crate) run: RunId,
-    pub(crate) branch: usize,
-    pub(crate) position: RunPosition,
+    pub run: RunId,
+    pub branch: usize,
+    pub position: RunPosition,
 }

@@ -1,7 +1,8 @@
 //! Instants of a run that are drawn one after the other: key instants, and the frames of a film.
 
+use kvorum_determinism::time::Time;
+
 use super::{MarkKind, Motion, View};
-use crate::time::Time;
 
 /// The key instants of a branch.
 #[derive(Clone, Debug, Default, PartialEq)]

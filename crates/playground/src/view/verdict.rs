@@ -1,9 +1,10 @@
 //! Verdicts of the judges, the facts that contradict a property, and causes.
 
-use crate::playground::view::Spot;
-use crate::raft::NodeId;
-use crate::script::Question;
-use crate::time::Time;
+use kvorum_determinism::time::Time;
+use kvorum_raft::NodeId;
+use kvorum_script::Question;
+
+use crate::view::Spot;
 
 /// The judges' verdict on a property.
 #[derive(Clone, Debug, PartialEq, Eq)]

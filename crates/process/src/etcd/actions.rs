@@ -1,9 +1,10 @@
 //! Does what the script language can say to a real cluster.
 
 use anyhow::{Context, Result, bail};
-use kvorum::observed::check_action;
-use kvorum::observed::trace::Told;
-use kvorum::playground::{Action, NodeId};
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::Action;
+use kvorum_trace::check_action;
+use kvorum_trace::trace::Told;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
@@ -96,8 +97,8 @@ impl Cluster {
             self.ask_leader("cluster/member/promote", &json!({ "ID": id.to_string() })).await?;
             return Ok(());
         }
-        if !(1..=kvorum::cluster::MAX_NODES as u32).contains(&number) {
-            bail!("nodes are named n1 to n{}", kvorum::cluster::MAX_NODES);
+        if !(1..=kvorum_sim::cluster::MAX_NODES as u32).contains(&number) {
+            bail!("nodes are named n1 to n{}", kvorum_sim::cluster::MAX_NODES);
         }
         let ports = self.addresses.add(number)?;
         self.open_gate(number, ports).await?;

@@ -12,7 +12,7 @@ use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
-use kvorum::observed::trace::Status;
+use kvorum_trace::trace::Status;
 use serde_json::{Value, json};
 use tokio::time::timeout;
 

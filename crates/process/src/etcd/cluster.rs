@@ -8,9 +8,10 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
 use futures_util::future::BoxFuture;
-use kvorum::observed::What;
-use kvorum::observed::trace::{About, System, Told};
-use kvorum::playground::{Action, NodeId};
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::Action;
+use kvorum_trace::What;
+use kvorum_trace::trace::{About, System, Told};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 

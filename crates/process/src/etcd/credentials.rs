@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result, anyhow, ensure};
 use clap::Args;
+
 #[cfg(not(target_arch = "x86_64"))]
 use rustls::crypto::ring::default_provider;
 use rustls::pki_types::pem::PemObject;

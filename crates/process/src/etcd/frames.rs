@@ -5,7 +5,7 @@
 //! left out makes the next one wrong. [`Frame::whole`] is the same append without anything left out.
 
 use axum::body::Bytes;
-use kvorum::observed::RaftMessage;
+use kvorum_trace::RaftMessage;
 use prost::Message as _;
 
 use super::raftpb::{APP, Entry, Message};
@@ -205,14 +205,14 @@ impl Frames {
 
 #[cfg(test)]
 mod tests {
-    use kvorum::observed::Kind;
-    use kvorum::rng::Rng;
+    use kvorum_determinism::rng::Rng;
+    use kvorum_trace::Kind;
 
     use super::*;
 
     /// Recorded between members of etcd 3.5.1.
-    const APPEND: &[u8] = include_bytes!("../../tests/etcd/wire/append.bin");
-    const MESSAGE: &[u8] = include_bytes!("../../tests/etcd/wire/message.bin");
+    const APPEND: &[u8] = include_bytes!("samples/append.bin");
+    const MESSAGE: &[u8] = include_bytes!("samples/message.bin");
 
     /// Cuts bytes that come in pieces of chance length.
     fn frames(stream: Stream, bytes: &[u8], seed: u64) -> Vec<Frame> {

@@ -21,8 +21,8 @@ mod raftpb;
 mod requests;
 mod watch;
 
-use kvorum::observed::trace::System;
-use kvorum::script::Command;
+use kvorum_script::Command;
+use kvorum_trace::trace::System;
 
 pub use crate::live::run_script;
 pub use cluster::{Cluster, Options, Pace};

@@ -7,7 +7,7 @@ use std::process::Stdio;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use anyhow::{Context, Result, bail};
-use kvorum::observed::What;
+use kvorum_trace::What;
 use tokio::process::{Child, Command};
 use tokio::sync::{mpsc, oneshot};
 

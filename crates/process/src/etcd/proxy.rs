@@ -18,9 +18,10 @@ use futures_util::{StreamExt, stream};
 use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
-use kvorum::observed::trace::Fate;
+use kvorum_trace::trace::Fate;
 use tokio::net::TcpListener;
-use tokio::sync::mpsc::{Receiver, Sender, channel, error::TrySendError};
+use tokio::sync::mpsc::error::TrySendError;
+use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::time::{Instant, sleep_until};
 
 use super::frames::{Frame, Frames, Stream, single};
@@ -319,10 +320,10 @@ mod tests {
     use std::net::Ipv4Addr;
 
     use axum::routing::get;
+    use kvorum_trace::trace::About;
 
     use super::*;
     use crate::live::Journal;
-    use kvorum::observed::trace::About;
 
     async fn listener() -> (TcpListener, u16) {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
@@ -333,7 +334,7 @@ mod tests {
     /// A member that answers with a recorded stream, and another that asks for it.
     #[tokio::test]
     async fn what_is_let_through_arrives_byte_for_byte() {
-        const BYTES: &[u8] = include_bytes!("../../tests/etcd/wire/append.bin");
+        const BYTES: &[u8] = include_bytes!("samples/append.bin");
         let folder = std::env::temp_dir().join(format!("kvorum-proxy-{}", std::process::id()));
         std::fs::create_dir_all(&folder).unwrap();
         let addresses = Arc::new(Addresses::of(&folder, 2).unwrap());

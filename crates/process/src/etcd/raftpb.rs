@@ -1,8 +1,8 @@
 //! The messages between members, as etcd's `raftpb` and `etcdserverpb` have them: the fields that are shown, by their
 //! numbers. What else a message has is passed on unread.
 
-use kvorum::observed::{self, Kind, RaftMessage};
-use kvorum::playground::{Command, Key, Value};
+use kvorum_raft::store::{Command, Key, Value};
+use kvorum_trace::{Kind, RaftMessage};
 use prost::Message as _;
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -178,13 +178,13 @@ impl Message {
 }
 
 impl Entry {
-    fn told(&self) -> observed::Entry {
+    fn told(&self) -> kvorum_trace::Entry {
         let what = match self.kind {
             0 if self.data.is_empty() => "empty".to_string(),
             0 => command(&self.data),
             _ => change(&self.data),
         };
-        observed::Entry::new(self.term, self.index, what)
+        kvorum_trace::Entry::new(self.term, self.index, what)
     }
 }
 

@@ -2,8 +2,10 @@
 
 use std::time::Duration;
 
-use kvorum::observed::trace::Told;
-use kvorum::playground::{ClientId, Command, Consistency, NodeId, Operation};
+use kvorum_raft::NodeId;
+use kvorum_raft::store::{ClientId, Command};
+use kvorum_sim::cluster::{Consistency, Operation};
+use kvorum_trace::trace::Told;
 use serde_json::{Value, json};
 
 use super::api::{Api, Failed, decoded, encoded, number};

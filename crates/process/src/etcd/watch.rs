@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kvorum::observed::What;
-use kvorum::observed::trace::Status;
-use kvorum::playground::NodeId;
+use kvorum_raft::NodeId;
+use kvorum_trace::What;
+use kvorum_trace::trace::Status;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 

@@ -2,9 +2,10 @@
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use kvorum::observed::trace::{About, System};
-use kvorum::observed::{self, TraceEvent, What, trace};
-use kvorum::playground::{Action, Duration, Time};
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_sim::cluster::Action;
+use kvorum_trace::trace::{About, System};
+use kvorum_trace::{TraceEvent, What, trace};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -26,7 +27,7 @@ struct Written {
     /// How many bytes were forgotten before it.
     forgotten: usize,
     /// The cluster as the trace tells it.
-    cluster: observed::Cluster,
+    cluster: kvorum_trace::Cluster,
 }
 
 impl Journal {
@@ -83,7 +84,7 @@ impl Journal {
     }
 
     /// Looks at the cluster as it is known now.
-    pub fn look<T>(&self, look: impl FnOnce(&observed::Cluster) -> T) -> T {
+    pub fn look<T>(&self, look: impl FnOnce(&kvorum_trace::Cluster) -> T) -> T {
         look(&self.lock().cluster)
     }
 
@@ -103,7 +104,7 @@ impl Journal {
 }
 
 /// A real duration, as a trace has it.
-pub(crate) fn span(real: std::time::Duration) -> Duration {
+pub fn span(real: std::time::Duration) -> Duration {
     Duration::from_micros(u64::try_from(real.as_micros()).unwrap_or(u64::MAX))
 }
 
@@ -131,7 +132,7 @@ impl Written {
             .next()
             .and_then(|line| trace::read(line).ok()?.first().map(|event| event.at));
         // As it was in the middle, not as it is now: what is kept is told after it.
-        let mut cluster = observed::Cluster::default();
+        let mut cluster = kvorum_trace::Cluster::default();
         for event in self.text.lines().filter_map(|line| trace::read(line).ok()).flatten() {
             cluster.apply(&event);
         }
@@ -147,7 +148,7 @@ impl Written {
 
 #[cfg(test)]
 mod tests {
-    use kvorum::observed::trace::Status;
+    use kvorum_trace::trace::Status;
 
     use super::*;
 

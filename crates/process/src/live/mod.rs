@@ -6,7 +6,6 @@
 
 mod journal;
 pub(crate) mod network;
-mod pages;
 mod requests;
 mod script;
 
@@ -14,14 +13,13 @@ use std::sync::Arc;
 
 use anyhow::Result;
 use futures_util::future::BoxFuture;
-use kvorum::observed::trace::Told;
-use kvorum::playground::Action;
+use kvorum_sim::cluster::Action;
+use kvorum_trace::trace::Told;
 
 pub use journal::Journal;
-pub(crate) use journal::span;
-pub(crate) use pages::{answer, talk};
+pub use journal::span;
 pub(crate) use requests::{Requests, unanswered};
-pub use script::{read_script, run_script};
+pub use script::{Script, read_script, run_script};
 
 /// A cluster that runs in real time.
 pub trait Live: Send + Sync + 'static {

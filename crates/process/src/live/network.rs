@@ -5,10 +5,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
-use kvorum::cluster::{MessageId, Which};
-use kvorum::observed::trace::{Fate, Mail};
-use kvorum::observed::{RaftMessage, What};
-use kvorum::playground::{Action, Handling, NodeId};
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::{Action, Handling, MessageId, Which};
+use kvorum_trace::trace::{Fate, Mail};
+use kvorum_trace::{RaftMessage, What};
 use tokio::sync::watch;
 use tokio::time::Instant;
 

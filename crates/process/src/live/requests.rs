@@ -4,9 +4,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use kvorum::observed::What;
-use kvorum::observed::trace::Told;
-use kvorum::playground::{Action, ClientId, NodeId, Operation};
+use kvorum_raft::NodeId;
+use kvorum_raft::store::ClientId;
+use kvorum_sim::cluster::{Action, Operation};
+use kvorum_trace::What;
+use kvorum_trace::trace::Told;
 use tokio::time::{Instant, sleep};
 
 use super::Journal;

@@ -6,10 +6,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
-use kvorum::cluster::Answer;
-use kvorum::observed::{self, trace, trace::System};
-use kvorum::playground::{Action, ClientId};
-use kvorum::script::{Answers, Command, Condition, CurlAnswer, Expect, Wait, parse_script};
+use kvorum_raft::store::ClientId;
+use kvorum_script::{Answers, Command, Condition, CurlAnswer, Expect, Wait, parse_script};
+use kvorum_sim::cluster::{Action, Answer};
+use kvorum_trace::trace;
+use kvorum_trace::trace::System;
 use tokio::time::{Instant, timeout_at};
 
 use super::{Journal, Live};
@@ -22,7 +23,7 @@ pub(super) type Print = Arc<dyn Fn(String) + Send + Sync>;
 
 /// A script that runs.
 #[derive(Clone)]
-pub(super) struct Script {
+pub struct Script {
     cluster: Arc<dyn Live>,
     answers: Arc<Mutex<Answers>>,
     print: Print,
@@ -50,7 +51,7 @@ pub fn read_script(text: &str, system: System) -> Result<Vec<(usize, Command)>> 
 }
 
 impl Script {
-    pub(super) fn new(cluster: Arc<dyn Live>, print: Print) -> Self {
+    pub fn new(cluster: Arc<dyn Live>, print: Print) -> Self {
         Self { cluster, answers: Arc::default(), print }
     }
 
@@ -58,7 +59,7 @@ impl Script {
     ///
     /// # Errors
     /// What is wrong with a line, or could not be done.
-    pub(super) async fn run(&self, text: &str) -> Result<()> {
+    pub async fn run(&self, text: &str) -> Result<()> {
         let commands = read_script(text, self.cluster.journal().system())?;
         let has_lines = commands.len() > 1;
         for (line, command) in commands {
@@ -171,7 +172,7 @@ impl Script {
 
 /// Tells what happens as sentences, as `kvorum run` does for a simulated cluster.
 struct Story {
-    cluster: observed::Cluster,
+    cluster: kvorum_trace::Cluster,
     read: usize,
 }
 
@@ -195,7 +196,7 @@ impl Story {
 /// expects that.
 pub async fn run_script(cluster: Arc<impl Live>, text: &str) -> Result<()> {
     let commands = read_script(text, cluster.journal().system())?;
-    let mut story = Story { cluster: observed::Cluster::default(), read: 0 };
+    let mut story = Story { cluster: kvorum_trace::Cluster::default(), read: 0 };
     let script = Script::new(cluster, Arc::new(|line| println!("  {line}")));
     let expects_violation =
         commands.iter().any(|(_, it)| matches!(it, Command::Expect(Expect::Violates(_))));

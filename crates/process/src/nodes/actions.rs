@@ -3,8 +3,10 @@
 use std::fs;
 
 use anyhow::{Context, Result, bail, ensure};
-use kvorum::observed::trace::{System, Told};
-use kvorum::playground::{Action, ClientId, Handling, NodeId, Operation};
+use kvorum_raft::NodeId;
+use kvorum_raft::store::ClientId;
+use kvorum_sim::cluster::{Action, Handling, Operation};
+use kvorum_trace::trace::{System, Told};
 
 use super::cluster::Cluster;
 use super::node::Node;

@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use anyhow::{Result, bail, ensure};
 use futures_util::future::BoxFuture;
-use kvorum::observed::trace::{self, About, System, Told};
-use kvorum::observed::{Dialect, What};
-use kvorum::playground::Action;
+use kvorum_sim::cluster::Action;
+use kvorum_trace::trace::{About, System, Told};
+use kvorum_trace::{Dialect, What, trace};
 use serde_json::Value;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};

@@ -5,10 +5,9 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use kvorum::cluster::{MessageId, Which};
-use kvorum::observed::trace::Fate;
-use kvorum::observed::{Dialect, Interpreter, RaftMessage};
-use kvorum::playground::Handling;
+use kvorum_sim::cluster::{Handling, MessageId, Which};
+use kvorum_trace::trace::Fate;
+use kvorum_trace::{Dialect, Interpreter, RaftMessage};
 use serde_json::Value;
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 use tokio::time::{Instant, sleep_until};
@@ -51,7 +50,7 @@ struct State {
 /// A rule that delays messages as they are sent. A task that watches the journal can be too late for that.
 pub(crate) struct Hold {
     pub(crate) applies: fn(&RaftMessage) -> bool,
-    pub(crate) span: kvorum::playground::Duration,
+    pub(crate) span: kvorum_determinism::time::Duration,
     /// The messages that it has delayed.
     pub(crate) held: Vec<u64>,
 }

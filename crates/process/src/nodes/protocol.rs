@@ -2,8 +2,9 @@
 
 use std::fmt;
 
-use kvorum::observed::trace::Told;
-use kvorum::playground::{Command, Operation};
+use kvorum_raft::store::Command;
+use kvorum_sim::cluster::Operation;
+use kvorum_trace::trace::Told;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};

@@ -10,7 +10,7 @@ mod os;
 
 use std::thread;
 
-pub(crate) use self::os::{
+pub use self::os::{
     check_processes, create_private_folder, ending_signal, is_device_name, lead_new_group,
     parent_ended, run_main, set_nonblocking, signal_group, signal_process, wait_for_pipes,
 };
@@ -20,12 +20,12 @@ pub(crate) use self::os::{
 const STACK_BYTES: usize = 32 << 20;
 
 /// A builder for threads that may run JavaScript.
-pub(crate) fn thread_builder() -> thread::Builder {
+pub fn thread_builder() -> thread::Builder {
     thread::Builder::new().stack_size(STACK_BYTES)
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Signal {
+pub enum Signal {
     Pause,
     Resume,
     Kill,

@@ -14,12 +14,12 @@ use rustix::process::{self, Pid, kill_process, kill_process_group};
 
 use super::Signal;
 
-pub(crate) fn run_main(main: impl FnOnce() -> ExitCode + Send) -> ExitCode {
+pub fn run_main(main: impl FnOnce() -> ExitCode + Send) -> ExitCode {
     main()
 }
 
 /// Waits until another process has become the parent, as happens when a parent ends.
-pub(crate) async fn parent_ended() {
+pub async fn parent_ended() {
     let parent = parent_id();
     while parent_id() == parent {
         tokio::time::sleep(Duration::from_millis(300)).await;
@@ -27,46 +27,46 @@ pub(crate) async fn parent_ended() {
 }
 
 /// Creates a folder that other users can't read.
-pub(crate) fn create_private_folder(folder: &Path) -> io::Result<()> {
+pub fn create_private_folder(folder: &Path) -> io::Result<()> {
     DirBuilder::new().mode(0o700).create(folder)
 }
 
 /// Whether a file with this stem would be a device instead.
-pub(crate) fn is_device_name(_stem: &str) -> bool {
+pub fn is_device_name(_stem: &str) -> bool {
     false
 }
 
 /// Fails on a system where Kvorum can't control processes.
-pub(crate) fn check_processes() -> io::Result<()> {
+pub fn check_processes() -> io::Result<()> {
     Ok(())
 }
 
 /// Makes the command's process the leader of a new group, which has the same id.
-pub(crate) fn lead_new_group(command: &mut Command) -> io::Result<()> {
+pub fn lead_new_group(command: &mut Command) -> io::Result<()> {
     command.process_group(0);
     Ok(())
 }
 
-pub(crate) fn signal_process(id: u32, signal: Signal) -> io::Result<()> {
+pub fn signal_process(id: u32, signal: Signal) -> io::Result<()> {
     Ok(kill_process(pid(id)?, signal.into())?)
 }
 
-pub(crate) fn signal_group(id: u32, signal: Signal) -> io::Result<()> {
+pub fn signal_group(id: u32, signal: Signal) -> io::Result<()> {
     Ok(kill_process_group(pid(id)?, signal.into())?)
 }
 
 /// The number of the signal that ended a process.
-pub(crate) fn ending_signal(status: ExitStatus) -> Option<i32> {
+pub fn ending_signal(status: ExitStatus) -> Option<i32> {
     status.signal()
 }
 
-pub(crate) fn set_nonblocking(stdin: &ChildStdin, stderr: &ChildStderr) -> io::Result<()> {
+pub fn set_nonblocking(stdin: &ChildStdin, stderr: &ChildStderr) -> io::Result<()> {
     ioctl_fionbio(stdin, true)?;
     Ok(ioctl_fionbio(stderr, true)?)
 }
 
 /// Waits until one of a child's pipes is ready, or the timeout passes. Returns whether `stdout` is ready.
-pub(crate) fn wait_for_pipes(
+pub fn wait_for_pipes(
     stdout: &ChildStdout,
     stderr: Option<&ChildStderr>,
     stdin: Option<&ChildStdin>,

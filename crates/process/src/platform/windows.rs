@@ -11,7 +11,7 @@ use anstream::AutoStream;
 use super::{Signal, thread_builder};
 
 /// Runs `main` on a new thread, because the main thread has only 1 MB of stack.
-pub(crate) fn run_main(main: impl FnOnce() -> ExitCode + Send) -> ExitCode {
+pub fn run_main(main: impl FnOnce() -> ExitCode + Send) -> ExitCode {
     // Creating this stream makes the console interpret color codes, which it would otherwise print as text.
     AutoStream::always_ansi(io::stdout());
     thread::scope(|scope| {
@@ -22,17 +22,17 @@ pub(crate) fn run_main(main: impl FnOnce() -> ExitCode + Send) -> ExitCode {
 }
 
 /// Never returns. Ctrl-C and closing the window reach all processes of a console, so they end parent and child together.
-pub(crate) async fn parent_ended() {
+pub async fn parent_ended() {
     future::pending().await
 }
 
 /// Each user has a temporary folder of their own, and a new folder inherits its permissions.
-pub(crate) fn create_private_folder(folder: &Path) -> io::Result<()> {
+pub fn create_private_folder(folder: &Path) -> io::Result<()> {
     fs::create_dir(folder)
 }
 
 /// Before Windows 11, `nul.txt` names a device in every folder.
-pub(crate) fn is_device_name(stem: &str) -> bool {
+pub fn is_device_name(stem: &str) -> bool {
     matches!(
         stem.to_ascii_lowercase().as_bytes(),
         b"con"
@@ -44,31 +44,31 @@ pub(crate) fn is_device_name(stem: &str) -> bool {
     )
 }
 
-pub(crate) fn check_processes() -> io::Result<()> {
+pub fn check_processes() -> io::Result<()> {
     Err(needs_wsl())
 }
 
-pub(crate) fn lead_new_group(_: &mut Command) -> io::Result<()> {
+pub fn lead_new_group(_: &mut Command) -> io::Result<()> {
     Err(needs_wsl())
 }
 
-pub(crate) fn signal_process(_: u32, _: Signal) -> io::Result<()> {
+pub fn signal_process(_: u32, _: Signal) -> io::Result<()> {
     Err(needs_wsl())
 }
 
-pub(crate) fn signal_group(_: u32, _: Signal) -> io::Result<()> {
+pub fn signal_group(_: u32, _: Signal) -> io::Result<()> {
     Err(needs_wsl())
 }
 
-pub(crate) fn ending_signal(_: ExitStatus) -> Option<i32> {
+pub fn ending_signal(_: ExitStatus) -> Option<i32> {
     None
 }
 
-pub(crate) fn set_nonblocking(_: &ChildStdin, _: &ChildStderr) -> io::Result<()> {
+pub fn set_nonblocking(_: &ChildStdin, _: &ChildStderr) -> io::Result<()> {
     Err(needs_wsl())
 }
 
-pub(crate) fn wait_for_pipes(
+pub fn wait_for_pipes(
     _: &ChildStdout,
     _: Option<&ChildStderr>,
     _: Option<&ChildStdin>,

@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
-use kvorum::cluster::Status;
-use kvorum::playground::{ClientId, NodeId};
-use kvorum::rng::Rng;
+use kvorum_determinism::rng::Rng;
+use kvorum_raft::NodeId;
+use kvorum_raft::store::ClientId;
+use kvorum_sim::cluster::Status;
 use tokio::time::{Instant, sleep_until};
 
 use super::workloads::Requests;

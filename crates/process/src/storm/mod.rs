@@ -19,21 +19,23 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
-use kvorum::check::Property;
-use kvorum::observed::What;
-use kvorum::observed::trace::About;
-use kvorum::playground::{NodeId, Time};
-use kvorum::rng::Rng;
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::Time;
+use kvorum_raft::NodeId;
+use kvorum_sim::check::Property;
+use kvorum_trace::What;
+use kvorum_trace::trace::About;
 use tokio::time::{Instant, sleep, timeout};
+
+use self::watch::events;
+use self::workloads::Requests;
+use crate::live::{Journal, Live};
+use crate::{etcd, nodes};
 
 pub use self::faults::{Fault, Faults};
 pub use self::plan::{Plan, read_duration};
 pub use self::report::{Counts, Failure, Report};
-use self::watch::events;
-use self::workloads::Requests;
 pub use self::workloads::Workload;
-use crate::live::{Journal, Live};
-use crate::{etcd, nodes};
 
 /// The delay of messages that a storm needs: it can only hold a message that is still in flight.
 pub const LATENCY: Duration = Duration::from_millis(10);

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use kvorum::observed::trace::System;
-use kvorum::script::{Command, Wait, parse_line};
+use kvorum_script::{Command, Wait, parse_line};
+use kvorum_trace::trace::System;
 
 use super::{Fault, Faults, Workload};
 

@@ -1,13 +1,12 @@
 //! The result of a storm.
 
 use std::collections::BTreeMap;
-use std::fmt;
-use std::fs;
+use std::{fmt, fs};
 
-use kvorum::check::Property;
-use kvorum::counts::{counted, grouped};
-use kvorum::observed::What;
-use kvorum::playground::Time;
+use kvorum_determinism::time::Time;
+use kvorum_sim::check::Property;
+use kvorum_sim::counts::{counted, grouped};
+use kvorum_trace::What;
 
 use super::faults::MOST_BYTES;
 use super::watch::events;

@@ -2,8 +2,8 @@
 
 use std::collections::VecDeque;
 
-use kvorum::observed::trace::{self, Mail};
-use kvorum::observed::{TraceEvent, What};
+use kvorum_trace::trace::Mail;
+use kvorum_trace::{TraceEvent, What, trace};
 use tokio::sync::watch;
 
 use crate::live::Journal;

@@ -5,11 +5,11 @@
 
 use std::collections::BTreeSet;
 
-use kvorum::cluster::{Consistency, Operation};
-use kvorum::observed::trace::Told;
-use kvorum::program::{Does, Wanted};
-use kvorum::raft::NodeId;
-use kvorum::store::{Command, Value};
+use kvorum_raft::NodeId;
+use kvorum_raft::store::{Command, Value};
+use kvorum_sim::cluster::{Consistency, Operation};
+use kvorum_sim::program::{Does, Wanted};
+use kvorum_trace::trace::Told;
 use serde_json::Value as Json;
 
 use crate::nodes::protocol::{request as question, told};

@@ -1,12 +1,11 @@
 //! A node's folder. Its content is what the node saves: the world's disk gets a copy after each change, and decides which
 //! copy a restart finds.
 
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use base64ct::{Base64, Encoding};
-use kvorum::program::Plain;
+use kvorum_sim::program::Plain;
 
 use crate::scratch::Scratch;
 

@@ -1,9 +1,9 @@
 //! Maelstrom's messages in the simulated network. Each carries its JSON unchanged. One that looks like Raft also has the
 //! paper's names, by which the world's judges and storms know it.
 
-use kvorum::observed::{Kind, RaftMessage};
-use kvorum::program::Plain;
-use kvorum::raft::NodeId;
+use kvorum_raft::NodeId;
+use kvorum_sim::program::Plain;
+use kvorum_trace::{Kind, RaftMessage};
 use serde_json::Value;
 
 use crate::nodes::protocol::Message;

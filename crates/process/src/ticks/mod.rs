@@ -29,19 +29,20 @@ use std::collections::btree_map::Entry;
 use std::sync::{LazyLock, OnceLock};
 use std::thread::{self, ThreadId};
 
-use javascript::JavaScript;
-use kvorum::observed::{Dialect, Interpreter};
-use kvorum::program::{Context, Does, Engine, Event, Failure, Plain, Source, Stepped, Way};
-use kvorum::raft::NodeId;
-use kvorum::time::Time;
+use kvorum_determinism::time::Time;
+use kvorum_js::JavaScript;
+use kvorum_raft::NodeId;
+use kvorum_sim::program::{Context, Does, Engine, Event, Failure, Plain, Source, Stepped, Way};
+use kvorum_trace::{Dialect, Interpreter};
 
 use self::clients::Clients;
 use self::node::{Node, Shared, Step};
 use self::repeats::Repeats;
-pub(crate) use self::trace::trace;
 use crate::nodes::Program;
 use crate::nodes::process::explains_better;
 use crate::nodes::protocol::shortened;
+
+pub use self::trace::trace;
 
 /// How many of a process's last lines on stderr follow the sentence about its trouble.
 const QUOTED_LINES: usize = 20;
@@ -74,18 +75,18 @@ enum Stop {
 }
 
 /// Names the program of this command, and returns what stands for it in runs.
-pub(crate) fn name(program: &Program, dialect: Dialect) -> Source {
+pub fn name(program: &Program, dialect: Dialect) -> Source {
     NAMED.get_or_init(|| Named { program: program.clone(), dialect });
     SOURCE.clone()
 }
 
 /// Why the program can't run in simulated time, if that has shown. All later steps fail at once.
-pub(crate) fn trouble() -> Option<&'static str> {
+pub fn trouble() -> Option<&'static str> {
     TROUBLE.get().map(|(_, text)| text.as_str())
 }
 
 /// Whether a run of this thread has caused the trouble.
-pub(crate) fn has_caused_trouble() -> bool {
+pub fn has_caused_trouble() -> bool {
     TROUBLE.get().is_some_and(|(thread, _)| *thread == thread::current().id())
 }
 
@@ -95,12 +96,12 @@ fn keep_trouble(text: String) {
 }
 
 /// Ends the processes of this thread. Its next run starts new ones.
-pub(crate) fn end_processes() {
+pub fn end_processes() {
     CLUSTER.with_borrow_mut(|cluster| cluster.iter_mut().for_each(|it| it.nodes.clear()));
 }
 
 /// Runs the program that the command line names, or else JavaScript.
-pub(crate) struct Programs;
+pub struct Programs;
 
 impl Engine for Programs {
     fn check(&self, source: &Source) -> Result<(), Failure> {

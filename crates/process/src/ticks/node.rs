@@ -1,10 +1,10 @@
 //! One node: an event of the world becomes a line for its process, and the process's lines become effects.
 
-use kvorum::digest::Digest;
-use kvorum::observed::Interpreter;
-use kvorum::program::{Context, Does, Effect, Event, Plain};
-use kvorum::raft::NodeId;
-use kvorum::time::Duration;
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::time::Duration;
+use kvorum_raft::NodeId;
+use kvorum_sim::program::{Context, Does, Effect, Event, Plain};
+use kvorum_trace::Interpreter;
 use serde::Deserialize;
 use serde_json::Value;
 

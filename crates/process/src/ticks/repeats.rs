@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use kvorum::digest::Digest;
+use kvorum_determinism::digest::Digest;
 
 use super::excerpt;
 

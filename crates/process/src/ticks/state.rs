@@ -1,6 +1,6 @@
 //! The message `done`, which ends a step: the time of the next tick, and the node's state as the world's judges read it.
 
-use kvorum::program::Plain;
+use kvorum_sim::program::Plain;
 use serde::Deserialize;
 use serde_json::Value;
 

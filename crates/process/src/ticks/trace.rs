@@ -2,21 +2,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kvorum::check::Run;
-use kvorum::cluster::{
+use kvorum_raft::store::{ClientId, Outcome};
+use kvorum_raft::{Behavior, NodeId};
+use kvorum_script::recording::{Instant, Recording};
+use kvorum_sim::check::Run;
+use kvorum_sim::cluster::{
     Action, Answer, Body, CallEvent, Endpoint, Fact, Fault, Flight, Loss, MessageId,
     What as Happened,
 };
-use kvorum::observed::trace::{About, Fate, Mail, System, Told, write};
-use kvorum::observed::{Interpreter, TraceEvent, What};
-use kvorum::raft::{Behavior, NodeId};
-use kvorum::recording::{Instant, Recording};
-use kvorum::store::{ClientId, Outcome};
+use kvorum_trace::trace::{About, Fate, Mail, System, Told, write};
+use kvorum_trace::{Interpreter, TraceEvent, What};
 
 use super::{NAMED, messages};
 
 /// Plays a run of the named program up to `end`, and returns its trace.
-pub(crate) fn trace(recording: &Recording, behavior: Behavior, end: Instant) -> String {
+pub fn trace(recording: &Recording, behavior: Behavior, end: Instant) -> String {
     let Some(named) = NAMED.get() else { return String::new() };
     let mut tracer = Tracer {
         run: Run::with_behavior(recording.cluster_config, behavior),

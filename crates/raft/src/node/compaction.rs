@@ -15,12 +15,13 @@
 //! The leader does not reply to an answer that tells it nothing new. Such an answer is a copy, and replying to copies
 //! could go on forever: the swarm found a run of 22 million events in which no property was broken.
 
+use kvorum_determinism::time::Time;
+
 use super::leader::ProgressState;
 use super::{Node, Role};
-use crate::raft::{
+use crate::{
     Data, Effects, GivenUp, Index, Message, NodeId, Note, Position, Snapshot, SnapshotInfo, count,
 };
-use crate::time::Time;
 
 /// The most entries before a snapshot that a log keeps for followers that catch up.
 const MOST_KEPT: u64 = 5_000;

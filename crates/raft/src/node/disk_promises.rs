@@ -8,7 +8,7 @@
 use std::collections::VecDeque;
 
 use super::Node;
-use crate::raft::{Effects, Envelope, Index, Note, Rule, Ticket, Write};
+use crate::{Effects, Envelope, Index, Note, Rule, Ticket, Write};
 
 /// What a node has asked of its disk and what waits for it.
 #[derive(Clone, Debug, Default)]
@@ -141,12 +141,13 @@ impl Node {
 
 #[cfg(test)]
 mod tests {
+    use kvorum_determinism::rng::Rng;
+    use kvorum_determinism::time::Time;
+
     use super::*;
-    use crate::raft::{
+    use crate::{
         Config, Durable, Entry, Input, Log, Message, NodeId, Payload, Position, Settings, Term,
     };
-    use crate::rng::Rng;
-    use crate::time::Time;
 
     /// Without the rules a leader may have another entry where this server's snapshot ends.
     #[test]

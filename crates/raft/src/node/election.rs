@@ -10,15 +10,16 @@
 //! * A candidate does not count its own vote during that time.
 //! * It refuses a PreVote too, without adopting the candidate's term.
 
+use kvorum_determinism::sorted::SortedSet;
+use kvorum_determinism::time::Time;
+
 use super::leader::Leader;
 use super::{Node, Role};
-use crate::raft::invariants::Invariant;
-use crate::raft::{
+use crate::invariants::Invariant;
+use crate::{
     Agreement, Effects, Index, Message, NodeId, Note, Payload, Position, RefusedVote, Rule,
     StepDown, Term,
 };
-use crate::sorted::SortedSet;
-use crate::time::Time;
 
 /// What a candidate knows.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

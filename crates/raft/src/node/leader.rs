@@ -2,10 +2,11 @@
 
 use std::collections::VecDeque;
 
+use kvorum_determinism::time::{Duration, Time};
+
 use super::reads::PendingRead;
 use super::transfer::Transfer;
-use crate::raft::{ByNode, Change, Config, Index, NodeId, Position, ReadId, Snapshot};
-use crate::time::{Duration, Time};
+use crate::{ByNode, Change, Config, Index, NodeId, Position, ReadId, Snapshot};
 
 /// What a leader knows: Figure 2's volatile state on leaders.
 #[derive(Clone, Debug)]

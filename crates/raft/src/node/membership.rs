@@ -20,13 +20,14 @@
 //! A node that is being removed can start an election until its removal is committed (thesis 4.2.2). Without this the
 //! cluster can be stuck without a leader.
 
+use kvorum_determinism::time::Time;
+
 use super::leader::ProgressState;
 use super::{Node, Role};
-use crate::raft::{
+use crate::{
     Accepted, Change, Config, Effects, Index, Log, NodeId, Note, Payload, Refusal, Rule, StepDown,
     TransferEnd,
 };
-use crate::time::Time;
 
 /// The next step towards what a change wants.
 enum NextStep {

@@ -10,21 +10,22 @@ mod reads;
 mod replication;
 mod transfer;
 
-pub use leader::{Leader, Progress, ProgressState};
-pub use transfer::Transfer;
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::{Duration, Time};
 
 use super::invariants::Invariant;
 use super::{
     Config, Durable, Effects, Entry, Envelope, Index, Input, Log, Message, NodeId, Note, Payload,
     ReadAnswer, Refusal, Rule, Settings, SharedEntries, Snapshot, StepDown, Term,
 };
-use crate::rng::Rng;
-use crate::time::{Duration, Time};
 use compaction::{Incoming, Install};
 use disk_promises::DiskPromises;
 use election::{Asked, Candidate};
 use membership::Configs;
 use replication::Append;
+
+pub use leader::{Leader, Progress, ProgressState};
+pub use transfer::Transfer;
 
 /// What a server is at the moment, with what only this role knows.
 #[derive(Clone, Debug)]

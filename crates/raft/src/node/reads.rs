@@ -11,11 +11,12 @@
 //! since it *sent* what the majority has answered, made shorter by how much clocks may drift apart: if
 //! each clock runs at a rate between 1 - d and 1 + d, the factor is (1 - d) / (1 + d).
 
+use kvorum_determinism::time::Time;
+
 use super::leader::Answered;
 use super::{Node, Role};
-use crate::raft::quorum::reached_by_majority;
-use crate::raft::{Certainty, Effects, Index, Note, ReadAnswer, ReadId, ReadMode, Rule};
-use crate::time::Time;
+use crate::quorum::reached_by_majority;
+use crate::{Certainty, Effects, Index, Note, ReadAnswer, ReadId, ReadMode, Rule};
 
 /// A read that the leader has taken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,16 +5,17 @@
 //! for answers, up to a bound. A lost message shows as a failed consistency check, which leads back to
 //! probing.
 
+use kvorum_determinism::time::{Duration, Time};
+
 use super::leader::ProgressState;
 use super::transfer::Transfer;
 use super::{Node, Role};
-use crate::raft::invariants::Invariant;
-use crate::raft::quorum::{is_majority, reached_by_majority};
-use crate::raft::{
+use crate::invariants::Invariant;
+use crate::quorum::{is_majority, reached_by_majority};
+use crate::{
     Appended, Data, Effects, Entry, GivenUp, Index, Message, NodeId, Note, Payload, Position,
     Refusal, Rule, StepDown, Term, count,
 };
-use crate::time::{Duration, Time};
 
 /// The fields of an AppendEntries.
 pub(super) struct Append {

@@ -5,9 +5,10 @@
 //! is named itself, or if the follower loses its vote. Once the leader has asked, it counts on no lease in
 //! this term: that follower may be elected at any time.
 
+use kvorum_determinism::time::Time;
+
 use super::{Node, Role};
-use crate::raft::{Effects, Message, NodeId, Note, Refusal, TransferEnd};
-use crate::time::Time;
+use crate::{Effects, Message, NodeId, Note, Refusal, TransferEnd};
 
 /// A transfer under way.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

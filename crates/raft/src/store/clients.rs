@@ -15,11 +15,11 @@
 
 use std::fmt;
 
+use kvorum_determinism::digest::Digester;
+use kvorum_determinism::sorted::SortedMap;
 use serde::{Deserialize, Serialize};
 
 use super::{Command, Outcome};
-use crate::digest::Digester;
-use crate::sorted::SortedMap;
 
 /// A client of the store: the user's, one of a background workload, or a named one. Each kind has
 /// its own range of ids, so no two clients share a session.

@@ -11,14 +11,14 @@ use std::borrow::Cow;
 use std::fmt;
 use std::sync::Arc;
 
+use kvorum_determinism::digest::{Digest, Digester};
+use kvorum_determinism::sorted::SortedMap;
 use serde::{Deserialize, Deserializer, Serialize};
+
+use clients::Sessions;
 
 pub use clients::{ClientId, Request, Seq, SessionId, Stamp};
 pub use snapshot::Damaged;
-
-use crate::digest::{Digest, Digester};
-use crate::sorted::SortedMap;
-use clients::Sessions;
 
 /// A key: 1 to 256 bytes of UTF-8. Its copies share them.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

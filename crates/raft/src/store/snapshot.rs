@@ -6,12 +6,12 @@
 
 use std::fmt;
 
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::sorted::SortedMap;
 use serde::{Deserialize, Serialize};
 
 use super::clients::Sessions;
 use super::{Key, Store, Value, entry_digest};
-use crate::digest::Digest;
-use crate::sorted::SortedMap;
 
 /// The beginning of every snapshot; the last byte is the version.
 const MARK: [u8; 8] = *b"kvorumS\x01";

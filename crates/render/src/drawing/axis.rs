@@ -1,4 +1,4 @@
-//! Time to the right, as the diagrams of the page have it (`page/src/canvas/axis.rs`).
+//! Time to the right, as the diagrams of the page have it (`src/canvas/axis.rs`).
 
 use super::svg::{Svg, Type};
 use crate::format::clock::clock_text;

@@ -1,5 +1,8 @@
 //! The charts over cluster time, above each other: the lines that the page has (`geometry/plots.rs`), as one picture.
 
+use kvorum_playground::history::charts::{Charts, Interval};
+use kvorum_playground::view::Parts;
+
 use super::WIDTH;
 use super::svg::{Svg, Type};
 use crate::format::clock::seconds;
@@ -8,8 +11,6 @@ use crate::geometry::plots;
 use crate::geometry::plots::{BANDS, Plots};
 use crate::geometry::scale::{Decades, HEIGHT, most};
 use crate::geometry::span::Span;
-use crate::playground::history::charts::{Charts, Interval};
-use crate::playground::view::Parts;
 
 const LEFT: f64 = 90.0;
 const RIGHT: f64 = 20.0;

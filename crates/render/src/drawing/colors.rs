@@ -13,7 +13,7 @@ pub fn hue(term: u64) -> String {
     if term == 0 { "none".to_string() } else { ((term - 1) % TERM_HUES).to_string() }
 }
 
-const TOKENS: &str = include_str!("../../../styles/tokens.css");
+const TOKENS: &str = include_str!("../../../../styles/tokens.css");
 
 /// The values of the styles' tokens in the light theme.
 #[derive(Clone, Debug)]

@@ -1,8 +1,9 @@
 //! The differences between two states, as a table for each node.
 
+use kvorum_playground::view::NodeDifference;
+
 use super::WIDTH;
 use super::svg::{Svg, Type, cut};
-use crate::playground::view::NodeDifference;
 
 const ROW: f64 = 24.0;
 /// Where the columns begin.

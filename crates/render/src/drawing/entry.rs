@@ -1,9 +1,10 @@
 //! An entry of a log: full where it is committed, hollow on a disk, dashed in memory alone.
 
+use kvorum_playground::view::{EntryView, Safety};
+
 use super::svg::{Svg, Type};
 use crate::geometry::layout::Rect;
 use crate::geometry::message_path::Point;
-use crate::playground::view::{EntryView, Safety};
 
 /// Draws it with its upper left corner there, and the line below what is committed. `gap`: the room to the next one.
 pub(super) fn draw_entry(

@@ -1,11 +1,11 @@
 //! Films: the frames as SVG, and an animated picture of their pixels.
 
 use gif::{DisposalMethod, Encoder, EncodingError, Repeat};
+use kvorum_playground::view::Frame;
 
 use super::stage::stage;
 use super::svg::{Svg, Type, cut};
 use crate::format::clock::clock_text;
-use crate::playground::view::Frame;
 
 /// The size of a frame in pixels, and how much of its height is below the stage.
 pub const SIZE: (u16, u16) = (800, 600);

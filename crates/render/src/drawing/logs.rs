@@ -1,10 +1,11 @@
 //! All logs below each other, index by index: the last entries, as many as a picture has room for.
 
+use kvorum_playground::view::{NodeView, RoleView, View};
+
 use super::WIDTH;
 use super::entry::draw_entry;
 use super::svg::{Svg, Type, cut};
 use crate::format::words::log_words;
-use crate::playground::view::{NodeView, RoleView, View};
 
 const LEFT: f64 = 190.0;
 const TOP: f64 = 44.0;

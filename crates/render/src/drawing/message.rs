@@ -1,10 +1,11 @@
 //! Messages in flight, as on the page: each with a tail that shows where it comes from.
 
+use kvorum_playground::view::Motion;
+
 use super::svg::Svg;
 use crate::geometry::layout::Layout;
 use crate::geometry::message_path::{MessagePath, opacity, sign_scale};
 use crate::geometry::signs;
-use crate::playground::view::Motion;
 
 pub(super) fn draw_all(svg: &mut Svg, motion: &Motion, layout: &Layout) {
     let scale = sign_scale(layout);

@@ -1,5 +1,9 @@
 //! The clients' operations as bars, with a line through them in an order that they could have had: what the page draws
-//! on its canvas (`page/src/views/clients.rs`), as SVG.
+//! on its canvas (`src/views/clients.rs`), as SVG.
+
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_playground::history::operation_history::{Bar, KeyHistory, OperationStatus, Operations};
+use kvorum_playground::view::MarkKind;
 
 use super::WIDTH;
 use super::axis::draw_axis;
@@ -9,9 +13,6 @@ use crate::geometry::operations::{
     BOTTOM, Chart, LEFT, THICK, TITLE, TOP, height, room_beside, shortened,
 };
 use crate::geometry::signs;
-use crate::playground::history::operation_history::{Bar, KeyHistory, OperationStatus, Operations};
-use crate::playground::view::MarkKind;
-use crate::playground::{Duration, Time};
 
 /// Draws what clients did in the last `span` up to `now`.
 pub(super) fn operations(

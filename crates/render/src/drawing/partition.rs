@@ -1,15 +1,16 @@
 //! The links between the cards, and a partition: the ground under each side, and the wall between two sides or
 //! around each.
 
+use kvorum_determinism::sorted::SortedSet;
+use kvorum_playground::view::{LinkView, Status, View};
+use kvorum_raft::NodeId;
+
 use super::svg::Svg;
 use crate::format::words::side_letter;
 use crate::geometry::layout::Layout;
 use crate::geometry::message_path::{self, Point, barrier, far};
 use crate::geometry::partition_outline::{between, enclosure, ground};
 use crate::geometry::signs;
-use crate::playground::view::{LinkView, Status, View};
-use crate::raft::NodeId;
-use crate::sorted::SortedSet;
 
 /// The colour of the ground under a side, as the styles count them.
 pub(super) fn side_color(svg: &Svg, number: usize) -> &'static str {

@@ -2,6 +2,11 @@
 //!
 //! Each picture has the data and the geometry of the view on the page. The browser only turns it into pixels.
 
+use kvorum_determinism::time::Duration;
+use kvorum_playground::view::Part;
+use kvorum_playground::{Exportable, With};
+use kvorum_raft::NodeId;
+
 use super::stage::{PICTURE, stage};
 use super::svg::Svg;
 use super::{charts, differences, logs, operations, spacetime};
@@ -10,9 +15,6 @@ use crate::format::words::NO_LOGS;
 use crate::geometry::operations::known_span;
 use crate::geometry::spacetime::SHOWN;
 use crate::geometry::span::Span;
-use crate::playground::view::Part;
-use crate::playground::{Duration, Exportable, With};
-use crate::raft::NodeId;
 
 /// A view that can be a picture.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,4 +1,9 @@
-//! The space-time diagram: what the page draws on its canvas (`page/src/views/spacetime.rs`), as SVG.
+//! The space-time diagram: what the page draws on its canvas (`src/views/spacetime.rs`), as SVG.
+
+use kvorum_determinism::time::Duration;
+use kvorum_playground::history::message_trace::{Fate, LineState, MessageTrace, Spacetime};
+use kvorum_playground::view::{MarkKind, MessageEnd, Shape, Status};
+use kvorum_raft::NodeId;
 
 use super::axis::{draw_axis, within};
 use super::svg::{Svg, Type};
@@ -6,10 +11,6 @@ use super::{WIDTH, message};
 use crate::geometry::axis::Axis;
 use crate::geometry::signs;
 use crate::geometry::spacetime::{BOTTOM, Chart, LEFT, TOP};
-use crate::playground::Duration;
-use crate::playground::history::message_trace::{Fate, LineState, MessageTrace, Spacetime};
-use crate::playground::view::{MarkKind, MessageEnd, Shape, Status};
-use crate::raft::NodeId;
 
 /// Between two lines, in pixels.
 const LANE: f64 = 78.0;

@@ -2,6 +2,8 @@
 
 use std::f64::consts::TAU;
 
+use kvorum_playground::view::{DiskState, Motion, NodeView, Part, RoleView, Status, View};
+
 use super::entry::draw_entry;
 use super::svg::{Svg, Type, cut};
 use super::{message, partition};
@@ -11,7 +13,6 @@ use crate::format::words::{
 use crate::geometry::layout::{Density, Layout, Rect};
 use crate::geometry::message_path::Point;
 use crate::geometry::signs;
-use crate::playground::view::{DiskState, Motion, NodeView, Part, RoleView, Status, View};
 
 /// The size of a picture of the stage alone, in pixels.
 pub const PICTURE: (f64, f64) = (1120.0, 760.0);

@@ -1,12 +1,13 @@
 //! A storyboard for print: the key instants of a run, each with a picture of the cluster and what happened, in one
 //! HTML file that needs nothing else. It is well-formed XML too, so that other programs can read it.
 
+use kvorum_playground::view::{KeyInstant, MarkKind, Storyboard};
+use kvorum_sim::counts::counted;
+
 use super::colors::Colors;
 use super::stage::stage;
 use super::svg::escaped;
-use crate::counts::counted;
 use crate::format::clock::clock_text;
-use crate::playground::view::{KeyInstant, MarkKind, Storyboard};
 
 /// The size of each picture in pixels: two beside each other fill a page across.
 const SIZE: (f64, f64) = (760.0, 560.0);

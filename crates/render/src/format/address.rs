@@ -1,6 +1,6 @@
 //! How the parameters of an address ask the page to begin. Lessons and challenges are the course's: `Entry::asked_for`.
 
-use crate::playground::Speed;
+use kvorum_playground::Speed;
 
 /// The most nodes that the page founds a cluster with.
 pub const MOST_NODES: u32 = 51;

@@ -1,6 +1,6 @@
 //! Instants as they are written.
 
-use crate::playground::{Duration, Time};
+use kvorum_determinism::time::{Duration, Time};
 
 /// `2.784 s`, `1:02.784`, `1:00:02.784`.
 pub fn clock_text(at: Time) -> String {

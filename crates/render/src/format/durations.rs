@@ -1,6 +1,6 @@
 //! How long something takes, as it is written.
 
-use crate::playground::Duration;
+use kvorum_determinism::time::Duration;
 
 /// `250 µs`, `6.2 ms`, `120 ms`, `3.0 s`.
 pub fn span(span: Duration) -> String {

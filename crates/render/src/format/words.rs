@@ -1,10 +1,10 @@
 //! The page's words for roles, for the safety of an entry and for the sides of a partition.
 
-use crate::counts::counted;
-use crate::playground::view::{
+use kvorum_playground::view::{
     Awaited, BlockedOn, Committed, NodeView, Part, RoleView, Safety, Shape, Status,
 };
-use crate::raft::NodeId;
+use kvorum_raft::NodeId;
+use kvorum_sim::counts::counted;
 
 /// The kinds of messages, as legends and tables name them.
 pub const MESSAGES: [(Shape, &str); 13] = [

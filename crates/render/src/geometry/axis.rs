@@ -1,6 +1,6 @@
 //! Time to the right: how it lies in the diagrams that move with the clock.
 
-use crate::playground::{Duration, Time};
+use kvorum_determinism::time::{Duration, Time};
 
 /// The spans of time that can be shown.
 pub const SPANS: [Duration; 13] = [

@@ -7,8 +7,8 @@
 //!
 //! Up to 51 cards are on a ring, or in rows where the ring would be too small.
 
-use crate::raft::NodeId;
-use crate::sorted::SortedMap;
+use kvorum_determinism::sorted::SortedMap;
+use kvorum_raft::NodeId;
 
 /// A rectangle by its centre.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]

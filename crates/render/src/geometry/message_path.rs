@@ -3,13 +3,14 @@
 //! Drawing and hit tests use the same functions, so that they can't
 //! differ. Plain geometry in CSS pixels; it deliberately knows neither canvas nor DOM.
 
+use kvorum_determinism::sorted::SortedSet;
+use kvorum_determinism::time::Duration;
+use kvorum_playground::view::{LinkView, MessageEnd, MessageView};
+use kvorum_raft::NodeId;
+
 use crate::geometry::layout::{Density, Layout, Rect};
 use crate::geometry::signs;
 use crate::geometry::signs::Sign;
-use crate::playground::Duration;
-use crate::playground::view::{LinkView, MessageEnd, MessageView};
-use crate::raft::NodeId;
-use crate::sorted::SortedSet;
 
 /// A point of the stage.
 pub type Point = (f64, f64);

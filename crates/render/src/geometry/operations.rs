@@ -1,8 +1,9 @@
 //! The clients' operations as bars on an axis of time, key by key.
 
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_playground::history::operation_history::{Bar, KeyHistory, Operations};
+
 use crate::geometry::axis::{Axis, SPANS};
-use crate::playground::history::operation_history::{Bar, KeyHistory, Operations};
-use crate::playground::{Duration, Time};
 
 pub const LEFT: f64 = 10.0;
 pub const RIGHT: f64 = 22.0;

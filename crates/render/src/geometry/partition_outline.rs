@@ -5,9 +5,10 @@
 //! is within a wall of its own, its cards joined by corridors. What the others say to each other
 //! crosses those.
 
+use kvorum_raft::NodeId;
+
 use crate::geometry::layout::{Layout, Rect};
 use crate::geometry::message_path::{Point, closest, far};
-use crate::raft::NodeId;
 
 /// The two sides of a line: the nodes whose cards have their middle on its left, and the others. One
 /// of them is empty where the line separates nobody.

@@ -1,9 +1,10 @@
 //! The charts over cluster time: where their lines, bars and bands are, as paths.
 
+use kvorum_determinism::time::Time;
+use kvorum_playground::history::charts::{Charts, Interval, Reign};
+
 use crate::geometry::scale::ChartStep;
 use crate::geometry::span::Span;
-use crate::playground::Time;
-use crate::playground::history::charts::{Charts, Interval, Reign};
 
 /// How many units a chart is wide; it is stretched to the room that there is.
 pub const WIDTH: u64 = 2_000;

@@ -2,8 +2,9 @@
 //!
 //! Whole numbers but for the place of a latency among the decades, which nothing hangs on but a line.
 
+use kvorum_determinism::time::{Duration, Time};
+
 use crate::format::durations::round_span;
-use crate::playground::{Duration, Time};
 
 /// How many units a chart is high; it is stretched to the room that there is.
 pub const HEIGHT: u64 = 100;

@@ -6,12 +6,14 @@
 
 use std::borrow::Cow;
 
-use Color::{Accent, Client, Commit, Faint, Fault, Granted, Ground, Ink, Leader, OnClient};
-use Color::{OnTerm, Own, Refused, Surface};
+use Color::{
+    Accent, Client, Commit, Faint, Fault, Granted, Ground, Ink, Leader, OnClient, OnTerm, Own,
+    Refused, Surface,
+};
 use Part::{Area, Fill, Line};
+use kvorum_playground::view::{MarkKind, MessageView, RoleView, Shape, Status};
 
 use crate::geometry::message_path::Point;
-use crate::playground::view::{MarkKind, MessageView, RoleView, Shape, Status};
 
 /// The parts of a sign, in the order in which they are drawn. A label is written on top, in [`Color::OnTerm`].
 pub type Sign = &'static [Part];

@@ -2,11 +2,12 @@
 
 use std::iter;
 
+use kvorum_determinism::time::Duration;
+use kvorum_playground::history::message_trace::{Fate, MessageTrace, Spacetime};
+use kvorum_playground::view::MessageEnd;
+use kvorum_raft::NodeId;
+
 use crate::geometry::axis::Axis;
-use crate::playground::Duration;
-use crate::playground::history::message_trace::{Fate, MessageTrace, Spacetime};
-use crate::playground::view::MessageEnd;
-use crate::raft::NodeId;
 
 pub const LEFT: f64 = 64.0;
 pub const RIGHT: f64 = 22.0;

@@ -1,7 +1,8 @@
 //! The part of the history that the timeline shows.
 
+use kvorum_determinism::time::{Duration, Time};
+
 use crate::geometry::scale::round_up;
-use crate::playground::{Duration, Time};
 
 /// The part of the history that the timeline shows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -1,5 +1,6 @@
 //! Reading what a script waits for, and how it says that things must be.
 
+use kvorum_sim::check::{Counted, Property};
 use winnow::prelude::ModalResult;
 use winnow::stream::Stream;
 
@@ -9,9 +10,8 @@ use super::values::{
     duration, index, key, node, node_or, number, read_duration, read_node, read_term, term, value,
 };
 use super::words::{In, bare, expected, keyword, measured, name, optional, skip_space, word};
-use crate::check::{Counted, Property};
 
-pub(in crate::script) fn wait(input: In<'_, '_>) -> ModalResult<Wait> {
+pub(crate) fn wait(input: In<'_, '_>) -> ModalResult<Wait> {
     let Some(condition) = condition(input)? else {
         let what = "a time such as 1s, `leader`, `idle`, `agree`, `commit` or `until`";
         return measured(input, what, read_duration).map(Wait::For);
@@ -52,7 +52,7 @@ const EXPECTATIONS: &str = "a node such as n1, or one of `leader`, `not`, `no`, 
 const NODE: &str = "a node such as n1";
 const NODE_OR_ON: &str = "a node such as n1, or `on` and a node";
 
-pub(in crate::script) fn expect(input: In<'_, '_>) -> ModalResult<Expect> {
+pub(crate) fn expect(input: In<'_, '_>) -> ModalResult<Expect> {
     skip_space(input);
     let start = input.checkpoint();
     Ok(match bare(input).unwrap_or_default() {

@@ -1,5 +1,7 @@
 //! Reading what is done to a single machine: its process, disk, clock and processor.
 
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::{Action, ClockChange, DiskState, Status};
 use winnow::prelude::ModalResult;
 
 use super::super::Command;
@@ -8,20 +10,15 @@ use super::members::nodes;
 use super::values::{duration, node, offset, rate};
 use super::words::{In, at_end, expected, name, optional, skip_space};
 use super::{act, act_all};
-use crate::cluster::{Action, ClockChange, DiskState, Status};
-use crate::raft::NodeId;
 
 /// An action that is said with a node alone.
-pub(in crate::script) fn on_node(
-    action: fn(NodeId) -> Action,
-    input: In<'_, '_>,
-) -> ModalResult<Command> {
+pub(crate) fn on_node(action: fn(NodeId) -> Action, input: In<'_, '_>) -> ModalResult<Command> {
     node(input).map(action).map(act)
 }
 
 /// An action that is said with one node or several, or with `all` to which it can be done. The command's name is
 /// for the sentence that there is none.
-pub(in crate::script) fn on_nodes(
+pub(crate) fn on_nodes(
     (command, action): (&'static str, fn(NodeId) -> Action),
     can_be_done: fn(Status) -> bool,
     input: In<'_, '_>,
@@ -30,7 +27,7 @@ pub(in crate::script) fn on_nodes(
     Ok(act_all(nodes.into_iter().map(action).collect()))
 }
 
-pub(in crate::script) fn kill(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn kill(input: In<'_, '_>) -> ModalResult<Command> {
     let next = "a node such as n1, or `torn`";
     let nodes = several(("kill", next), |status| status != Status::Down, input)?;
     let action = if optional(input, "torn") { Action::KillTorn } else { Action::Kill };
@@ -47,7 +44,7 @@ fn several(
     all(input, command, can_be_done).unwrap_or_else(|| nodes(input, first, next))
 }
 
-pub(in crate::script) fn disk(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn disk(input: In<'_, '_>) -> ModalResult<Command> {
     let node = node(input)?;
     if optional(input, "fsync") {
         return Ok(act(Action::Disk { node, fsync: duration(input)? }));
@@ -57,12 +54,12 @@ pub(in crate::script) fn disk(input: In<'_, '_>) -> ModalResult<Command> {
     Ok(act(Action::SetDisk { node, state: name(input, what, states)? }))
 }
 
-pub(in crate::script) fn clock(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn clock(input: In<'_, '_>) -> ModalResult<Command> {
     let node = node(input)?;
     Ok(act(Action::Clock { node, change: clock_change(input)? }))
 }
 
-pub(in crate::script) fn cpu(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn cpu(input: In<'_, '_>) -> ModalResult<Command> {
     Ok(act(Action::Cpu { node: node(input)?, takes: duration(input)? }))
 }
 

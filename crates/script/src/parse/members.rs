@@ -1,33 +1,33 @@
 //! Reading the commands that change who belongs to the cluster.
 
+use kvorum_raft::store::ClientId;
+use kvorum_raft::{Change, NodeId};
+use kvorum_sim::cluster::{Action, Operation};
 use winnow::prelude::ModalResult;
 
 use super::super::Command;
 use super::in_background;
 use super::values::{node, node_or};
 use super::words::{In, at_end, comes, optional};
-use crate::cluster::{Action, Operation};
-use crate::raft::{Change, NodeId};
-use crate::store::ClientId;
 
-pub(in crate::script) fn add(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn add(input: In<'_, '_>) -> ModalResult<Command> {
     let node = node(input)?;
     let learner = optional(input, "learner");
     let action = if learner { Action::Learn(node) } else { Action::Add(node) };
     Ok(in_background(input, action))
 }
 
-pub(in crate::script) fn members(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn members(input: In<'_, '_>) -> ModalResult<Command> {
     let nodes = nodes(input, "a node such as n1", "a node such as n1, or `via` and a node")?;
     change(input, Action::Members(nodes.clone()), Change::Members(nodes))
 }
 
-pub(in crate::script) fn remove(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn remove(input: In<'_, '_>) -> ModalResult<Command> {
     let node = node(input)?;
     change(input, Action::Remove(node), Change::Remove(node))
 }
 
-pub(in crate::script) fn demote(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn demote(input: In<'_, '_>) -> ModalResult<Command> {
     let node = node(input)?;
     change(input, Action::Demote(node), Change::Demote(node))
 }

@@ -1,5 +1,7 @@
 //! Reading what is done to the network: its sides, its links, and messages in flight.
 
+use kvorum_raft::{MessageKind, NodeId};
+use kvorum_sim::cluster::{Action, Handling, LinkChange, MessageId, Which};
 use winnow::prelude::ModalResult;
 use winnow::stream::Stream;
 
@@ -7,10 +9,8 @@ use super::super::Command;
 use super::values::{chance, duration, node, node_or, range, read_node};
 use super::words::{In, at_end, bare, expected, one_of, optional, skip_space, word};
 use super::{act, act_all};
-use crate::cluster::{Action, Handling, LinkChange, MessageId, Which};
-use crate::raft::{MessageKind, NodeId};
 
-pub(in crate::script) fn partition(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn partition(input: In<'_, '_>) -> ModalResult<Command> {
     let mut groups = vec![vec![node(input)?]];
     while !at_end(input) {
         if optional(input, "|") {
@@ -23,33 +23,33 @@ pub(in crate::script) fn partition(input: In<'_, '_>) -> ModalResult<Command> {
     Ok(act(Action::Partition(groups)))
 }
 
-pub(in crate::script) fn cut(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn cut(input: In<'_, '_>) -> ModalResult<Command> {
     let ways = ways(input)?.into_iter();
     Ok(act_all(ways.map(|(from, to)| Action::Cut { from, to }).collect()))
 }
 
-pub(in crate::script) fn mend(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn mend(input: In<'_, '_>) -> ModalResult<Command> {
     let ways = ways(input)?.into_iter();
     Ok(act_all(ways.map(|(from, to)| Action::Mend { from, to }).collect()))
 }
 
-pub(in crate::script) fn network(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn network(input: In<'_, '_>) -> ModalResult<Command> {
     link_change(input).map(Action::Network).map(act)
 }
 
-pub(in crate::script) fn link(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn link(input: In<'_, '_>) -> ModalResult<Command> {
     let ways = ways(input)?;
     let change = link_change(input)?;
     Ok(act_all(ways.into_iter().map(|(from, to)| Action::Link { from, to, change }).collect()))
 }
 
-pub(in crate::script) fn delay(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn delay(input: In<'_, '_>) -> ModalResult<Command> {
     let which = which(input)?;
     Ok(act(Action::Mail { which, handling: Handling::Delay(duration(input)?) }))
 }
 
 /// What is done to a message, where that says no more than its name.
-pub(in crate::script) fn mail(handling: Handling, input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn mail(handling: Handling, input: In<'_, '_>) -> ModalResult<Command> {
     Ok(act(Action::Mail { which: which(input)?, handling }))
 }
 

@@ -13,7 +13,7 @@ const MOST: usize = 1_000;
 /// What is no part of a repetition: another one, what begins a run or belongs to a recording, and what only tells.
 const OUTSIDE: [&str; 5] = ["repeat", "cluster", "at", "why", "help"];
 
-pub(in crate::script) fn repeat(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn repeat(input: In<'_, '_>) -> ModalResult<Command> {
     skip_space(input);
     let start = input.checkpoint();
     let times = word(input, "a number of times from 1 to 1000", |text| {

@@ -1,5 +1,8 @@
 //! Reading clients' requests: the four about a key, also those of a named client, and `curl`.
 
+use kvorum_raft::store::ClientId;
+use kvorum_raft::{NodeId, store};
+use kvorum_sim::cluster::{Action, Consistency, Operation};
 use winnow::prelude::ModalResult;
 
 use super::super::Command;
@@ -7,27 +10,24 @@ use super::super::curl::Curl;
 use super::in_background;
 use super::values::{client, key, node, value};
 use super::words::{In, name, optional, word};
-use crate::cluster::{Action, Consistency, Operation};
-use crate::raft::NodeId;
-use crate::store::{self, ClientId};
 
 /// What is asked, and the server that is named to be asked.
-pub(in crate::script) type Asked = (Operation, Option<NodeId>);
+pub(crate) type Asked = (Operation, Option<NodeId>);
 
 /// Reads what comes after a request's name.
-pub(in crate::script) type ReadAsked = fn(In<'_, '_>) -> ModalResult<Asked>;
+pub(crate) type ReadAsked = fn(In<'_, '_>) -> ModalResult<Asked>;
 
 /// The requests that are about a key: what a named client can ask.
-pub(in crate::script) const ABOUT_KEYS: [(&str, ReadAsked); 4] =
+pub(crate) const ABOUT_KEYS: [(&str, ReadAsked); 4] =
     [("set", set), ("get", get), ("delete", delete), ("cas", cas)];
 
 /// A request of the visitor's own client.
-pub(in crate::script) fn own(asked: ReadAsked, input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn own(asked: ReadAsked, input: In<'_, '_>) -> ModalResult<Command> {
     request(ClientId::YOU, asked, input)
 }
 
 /// A request of a named client.
-pub(in crate::script) fn named(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn named(input: In<'_, '_>) -> ModalResult<Command> {
     let client = client(input)?;
     let asked = name(input, "`set`, `get`, `delete` or `cas`", ABOUT_KEYS.into_iter())?;
     request(client, asked, input)
@@ -38,24 +38,24 @@ fn request(client: ClientId, asked: ReadAsked, input: In<'_, '_>) -> ModalResult
     Ok(in_background(input, Action::Request { client, operation, via }))
 }
 
-pub(in crate::script) fn set(input: In<'_, '_>) -> ModalResult<Asked> {
+pub(crate) fn set(input: In<'_, '_>) -> ModalResult<Asked> {
     let (key, value) = (key(input)?, value(input)?);
     write(input, store::Command::Set { key, value })
 }
 
-pub(in crate::script) fn get(input: In<'_, '_>) -> ModalResult<Asked> {
+pub(crate) fn get(input: In<'_, '_>) -> ModalResult<Asked> {
     let key = key(input)?;
     let from = if optional(input, "from") { Some(node(input)?) } else { None };
     let consistency = consistency(input);
     Ok((Operation::Read { key, consistency }, from))
 }
 
-pub(in crate::script) fn delete(input: In<'_, '_>) -> ModalResult<Asked> {
+pub(crate) fn delete(input: In<'_, '_>) -> ModalResult<Asked> {
     let key = key(input)?;
     write(input, store::Command::Delete { key })
 }
 
-pub(in crate::script) fn cas(input: In<'_, '_>) -> ModalResult<Asked> {
+pub(crate) fn cas(input: In<'_, '_>) -> ModalResult<Asked> {
     let key = key(input)?;
     let (old, new) = (value(input)?, value(input)?);
     write(input, store::Command::Cas { key, old, new })
@@ -72,7 +72,7 @@ fn consistency(input: In<'_, '_>) -> Consistency {
     named.unwrap_or_default()
 }
 
-pub(in crate::script) fn curl(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn curl(input: In<'_, '_>) -> ModalResult<Command> {
     let what = "a URL such as \"http://localhost:8080/get?key=color\"";
     Ok(Command::Curl(word(input, what, Curl::parse)?))
 }

@@ -1,19 +1,19 @@
 //! Reading how servers behave from now on, and what happens of its own accord: snapshots, timing, rules, the
 //! background workload, faults at random.
 
+use kvorum_raft::Rule;
+use kvorum_sim::cluster::{Action, Consistency, Timing, Workload};
+use kvorum_sim::program::Source;
 use winnow::prelude::ModalResult;
+use winnow::stream::Stream;
 
 use super::super::Command;
 use super::act;
 use super::values::{chance, duration, node, node_or, number, range, read_chance};
 use super::words::{In, at_end, expected, keyword, name, optional, skip_space, word};
-use crate::cluster::{Action, Consistency, Timing, Workload};
 use crate::examples::Example;
-use crate::program::Source;
-use crate::raft::Rule;
-use winnow::stream::Stream;
 
-pub(in crate::script) fn snapshot(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn snapshot(input: In<'_, '_>) -> ModalResult<Command> {
     let every = if optional(input, "off") {
         None
     } else if optional(input, "every") {
@@ -28,14 +28,14 @@ pub(in crate::script) fn snapshot(input: In<'_, '_>) -> ModalResult<Command> {
     Ok(act(Action::Snapshots { every, chunk }))
 }
 
-pub(in crate::script) fn rule(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn rule(input: In<'_, '_>) -> ModalResult<Command> {
     let rules = Rule::TABLE.iter().map(|about| (about.name, about.rule));
     let rule = name(input, "a rule such as step-down", rules)?;
     let on = name(input, "`on` or `off`", [("on", true), ("off", false)].into_iter())?;
     Ok(act(Action::Rule { rule, on }))
 }
 
-pub(in crate::script) fn program(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn program(input: In<'_, '_>) -> ModalResult<Command> {
     let mut nodes = Vec::new();
     loop {
         skip_space(input);
@@ -59,7 +59,7 @@ pub(in crate::script) fn program(input: In<'_, '_>) -> ModalResult<Command> {
     Ok(act(Action::Program { nodes, source }))
 }
 
-pub(in crate::script) fn chaos(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn chaos(input: In<'_, '_>) -> ModalResult<Command> {
     if optional(input, "off") {
         return Ok(act(Action::Chaos(None)));
     }
@@ -67,7 +67,7 @@ pub(in crate::script) fn chaos(input: In<'_, '_>) -> ModalResult<Command> {
     Ok(act(Action::Chaos(Some(level))))
 }
 
-pub(in crate::script) fn timing(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn timing(input: In<'_, '_>) -> ModalResult<Command> {
     let mut timing = Timing::default();
     loop {
         if timing.election.is_none() && optional(input, "election") {
@@ -91,7 +91,7 @@ pub(in crate::script) fn timing(input: In<'_, '_>) -> ModalResult<Command> {
     }
 }
 
-pub(in crate::script) fn clients(input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn clients(input: In<'_, '_>) -> ModalResult<Command> {
     if optional(input, "off") {
         return Ok(act(Action::Clients(None)));
     }

@@ -1,7 +1,8 @@
+use kvorum_determinism::time::Duration;
+
 use super::super::{Nobody, Wait};
 use super::values::read_duration;
 use super::*;
-use crate::time::Duration;
 
 fn mistake(line: &str) -> String {
     parse_line(line).unwrap_err().to_string()
@@ -65,11 +66,14 @@ fn whatever_is_stored_is_read_as_it_is_printed() {
         "C:\temp", "C:\"x", "C:\\temp", "C:\\a\"b", "'a'", "`a`", "“a”", "‘a’", "it's", "> a",
         "D:\n", "é:\t",
     ] {
-        let value = crate::store::Value::new(text).unwrap();
-        let key = crate::store::Key::new("k").unwrap();
+        let value = kvorum_raft::store::Value::new(text).unwrap();
+        let key = kvorum_raft::store::Key::new("k").unwrap();
         let action = Action::Request {
-            client: crate::store::ClientId::YOU,
-            operation: crate::cluster::Operation::Write(crate::store::Command::Set { key, value }),
+            client: kvorum_raft::store::ClientId::YOU,
+            operation: kvorum_sim::cluster::Operation::Write(kvorum_raft::store::Command::Set {
+                key,
+                value,
+            }),
             via: None,
         };
         let line = action.to_string();

@@ -12,27 +12,27 @@ use winnow::token::{any, none_of, take_till, take_while};
 use super::super::names::{Names, Nobody};
 
 /// What is left of a line, and how it is read.
-pub(in crate::script) type Words<'i> = Stateful<&'i str, Reading>;
+pub(crate) type Words<'i> = Stateful<&'i str, Reading>;
 
 /// The words that a parser takes from.
-pub(in crate::script) type In<'a, 'i> = &'a mut Words<'i>;
+pub(crate) type In<'a, 'i> = &'a mut Words<'i>;
 
 /// How a line is read.
 #[derive(Clone, Debug, Default)]
-pub(in crate::script) struct Reading {
+pub(crate) struct Reading {
     /// What `leader` and `all` stand for.
-    pub(in crate::script) names: Names,
+    pub(crate) names: Names,
     /// Whether one of them was read whose servers are not known yet.
-    pub(in crate::script) stands_in: bool,
+    pub(crate) stands_in: bool,
     /// The name that stands for nobody.
-    pub(in crate::script) nobody: Option<Nobody>,
+    pub(crate) nobody: Option<Nobody>,
     /// Whether the words are inside of braces, where `;` and `}` end a command.
-    pub(in crate::script) in_braces: bool,
+    pub(crate) in_braces: bool,
     /// Whether the words were written by this program, and not by a person.
-    pub(in crate::script) is_recorded: bool,
+    pub(crate) is_recorded: bool,
 }
 
-pub(in crate::script) fn at_end(input: &Words<'_>) -> bool {
+pub(crate) fn at_end(input: &Words<'_>) -> bool {
     let rest = input.trim_start();
     rest.is_empty()
         || rest.starts_with('#')
@@ -44,13 +44,13 @@ fn ends_command(in_braces: bool, character: char) -> bool {
     in_braces && matches!(character, ';' | '}')
 }
 
-pub(in crate::script) fn take_rest(input: In<'_, '_>) {
+pub(crate) fn take_rest(input: In<'_, '_>) {
     input.finish();
 }
 
 /// The next word, read by `read`; where it is missing or cannot be read, the error is at its
 /// beginning.
-pub(in crate::script) fn word<T>(
+pub(crate) fn word<T>(
     input: In<'_, '_>,
     what: &'static str,
     read: impl FnOnce(&str) -> Option<T>,
@@ -71,7 +71,7 @@ pub(in crate::script) fn word<T>(
 const OF_MEASURES: &str = "0123456789.,%-–…msuµ";
 
 /// The next word with its unit, read by `read`; also where people write spaces in it.
-pub(in crate::script) fn measured<T>(
+pub(crate) fn measured<T>(
     input: In<'_, '_>,
     what: &'static str,
     read: impl Fn(&str) -> Option<T>,
@@ -99,7 +99,7 @@ pub(in crate::script) fn measured<T>(
 }
 
 /// The word with one of these names, or an error that says `what` was expected.
-pub(in crate::script) fn name<T>(
+pub(crate) fn name<T>(
     input: In<'_, '_>,
     what: &'static str,
     names: impl Iterator<Item = (&'static str, T)> + Clone,
@@ -109,7 +109,7 @@ pub(in crate::script) fn name<T>(
 }
 
 /// Adds the words that are allowed in that place to an error.
-pub(in crate::script) fn one_of(
+pub(crate) fn one_of(
     input: In<'_, '_>,
     error: ErrMode<ContextError>,
     words: impl Iterator<Item = &'static str>,
@@ -122,16 +122,12 @@ pub(in crate::script) fn one_of(
 }
 
 /// The word `wanted`, or an error that says `what` was expected.
-pub(in crate::script) fn keyword(
-    input: In<'_, '_>,
-    wanted: &str,
-    what: &'static str,
-) -> ModalResult<()> {
+pub(crate) fn keyword(input: In<'_, '_>, wanted: &str, what: &'static str) -> ModalResult<()> {
     word(input, what, |text| (text == wanted).then_some(()))
 }
 
 /// Takes the word `wanted` if it comes next.
-pub(in crate::script) fn optional(input: In<'_, '_>, wanted: &str) -> bool {
+pub(crate) fn optional(input: In<'_, '_>, wanted: &str) -> bool {
     let start = input.checkpoint();
     skip_space(input);
     if bare(input).is_ok_and(|text| text == wanted) {
@@ -142,19 +138,19 @@ pub(in crate::script) fn optional(input: In<'_, '_>, wanted: &str) -> bool {
 }
 
 /// Whether one of these words comes next.
-pub(in crate::script) fn comes(input: In<'_, '_>, words: &[&str]) -> bool {
+pub(crate) fn comes(input: In<'_, '_>, words: &[&str]) -> bool {
     let start = input.checkpoint();
     let comes = words.iter().any(|word| optional(input, word));
     input.reset(&start);
     comes
 }
 
-pub(in crate::script) fn skip_space(input: In<'_, '_>) {
+pub(crate) fn skip_space(input: In<'_, '_>) {
     input.input = input.input.trim_start();
 }
 
 /// A word without quotes.
-pub(in crate::script) fn bare<'i>(input: In<'_, 'i>) -> ModalResult<&'i str> {
+pub(crate) fn bare<'i>(input: In<'_, 'i>) -> ModalResult<&'i str> {
     let in_braces = input.state.in_braces;
     let is_part = |c: char| !c.is_whitespace() && !ends_command(in_braces, c);
     take_while(1.., is_part).parse_next(input)
@@ -240,7 +236,7 @@ fn escape(input: In<'_, '_>) -> ModalResult<char> {
     alt((unicode, simple)).parse_next(input)
 }
 
-pub(in crate::script) fn expected(input: In<'_, '_>, what: &'static str) -> ErrMode<ContextError> {
+pub(crate) fn expected(input: In<'_, '_>, what: &'static str) -> ErrMode<ContextError> {
     let start = input.checkpoint();
     let context = StrContext::Expected(StrContextValue::Description(what));
     ErrMode::Cut(ContextError::new().add_context(input, &start, context))

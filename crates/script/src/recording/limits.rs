@@ -1,7 +1,7 @@
 //! The limits of a run, in one table for making a run as well as for opening one. So every run that
 //! can be made can be saved and shared, and opens again.
 
-use crate::time::{Duration, Time};
+use kvorum_determinism::time::{Duration, Time};
 
 /// The limits of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

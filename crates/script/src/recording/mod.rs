@@ -9,10 +9,12 @@ mod limits;
 use std::cmp::Ordering;
 use std::fmt;
 
-use crate::cluster::{Action, ClusterConfig, DiskState};
-use crate::raft::{Behavior, UnknownBehavior};
-use crate::script::{Command, Done, KNOWN_BEHAVIOR, Mistake, Runner, parse_script};
-use crate::time::Time;
+use kvorum_determinism::time::Time;
+use kvorum_raft::{Behavior, UnknownBehavior};
+use kvorum_sim::cluster::{Action, ClusterConfig, DiskState};
+
+use crate::{Command, Done, KNOWN_BEHAVIOR, Mistake, Runner, parse_script};
+
 pub use limits::{LIMITS, Limits};
 
 /// An instant of a run: after `events` events, and not before the time `at`. Several actions can
@@ -60,7 +62,7 @@ pub struct Recording {
 }
 
 /// The first line of the text; another version is refused.
-pub(crate) const VERSION: &str = "# Kvorum recording, version 1";
+pub const VERSION: &str = "# Kvorum recording, version 1";
 
 /// Why a text is not a recording.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -120,7 +122,7 @@ impl From<Mistake> for Unusable {
 
 impl Unusable {
     /// The same error, `lines` lines further down.
-    pub(crate) fn moved(self, lines: usize) -> Self {
+    pub fn moved(self, lines: usize) -> Self {
         match self {
             Self::Line(line) => Self::Line(line + lines),
             Self::Mistake(mistake) => {
@@ -158,7 +160,7 @@ impl Recording {
     ///
     /// # Errors
     /// Those of [`Recording::parse`].
-    pub(crate) fn parse_with_behavior(text: &str) -> Result<(Self, Option<Behavior>), Unusable> {
+    pub fn parse_with_behavior(text: &str) -> Result<(Self, Option<Behavior>), Unusable> {
         let first = text.lines().next().unwrap_or_default().trim();
         if first != VERSION {
             let other = first.starts_with("# Kvorum recording");
@@ -248,11 +250,7 @@ fn deviation(action: &Action) -> Option<String> {
 
 impl Recording {
     /// Writes its lines after the first one, which name the behavior.
-    pub(crate) fn write_lines(
-        &self,
-        f: &mut impl fmt::Write,
-        behavior: Option<Behavior>,
-    ) -> fmt::Result {
+    pub fn write_lines(&self, f: &mut impl fmt::Write, behavior: Option<Behavior>) -> fmt::Result {
         let ClusterConfig { nodes, seed } = self.cluster_config;
         let behavior = behavior.map_or(String::new(), |number| format!(" behavior {number}"));
         writeln!(f, "cluster {nodes} seed {seed}{behavior}")?;
@@ -273,7 +271,7 @@ impl fmt::Display for Recording {
 
 impl Timed {
     /// The number of bytes that it adds to a recording's text, at most.
-    pub(crate) fn bytes(&self) -> usize {
+    pub fn bytes(&self) -> usize {
         // Deviations from Raft are named once more at the top.
         let named_again = deviation(&self.action);
         let named_again = named_again.map_or(0, |words| words.len() + DEVIATIONS_JOINED_BY.len());

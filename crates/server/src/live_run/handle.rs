@@ -2,8 +2,8 @@
 
 use std::sync::mpsc::Sender;
 
-use kvorum::class::{Asked, FromHub, FromPage, LIMITS};
-use kvorum::script::CurlAnswer;
+use kvorum_hub_protocol::{Asked, FromHub, FromPage, LIMITS};
+use kvorum_script::CurlAnswer;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::timeout;
 

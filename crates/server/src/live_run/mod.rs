@@ -9,25 +9,26 @@
 
 mod handle;
 
-pub(crate) use handle::{Handle, PageId, ParticipantId, ToPage};
-
 use std::collections::BTreeMap;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
-use kvorum::class::{
-    self, Asked, Brings, Extent, FromHub, FromPage, KeptAs, LIMITS, News, Position, Teller,
+use kvorum_determinism::time::RealTime;
+use kvorum_hub_protocol::{
+    Asked, Brings, Extent, FromHub, FromPage, KeptAs, LIMITS, News, Position, Teller,
 };
-use kvorum::playground::{Archive, Input, OutsideAnswer, Playground, RealTime, Speed, Ticket};
-use kvorum::script::CurlAnswer;
+use kvorum_playground::{Archive, Input, OutsideAnswer, Playground, Speed, Ticket};
+use kvorum_process::platform;
+use kvorum_script::CurlAnswer;
 use tokio::sync::{oneshot, watch};
 
 use crate::broadcast::Broadcast;
 use crate::class::Class;
-use crate::platform;
 use crate::token::Token;
 use handle::Message;
+
+pub(crate) use handle::{Handle, PageId, ParticipantId, ToPage};
 
 /// The real time between two pieces of the time of the hub's cluster.
 const TICK: Duration = Duration::from_millis(20);
@@ -235,7 +236,7 @@ impl LiveRun {
 
     fn pass_answers_on(&mut self, answers: Vec<OutsideAnswer>) {
         for (Ticket(ticket), answer) in answers {
-            self.answer(ticket, class::outside_answer(answer.as_ref()));
+            self.answer(ticket, kvorum_hub_protocol::outside_answer(answer.as_ref()));
         }
     }
 
@@ -365,7 +366,8 @@ impl LiveRun {
             Brings::Run => true,
             Brings::Left(position) => self.left_at == Some(position),
         };
-        let live_run = class::LiveRun { text: run.to_string(), kept_as: self.kept_as.clone() };
+        let live_run =
+            kvorum_hub_protocol::LiveRun { text: run.to_string(), kept_as: self.kept_as.clone() };
         let message = FromHub::Host((!has_it).then_some(live_run));
         self.pass_answers_on(answers);
         if to.try_send(message).is_ok() {

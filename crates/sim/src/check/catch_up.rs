@@ -9,12 +9,13 @@
 //! snapshot, makes progress when it gets further than ever before; starting over does not count. A follower that gets
 //! entries, but fewer than the leader adds, is left behind as well.
 
+use kvorum_determinism::sorted::SortedMap;
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::{Index, Node, NodeId, Progress, Role, Term, count};
+
 use super::liveness::is_well;
 use super::property::{Evidence, Property, Violation, broken};
 use crate::cluster::Cluster;
-use crate::raft::{Index, Node, NodeId, Progress, Role, Term, count};
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Time};
 
 /// How long a follower may make no progress under good conditions.
 const PATIENCE: Duration = Duration::from_secs(8);
@@ -180,14 +181,15 @@ fn is_connected(cluster: &Cluster, one: NodeId, other: NodeId) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use kvorum_determinism::rng::Chance;
+    use kvorum_raft::MessageKind;
+
     use super::super::Run;
     use super::*;
     use crate::cluster::{
         Action, ClusterConfig, Consistency, Endpoint, Handling, LinkChange, MailKind, MessageId,
         Timing, Which, Workload,
     };
-    use crate::raft::MessageKind;
-    use crate::rng::Chance;
 
     fn index(number: u64) -> Index {
         Index::new(number).unwrap()

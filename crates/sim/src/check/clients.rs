@@ -1,11 +1,12 @@
 //! Promises to clients: a request is executed once, and an answered write stays.
 
+use kvorum_determinism::sorted::SortedMap;
+use kvorum_raft::store::{Seq, SessionId};
+use kvorum_raft::{Index, NodeId};
+
 use super::latest::Latest;
 use super::property::{Evidence, Property, Violation, broken};
 use crate::cluster::RequestId;
-use crate::raft::{Index, NodeId};
-use crate::sorted::SortedMap;
-use crate::store::{Seq, SessionId};
 
 /// The number of requests stored per session. A client waits for one before it sends the next, so a
 /// duplicate is never far behind.
@@ -79,8 +80,9 @@ impl Clients {
 
 #[cfg(test)]
 mod tests {
+    use kvorum_raft::store::ClientId;
+
     use super::*;
-    use crate::store::ClientId;
 
     const SESSION: SessionId = SessionId { client: ClientId(1), opened: 0 };
 

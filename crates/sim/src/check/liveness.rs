@@ -5,10 +5,11 @@
 //! enough. If they have been for a while without interruption, there must have been progress in
 //! that time.
 
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::{Index, Node, NodeId};
+
 use super::property::{Evidence, Property, Violation, broken};
 use crate::cluster::{Cluster, Server, Status};
-use crate::raft::{Index, Node, NodeId};
-use crate::time::{Duration, Time};
 
 /// The interval between two checks.
 const INTERVAL: Duration = Duration::from_millis(200);
@@ -122,13 +123,14 @@ pub(super) fn is_well(cluster: &Cluster, server: &Server) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use kvorum_determinism::rng::Chance;
+    use kvorum_raft::Rule;
+
     use super::super::Run;
     use super::*;
     use crate::cluster::{
         Action, ClockChange, ClusterConfig, Consistency, DiskState, LinkChange, Rate, Workload,
     };
-    use crate::raft::Rule;
-    use crate::rng::Chance;
 
     const N1: NodeId = NodeId(1);
     const N2: NodeId = NodeId(2);

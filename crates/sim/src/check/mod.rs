@@ -20,6 +20,16 @@ mod steps;
 mod tally;
 mod window;
 
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::time::Time;
+use kvorum_raft::{Behavior, Index, Node, NodeId};
+
+use crate::cluster::{
+    Action, Answer, CallEvent, Cluster, ClusterConfig, Operation, Refused, RequestId, Server,
+    ServerEvent, Shown, Status, Touched,
+};
+use steps::Steps;
+
 pub use catch_up::CatchUp;
 pub use changes::Changes;
 pub use clients::Clients;
@@ -30,15 +40,6 @@ pub use property::{Evidence, Property, Violation};
 pub use servers::Servers;
 pub use steps::WrongStep;
 pub use tally::{Counted, SLOW, Tally};
-
-use crate::cluster::{
-    Action, Answer, CallEvent, Cluster, ClusterConfig, Operation, Refused, RequestId, Server,
-    ServerEvent, Shown, Status, Touched,
-};
-use crate::digest::Digest;
-use crate::raft::{Behavior, Index, Node, NodeId};
-use crate::time::Time;
-use steps::Steps;
 
 /// A cluster with its judges.
 #[derive(Clone, Debug)]
@@ -419,11 +420,12 @@ fn observation_of_program<'a>(
 
 #[cfg(test)]
 mod tests {
+    use kvorum_determinism::rng::Chance;
+    use kvorum_determinism::time::Duration;
+    use kvorum_raft::{Data, Payload};
+
     use super::*;
     use crate::cluster::{Consistency, Workload};
-    use crate::raft::{Data, Payload};
-    use crate::rng::Chance;
-    use crate::time::Duration;
 
     /// A workload of one client that writes one key.
     fn a_writer() -> Action {

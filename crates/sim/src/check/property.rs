@@ -2,10 +2,11 @@
 
 use std::fmt;
 
+use kvorum_determinism::time::Time;
+use kvorum_raft::store::{ClientId, Seq};
+use kvorum_raft::{Index, NodeId, Term};
+
 use crate::cluster::RequestId;
-use crate::raft::{Index, NodeId, Term};
-use crate::store::{ClientId, Seq};
-use crate::time::Time;
 
 /// A property that every run must have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

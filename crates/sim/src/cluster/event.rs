@@ -7,11 +7,12 @@
 use std::cmp::{Ordering, Reverse};
 use std::collections::{BinaryHeap, VecDeque};
 
+use kvorum_determinism::time::Time;
+use kvorum_raft::NodeId;
+use kvorum_raft::store::ClientId;
+
 use super::clients::client::RequestId;
 use super::network::{Flight, MessageId, Slot};
-use crate::raft::NodeId;
-use crate::store::ClientId;
-use crate::time::Time;
 
 /// What is scheduled. Each names the state in which it was scheduled, so that it can be told when it
 /// is void.

@@ -17,6 +17,23 @@ mod machine;
 mod network;
 mod next;
 
+use std::sync::Arc;
+
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::sorted::{SortedMap, SortedSet};
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::store::{ClientId, Seq, SessionId, Store};
+use kvorum_raft::{
+    Behavior, ByNode, Change, Config, Durable, Effects, Envelope, Index, Input, Message, Node,
+    NodeId, Note, Settings, Term,
+};
+
+use actions::chaos::Chaos;
+use clients::client::Clients;
+use event::{Event, Queue};
+use machine::apply::Decoded;
+use machine::server::Process;
+
 pub use actions::action::{Action, ClockChange, Handling, Refused, Timing, Which};
 pub use actions::chaos::{FaultKind, FaultMix, drift, later_fault};
 pub use clients::client::{
@@ -36,22 +53,6 @@ pub use machine::server::{Server, Status};
 pub use machine::shown::{Shown, Stance};
 pub use machine::wal::{Unreadable, decode as decode_write};
 pub use network::{Body, Endpoint, Flight, Link, LinkChange, Loss, MessageId, Network};
-
-use std::sync::Arc;
-
-use crate::raft::{
-    Behavior, ByNode, Change, Config, Durable, Effects, Envelope, Index, Input, Message, Node,
-    NodeId, Note, Settings, Term,
-};
-use crate::rng::Rng;
-use crate::sorted::{SortedMap, SortedSet};
-use crate::store::{ClientId, Seq, SessionId, Store};
-use crate::time::{Duration, Time};
-use actions::chaos::Chaos;
-use clients::client::Clients;
-use event::{Event, Queue};
-use machine::apply::Decoded;
-use machine::server::Process;
 
 /// The most servers of a cluster.
 pub const MAX_NODES: usize = 51;

@@ -6,17 +6,17 @@
 
 use std::fmt;
 
+use kvorum_determinism::rng::{Chance, Rng};
+use kvorum_determinism::sorted::{SortedMap, SortedSet};
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::store::ClientId;
+use kvorum_raft::{Envelope, MessageKind, NodeId};
 use slab::Slab;
 
 use super::actions::action::Which;
 use super::clients::client::{ClientAnswer, ClientRequest};
 use super::machine::shown::kind_of;
 use crate::program::Plain;
-use crate::raft::{Envelope, MessageKind, NodeId};
-use crate::rng::{Chance, Rng};
-use crate::sorted::{SortedMap, SortedSet};
-use crate::store::ClientId;
-use crate::time::{Duration, Time};
 
 /// Where a message comes from or goes to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,8 +1,9 @@
 //! Which event happens next: the first in the queue that is still to happen, or the first timer of a server.
 
+use kvorum_determinism::time::Time;
+
 use super::event::{Event, Upcoming};
 use super::{Cluster, Server, Touched};
-use crate::time::Time;
 
 impl Cluster {
     /// What the next event will be, and when. Whatever is done before may change it.

@@ -1,8 +1,9 @@
 //! The world as a whole: elections, faults, and that a run is a function of its seed and actions.
 
+use kvorum_determinism::time::Duration;
+use kvorum_raft::store::{Command, Key, Value};
+
 use super::*;
-use crate::store::{Command, Key, Value};
-use crate::time::Duration;
 
 fn run_until(cluster: &mut Cluster, until: Time) {
     while cluster.next_time().is_some_and(|next| next <= until) {
@@ -27,7 +28,7 @@ fn five_servers_elect_a_leader_and_serve_a_write_and_a_read() {
     let answers: Vec<_> =
         cluster.take_finished().filter_map(|request_trace| request_trace.answer).collect();
     assert!(
-        matches!(answers[..], [(_, Answer::Outcome(crate::store::Outcome::Written))]),
+        matches!(answers[..], [(_, Answer::Outcome(kvorum_raft::store::Outcome::Written))]),
         "{answers:?}"
     );
     let digests: std::collections::BTreeSet<_> =

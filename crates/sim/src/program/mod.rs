@@ -18,14 +18,13 @@ pub mod remote;
 use std::fmt;
 use std::sync::{Arc, OnceLock};
 
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::time::{Duration, RealTime, Time};
+use kvorum_raft::NodeId;
+use kvorum_raft::store::{Command, Key, Value};
 use serde::{Deserialize, Serialize};
 
 pub use plain::Plain;
-
-use crate::digest::Digest;
-use crate::raft::NodeId;
-use crate::store::{Command, Key, Value};
-use crate::time::{Duration, RealTime, Time};
 
 /// The text of a program. Its copies share it.
 #[derive(Clone, PartialEq, Eq)]

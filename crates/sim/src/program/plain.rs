@@ -3,9 +3,8 @@
 use std::fmt;
 use std::sync::Arc;
 
+use kvorum_determinism::digest::{Digest, Digester};
 use serde::{Deserialize, Serialize};
-
-use crate::digest::{Digest, Digester};
 
 /// What JSON can hold, and maps and sets. Copies share their parts.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

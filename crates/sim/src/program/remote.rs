@@ -6,13 +6,13 @@
 
 use std::sync::Arc;
 
+use kvorum_determinism::sorted::SortedMap;
+use kvorum_raft::NodeId;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::patch::Patch;
 use super::{Context, Does, Effect, Engine, Event, Failure, Plain, Source, Stepped, Way};
-use crate::raft::NodeId;
-use crate::sorted::SortedMap;
 
 /// A call. `text` is the source if it differs from that of the last call.
 #[derive(Serialize, Deserialize)]

@@ -4,17 +4,18 @@
 
 use std::sync::Arc;
 
-use simulation::check::{Property, Run};
-use simulation::cluster::{
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::NodeId;
+use kvorum_raft::store::{Command, Key, Outcome, Value};
+use kvorum_sim::check::{Property, Run};
+use kvorum_sim::cluster::{
     Action, Answer, ClusterConfig, Consistency, Fact, Operation, Refused, RequestId, Status, What,
     YOU,
 };
-use simulation::program::{
-    self, Context, Does, Effect, Engine, Event, Failure, Plain, Source, Stepped, Wanted, install,
+use kvorum_sim::program;
+use kvorum_sim::program::{
+    Context, Does, Effect, Engine, Event, Failure, Plain, Source, Stepped, Wanted, install,
 };
-use simulation::raft::NodeId;
-use simulation::store::{Command, Key, Outcome, Value};
-use simulation::time::{Duration, Time};
 
 const N1: NodeId = NodeId(1);
 const N2: NodeId = NodeId(2);

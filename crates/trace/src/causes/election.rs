@@ -2,14 +2,15 @@
 
 use std::collections::BTreeMap;
 
+use kvorum_playground::jobs::causality::happening::{Detail, Why};
+use kvorum_playground::view::CauseKind;
+use kvorum_raft::{NodeId, Note, StepDown, Term};
+use kvorum_sim::cluster::{Shift, Status, What};
+
 use super::faults::Faults;
 use super::{Arrival, Event, told, unseen};
-use crate::cluster::{Shift, Status, What};
-use crate::observed::member::{Member, Role};
-use crate::observed::message::Kind;
-use crate::playground::jobs::causality::happening::{Detail, Why};
-use crate::playground::view::CauseKind;
-use crate::raft::{NodeId, Note, StepDown, Term};
+use crate::member::{Member, Role};
+use crate::message::Kind;
 
 /// How many candidacies of a node are remembered.
 const CANDIDACIES: usize = 32;

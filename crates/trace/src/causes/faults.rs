@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use kvorum_playground::jobs::causality::happening::{Detail, Why};
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::{Fault, What};
+
 use super::Event;
-use crate::cluster::{Fault, What};
-use crate::observed::trace::{System, What as Seen};
-use crate::playground::jobs::causality::happening::{Detail, Why};
-use crate::raft::NodeId;
+use crate::trace::{System, What as Seen};
 
 /// The latest faults of each node and link.
 #[derive(Clone, Debug, Default)]

@@ -4,17 +4,18 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use kvorum_playground::jobs::causality::happening::{Detail, Happening, Why};
+use kvorum_playground::view::CauseKind;
+use kvorum_raft::store::{Command, Key};
+use kvorum_raft::{Index, NodeId, Note};
+use kvorum_sim::cluster::{Action, Operation, Shift, What};
+
 use super::election::Elections;
 use super::requests::Requests;
 use super::{Arrival, Event, told, unseen};
-use crate::cluster::{Action, Operation, Shift, What};
-use crate::observed::cluster::action_of;
-use crate::observed::member::Member;
-use crate::observed::message::{Entry, Kind};
-use crate::playground::jobs::causality::happening::{Detail, Happening, Why};
-use crate::playground::view::CauseKind;
-use crate::raft::{Index, NodeId, Note};
-use crate::store::{Command, Key};
+use crate::cluster::action_of;
+use crate::member::Member;
+use crate::message::{Entry, Kind};
 
 /// So many entries, commit indexes and acknowledgments of a node are kept, the latest.
 const KEPT: usize = 256;

@@ -16,6 +16,14 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use kvorum_playground::jobs::causality::happening::{Detail, Happening, Why, number};
+use kvorum_playground::view::{CauseKind, MessageEnd};
+use kvorum_raft::{NodeId, Note};
+use kvorum_script::Question;
+use kvorum_script::recording::RunPosition;
+use kvorum_sim::check::Evidence;
+use kvorum_sim::cluster::{Status, What};
+
 use self::election::Elections;
 use self::faults::Faults;
 use self::log::Entries;
@@ -24,13 +32,6 @@ use super::cluster::Cluster;
 use super::flight::{Body, Flight};
 use super::message::{Kind, RaftMessage};
 use super::trace::{Fate, Mail, TraceEvent, What as Seen};
-use crate::check::Evidence;
-use crate::cluster::{Status, What};
-use crate::playground::jobs::causality::happening::{Detail, Happening, Why, number};
-use crate::playground::view::{CauseKind, MessageEnd};
-use crate::raft::{NodeId, Note};
-use crate::recording::RunPosition;
-use crate::script::Question;
 
 /// The most messages in flight whose causes are kept. A trace need not say that a message has arrived.
 const FLIGHTS: usize = 5_000;

@@ -7,17 +7,18 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use kvorum_playground::jobs::causality::happening::{Detail, Happening, Why};
+use kvorum_playground::view::CauseKind;
+use kvorum_raft::NodeId;
+use kvorum_raft::store::Command;
+use kvorum_sim::cluster::{Hop, Operation, RequestId, What};
+
 use super::election::Elections;
 use super::faults::Faults;
 use super::log::Entries;
 use super::{Arrival, Event, unseen};
-use crate::cluster::{Hop, Operation, RequestId, What};
-use crate::observed::flight::Flight;
-use crate::observed::message::Kind;
-use crate::playground::jobs::causality::happening::{Detail, Happening, Why};
-use crate::playground::view::CauseKind;
-use crate::raft::NodeId;
-use crate::store::Command;
+use crate::flight::Flight;
+use crate::message::Kind;
 
 /// The most messages of a trail.
 const TRAIL: usize = 6;

@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use kvorum_playground::view::excerpt;
 use serde_json::Value;
 
 use super::fields::{Fields, word};
 use super::names::{Field, Meaning, Rpc};
 use super::numbering::{Numbering, Place};
 use super::{Dialect, text};
-use crate::observed::message::{Kind, RaftMessage};
-use crate::playground::view::excerpt;
+use crate::message::{Kind, RaftMessage};
 
 /// The number of requests that are remembered, and of elections.
 const KEPT: usize = 10_000;

@@ -14,11 +14,12 @@ mod text;
 
 use std::collections::BTreeMap;
 
+use kvorum_playground::view::excerpt;
 use serde_json::Value;
 
-pub use self::interpreter::Interpreter;
 use self::names::{FIELDS, Field, Meaning, TYPES, plain, usual_meaning};
-use crate::playground::view::excerpt;
+
+pub use self::interpreter::Interpreter;
 
 /// The names that a program uses for the messages of Raft and their fields. The default has the usual names.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

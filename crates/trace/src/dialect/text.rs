@@ -3,14 +3,14 @@
 //! The judges compare the texts of entries. So an entry has the same text whichever node sends it: the order of its
 //! fields, empty fields and what a leader notes beside the command don't count.
 
+use kvorum_playground::view::excerpt;
+use kvorum_raft::store::Word;
 use serde_json::{Map, Value};
 
 use super::Dialect;
 use super::fields::{Fields, whole, word};
 use super::names::{Field, plain};
-use crate::observed::message::{EMPTY, Entry};
-use crate::playground::view::excerpt;
-use crate::store::Word;
+use crate::message::{EMPTY, Entry};
 
 /// The longest JSON of a message that is kept, in characters.
 const LONGEST: usize = 2_000;

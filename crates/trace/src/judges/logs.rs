@@ -7,10 +7,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use kvorum_raft::{Index, NodeId, Term};
+use kvorum_sim::check::{Evidence, Property, Violation};
+
 use super::{Contrary, When};
-use crate::check::{Evidence, Property, Violation};
-use crate::observed::message::{Entry, Kind, RaftMessage};
-use crate::raft::{Index, NodeId, Term};
+use crate::message::{Entry, Kind, RaftMessage};
 
 /// Of so many indexes the entries are remembered, the latest. An entry of a later term at an earlier one is still found.
 const KEPT: usize = 1_000;

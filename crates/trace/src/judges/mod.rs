@@ -7,18 +7,19 @@ mod told;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 
+use kvorum_determinism::time::Time;
+use kvorum_playground::view::{CauseKind, CauseView, Contradiction, ContraryFact, Spot, Verdict};
+use kvorum_raft::store::Key;
+use kvorum_raft::{Index, NodeId, Term};
+use kvorum_script::recording::{Instant, RunPosition};
+use kvorum_sim::check::{Evidence, Linearizability, Property, Violation};
+use kvorum_sim::cluster::{Answer, RequestId};
+
 use self::logs::Logs;
 use self::told::verdict_on;
 use super::cluster::Cluster;
 use super::message::{Kind, RaftMessage};
 use super::trace::System;
-use crate::check::{Evidence, Linearizability, Property, Violation};
-use crate::cluster::{Answer, RequestId};
-use crate::playground::view::{CauseKind, CauseView, Contradiction, ContraryFact, Spot, Verdict};
-use crate::raft::{Index, NodeId, Term};
-use crate::recording::{Instant, RunPosition};
-use crate::store::Key;
-use crate::time::Time;
 
 /// The judges' state.
 #[derive(Clone, Debug, Default)]

@@ -1,12 +1,13 @@
 //! What nodes write down about themselves.
 
+use kvorum_raft::NodeId;
+
 use super::{Judges, When};
-use crate::observed::{Report, Role};
-use crate::raft::NodeId;
+use crate::{Report, Role};
 
 impl Judges {
     /// Judges a role and a vote only if the same report names their term.
-    pub(in crate::observed) fn reported(&mut self, when: When, report: &Report) {
+    pub(crate) fn reported(&mut self, when: When, report: &Report) {
         let node = NodeId(report.node);
         if report.after_gap {
             self.restarts(node);

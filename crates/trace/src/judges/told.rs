@@ -1,9 +1,10 @@
 //! Violations that the writer of a trace has found. It may know more than the trace shows: the memories of nodes, the
 //! requests of other workloads, or how long clients have tried.
 
+use kvorum_playground::view::Verdict;
+use kvorum_sim::check::Property;
+
 use super::{Broken, Judges, When};
-use crate::check::Property;
-use crate::playground::view::Verdict;
 
 /// The properties beside those of the core, with what they demand. The last one replaces any other name.
 const OTHERS: [(&str, &str); 5] = [
@@ -28,7 +29,7 @@ pub(super) fn verdict_on(name: &str) -> Verdict {
 }
 
 impl Judges {
-    pub(in crate::observed) fn is_told(&mut self, when: When, name: &str, sentence: &str) {
+    pub(crate) fn is_told(&mut self, when: When, name: &str, sentence: &str) {
         let property = verdict_on(name).property;
         if self.violations.iter().all(|known| known.property != property) {
             let sentence = format!("{name}: {}", sentence.trim_end_matches('.'));

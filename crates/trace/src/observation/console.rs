@@ -1,8 +1,9 @@
 //! The console of an observation. It answers `help` and `why` itself, and passes all other lines on.
 
+use kvorum_playground::view::{ConsoleKind, ConsoleLine};
+use kvorum_script::{Command, GRAMMAR, parse_line};
+
 use super::{Observation, Order};
-use crate::playground::view::{ConsoleKind, ConsoleLine};
-use crate::script::{Command, GRAMMAR, parse_line};
 
 /// The number of console lines that are kept.
 const LINES: usize = 500;

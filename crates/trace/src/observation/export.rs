@@ -2,19 +2,21 @@
 
 use std::sync::Arc;
 
+use kvorum_determinism::time::Time;
+use kvorum_playground::formats::export::{Mail, Step, Told};
+use kvorum_playground::history::event_index::EventIndex;
+use kvorum_playground::jobs::STEPS;
+use kvorum_playground::jobs::export::{Aftermath, Replay};
+use kvorum_playground::jobs::film::Footage;
+use kvorum_playground::view::{Frame, Motion};
+use kvorum_playground::{Export, Exportable, Film, Format, Sketch};
+use kvorum_sim::cluster;
+use kvorum_sim::cluster::Fact;
+
 use super::{Moment, Observation};
-use crate::cluster::{self, Fact};
-use crate::observed::flight::Flight;
-use crate::observed::requests::OF_CLIENTS;
-use crate::observed::trace::{Fate, TraceEvent, What};
-use crate::playground::formats::export::{Mail, Step, Told};
-use crate::playground::history::event_index::EventIndex;
-use crate::playground::jobs::STEPS;
-use crate::playground::jobs::export::{Aftermath, Replay};
-use crate::playground::jobs::film::Footage;
-use crate::playground::view::{Frame, Motion};
-use crate::playground::{Export, Exportable, Film, Format, Sketch};
-use crate::time::Time;
+use crate::flight::Flight;
+use crate::requests::OF_CLIENTS;
+use crate::trace::{Fate, TraceEvent, What};
 
 /// A stretch of a trace that is played again.
 #[derive(Debug)]

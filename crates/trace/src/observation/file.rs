@@ -2,13 +2,14 @@
 //!
 //! A link is packed like that of a run. Its text is a line with the instant that is shown, followed by the trace.
 
+use kvorum_determinism::time::Time;
+use kvorum_playground::formats::packed::{Unpackable, pack, places, unpack};
+use kvorum_playground::{BadLink, ViewSource};
+use kvorum_script::recording::LIMITS;
+
 use super::{Observation, Source};
-use crate::observed::readers;
-use crate::observed::trace::{self, TraceEvent, Unreadable};
-use crate::playground::formats::packed::{Unpackable, pack, places, unpack};
-use crate::playground::{BadLink, ViewSource};
-use crate::recording::LIMITS;
-use crate::time::Time;
+use crate::trace::{TraceEvent, Unreadable};
+use crate::{readers, trace};
 
 /// The beginning of the fragment of a link to a trace.
 pub const TRACE_MARK: &str = "trace=";

@@ -14,21 +14,22 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use kvorum_determinism::time::{Duration, RealTime, Time};
+use kvorum_playground::history::event_index::EventIndex;
+use kvorum_playground::history::event_log::EventLog;
+use kvorum_playground::history::message_trace::MessageTraces;
+use kvorum_playground::history::operation_history::OperationHistory;
+use kvorum_playground::view::{
+    ConsoleLine, ContraryFact, Explanation, Landmark, Motion, Speed, TimeScale,
+};
+use kvorum_playground::{Input, Permission, ViewSource};
+use kvorum_script::recording::{Instant, RunPosition};
+use kvorum_sim::cluster::Action;
+
 use super::causes::Causes;
 use super::cluster::Cluster;
 use super::projection::trace;
 use super::trace::{System, TraceEvent, What};
-use crate::cluster::Action;
-use crate::playground::history::event_index::EventIndex;
-use crate::playground::history::event_log::EventLog;
-use crate::playground::history::message_trace::MessageTraces;
-use crate::playground::history::operation_history::OperationHistory;
-use crate::playground::view::{
-    ConsoleLine, ContraryFact, Explanation, Landmark, Motion, Speed, TimeScale,
-};
-use crate::playground::{Input, Permission, ViewSource};
-use crate::recording::{Instant, RunPosition};
-use crate::time::{Duration, RealTime, Time};
 
 pub use file::TRACE_MARK;
 

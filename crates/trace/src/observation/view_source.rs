@@ -1,21 +1,22 @@
 //! An observation as a source for the page's views.
 
-use super::Observation;
-use crate::cluster::{Action, Status};
-use crate::observed::flight::Flight;
-use crate::observed::projection::trace;
-use crate::observed::trace::{Fate, What};
-use crate::playground::history::charts::Charts;
-use crate::playground::history::message_trace::{MessageTrace, Spacetime};
-use crate::playground::history::operation_history::{Operations, Version};
-use crate::playground::view::{
+use kvorum_determinism::time::Time;
+use kvorum_playground::history::charts::Charts;
+use kvorum_playground::history::message_trace::{MessageTrace, Spacetime};
+use kvorum_playground::history::operation_history::{Operations, Version};
+use kvorum_playground::view::{
     ClockView, ConsoleLine, Contradiction, MessageDetail, Motion, Parts, Speed, TimeScale,
     Timeline, Verdict, View,
 };
-use crate::playground::{LogLine, Permission, RunId, ViewSource};
-use crate::raft::NodeId;
-use crate::script::complete;
-use crate::time::Time;
+use kvorum_playground::{LogLine, Permission, RunId, ViewSource};
+use kvorum_raft::NodeId;
+use kvorum_script::complete;
+use kvorum_sim::cluster::{Action, Status};
+
+use super::Observation;
+use crate::flight::Flight;
+use crate::projection::trace;
+use crate::trace::{Fate, What};
 
 /// For so many events after it was sent, a message can be read.
 const READABLE: usize = 20_000;

@@ -2,16 +2,17 @@
 
 use std::rc::Rc;
 
+use kvorum_determinism::time::Time;
+use kvorum_playground::history::operation_history::{Bar, KeyHistory, OperationStatus};
+use kvorum_playground::jobs::causality::happening::{Detail, Happening, Why, observed_slice};
+use kvorum_playground::view::{CauseKind, Contradiction, ContraryFact, Explanation};
+use kvorum_script::Question;
+use kvorum_sim::check::{Evidence, Property};
+
 use super::{Observation, Source};
-use crate::check::{Evidence, Property};
-use crate::observed::causes::unseen;
-use crate::observed::judges::{Contrary, When};
-use crate::observed::trace::What;
-use crate::playground::history::operation_history::{Bar, KeyHistory, OperationStatus};
-use crate::playground::jobs::causality::happening::{Detail, Happening, Why, observed_slice};
-use crate::playground::view::{CauseKind, Contradiction, ContraryFact, Explanation};
-use crate::script::Question;
-use crate::time::Time;
+use crate::causes::unseen;
+use crate::judges::{Contrary, When};
+use crate::trace::What;
 
 impl Observation {
     /// The latest explanation.

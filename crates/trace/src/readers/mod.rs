@@ -13,10 +13,11 @@ mod story;
 use std::fmt;
 
 use self::formats::Format;
-pub use self::formats::Patterns;
 use self::story::{Story, Teller};
 use super::trace::{MOST_BYTES, TraceEvent, Unreadable, What};
 use super::{Cluster, Dialect};
+
+pub use self::formats::Patterns;
 
 /// A file, by the name that messages use for it.
 #[derive(Clone, Copy, Debug)]

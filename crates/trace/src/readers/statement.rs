@@ -1,8 +1,9 @@
 //! What a line says, in the same terms for all formats.
 
-use crate::cluster::MAX_NODES;
-use crate::observed::trace::{Fate, Told};
-use crate::observed::{Kind, RaftMessage, Report, Role};
+use kvorum_sim::cluster::MAX_NODES;
+
+use crate::trace::{Fate, Told};
+use crate::{Kind, RaftMessage, Report, Role};
 
 /// A node, by the place of its name in [`Book::names`].
 pub(super) type Name = u32;

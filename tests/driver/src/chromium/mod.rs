@@ -3,10 +3,9 @@
 mod browser;
 mod sight;
 
-use browser::Browser;
-
 use crate::page::{Outcome, Page, Sight};
 use crate::site::Site;
+use browser::Browser;
 
 pub(crate) use sight::{click_at, console_errors, find_all, focused, load, reload};
 

@@ -2,11 +2,12 @@
 
 use std::sync::OnceLock;
 
-use kvorum::playground::{Duration, Input, Playground, RealTime, Speed, Time};
-use kvorum::rng::Rng;
-use kvorum::script::GRAMMAR;
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::{Duration, RealTime, Time};
+use kvorum_playground::{Input, Playground, Speed};
+use kvorum_script::GRAMMAR;
 
-/// Everything that has a key on the page (`page/src/state/keys/mod.rs`), and keys that have nothing.
+/// Everything that has a key on the page (`src/state/keys/mod.rs`), and keys that have nothing.
 const KEYS: &str = " .,nu][zZ+-ahmk/ceijbsrvywdoCDxP123456789gRBf:plt?qQ0@";
 
 pub(crate) fn keys() -> Vec<char> {

@@ -17,11 +17,10 @@ pub mod step;
 use std::error::Error;
 use std::path::PathBuf;
 
-use play::{Report, Script};
-
 use crate::chromium::Window;
 use crate::files;
 use crate::site::Site;
+use play::{Report, Script};
 
 /// Plays on a site of its own.
 pub async fn let_loose(script: &Script) -> Result<Report, Box<dyn Error + Send + Sync>> {

@@ -1,10 +1,8 @@
 //! One monkey's play, from the first step to the last or to the first finding, and what is told of it.
 
-use std::fmt;
-use std::fs;
-use std::io;
 use std::path::Path;
 use std::time::Duration;
+use std::{fmt, fs, io};
 
 use thirtyfour::error::WebDriverResult;
 use tokio::time::{Instant, sleep, timeout};

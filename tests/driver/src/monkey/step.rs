@@ -1,7 +1,7 @@
 //! What a monkey does, one step at a time: drawn from a seed and from what the page offers, and written as a line of
 //! JSON that does the same again wherever it can still be done.
 
-use kvorum::rng::Rng;
+use kvorum_determinism::rng::Rng;
 use serde::{Deserialize, Serialize};
 
 use super::lines;

@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use kvorum::course::{Answer, Challenge, Entry, STAGES, Stage, Trial, try_solution};
-use kvorum::program::Source;
+use kvorum_course::{Answer, Challenge, Entry, STAGES, Stage, Trial, try_solution};
+use kvorum_sim::program::Source;
 use thirtyfour::error::WebDriverResult;
 
 use crate::page::Page;

@@ -11,6 +11,7 @@ use thirtyfour::error::WebDriverResult;
 
 use crate::chromium::Scheme;
 use crate::page::Page;
+
 pub use course::{TEST, built, class_table, link_of};
 pub use runs::{Run, broken_link, broken_run};
 

@@ -2,11 +2,11 @@
 //!
 //! Each run is reproducible: the seed is fixed, the page begins paused, and from there it goes on to certain events.
 
+use kvorum_determinism::time::RealTime;
+use kvorum_playground::{Input, Playground, Speed};
 use serde_json::json;
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
-
-use kvorum::playground::{Input, Playground, RealTime, Speed};
 
 use super::{Size, course, sweep};
 use crate::chromium::Scheme;

@@ -1,4 +1,4 @@
-//! Builds the editor (`page/editor`). CodeMirror comes from npm, in the versions of the lock file. A machine without npm
+//! Builds the editor (`assets/editor`). CodeMirror comes from npm, in the versions of the lock file. A machine without npm
 //! gets a plain editor, so that Rust alone can still build the whole page.
 
 use std::fs;
@@ -10,7 +10,7 @@ use serde_json::Value;
 use crate::seal::fingerprint;
 use crate::tools::{Toolbox, output, run};
 
-const FOLDER: &str = "page/editor";
+const FOLDER: &str = "assets/editor";
 const LOCK: &str = "package-lock.json";
 
 /// The script that defines the element `<code-editor>`.

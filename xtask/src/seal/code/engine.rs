@@ -1,4 +1,4 @@
-//! Builds the JavaScript engine for the page (`javascript/web`).
+//! Builds the JavaScript engine for the page (`crates/js-wasm`).
 
 use std::fs;
 
@@ -17,7 +17,7 @@ const MEMORY: [&str; 2] = ["-Clink-arg=-zstack-size=8388608", "-Clink-arg=--max-
 const MOST_BYTES: usize = 8 << 20;
 
 pub(super) fn module(toolbox: &Toolbox) -> Result<Vec<u8>> {
-    let mut command = toolbox.cargo(&["rustc", "--locked", "--package", "engine"])?;
+    let mut command = toolbox.cargo(&["rustc", "--locked", "--package", "kvorum-js-wasm"])?;
     command.args(["--crate-type", "cdylib", "--profile", "engine", "--target", WASM_TARGET]);
     // Cargo prefers this variable to all other flags, which are meant for the page.
     command.arg("--").args(MEMORY).env("CARGO_ENCODED_RUSTFLAGS", FLAGS);

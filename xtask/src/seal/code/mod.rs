@@ -1,16 +1,15 @@
 //! The two files that the page loads only for programs: the JavaScript engine and the editor.
 //!
 //! A release contains them. A development page only announces them, because the first build of the engine takes minutes: the
-//! page asks for them until they are there (`page/src/browser/building.rs`).
+//! page asks for them until they are there (`src/browser/building.rs`).
 
 pub(super) mod editor;
 mod engine;
 
-use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
-use std::{env, thread};
+use std::{env, fs, thread};
 
 use anyhow::{Context, Result};
 

@@ -3,7 +3,6 @@
 use wasm_encoder::{
     GlobalSection, MemorySection, MemoryType, NameMap, NameSection, RefType, TypeSection, ValType,
 };
-
 use wasmparser::{Parser, Payload};
 
 use super::*;

@@ -3,9 +3,9 @@
 use std::fs;
 use std::time::Duration;
 
-use hub::nodes::{Cluster, Options, Program};
-use hub::scratch::Scratch;
-use kvorum::observed::What;
+use kvorum_process::nodes::{Cluster, Options, Program};
+use kvorum_process::scratch::Scratch;
+use kvorum_trace::What;
 use serde_json::json;
 
 use crate::nodes::support::{Nodes, options, small};

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use hub::live::Live;
-use hub::nodes::Options;
-use kvorum::cluster::{MessageId, Which};
-use kvorum::observed::What;
-use kvorum::observed::trace::Told;
-use kvorum::playground::{Action, Duration as Span, Handling};
-use kvorum::script::{Command, parse_line};
+use kvorum_determinism::time::Duration as Span;
+use kvorum_process::live::Live;
+use kvorum_process::nodes::Options;
+use kvorum_script::{Command, parse_line};
+use kvorum_sim::cluster::{Action, Handling, MessageId, Which};
+use kvorum_trace::What;
+use kvorum_trace::trace::Told;
 use serde_json::json;
 
 use crate::nodes::support::{Nodes, example, options, small};
@@ -67,7 +67,8 @@ async fn a_folder_survives_a_kill_and_not_a_wipe() {
     nodes.run("restart n1").await;
     assert_eq!(ask(&nodes, "get a from n1").await, Told::Value(None));
     // Nobody has expected that.
-    let failed = hub::live::run_script(nodes.cluster.clone(), "wait 1ms").await.unwrap_err();
+    let failed =
+        kvorum_process::live::run_script(nodes.cluster.clone(), "wait 1ms").await.unwrap_err();
     assert!(failed.to_string().to_lowercase().contains("linearizab"), "{failed}");
 }
 

@@ -1,9 +1,9 @@
-//! The scripts of `incidents/` on processes of `programs/nodes/raft.py`.
+//! The scripts of `content/incidents/` on processes of `content/programs/nodes/raft.py`.
 
 use super::scripts::{Engine, real};
 
 #[test]
 fn the_incidents_pass() {
-    let on = "python3 programs/nodes/raft.py";
+    let on = "python3 content/programs/nodes/raft.py";
     real::assert_all_pass(Engine::Python, env!("CARGO_BIN_EXE_headless"), on);
 }

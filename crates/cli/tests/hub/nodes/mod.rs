@@ -4,7 +4,7 @@ mod bad_input;
 mod hands;
 mod incidents;
 mod lifetime;
-#[path = "../../../../tests/incidents/mod.rs"]
+#[path = "../../../../../tests/incidents/mod.rs"]
 mod scripts;
 mod storms;
 mod support;

@@ -6,14 +6,16 @@ use std::process::{Command, Output};
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use hub::nodes::{Options, Program};
-use hub::scratch::Scratch;
-use hub::storm::{self, Fault, LATENCY, Plan, Report, Workload, read_duration};
-use kvorum::check::Linearizability;
-use kvorum::cluster::CallEvent;
-use kvorum::observed::trace::{self, About, System, Told};
-use kvorum::observed::{Cluster, Observation, TraceEvent, What};
-use kvorum::playground::{Time, ViewSource};
+use kvorum_determinism::time::Time;
+use kvorum_playground::ViewSource;
+use kvorum_process::nodes::{Options, Program};
+use kvorum_process::scratch::Scratch;
+use kvorum_process::storm;
+use kvorum_process::storm::{Fault, LATENCY, Plan, Report, Workload, read_duration};
+use kvorum_sim::check::Linearizability;
+use kvorum_sim::cluster::CallEvent;
+use kvorum_trace::trace::{About, System, Told};
+use kvorum_trace::{Cluster, Observation, TraceEvent, What, trace};
 
 use crate::nodes::support::{Nodes, example, options, small};
 
@@ -56,7 +58,7 @@ async fn pass(mut plan: Plan, program: &Program) -> Report {
 
 /// Writes an example with one change into a folder.
 fn changed(folder: &Path, name: &str, (right, wrong): (&str, &str)) -> String {
-    let file = format!("{}/../programs/nodes/{name}", env!("CARGO_MANIFEST_DIR"));
+    let file = format!("{}/../../content/programs/nodes/{name}", env!("CARGO_MANIFEST_DIR"));
     let text = fs::read_to_string(file).expect("the example");
     assert_eq!(text.matches(right).count(), 1, "{name} has changed");
     fs::write(folder.join(name), text.replace(right, wrong)).expect("the folder takes files");

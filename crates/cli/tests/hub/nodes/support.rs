@@ -5,10 +5,10 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hub::live::{Live, run_script};
-use hub::nodes::{Cluster, Options, Program};
-use hub::scratch::Scratch;
-use kvorum::observed::{What, trace};
+use kvorum_process::live::{Live, run_script};
+use kvorum_process::nodes::{Cluster, Options, Program};
+use kvorum_process::scratch::Scratch;
+use kvorum_trace::{What, trace};
 
 /// How long a test waits for something that must happen.
 const LIMIT: Duration = Duration::from_secs(60);
@@ -32,9 +32,9 @@ pub(crate) struct Nodes {
     pub(crate) folder: Scratch,
 }
 
-/// An example of `programs/nodes`, such as `example("python3", "raft.py")`.
+/// An example of `content/programs/nodes`, such as `example("python3", "raft.py")`.
 pub(crate) fn example(interpreter: &str, name: &str) -> Program {
-    let file = format!("{}/../programs/nodes/{name}", env!("CARGO_MANIFEST_DIR"));
+    let file = format!("{}/../../content/programs/nodes/{name}", env!("CARGO_MANIFEST_DIR"));
     Program::new(&[interpreter.to_string(), file]).expect("a command")
 }
 

@@ -4,12 +4,12 @@ use std::fs;
 use std::process::{Command, Stdio};
 use std::sync::LazyLock;
 
-use hub::scratch::Scratch;
-use kvorum::observed::{Cluster, What, trace};
+use kvorum_process::scratch::Scratch;
+use kvorum_trace::{Cluster, What, trace};
 use rustix::process::{Pid, test_kill_process};
 
-const RAFT: &str = include_str!("../../../../programs/nodes/raft.py");
-const DOCUMENT: &str = include_str!("../../../../docs/ticks.md");
+const RAFT: &str = include_str!("../../../../../content/programs/nodes/raft.py");
+const DOCUMENT: &str = include_str!("../../../../../docs/ticks.md");
 
 /// The command of the nodes. Python starts sooner without its packages, and without a wrapper such as pyenv's.
 static ON: LazyLock<String> = LazyLock::new(|| {

@@ -1,9 +1,9 @@
 //! What programs ask of the world, with their lines.
 
 use expect_test::expect;
-use simulation::program::{Event, Plain, Wanted};
-use simulation::raft::NodeId;
-use simulation::store::{Command, Key, Value};
+use kvorum_raft::NodeId;
+use kvorum_raft::store::{Command, Key, Value};
+use kvorum_sim::program::{Event, Plain, Wanted};
 
 use super::{START, play, set, timer};
 

@@ -3,12 +3,12 @@
 use std::collections::VecDeque;
 use std::thread;
 
-use javascript::JavaScript;
-use simulation::program::{Context, Does, Engine, Event, Plain, Source, Stepped, Wanted};
-use simulation::raft::NodeId;
-use simulation::rng::Rng;
-use simulation::store::{Command, Key, Value};
-use simulation::time::Time;
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::Time;
+use kvorum_js::JavaScript;
+use kvorum_raft::NodeId;
+use kvorum_raft::store::{Command, Key, Value};
+use kvorum_sim::program::{Context, Does, Engine, Event, Plain, Source, Stepped, Wanted};
 
 use super::{START, context, copied, timer};
 
@@ -23,7 +23,7 @@ struct Net {
 
 impl Net {
     fn new(seed: u64) -> Self {
-        let source = Source::new(include_str!("../../../../programs/raft.js"));
+        let source = Source::new(include_str!("../../../../../content/programs/raft.js"));
         // Long enough to be kept.
         let entry = Plain::record([
             ("term", Plain::Number(1.0)),

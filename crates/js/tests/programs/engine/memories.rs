@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use expect_test::expect;
-use javascript::JavaScript;
+use kvorum_js::JavaScript;
+use kvorum_sim::program::{Does, Engine, Event, Plain, Source};
 use proptest::prelude::*;
-use simulation::program::{Does, Engine, Event, Plain, Source};
 
 use super::{START, context, copied, play, timer};
 

@@ -1,8 +1,8 @@
 //! Mistakes that people make, and how they are told.
 
 use expect_test::expect;
-use javascript::JavaScript;
-use simulation::program::{Engine, Source};
+use kvorum_js::JavaScript;
+use kvorum_sim::program::{Engine, Source};
 
 use super::{START, play, set, told_of};
 

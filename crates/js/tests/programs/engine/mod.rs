@@ -10,11 +10,11 @@ mod mistakes;
 
 use std::fmt::Write as _;
 
-use javascript::JavaScript;
-use simulation::program::{Context, Does, Engine, Event, Failure, Plain, Source, Stepped, Wanted};
-use simulation::raft::NodeId;
-use simulation::store::{Command, Key, Value};
-use simulation::time::Time;
+use kvorum_determinism::time::Time;
+use kvorum_js::JavaScript;
+use kvorum_raft::NodeId;
+use kvorum_raft::store::{Command, Key, Value};
+use kvorum_sim::program::{Context, Does, Engine, Event, Failure, Plain, Source, Stepped, Wanted};
 
 /// What n1 of three nodes knows.
 fn context() -> Context {

@@ -1,11 +1,13 @@
 //! Everything that a person can do works with programs, in any order.
 
-use kvorum::drawing::picture::{Chosen, Picture};
-use kvorum::playground::{
-    Action, Archive, Bookmark, Format, Input, NodeId, Playground, Problem, Question, Time, With,
-};
-use kvorum::program::Source;
-use kvorum::rng::Rng;
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::Time;
+use kvorum_playground::{Archive, Bookmark, Format, Input, Playground, Problem, With};
+use kvorum_raft::NodeId;
+use kvorum_render::drawing::picture::{Chosen, Picture};
+use kvorum_script::Question;
+use kvorum_sim::cluster::Action;
+use kvorum_sim::program::Source;
 
 use crate::playground::{COPIES, FAILS, RAFT, after, events, go, running_on, types};
 

@@ -8,12 +8,15 @@ mod search;
 mod views;
 mod why;
 
-use javascript::JavaScript;
-use kvorum::playground::view::NodeView;
-use kvorum::playground::{Action, Input, NodeId, Playground, Problem, RealTime, Speed};
-use kvorum::program::{Source, install};
+use kvorum_determinism::time::RealTime;
+use kvorum_js::JavaScript;
+use kvorum_playground::view::NodeView;
+use kvorum_playground::{Input, Playground, Problem, Speed};
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::Action;
+use kvorum_sim::program::{Source, install};
 
-const RAFT: &str = include_str!("../../../../programs/raft.js");
+const RAFT: &str = include_str!("../../../../../content/programs/raft.js");
 
 /// No Raft: `n1` answers, and sends copies to the others.
 const COPIES: &str = r#"({

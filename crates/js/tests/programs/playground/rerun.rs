@@ -1,8 +1,11 @@
 //! A run that is played again with a changed program.
 
-use kvorum::playground::{Action, Archive, Input, NodeId, Playground, Problem, Program, Time};
-use kvorum::program::{Source, install};
-use kvorum::rng::Rng;
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::Time;
+use kvorum_playground::{Archive, Input, Playground, Problem, Program};
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::Action;
+use kvorum_sim::program::{Source, install};
 
 use crate::playground::{RAFT, go};
 
@@ -21,7 +24,7 @@ fn finish(playground: &mut Playground, input: Input) {
 
 /// A paused run of a program with random crashes, a little before its end.
 fn played(text: &str, seed: u64) -> Playground {
-    install(&javascript::JavaScript);
+    install(&kvorum_js::JavaScript);
     let (mut playground, mut rng) = (Playground::new(3, seed), Rng::new(seed, 0));
     finish(&mut playground, program(text));
     for _ in 0..6 {

@@ -1,10 +1,13 @@
 //! The laboratory's search over a program.
 
-use kvorum::playground::search::coordinator::{Coordinator, News, Stage};
-use kvorum::playground::search::order::Order;
-use kvorum::playground::search::shard::{Search, Shard, WorkerReport};
-use kvorum::playground::{Action, Input, NodeId, Program, RealTime};
-use kvorum::program::Source;
+use kvorum_determinism::time::RealTime;
+use kvorum_playground::search::coordinator::{Coordinator, News, Stage};
+use kvorum_playground::search::order::Order;
+use kvorum_playground::search::shard::{Search, Shard, WorkerReport};
+use kvorum_playground::{Input, Program};
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::Action;
+use kvorum_sim::program::Source;
 
 use crate::playground::{FAILS, go, running_on};
 
@@ -61,7 +64,7 @@ fn a_finding_opens_as_a_run_that_begins_with_the_program() {
 fn each_storm_is_reported_and_is_the_one_of_the_terminal() {
     let first = [running_on(&[], "({})").recording().actions[0].action.clone()];
     let mut shard = shard(2);
-    shard.search.wanted = Some(kvorum::check::Property::ElectionSafety);
+    shard.search.wanted = Some(kvorum_sim::check::Property::ElectionSafety);
     let ran = |seed| WorkerReport::Ran {
         runs: 1,
         events: shard.search.record_after(seed, &first).0.events,

@@ -1,9 +1,11 @@
 //! The views show what a program has, and leave out the rest.
 
 use expect_test::expect;
-use kvorum::drawing::picture::{Chosen, Picture};
-use kvorum::playground::view::{MarkKind, Part, Parts, RoleView, Safety, Shape};
-use kvorum::playground::{Format, Input, NodeId, Playground, RealTime, Speed, With};
+use kvorum_determinism::time::RealTime;
+use kvorum_playground::view::{MarkKind, Part, Parts, RoleView, Safety, Shape};
+use kvorum_playground::{Format, Input, Playground, Speed, With};
+use kvorum_raft::NodeId;
+use kvorum_render::drawing::picture::{Chosen, Picture};
 
 use crate::playground::{COPIES, FAILS, RAFT, after, events, go, node, running_on, types};
 

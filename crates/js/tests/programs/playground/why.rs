@@ -1,7 +1,8 @@
 //! *Why?* follows the messages, timers and requests of programs.
 
 use expect_test::expect;
-use kvorum::playground::{Input, Playground, Question};
+use kvorum_playground::{Input, Playground};
+use kvorum_script::Question;
 
 use crate::playground::{COPIES, FAILS, RAFT, after, go, running_on, types, votes_twice};
 

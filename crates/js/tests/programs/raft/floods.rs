@@ -1,9 +1,9 @@
 //! Programs whose steps all end, but that do more and more.
 
 use expect_test::expect;
-use kvorum::cluster::{Action, What};
-use kvorum::program::Source;
-use kvorum::store::Word;
+use kvorum_raft::store::Word;
+use kvorum_sim::cluster::{Action, What};
+use kvorum_sim::program::Source;
 
 use super::play;
 

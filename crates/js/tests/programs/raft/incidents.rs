@@ -1,8 +1,8 @@
-//! The scripts of `incidents/` on `programs/raft.js`.
+//! The scripts of `content/incidents/` on `content/programs/raft.js`.
 
-use javascript::JavaScript;
-use kvorum::program::{Source, install};
-use kvorum::script::{Runner, Telling};
+use kvorum_js::JavaScript;
+use kvorum_script::{Runner, Telling};
+use kvorum_sim::program::{Source, install};
 
 use super::mistakes::RAFT;
 use super::scripts::{Engine, Incident};

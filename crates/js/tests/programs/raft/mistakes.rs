@@ -1,9 +1,9 @@
-//! Reads `programs/mistakes.json`: deliberate mistakes, each a small edit of `programs/raft.js`.
+//! Reads `content/programs/mistakes.json`: deliberate mistakes, each a small edit of `content/programs/raft.js`.
 
-use kvorum::check::WrongStep;
+use kvorum_sim::check::WrongStep;
 use serde_json::Value;
 
-pub(crate) const RAFT: &str = include_str!("../../../../programs/raft.js");
+pub(crate) const RAFT: &str = include_str!("../../../../../content/programs/raft.js");
 
 pub(crate) struct Mistake {
     pub(crate) name: String,
@@ -20,7 +20,7 @@ pub(crate) struct Mistake {
 impl Mistake {
     pub(crate) fn all() -> Vec<Self> {
         let rows: Vec<Value> =
-            serde_json::from_str(include_str!("../../../../programs/mistakes.json"))
+            serde_json::from_str(include_str!("../../../../../content/programs/mistakes.json"))
                 .expect("a list");
         rows.iter().map(Self::read).collect()
     }

@@ -1,7 +1,7 @@
 //! Clusters in which some nodes run `raft.js` and the others our Raft.
 
-use kvorum::raft::NodeId;
-use kvorum::store::Word;
+use kvorum_raft::NodeId;
+use kvorum_raft::store::Word;
 
 use super::mistakes::{Mistake, RAFT};
 use super::{play, storm_on};

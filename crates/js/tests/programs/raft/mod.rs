@@ -1,4 +1,4 @@
-//! `programs/raft.js` in the simulated world, with every judge: random faults break nothing of it, and show each mistake
+//! `content/programs/raft.js` in the simulated world, with every judge: random faults break nothing of it, and show each mistake
 //! that is put into it.
 
 #![allow(clippy::unwrap_used, reason = "a test that fails says where")]
@@ -8,22 +8,22 @@ mod incidents;
 mod mistakes;
 mod mixed;
 mod protocols;
-#[path = "../../../../tests/incidents/mod.rs"]
+#[path = "../../../../../tests/incidents/mod.rs"]
 mod scripts;
 mod stages;
 
-use javascript::JavaScript;
-use kvorum::check::{Property, Run};
-use kvorum::cluster::Action;
-use kvorum::program::{Source, install};
-use kvorum::raft::NodeId;
-use kvorum::script::{Runner, Telling};
-use kvorum::store::Word;
-use kvorum::swarm::{Effort, Finding, Report, Search, shrink};
+use kvorum_js::JavaScript;
+use kvorum_raft::NodeId;
+use kvorum_raft::store::Word;
+use kvorum_script::{Runner, Telling};
+use kvorum_search::{Effort, Finding, Report, Search, shrink};
+use kvorum_sim::check::{Property, Run};
+use kvorum_sim::cluster::Action;
+use kvorum_sim::program::{Source, install};
 
 use self::mistakes::{Mistake, RAFT};
 
-const GAPS: &str = include_str!("../../../../programs/raft-gaps.js");
+const GAPS: &str = include_str!("../../../../../content/programs/raft-gaps.js");
 
 /// The storm of a seed over a program.
 fn storm(program: &str, seed: u64) -> Report {
@@ -166,7 +166,7 @@ fn a_script_tells_of_programs_without_the_words_of_raft() {
 #[test]
 fn a_run_still_plays_whose_program_the_editor_refuses() {
     let program = "({ start(node) { let a = 1; let a = 2; this.a = a } })";
-    assert!(kvorum::program::Engine::check(&JavaScript, &Source::new(program)).is_err());
+    assert!(kvorum_sim::program::Engine::check(&JavaScript, &Source::new(program)).is_err());
     play_with(program, "expect memory a 2 on all").unwrap();
 }
 

@@ -3,24 +3,24 @@
 
 use std::cell::Cell;
 
-use kvorum::check::{Property, Run};
-use kvorum::cluster::{Action, Status};
-use kvorum::course::{PROTOCOLS, Protocol};
-use kvorum::examples::Example;
-use kvorum::playground::search::order::Order;
-use kvorum::playground::search::shard::{Shard, WorkerReport};
-use kvorum::playground::{Bookmark, Program};
-use kvorum::program::{Plain, Source, install};
-use kvorum::raft::NodeId;
-use kvorum::rng::Rng;
-use kvorum::swarm::{Replay, Search};
+use kvorum_course::{PROTOCOLS, Protocol};
+use kvorum_determinism::rng::Rng;
+use kvorum_playground::search::order::Order;
+use kvorum_playground::search::shard::{Shard, WorkerReport};
+use kvorum_playground::{Bookmark, Program};
+use kvorum_raft::NodeId;
+use kvorum_script::examples::Example;
+use kvorum_search::{Replay, Search};
+use kvorum_sim::check::{Property, Run};
+use kvorum_sim::cluster::{Action, Status};
+use kvorum_sim::program::{Plain, Source, install};
 
 use crate::raft::play;
 
 const OTHERS: [&str; 4] = ["primary-backup", "quorum", "paxos", "two-phase-commit"];
 
 fn program(name: &str) -> Program {
-    install(&javascript::JavaScript);
+    install(&kvorum_js::JavaScript);
     Program { nodes: Vec::new(), source: Source::new(Example::program(name).unwrap()) }
 }
 

@@ -1,11 +1,12 @@
-//! The stages of *Build it*: gaps fail, solutions pass, and the mistakes of `programs/stages/mistakes.json` are named.
+//! The stages of *Build it*: gaps fail, solutions pass, and the mistakes of `content/programs/stages/mistakes.json` are named.
 //!
 //! `STORMS=10000 cargo test --test programs stages::solutions` plays more storms.
 
-use javascript::JavaScript;
-use kvorum::course::{Failed, STAGES, STORMS, Stage, Trial, Verdict};
-use kvorum::playground::{Input, Playground, Program, RealTime};
-use kvorum::program::{Source, install};
+use kvorum_course::{Failed, STAGES, STORMS, Stage, Trial, Verdict};
+use kvorum_determinism::time::RealTime;
+use kvorum_js::JavaScript;
+use kvorum_playground::{Input, Playground, Program};
+use kvorum_sim::program::{Source, install};
 use serde_json::Value;
 
 use crate::raft::mistakes::RAFT;
@@ -46,7 +47,10 @@ fn other_correct_programs_pass_too() {
     for stage in &STAGES[2..] {
         assert_eq!(play(stage, RAFT, FEW).failed, None, "{}", stage.id);
     }
-    assert_eq!(play(&STAGES[0], include_str!("../../../../programs/store.js"), FEW).failed, None);
+    assert_eq!(
+        play(&STAGES[0], include_str!("../../../../../content/programs/store.js"), FEW).failed,
+        None
+    );
 }
 
 #[test]
@@ -59,7 +63,7 @@ fn gaps_fail_and_so_do_programs_that_do_nothing_or_have_no_second_node() {
         assert_eq!(play(stage, "({})", 2).storms, 0, "{}", stage.id);
     }
     for stage in &STAGES[1..] {
-        let alone = play(stage, include_str!("../../../../programs/store.js"), 4);
+        let alone = play(stage, include_str!("../../../../../content/programs/store.js"), 4);
         assert!(alone.failed.is_some(), "{}", stage.id);
     }
 }
@@ -82,7 +86,7 @@ fn a_stage_does_not_give_away_its_own_solution_or_a_later_one() {
 
 #[test]
 fn typical_mistakes_are_found_and_named() {
-    let all = include_str!("../../../../programs/stages/mistakes.json");
+    let all = include_str!("../../../../../content/programs/stages/mistakes.json");
     let all: Vec<Value> = serde_json::from_str(all).unwrap();
     let mut wrong = Vec::new();
     for stage in &STAGES {

@@ -1,15 +1,16 @@
 //! Where a seek on a branch can go, and how a playback gets there.
 
+use kvorum_determinism::time::Time;
+use kvorum_script::recording::{Instant, RunPosition};
+use kvorum_sim::cluster::RequestTrace;
+
 use super::BranchHistory;
-use crate::cluster::RequestTrace;
-use crate::playground::history::playback::Playback;
-use crate::playground::view::Landmark;
-use crate::recording::{Instant, RunPosition};
-use crate::time::Time;
+use crate::history::playback::Playback;
+use crate::view::Landmark;
 
 /// A target of a seek on a branch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Destination {
+pub enum Destination {
     /// This time, after everything that happens at it; the end of the branch if that comes first.
     Time(Time),
     /// After exactly this number of events, with all actions recorded before the next event.
@@ -55,7 +56,7 @@ impl BranchHistory {
 
     /// Does the next thing on the way to a destination. Returns `None` if there is nothing more, else the requests made by
     /// hand that have ended.
-    pub(crate) fn go_on_to(
+    pub fn go_on_to(
         &mut self,
         playback: &mut Playback,
         to: Destination,
@@ -106,7 +107,7 @@ impl BranchHistory {
     }
 
     /// Lets the rest of the time pass when nothing else comes on the way.
-    pub(crate) fn arrive(&mut self, playback: &mut Playback, to: Destination) {
+    pub fn arrive(&mut self, playback: &mut Playback, to: Destination) {
         let at = match to {
             Destination::Time(at) => at.min(self.end().at),
             Destination::Events(_) => return,

@@ -3,9 +3,10 @@
 //! Its actions are done at their times, with however many events between them, so none is lost. Their instants become those
 //! of the run as it plays now. From then on the branch can be played again like any other.
 
+use kvorum_script::recording::Instant;
+
 use super::BranchHistory;
-use crate::playground::history::playback::Playback;
-use crate::recording::Instant;
+use crate::history::playback::Playback;
 
 /// By how much the text of an action can grow when its number of events changes, in bytes.
 const LONGER_NUMBER: usize = 8;

@@ -8,11 +8,12 @@
 
 use std::rc::Rc;
 
+use kvorum_script::recording::{Instant, RunPosition};
+use kvorum_sim::cluster::{Body, Cluster};
+use kvorum_sim::program::Plain;
+
 use super::{BranchHistory, Destination};
-use crate::cluster::{Body, Cluster};
-use crate::playground::history::playback::Playback;
-use crate::program::Plain;
-use crate::recording::{Instant, RunPosition};
+use crate::history::playback::Playback;
 
 /// The initial number of events between two keyframes.
 pub(super) const DISTANCE: u64 = 21_504;

@@ -12,21 +12,23 @@ mod destination;
 mod differing;
 mod keyframes;
 
+use kvorum_determinism::sorted::SortedSet;
+use kvorum_determinism::time::Time;
+use kvorum_raft::Behavior;
+use kvorum_script::recording::{Instant, LIMITS, Limits, Recording, RunPosition, Timed};
+use kvorum_sim::cluster::{Action, ClusterConfig, Refused, RequestId, RequestTrace};
+
 use super::playback::Playback;
-use crate::cluster::{Action, ClusterConfig, Refused, RequestId, RequestTrace};
-use crate::playground::history::event_index::EventIndex;
-use crate::playground::history::limits::Limit;
-use crate::raft::Behavior;
-use crate::recording::{Instant, LIMITS, Limits, Recording, RunPosition, Timed};
-use crate::sorted::SortedSet;
-use crate::time::Time;
-pub(crate) use destination::Destination;
+use crate::history::event_index::EventIndex;
+use crate::history::limits::Limit;
 use keyframes::{DISTANCE, Keyframe};
+
+pub use destination::Destination;
 
 /// A branch: its recorded actions, and how far it has been played.
 #[derive(Clone, Debug)]
-pub(crate) struct BranchHistory {
-    pub(crate) recording: Recording,
+pub struct BranchHistory {
+    pub recording: Recording,
     /// The limits on its length and its number of actions.
     pub(crate) limits: Limits,
     /// An upper bound of the length of its actions' text, in bytes.
@@ -44,7 +46,7 @@ pub(crate) struct BranchHistory {
     /// How far it had been played when it was stored.
     kept_end: Instant,
     /// The first event that is known to differ from the one that was recorded, if one does.
-    pub(crate) differs_from: Option<u64>,
+    pub differs_from: Option<u64>,
     /// What happened on it, from the beginning up to `noted`.
     pub(crate) event_index: EventIndex,
     noted: RunPosition,
@@ -61,11 +63,7 @@ impl BranchHistory {
 
     /// The branch of a stored recording that was played up to `kept_end`, and its beginning.
     /// Nothing of it has been played here yet.
-    pub(crate) fn of(
-        mut recording: Recording,
-        behavior: Behavior,
-        kept_end: Instant,
-    ) -> (Self, Playback) {
+    pub fn of(mut recording: Recording, behavior: Behavior, kept_end: Instant) -> (Self, Playback) {
         let playback = Playback::new(recording.cluster_config, behavior);
         // Made again: whatever copies a playback is loaded later.
         let keyframes = vec![Keyframe::new(Playback::new(recording.cluster_config, behavior))];

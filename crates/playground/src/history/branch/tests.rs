@@ -1,10 +1,11 @@
 //! What a keyframe has dropped is complete again wherever a seek ends.
 
+use kvorum_determinism::time::{Duration, RealTime};
+
 use super::*;
-use crate::playground::Input;
-use crate::playground::tests::driver::{act, go, playing, shown};
-use crate::playground::view::Speed;
-use crate::time::{Duration, RealTime};
+use crate::Input;
+use crate::tests::driver::{act, go, playing, shown};
+use crate::view::Speed;
 
 #[test]
 fn the_recent_past_is_complete_however_near_a_keyframe_is() {

@@ -8,12 +8,13 @@
 
 use std::collections::VecDeque;
 
-use crate::cluster::{Fact, Fault, Shift, Stance, What};
-use crate::playground::view::{Part, Parts};
-use crate::raft::{NodeId, Note};
-use crate::recording::RunPosition;
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Time};
+use kvorum_determinism::sorted::SortedMap;
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::{NodeId, Note};
+use kvorum_script::recording::RunPosition;
+use kvorum_sim::cluster::{Fact, Fault, Shift, Stance, What};
+
+use crate::view::{Part, Parts};
 
 /// The initial width of an interval.
 const SHORTEST: Duration = Duration::from_millis(10);

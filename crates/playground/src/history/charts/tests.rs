@@ -1,14 +1,14 @@
 //! What is counted on a branch does not depend on how the branch was played.
 
+use kvorum_determinism::time::RealTime;
+use kvorum_raft::store::Key;
+use kvorum_raft::{Agreement, Half, Index, Position, Term};
+use kvorum_script::recording::Instant;
+use kvorum_sim::cluster::{Answer, Operation, RequestId, YOU};
+
 use super::*;
-use crate::cluster::{Answer, Operation, RequestId, YOU};
-use crate::playground::Input;
-use crate::playground::Playground;
-use crate::playground::tests::driver::{act, go, pass, playing};
-use crate::raft::{Agreement, Half, Index, Position, Term};
-use crate::recording::Instant;
-use crate::store::Key;
-use crate::time::RealTime;
+use crate::tests::driver::{act, go, pass, playing};
+use crate::{Input, Playground};
 
 const fn at(micros: u64) -> Time {
     Time::from_micros(micros)

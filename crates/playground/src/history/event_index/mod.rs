@@ -2,20 +2,21 @@
 
 use std::collections::VecDeque;
 
+use kvorum_determinism::time::Time;
+use kvorum_raft::{NodeId, Note};
+use kvorum_script::recording::{Instant, RunPosition};
+use kvorum_sim::cluster::{DiskState, Fact, Fault, Shift, Stance, What};
+
 use super::changes::Changes;
 use super::charts::{Charts, Tally};
-use crate::cluster::{DiskState, Fact, Fault, Shift, Stance, What};
-use crate::playground::view::{Landmark, MarkKind, MarkView, TermView, Timeline};
-use crate::raft::{NodeId, Note};
-use crate::recording::{Instant, RunPosition};
-use crate::time::Time;
+use crate::view::{Landmark, MarkKind, MarkView, TermView, Timeline};
 
 /// The maximum number of marks, and of terms: more than an hour of a busy cluster has.
 const MARKS: usize = 100_000;
 
 /// The marks of the timeline, from the beginning of a branch to its end.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct EventIndex {
+pub struct EventIndex {
     timeline: Timeline,
     /// The positions of the timeline's marks and terms, element by element.
     positions: VecDeque<RunPosition>,
@@ -28,7 +29,7 @@ pub(crate) struct EventIndex {
 
 impl EventIndex {
     /// Adds the mark of a fact, at the position where it was reported.
-    pub(crate) fn note(&mut self, position: RunPosition, fact: &Fact) {
+    pub fn note(&mut self, position: RunPosition, fact: &Fact) {
         self.tally.note(position, fact);
         self.changes.note(position, &fact.what);
         let terms = &mut self.timeline.terms;
@@ -70,7 +71,7 @@ impl EventIndex {
     }
 
     /// Adds the mark of a broken property.
-    pub(crate) fn violated(&mut self, position: RunPosition) {
+    pub fn violated(&mut self, position: RunPosition) {
         self.mark(position, MarkKind::Violation);
     }
 
@@ -88,37 +89,29 @@ impl EventIndex {
         }
     }
 
-    pub(crate) fn timeline(&self) -> &Timeline {
+    pub fn timeline(&self) -> &Timeline {
         &self.timeline
     }
 
     /// The kinds of the marks after a position.
-    pub(crate) fn kinds_after(&self, position: RunPosition) -> impl Iterator<Item = MarkKind> {
+    pub fn kinds_after(&self, position: RunPosition) -> impl Iterator<Item = MarkKind> {
         let first = self.positions.partition_point(|marked| *marked <= position);
         self.timeline.marks().iter().skip(first).map(|mark| mark.kind)
     }
 
     /// The charts, for a branch that was played up to `end`.
-    pub(crate) fn charts(&self, end: Time) -> Charts {
+    pub fn charts(&self, end: Time) -> Charts {
         self.tally.charts(end)
     }
 
     /// The instant of the first wanted mark after an instant.
-    pub(crate) fn next(
-        &self,
-        wanted: impl Fn(MarkKind) -> bool,
-        after: Instant,
-    ) -> Option<Instant> {
+    pub fn next(&self, wanted: impl Fn(MarkKind) -> bool, after: Instant) -> Option<Instant> {
         let first = self.marks_while(|instant| instant <= after);
         (first..self.positions.len()).find_map(|index| self.mark_if(&wanted, index))
     }
 
     /// The instant of the last wanted mark before an instant.
-    pub(crate) fn previous(
-        &self,
-        wanted: impl Fn(MarkKind) -> bool,
-        before: Instant,
-    ) -> Option<Instant> {
+    pub fn previous(&self, wanted: impl Fn(MarkKind) -> bool, before: Instant) -> Option<Instant> {
         let end = self.marks_while(|instant| instant < before);
         (0..end).rev().find_map(|index| self.mark_if(&wanted, index))
     }

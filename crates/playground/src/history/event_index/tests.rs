@@ -1,10 +1,11 @@
 //! Marks that were dropped.
 
+use kvorum_determinism::time::Time;
+
 use super::*;
-use crate::playground::tests::driver::{go, pass, playing};
-use crate::playground::view::Landmark;
-use crate::playground::{Input, Problem};
-use crate::time::Time;
+use crate::tests::driver::{go, pass, playing};
+use crate::view::Landmark;
+use crate::{Input, Problem};
 
 /// There are so many marks that the first are dropped, among them that of the election.
 #[test]

@@ -1,11 +1,11 @@
 //! Limits on what can be done in a run. Everything within them can be saved and shared, and opens
-//! again. At a limit of [`LIMITS`](crate::recording::LIMITS) the playground pauses or refuses, and
+//! again. At a limit of [`LIMITS`](kvorum_script::recording::LIMITS) the playground pauses or refuses, and
 //! says so.
 
 use std::fmt;
 
-use crate::recording::LIMITS;
-use crate::time::Time;
+use kvorum_determinism::time::Time;
+use kvorum_script::recording::LIMITS;
 
 /// An upper bound of the length of a branch's text without its actions, in bytes: its name, its
 /// instants, and what is written once per run, with the note of whoever shares it.

@@ -1,15 +1,15 @@
 //! At each limit a run can be saved and shared, and opens again; beyond it every action is refused
 //! with a reason.
 
+use kvorum_determinism::time::RealTime;
+use kvorum_script::recording::Limits;
+use kvorum_sim::cluster::Action;
+
 use super::*;
-use crate::cluster::Action;
-use crate::playground::Input;
-use crate::playground::formats::{Archive, Bookmark};
-use crate::playground::tests::driver::{act, go, pass, playing};
-use crate::playground::view::{Landmark, Speed};
-use crate::playground::{Playground, Problem};
-use crate::recording::Limits;
-use crate::time::RealTime;
+use crate::formats::{Archive, Bookmark};
+use crate::tests::driver::{act, go, pass, playing};
+use crate::view::{Landmark, Speed};
+use crate::{Input, Playground, Problem};
 
 /// A playground with lower limits.
 fn limited(change: impl Fn(&mut Limits)) -> Playground {
@@ -133,7 +133,7 @@ fn the_branches_of_a_run_are_limited() {
     let full = Err(Problem::Full(Limit::Branches));
     assert_eq!(playground.apply(Input::Undo), full);
     go(&mut playground, Input::Seek(Time::from_micros(1_000))).unwrap();
-    let kill = Action::Kill(crate::raft::NodeId(1));
+    let kill = Action::Kill(kvorum_raft::NodeId(1));
     assert_eq!(playground.apply(Input::Act(kill)), full);
     assert_eq!(playground.view().branches.len(), LIMITS.branches);
     opens_again(&playground);

@@ -7,10 +7,11 @@
 
 use std::collections::VecDeque;
 
-use crate::cluster::{Cluster, Flight, Loss, Server, Stance, Status, Upcoming};
-use crate::playground::view::{MessageEnd, MessageView, Shape, term_of};
-use crate::raft::{ByNode, NodeId, Role, count};
-use crate::time::{Duration, Time};
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::{ByNode, NodeId, Role, count};
+use kvorum_sim::cluster::{Cluster, Flight, Loss, Server, Stance, Status, Upcoming};
+
+use crate::view::{MessageEnd, MessageView, Shape, term_of};
 
 /// The maximum number of ended messages, and of turns of the servers' lines.
 const KEPT: usize = 600;
@@ -85,7 +86,7 @@ pub struct Spacetime {
 
 /// The part of the recent past that is kept.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct MessageTraces {
+pub struct MessageTraces {
     ended: VecDeque<MessageTrace>,
     /// The number of ended messages in all.
     count: u64,
@@ -208,7 +209,7 @@ impl MessageTraces {
     }
 
     /// The diagram as of `now`, with these messages in flight.
-    pub(crate) fn diagram(&self, now: Time, flights: Vec<MessageTrace>) -> Spacetime {
+    pub fn diagram(&self, now: Time, flights: Vec<MessageTrace>) -> Spacetime {
         Spacetime {
             now,
             since: self.since,
@@ -219,11 +220,7 @@ impl MessageTraces {
     }
 
     /// Messages that were there before they could be seen, as they are drawn for so long.
-    pub(crate) fn brief(
-        &self,
-        now: Time,
-        seen: Duration,
-    ) -> impl Iterator<Item = MessageView> + '_ {
+    pub fn brief(&self, now: Time, seen: Duration) -> impl Iterator<Item = MessageView> + '_ {
         let latest =
             self.ended.iter().rev().take_while(move |trace| now.since(trace.ends_at) < seen);
         let brief = latest.filter(move |trace| trace.ends_at.since(trace.sent_at) < seen);
@@ -240,7 +237,7 @@ impl MessageTraces {
     }
 
     /// Records the end of a message.
-    pub(crate) fn end(&mut self, trace: MessageTrace) {
+    pub fn end(&mut self, trace: MessageTrace) {
         if self.ended.len() == KEPT
             && let Some(gone) = self.ended.pop_front()
         {
@@ -271,7 +268,7 @@ impl MessageTraces {
     }
 
     /// Records the lines of all servers that there are.
-    pub(crate) fn take_lines(
+    pub fn take_lines(
         &mut self,
         now: Time,
         lines: impl Iterator<Item = (NodeId, Option<LineState>)>,

@@ -1,10 +1,11 @@
 //! The diagram shows what has happened.
 
-use crate::playground::Input;
-use crate::playground::history::message_trace::{Fate, KEPT, Spacetime, Status};
-use crate::playground::tests::driver::{act, pass, playing};
-use crate::raft::ByNode;
-use crate::time::Duration;
+use kvorum_determinism::time::Duration;
+use kvorum_raft::ByNode;
+
+use crate::Input;
+use crate::history::message_trace::{Fate, KEPT, Spacetime, Status};
+use crate::tests::driver::{act, pass, playing};
 
 fn count(diagram: &Spacetime, fate: Fate) -> usize {
     diagram.traces.iter().filter(|trace| trace.fate == fate).count()
@@ -90,7 +91,7 @@ fn the_lines_end_in_the_state_of_the_servers() {
         let mut lines = ByNode::new();
         lines.extend(diagram.lines);
         for turn in diagram.turns {
-            crate::playground::history::message_trace::take(&mut lines, turn);
+            crate::history::message_trace::take(&mut lines, turn);
         }
         for node in playground.view().nodes {
             let line = lines.remove(&node.id).unwrap();

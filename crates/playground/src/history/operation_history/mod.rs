@@ -7,13 +7,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use crate::check::{Linearizability, Run, conflict};
-use crate::cluster::{Answer, CallEvent, Operation, RequestId};
-use crate::playground::view::MessageEnd;
-use crate::playground::view::RunId;
-use crate::sorted::SortedSet;
-use crate::store::{ClientId, Command, Key, Outcome};
-use crate::time::{Duration, Time};
+use kvorum_determinism::sorted::SortedSet;
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::store::{ClientId, Command, Key, Outcome};
+use kvorum_sim::check::{Linearizability, Run, conflict};
+use kvorum_sim::cluster::{Answer, CallEvent, Operation, RequestId};
+
+use crate::view::{MessageEnd, RunId};
 
 /// The number of call events after which a stretch ends.
 const STRETCH: usize = 160;
@@ -81,7 +81,7 @@ pub struct Bar {
 
 /// The kept call events of clients: the last stretch and the one before.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct OperationHistory {
+pub struct OperationHistory {
     earlier: Stretch,
     last: Stretch,
     /// The number of call events in all.
@@ -140,7 +140,7 @@ impl OperationHistory {
     }
 
     /// Adds call events, which the judge has seen.
-    pub(crate) fn take(&mut self, at: Time, calls: &[CallEvent], judge: &Linearizability) {
+    pub fn take(&mut self, at: Time, calls: &[CallEvent], judge: &Linearizability) {
         for event in calls {
             self.last.calls.push(Rc::new(Call { at, event: event.clone() }));
             self.count += 1;
@@ -152,7 +152,7 @@ impl OperationHistory {
     }
 
     /// Increases with every call event.
-    pub(crate) fn count(&self) -> u64 {
+    pub fn count(&self) -> u64 {
         self.count
     }
 
@@ -162,7 +162,7 @@ impl OperationHistory {
     }
 
     /// All kept operations, with their orders.
-    pub(crate) fn operations(&self, now: Time) -> Operations {
+    pub fn operations(&self, now: Time) -> Operations {
         let mut histories: BTreeMap<&Key, Vec<Bar>> = BTreeMap::new();
         let mut key_of: BTreeMap<RequestId, &Key> = BTreeMap::new();
         for call in self.earlier.under_way.iter().chain(self.calls()) {

@@ -1,9 +1,10 @@
 //! The operations are what the clients saw, and every order is a possible one.
 
-use crate::playground::Input;
-use crate::playground::history::operation_history::{Bar, KeyHistory, OperationStatus, STRETCH};
-use crate::playground::tests::driver::{act, pass, play_script, playing};
-use crate::time::Time;
+use kvorum_determinism::time::Time;
+
+use crate::Input;
+use crate::history::operation_history::{Bar, KeyHistory, OperationStatus, STRETCH};
+use crate::tests::driver::{act, pass, play_script, playing};
 
 /// A read from a leader that was deposed and does not know it yet. The rule by which it would ask
 /// its followers is off.
@@ -102,7 +103,7 @@ fn pending_and_abandoned_operations_are_labelled() {
     let mut playground = play_script(
         "cluster 3 seed 7\nwait leader\nset color blue\nkill n1\nkill n2\nkill n3\nset color red &\nget color &\n",
     );
-    let open = |playground: &crate::playground::Playground| {
+    let open = |playground: &crate::Playground| {
         let operations = playground.operations();
         check(&operations.keys[0], playground.now());
         bars(&operations.keys[0], &[1, 2])

@@ -4,14 +4,15 @@
 use std::collections::VecDeque;
 use std::rc::Rc;
 
+use kvorum_raft::{Entry, Index, Log, Node, NodeId, Payload, Role, Rule, Term};
+use kvorum_script::recording::Instant;
+use kvorum_sim::check::{Evidence, Property, Violation};
+use kvorum_sim::cluster::{Operation, RequestId, Server, what};
+
 use super::happening::{Detail, Why};
 use super::replay::{Answered, CausalReplay, Refused, Vote};
-use crate::check::{Evidence, Property, Violation};
-use crate::cluster::{Operation, RequestId, Server, what};
-use crate::playground::projection::program::log_in;
-use crate::playground::view::EntryText;
-use crate::raft::{Entry, Index, Log, Node, NodeId, Payload, Role, Rule, Term};
-use crate::recording::Instant;
+use crate::projection::program::log_in;
+use crate::view::EntryText;
 
 /// A property that broke.
 #[derive(Clone, Debug)]

@@ -2,15 +2,16 @@
 
 use std::rc::Rc;
 
-use crate::cluster::{Body, CallEvent, Endpoint, Hop, Server, What};
-use crate::playground::jobs::causality::happening::{Detail, Why};
-use crate::playground::jobs::causality::messages::SentMessage;
-use crate::playground::jobs::causality::midway::earlier_keys;
-use crate::playground::jobs::causality::notes::{EntryNote, Notes, command_of, first_covering};
-use crate::playground::jobs::causality::replay::{Answered, CausalReplay, Event, Trigger};
-use crate::raft::{
+use kvorum_raft::{
     Appended, Envelope, Index, Message, Node, NodeId, Note, Position, Rule, StepDown, count,
 };
+use kvorum_sim::cluster::{Body, CallEvent, Endpoint, Hop, Server, What};
+
+use crate::jobs::causality::happening::{Detail, Why};
+use crate::jobs::causality::messages::SentMessage;
+use crate::jobs::causality::midway::earlier_keys;
+use crate::jobs::causality::notes::{EntryNote, Notes, command_of, first_covering};
+use crate::jobs::causality::replay::{Answered, CausalReplay, Event, Trigger};
 
 impl CausalReplay {
     /// Adds a fact of this event.
@@ -474,7 +475,7 @@ impl CausalReplay {
     /// Adds the sending of a request by a client, for the first time or again.
     pub(crate) fn request_sent(
         &mut self,
-        (id, client, attempt): (crate::cluster::RequestId, crate::store::ClientId, u32),
+        (id, client, attempt): (kvorum_sim::cluster::RequestId, kvorum_raft::store::ClientId, u32),
         to: NodeId,
     ) -> Option<Why> {
         let (operation, _, before) = self.asked.get(&id)?.clone();

@@ -2,9 +2,10 @@
 
 use std::rc::Rc;
 
-use crate::cluster::{Fault, What};
-use crate::playground::jobs::causality::happening::{Detail, Why};
-use crate::playground::jobs::causality::replay::{CausalReplay, Event, Trigger};
+use kvorum_sim::cluster::{Fault, What};
+
+use crate::jobs::causality::happening::{Detail, Why};
+use crate::jobs::causality::replay::{CausalReplay, Event, Trigger};
 
 impl CausalReplay {
     /// The disk's state causes a server's stop and the loss of writes.

@@ -5,27 +5,27 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
 use std::rc::Rc;
 
-use crate::check::Violation;
-use crate::cluster::{Action, Answer, Fact, Operation, What};
-use crate::counts::counted;
-use crate::playground::view::Spot;
-use crate::playground::view::{CauseKind, CauseView};
-use crate::raft::{Index, NodeId, Note, Term};
-use crate::recording::RunPosition;
-use crate::store::Command;
+use kvorum_raft::store::Command;
+use kvorum_raft::{Index, NodeId, Note, Term};
+use kvorum_script::recording::RunPosition;
+use kvorum_sim::check::Violation;
+use kvorum_sim::cluster::{Action, Answer, Fact, Operation, What};
+use kvorum_sim::counts::counted;
+
+use crate::view::{CauseKind, CauseView, Spot};
 
 /// A shared reference to an event; many others may have been caused by it.
-pub(crate) type Why = Rc<Happening>;
+pub type Why = Rc<Happening>;
 
 /// An event of the causal graph.
 #[derive(Debug)]
-pub(crate) struct Happening {
+pub struct Happening {
     /// Increases from each event to the next, so that causes have lower numbers. See [`number`].
-    pub(crate) number: u64,
-    pub(crate) position: RunPosition,
-    pub(crate) detail: Detail,
-    pub(crate) kind: CauseKind,
-    pub(crate) causes: Vec<Why>,
+    pub number: u64,
+    pub position: RunPosition,
+    pub detail: Detail,
+    pub kind: CauseKind,
+    pub causes: Vec<Why>,
 }
 
 /// Programs can answer each other forever, and a recursion along such a chain would overflow the stack.
@@ -53,13 +53,13 @@ const NUMBERED: u32 = 24;
 
 /// The number of the `nth` causal event at a position. Replays that begin at different positions
 /// number them alike, since each event and each action takes the position one further.
-pub(crate) fn number(position: RunPosition, nth: u64) -> u64 {
+pub fn number(position: RunPosition, nth: u64) -> u64 {
     ((position.instant.events + position.done as u64) << NUMBERED) + nth
 }
 
 /// What stands for an event that came before the beginning of a replay.
 #[derive(Debug, Default)]
-pub(crate) struct Earlier {
+pub struct Earlier {
     /// What the event has established, if it can be found by that alone.
     pub(crate) fact: Option<(NodeId, Slot)>,
     /// The event, once it was found.
@@ -83,12 +83,7 @@ impl Happening {
     }
 
     /// An event that comes after all others of its position, and after its causes.
-    pub(crate) fn last(
-        position: RunPosition,
-        detail: Detail,
-        kind: CauseKind,
-        causes: Vec<Why>,
-    ) -> Why {
+    pub fn last(position: RunPosition, detail: Detail, kind: CauseKind, causes: Vec<Why>) -> Why {
         let after_causes = causes.iter().map(|cause| cause.number + 1);
         let number = after_causes.fold(number(position, 1 << (NUMBERED - 1)), u64::max);
         Rc::new(Self { number, position, detail, kind, causes })
@@ -115,7 +110,7 @@ impl Happening {
 
 /// What happened. It is formatted only when it is displayed, since most events never are.
 #[derive(Debug)]
-pub(crate) enum Detail {
+pub enum Detail {
     Founded(u32),
     /// A fact of the cluster.
     Told(What),
@@ -186,7 +181,7 @@ pub(crate) enum Detail {
 
 impl Detail {
     /// Its kind; `by_chance` for a random fault, `uncaused` if it has no causes.
-    pub(crate) fn kind(&self, by_chance: bool, uncaused: bool) -> CauseKind {
+    pub fn kind(&self, by_chance: bool, uncaused: bool) -> CauseKind {
         match self {
             Self::Told(What::Server(
                 _,
@@ -222,7 +217,7 @@ impl Detail {
     }
 
     /// The server that it happened on.
-    pub(crate) fn node(&self) -> Option<NodeId> {
+    pub fn node(&self) -> Option<NodeId> {
         match self {
             Self::Told(what) | Self::General(what) => what.node(),
             Self::TookTerm { node, .. }
@@ -364,7 +359,7 @@ pub(crate) fn slice(end: &Why, spot: impl Fn(RunPosition) -> Spot) -> Vec<CauseV
 }
 
 /// The same for an event of a trace, and a sentence with the causes that the trace lacks, if there are any.
-pub(crate) fn observed_slice(end: &Why) -> (Vec<CauseView>, Option<String>) {
+pub fn observed_slice(end: &Why) -> (Vec<CauseView>, Option<String>) {
     let is_unseen = |(.., why): &(u64, String, Why)| matches!(why.detail, Detail::Unseen(_));
     let (unseen, seen): (Vec<_>, _) =
         all_causes(end, MOST_OBSERVED).into_iter().partition(is_unseen);

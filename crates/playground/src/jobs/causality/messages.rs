@@ -2,11 +2,12 @@
 
 use std::rc::Rc;
 
-use crate::cluster::{Body, ClientAnswer, Endpoint, Flight, MessageId, Operation, Reply};
-use crate::playground::jobs::causality::happening::{Detail, Why};
-use crate::playground::jobs::causality::notes::{EntryNote, Keys, Notes};
-use crate::playground::jobs::causality::replay::{CausalReplay, Event, Trigger};
-use crate::raft::{Appended, Entry, Envelope, Index, Message, NodeId, Position};
+use kvorum_raft::{Appended, Entry, Envelope, Index, Message, NodeId, Position};
+use kvorum_sim::cluster::{Body, ClientAnswer, Endpoint, Flight, MessageId, Operation, Reply};
+
+use crate::jobs::causality::happening::{Detail, Why};
+use crate::jobs::causality::notes::{EntryNote, Keys, Notes};
+use crate::jobs::causality::replay::{CausalReplay, Event, Trigger};
 
 /// The causes of a message.
 #[derive(Clone, Debug, Default)]
@@ -168,7 +169,7 @@ impl CausalReplay {
 impl Notes {
     /// What made an entry durable, if it is still known and came after the entry.
     fn synced_of(&self, last: Index, entry: Option<&Why>) -> Option<Why> {
-        let synced = crate::playground::jobs::causality::notes::first_covering(&self.synced, last)?;
+        let synced = crate::jobs::causality::notes::first_covering(&self.synced, last)?;
         entry.is_none_or(|entry| synced.number > entry.number).then(|| Rc::clone(synced))
     }
 }

@@ -8,16 +8,17 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use crate::cluster::{Body, MessageId, Server};
-use crate::playground::history::changes::{Change, Changes};
-use crate::playground::history::playback::Playback;
-use crate::playground::jobs::causality::happening::{Happening, Slot, Why};
-use crate::playground::jobs::causality::messages::SentMessage;
-use crate::playground::jobs::causality::notes::{DiskNotes, EntryNote, KeyNote, Keys, Notes};
-use crate::playground::jobs::causality::replay::{CausalReplay, Past};
-use crate::raft::{Entry, Index, Log, Message, Node, NodeId, Role};
-use crate::recording::RunPosition;
-use crate::store::{Command, Store};
+use kvorum_raft::store::{Command, Store};
+use kvorum_raft::{Entry, Index, Log, Message, Node, NodeId, Role};
+use kvorum_script::recording::RunPosition;
+use kvorum_sim::cluster::{Body, MessageId, Server};
+
+use crate::history::changes::{Change, Changes};
+use crate::history::playback::Playback;
+use crate::jobs::causality::happening::{Happening, Slot, Why};
+use crate::jobs::causality::messages::SentMessage;
+use crate::jobs::causality::notes::{DiskNotes, EntryNote, KeyNote, Keys, Notes};
+use crate::jobs::causality::replay::{CausalReplay, Past};
 
 impl CausalReplay {
     /// A replay from a keyframe on. No rule was ever off until then, and no property broken.
@@ -137,7 +138,7 @@ impl Notes {
         notes.kept = some();
         notes.pushed = some();
         notes.sends_snapshot = some();
-        notes.stopped = some().filter(|_| server.status() != crate::cluster::Status::Running);
+        notes.stopped = some().filter(|_| server.status() != kvorum_sim::cluster::Status::Running);
         // Becoming a leader has ended what was asked before.
         let since_role = changes.of(id, position).find_map(|(_, change)| match change {
             Change::Transfer => Some(true),

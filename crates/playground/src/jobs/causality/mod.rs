@@ -14,7 +14,7 @@
 mod broken;
 mod facts;
 mod faults;
-pub(crate) mod happening;
+pub mod happening;
 mod messages;
 mod midway;
 mod notes;
@@ -25,19 +25,19 @@ mod stretch;
 
 use std::rc::Rc;
 
-use crate::check::Property;
-use crate::cluster::{Cluster, Server, Status};
-use crate::playground::history::run::ShownRun;
-use crate::playground::jobs::causality::happening::{Why, missing, slice};
-use crate::playground::jobs::causality::replay::CausalReplay;
-use crate::playground::jobs::causality::settled::{needs_all, settled};
-use crate::playground::jobs::causality::stretch::{Stretch, stretch_of};
-use crate::playground::view::Spot;
-use crate::playground::view::{Contradiction, ContraryFact, Explanation};
-use crate::raft::{Config, Index, Node, NodeId, Payload};
-use crate::recording::RunPosition;
-use crate::script::Question;
-use crate::store::Key;
+use kvorum_raft::store::Key;
+use kvorum_raft::{Config, Index, Node, NodeId, Payload};
+use kvorum_script::Question;
+use kvorum_script::recording::RunPosition;
+use kvorum_sim::check::Property;
+use kvorum_sim::cluster::{Cluster, Server, Status};
+
+use crate::history::run::ShownRun;
+use crate::jobs::causality::happening::{Why, missing, slice};
+use crate::jobs::causality::replay::CausalReplay;
+use crate::jobs::causality::settled::{needs_all, settled};
+use crate::jobs::causality::stretch::{Stretch, stretch_of};
+use crate::view::{Contradiction, ContraryFact, Explanation, Spot};
 
 /// The work of one piece of a replay: events played plus causal events recorded.
 const WORK: u64 = 2_000;

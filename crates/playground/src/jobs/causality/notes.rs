@@ -5,11 +5,12 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use crate::cluster::Server;
-use crate::playground::jobs::causality::happening::Why;
-use crate::playground::jobs::causality::programs::ProgramNotes;
-use crate::raft::{Entry, Index, NodeId, Payload, Term};
-use crate::store::{Command, Key, Request, Value};
+use kvorum_raft::store::{Command, Key, Request, Value};
+use kvorum_raft::{Entry, Index, NodeId, Payload, Term};
+use kvorum_sim::cluster::Server;
+
+use crate::jobs::causality::happening::Why;
+use crate::jobs::causality::programs::ProgramNotes;
 
 /// A log entry.
 #[derive(Clone, Debug)]

@@ -7,17 +7,19 @@ use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 use std::sync::Arc;
 
+use kvorum_raft::store::{Command, Key, Value};
+use kvorum_raft::{Index, MessageKind, NodeId};
+use kvorum_script::Question;
+use kvorum_sim::cluster::{ProgramStep, RequestId, Server, Shift, Stance, What};
+use kvorum_sim::program;
+use kvorum_sim::program::{Does, Plain, Wanted};
+
 use super::happening::{Detail, Why};
 use super::messages::SentMessage;
 use super::notes::{EntryNote, KeyNote, Notes, command_of, first_covering};
 use super::replay::{CausalReplay, Event};
-use crate::cluster::{ProgramStep, RequestId, Server, Shift, Stance, What};
-use crate::playground::projection::program::{index_for, parts_of, store_in};
-use crate::playground::view::{LONG, Part, excerpt, fields, type_of};
-use crate::program::{self, Does, Plain, Wanted};
-use crate::raft::{Index, MessageKind, NodeId};
-use crate::script::Question;
-use crate::store::{Command, Key, Value};
+use crate::projection::program::{index_for, parts_of, store_in};
+use crate::view::{LONG, Part, excerpt, fields, type_of};
 
 /// The maximum number of a node's latest messages, and of its answers, whose causes are kept while they may wait for its disk.
 const HELD: usize = 512;

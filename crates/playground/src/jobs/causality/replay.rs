@@ -8,20 +8,21 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 
-use crate::check::Run;
-use crate::cluster::{
+use kvorum_raft::store::{Seq, SessionId};
+use kvorum_raft::{Behavior, Index, NodeId, Rule, Term};
+use kvorum_script::recording::{Instant, Recording, RunPosition, Timed};
+use kvorum_sim::check::Run;
+use kvorum_sim::cluster::{
     Action, Answer, Body, CallEvent, Cluster, Endpoint, Flight, Handling, MessageId, Operation,
     RequestId, Server, ServerEvent, Status, Touched, Upcoming, What, Which,
 };
-use crate::playground::history::playback::WORK_OF_PROGRAMS;
-use crate::playground::jobs::causality::broken::Broken;
-use crate::playground::jobs::causality::happening::{Detail, Happening, Why, number};
-use crate::playground::jobs::causality::messages::SentMessage;
-use crate::playground::jobs::causality::notes::Notes;
-use crate::program::engine;
-use crate::raft::{Behavior, Index, NodeId, Rule, Term};
-use crate::recording::{Instant, Recording, RunPosition, Timed};
-use crate::store::{Seq, SessionId};
+use kvorum_sim::program::engine;
+
+use crate::history::playback::WORK_OF_PROGRAMS;
+use crate::jobs::causality::broken::Broken;
+use crate::jobs::causality::happening::{Detail, Happening, Why, number};
+use crate::jobs::causality::messages::SentMessage;
+use crate::jobs::causality::notes::Notes;
 
 /// The maximum number of indexes, terms and answered requests that are stored to explain broken
 /// properties.
@@ -264,7 +265,8 @@ impl CausalReplay {
     /// The trigger of the next event.
     fn trigger(&mut self) -> Option<Trigger> {
         let is_busy = |server: &Server| {
-            server.status() == Status::Paused || server.cpu() > crate::time::Duration::ZERO
+            server.status() == Status::Paused
+                || server.cpu() > kvorum_determinism::time::Duration::ZERO
         };
         let busy: Vec<NodeId> =
             self.run.cluster().servers().filter(|server| is_busy(server)).map(Server::id).collect();
@@ -341,7 +343,7 @@ impl CausalReplay {
         };
         let Some(notes) = self.servers.get_mut(&id) else { return };
         notes.prune(server);
-        let Some(term) = server.node().map(crate::raft::Node::current_term) else { return };
+        let Some(term) = server.node().map(kvorum_raft::Node::current_term) else { return };
         if notes.term.0 == term {
             return;
         }

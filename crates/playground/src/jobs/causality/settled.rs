@@ -1,16 +1,17 @@
 //! As of which position a question can be asked: what is so now has often been so for long, and then
 //! the stretch in which it became so is all that has to be replayed.
 
-use crate::cluster::{Action, Cluster, Operation, Server};
-use crate::playground::history::branch::BranchHistory;
-use crate::playground::history::changes::Change;
-use crate::playground::history::playback::Playback;
-use crate::playground::jobs::causality::happening::Slot;
-use crate::playground::jobs::causality::notes::command_of;
-use crate::raft::{Index, Node, NodeId};
-use crate::recording::RunPosition;
-use crate::script::Question;
-use crate::store::Key;
+use kvorum_raft::store::Key;
+use kvorum_raft::{Index, Node, NodeId};
+use kvorum_script::Question;
+use kvorum_script::recording::RunPosition;
+use kvorum_sim::cluster::{Action, Cluster, Operation, Server};
+
+use crate::history::branch::BranchHistory;
+use crate::history::changes::Change;
+use crate::history::playback::Playback;
+use crate::jobs::causality::happening::Slot;
+use crate::jobs::causality::notes::command_of;
 
 /// Whether an answer needs the branch from its beginning: with a rule off, with a program, or after a broken
 /// property, anything may be a cause.

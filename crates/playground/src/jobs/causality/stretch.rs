@@ -8,13 +8,14 @@
 
 use std::rc::Rc;
 
-use crate::playground::history::branch::BranchHistory;
-use crate::playground::history::playback::Playback;
-use crate::playground::jobs::causality::happening::{Detail, Earlier, Slot, Why};
-use crate::playground::jobs::causality::replay::CausalReplay;
-use crate::playground::jobs::causality::settled::settled_fact;
-use crate::recording::RunPosition;
-use crate::script::Question;
+use kvorum_script::Question;
+use kvorum_script::recording::RunPosition;
+
+use crate::history::branch::BranchHistory;
+use crate::history::playback::Playback;
+use crate::jobs::causality::happening::{Detail, Earlier, Slot, Why};
+use crate::jobs::causality::replay::CausalReplay;
+use crate::jobs::causality::settled::settled_fact;
 
 /// The least number of events from a keyframe to an answer that is looked for from there: what was
 /// in flight at the keyframe has arrived by then.

@@ -6,10 +6,9 @@ use std::fmt::Write as _;
 use expect_test::{Expect, expect};
 
 use super::*;
-use crate::playground::Input;
-use crate::playground::Playground;
-use crate::playground::tests::driver::{go, play_script};
-use crate::playground::view::{CauseKind, CauseView};
+use crate::tests::driver::{go, play_script};
+use crate::view::{CauseKind, CauseView};
+use crate::{Input, Playground};
 
 fn ask(playground: &mut Playground, question: Question) -> Rc<Explanation> {
     go(playground, Input::Why(question)).unwrap();
@@ -69,7 +68,7 @@ fn a_learner_is_one_by_the_entry_that_says_so() {
 /// The text of a script in the folder of scripts.
 macro_rules! script {
     ($name:literal) => {
-        include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/scripts/", $name, ".kvorum"))
+        include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/scripts/", $name, ".kvorum"))
     };
 }
 
@@ -372,7 +371,7 @@ fn the_console_explains_too() {
 /// The answer to any question in any script is causally closed and leads to roots.
 #[test]
 fn every_answer_is_causally_closed() {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/scripts");
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/scripts");
     let mut scripts: Vec<_> =
         std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();
     scripts.sort();

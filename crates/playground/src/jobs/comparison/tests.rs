@@ -1,10 +1,11 @@
 //! Comparison of two branches.
 
+use kvorum_determinism::time::RealTime;
+use kvorum_raft::NodeId;
+
 use super::*;
-use crate::playground::Input;
-use crate::playground::tests::driver::{act, go, pass, playing};
-use crate::playground::{NodeId, Playground, Problem};
-use crate::time::RealTime;
+use crate::tests::driver::{act, go, pass, playing};
+use crate::{Input, Playground, Problem};
 
 /// Branch A kills the leader at 600 ms; branch B does not, and writes a little later.
 fn two_branches() -> (Playground, NodeId) {
@@ -129,12 +130,12 @@ fn the_other_branch_is_shown_at_the_same_instant() {
         let node = view.nodes.iter().find(|node| node.id == leader).unwrap();
         node.status
     };
-    assert_eq!(status(&playground), crate::cluster::Status::Down, "there it was killed");
+    assert_eq!(status(&playground), kvorum_sim::cluster::Status::Down, "there it was killed");
     let timers = playground.other_motion().unwrap().timers;
     assert!(timers.iter().all(|(node, _)| *node != leader), "{timers:?}");
     go(&mut playground, Input::Seek(Time::from_micros(500_000))).unwrap();
     compared(&mut playground);
-    assert_eq!(status(&playground), crate::cluster::Status::Running, "there it was not yet");
+    assert_eq!(status(&playground), kvorum_sim::cluster::Status::Running, "there it was not yet");
     let (view, other) = (playground.view(), playground.other_view().unwrap());
     assert_eq!((view.nodes, view.committed), (other.nodes, other.committed));
 }
@@ -147,7 +148,7 @@ fn while_nothing_happens_the_other_branch_does_not_raise_the_revision() {
     go(&mut playground, Input::Seek(Time::from_micros(100_000))).unwrap();
     playground.apply(Input::Compare(Some(0))).unwrap();
     compared(&mut playground);
-    playground.apply(Input::Speed(crate::playground::view::Speed::new(1))).unwrap();
+    playground.apply(Input::Speed(crate::view::Speed::new(1))).unwrap();
     playground.apply(Input::Play).unwrap();
     let (revision, events) = (playground.revision(), playground.view().clock.events);
     for _ in 0..10 {

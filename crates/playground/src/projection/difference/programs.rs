@@ -1,10 +1,11 @@
 //! Differences between two states of which at least one is a program's.
 
+use kvorum_determinism::sorted::SortedSet;
+use kvorum_sim::program::Plain;
+
 use super::{MOST, Row, State, list, name, store_row};
-use crate::playground::projection::program::log_in;
-use crate::playground::view::{EntryText, LONG, NodeView, Part, excerpt, fields};
-use crate::program::Plain;
-use crate::sorted::SortedSet;
+use crate::projection::program::log_in;
+use crate::view::{EntryText, LONG, NodeView, Part, excerpt, fields};
 
 /// The maximum number of fields in one row.
 const MOST_FIELDS: usize = 12;

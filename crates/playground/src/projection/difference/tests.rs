@@ -1,11 +1,11 @@
 //! Differences between two instants and between two servers.
 
+use kvorum_determinism::time::Time;
+use kvorum_raft::NodeId;
+
 use super::*;
-use crate::playground::Input;
-use crate::playground::Playground;
-use crate::playground::tests::driver::{act, go, pass, playing};
-use crate::raft::NodeId;
-use crate::time::Time;
+use crate::tests::driver::{act, go, pass, playing};
+use crate::{Input, Playground};
 
 fn playground() -> Playground {
     let mut playground = playing(3, 7);

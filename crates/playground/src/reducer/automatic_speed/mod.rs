@@ -6,10 +6,11 @@
 //!
 //! It looks at the cluster and changes nothing of it: the run is the same at every speed.
 
-use crate::cluster::{Body, Cluster, Endpoint, Flight, Server};
-use crate::playground::view::{Shape, TimeScale};
-use crate::raft::{Appended, Message, NodeId, Role};
-use crate::time::RealTime;
+use kvorum_determinism::time::RealTime;
+use kvorum_raft::{Appended, Message, NodeId, Role};
+use kvorum_sim::cluster::{Body, Cluster, Endpoint, Flight, Server};
+
+use crate::view::{Shape, TimeScale};
 
 /// How long a message that is followed is seen on its way, in real time.
 const FLIGHT: RealTime = RealTime::from_millis(1_300);
@@ -48,7 +49,7 @@ enum Attention {
 
 /// The state of the automatic speed.
 #[derive(Clone, Copy, Debug, Default)]
-pub(in crate::playground) struct AutomaticSpeed {
+pub(crate) struct AutomaticSpeed {
     /// The leader at the last look.
     leader: Option<NodeId>,
     /// The rest of the time for which a new leader is shown.
@@ -61,18 +62,18 @@ pub(in crate::playground) struct AutomaticSpeed {
 
 impl AutomaticSpeed {
     /// The scale since the last look; that of silence before the first.
-    pub(in crate::playground) fn time_scale(&self, cluster: &Cluster) -> TimeScale {
+    pub(crate) fn time_scale(&self, cluster: &Cluster) -> TimeScale {
         self.scale.unwrap_or_else(|| target(Attention::Silence, cluster))
     }
 
     /// The viewer has paused, or begins to watch something else.
-    pub(in crate::playground) fn pause(&mut self) {
+    pub(crate) fn pause(&mut self) {
         self.waited = RealTime::ZERO;
     }
 
     /// Looks at the cluster before `real` time passes, and returns the scale for that time. `is_awaited` says whether
     /// the viewer waits for something to happen.
-    pub(in crate::playground) fn look(
+    pub(crate) fn look(
         &mut self,
         cluster: &Cluster,
         real: RealTime,

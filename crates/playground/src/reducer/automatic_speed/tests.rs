@@ -1,8 +1,9 @@
 //! What the automatic speed does to what a viewer sees, measured in real time.
 
-use crate::playground::view::{Speed, TimeScale};
-use crate::playground::{Archive, Bookmark, Input, Playground};
-use crate::time::{Duration, RealTime, Time};
+use kvorum_determinism::time::{Duration, RealTime, Time};
+
+use crate::view::{Speed, TimeScale};
+use crate::{Archive, Bookmark, Input, Playground};
 
 const FRAME: RealTime = RealTime::from_micros(16_667);
 

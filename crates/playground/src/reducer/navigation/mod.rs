@@ -3,20 +3,21 @@
 //! The first piece of a seek is done at once, which is enough for most; the others while real time
 //! advances ([`Seek`]).
 
-use crate::cluster::Action;
-use crate::digest::Digest;
-use crate::playground::formats::Bookmark;
-use crate::playground::history::branch::{BranchHistory, Destination};
-use crate::playground::history::names::tidy_name;
-use crate::playground::history::playback::Playback;
-use crate::playground::history::run::Branch;
-use crate::playground::jobs::Job;
-use crate::playground::jobs::seek::{Arrival, Arrived, Seek};
-use crate::playground::view::{BranchView, Landmark, Spot};
-use crate::playground::{Playground, Problem};
-use crate::raft::Behavior;
-use crate::recording::{Instant, Recording, RunPosition};
-use crate::time::{Duration, Time};
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::Behavior;
+use kvorum_script::recording::{Instant, Recording, RunPosition};
+use kvorum_sim::cluster::Action;
+
+use crate::formats::Bookmark;
+use crate::history::branch::{BranchHistory, Destination};
+use crate::history::names::tidy_name;
+use crate::history::playback::Playback;
+use crate::history::run::Branch;
+use crate::jobs::Job;
+use crate::jobs::seek::{Arrival, Arrived, Seek};
+use crate::view::{BranchView, Landmark, Spot};
+use crate::{Playground, Problem};
 
 /// The maximum number of pieces of a seek that are done at once when an action follows: as many as
 /// the first keyframes are apart.
@@ -27,13 +28,13 @@ const LOOK_AHEAD: Duration = Duration::from_secs(60);
 
 impl Playground {
     /// Shows another instant, or another branch, of the run.
-    pub(in crate::playground) fn show(&mut self, playback: Playback) {
+    pub(crate) fn show(&mut self, playback: Playback) {
         self.leave_for(&playback);
         self.shown.run.playback = playback;
     }
 
     /// Prepares to show another instant: its sentences get new numbers.
-    pub(in crate::playground) fn leave_for(&mut self, playback: &Playback) {
+    pub(crate) fn leave_for(&mut self, playback: &Playback) {
         let next = self.numbers + self.shown.run.playback.event_log.numbers().end;
         self.numbers = next - playback.event_log.numbers().start.min(next);
         self.jumps += 1;
@@ -47,7 +48,7 @@ impl Playground {
     ///
     /// # Errors
     /// Those of [`Self::arrive`].
-    pub(in crate::playground) fn seek(&mut self, to: Time) -> Result<(), Problem> {
+    pub(crate) fn seek(&mut self, to: Time) -> Result<(), Problem> {
         self.set_out(self.shown.run.current, Destination::Time(to), Arrival::Show)
     }
 
@@ -55,7 +56,7 @@ impl Playground {
     ///
     /// # Errors
     /// Those of [`Self::arrive`].
-    pub(in crate::playground) fn step_back(&mut self) -> Result<(), Problem> {
+    pub(crate) fn step_back(&mut self) -> Result<(), Problem> {
         match self.run().cluster().events().checked_sub(1) {
             Some(events) => {
                 self.set_out(self.shown.run.current, Destination::Events(events), Arrival::Show)
@@ -70,10 +71,7 @@ impl Playground {
     /// # Errors
     /// [`Problem::NotKept`] if marks after this instant were dropped, and those of
     /// [`Self::arrive`].
-    pub(in crate::playground) fn next_landmark(
-        &mut self,
-        landmark: Landmark,
-    ) -> Result<(), Problem> {
+    pub(crate) fn next_landmark(&mut self, landmark: Landmark) -> Result<(), Problem> {
         let (here, event_index) = (self.shown.run.playback.instant(), &self.history().event_index);
         if event_index.has_forgotten(here) {
             return Err(Problem::NotKept(landmark));
@@ -93,10 +91,7 @@ impl Playground {
     ///
     /// # Errors
     /// [`Problem::NotKept`] or [`Problem::NoneBefore`], and those of [`Self::arrive`].
-    pub(in crate::playground) fn previous_landmark(
-        &mut self,
-        landmark: Landmark,
-    ) -> Result<(), Problem> {
+    pub(crate) fn previous_landmark(&mut self, landmark: Landmark) -> Result<(), Problem> {
         let event_index = &self.history().event_index;
         let to =
             event_index.previous(|kind| landmark.includes(kind), self.shown.run.playback.instant());
@@ -112,7 +107,7 @@ impl Playground {
     ///
     /// # Errors
     /// The refusal of the first that can't be performed, or a limit.
-    pub(in crate::playground) fn act_all(&mut self, actions: &[Action]) -> Result<(), Problem> {
+    pub(crate) fn act_all(&mut self, actions: &[Action]) -> Result<(), Problem> {
         self.run().cluster().check_all(actions).map_err(Problem::Refused)?;
         self.shown.run.check_room(actions)?;
         self.act_together(actions)
@@ -122,10 +117,7 @@ impl Playground {
     ///
     /// # Errors
     /// The last problem, if none of them can be performed.
-    pub(in crate::playground) fn act_together(
-        &mut self,
-        actions: &[Action],
-    ) -> Result<(), Problem> {
+    pub(crate) fn act_together(&mut self, actions: &[Action]) -> Result<(), Problem> {
         let (mut refused, mut is_begun) = (Ok(()), false);
         for action in actions {
             match self.act(action) {
@@ -145,7 +137,7 @@ impl Playground {
     /// # Errors
     /// [`Problem::NothingToUndo`], or a limit.
     #[inline(never)]
-    pub(in crate::playground) fn undo(&mut self) -> Result<(), Problem> {
+    pub(crate) fn undo(&mut self) -> Result<(), Problem> {
         // The program that a branch begins with is a part of its cluster.
         let last = self.history().last_act(&self.shown.run.playback);
         let act = last
@@ -161,7 +153,7 @@ impl Playground {
     /// # Errors
     /// [`Problem::Full`] if there can be no more branches.
     #[inline(never)]
-    pub(in crate::playground) fn fork(&mut self) -> Result<(), Problem> {
+    pub(crate) fn fork(&mut self) -> Result<(), Problem> {
         if self.is_past() {
             let playback = self.shown.run.playback.clone();
             self.shown.run.check_room_for_branch(playback.position().done)?;
@@ -175,12 +167,12 @@ impl Playground {
     ///
     /// # Errors
     /// [`Problem::NoBranch`], and those of [`Self::arrive`].
-    pub(in crate::playground) fn go_over_to(&mut self, number: usize) -> Result<(), Problem> {
+    pub(crate) fn go_over_to(&mut self, number: usize) -> Result<(), Problem> {
         let branch = self.shown.run.branches.get(number).ok_or(Problem::NoBranch)?;
         self.set_out(number, branch.left_at.destination(), Arrival::Show)
     }
 
-    pub(in crate::playground) fn set_out(
+    pub(crate) fn set_out(
         &mut self,
         branch: usize,
         to: Destination,
@@ -195,10 +187,7 @@ impl Playground {
     ///
     /// # Errors
     /// Those of [`Self::arrive`].
-    pub(in crate::playground) fn go_on_seeking(
-        &mut self,
-        mut seek: Box<Seek>,
-    ) -> Result<(), Problem> {
+    pub(crate) fn go_on_seeking(&mut self, mut seek: Box<Seek>) -> Result<(), Problem> {
         self.revision += 1;
         if seek.go_on(&mut self.shown.run) {
             return self.arrive(seek.into_arrived(&self.shown.run));
@@ -252,7 +241,7 @@ impl Playground {
     ///
     /// # Errors
     /// [`Problem::Seeking`] if it is too long.
-    pub(in crate::playground) fn finish_seeking(&mut self) -> Result<(), Problem> {
+    pub(crate) fn finish_seeking(&mut self) -> Result<(), Problem> {
         for _ in 0..SHORT_WAY {
             match self.job.take() {
                 // A missing landmark does not matter to the action that follows.
@@ -267,11 +256,7 @@ impl Playground {
     }
 
     /// Adds a branch that forks at `playback` and makes it the current one.
-    pub(in crate::playground) fn begin_branch(
-        &mut self,
-        history: BranchHistory,
-        playback: &Playback,
-    ) {
+    pub(crate) fn begin_branch(&mut self, history: BranchHistory, playback: &Playback) {
         self.shown.run.begin_branch(history, playback, self.jumps);
         self.shown.fold_branches();
     }
@@ -332,11 +317,7 @@ impl Playground {
     ///
     /// # Errors
     /// [`Problem::NoName`] or [`Problem::NoBranch`].
-    pub(in crate::playground) fn rename(
-        &mut self,
-        number: usize,
-        name: &str,
-    ) -> Result<(), Problem> {
+    pub(crate) fn rename(&mut self, number: usize, name: &str) -> Result<(), Problem> {
         let name = tidy_name(name).ok_or(Problem::NoName)?;
         self.shown.run.branches.get_mut(number).ok_or(Problem::NoBranch)?.name = name;
         Ok(())
@@ -346,7 +327,7 @@ impl Playground {
     ///
     /// # Errors
     /// [`Problem::NoBranch`] if it is shown, or there is none.
-    pub(in crate::playground) fn delete_branch(&mut self, number: usize) -> Result<(), Problem> {
+    pub(crate) fn delete_branch(&mut self, number: usize) -> Result<(), Problem> {
         if number == self.shown.run.current {
             return Err(Problem::NoBranch);
         }
@@ -369,7 +350,7 @@ impl Playground {
         }
     }
 
-    pub(in crate::playground) fn branch_views(&self) -> Vec<BranchView> {
+    pub(crate) fn branch_views(&self) -> Vec<BranchView> {
         let view = |(place, branch): (usize, &Branch)| BranchView {
             name: branch.name.clone(),
             left: self.shown.run.left(place),

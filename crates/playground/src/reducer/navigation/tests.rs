@@ -2,16 +2,17 @@
 
 mod opened;
 
+use kvorum_determinism::time::RealTime;
+use kvorum_raft::NodeId;
+use kvorum_script::Runner;
 use proptest::prelude::{Strategy, prop, prop_assert_eq, proptest};
 
 use super::*;
-use crate::playground::formats::Archive;
-use crate::playground::history::run::WHOLE;
-use crate::playground::jobs::STEPS;
-use crate::playground::tests::driver::{act, go, pass, playing, shown};
-use crate::playground::{Input, RealTime};
-use crate::raft::NodeId;
-use crate::script::Runner;
+use crate::Input;
+use crate::formats::Archive;
+use crate::history::run::WHOLE;
+use crate::jobs::STEPS;
+use crate::tests::driver::{act, go, pass, playing, shown};
 
 /// 1.9 s with a workload, a leader that is killed, a write, and the leader's restart.
 fn a_run() -> Playground {
@@ -31,7 +32,7 @@ fn a_run() -> Playground {
 
 /// Opens a link as a page does.
 fn open(playground: &mut Playground, link: &str) -> Result<(), Problem> {
-    let bookmark = crate::playground::formats::Bookmark::parse(link).unwrap();
+    let bookmark = crate::formats::Bookmark::parse(link).unwrap();
     go(playground, Input::Open(Box::new(bookmark.into())))
 }
 

@@ -1,11 +1,12 @@
 //! Requests from outside of the page: of a terminal, or of a participant of a class. Each is sent by a client of its
 //! own, so that it is drawn and judged as every other.
 
-use crate::cluster::{Action, Answer, CLIENT_PATIENCE, Operation, RequestId, RequestTrace};
-use crate::playground::{Playground, Problem};
-use crate::raft::NodeId;
-use crate::sorted::{SortedMap, SortedSet};
-use crate::store::ClientId;
+use kvorum_determinism::sorted::{SortedMap, SortedSet};
+use kvorum_raft::NodeId;
+use kvorum_raft::store::ClientId;
+use kvorum_sim::cluster::{Action, Answer, CLIENT_PATIENCE, Operation, RequestId, RequestTrace};
+
+use crate::{Playground, Problem};
 
 /// The number of a request, as whoever passes it on counts them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -17,7 +18,7 @@ pub type OutsideAnswer = (Ticket, Option<Answer>);
 
 /// The requests from outside that wait for an answer, and the answers that nobody has taken yet.
 #[derive(Debug, Default)]
-pub(in crate::playground) struct Outside {
+pub(crate) struct Outside {
     waiting: SortedMap<RequestId, (Ticket, ClientId)>,
     answers: Vec<OutsideAnswer>,
     /// The clients that belong to somebody.
@@ -36,18 +37,14 @@ impl Outside {
     }
 
     /// A request made by hand has ended.
-    pub(in crate::playground) fn answered(
-        &mut self,
-        request_trace: &RequestTrace,
-        answer: &Answer,
-    ) {
+    pub(crate) fn answered(&mut self, request_trace: &RequestTrace, answer: &Answer) {
         if let Some((ticket, _)) = self.waiting.remove(&request_trace.id) {
             self.answers.push((ticket, Some(answer.clone())));
         }
     }
 
     /// The answers that are waited for will not come any more: another instant or another run is shown.
-    pub(in crate::playground) fn forget_requests(&mut self) {
+    pub(crate) fn forget_requests(&mut self) {
         let waiting = std::mem::take(&mut self.waiting);
         self.answers.extend(waiting.into_values().map(|(ticket, _)| (ticket, None)));
     }
@@ -59,7 +56,7 @@ impl Playground {
     /// # Errors
     /// [`Problem::ShowsPast`] where it would begin a branch, [`Problem::StandsStill`] where no answer could come,
     /// and those of every action.
-    pub(in crate::playground) fn ask_from_outside(
+    pub(crate) fn ask_from_outside(
         &mut self,
         ticket: Ticket,
         operation: Operation,

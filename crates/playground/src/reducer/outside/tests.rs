@@ -1,8 +1,10 @@
+use kvorum_determinism::time::{RealTime, Time};
+use kvorum_raft::store::Outcome;
+use kvorum_script::Curl;
+use kvorum_sim::cluster::{Answer, Operation};
+
 use super::{OutsideAnswer, Ticket};
-use crate::cluster::{Answer, Operation};
-use crate::playground::{Input, Playground, Problem, RealTime, Speed, Time};
-use crate::script::Curl;
-use crate::store::Outcome;
+use crate::{Input, Playground, Problem, Speed};
 
 fn led() -> Playground {
     let mut playground = Playground::new(3, 1);

@@ -1,11 +1,12 @@
 //! Remarks about the user's latest action: what a step was, what an undo took back, and where
 //! the future of an act in the past is kept.
 
-use crate::cluster::{Body, Flight, Upcoming};
-use crate::counts::grouped;
-use crate::playground::view::{Remark, type_of};
-use crate::playground::{Playground, Problem};
-use crate::raft::Message;
+use kvorum_raft::Message;
+use kvorum_sim::cluster::{Body, Flight, Upcoming};
+use kvorum_sim::counts::grouped;
+
+use crate::view::{Remark, type_of};
+use crate::{Playground, Problem};
 
 /// The most sentences of one step that are told.
 const SENTENCES: usize = 3;
@@ -26,7 +27,7 @@ impl Playground {
     ///
     /// # Errors
     /// That the run's time is over, or the failure of a script that goes on then.
-    pub(in crate::playground) fn step_and_say(&mut self) -> Result<(), Problem> {
+    pub(crate) fn step_and_say(&mut self) -> Result<(), Problem> {
         self.shown.run.check_time()?;
         self.playing = false;
         let came = self.shown.run.playback.run.cluster_mut().upcoming();
@@ -47,7 +48,7 @@ impl Playground {
     }
 
     /// Says that the action at this place of branch `from` is taken back.
-    pub(in crate::playground) fn say_undone(&mut self, action: usize, from: usize) {
+    pub(crate) fn say_undone(&mut self, action: usize, from: usize) {
         let branch = &self.shown.run.branches[from];
         let undone = branch.history.recording.actions.get(action);
         let what = undone.map_or(String::new(), |timed| format!("`{}` is ", timed.action.label()));
@@ -56,14 +57,14 @@ impl Playground {
     }
 
     /// Says that an action begins another branch, since it was done in the past of branch `from`.
-    pub(in crate::playground) fn say_branched(&mut self, from: usize) {
+    pub(crate) fn say_branched(&mut self, from: usize) {
         let name = &self.shown.run.branches[from].name;
         let text = format!("This starts another branch. Branch {name} keeps what came after.");
         self.say(text, Some(from));
     }
 
     /// Says once that the branch that is shown plays differently than when it was recorded, if it does.
-    pub(in crate::playground) fn say_differing(&mut self) {
+    pub(crate) fn say_differing(&mut self) {
         let branch = &mut self.shown.run.branches[self.shown.run.current];
         if let Some(event) = branch.history.differs_from
             && !std::mem::replace(&mut branch.is_told, true)

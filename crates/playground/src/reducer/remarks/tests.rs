@@ -1,7 +1,11 @@
 //! What is said of steps, of undo and of acts in the past.
 
-use crate::playground::view::Speed;
-use crate::playground::{Action, Input, NodeId, Playground, RealTime, Time};
+use kvorum_determinism::time::{RealTime, Time};
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::Action;
+
+use crate::view::Speed;
+use crate::{Input, Playground};
 
 fn played(nodes: u32, seed: u64, millis: u64) -> Playground {
     let mut playground = Playground::new(nodes, seed);

@@ -5,42 +5,43 @@
 //! can remain. Each run has a [`RunId`], which is drawn when the run is created or begins to be
 //! opened.
 
-use crate::cluster::ClusterConfig;
-use crate::playground::formats::{Archive, ArchivedBranch, Format, LinkStart};
-use crate::playground::history::run::{Branch, LeftAt, ShownRun};
-use crate::playground::jobs::Job;
-use crate::playground::jobs::awaiting::Awaited;
-use crate::playground::jobs::causality::Reasons;
-use crate::playground::jobs::comparison::Comparison;
-use crate::playground::jobs::export::{BranchReplay, Export};
-use crate::playground::jobs::film::{BranchFootage, Film};
-use crate::playground::jobs::opening::Opening;
-use crate::playground::jobs::storyboard::Sketch;
-use crate::playground::projection::difference::Pin;
-use crate::playground::reducer::automatic_speed::AutomaticSpeed;
-use crate::playground::view::{RunId, Speed, TurningPoint};
-use crate::playground::{Change, Permission, Playground, Problem};
-use crate::program::engine;
-use crate::raft::Behavior;
-use crate::time::Time;
+use kvorum_determinism::time::Time;
+use kvorum_raft::Behavior;
+use kvorum_sim::cluster::ClusterConfig;
+use kvorum_sim::program::engine;
+
+use crate::formats::{Archive, ArchivedBranch, Format, LinkStart};
+use crate::history::run::{Branch, LeftAt, ShownRun};
+use crate::jobs::Job;
+use crate::jobs::awaiting::Awaited;
+use crate::jobs::causality::Reasons;
+use crate::jobs::comparison::Comparison;
+use crate::jobs::export::{BranchReplay, Export};
+use crate::jobs::film::{BranchFootage, Film};
+use crate::jobs::opening::Opening;
+use crate::jobs::storyboard::Sketch;
+use crate::projection::difference::Pin;
+use crate::reducer::automatic_speed::AutomaticSpeed;
+use crate::view::{RunId, Speed, TurningPoint};
+use crate::{Change, Permission, Playground, Problem};
 
 /// The run that is shown, and results about it.
 #[derive(Debug)]
-pub(in crate::playground) struct Shown {
-    pub(in crate::playground) run: ShownRun,
+pub(crate) struct Shown {
+    pub(crate) run: ShownRun,
     /// The condition that time passes for.
-    pub(in crate::playground) awaited: Option<Awaited>,
-    pub(in crate::playground) comparison: Option<Comparison>,
-    pub(in crate::playground) pin: Option<Box<Pin>>,
-    pub(in crate::playground) reasons: Reasons,
-    pub(in crate::playground) turning_point: Option<TurningPoint>,
-    pub(in crate::playground) change: Option<Change>,
+    pub(crate) awaited: Option<Awaited>,
+    pub(crate) comparison: Option<Comparison>,
+    pub(crate) pin: Option<Box<Pin>>,
+    pub(crate) reasons: Reasons,
+    pub(crate) turning_point: Option<TurningPoint>,
+    pub(crate) change: Option<Change>,
     /// What may be done in it; `None` where everything may.
-    pub(in crate::playground) permission: Option<Permission>,
+    pub(crate) permission: Option<Permission>,
 }
 
 impl Shown {
-    pub(in crate::playground) fn new(run: ShownRun) -> Self {
+    pub(crate) fn new(run: ShownRun) -> Self {
         Self {
             run,
             awaited: None,
@@ -54,7 +55,7 @@ impl Shown {
     }
 
     /// Folds the branches that were not shown for longest: only their actions are kept.
-    pub(in crate::playground) fn fold_branches(&mut self) {
+    pub(crate) fn fold_branches(&mut self) {
         let compared = self.comparison.as_ref();
         self.run.fold_branches(|branch| compared.is_some_and(|compared| compared.is_of(branch)));
     }
@@ -62,13 +63,13 @@ impl Shown {
 
 impl Playground {
     /// Draws the id of a run that is created or begins to be opened.
-    pub(in crate::playground) fn draw_id(&mut self) -> RunId {
+    pub(crate) fn draw_id(&mut self) -> RunId {
         self.last_id = self.last_id.next();
         self.last_id
     }
 
     /// Replaces the run by a new cluster, with the newest behavior if none is named; speed, playback and console stay.
-    pub(crate) fn found(&mut self, cluster_config: ClusterConfig, behavior: Option<Behavior>) {
+    pub fn found(&mut self, cluster_config: ClusterConfig, behavior: Option<Behavior>) {
         let (id, behavior) = (self.draw_id(), behavior.unwrap_or_default());
         self.replace_run(ShownRun::of_new_cluster(id, cluster_config, behavior));
     }
@@ -84,7 +85,7 @@ impl Playground {
     }
 
     /// Replaces the run that is shown, and ends its jobs.
-    pub(in crate::playground) fn replace_run(&mut self, run: ShownRun) {
+    pub(crate) fn replace_run(&mut self, run: ShownRun) {
         self.end_job();
         self.remark = None;
         self.leave_for(&run.playback);
@@ -112,7 +113,7 @@ impl Playground {
     /// [`Problem::NothingToOpen`] if the archive has no branch, [`Problem::NeedsEngine`] if it has a program that
     /// nothing here runs.
     #[inline(never)]
-    pub(in crate::playground) fn begin_opening(&mut self, archive: Archive) -> Result<(), Problem> {
+    pub(crate) fn begin_opening(&mut self, archive: Archive) -> Result<(), Problem> {
         if engine().is_none() && !archive.programs().is_empty() {
             return Err(Problem::NeedsEngine);
         }
@@ -132,10 +133,7 @@ impl Playground {
     ///
     /// # Errors
     /// Those of [`Self::arrive`].
-    pub(in crate::playground) fn go_on_opening(
-        &mut self,
-        mut opening: Box<Opening>,
-    ) -> Result<(), Problem> {
+    pub(crate) fn go_on_opening(&mut self, mut opening: Box<Opening>) -> Result<(), Problem> {
         if !opening.go_on() {
             self.job = Some(Job::Opening(opening));
             return Ok(());
@@ -152,7 +150,7 @@ impl Playground {
     }
 
     /// Plays or pauses; also the run that is being opened, once it is open.
-    pub(in crate::playground) fn set_playing(&mut self, playing: bool) {
+    pub(crate) fn set_playing(&mut self, playing: bool) {
         self.playing = playing;
         if !playing {
             self.automatic_speed.pause();
@@ -163,7 +161,7 @@ impl Playground {
     }
 
     /// Sets the playback speed; also of the run that is being opened.
-    pub(in crate::playground) fn set_speed(&mut self, speed: Speed) {
+    pub(crate) fn set_speed(&mut self, speed: Speed) {
         (self.speed, self.automatic_speed) = (speed, AutomaticSpeed::default());
         if let Some(Job::Opening(opening)) = &mut self.job {
             opening.archive.speed = speed;

@@ -1,12 +1,13 @@
 //! Inputs while a run is being opened.
 
+use kvorum_determinism::time::{Duration, RealTime, Time};
+use kvorum_script::recording::{Instant, Timed};
+
 use super::*;
-use crate::playground::jobs::STEPS;
-use crate::playground::tests::driver::{act, go, pass, playing, shown};
-use crate::playground::view::{Speed, Status};
-use crate::playground::{Bookmark, Input, Introduction};
-use crate::recording::{Instant, Timed};
-use crate::time::{Duration, RealTime, Time};
+use crate::jobs::STEPS;
+use crate::tests::driver::{act, go, pass, playing, shown};
+use crate::view::{Speed, Status};
+use crate::{Bookmark, Input, Introduction};
 
 /// A run so long that opening it takes several pieces.
 fn long_run() -> Archive {
@@ -78,13 +79,13 @@ fn changes_of_the_old_run_while_another_is_opened_are_refused() {
     let before = shown(&playground);
     playground.apply(Input::Open(Box::new(long_run()))).unwrap();
     let inputs = [
-        Input::Act(crate::cluster::Action::Heal),
+        Input::Act(kvorum_sim::cluster::Action::Heal),
         Input::Step,
         Input::Undo,
         Input::Branch(1),
         Input::Rename(1, "x".to_string()),
         Input::Console("kill n3".to_string()),
-        Input::Why(crate::script::Question::Term(1)),
+        Input::Why(kvorum_script::Question::Term(1)),
         Input::Pin(true),
         Input::Compare(Some(0)),
     ];
@@ -127,8 +128,8 @@ fn a_run_begun_during_an_opening_is_not_replaced_by_it() {
 #[test]
 fn a_run_with_many_actions_at_one_instant_is_opened_in_bounded_pieces() {
     let (mut recording, requests) = (playing(3, 7).recording().clone(), 6_000);
-    let set = crate::script::parse_line("set a b").unwrap();
-    let Some(crate::script::Command::Act { action, .. }) = set else { panic!("an action") };
+    let set = kvorum_script::parse_line("set a b").unwrap();
+    let Some(kvorum_script::Command::Act { action, .. }) = set else { panic!("an action") };
     let when = Instant::default();
     recording.actions = vec![Timed { when, action }; requests];
     let shown = Instant { events: 0, at: Time::from_micros(1) };

@@ -5,16 +5,17 @@
 
 use std::collections::VecDeque;
 
-use crate::cluster::RequestTrace;
-use crate::playground::jobs::awaiting::{Awaited, What};
-use crate::playground::view::ScriptProgress;
-use crate::playground::{Playground, Problem};
-use crate::script::{Command, Curl, Wait, parse_script};
-use crate::time::{Duration, Time};
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_script::{Command, Curl, Wait, parse_script};
+use kvorum_sim::cluster::RequestTrace;
+
+use crate::jobs::awaiting::{Awaited, What};
+use crate::view::ScriptProgress;
+use crate::{Playground, Problem};
 
 /// A script that is being run.
 #[derive(Debug)]
-pub(in crate::playground) struct ScriptRun {
+pub(crate) struct ScriptRun {
     text: Vec<String>,
     /// What is still to be done, each with the number of its line.
     rest: VecDeque<(usize, Command)>,
@@ -37,7 +38,7 @@ impl Playground {
     ///
     /// # Errors
     /// What is wrong with the script, or with the first line that can't be done.
-    pub(in crate::playground) fn run_script(&mut self, text: &str) -> Result<(), Problem> {
+    pub(crate) fn run_script(&mut self, text: &str) -> Result<(), Problem> {
         if self.script.is_some() {
             return Err(Problem::ScriptRuns);
         }
@@ -143,7 +144,7 @@ impl Playground {
     }
 
     /// When the script's present wait ends, whether or not the awaited has come.
-    pub(in crate::playground) fn script_waits_until(&self) -> Option<Time> {
+    pub(crate) fn script_waits_until(&self) -> Option<Time> {
         Some(self.script.as_ref()?.awaited.as_ref()?.ends())
     }
 
@@ -152,10 +153,7 @@ impl Playground {
     ///
     /// # Errors
     /// Those of [`Self::go_on_with_script`].
-    pub(in crate::playground) fn look_for_script(
-        &mut self,
-        finished: &[RequestTrace],
-    ) -> Result<(), Problem> {
+    pub(crate) fn look_for_script(&mut self, finished: &[RequestTrace]) -> Result<(), Problem> {
         let Some(script) = &mut self.script else { return Ok(()) };
         let Some(awaited) = &script.awaited else { return Ok(()) };
         let last = self.console.last_answer();
@@ -174,7 +172,7 @@ impl Playground {
     ///
     /// # Errors
     /// That it has not come, and those of [`Self::go_on_with_script`].
-    pub(in crate::playground) fn end_wait(&mut self) -> Result<bool, Problem> {
+    pub(crate) fn end_wait(&mut self) -> Result<bool, Problem> {
         let Some(mut script) = self.script.take() else { return Ok(false) };
         let Some(awaited) = script.awaited.take() else { return Ok(false) };
         let last = self.console.last_answer();
@@ -214,7 +212,7 @@ impl Playground {
     }
 
     /// Stops the script that is being run, if one is.
-    pub(in crate::playground) fn stop_script(&mut self) {
+    pub(crate) fn stop_script(&mut self) {
         let Some(script) = self.script.take() else { return };
         self.playing &= script.was_playing;
         let text = match script.is_one_line() {

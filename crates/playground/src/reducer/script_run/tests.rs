@@ -1,9 +1,11 @@
 //! Scripts in the console.
 
-use crate::playground::tests::driver::{go, shown};
-use crate::playground::view::{ConsoleKind, Speed};
-use crate::playground::{Input, Playground, Problem, RealTime, Time};
-use crate::script::Runner;
+use kvorum_determinism::time::{RealTime, Time};
+use kvorum_script::Runner;
+
+use crate::tests::driver::{go, shown};
+use crate::view::{ConsoleKind, Speed};
+use crate::{Input, Playground, Problem};
 
 /// A script with everything that takes time.
 const SCRIPT: &str = "cluster 3 seed 7

@@ -1,7 +1,8 @@
 //! Scenarios that wait until a leader has entries in flight, or a client has an answer.
 
-use kvorum::observed::Kind;
-use kvorum::playground::{Action, NodeId};
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::Action;
+use kvorum_trace::Kind;
 
 use super::Fault;
 use crate::storm::Storm;

@@ -2,10 +2,11 @@
 
 use std::future::pending;
 
-use kvorum::observed::Kind;
-use kvorum::observed::trace::Mail;
-use kvorum::playground::{Action, Handling, NodeId};
-use kvorum::rng::Rng;
+use kvorum_determinism::rng::Rng;
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::{Action, Handling};
+use kvorum_trace::Kind;
+use kvorum_trace::trace::Mail;
 
 use super::Fault;
 use crate::live::span;

@@ -3,9 +3,10 @@
 //! Two candidates of the same term are rare by chance. While all messages are held, every node times out and becomes one.
 //! The scenario then delivers only the messages that it needs, so it does not depend on the speed of the machine.
 
-use kvorum::observed::trace::Mail;
-use kvorum::observed::{Kind, RaftMessage};
-use kvorum::playground::{Action, Handling, NodeId};
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::{Action, Handling};
+use kvorum_trace::trace::Mail;
+use kvorum_trace::{Kind, RaftMessage};
 
 use super::Fault;
 use crate::live::span;

@@ -3,8 +3,8 @@
 use std::ops::RangeInclusive;
 
 use futures_util::future::join_all;
-use kvorum::cluster::{MessageId, Status, Which};
-use kvorum::playground::{Action, Handling, NodeId};
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::{Action, Handling, MessageId, Status, Which};
 use tokio::time::{Instant, sleep_until, timeout_at};
 
 use super::Fault;

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use kvorum::playground::{Action, Handling};
+use kvorum_sim::cluster::{Action, Handling};
 
 /// A kind of fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

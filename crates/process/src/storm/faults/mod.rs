@@ -9,12 +9,13 @@ mod hands;
 mod kinds;
 
 use futures_util::future::LocalBoxFuture;
-use kvorum::rng::Rng;
+use kvorum_determinism::rng::Rng;
 use tokio::time::Instant;
 
 use self::Fault::{Cut, Delay, Drop, Duplicate, Kill, Partition, Pause, Wipe};
-pub use self::kinds::{Fault, Faults};
 use super::Storm;
+
+pub use self::kinds::{Fault, Faults};
 
 /// The faults end when the trace has this size, so that the journal keeps all of it.
 pub(super) const MOST_BYTES: usize = 40 * 1024 * 1024;

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kvorum::playground::NodeId;
-use kvorum::rng::Rng;
+use kvorum_determinism::rng::Rng;
+use kvorum_raft::NodeId;
 use serde_json::{Map, Value, json};
 
 use super::calls::{Call, Flaw, Judge, shown};

@@ -4,9 +4,10 @@ use std::cell::RefCell;
 use std::fmt;
 
 use futures_util::future::try_join_all;
-use kvorum::observed::What;
-use kvorum::playground::{NodeId, Time};
-use kvorum::rng::Rng;
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::Time;
+use kvorum_raft::NodeId;
+use kvorum_trace::What;
 use serde_json::Value;
 use tokio::time::Instant;
 

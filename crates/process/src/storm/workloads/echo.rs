@@ -1,6 +1,6 @@
 //! The workload echo: an answer repeats the text of its request.
 
-use kvorum::rng::Rng;
+use kvorum_determinism::rng::Rng;
 use serde_json::{Value, json};
 
 use super::calls::{Call, Flaw, Judge, shown};

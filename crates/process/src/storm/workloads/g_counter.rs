@@ -1,7 +1,7 @@
 //! The workload g-counter: in the end every node has counted every acknowledged addition, and no node ever counts more than
 //! was added.
 
-use kvorum::rng::Rng;
+use kvorum_determinism::rng::Rng;
 use serde_json::{Value, json};
 
 use super::calls::{Call, Flaw, Judge};

@@ -7,10 +7,10 @@ use std::cell::RefCell;
 use std::sync::Arc;
 
 use futures_util::future::try_join_all;
-use kvorum::observed::trace::Told;
-use kvorum::playground::{Action, ClientId, Command, Consistency, Operation};
-use kvorum::rng::Rng;
-use kvorum::store::{Key, Value};
+use kvorum_determinism::rng::Rng;
+use kvorum_raft::store::{ClientId, Command, Key, Value};
+use kvorum_sim::cluster::{Action, Consistency, Operation};
+use kvorum_trace::trace::Told;
 use tokio::time::Instant;
 
 use crate::storm::clients::{Asker, Outcome};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use kvorum::rng::Rng;
+use kvorum_determinism::rng::Rng;
 use serde_json::{Value, json};
 
 use super::calls::{Call, Flaw, Judge, shown};

@@ -3,9 +3,10 @@
 
 mod styles;
 
+use kvorum_course::{Sheet, SheetQuestion};
+
 use super::stage::stage;
 use super::svg::escaped;
-use crate::course::{Sheet, SheetQuestion};
 use crate::format::glossary::words_in;
 use crate::format::sentences::{Piece, pieces};
 

@@ -2,12 +2,13 @@
 //! later; a membership change that was answered has happened, and one that has happened is
 //! answered.
 
+use kvorum_determinism::sorted::SortedMap;
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::{ByNode, Change, Config, NodeId, Term, count};
+
 use super::invariants::Observation;
 use super::property::{Evidence, Property, Violation, broken};
 use crate::cluster::{Answer, Cluster, RequestId, Server, Status};
-use crate::raft::{ByNode, Change, Config, NodeId, Term, count};
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Time};
 
 /// How long an answer may take beside the network's latency: its sender sends it at once.
 const SLACK: Duration = Duration::from_secs(1);

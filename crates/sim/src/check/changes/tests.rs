@@ -1,9 +1,10 @@
 //! Histories that must be rejected, each with a sound one.
 
+use kvorum_determinism::rng::Chance;
+
 use super::super::Run;
 use super::*;
 use crate::cluster::{Action, ClusterConfig, LinkChange};
-use crate::rng::Chance;
 
 const N1: NodeId = NodeId(1);
 const N4: NodeId = NodeId(4);

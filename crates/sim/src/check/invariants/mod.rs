@@ -9,12 +9,13 @@
 
 use std::sync::Arc;
 
+use kvorum_determinism::digest::{Digest, Digester};
+use kvorum_determinism::sorted::SortedMap;
+use kvorum_determinism::time::Time;
+use kvorum_raft::{ByNode, Config, Entry, Index, NodeId, Payload, Position, Term, Transfer, count};
+
 use super::property::{Evidence, Property, Violation, broken};
 use super::window::Window;
-use crate::digest::{Digest, Digester};
-use crate::raft::{ByNode, Config, Entry, Index, NodeId, Payload, Position, Term, Transfer, count};
-use crate::sorted::SortedMap;
-use crate::time::Time;
 
 /// The state of a server as judges see it.
 #[derive(Clone, Copy, Debug)]

@@ -3,7 +3,7 @@
 use super::*;
 
 fn entry(term: u64, word: &str) -> Entry {
-    Entry { term: Term(term), payload: Payload::Command(crate::raft::Data::new(word.as_bytes())) }
+    Entry { term: Term(term), payload: Payload::Command(kvorum_raft::Data::new(word.as_bytes())) }
 }
 
 fn log(entries: &[(u64, &str)]) -> Vec<Entry> {

@@ -6,9 +6,10 @@
 
 use std::collections::BTreeSet;
 
+use kvorum_raft::store::Key;
+
 use super::{KeyOperation, Linearizability};
 use crate::cluster::{CallEvent, Operation, RequestId};
-use crate::store::Key;
 
 /// A minimal subset of the operations on `key` that has no order.
 ///

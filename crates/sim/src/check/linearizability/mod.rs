@@ -19,14 +19,15 @@ mod conflict;
 mod order;
 mod states;
 
-pub use conflict::conflict;
-pub use order::Order;
+use kvorum_determinism::sorted::{SortedMap, SortedSet};
+use kvorum_raft::store::{Key, Outcome, Value};
+
+use crate::cluster::{Answer, Operation, RequestId};
 use order::Trail;
 use states::{Effect, KeyOperation, States};
 
-use crate::cluster::{Answer, Operation, RequestId};
-use crate::sorted::{SortedMap, SortedSet};
-use crate::store::{Key, Outcome, Value};
+pub use conflict::conflict;
+pub use order::Order;
 
 /// The maximum number of states of a key before it is left undecided.
 const MOST_STATES: usize = 2_000;

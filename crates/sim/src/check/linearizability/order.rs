@@ -2,9 +2,10 @@
 
 use std::rc::Rc;
 
+use kvorum_raft::store::Key;
+
 use super::{History, Linearizability, States};
 use crate::cluster::RequestId;
-use crate::store::Key;
 
 /// How a state was reached: `()` for a judge that need not know, or an [`Order`].
 pub trait Trail: Clone + Default {

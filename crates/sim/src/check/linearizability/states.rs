@@ -1,8 +1,9 @@
 //! The states that a key of the store could be in, and how one follows from another.
 
+use kvorum_raft::store::{Command, Value};
+
 use super::Trail;
 use crate::cluster::RequestId;
-use crate::store::{Command, Value};
 
 /// What an operation does to its key.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,8 +1,9 @@
 //! Histories with and without an order.
 
+use kvorum_raft::store::Command;
+
 use super::*;
 use crate::cluster::{CallEvent, Consistency, YOU};
-use crate::store::Command;
 
 fn key() -> Key {
     Key::new("k").unwrap()

@@ -1,10 +1,11 @@
 //! Properties of servers beyond Figure 3: one vote per term, monotonic terms and commit indexes,
 //! overlapping quorums, exclusive leases, transfers that end.
 
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::{ByNode, Config, Index, NodeId, Term};
+
 use super::invariants::Observation;
 use super::property::{Evidence, Property, Violation, broken};
-use crate::raft::{ByNode, Config, Index, NodeId, Term};
-use crate::time::{Duration, Time};
 
 /// What was observed of the servers so far.
 #[derive(Clone, Debug, Default)]

@@ -1,7 +1,8 @@
 //! For each property a history that must be rejected, and a sound one.
 
+use kvorum_raft::Transfer;
+
 use super::*;
-use crate::raft::Transfer;
 
 fn config(voters: &[u32]) -> Config {
     Config::new(voters.iter().copied().map(NodeId))

@@ -2,15 +2,16 @@
 
 use std::sync::Arc;
 
+use kvorum_determinism::sorted::SortedMap;
+use kvorum_determinism::time::Time;
+use kvorum_raft::store::{Seq, SessionId};
+use kvorum_raft::{Index, Term, count};
+
 use super::super::property::{Evidence, Property, Violation, broken};
 use super::entries::term_at;
 use super::number;
 use crate::cluster::{ProgramStep, RequestId};
 use crate::program::Does;
-use crate::raft::{Index, Term, count};
-use crate::sorted::SortedMap;
-use crate::store::{Seq, SessionId};
-use crate::time::Time;
 
 /// How many answers on their way, and how many answered writes, are remembered.
 const MOST: usize = 1_024;

@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
+use kvorum_raft::{Entry, Index, MessageKind, NodeId, Term};
+
 use super::misstep::Misstep;
 use super::{Deed, Wrong, number};
 use crate::cluster::{ProgramStep, Stance};
 use crate::program::Plain;
-use crate::raft::{Entry, Index, MessageKind, NodeId, Term};
 
 /// What a leader sent to be taken over.
 pub(super) struct Offer<'s> {

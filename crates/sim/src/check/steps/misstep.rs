@@ -3,9 +3,10 @@
 use std::fmt;
 use std::sync::Arc;
 
+use kvorum_raft::{Index, NodeId, Rule, Term};
+
 use super::super::property::{Evidence, Property, Violation};
 use crate::counts::counted;
-use crate::raft::{Index, NodeId, Rule, Term};
 
 /// A step that Raft forbids, or one that ends a program.
 #[derive(Clone, Debug, PartialEq, Eq)]

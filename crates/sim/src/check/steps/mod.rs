@@ -15,16 +15,17 @@ mod votes;
 
 use std::sync::Arc;
 
+use kvorum_determinism::sorted::{SortedMap, SortedSet};
+use kvorum_determinism::time::Time;
+use kvorum_raft::store::Command;
+use kvorum_raft::{ByNode, MessageKind, NodeId, Term};
+
 use self::answers::{Answered, Answers};
 use self::entries::Offer;
 use self::misstep::{Miscounted, Misstep};
 use super::property::{Evidence, Property, Violation, broken};
 use crate::cluster::{CallEvent, ProgramStep, RequestId};
 use crate::program::{Does, Event, Plain, Wanted, engine};
-use crate::raft::{ByNode, MessageKind, NodeId, Term};
-use crate::sorted::{SortedMap, SortedSet};
-use crate::store::Command;
-use crate::time::Time;
 
 /// After this many elections against a leader that was just heard, the cluster has no steady leader (paper, section 5.6).
 const NEEDLESS_ELECTIONS: u32 = 5;
@@ -185,7 +186,7 @@ impl Steps {
         &self,
         step: &ProgramStep,
         own: &Known,
-        index: crate::raft::Index,
+        index: kvorum_raft::Index,
         term: Term,
     ) -> Option<usize> {
         let all = self.nodes.values().chain([own]);

@@ -1,10 +1,11 @@
 //! Terms, votes and timers.
 
+use kvorum_raft::{MessageKind, NodeId, Term};
+
 use super::misstep::{Miscounted, Misstep};
 use super::{Deed, Heard, Known, Wrong, number};
 use crate::cluster::{ProgramStep, Stance};
 use crate::program::{Does, Event, Plain};
-use crate::raft::{MessageKind, NodeId, Term};
 
 /// What a step does wrong about terms.
 pub(super) fn terms(step: &ProgramStep) -> Option<Wrong> {

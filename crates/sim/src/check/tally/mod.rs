@@ -4,13 +4,14 @@
 
 mod requests;
 
+use kvorum_determinism::sorted::SortedMap;
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::Term;
+use kvorum_raft::store::{Seq, SessionId};
+
 use super::clients::Clients;
 use super::invariants::Observation;
 use crate::cluster::{Answer, Operation, RequestId};
-use crate::raft::Term;
-use crate::sorted::SortedMap;
-use crate::store::{Seq, SessionId};
-use crate::time::{Duration, Time};
 use requests::Requests;
 
 /// Something that can be counted in a run.

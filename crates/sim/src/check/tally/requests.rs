@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::time::Time;
+use kvorum_raft::Index;
+use kvorum_raft::store::{Command, Outcome, Seq, SessionId, Value};
+
 use super::SLOW;
 use crate::check::clients::Clients;
 use crate::cluster::{Answer, Operation, RequestId};
-use crate::digest::Digest;
-use crate::raft::Index;
-use crate::store::{Command, Outcome, Seq, SessionId, Value};
-use crate::time::Time;
 
 /// How many writes of a key without a known end are remembered: any of them may be executed later.
 const DOUBTFUL: usize = 32;

@@ -1,9 +1,10 @@
 //! For everything that is counted a history in which it is, and one in which it is not.
 
+use kvorum_raft::store::{ClientId, Command, Key, Outcome, Value};
+use kvorum_raft::{Config, Index, NodeId};
+
 use super::*;
 use crate::cluster::Consistency;
-use crate::raft::{Config, Index, NodeId};
-use crate::store::{ClientId, Command, Key, Outcome, Value};
 
 const SESSION: SessionId = SessionId { client: ClientId(1), opened: 0 };
 

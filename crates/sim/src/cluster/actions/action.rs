@@ -2,16 +2,17 @@
 
 use std::fmt;
 
+use kvorum_determinism::rng::Chance;
+use kvorum_determinism::time::Duration;
+use kvorum_raft::store::{ClientId, Word};
+use kvorum_raft::{MessageKind, NodeId, Refusal, Rule};
+
 use super::super::clients::client::{Consistency, Operation};
 use super::super::clients::workload::Workload;
 use super::super::machine::clock::{Offset, Rate};
 use super::super::machine::disk::DiskState;
 use super::super::network::{LinkChange, MessageId};
 use crate::program::Source;
-use crate::raft::{MessageKind, NodeId, Refusal, Rule};
-use crate::rng::Chance;
-use crate::store::{ClientId, Word};
-use crate::time::Duration;
 
 /// Something done to a cluster from outside. Its `Display` is the line of the script language that
 /// does the same.

@@ -3,14 +3,15 @@
 //!
 //! Deliberately lacks wiped disks: Raft promises nothing where a server forgets what it was told to keep.
 
+use kvorum_determinism::rng::{Chance, Rng};
+use kvorum_determinism::time::Duration;
+use kvorum_raft::store::{ClientId, Command, Key, Value};
+use kvorum_raft::{Change, NodeId};
+
 use super::super::{
     Action, ClockChange, Cluster, Consistency, DiskState, Event, Operation, Rate, Server, Status,
     YOU,
 };
-use crate::raft::{Change, NodeId};
-use crate::rng::{Chance, Rng};
-use crate::store::{ClientId, Command, Key, Value};
-use crate::time::Duration;
 
 /// A kind of fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -2,11 +2,12 @@
 //!
 //! The id of a machine is never used again: a promise of the earlier machine may still be in the network.
 
+use kvorum_raft::{Change, Config, NodeId};
+
 use super::super::clients::client::{Operation, RequestId};
 use super::super::facts::fact::What;
 use super::super::{Cluster, MAX_NODES, Touched, YOU};
 use super::action::Refused;
-use crate::raft::{Change, Config, NodeId};
 
 /// The highest number that a node may have in its name.
 const HIGHEST_NAME: NodeId = NodeId(9_999);

@@ -2,6 +2,11 @@
 
 use std::sync::Arc;
 
+use kvorum_determinism::sorted::SortedMap;
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::store::ClientId;
+use kvorum_raft::{Change, Config, Input, NodeId, Rule, Settings, count};
+
 use super::super::clients::client::{Operation, RequestId};
 use super::super::clients::workload::Workload;
 use super::super::event::Event;
@@ -12,10 +17,6 @@ use super::super::network::{Endpoint, LinkChange};
 use super::super::{Cluster, Touched};
 use super::action::{Action, ClockChange, Handling, Refused, Timing, Which};
 use crate::program::{Source, engine};
-use crate::raft::{Change, Config, Input, NodeId, Rule, Settings, count};
-use crate::sorted::SortedMap;
-use crate::store::ClientId;
-use crate::time::{Duration, Time};
 
 /// The shortest interval of timers and clients. With shorter ones nothing can be seen, and everything stalls.
 const SHORTEST: Duration = Duration::from_millis(1);

@@ -7,10 +7,12 @@
 
 use std::fmt;
 
-use crate::raft::{Change, Index, NodeId, Position, Refusal};
-use crate::sorted::{SortedMap, SortedSet};
-use crate::store::{ClientId, Command, Key, Outcome, Request, Seq, SessionId, Stamp, Value, Word};
-use crate::time::{Duration, Time};
+use kvorum_determinism::sorted::{SortedMap, SortedSet};
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::store::{
+    ClientId, Command, Key, Outcome, Request, Seq, SessionId, Stamp, Value, Word,
+};
+use kvorum_raft::{Change, Index, NodeId, Position, Refusal};
 
 /// How strong a read is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -1,5 +1,11 @@
 //! How clients and servers talk: requests, redirects, answers, and what a client does when none comes.
 
+use kvorum_raft::store::{ClientId, Request, Stamp};
+use kvorum_raft::{
+    Accepted, Change, Config, Data, Index, Input, NodeId, Note, Position, ReadAnswer, ReadId,
+    ReadMode, Refusal, Rule, Term,
+};
+
 use super::super::event::Event;
 use super::super::facts::fact::What;
 use super::super::machine::server::{Asker, PendingRead, Process, Proposal, Sought};
@@ -11,11 +17,6 @@ use super::client::{
     ClientRequest, Consistency, Hop, Operation, Pending, Postponement, Reply, RequestId,
     RequestTrace,
 };
-use crate::raft::{
-    Accepted, Change, Config, Data, Index, Input, NodeId, Note, Position, ReadAnswer, ReadId,
-    ReadMode, Refusal, Rule, Term,
-};
-use crate::store::{ClientId, Request, Stamp};
 
 /// The servers' side.
 impl Cluster {

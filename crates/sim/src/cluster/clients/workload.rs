@@ -2,10 +2,11 @@
 
 use std::fmt;
 
+use kvorum_determinism::rng::{Chance, Rng};
+use kvorum_determinism::time::Duration;
+use kvorum_raft::store::{ClientId, Command, Key, LimitError, Value};
+
 use super::client::{Consistency, Operation};
-use crate::rng::{Chance, Rng};
-use crate::store::{ClientId, Command, Key, LimitError, Value};
-use crate::time::Duration;
 
 /// A background workload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,13 +5,14 @@
 
 use std::fmt;
 
+use kvorum_determinism::time::Duration;
+use kvorum_raft::{Agreement, Index, Message, Node, NodeId, Role, Rule, Settings};
+
 use super::super::Cluster;
 use super::super::machine::server::{Server, Status};
 use super::fact::{Topic, What};
 use super::sentences::OfNeeded;
 use crate::counts::{counted, noun};
-use crate::raft::{Agreement, Index, Message, Node, NodeId, Role, Rule, Settings};
-use crate::time::Duration;
 
 /// A server that can't go on for now.
 #[derive(Clone, Debug, PartialEq, Eq)]

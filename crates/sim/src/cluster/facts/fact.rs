@@ -4,6 +4,10 @@
 use std::fmt;
 use std::sync::Arc;
 
+use kvorum_determinism::time::Time;
+use kvorum_raft::store::ClientId;
+use kvorum_raft::{MessageKind, NodeId, Note, RefusedVote, Rule};
+
 use super::super::actions::action::{ClockChange, Handling};
 use super::super::clients::client::{Answer, Hop, Operation, RequestId};
 use super::super::machine::disk::{DiskState, Recovered};
@@ -15,9 +19,6 @@ use super::requests::{Who, write_answer, write_station};
 use super::sentences;
 use crate::counts::{counted, noun};
 use crate::program::Failure;
-use crate::raft::{MessageKind, NodeId, Note, RefusedVote, Rule};
-use crate::store::ClientId;
-use crate::time::Time;
 
 /// Something that happened at an instant.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,14 +4,14 @@
 
 use std::fmt;
 
+use kvorum_raft::store::Request;
+use kvorum_raft::{Appended, Entry, Envelope, Index, Message, Payload, Position, Term, count};
 use serde::Serialize;
 
 use super::super::clients::client::{Call, Reply};
 use super::super::machine::translation::carried_words;
 use super::super::network::Body;
 use crate::program::Plain;
-use crate::raft::{Appended, Entry, Envelope, Index, Message, Payload, Position, Term, count};
-use crate::store::Request;
 
 /// The value of a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

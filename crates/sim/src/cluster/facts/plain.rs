@@ -1,7 +1,8 @@
 //! Simpler sentences about the facts, for people who have not read the paper: everyday words and no section numbers.
 
+use kvorum_raft::{Agreement, NodeId, Note};
+
 use super::fact::What;
-use crate::raft::{Agreement, NodeId, Note};
 
 impl What {
     /// The sentence for newcomers.

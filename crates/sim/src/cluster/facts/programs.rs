@@ -2,10 +2,11 @@
 
 use std::fmt;
 
+use kvorum_raft::{NodeId, Term, count};
+
 use super::super::{Action, Hop, ProgramStep, Shown, Stance};
 use super::fact::{Fault, Topic, What};
 use crate::counts::counted;
-use crate::raft::{NodeId, Term, count};
 
 /// A change of the fields that have the paper's names. The term is 0 for a program without terms.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

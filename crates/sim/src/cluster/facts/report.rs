@@ -1,15 +1,16 @@
 //! The methods with which judges, pages and scripts read a cluster.
 
+use kvorum_determinism::digest::{Digest, Digester};
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::store::{ClientId, Store};
+use kvorum_raft::{Behavior, Config, Index, Node, NodeId, Role, Settings, SharedEntries, count};
+
 use super::super::clients::client::{CallEvent, RequestTrace};
 use super::super::clients::workload::Workload;
 use super::super::machine::server::{Process, Server, Status};
 use super::super::network::{Flight, Network};
 use super::super::{Cluster, ClusterConfig, ProgramStep, ServerEvent, Snapshots};
 use super::fact::Fact;
-use crate::digest::{Digest, Digester};
-use crate::raft::{Behavior, Config, Index, Node, NodeId, Role, Settings, SharedEntries, count};
-use crate::store::{ClientId, Store};
-use crate::time::{Duration, Time};
 
 /// What a cluster reports of itself.
 impl Cluster {

@@ -2,9 +2,10 @@
 
 use std::fmt;
 
+use kvorum_raft::NodeId;
+use kvorum_raft::store::{ClientId, Command, Outcome, Word};
+
 use super::super::clients::client::{Answer, Hop, Operation, Postponement};
-use crate::raft::NodeId;
-use crate::store::{ClientId, Command, Outcome, Word};
 
 /// A client at the beginning of a sentence.
 pub(super) struct Who(pub(super) ClientId);

@@ -2,11 +2,12 @@
 
 use std::fmt;
 
-use crate::counts::{counted, noun};
-use crate::raft::{
+use kvorum_raft::{
     Agreement, Certainty, GivenUp, Half, NodeId, Note, Position, RefusedVote, StepDown, Term,
     TransferEnd, count,
 };
+
+use crate::counts::{counted, noun};
 
 /// `no entry` or `term 2, index 6`.
 struct Last(Option<Position>);

@@ -7,11 +7,12 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use kvorum_raft::store::{Outcome, Request, Seq, SessionId, Store};
+use kvorum_raft::{Config, Data, Index, Input, Node, NodeId, Payload, Rule};
+
 use super::super::clients::client::Answer;
 use super::super::{Cluster, ServerEvent};
 use super::translation::carried;
-use crate::raft::{Config, Data, Index, Input, Node, NodeId, Payload, Rule};
-use crate::store::{Outcome, Request, Seq, SessionId, Store};
 
 /// Whose request was executed, which one, and whether it was executed now and not before.
 type Executed = (SessionId, Seq, bool);

@@ -7,7 +7,7 @@
 
 use std::fmt;
 
-use crate::time::{Duration, Time};
+use kvorum_determinism::time::{Duration, Time};
 
 /// How fast a clock runs: so many millionths of the true rate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

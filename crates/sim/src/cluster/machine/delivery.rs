@@ -2,14 +2,15 @@
 //!
 //! A process that is paused or slow comes to it later, in the order in which it came.
 
+use kvorum_determinism::time::Duration;
+use kvorum_raft::{Input, NodeId};
+
 use super::super::event::Event;
 use super::super::facts::fact::{Fault, What};
 use super::super::network::{Body, Endpoint, Flight, Loss};
 use super::super::{Cluster, Touched};
 use super::disk::{DiskState, Synced};
 use super::server::{Status, Waiting};
-use crate::raft::{Input, NodeId};
-use crate::time::Duration;
 
 impl Cluster {
     /// The end of a message's flight.

@@ -11,10 +11,11 @@
 use std::collections::VecDeque;
 use std::fmt;
 
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::{Durable, SharedEntries, Ticket, Write};
+
 use super::wal;
-use crate::raft::{Durable, SharedEntries, Ticket, Write};
-use crate::rng::Rng;
-use crate::time::{Duration, Time};
 
 /// One disk.
 #[derive(Clone, Debug)]

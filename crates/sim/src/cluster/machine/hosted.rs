@@ -11,28 +11,28 @@ mod watch;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use kvorum_determinism::digest::Digester;
+use kvorum_determinism::rng::Rng;
+use kvorum_determinism::sorted::SortedMap;
+use kvorum_determinism::time::Time;
+use kvorum_raft::store::{Command, Outcome};
+use kvorum_raft::{
+    Config, Data, Envelope, Index, Message, NodeId, Position, Snapshot, Term, Ticket, Write,
+};
+
 use self::flood::{Flood, count_timers};
 use self::saving::Encoder;
 use super::super::clients::client::{Answer, Call, ClientRequest, Hop, Reply, RequestId};
-use super::super::event;
 use super::super::facts::fact::What;
 use super::super::network::{Body, Endpoint};
-use super::super::{Cluster, ServerEvent};
+use super::super::{Cluster, ServerEvent, event};
 use super::program_step::ProgramStep;
 use super::server::{Asker, Server};
 use super::shown::{Shown, promised_vote};
 use super::translation::{for_program, for_raft};
-use crate::digest::Digester;
 use crate::program::{
     Context, Does, Effect, Event, Failure, Plain, Source, Stepped, Wanted, engine,
 };
-use crate::raft::{
-    Config, Data, Envelope, Index, Message, NodeId, Position, Snapshot, Term, Ticket, Write,
-};
-use crate::rng::Rng;
-use crate::sorted::SortedMap;
-use crate::store::{Command, Outcome};
-use crate::time::Time;
 
 /// A running program: what a crash destroys.
 #[derive(Clone, Debug)]

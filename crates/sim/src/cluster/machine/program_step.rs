@@ -1,8 +1,9 @@
 //! What a program did in one step, for judges.
 
+use kvorum_raft::{MessageKind, NodeId, Term};
+
 use super::shown::{Shown, kind_of, promised_vote};
 use crate::program::{Context, Does, Effect, Event, Failure, Plain, Source};
-use crate::raft::{MessageKind, NodeId, Term};
 
 /// A step of a program: what it was given, and what came of it.
 #[derive(Clone, Debug)]

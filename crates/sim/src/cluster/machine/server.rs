@@ -3,6 +3,11 @@
 use std::collections::VecDeque;
 use std::fmt;
 
+use kvorum_determinism::sorted::SortedMap;
+use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::store::{ClientId, Key, Store};
+use kvorum_raft::{Change, Config, Index, Node, NodeId, SharedEntries, Term, Ticket};
+
 use super::super::clients::client::{ClientAnswer, Postponement, RequestId};
 use super::super::facts::blocked::BlockedOn;
 use super::super::network::Flight;
@@ -11,10 +16,6 @@ use super::disk::Disk;
 use super::hosted::Hosted;
 use super::shown::Shown;
 use crate::program::{Failure, Plain, Source};
-use crate::raft::{Change, Config, Index, Node, NodeId, SharedEntries, Term, Ticket};
-use crate::sorted::SortedMap;
-use crate::store::{ClientId, Key, Store};
-use crate::time::{Duration, Time};
 
 /// A machine.
 #[derive(Clone, Debug)]

@@ -11,9 +11,10 @@
 use std::fmt;
 use std::sync::Arc;
 
+use kvorum_raft::{Data, Entry, Index, MessageKind, NodeId, Payload, Term};
+
 use super::translation::entry_for_raft;
 use crate::program::Plain;
-use crate::raft::{Data, Entry, Index, MessageKind, NodeId, Payload, Term};
 
 /// The paper's three states of a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

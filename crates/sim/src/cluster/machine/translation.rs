@@ -8,13 +8,14 @@
 //! * An entry that is neither a write nor a no-op, such as a read, is *carried*: our nodes store it and pass it on, but don't
 //!   execute it.
 
-use super::shown::kind_of;
-use crate::program::Plain;
-use crate::raft::{
+use kvorum_raft::store::{ClientId, Command, Key, Request, Seq, SessionId, Stamp, Value, Word};
+use kvorum_raft::{
     Appended, Data, Entry, Envelope, Index, Message, MessageKind, NodeId, Payload, Position, Term,
     count,
 };
-use crate::store::{ClientId, Command, Key, Request, Seq, SessionId, Stamp, Value, Word};
+
+use super::shown::kind_of;
+use crate::program::Plain;
 
 /// The first bytes of a carried entry. No request begins with them.
 const CARRIED: &[u8] = &[0xff; 5];

@@ -5,12 +5,11 @@
 
 use std::fmt;
 
-use serde::{Deserialize, Serialize};
-
-use crate::digest::Digest;
-use crate::raft::{
+use kvorum_determinism::digest::Digest;
+use kvorum_raft::{
     Config, Data, Entry, Index, NodeId, Payload, Position, Snapshot, Term, Ticket, Write,
 };
+use serde::{Deserialize, Serialize};
 
 /// Why bytes are not a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

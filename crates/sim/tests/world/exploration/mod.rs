@@ -18,10 +18,11 @@ mod server;
 
 use std::collections::BTreeSet;
 
+use kvorum_raft::{Change, Config, Durable, Entry, Log, NodeId, Payload, Rule, Term};
+use stateright::{Checker, HasDiscoveries, Model};
+
 use model::Small;
 use server::entry;
-use simulation::raft::{Change, Config, Durable, Entry, Log, NodeId, Payload, Rule, Term};
-use stateright::{Checker, HasDiscoveries, Model};
 
 /// Explores everything: no property may break. Returns the number of states.
 fn explore(small: Small) -> usize {

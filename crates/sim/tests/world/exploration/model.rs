@@ -11,11 +11,11 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::hash::{Hash, Hasher};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use simulation::digest::Digest;
-use simulation::raft::{
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::rng::Rng;
+use kvorum_raft::{
     Change, Config, Durable, Envelope, Message as Rpc, Node, NodeId, Rule, Settings, count,
 };
-use simulation::rng::Rng;
 use stateright::{Model, Property};
 
 use crate::exploration::server::{Happening, Message, NOW, Server, Step};

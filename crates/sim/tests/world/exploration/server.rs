@@ -4,11 +4,11 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use simulation::digest::Digest;
-use simulation::raft::{
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::time::Time;
+use kvorum_raft::{
     Change, Data, Durable, Effects, Entry, Envelope, Input, Node, Payload, Term, Ticket, Write,
 };
-use simulation::time::Time;
 
 /// Time does not pass.
 pub(crate) const NOW: Time = Time::from_micros(1_000_000);

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use super::pattern::{Found, Hole, Line};
 use super::table::{Meaning, Patterns};
-use crate::observed::readers::LogFile;
-use crate::observed::readers::lines::{self, origin, shown, stem};
-use crate::observed::readers::statement::{Book, Fact, Name, Place, Standing, message};
-use crate::observed::{Entry, Kind, RaftMessage, Report, Role};
+use crate::readers::lines::{origin, shown, stem};
+use crate::readers::statement::{Book, Fact, Name, Place, Standing, message};
+use crate::readers::{LogFile, lines};
+use crate::{Entry, Kind, RaftMessage, Report, Role};
 
 /// The most entries that a line makes a message have.
 const ENTRIES: u64 = 16;

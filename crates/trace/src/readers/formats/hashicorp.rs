@@ -8,9 +8,9 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 use super::identity::{Identities, Source, servers};
-use crate::observed::readers::statement::{Book, Fact, Name, Place, Standing, message};
-use crate::observed::readers::{LogFile, clock, lines};
-use crate::observed::{Kind, Report, Role};
+use crate::readers::statement::{Book, Fact, Name, Place, Standing, message};
+use crate::readers::{LogFile, clock, lines};
+use crate::{Kind, Report, Role};
 
 /// The last line of an agent of Consul or Nomad.
 const ENDS: &str = "shutdown complete";

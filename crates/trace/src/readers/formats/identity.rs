@@ -5,11 +5,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kvorum_sim::cluster::MAX_NODES;
+
 use super::hashicorp::Record;
-use crate::cluster::MAX_NODES;
-use crate::observed::readers::clock::SECOND;
-use crate::observed::readers::statement::Standing;
-use crate::observed::readers::{LogFile, lines};
+use crate::readers::clock::SECOND;
+use crate::readers::statement::Standing;
+use crate::readers::{LogFile, lines};
 
 /// The lines of a file that have the same origin and a time that does not jump back; by its place in a list.
 pub(super) type Source = usize;

@@ -9,14 +9,15 @@ mod simple;
 mod table;
 
 use self::pattern::Line;
-pub use self::table::Patterns;
 use super::statement::Book;
 use super::{LogFile, lines};
-use crate::observed::trace::System;
+use crate::trace::System;
+
+pub use self::table::Patterns;
 
 /// The lines of etcd's server, and the usual ones of MIT's course.
-const ETCD: &str = include_str!("../../../../../programs/traces/etcd.patterns");
-const COURSE: &str = include_str!("../../../../../programs/traces/course.patterns");
+const ETCD: &str = include_str!("../../../../../content/programs/traces/etcd.patterns");
+const COURSE: &str = include_str!("../../../../../content/programs/traces/course.patterns");
 
 #[derive(Debug)]
 pub(super) enum Format {

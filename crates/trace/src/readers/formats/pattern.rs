@@ -3,7 +3,7 @@
 //! Each part between two `{*}` takes the first place where it fits, and placeholders are short, so the time for a line grows
 //! with its length and no faster.
 
-use crate::observed::readers::lines::tidy;
+use crate::readers::lines::tidy;
 
 /// The most characters that a placeholder takes.
 const LONGEST: usize = 100;

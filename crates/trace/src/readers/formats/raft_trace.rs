@@ -7,9 +7,9 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::observed::readers::statement::{Book, Fact, Name, Standing, message};
-use crate::observed::readers::{LogFile, clock, lines};
-use crate::observed::{Entry, Kind, RaftMessage, Report, Role};
+use crate::readers::statement::{Book, Fact, Name, Standing, message};
+use crate::readers::{LogFile, clock, lines};
+use crate::{Entry, Kind, RaftMessage, Report, Role};
 
 /// The most entries that a message gets.
 const ENTRIES: u64 = 1_000;

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
+use kvorum_raft::store::Command;
+use kvorum_sim::cluster::{Action, Operation};
 use serde_json::{Map, Value};
 
-use crate::cluster::{Action, Operation};
-use crate::observed::cluster::action_of;
-use crate::observed::readers::statement::{Book, Fact, Name, Place};
-use crate::observed::readers::{LogFile, clock, lines};
-use crate::observed::trace::{Fate, Told};
-use crate::observed::{Report, Role};
-use crate::store::Command;
+use crate::cluster::action_of;
+use crate::readers::statement::{Book, Fact, Name, Place};
+use crate::readers::{LogFile, clock, lines};
+use crate::trace::{Fate, Told};
+use crate::{Report, Role};
 
 type Object = Map<String, Value>;
 

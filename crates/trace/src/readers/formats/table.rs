@@ -1,8 +1,8 @@
 //! A table of patterns: each row says what a line means that has its pattern. `docs/your-own-system.md` describes its file.
 
 use super::pattern::{Found, Hole, Line, Pattern};
-use crate::observed::Role;
-use crate::observed::readers::{clock, lines};
+use crate::Role;
+use crate::readers::{clock, lines};
 
 /// What a line means.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::order::Step;
-use crate::observed::Kind;
-use crate::observed::readers::statement::{Fact, Name};
+use crate::Kind;
+use crate::readers::statement::{Fact, Name};
 
 /// Where a new cluster begins in files that were written on: every node that says anything from there on begins with an
 /// empty disk, and one of them leads. Its terms have nothing to do with the earlier ones.

@@ -6,6 +6,8 @@ mod order;
 mod roster;
 mod streams;
 
+use kvorum_determinism::time::Time;
+
 use self::narrator::Narrator;
 use self::order::Step;
 use self::roster::Roster;
@@ -13,9 +15,8 @@ use super::clock::SECOND;
 use super::formats::Format;
 use super::statement::{Name, Run};
 use super::{LogFile, lines};
-use crate::observed::trace::{About, System};
-use crate::observed::{Dialect, TraceEvent, What};
-use crate::time::Time;
+use crate::trace::{About, System};
+use crate::{Dialect, TraceEvent, What};
 
 /// Times before this are not dates: September 2001, in microseconds since 1970.
 const DATES: u64 = 1_000_000_000 * SECOND;

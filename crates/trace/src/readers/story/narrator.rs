@@ -2,17 +2,18 @@
 
 use std::collections::BTreeMap;
 
+use kvorum_determinism::time::Time;
+use kvorum_raft::NodeId;
+use kvorum_sim::cluster::Action;
+
 use super::Teller;
 use super::order::Step;
 use super::roster::Roster;
-use crate::cluster::Action;
-use crate::observed::readers::clock::SECOND;
-use crate::observed::readers::statement::{Fact, Letter, Name, Place};
-use crate::observed::readers::{LogFile, lines};
-use crate::observed::trace::{Fate, Mail, System};
-use crate::observed::{Interpreter, Kind, RaftMessage, Report, Role, TraceEvent, What};
-use crate::raft::NodeId;
-use crate::time::Time;
+use crate::readers::clock::SECOND;
+use crate::readers::statement::{Fact, Letter, Name, Place};
+use crate::readers::{LogFile, lines};
+use crate::trace::{Fate, Mail, System};
+use crate::{Interpreter, Kind, RaftMessage, Report, Role, TraceEvent, What};
 
 /// The time between lines with the same whole second, and of a message whose arrival has no line; in microseconds.
 const STEP: u64 = 1_000;

@@ -5,9 +5,9 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use crate::observed::readers::clock::SECOND;
-use crate::observed::readers::statement::{Fact, Name, Statement};
-use crate::observed::{Kind, RaftMessage};
+use crate::readers::clock::SECOND;
+use crate::readers::statement::{Fact, Name, Statement};
+use crate::{Kind, RaftMessage};
 
 /// What two lines of different nodes have in common.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]

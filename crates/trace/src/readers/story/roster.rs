@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kvorum_sim::cluster::MAX_NODES;
+
 use super::order::Step;
-use crate::cluster::MAX_NODES;
-use crate::observed::What;
-use crate::observed::readers::statement::{Fact, Name, Standing};
+use crate::What;
+use crate::readers::statement::{Fact, Name, Standing};
 
 /// What the lines tell of a node.
 struct Mentions {

@@ -1,9 +1,10 @@
 //! What is listed of a broken property: the facts that contradict each other.
 
+use kvorum_raft::{Behavior, Term};
+use kvorum_sim::check::{Evidence, Violation};
+use kvorum_sim::cluster::Server;
+
 use super::*;
-use crate::check::{Evidence, Violation};
-use crate::cluster::Server;
-use crate::raft::{Behavior, Term};
 
 fn contradiction(playground: &mut Playground, property: &'static str) -> String {
     let explanation = ask(playground, Question::Broken(property));

@@ -4,14 +4,14 @@
 use std::fmt::Write as _;
 
 use expect_test::expect_file;
+use kvorum_determinism::digest::Digest;
+use kvorum_determinism::time::{Duration, RealTime, Time};
+use kvorum_script::Question;
 
 use super::{WORK, ask, told};
-use crate::digest::Digest;
-use crate::playground::tests::driver::go;
-use crate::playground::view::Speed;
-use crate::playground::{Input, Playground};
-use crate::script::Question;
-use crate::time::{Duration, RealTime, Time};
+use crate::tests::driver::go;
+use crate::view::Speed;
+use crate::{Input, Playground};
 
 /// A run: its name, its servers, its seed, and what is done in which second.
 type Run = (&'static str, u32, u64, &'static [(u64, &'static str)]);

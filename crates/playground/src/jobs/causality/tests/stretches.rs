@@ -1,13 +1,14 @@
 //! A stretch of a branch gives the answers that the whole branch gives.
 
+use kvorum_determinism::time::{Duration, RealTime, Time};
+use kvorum_script::Question;
+use kvorum_script::recording::RunPosition;
+
 use super::super::{Stretch, WORK, slice};
 use super::ask;
-use crate::playground::tests::driver::act;
-use crate::playground::view::{Speed, Spot};
-use crate::playground::{Input, Playground};
-use crate::recording::RunPosition;
-use crate::script::Question;
-use crate::time::{Duration, RealTime, Time};
+use crate::tests::driver::act;
+use crate::view::{Speed, Spot};
+use crate::{Input, Playground};
 
 /// Everything that can be asked about the servers.
 fn questions(playground: &Playground) -> Vec<Question> {

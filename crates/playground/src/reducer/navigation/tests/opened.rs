@@ -1,7 +1,8 @@
 //! Runs that are opened from links, texts and storage: they begin at the instant that was shared.
 
+use kvorum_sim::counts::grouped;
+
 use super::*;
-use crate::counts::grouped;
 
 #[test]
 fn a_link_opens_elsewhere_at_the_same_instant() {
@@ -85,7 +86,7 @@ fn a_link_of_a_version_that_played_differently_is_opened_by_its_times() {
     let lines =
         ["rule check-quorum off", "partition n3", "set color blue", "heal", "set shape round"];
     assert_eq!(done, lines);
-    let shown = crate::playground::formats::Bookmark::parse(link).unwrap().shown;
+    let shown = crate::formats::Bookmark::parse(link).unwrap().shown;
     assert_eq!(playground.instant().at, shown.at);
     assert!(playground.view().branches[0].differs_from.is_some());
     assert!(playground.verdicts().iter().all(|verdict| verdict.broken.is_none()));

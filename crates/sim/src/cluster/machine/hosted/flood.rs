@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
+use kvorum_determinism::sorted::SortedMap;
+use kvorum_determinism::time::{Duration, Time};
+
 use super::ProgramStep;
 use crate::program::{Does, Event, Failure};
-use crate::sorted::SortedMap;
-use crate::time::{Duration, Time};
 
 /// The most timers that run at once.
 const MOST_TIMERS: usize = 1_000;

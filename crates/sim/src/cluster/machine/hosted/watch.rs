@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
+use kvorum_determinism::time::Time;
+
 use super::{Hosted, ProgramStep, Server, on_disk};
 use crate::program::{Does, Event, Plain};
-use crate::time::Time;
 
 /// The name of the timer that a card shows as a ring.
 const ELECTION: &str = "election";

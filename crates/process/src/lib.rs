@@ -1,0 +1,14 @@
+//! Clusters of real processes.
+//!
+//! Kvorum starts the processes, sits between them as their network, and writes all that it sees into a trace, which the page
+//! shows and the judges check. [`live`] has the trait and the journal that all such clusters share. [`nodes`] runs any program
+//! that speaks Maelstrom's protocol, and [`etcd`] runs or watches etcd. [`storm`] adds clients and random faults to either.
+//! [`ticks`] runs processes in simulated time instead, one step at a time. [`platform`] hides the differences of Unix and Windows.
+
+pub mod etcd;
+pub mod live;
+pub mod nodes;
+pub mod platform;
+pub mod scratch;
+pub mod storm;
+pub mod ticks;

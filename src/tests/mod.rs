@@ -1,0 +1,5 @@
+//! Tests of the app as a whole.
+
+mod browser;
+#[cfg(not(target_arch = "wasm32"))]
+mod markup;
