@@ -1,7 +1,9 @@
-//! Builds the page: `cargo xtask build` into dist/, `cargo xtask serve` into memory, and `cargo install` into the program.
+//! Builds the page: `cargo xtask build` into dist/, `cargo xtask serve` into memory, and `cargo install` into the
+//! binary.
 //!
-//! All three take the same steps, and need nothing but Rust: cargo compiles the page, wasm-bindgen's library connects it to
-//! JavaScript, and `bundle.rs` adds the files that `index.html` names. `seal` then makes a release of it.
+//! All three take the same steps, and need nothing but Rust: cargo compiles the page, wasm-bindgen's library generates
+//! the JavaScript bindings, and `bundle.rs` adds the files that `index.html` names. `seal` then turns the result into a
+//! release.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -23,7 +25,7 @@ use crate::voice::{Shown, Voice};
 /// The cargo profile of a release page.
 pub(crate) const RELEASE_PROFILE: &str = "web";
 
-/// The inputs of a release page, besides the sources of its program.
+/// The inputs of a release page, besides the sources of its module.
 const MADE_OF: [&str; 11] = [
     "Cargo.lock",
     "Cargo.toml",
@@ -38,7 +40,7 @@ const MADE_OF: [&str; 11] = [
     "xtask/src",
 ];
 
-/// 1980: the first second that a zip archive can hold. Nobody sees the times of the files inside the program.
+/// 1980: the earliest time that a zip archive can hold. Nobody sees the times of the files embedded in the binary.
 const ZIP_EPOCH: i64 = 315_532_800;
 
 pub(crate) fn run(root: &Path) -> Result<()> {
@@ -83,7 +85,7 @@ fn release(toolbox: &Toolbox, folder: &Path, shrinks: Shrinks) -> Result<()> {
     fs::write(folder.join("index.html"), page).context("index.html can't be written.")
 }
 
-/// The command that compiles the page's program with a cargo profile.
+/// The command that compiles the page's module with a cargo profile.
 pub(crate) fn compile(toolbox: &Toolbox, profile: &str) -> Result<Command> {
     let mut command =
         toolbox.cargo(&["build", "--locked", "--package", "page", "--bin", "page"])?;
@@ -100,7 +102,7 @@ pub(crate) fn compiled(toolbox: &Toolbox, profile: &str) -> Result<PathBuf> {
     Ok(toolbox.target()?.join(WASM_TARGET).join(folder).join("page.wasm"))
 }
 
-/// Connects a compiled page to JavaScript.
+/// Runs wasm-bindgen on the compiled page.
 pub(crate) fn bind(compiled: &Path) -> Result<Program> {
     let (mut bindgen, bound) = (Bindgen::new(), compiled.with_file_name("bound"));
     bindgen.input_path(compiled).web(true)?.typescript(false).demangle(false);
@@ -121,7 +123,7 @@ pub(crate) fn is_outdated(toolbox: &Toolbox) -> Result<bool> {
     if !fs::read_to_string(&page).is_ok_and(|page| page.contains(seal::SEALED)) {
         return Ok(true);
     }
-    // Beside the program cargo lists its sources: `page.wasm: /a/main.rs /a/lib.rs`.
+    // Cargo lists the module's sources in a dep-info file beside it: `page.wasm: /a/main.rs /a/lib.rs`.
     let list = compiled(toolbox, RELEASE_PROFILE)?.with_extension("d");
     let Ok(list) = fs::read_to_string(list) else { return Ok(true) };
     let sources =

@@ -9,7 +9,7 @@ use anyhow::{Context, Result, bail};
 
 use crate::seal::fingerprint;
 
-/// The program of the page, as wasm-bindgen has written it.
+/// The page's module and its JavaScript glue, as wasm-bindgen has written them.
 pub(crate) struct Program {
     pub(crate) script: String,
     pub(crate) wasm: Vec<u8>,
@@ -34,12 +34,12 @@ pub(crate) fn bundle(root: &Path, program: &Program) -> Result<(String, Files)> 
     Ok((bundled, files))
 }
 
-/// Whether a line is such an element, and not a comment that names one.
+/// Whether a line is a `data-trunk` element, and not a comment that mentions one.
 fn is_for_trunk(line: &str) -> bool {
     ["<link data-trunk ", "<script data-trunk "].iter().any(|it| line.trim_start().starts_with(it))
 }
 
-/// What takes the place of an element.
+/// The HTML that replaces a `data-trunk` element. Adds the element's files to `files`.
 fn element(
     line: &str,
     settings: &str,
@@ -97,7 +97,7 @@ fn attribute<'l>(line: &'l str, name: &str) -> Option<&'l str> {
 mod tests {
     use super::*;
 
-    /// The page of this repository, with a program that is none.
+    /// Bundles this repository's page with a dummy module.
     #[test]
     fn the_page_names_its_files_and_nothing_is_left_for_trunk() {
         let program = Program { script: "start()".to_owned(), wasm: b"\0asm".to_vec() };

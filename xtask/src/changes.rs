@@ -49,7 +49,7 @@ impl Watcher {
 fn watched(root: &Path) -> Result<Vec<String>> {
     let settings = fs::read_to_string(root.join("Trunk.toml")).context("Trunk.toml is missing.")?;
     let list = settings.lines().find_map(|line| line.strip_prefix("watch = "));
-    // A list of texts on one line is the same in TOML and JSON.
+    // A one-line array of strings is the same in TOML and JSON.
     let list = list.and_then(|list| serde_json::from_str(list).ok());
     list.context("Trunk.toml must list the watched paths on one line: watch = [\"page\", ...]")
 }

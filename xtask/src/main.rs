@@ -127,9 +127,9 @@ enum Command {
 
 fn main() -> ExitCode {
     let command = Arguments::parse().command;
-    // Trunk's hook and its child share the terminal with Trunk, which speaks for them.
+    // Trunk's hook and its child share the terminal with Trunk, which reports an interruption itself.
     if !matches!(command, Command::Seal | Command::Engine) {
-        // Without the handler, Ctrl-C still ends this program.
+        // Even if the handler can't be installed, Ctrl-C ends this process.
         let _ = ctrlc::set_handler(interrupted);
     }
     match run(command) {
@@ -176,8 +176,7 @@ fn run(command: Command) -> Result<()> {
     }
 }
 
-/// The repository's root: the folder above this package, as cargo names it when it runs this
-/// program, or else as it was when this program was built.
+/// The repository's root: the parent of `CARGO_MANIFEST_DIR`, as set at run time or else at compile time.
 fn repository() -> Result<PathBuf> {
     let package = std::env::var_os("CARGO_MANIFEST_DIR");
     let package = package.map_or_else(|| env!("CARGO_MANIFEST_DIR").into(), PathBuf::from);

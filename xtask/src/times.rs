@@ -1,4 +1,4 @@
-//! Durations of chores, stored beside their results until the bench reads them.
+//! Durations of development tasks, stored beside their results until the bench reads them.
 
 #![expect(
     clippy::disallowed_methods,

@@ -12,7 +12,7 @@ use crate::tools::shown;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Shown {
     All,
-    /// Only how far cargo is; if the command fails, its last lines.
+    /// Only cargo's progress; if the command fails, also its last lines.
     Progress,
 }
 
@@ -35,10 +35,6 @@ impl Voice {
     }
 
     /// Runs a command to its end.
-    ///
-    /// # Errors
-    ///
-    /// If it can't be started, or says that it failed.
     pub(crate) fn run(&self, command: &mut Command, which: Shown) -> Result<()> {
         let mut last = VecDeque::new();
         let mut reported = 0;
@@ -81,10 +77,6 @@ fn progress(line: &str) -> Option<(usize, usize)> {
 }
 
 /// Runs a command to its end and passes on each line of its standard output and error, in order.
-///
-/// # Errors
-///
-/// If it can't be started, or says that it failed.
 pub(crate) fn hear(command: &mut Command, mut each: impl FnMut(&str)) -> Result<()> {
     let (reader, writer) = pipe().context("A pipe can't be created.")?;
     let errors = writer.try_clone().context("A pipe can't be created.")?;
@@ -94,7 +86,7 @@ pub(crate) fn hear(command: &mut Command, mut each: impl FnMut(&str)) -> Result<
         .stderr(errors)
         .spawn()
         .with_context(|| format!("`{}` did not start.", shown(command)))?;
-    // The reader ends once no process can write any more.
+    // Drop our copies of the write end: the reader sees the end only when all are closed.
     command.stdout(Stdio::null()).stderr(Stdio::null());
     for line in BufReader::new(reader).split(b'\n') {
         let line =

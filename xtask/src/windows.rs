@@ -1,7 +1,7 @@
-//! `cargo xtask windows`: builds the program for Windows, runs its commands under Wine, and compares them with Linux.
+//! `cargo xtask windows`: builds the CLI for Windows, runs its commands under Wine, and compares them with Linux.
 //!
-//! Both programs get the same files, each in a folder of its own below `target/windows`. They must end with the same status,
-//! print the same text and write the same files. Only the slashes in their output may differ.
+//! Both binaries get the same files, each in a folder of its own below `target/windows`. They must end with the same
+//! status, print the same text and write the same files. Only the slashes in their output may differ.
 
 mod cases;
 mod wine;
@@ -32,7 +32,7 @@ pub(crate) struct Options {
     linux: Option<PathBuf>,
 }
 
-/// Lints the program and the development tasks for Windows. It links nothing, so it needs only the target [`TARGET`].
+/// Lints the CLI and the development tasks for Windows. It links nothing, so it needs only the target [`TARGET`].
 pub(crate) fn check(toolbox: &Toolbox) -> Result<Command> {
     let mut command = toolbox.cargo(&["clippy", "--locked", "--target", TARGET, "--no-deps"])?;
     command.args(["--package", "kvorum", "--package", "hub", "--package", "xtask"]);
@@ -68,7 +68,7 @@ pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
     Ok(())
 }
 
-/// Builds the program in the dev profile, and returns its file.
+/// Builds the binary in the dev profile, and returns its file.
 fn build(toolbox: &Toolbox, target: Option<&str>) -> Result<PathBuf> {
     let mut command = toolbox.cargo(&["build", "--locked", "--package", "kvorum"])?;
     command.args(["--bin", "kvorum"]).args(target.map(|target| format!("--target={target}")));
@@ -79,7 +79,7 @@ fn build(toolbox: &Toolbox, target: Option<&str>) -> Result<PathBuf> {
     })
 }
 
-/// One of the two programs, with its working folder.
+/// One of the two binaries, with its working folder.
 struct Runner<'a> {
     program: PathBuf,
     wine: Option<&'a Wine>,

@@ -1,4 +1,4 @@
-//! The program itself: what it says when nothing can be done.
+//! Runs the xtask binary, and checks its error message for an unknown test name.
 
 use std::process::Command;
 

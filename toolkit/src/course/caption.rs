@@ -1,25 +1,25 @@
-//! What a page shows of a lesson: the step, its question, and what came of the answer.
+//! The page's view of a lesson: the current step, its question, and the outcome of the answer.
 
 use crate::course::Slug;
 use crate::playground::view::Sentence;
 
-/// An answer to a question, and what came of it.
+/// The user's answer to a question, and its outcome.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Prediction {
-    /// The choice, from 0; `None` for somebody who wanted to see it first.
+    /// The index of the choice; `None` if the user chose to watch without guessing.
     pub chosen: Option<usize>,
-    /// Once the engine has decided.
+    /// `None` until the step has been played to its end.
     pub outcome: Option<Outcome>,
 }
 
-/// How a question came out.
+/// The actual outcome of a question.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outcome {
     /// The choice that came true, from 0; `None` if the user has changed the run so much that none did.
     pub right: Option<usize>,
     /// The event that made it true, if one did since the question.
     pub because: Option<Sentence>,
-    /// What has happened since the question, without details.
+    /// The events since the question, without details.
     pub events: Vec<Sentence>,
 }
 
@@ -28,15 +28,15 @@ pub struct Outcome {
 pub enum Trouble {
     /// An input was refused, since the user has changed something.
     Refused(String),
-    /// A condition was not met for long.
+    /// The step has waited too long for a condition.
     Late(String),
-    /// The user has changed the run: what the lesson says next may no longer be so.
+    /// The user has changed the run, so the rest of the lesson may be wrong.
     Disturbed,
-    /// The cluster has paused, since a property broke while something was awaited: which one, and how.
+    /// A property broke during a wait and paused the cluster. Describes the violation.
     Broken(String),
 }
 
-/// What a page shows of a lesson.
+/// The page's view of a lesson's current step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Caption {
     pub id: Slug,
@@ -55,27 +55,26 @@ pub struct Caption {
     pub notes: Vec<String>,
     /// The sentence of the next step, for the teacher.
     pub next: Option<String>,
-    /// What to remember; at the end alone.
+    /// The takeaways; empty until the lesson is over.
     pub after: Vec<String>,
 }
 
-/// A question as it is shown.
+/// A question as the page shows it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Question {
     pub choices: Vec<String>,
-    /// Why it comes out as it does, if the lesson says so.
+    /// The explanation of the outcome, if the lesson has one.
     pub because: Option<String>,
     /// `None` until it is answered. Time is paused until then.
     pub prediction: Option<Prediction>,
 }
 
 impl Caption {
-    /// Whether an answer is awaited.
+    /// Whether the step is waiting for the user's answer.
     pub fn asks(&self) -> bool {
         self.question.as_ref().is_some_and(|question| question.prediction.is_none())
     }
 
-    /// Whether this is the last step.
     pub fn is_last(&self) -> bool {
         self.number == self.of
     }

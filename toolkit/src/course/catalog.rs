@@ -6,7 +6,7 @@ use crate::course::file::heading;
 /// A file of the course.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// As the file says itself, and as the file is called.
+    /// Equals both the file's name and its `#id` directive.
     pub id: &'static str,
     /// The whole file.
     pub text: &'static str,
@@ -57,17 +57,15 @@ pub const CHALLENGES: &[Entry] = entries![
 ];
 
 impl Entry {
-    /// The lesson or the challenge of this id.
+    /// Finds a lesson or challenge by id.
     pub fn named(id: &str) -> Option<&'static Self> {
         LESSONS.iter().chain(CHALLENGES).find(|entry| entry.id == id)
     }
 
-    /// What the parameters of an address ask for, and the step at which it begins: `?lesson=split-vote&step=3`,
-    /// `?challenge=quiet-election`. `get` returns the value of a parameter. `None` where neither is asked for.
+    /// The entry and first step that a URL's parameters request: `?lesson=split-vote&step=3`,
+    /// `?challenge=quiet-election`. `get` returns the value of a parameter. `None` if the URL requests neither.
     ///
-    /// # Errors
-    ///
-    /// Says that there is none of this name, and which there are.
+    /// Fails for an unknown name, with a message that lists the known ones.
     pub fn asked_for(
         get: impl Fn(&str) -> Option<String>,
     ) -> Result<Option<(&'static Self, usize)>, String> {
@@ -90,7 +88,7 @@ impl Entry {
         heading(self.text, 0)
     }
 
-    /// What it is about, in a sentence.
+    /// A one-sentence summary.
     pub fn about(&self) -> &'static str {
         heading(self.text, 1)
     }
@@ -100,12 +98,12 @@ impl Entry {
         self.text.lines().find_map(|line| line.strip_prefix("#chapter ")).unwrap_or_default().trim()
     }
 
-    /// About how long it takes, in minutes: to read it and to answer, or to find as many actions as the shortest solution.
+    /// The estimated time to read and answer a lesson, or to solve a challenge.
     pub fn minutes(&self) -> usize {
         self.place_of_challenge().map_or_else(|| reading_minutes(self.text), |place| 3 + place)
     }
 
-    /// How hard it is: a lesson by its chapter, a challenge by its place, since they are listed from easy to hard.
+    /// A lesson is rated by its chapter, a challenge by its position in the list, which goes from easy to hard.
     pub fn difficulty(&self) -> Option<&'static str> {
         const THIRD: usize = CHALLENGES.len() / 3;
         let third = self.place_of_challenge().map(|place| place / THIRD);
@@ -120,7 +118,6 @@ impl Entry {
         CHALLENGES.iter().position(|challenge| challenge.id == self.id)
     }
 
-    /// Whether it is a challenge, and no lesson.
     pub fn is_challenge(&self) -> bool {
         CHALLENGES.iter().any(|challenge| challenge.id == self.id)
     }

@@ -1,7 +1,7 @@
 //! The directives of a lesson's file: comments that begin with `#` and a letter, or with `#:`.
 //!
-//! A plain run of the file takes them for comments. Here an unknown one is refused, so that no misspelt one is
-//! passed over in silence. One that is indented, or has a space after the `#`, is meant all the same.
+//! The plain script runner treats them as comments. Here an unknown directive is refused, so that a typo is never
+//! silently ignored. An indented directive, or one with a space after the `#`, still counts.
 
 use crate::course::{Choice, Goal, Slug, When};
 use crate::playground::Permission;
@@ -11,43 +11,42 @@ use crate::time::Duration;
 /// The separator between a choice and its expectation, and between the text of a goal and the goal.
 const PARTING: &str = " :: ";
 
-/// The greatest length of a text, in characters.
+/// The maximum length of a text, in characters.
 const LONGEST_TEXT: usize = 600;
 
-/// A directive.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Directive {
     /// A sentence of a step, or of a challenge's task.
     Sentence(String),
-    /// The name that progress and addresses know.
+    /// The id used in saved progress and in URLs.
     Id(Slug),
     Chapter(Slug),
-    /// All choices come out the same in a run of any seed.
+    /// The questions have the same outcomes with any seed.
     AnySeed,
     /// A note for the teacher.
     Note(String),
     /// A question.
     Predict(String),
     Choice(Choice),
-    /// Why the question comes out as it does, for whoever has answered it. It says how things work, and names no
-    /// choice: which one is true, the engine finds out.
+    /// The explanation shown after a question is answered. It describes the mechanism and names no choice, because the
+    /// simulation decides which one is true.
     Because(String),
     /// The file is a challenge.
     Challenge,
     Goal(Goal),
     Permission(Permission),
-    /// The greatest number of actions.
+    /// The maximum number of actions.
     Limit(usize),
-    /// The greatest cluster time.
+    /// The maximum cluster time.
     Within(Duration),
     Hint(String),
     /// The lines below solve the challenge.
     Solution,
-    /// What to remember.
+    /// A takeaway.
     After(String),
 }
 
-/// Reads what follows the name of a directive.
+/// Parses the text after a directive's name.
 type Read = fn(&str) -> Result<Directive, Mistake>;
 
 const DIRECTIVES: &[(&str, Read)] = &[
@@ -72,11 +71,11 @@ const DIRECTIVES: &[(&str, Read)] = &[
     ("after", |text| words(text).map(Directive::After)),
 ];
 
-/// Those that a comment may begin with, as in `# note that n1 leads`.
+/// Directive names that can also begin an ordinary comment, as in `# note that n1 leads`.
 const ALSO_WORDS: [&str; 5] = ["after", "because", "hint", "note", "predict"];
 
-/// The directive that a comment with a space behind its `#` is meant as, as it is written without: a rule of a challenge is
-/// never passed over, also where there is a mistake in it. With the number of letters that are in front of it more.
+/// Recognizes a directive with a space after its `#`, so that a challenge's rule is never ignored, even if it is
+/// malformed. Returns the line without the space, and the number of characters removed, to correct error columns.
 fn spaced(line: &str) -> Option<(String, usize)> {
     let comment = line.trim_start().strip_prefix('#')?;
     if !comment.starts_with(char::is_whitespace) {
@@ -97,11 +96,7 @@ fn spaced(line: &str) -> Option<(String, usize)> {
     is_meant.then(|| (format!("#{name}{}", &comment[word.len()..]), more))
 }
 
-/// Reads a line; `None` where it is a command, a plain comment or empty.
-///
-/// # Errors
-///
-/// Names the column of the first word that does not belong there, and what was expected.
+/// Parses a line; `None` for a command, a plain comment or an empty line.
 pub(super) fn directive(line: &str) -> Result<Option<Directive>, Mistake> {
     if let Some((meant, more)) = spaced(line) {
         return directive(&meant)
@@ -127,10 +122,10 @@ pub(super) fn directive(line: &str) -> Result<Option<Directive>, Mistake> {
     read(text).map(Some).map_err(|mistake| moved(mistake, line, text))
 }
 
-/// The mistake of a part of a line, with its column in the line. `part` is a part of `line`.
+/// Converts a mistake's column from `part` to `line`. `part` must be a subslice of `line`.
 fn moved(mistake: Mistake, line: &str, part: &str) -> Mistake {
     let before = part.as_ptr().addr().saturating_sub(line.as_ptr().addr()).min(line.len());
-    // An empty part may stand anywhere: it is missing at the end of the line.
+    // An empty part may point anywhere, so report it as missing at the end of the line.
     let before = if part.is_empty() { line.len() } else { before };
     let columns = line.get(..before).map_or(0, |text| text.chars().count());
     Mistake { column: mistake.column + columns, ..mistake }
@@ -160,7 +155,7 @@ fn slug(text: &str) -> Result<Slug, Mistake> {
     Slug::new(text).ok_or_else(|| expected("up to 60 lowercase letters, digits and `-`", text))
 }
 
-/// The two sides of [`PARTING`], whatever kind of space is around it.
+/// Splits at [`PARTING`], with any kind of whitespace around it.
 fn parted(text: &str) -> Option<(&str, &str)> {
     let sign = PARTING.trim();
     let sides = text.match_indices(sign).map(|(at, _)| (&text[..at], &text[at + sign.len()..]));
@@ -179,7 +174,7 @@ fn choice(text: &str) -> Result<Directive, Mistake> {
     Ok(Directive::Choice(Choice { label: words(label.trim())?, claim: read }))
 }
 
-/// `once violates election-safety`, and before it, where it is wanted, how a person is told: `Two lead one term :: once ...`
+/// `once violates election-safety`, optionally after a description: `Two lead one term :: once ...`
 fn goal(text: &str) -> Result<Directive, Mistake> {
     let (told, rest) = match parted(text) {
         Some((told, rest)) => (Some(words(told.trim())?), rest.trim()),
@@ -198,7 +193,7 @@ fn goal(text: &str) -> Result<Directive, Mistake> {
     Ok(Directive::Goal(Goal { told, when, claim: read }))
 }
 
-/// Names of commands that do something.
+/// Parses a list of command names.
 fn commands(text: &str) -> Result<Vec<String>, Mistake> {
     let what = "a command such as `kill`";
     if text.is_empty() {
@@ -212,7 +207,7 @@ fn commands(text: &str) -> Result<Vec<String>, Mistake> {
             Err(moved(Mistake { meant, ..expected(what, word) }, text, word))
         }
     };
-    // `split_whitespace` gives parts of the text, so that each knows its column.
+    // `split_whitespace` yields subslices, from which the columns are computed.
     text.split_whitespace().map(read).collect()
 }
 
@@ -248,7 +243,7 @@ mod tests {
     #[test]
     fn comments_and_commands_are_no_directives() {
         let comments = ["", "# a comment", "#", "kill n1", "## title", "#!x", "#1"];
-        // Sentences that begin as a directive does.
+        // Ordinary comments that begin like a directive.
         let sentences =
             ["# note that n1 leads", "# because of that", "# Challenge", "# limits are good"];
         for line in comments.iter().chain(&sentences) {

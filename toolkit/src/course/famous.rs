@@ -20,8 +20,7 @@ use crate::time::{Duration, RealTime, Time};
 /// The real time that it takes to watch a counterexample.
 const WATCHED: RealTime = RealTime::from_secs(20);
 
-/// The longest cluster time to wait for the break after the last action; longer than the patience
-/// of liveness.
+/// The maximum cluster time to wait for the violation after the last action. Exceeds the timeout of the liveness check.
 const LATEST: Duration = Duration::from_secs(20);
 
 /// The shortest known run that breaks a property without a rule (with it, if it is not a rule of
@@ -77,19 +76,16 @@ impl Famous {
         heading(self.text, 0)
     }
 
-    /// What goes wrong, in a sentence or two.
+    /// Describes the failure in a sentence or two.
     pub fn description(&self) -> String {
         let lines = self.text.lines().skip(1).map_while(|line| line.strip_prefix('#'));
         lines.map(str::trim).collect::<Vec<_>>().join(" ")
     }
 
-    /// The run with its two branches, to be opened: the first breaks the property, the second has
-    /// the rule at its default. Both last until the first breaks; the beginning of the first is
-    /// shown.
+    /// The run to open, with two branches: the first breaks the property, the second has the rule at its default. Both
+    /// end at the time of the violation. The run opens at the beginning of the first.
     ///
-    /// # Errors
-    ///
-    /// Those of a script that is no counterexample, by its first wrong line. A test reads all that there are.
+    /// Fails if the script is not a valid counterexample. A test parses all built-in ones.
     pub fn archive(&self) -> Result<Archive, Unplayable> {
         let script = Script::parse(self.text)?;
         let broken = script.play(|_| true, None);
@@ -144,7 +140,7 @@ impl Script {
         }
     }
 
-    /// Plays its wanted actions, up to a time or to where the property breaks.
+    /// Plays the actions that `is_wanted` accepts, up to `until`, or else until the property breaks.
     fn play(&self, is_wanted: impl Fn(&Action) -> bool, until: Option<Time>) -> Played {
         let mut replay = Replay::new(self.cluster_config);
         let goes_on = |run: &Run| until.is_some() || run.violation_of(self.property).is_none();

@@ -8,15 +8,15 @@ use crate::course::{Challenge, Heading, Lesson, LessonStep};
 use crate::playground::{ClusterConfig, Input};
 use crate::script::{Command, Mistake, Wait, parse_line};
 
-/// The greatest length of a file, in bytes, and the greatest number of its steps.
+/// The maximum size of a file in bytes, and its maximum number of steps.
 const LONGEST_FILE: usize = 65_536;
 const MOST_STEPS: usize = 200;
 
-/// The greatest number of conditions in a file. Each may look at everything in the cluster, and those that are met are
-/// looked at without a pause between them.
+/// The maximum number of conditions in a file. Each may scan the whole cluster, and conditions that already hold are
+/// checked back to back, without yielding.
 const MOST_CONDITIONS: usize = 200;
 
-/// What a file of the course holds.
+/// A parsed file of the course.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CourseFile {
     Lesson(Lesson),
@@ -28,13 +28,13 @@ pub enum CourseFile {
 pub enum Unplayable {
     /// A line can't be read.
     Mistake(Mistake),
-    /// A line, from 1, is not allowed there, and why.
+    /// The line with this number (from 1) is not allowed there, for this reason.
     Misplaced(usize, &'static str),
-    /// It has none of this.
+    /// The named part is missing.
     Lacks(&'static str),
     /// It is longer than a lesson may be.
     TooLong,
-    /// What it does before the visitor begins can't be done.
+    /// The set-up fails.
     SetUp(String),
     /// Its own solution can't be played.
     Solution(String),
@@ -55,7 +55,7 @@ impl fmt::Display for Unplayable {
 
 impl std::error::Error for Unplayable {}
 
-/// A line that says something.
+/// A line that is neither empty nor a plain comment.
 enum Line<'a> {
     Directive(Directive),
     Command(Command, &'a str),
@@ -76,9 +76,7 @@ impl CourseFile {
 
     /// Reads a file.
     ///
-    /// # Errors
-    ///
-    /// Names the first line that can't be read or can't stand in its place, or what is missing.
+    /// Fails at the first malformed or misplaced line, or if a required part is missing.
     pub fn parse(text: &str) -> Result<Self, Unplayable> {
         if text.len() > LONGEST_FILE {
             return Err(Unplayable::TooLong);
@@ -104,7 +102,7 @@ fn lines(text: &str) -> Result<Vec<(usize, Line<'_>)>, Unplayable> {
     let (mut lines, mut asked) = (Vec::new(), 0);
     for (number, line) in (1..).zip(text.lines()) {
         let at_line = |mistake| Unplayable::Mistake(Mistake { line: number, ..mistake });
-        // The first two lines are the title and what it is about, whatever word they begin with.
+        // The first two lines are the title and the summary, even if they begin like a directive.
         let is_heading = number <= 2 && line.trim_start().starts_with("# ");
         let read = if is_heading { None } else { directive(line).map_err(at_line)? };
         if let Some(directive) = read {
@@ -123,13 +121,13 @@ fn lines(text: &str) -> Result<Vec<(usize, Line<'_>)>, Unplayable> {
     Ok(lines)
 }
 
-/// The comment at a line of the head.
+/// The text of the comment in this line (from 0): the title or the summary.
 pub(super) fn heading(text: &str, line: usize) -> &str {
     let line = text.lines().nth(line).unwrap_or_default().trim_start();
     line.strip_prefix('#').map(str::trim).unwrap_or_default()
 }
 
-/// Takes out what every file has: the heading, the cluster, and the other lines.
+/// Extracts the heading and the cluster, which every file has, and returns the other lines.
 #[expect(clippy::type_complexity, reason = "they are named where it is called")]
 fn read_head<'a>(
     text: &str,
@@ -207,11 +205,9 @@ fn read_lesson(text: &str, lines: Vec<(usize, Line<'_>)>) -> Result<Lesson, Unpl
     Ok(Lesson { heading, cluster_config, steps })
 }
 
-/// Adds a line to the steps, each of which knows the number of its first line.
+/// Adds a line to the steps. Each step is paired with the number of its first line.
 ///
-/// # Errors
-///
-/// Why it is not allowed there.
+/// Fails if the line is not allowed there.
 fn take_into_steps(
     steps: &mut Vec<(usize, LessonStep)>,
     number: usize,
@@ -259,8 +255,7 @@ fn take_into_steps(
     Ok(())
 }
 
-/// Whether a lesson can have this command in a step: it neither waits for seconds nor begins another
-/// run.
+/// Whether a lesson's step can have this command. A step may neither wait for a fixed time nor start another run.
 fn is_playable(command: &Command) -> bool {
     match command {
         Command::Act { .. }
@@ -317,7 +312,7 @@ fn can_set_up(command: &Command) -> bool {
     }
 }
 
-/// How many conditions a command has; one whose nodes are not known yet may be one.
+/// The number of conditions in a command. An unresolved command counts as one, since it may be a condition.
 fn conditions(command: &Command) -> usize {
     match command {
         Command::Expect(_) | Command::Wait(Wait::Until { .. }) | Command::Unresolved(_) => 1,
@@ -326,7 +321,7 @@ fn conditions(command: &Command) -> usize {
     }
 }
 
-/// How many actions a command is; one whose nodes are not known yet counts as one.
+/// The number of actions in a command. An unresolved command counts as one.
 fn actions(command: &Command) -> usize {
     match command {
         Command::Act { .. } | Command::At { .. } | Command::Unresolved(_) => 1,

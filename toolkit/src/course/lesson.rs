@@ -8,17 +8,16 @@ use crate::course::file::{CourseFile, Unplayable};
 use crate::playground::{ClusterConfig, Input};
 use crate::script::Claim;
 
-/// The stable name of a lesson, a challenge or a chapter: small letters, digits and hyphens. Progress, addresses and
-/// homework know things by it, so that their order can change.
+/// The stable id of a lesson, a challenge or a chapter: lowercase letters, digits and hyphens. Progress, URLs and
+/// homework refer to it, so the order of the course can change.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Slug(String);
 
 impl Slug {
-    /// The greatest length, in characters.
     const LONGEST: usize = 60;
 
-    /// `None` where the text has other characters, or is empty or too long.
+    /// `None` if the text has other characters, or is empty or too long.
     pub fn new(text: &str) -> Option<Self> {
         let is_fine = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
         let fits = (1..=Self::LONGEST).contains(&text.len());
@@ -62,13 +61,13 @@ impl From<Slug> for String {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Heading {
     pub title: String,
-    /// What it is about, in a sentence.
+    /// A one-sentence summary.
     pub about: String,
     pub id: Slug,
     pub chapter: Slug,
-    /// Whether all choices come out the same in a run of any seed.
+    /// Whether the questions have the same outcomes with any seed.
     pub any_seed: bool,
-    /// What to remember, each a sentence or two.
+    /// The takeaways, each a sentence or two.
     pub after: Vec<String>,
 }
 
@@ -84,9 +83,7 @@ pub struct Lesson {
 impl Lesson {
     /// Reads a lesson's file.
     ///
-    /// # Errors
-    ///
-    /// Those of [`CourseFile::parse`], or that it is a challenge.
+    /// Fails like [`CourseFile::parse`], and if the file is a challenge.
     pub fn parse(text: &str) -> Result<Self, Unplayable> {
         match CourseFile::parse(text)? {
             CourseFile::Lesson(lesson) => Ok(lesson),
@@ -106,13 +103,13 @@ impl Lesson {
 pub struct LessonStep {
     /// The sentence that is shown, or the question.
     pub sentence: String,
-    /// The answers that can be chosen; `None` where nothing is asked. Exactly one comes true.
+    /// The possible answers; `None` if the step asks nothing. Exactly one comes true.
     pub choices: Option<Vec<Choice>>,
-    /// Why the question comes out as it does; shown once it has.
+    /// The explanation of the outcome, shown once the outcome is known.
     pub because: Option<String>,
     /// Notes for the teacher.
     pub notes: Vec<String>,
-    /// What is done and awaited, in this order; after a question once it is answered.
+    /// The actions and waits, in order. In a question they run after the answer.
     pub inputs: Vec<Input>,
 }
 
@@ -120,6 +117,6 @@ pub struct LessonStep {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Choice {
     pub label: String,
-    /// What is so at the end of the step if the answer is right.
+    /// Holds at the end of the step if this answer is right.
     pub claim: Claim,
 }

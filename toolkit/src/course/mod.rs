@@ -6,12 +6,12 @@
 //! that begins with `#:` is the sentence of a step, and the lines below it are the step: actions and conditions to wait
 //! for. A lesson never waits for seconds, so it plays the same at any speed.
 //!
-//! [`Player`] plays a lesson. [`Attempt`] is a challenge that a visitor tries, [`grade`] judges a recording of it.
-//! [`Assignment`] and [`Answer`] are the two links of homework, [`Progress`] and [`Solutions`] are what the browser
-//! keeps. [`Collected`] finds the answers of a class in its files, and a [`Judge`] grades them. A teacher makes a
-//! challenge as a [`Draft`]; [`check_challenge`] checks it, and those of the course. A counterexample ([`Famous`]) is
-//! opened as a run of two branches. In a [`Stage`], the student writes a program. A [`Protocol`] is a
-//! program beside Raft. Nothing here depends on a browser.
+//! [`Player`] plays a lesson. [`Attempt`] is a visitor's attempt at a challenge, and [`grade`] grades a recording of
+//! it. [`Assignment`] and [`Answer`] are the two links of homework. The browser stores [`Progress`] and [`Solutions`].
+//! [`Collected`] finds the answers of a class in its files, and a [`Judge`] grades them. A teacher writes a challenge
+//! as a [`Draft`]; [`check_challenge`] validates it, like the built-in ones. A [`Famous`] opens as a run of two
+//! branches. In a [`Stage`], the student writes a program. A [`Protocol`] is Raft or an alternative to it, as a
+//! program. Nothing here depends on a browser.
 
 mod caption;
 mod catalog;

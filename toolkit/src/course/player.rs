@@ -4,9 +4,9 @@
 //! and pauses. A question stops time until it is answered; then its lines are played, and the engine decides which
 //! answer came true. The user may act in between, go back a step, or leave at any time.
 //!
-//! The answer to a question is found by playing the run again (`playthrough.rs`): it tells which choice came true, and
-//! by which event. The player notices the user's own actions by the number of actions in the run. It then continues
-//! the lesson in a branch without them (`Input::Fork`).
+//! To find the right answer, the player replays the step (`playthrough.rs`) and notes which choice came true, and
+//! through which event. It detects the user's own actions by the number of actions in the run, and then continues the
+//! lesson in a branch without them (`Input::Fork`).
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -40,14 +40,14 @@ pub struct Player {
     goes_on_by_itself: bool,
     /// How long the step has been paused.
     stood: RealTime,
-    /// The branch and the number of its actions after the lesson's last input: whoever else acts changes them.
-    /// `None` where the playground still goes to the position that the lesson asked for.
+    /// The branch and its number of actions after the lesson's last input; a change means that the user has acted.
+    /// `None` while the playground is still seeking to the position that the lesson asked for.
     left_at: Option<(usize, usize)>,
-    /// Whether a branch is to begin before the next input, without what the user did.
+    /// Whether to fork a branch without the user's actions before the next input.
     forks: bool,
-    /// What was answered to the questions, by the numbers of their steps from 0.
+    /// The user's answers, keyed by step index.
     predictions: BTreeMap<usize, Prediction>,
-    /// The number of properties that were known to be broken when the step last went on.
+    /// The number of broken properties when the step last continued.
     broken: usize,
 }
 
@@ -76,7 +76,7 @@ impl Player {
         player
     }
 
-    /// Whether the run that it plays on is still shown.
+    /// Whether the playground still shows the lesson's run.
     pub fn is_on(&self, playground: &Playground) -> bool {
         self.run == playground.run_id()
     }
@@ -107,7 +107,6 @@ impl Player {
         }
     }
 
-    /// The heading of the lesson.
     pub fn heading(&self) -> &Heading {
         &self.lesson.heading
     }
@@ -117,8 +116,8 @@ impl Player {
         self.step().choices.is_some() && !self.predictions.contains_key(&(self.spots.len() - 1))
     }
 
-    /// Answers the question of the current step, with a choice from 0, or with `None` to see what happens. Then the
-    /// engine goes on and decides. Nothing happens where nothing is asked or there is no such choice.
+    /// Answers the current question with the index of a choice, or with `None` to just watch, and continues the step.
+    /// Does nothing if there is no open question or no such choice.
     pub fn answer(&mut self, chosen: Option<usize>, playground: &mut Playground) {
         if !self.asks() || !self.can_go_on(playground) {
             return;
@@ -134,7 +133,7 @@ impl Player {
         }
     }
 
-    /// Whether nothing stands in the way of the next input.
+    /// Whether the next input can be applied.
     fn can_go_on(&mut self, playground: &Playground) -> bool {
         !is_away(playground) && self.is_on(playground) && !self.is_disturbed(playground)
     }
@@ -151,7 +150,7 @@ impl Player {
             return;
         }
         if self.asks() && playground.is_playing() && !is_away(playground) {
-            // Time stands still until there is an answer. This input can't be refused.
+            // Time stays paused until there is an answer. This input can't be refused.
             let _ = playground.apply(Input::Pause);
         }
         self.go_on(playground);
@@ -178,7 +177,7 @@ impl Player {
         }
         if matches!(self.trouble, Some(Trouble::Broken(_))) {
             self.trouble = None;
-            // Time can always pass.
+            // This input can't be refused.
             let _ = playground.apply(Input::Play);
             return;
         }
@@ -229,7 +228,7 @@ impl Player {
         }
     }
 
-    /// Goes back to where the current step began, and begins it again. What the user changed stays in a branch of its own.
+    /// Restarts the current step. The user's changes are kept in a branch of their own.
     pub fn resume(&mut self, playground: &mut Playground) {
         let is_opening = matches!(playground.progress(), Some(JobProgress::Opening(_)));
         if is_opening || !self.is_on(playground) {
@@ -243,8 +242,7 @@ impl Player {
         self.begin_step(playground);
     }
 
-    /// Whether somebody else has acted since the lesson's last input. Once noticed, the lesson waits until it is
-    /// resumed or left.
+    /// Whether the user has acted since the lesson's last input. If so, the lesson waits until it is resumed or left.
     fn is_disturbed(&mut self, playground: &Playground) -> bool {
         if !is_away(playground) {
             let acts = acts(playground);
@@ -255,7 +253,7 @@ impl Player {
         self.trouble == Some(Trouble::Disturbed)
     }
 
-    /// A run pauses where a property breaks. The step waits for more, so the user is to say when it goes on.
+    /// Detects that a broken property has paused the run during a wait. The user then decides when to continue.
     fn look_for_a_break(&mut self, playground: &Playground) {
         let has_paused = playground.waits_since().is_some() && !playground.is_playing();
         if !has_paused {
@@ -284,7 +282,7 @@ impl Player {
     fn begin_step(&mut self, playground: &mut Playground) {
         // A question is asked again.
         self.predictions.remove(&self.spots.len());
-        // Whoever watches has not waited for this step yet. This input can't be refused.
+        // Pause, so that the viewer's waiting time starts anew for this step. This input can't be refused.
         let _ = playground.apply(Input::Pause);
         let spot = self.end.take().unwrap_or_else(|| playground.spot());
         return_from_past(spot, playground);
@@ -294,7 +292,7 @@ impl Player {
         self.go_on(playground);
     }
 
-    /// Begins a branch without what the user did, if that is due. The positions to return to are the same in it.
+    /// Forks a branch without the user's actions, if `forks` is set, and moves the saved positions to it.
     fn leave_disturbed_branch(&mut self, playground: &mut Playground) {
         if !self.forks || is_away(playground) {
             return;
@@ -345,15 +343,14 @@ impl Player {
         }
     }
 
-    /// Looks which answer to the step's question came true, and which event made it so: the step is played again, one event
-    /// at a time.
+    /// Replays the step event by event, to find which choice came true and which event made it true.
     fn decide(&mut self, playground: &Playground) {
         let Some(choices) = &self.step().choices else { return };
         let (Some(asked), Some(end)) = (self.spots.last(), self.end) else { return };
         let mut run = Playthrough::new(playground.recording(), playground.behavior());
         run.go_to(asked.position);
         let first = run.next_sentence();
-        // For each choice the sentences that told of the event which made it true, if it has been true since then.
+        // For each choice that currently holds, the sentences of the event that made it true.
         let mut made_true: Vec<Option<Range<u64>>> = vec![None; choices.len()];
         let mut told = first;
         let mut look = |run: &mut Playthrough| {
@@ -384,11 +381,11 @@ impl Player {
     /// Plays the rest of the step at the highest speed.
     fn hurry(&mut self, playground: &mut Playground) {
         let speed = playground.speed();
-        // No speed is refused, and time can always pass.
+        // Neither input can be refused.
         let _ = playground.apply(Input::Speed(Speed::UNBOUNDED));
         let _ = playground.apply(Input::Play);
         while playground.waits_since().is_some() && !playground.waits_too_long() {
-            // A slow step of a program can use up a piece, so that no time passes in it.
+            // A program's slow step can use up a whole batch, so that no cluster time passes.
             let before = playground.instant();
             let _ = playground.apply(Input::Advance(RealTime::from_micros(1)));
             self.go_on(playground);
@@ -402,7 +399,7 @@ impl Player {
     }
 }
 
-/// The properties that are broken: since when, and how.
+/// The time and description of each broken property.
 fn broken(playground: &Playground) -> Vec<(Time, String)> {
     playground.verdicts().into_iter().filter_map(|verdict| verdict.broken).collect()
 }
@@ -412,7 +409,7 @@ fn acts(playground: &Playground) -> (usize, usize) {
     (playground.branch(), playground.recording().actions.len())
 }
 
-/// Goes to a position from an instant before it, where somebody has looked what happened.
+/// Returns to `to` if the user has rewound to an earlier instant of the same branch.
 fn return_from_past(to: Spot, playground: &mut Playground) {
     let here = playground.spot();
     if here.branch == to.branch && here.position.instant < to.position.instant {

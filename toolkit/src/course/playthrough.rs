@@ -1,5 +1,5 @@
-//! A recording that is played again, one event at a time, with the answers that clients got: what graders and the
-//! outcome of a question look at.
+//! Replays a recording event by event and tracks the clients' answers. Used to grade challenges and to decide the
+//! outcomes of questions.
 
 use crate::check::Counted;
 use crate::playground::LogLine;
@@ -30,7 +30,7 @@ impl Playthrough {
         self.playback.position()
     }
 
-    /// Whether another recording is the same as far as this one was played, so that it can go on with that.
+    /// Whether `recording` matches the part played so far, so that the replay can continue with it.
     pub(super) fn can_go_on_with(&self, recording: &Recording) -> bool {
         let done = self.playback.done;
         let own = &self.history.recording;
@@ -38,17 +38,17 @@ impl Playthrough {
             && own.actions.get(..done) == recording.actions.get(..done)
     }
 
-    /// Goes on with a recording that is the same up to here.
+    /// Switches to a recording that matches the part played so far.
     pub(super) fn go_on_with(&mut self, recording: &Recording) {
         if self.history.recording.actions != recording.actions {
             self.history.recording.actions.clone_from(&recording.actions);
         }
     }
 
-    /// Does the next thing on the way to a position. Returns whether there was one.
+    /// Plays the next event or action toward a position. Returns whether there was one.
     pub(super) fn step_to(&mut self, position: RunPosition) -> bool {
         if self.history.differs_from.is_some() {
-            // It does not play as it was recorded: what comes now says nothing of it.
+            // The replay has diverged from the recording, so further events would be meaningless.
             return false;
         }
         let (done, to) = (self.playback.done, Destination::Position(position));
@@ -72,16 +72,14 @@ impl Playthrough {
         while self.step_to(position) {}
     }
 
-    /// Whether it is so now.
+    /// Checks that a claim holds now.
     ///
-    /// # Errors
-    ///
-    /// Says how things are instead.
+    /// The error describes the actual state.
     pub(super) fn check(&mut self, claim: &Claim) -> Result<(), Unmet> {
         claim.check(&mut self.playback.run, self.answers.of_last_asker())
     }
 
-    /// How many of these there are, or were so far.
+    /// The current value of a counter.
     pub(super) fn count(&self, counted: Counted) -> u64 {
         self.playback.run.count(counted)
     }
@@ -91,7 +89,7 @@ impl Playthrough {
         self.playback.event_log.numbers().end
     }
 
-    /// What has happened from a sentence on, without details; as far as it is kept.
+    /// The event log from sentence `from` on, without details, as far as it is retained.
     pub(super) fn sentences(&self, from: u64) -> Vec<Sentence> {
         let lines = self.playback.event_log.lines(from, 0);
         lines.filter(|line| !line.is_detail()).map(LogLine::sentence).collect()

@@ -8,17 +8,17 @@ use crate::course::stages::Stage;
 use crate::sorted::SortedMap;
 use crate::time::Duration;
 
-/// The version of the text; another one is refused.
+/// The version of the storage format; other versions are refused.
 const VERSION: u32 = 1;
 
-/// The greatest length of the text, in bytes.
+/// The maximum size of the stored text, in bytes.
 const LONGEST: usize = 262_144;
 
-/// What is done of the course.
+/// A visitor's progress in lessons, challenges and exercises.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Progress {
     pub lessons: SortedMap<Slug, LessonProgress>,
-    /// The best solution of each challenge and stage. The actions of a stage are the lines that were changed.
+    /// The best solution of each challenge and exercise. For an exercise, `actions` counts the changed lines.
     pub challenges: SortedMap<Slug, Best>,
     /// The challenges whose solutions were shown.
     pub watched: Vec<Slug>,
@@ -45,7 +45,7 @@ pub struct Best {
     pub without_hints: bool,
 }
 
-/// As it is written.
+/// The storage format.
 #[derive(Serialize, Deserialize)]
 struct Kept {
     kvorum_progress: u32,
@@ -58,7 +58,7 @@ struct Kept {
 }
 
 impl Progress {
-    /// Notes at which step a lesson is. Whether it changes anything.
+    /// Records the current step of a lesson. Returns whether that changed anything.
     pub fn at_step(&mut self, lesson: &Slug, step: usize, is_done: bool) -> bool {
         let known = self.lessons.or_default(lesson.clone());
         let new = LessonProgress { step, done: known.done || is_done };
@@ -89,7 +89,7 @@ impl Progress {
         self.improve(challenge, new);
     }
 
-    /// Notes that a program with so many changed lines has passed a stage.
+    /// Records that a program with this many changed lines has passed an exercise.
     pub fn built(&mut self, stage: &Slug, lines: usize, hints: usize) {
         self.improve(
             stage,
@@ -97,7 +97,7 @@ impl Progress {
         );
     }
 
-    /// How many challenges are solved, and how many stages.
+    /// The numbers of solved challenges and of solved exercises.
     pub fn solved_and_built(&self) -> (usize, usize) {
         let built = self.challenges.keys().filter_map(Stage::of).count();
         (self.challenges.len() - built, built)
@@ -112,7 +112,7 @@ impl Progress {
         known.without_hints = without_hints;
     }
 
-    /// Takes over what another progress has and this one has not, or not as well.
+    /// Merges in another progress, keeping the better result of each item.
     pub fn merge(&mut self, other: &Self) {
         for (lesson, theirs) in &other.lessons {
             let own = self.lessons.or_default(lesson.clone());
@@ -135,14 +135,14 @@ impl Progress {
         other.watched.iter().for_each(|challenge| self.watch(challenge));
     }
 
-    /// The text that is kept, and that a file holds.
+    /// Serializes the progress for the browser's storage or a file.
     pub fn to_text(&self) -> String {
         let Self { lessons, challenges, watched, worked } = self.clone();
         let kept = Kept { kvorum_progress: VERSION, lessons, challenges, watched, worked };
         serde_json::to_string(&kept).unwrap_or_default()
     }
 
-    /// Reads what [`Progress::to_text`] has written; `None` where it is damaged, too long or of another version.
+    /// Parses the output of [`Progress::to_text`]; `None` if it is damaged, too long or of another version.
     pub fn parse(text: &str) -> Option<Self> {
         let kept: Kept = serde_json::from_str(text.get(..LONGEST).map_or(text, |_| "")).ok()?;
         let Kept { kvorum_progress, lessons, challenges, watched, worked } = kept;

@@ -1,4 +1,4 @@
-//! Parsing and playing of lessons: each from start to end, forth and back.
+//! Parses each lesson and plays it from start to end, forward and backward.
 
 mod builder;
 mod challenges;
@@ -16,13 +16,13 @@ use crate::script::Runner;
 /// The head of a lesson or a challenge, to be followed by its lines.
 const HEAD: &str = "# T\n# x\n#id t\n#chapter t\n";
 
-/// The real time that passes at once.
+/// The real time of one frame.
 const FRAME: RealTime = RealTime::from_millis(16);
 
-/// Plays the current step to its end, at the current speed. Returns in how many frames.
+/// Plays the current step to its end, at the current speed. Returns the number of frames.
 fn finish(player: &mut Player, playground: &mut Playground) -> u32 {
     for frame in 0..100_000 {
-        // What is chosen changes nothing that happens.
+        // The choice does not affect the run.
         player.answer(Some(0), playground);
         if playground.waits_since().is_none() {
             return frame;
@@ -176,7 +176,7 @@ fn a_user_who_interferes_is_told_at_once_and_can_return_or_leave() {
         settle(&mut player, &mut playground);
         let caption = player.caption(&playground);
         assert_eq!(caption.trouble, Some(Trouble::Disturbed), "{doing:?}");
-        // It does not go on with what may be untrue, also not by itself.
+        // The lesson may be wrong from here on, so it does not continue, not even automatically.
         player.go_on_by_itself(true);
         player.next(&mut playground);
         for _ in 0..1_000 {
@@ -189,7 +189,7 @@ fn a_user_who_interferes_is_told_at_once_and_can_return_or_leave() {
         finish(&mut player, &mut playground);
         assert_eq!(state(&player, &playground), before, "{doing:?}");
         assert_eq!(player.caption(&playground).trouble, None, "{doing:?}");
-        // What the user did is kept as a branch, unless undo has made one of it already.
+        // The user's actions are kept as a branch, unless undo has already made one of them.
         let kept = playground.view().branches.len();
         assert!(kept > number && kept >= branches, "{doing:?}: {branches} branches, then {kept}");
     }
@@ -241,7 +241,7 @@ fn a_look_at_the_past_or_another_speed_disturbs_nothing() {
     }
 }
 
-/// Lets the playground finish what takes long, and the lesson look at it.
+/// Finishes the playground's running job, and lets the lesson react.
 fn settle(player: &mut Player, playground: &mut Playground) {
     while playground.progress().is_some() {
         playground.apply(Input::Advance(FRAME)).unwrap();
@@ -290,7 +290,7 @@ fn a_property_that_breaks_is_told_and_the_lesson_goes_on_when_it_is_asked_to() {
     player.next(&mut playground);
     let caption = plays(&mut player, &mut playground);
     assert_eq!((caption.trouble, caption.is_waiting, caption.number), (None, false, 1));
-    // Whoever pauses is not told of what broke before.
+    // A pause does not report earlier violations again.
     player.next(&mut playground);
     let caption = plays(&mut player, &mut playground);
     assert_eq!((caption.trouble, caption.number), (None, 2));
@@ -301,7 +301,7 @@ fn it_advances_automatically_after_a_sentence_was_shown() {
     let (mut player, mut playground) = begin(&LESSONS[0], 1_000);
     player.go_on_by_itself(true);
     for _ in 0..20_000 {
-        // Only a question waits for somebody.
+        // Only a question waits for the user.
         player.answer(Some(0), &mut playground);
         playground.apply(Input::Advance(FRAME)).unwrap();
         player.advance(&mut playground, FRAME);

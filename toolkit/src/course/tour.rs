@@ -1,4 +1,4 @@
-//! The tour for new users: four acts that the user does, each answered with what came of it.
+//! The tour for new users: four acts for the user to perform, each followed by an explanation.
 //!
 //! An act is done when the cluster shows it, however the user did it: by a button, a card, a key or the console.
 
@@ -9,11 +9,11 @@ use crate::raft::NodeId;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Act {
     pub title: &'static str,
-    /// What the user is asked to do.
+    /// The instruction for the user.
     pub ask: &'static str,
-    /// What there is to see once the user has begun it, where the cluster needs a while.
+    /// Shown after the user has begun the act, while the cluster is still reacting.
     pub meanwhile: &'static str,
-    /// What is there to understand once it is done.
+    /// The explanation, shown once the act is done.
     pub answer: &'static str,
 }
 
@@ -50,7 +50,7 @@ pub const ACTS: [Act; 4] = [
     },
 ];
 
-/// How far a user is on the tour.
+/// A user's progress on the tour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Tour {
     act: usize,
@@ -97,7 +97,7 @@ impl Tour {
         self.is_done
     }
 
-    /// What to tell the user now.
+    /// The text to show now.
     pub fn text(&self) -> &'static str {
         let act = &ACTS[self.act];
         match (self.is_done, self.is_begun) {
@@ -112,7 +112,6 @@ impl Tour {
         !self.is_done && (!self.is_begun || self.is_last())
     }
 
-    /// Whether this is the last act.
     pub fn is_last(&self) -> bool {
         self.act + 1 == ACTS.len()
     }
@@ -127,7 +126,7 @@ impl Tour {
         Self::at(self.act.saturating_sub(1), view)
     }
 
-    /// Looks whether the act is done by now. What was done stays done.
+    /// Checks whether the act is done. Once done, it stays done.
     pub fn look(&mut self, view: &View) {
         let leader = view.summary.leader;
         self.leader = self.leader.or(leader);
@@ -167,7 +166,7 @@ mod tests {
     use crate::playground::view::Speed;
     use crate::playground::{Input, Playground, RealTime};
 
-    /// Plays 20 seconds of cluster time and looks after each tenth.
+    /// Plays 20 seconds of cluster time, and updates the tour as it goes.
     fn plays(playground: &mut Playground, tour: &mut Tour) -> bool {
         playground.apply(Input::Play).unwrap();
         for _ in 0..2_000 {
@@ -187,7 +186,7 @@ mod tests {
         playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
         let mut tour = Tour::begin(&playground.view());
         assert!(!tour.is_done(), "nobody leads at the beginning");
-        // The third is about the leader, whoever that is.
+        // The third act kills the leader, which is not known in advance.
         let doings: [&[&str]; 4] =
             [&[], &["set color green"], &[], &["partition n1 n2 | n3 n4 n5", "heal"]];
         for (number, lines) in (1..).zip(doings) {

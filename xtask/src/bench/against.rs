@@ -1,7 +1,7 @@
 //! `cargo xtask bench --against REVISION`: this version and another one, measured in turns on the same machine.
 //!
-//! A figure alone says as much of the machine as of the version: one machine is half as fast as another, and a shared one
-//! is half as fast as it was a minute ago. How two versions compare stays nearly the same.
+//! An absolute figure says as much about the machine as about the version: machines differ by a factor of two, and so
+//! does a shared one from minute to minute. The ratio between two versions stays nearly the same.
 
 use std::fs;
 use std::path::Path;
@@ -62,7 +62,7 @@ pub(crate) fn run(root: &Path, revision: &str) -> Result<()> {
     Ok(())
 }
 
-/// Gets a revision into a folder of its own, in which it is built.
+/// Checks out a revision into a folder of its own.
 fn check_out(toolbox: &Toolbox, folder: &Path, revision: &str) -> Result<()> {
     let git = |words: &[&str]| -> Result<String> {
         let mut command = toolbox.command("git")?;
@@ -90,7 +90,7 @@ fn frames(version: &Toolbox, browser: &Browser, case: &str) -> Result<Report> {
     objects(&output(on_page(version, browser, "frames")?.env("KVORUM_CASE", case))?)
 }
 
-/// The medians of each figure that both versions have, and how many times the earlier one the later one is.
+/// The medians of each figure that both versions have, and their ratio.
 fn compared(then: &[Report], now: &[Report]) -> Value {
     let names = then.iter().flat_map(Report::keys);
     let figures = names.filter_map(|name| {

@@ -52,7 +52,7 @@ pub(crate) fn run(root: &Path) -> Result<()> {
         .extend(steps.run("native: a class of sixty people for five minutes", || class(&toolbox))?);
     report.extend(steps.run(FIRST_SERVE, || serve(&toolbox, &browser))?);
     steps.finish();
-    // The durations of other chores, if they were measured.
+    // The durations of other tasks, if they were measured.
     report.extend(times::all(&cache()?));
     report.extend(times::all(&root.join("target")));
 
@@ -146,7 +146,7 @@ fn native(toolbox: &Toolbox) -> Result<Report> {
 fn commits(toolbox: &Toolbox) -> Result<Report> {
     let mut command = optimized(toolbox, "test")?;
     command.args(["--package", "kvorum", "--test", "measure", "--", "commits"]);
-    // They are tests of the library: the program that cargo builds beside them needs no page.
+    // These tests use only the library, so the binary that cargo also builds needs no page.
     objects(&output(command.env(PAGE_ARCHIVE, ""))?)
 }
 
@@ -175,13 +175,13 @@ fn on_page(toolbox: &Toolbox, browser: &Browser, name: &str) -> Result<Command> 
     if toolbox.root().join("tests/measure").exists() {
         command.args(measurement(name));
     } else {
-        // `--against` measures versions that have a program for each measurement, too.
+        // `--against` also measures older versions, which have one test target per measurement.
         command.args(["--quiet", "--test", name]);
     }
     Ok(command)
 }
 
-/// The output of such a measurement, of the page as a host sends it that compresses.
+/// Runs a browser measurement on the precompressed page.
 fn page(toolbox: &Toolbox, browser: &Browser, measurement: &str) -> Result<Report> {
     let mut command = on_page(toolbox, browser, measurement)?;
     command.env("KVORUM_DIST", toolbox.root().join(COMPRESSED));
@@ -193,7 +193,7 @@ fn monkey(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
     objects(&output(on_page(toolbox, browser, "monkey")?.env("KVORUM_MONKEY_BENCH", "yes"))?)
 }
 
-/// The output of the hub's test with real processes: what the way through the hub costs.
+/// The output of the hub's test with real processes: the overhead of going through the hub.
 fn etcd(toolbox: &Toolbox) -> Result<Report> {
     let mut command = optimized(toolbox, "test")?;
     command.args(["--package", "hub", "--test", "etcd"]);
@@ -201,7 +201,7 @@ fn etcd(toolbox: &Toolbox) -> Result<Report> {
     objects(&output(&mut command)?)
 }
 
-/// The output of the hub's load test: how late participants see what the host does, and what that costs the hub.
+/// The output of the hub's load test: the delay until participants see the host's actions, and the load on the hub.
 fn class(toolbox: &Toolbox) -> Result<Report> {
     let mut command = optimized(toolbox, "test")?;
     command.args(["--package", "hub", "--test", "hub"]);
@@ -223,7 +223,7 @@ fn objects(text: &str) -> Result<Report> {
 /// The size of the page in bytes as a host sends it, each file compressed separately.
 #[derive(Default)]
 struct Payload {
-    /// What is sent before the first cards are drawn.
+    /// The bytes sent before the first cards are drawn.
     first: usize,
     all: usize,
 }
@@ -236,10 +236,10 @@ impl Payload {
     }
 }
 
-/// The page as a host sends it that compresses, in target/.
+/// The folder with the page and its precompressed files.
 const COMPRESSED: &str = "target/compressed";
 
-/// How the names of files begin that come later.
+/// The name prefixes of the files that load after the first cards.
 const LATER: [&str; 6] =
     ["code-", "kvorum-later", "later", "searcher", "service-worker", "licences"];
 

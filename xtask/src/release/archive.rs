@@ -1,4 +1,4 @@
-//! Files on their way into an archive: in the order of their names, with one time and plain permissions, so that the same
+//! Builds reproducible archives: files are sorted by name and get one time and fixed permissions, so that the same
 //! files always give the same bytes.
 
 use std::collections::BTreeMap;
@@ -20,10 +20,10 @@ pub(crate) struct Archive(BTreeMap<String, File>);
 enum File {
     Content {
         bytes: Vec<u8>,
-        /// As Unix writes who may read and run it.
+        /// The Unix permission bits.
         mode: u32,
     },
-    /// Another name for a file beside it.
+    /// A symbolic link to a file in the same folder.
     Link(String),
 }
 
@@ -39,7 +39,7 @@ impl Archive {
         self.0.insert(name.to_owned(), File::Content { bytes: text.into_bytes(), mode: 0o644 });
     }
 
-    /// Adds a program with other names by which it can be called.
+    /// Adds an executable, and a symbolic link to it for each of `others`.
     pub(crate) fn add_program(&mut self, name: &str, file: &Path, others: &[&str]) -> Result<()> {
         let bytes = fs::read(file).with_context(|| format!("{} can't be read.", file.display()))?;
         self.0.insert(name.to_owned(), File::Content { bytes, mode: 0o755 });
@@ -47,7 +47,7 @@ impl Archive {
         Ok(())
     }
 
-    /// Adds all that is in a folder, but for hidden files: Trunk leaves some there while it works.
+    /// Adds a folder recursively, except for hidden files: Trunk leaves some there while it works.
     pub(crate) fn add_folder(&mut self, beginning: &str, folder: &Path) -> Result<()> {
         let entries = fs::read_dir(folder);
         for entry in entries.with_context(|| format!("{} can't be read.", folder.display()))? {
@@ -68,13 +68,13 @@ impl Archive {
         Ok(())
     }
 
-    /// The same files in a folder.
+    /// Moves all files into a folder.
     pub(crate) fn below(self, folder: &str) -> Self {
         let files = self.0.into_iter();
         Self(files.map(|(name, file)| (format!("{folder}/{name}"), file)).collect())
     }
 
-    /// As every system opens it by a double click.
+    /// Packs a zip file, which every system opens with a double click.
     pub(crate) fn zip(&self, time: OffsetDateTime) -> Result<Vec<u8>> {
         let year = u16::try_from(time.year()).context("The time is before the year 0.")?;
         let (month, day) = (time.month().into(), time.day());
@@ -104,7 +104,7 @@ impl Archive {
         Ok(writer.finish()?.into_inner())
     }
 
-    /// As every Unix opens it, with its programs as such.
+    /// Packs a `.tar.gz` file, which keeps the executable bits on Unix.
     pub(crate) fn tar_gz(&self, time: OffsetDateTime) -> Result<Vec<u8>> {
         let seconds = u64::try_from(time.unix_timestamp()).context("The time is before 1970.")?;
         let mut writer = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::default()));

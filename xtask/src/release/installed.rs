@@ -1,5 +1,5 @@
-//! `cargo xtask release --check-install`: installs the program from the last commit as people do who have nothing but Rust, and
-//! asks it once. That takes minutes, so it is no part of `cargo xtask test`.
+//! `cargo xtask release --check-install`: installs the CLI from the last commit with nothing but Rust, and checks that
+//! it answers. That takes minutes, so it is not part of `cargo xtask test`.
 
 #![expect(
     clippy::disallowed_methods,
@@ -19,11 +19,11 @@ use anyhow::{Context, Result, ensure};
 use super::PROGRAM;
 use crate::tools::{Toolbox, run as run_command};
 
-/// What is taken over from the environment: where cargo is, and where it downloads from.
+/// The environment variables that are passed on: cargo's location, and its network settings.
 const KEPT: [&str; 6] =
     ["HOME", "CARGO_HOME", "RUSTUP_HOME", "RUSTUP_TOOLCHAIN", "HTTPS_PROXY", "SSL_CERT_FILE"];
 
-/// The program, which ends with the check.
+/// A server process that is killed on drop.
 pub(crate) struct Server(pub(crate) Child);
 
 impl Drop for Server {
@@ -38,7 +38,7 @@ pub(super) fn check(root: &Path) -> Result<()> {
     ensure!(cfg!(unix), "This check hides all tools but `cc`: run it on Linux or macOS.");
     let toolbox = Toolbox::of(root, [].iter())?;
     let folder = toolbox.target()?.join("installed");
-    // What an earlier check has left would save time.
+    // Leftovers of an earlier check would distort the measured time.
     let _ = fs::remove_dir_all(&folder);
     fs::create_dir_all(folder.join("linker"))?;
     let linker = toolbox.file("cc")?;
@@ -77,7 +77,7 @@ pub(super) fn check(root: &Path) -> Result<()> {
     Ok(fs::remove_dir_all(&folder)?)
 }
 
-/// The whole answer to a request.
+/// Sends a GET request, and returns the raw HTTP response.
 pub(crate) fn ask(host: &str, path: &str) -> Result<String> {
     let mut stream = TcpStream::connect(host.replace("localhost", "127.0.0.1"))?;
     stream.set_read_timeout(Some(Duration::from_secs(60)))?;

@@ -1,11 +1,11 @@
 //! `cargo xtask release`: the archives that people download.
 //!
-//! One has the page, for any static host. The other has the program `kvorum` for one target, which contains the page, so that
-//! a class needs neither Rust nor Trunk. The same commit, built by the same tools, gives the same bytes.
+//! One has the page, for any static host. The other has the `kvorum` binary for one target, which embeds the page, so
+//! that a class needs neither Rust nor Trunk. The same commit, built by the same tools, gives the same bytes.
 //!
-//! The program's archive and the folder in it are called `kvorum-VERSION-TARGET`, which `cargo binstall` finds without any
-//! settings. The program contains its C library on Linux (musl) and with Microsoft's tools, so it needs nothing installed. All
-//! files in an archive have the time of the commit.
+//! The binary's archive and the folder in it are called `kvorum-VERSION-TARGET`, which `cargo binstall` finds without
+//! any settings. The C library is linked statically on Linux (musl) and with Microsoft's tools, so the binary needs
+//! nothing installed. All files in an archive have the time of the commit.
 
 pub(crate) mod archive;
 pub(crate) mod installed;
@@ -27,12 +27,12 @@ use crate::tools::needs;
 use crate::tools::{Toolbox, has_target, output, run as run_command};
 
 const PROGRAM: &str = "kvorum";
-/// The cargo profile for the fastest and smallest program.
+/// The cargo profile for the fastest and smallest binary.
 const PROFILE: &str = "archive";
-/// What the program is called by whoever knows it from before.
+/// Former names of the binary, which the archive provides as links.
 const EARLIER: [&str; 2] = ["headless", "hub"];
 
-/// The variable that gives `build.rs` a page which is built already.
+/// The environment variable that passes a prebuilt page to `build.rs`.
 pub(crate) const PAGE_ARCHIVE: &str = "KVORUM_PAGE_ARCHIVE";
 
 const README: &str = include_str!("README.txt");
@@ -68,7 +68,7 @@ pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
     if options.check_install {
         return installed::check(root);
     }
-    // Before anything takes minutes.
+    // Fail early, before the builds that take minutes.
     let time = time_of_commit(root)?;
     let toolbox = if options.no_build {
         Toolbox::of(root, [].iter())?
@@ -129,7 +129,7 @@ fn page(folder: &Path) -> Result<Archive> {
     Ok(page)
 }
 
-/// The program with all that it refers to, added to what is there already.
+/// Adds the binary, its licenses and its documents to an archive.
 fn native(
     toolbox: &Toolbox,
     mut native: Archive,
@@ -143,7 +143,7 @@ fn native(
     };
     native.add_program(&program, &programs.join(&program), links)?;
     native.add("LICENSE", &toolbox.root().join("LICENSE"))?;
-    // README.txt names it.
+    // README.txt refers to this document.
     native.add("docs/teaching.md", &toolbox.root().join("docs/teaching.md"))?;
     let licences = licences::page(toolbox, &["kvorum"], target)?;
     native.add_text(licences::FILE, licences);
@@ -165,7 +165,7 @@ fn is_windows(target: &str) -> bool {
     target.contains("windows")
 }
 
-/// Builds the program for a target, with this page inside. Returns its folder.
+/// Builds the binary for a target, with this page embedded. Returns its folder.
 fn built_program(toolbox: &Toolbox, target: &str, page: &[u8]) -> Result<PathBuf> {
     if !has_target(target)? {
         run_command(Command::new("rustup").args(["target", "add", target]))?;
@@ -177,7 +177,7 @@ fn built_program(toolbox: &Toolbox, target: &str, page: &[u8]) -> Result<PathBuf
     let mut command = toolbox.cargo(&words)?;
     command.env(PAGE_ARCHIVE, archive).args(["--target", target]);
     if target.ends_with("msvc") {
-        // Otherwise the program would need the Visual C++ runtime, which Windows does not come with.
+        // Otherwise the binary would need the Visual C++ runtime, which Windows does not come with.
         let setting = format!("target.{target}.rustflags=['-Ctarget-feature=+crt-static']");
         command.args(["--config", &setting]);
     }
@@ -185,8 +185,8 @@ fn built_program(toolbox: &Toolbox, target: &str, page: &[u8]) -> Result<PathBuf
     Ok(toolbox.target()?.join(target).join(PROFILE))
 }
 
-/// What Rust calls machines like this one, whatever is installed there. On Linux that is musl, whose C library is linked into
-/// the program: one for glibc would not start where that is older than here.
+/// The target triple of this machine. On Linux it is the musl one, which links the C library statically: a glibc binary
+/// would not start on a system with an older glibc.
 fn host_target(toolbox: &Toolbox) -> Result<String> {
     let text = output(toolbox.command("rustc")?.arg("-vV"))?;
     let host = text.lines().find_map(|line| line.strip_prefix("host: "));
@@ -194,8 +194,8 @@ fn host_target(toolbox: &Toolbox) -> Result<String> {
     Ok(host.replace("linux-gnu", "linux-musl"))
 }
 
-/// The time that all files in the archives have: `$SOURCE_DATE_EPOCH`, or else that of the commit. Browsers and hosts compare
-/// it, so that it must differ between releases.
+/// The time of all files in the archives: `$SOURCE_DATE_EPOCH`, or else that of the commit. Browsers and hosts use it
+/// for caching, so it must differ between releases.
 fn time_of_commit(root: &Path) -> Result<OffsetDateTime> {
     let given = env::var("SOURCE_DATE_EPOCH").ok();
     let seconds = given.or_else(|| git(root, &["log", "-1", "--format=%ct"]));
@@ -207,7 +207,7 @@ fn time_of_commit(root: &Path) -> Result<OffsetDateTime> {
     time.with_context(|| format!("`{seconds}` is not a number of seconds since 1970."))
 }
 
-/// What git says, if there is git and the history.
+/// The output of a git command; `None` without git or its history.
 pub(crate) fn git(root: &Path, arguments: &[&str]) -> Option<String> {
     let mut command = Command::new("git");
     command.args(arguments).current_dir(root).stderr(Stdio::null());

@@ -1,6 +1,6 @@
-//! The licences of what a program is made of, as a page that comes with it.
+//! Generates the HTML page with the licenses of all libraries in a build.
 //!
-//! Whether a licence is allowed at all is decided by `deny.toml`, which `cargo xtask test` has checked by cargo-deny.
+//! `deny.toml` decides which licenses are allowed; `cargo xtask test` checks that with cargo-deny.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
@@ -14,13 +14,13 @@ use spdx::{Expression, LicenseId, Licensee, ParseMode};
 use super::code::editor;
 use crate::tools::{Toolbox, output};
 
-/// The file's name, beside the program.
+/// The name of the generated file.
 pub(crate) const FILE: &str = "licences.html";
 
-/// This release of everything in the workspace.
+/// The version of all packages in the workspace.
 pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// What is taken where an author gives a choice: the shortest text first.
+/// The order of preference if a library offers several licenses: the shortest text first.
 const PREFERRED: [&str; 7] =
     ["MIT", "ISC", "Zlib", "BSL-1.0", "BSD-3-Clause", "Unicode-3.0", "Apache-2.0"];
 
@@ -33,27 +33,25 @@ li { overflow-wrap: anywhere }";
 struct Library {
     name: String,
     version: String,
-    /// Without their addresses.
+    /// Without their email addresses.
     authors: Vec<String>,
-    /// Where its source can be found.
+    /// The URL of the source code.
     repository: Option<String>,
     /// As an SPDX expression.
     licence: String,
-    /// Where its source lies on this machine.
+    /// The local folder with the source code.
     folder: PathBuf,
 }
 
 /// A page with the licences of all libraries that these packages of the workspace contain when they are built for a target.
 ///
-/// # Errors
-///
-/// Cargo does not know the packages, or a library has no licence that we can take.
+/// Fails if cargo does not know the packages, or a library has no acceptable license.
 pub(crate) fn page(toolbox: &Toolbox, packages: &[&str], target: &str) -> Result<String> {
     let contained = contained(toolbox, packages, target)?;
     let arguments = ["metadata", "--locked", "--format-version", "1", "--filter-platform", target];
     let metadata: Value = serde_json::from_str(&output(&mut toolbox.cargo(&arguments)?)?)?;
     let all = metadata["packages"].as_array().context("`cargo metadata` lists no packages.")?;
-    // What has no source is our own.
+    // Packages without a source are our own.
     let others = all.iter().filter(|package| !package["source"].is_null());
     let libraries = others.map(Library::read).collect::<Result<Vec<_>>>()?;
     let of_editor =
@@ -77,8 +75,7 @@ pub(crate) fn page(toolbox: &Toolbox, packages: &[&str], target: &str) -> Result
     Ok(written(&own, c, &texts))
 }
 
-/// The names and versions of all packages that are linked into these, so neither what only builds them nor what only
-/// tests them.
+/// The names and versions of all packages that are linked into these, without build and dev dependencies.
 fn contained(
     toolbox: &Toolbox,
     packages: &[&str],
@@ -91,7 +88,7 @@ fn contained(
         command.args(["--package", package]);
     });
     let tree = output(&mut command)?;
-    // `yew v0.23.0`, and more where it was listed before.
+    // A line is `yew v0.23.0`, with a suffix if the package was listed before.
     let pair = |line: &str| {
         let (name, rest) = line.split_once(" v")?;
         Some((name.to_owned(), rest.split(' ').next()?.to_owned()))
@@ -99,7 +96,7 @@ fn contained(
     Ok(tree.lines().filter_map(pair).collect())
 }
 
-/// Which licences we take, of those that an author offers.
+/// Chooses the preferred licenses that satisfy an SPDX expression.
 fn taken(offered: &str) -> Result<Vec<LicenseId>> {
     let expression = Expression::parse_mode(offered, ParseMode::LAX)
         .with_context(|| format!("`{offered}` is not a valid SPDX license expression."))?;
@@ -142,7 +139,7 @@ impl Library {
         Self::read(&package)
     }
 
-    /// The text of a licence as it came with the library, or else the usual one with the library's authors.
+    /// The license text that the library ships, or else the standard text with the library's authors filled in.
     fn text(&self, licence: LicenseId) -> Result<String> {
         let family = licence.name.split('-').next().unwrap_or_default().to_uppercase();
         let (mut its, mut only) = (None, None);
@@ -188,7 +185,7 @@ fn written(
          <p>Under the MIT license: the Rust standard library, by the Rust Project{c_library}. The other libraries:</p>\n",
         escaped(own.trim())
     );
-    // Writing to a text does not fail.
+    // Writing to a `String` can't fail.
     for ((licence, text), libraries) in texts {
         let _ = writeln!(page, "<h3>{}</h3>\n<ul>", escaped(licence));
         for library in libraries {
@@ -206,7 +203,7 @@ fn written(
     page + "</main>\n</html>\n"
 }
 
-/// A text as HTML shows it.
+/// Escapes text for HTML.
 fn escaped(text: &str) -> String {
     [("&", "&amp;"), ("<", "&lt;"), (">", "&gt;"), ("\"", "&quot;")]
         .iter()

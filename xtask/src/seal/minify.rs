@@ -1,4 +1,4 @@
-//! Makes the texts of a release small: the spaces, the comments and most names in its styles and scripts are for people.
+//! Minifies the HTML, styles and scripts of a release.
 
 use std::fs;
 use std::path::Path;
@@ -8,11 +8,7 @@ use anyhow::{Context, Result};
 use super::{changed, fingerprint};
 use crate::tools::{Toolbox, run as run_command};
 
-/// Makes the styles and scripts small that the page begins with, and names them in it by what they have become.
-///
-/// # Errors
-///
-/// One is missing, or esbuild can't read it.
+/// Minifies the styles and scripts that the page links, and updates the links to their new fingerprints.
 pub(crate) fn release(toolbox: &Toolbox, folder: &Path, page: &str) -> Result<String> {
     texts(page).into_iter().try_fold(without_comments(page), |page, (stem, name, kind)| {
         let (from, to) = (folder.join(name), folder.join(format!("{stem}.{kind}")));
@@ -40,7 +36,7 @@ fn without_comments(page: &str) -> String {
     lines.flat_map(|line| [line, "\n"]).collect()
 }
 
-/// The styles and scripts that the page names by their content: the word before that, the whole name, and the kind.
+/// The fingerprinted styles and scripts that the page links, each as stem, file name and extension.
 fn texts(page: &str) -> Vec<(&str, &str, &str)> {
     let names = page.split("\"./").skip(1).filter_map(|rest| rest.split('"').next());
     let text = |name| {

@@ -1,12 +1,13 @@
-//! Finishes a bundled page: makes a release of it, or tells a development page how it is served. Trunk calls this as its hook.
+//! Postprocesses a bundled page: turns it into a release, or tells a development page how it is served. Trunk calls
+//! this as its hook.
 //!
-//! A release gets its content security policy switched on. The policy is in `index.html` under a name that browsers ignore,
-//! because a development server inserts an inline script for reloading, which the policy would forbid. A release also gets
-//! its styles in one file, its program cut in two, the engine and the editor for programs (`code`), its first picture, its
-//! commit (for `page/src/browser/release.rs`), the licences of all that it contains, and the list of files that a browser
-//! keeps for offline use.
+//! A release gets its content security policy switched on. The policy is in `index.html` under a name that browsers
+//! ignore, because a development server inserts an inline script for reloading, which the policy would forbid. A
+//! release also gets its styles merged, its module split in two, the engine and the editor for programs (`code`), its
+//! first picture, its commit (for `page/src/browser/release.rs`), the licenses of its dependencies, and the list of
+//! files that a browser caches for offline use.
 //!
-//! Every page is told whether a hub answers behind it. A page that asked for one in vain would have an error in its console
+//! Every page gets a tag that says whether a hub serves it. Probing for a hub instead would log an error in the console
 //! on every static host.
 
 pub(crate) mod code;
@@ -37,10 +38,10 @@ pub(crate) const FIRST_PICTURE: &str = "<template id=\"picture\">";
 
 const PICTURE: &str = r#"property="og:image" content="./"#;
 
-/// The variable that is set where a hub answers.
+/// The environment variable that is set if a hub serves the page.
 pub(crate) const HUB: &str = "KVORUM_HUB";
 
-/// The variable that says at which address the page will be, for those who post it.
+/// The environment variable with the page's public URL, for link previews.
 const ADDRESS: &str = "KVORUM_ADDRESS";
 
 pub(crate) fn run() -> Result<()> {
@@ -55,7 +56,7 @@ pub(crate) fn run() -> Result<()> {
         code::deliver_later()?;
     } else {
         page = release(&crate::repository()?, folder, &page, Shrinks::Yes)?;
-        // What is being worked on is never kept.
+        // A page under development is never cached for offline use.
         if !has_hub {
             page = offline::listed(folder, &page)?;
         }
@@ -66,12 +67,12 @@ pub(crate) fn run() -> Result<()> {
     fs::write(&file, page).context("index.html cannot be written.")
 }
 
-/// Tells a page that a hub answers behind it.
+/// Marks a page as served by a hub.
 pub(crate) fn with_hub(page: &str) -> Result<String> {
     changed(page, NO_HUB, WITH_HUB)
 }
 
-/// Whether a release is made small. That needs Binaryen and esbuild, which need Node.js.
+/// Whether a release is optimized and minified. That needs Binaryen and esbuild, which need Node.js.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Shrinks {
     Yes,
@@ -79,10 +80,6 @@ pub(crate) enum Shrinks {
 }
 
 /// Makes a release of the files that a build has written into a folder, and returns its page.
-///
-/// # Errors
-///
-/// The files are not as expected, or a tool fails.
 pub(crate) fn release(root: &Path, folder: &Path, page: &str, shrinks: Shrinks) -> Result<String> {
     let tools = match shrinks {
         Shrinks::Yes => vec![wasm_opt(), esbuild()],
@@ -106,16 +103,17 @@ pub(crate) fn release(root: &Path, folder: &Path, page: &str, shrinks: Shrinks) 
     }
 }
 
-/// Adds the first state of the cluster, which a browser shows before the program arrives. The page's own components draw it, and
-/// a test keeps the file up to date (`page/tests/native/picture.rs`), so a release needs no native build of the page.
+/// Adds the first state of the cluster, which a browser shows before the module arrives. The page's own components draw
+/// it, and a test keeps the file up to date (`page/tests/native/picture.rs`), so a release needs no native build of the
+/// page.
 fn with_first_picture(root: &Path, page: &str) -> Result<String> {
     let picture = fs::read_to_string(root.join("assets/picture.html"));
     let picture = picture.context("assets/picture.html is missing.")?.replace('\n', "");
     changed(page, "</body>", &format!("{FIRST_PICTURE}{picture}</template>\n</body>"))
 }
 
-/// The page with what its help says of the release: where the licences are, and of which commit it is. This is no part of
-/// the program, which would be another one for each commit.
+/// Adds the commit and the link to the licenses, which the page's help shows. They are not compiled in, because the
+/// module would then change with every commit.
 fn described(page: &str, commit: Option<&str>) -> Result<String> {
     let commit = commit
         .map(|commit| format!("<meta name=\"kvorum-commit\" content=\"{commit}\">\n"))
@@ -124,7 +122,7 @@ fn described(page: &str, commit: Option<&str>) -> Result<String> {
     changed(page, "</head>", &format!("{commit}{licences}</head>"))
 }
 
-/// The page with its own address, and with the whole address of its picture.
+/// Adds the page's public URL, and makes the URL of its preview picture absolute.
 fn addressed(page: &str, address: &str) -> Result<String> {
     let is_plain = !address.contains(|c: char| c.is_whitespace() || "\"<>&".contains(c));
     let is_address = is_plain && ["https://", "http://"].iter().any(|way| address.starts_with(way));
@@ -145,16 +143,14 @@ pub(crate) fn digest(content: &[u8]) -> String {
     Sha256::digest(content).iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// The beginning of the digest: enough for the name of a file that differs where its content does.
+/// A short content hash for file names.
 pub(crate) fn fingerprint(content: &[u8]) -> String {
     digest(content)[..16].to_owned()
 }
 
-/// The page, or another file, with one text in the place of another.
+/// Replaces `from` with `to`.
 ///
-/// # Errors
-///
-/// It doesn't have that exactly once.
+/// Fails unless `from` occurs exactly once.
 pub(crate) fn changed(text: &str, from: &str, to: &str) -> Result<String> {
     ensure!(text.matches(from).count() == 1, "The file must contain exactly one {from}.");
     Ok(text.replace(from, to))

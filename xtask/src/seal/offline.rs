@@ -1,5 +1,5 @@
-//! Tells the service worker (`assets/service-worker.js`) which files a browser keeps for when there is no network: all of a
-//! release. Each is named with its digest, so that nothing else is ever taken for it.
+//! Tells the service worker (`assets/service-worker.js`) which files to cache for offline use: all files of a release.
+//! Each is listed with its digest, so that the worker never caches wrong content.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -13,17 +13,13 @@ use super::{changed, digest, fingerprint};
 const PAGE: &str = "index.html";
 const WORKER: &str = "service-worker.js";
 const SEARCHER: &str = "searcher.js";
-/// The picture for whoever posts the address: the page itself never shows it.
+/// The picture for link previews. The page itself never shows it.
 const PICTURE: &str = "kvorum-light.png";
 
-/// Where the worker wants to be told.
+/// The placeholder in the worker's source that the list replaces.
 const UNTOLD: &str = "const RELEASE = null;";
 
-/// Lists the files of a release in its service worker, and says in the page which build it is.
-///
-/// # Errors
-///
-/// A file can't be read or written, or the worker or the page is not as expected.
+/// Lists the files of a release in its service worker, and adds the build's id to the page.
 pub(crate) fn listed(folder: &Path, page: &str) -> Result<String> {
     let page = with_named_searcher(folder, page)?;
     let file = folder.join(WORKER);
@@ -32,13 +28,13 @@ pub(crate) fn listed(folder: &Path, page: &str) -> Result<String> {
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
         let name = entry.file_name().to_string_lossy().into_owned();
-        // A folder is nothing that the page asks for.
+        // The page never requests a folder.
         let is_needed = ![PAGE, WORKER, PICTURE].contains(&name.as_str());
         if entry.file_type()?.is_file() && is_needed {
             files.insert(name, digest(&fs::read(entry.path())?));
         }
     }
-    // Any difference makes it another build.
+    // Any change gives a new build id.
     let build = fingerprint(format!("{page}{worker}{files:?}").as_bytes());
     let release = json!({ "build": build, "files": files });
     let worker = changed(&worker, UNTOLD, &format!("const RELEASE = {release:#};"))?;
@@ -47,7 +43,8 @@ pub(crate) fn listed(folder: &Path, page: &str) -> Result<String> {
     changed(&page, "</head>", &name)
 }
 
-/// Names the search's worker by its content, as Trunk names what it makes: a page finds the one of its own build.
+/// Adds a fingerprint to the search worker's name, as Trunk does for its outputs, so that a page loads the worker of
+/// its own build.
 fn with_named_searcher(folder: &Path, page: &str) -> Result<String> {
     let content = fs::read(folder.join(SEARCHER)).context("The search worker is missing.")?;
     let name = format!("searcher-{}.js", fingerprint(&content));
@@ -62,7 +59,7 @@ mod tests {
     const TEMPLATE: &str = include_str!("../../../assets/service-worker.js");
     const HEAD: &str = "<head>\n<link href=\"./searcher.js\">\n</head>";
 
-    /// What `listed` makes of a folder with these styles: the page, and the worker.
+    /// The page and the worker that `listed` produces from a folder with these styles.
     fn released(styles: &str) -> (String, String) {
         let of_test = fingerprint(styles.as_bytes());
         let name = format!("kvorum-offline-{}-{of_test}", std::process::id());

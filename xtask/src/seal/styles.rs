@@ -1,7 +1,8 @@
-//! The styles of a release: thirty files would be asked for one by one, and are larger when each is compressed alone.
+//! Merges the style sheets of a release: thirty files would need thirty requests, and compress worse separately.
 //!
-//! A page whose program is cut in two (`split`) begins with one file of those for its beginning. The other files have all, so that
-//! the order of the rules is the same as in one file, and take the place of the first (`page/src/browser/later_styles.rs`).
+//! A page whose module is split (`split`) starts with one file that has only the styles of the first part. The later
+//! files contain all styles, so that the rules keep their order, and replace the first
+//! (`page/src/browser/later_styles.rs`).
 
 use std::fs;
 use std::path::Path;
@@ -10,7 +11,7 @@ use anyhow::{Context, Result, ensure};
 
 use super::fingerprint;
 
-/// The styles of what comes with the rest of the program, by the names of their files.
+/// The file stems of the styles that only the second part of the module needs.
 const LATER: [&str; 21] = [
     "branches",
     "charts",
@@ -35,15 +36,10 @@ const LATER: [&str; 21] = [
     "views",
 ];
 
-/// The most bytes of one of the other files, before they are made small. A browser parses a file in one task, while the
-/// cluster plays.
+/// The maximum size of each later file, before minifying. A browser parses a file in one task, while the cluster plays.
 const MOST_BYTES: usize = 60_000;
 
 /// Gathers the styles that the page links, in the order of their links.
-///
-/// # Errors
-///
-/// A style can't be read or written, or the page links none.
 pub(crate) fn gathered(folder: &Path, page: &str) -> Result<String> {
     let (mut all, mut first, mut rest) = (Vec::<String>::new(), String::new(), String::new());
     for line in page.split_inclusive('\n') {
@@ -98,8 +94,8 @@ fn linked(line: &str) -> Option<&str> {
 mod tests {
     use super::*;
 
-    /// With such a rule, each element that comes or goes anywhere makes the browser compute the styles of all buttons, chips
-    /// and paragraphs again, which takes a slow phone longer than a frame. A rule can ask a sibling instead.
+    /// With such a rule, adding or removing any element makes the browser recompute the styles of all buttons, chips
+    /// and paragraphs, which takes a slow phone longer than a frame. Use a sibling selector instead.
     #[test]
     fn no_rule_asks_what_the_whole_page_has() {
         for entry in fs::read_dir(crate::repository().unwrap().join("styles")).unwrap() {
@@ -129,7 +125,7 @@ mod tests {
         assert_eq!(page, format!("<head>\n{linked}<meta>\n</head>"));
         assert!(gathered(&folder, "<head></head>").is_err());
 
-        // Where the program is cut, the page begins without those for the rest.
+        // If the module is split, the page starts without the styles of the second part.
         for (name, style) in [("card-1", "a{}"), ("charts-2", "b{}"), ("modes-3", "c{}")] {
             fs::write(folder.join(format!("{name}.css")), style).unwrap();
         }

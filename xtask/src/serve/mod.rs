@@ -32,7 +32,7 @@ use crate::tools::needs;
 use crate::tools::{Toolbox, run as run_command};
 use crate::voice::{Shown, Voice};
 
-/// As `Trunk.toml` says.
+/// Must match `Trunk.toml`.
 const PORT: u16 = 8080;
 const PROFILE: &str = "serve";
 
@@ -93,12 +93,13 @@ fn serve(root: &Path, options: &Options) -> Result<()> {
     }
 }
 
-/// Builds the page again and again.
+/// Rebuilds the page.
 struct Builder<'a> {
     toolbox: &'a Toolbox,
     profile: &'a str,
     compiled: PathBuf,
-    /// The last program, and when cargo wrote it. A change of a style does not bind it again.
+    /// The last output of wasm-bindgen, and the modification time of its input, so that a style change does not run it
+    /// again.
     bound: Option<(Option<SystemTime>, Program)>,
 }
 
@@ -134,8 +135,8 @@ fn listen(port: u16) -> Result<TcpListener> {
     })
 }
 
-/// The variable that names a folder with a hub, for tests of these chores: they have built it already, and another build
-/// would share the machine with them.
+/// The environment variable that names a folder with a prebuilt hub. Tests of xtask set it, so that no second build
+/// competes with them.
 pub(crate) const PROGRAMS: &str = "KVORUM_PROGRAMS";
 
 /// Builds the hub, and returns the command that starts it.
@@ -151,7 +152,7 @@ pub(crate) fn hub(toolbox: &Toolbox) -> Result<Command> {
     Ok(Command::new(folder.join(format!("hub{EXE_SUFFIX}"))))
 }
 
-/// Replaces this process by a server, so that ending this program ends that.
+/// Replaces this process with a server, so that killing this process ends the server.
 #[cfg(unix)]
 pub(crate) fn become_it(command: &mut Command) -> Result<()> {
     use std::os::unix::process::CommandExt;

@@ -38,7 +38,7 @@ const HUB_NOT_YET: &str = "Kvorum is still building the server that answers this
 const HUB_FAILED: &str = "The server that answers this request could not be built or has ended. The terminal of `cargo \
     xtask serve` says why.\n";
 
-/// The hub refuses much shorter heads with a sentence of its own.
+/// Far above the hub's own limit, so that the hub's error message reaches the client.
 const MAX_HEAD_BYTES: u64 = 4 << 20;
 
 /// The state of the hub behind the server.

@@ -10,7 +10,7 @@ use crate::build::{RELEASE_PROFILE, like_a_release};
 use crate::seal;
 use crate::tools::{needs, run as run_command};
 
-/// As `Trunk.toml` says.
+/// Must match `Trunk.toml`.
 const HUB_PORT: u16 = 8081;
 
 pub(super) fn serve(root: &Path, arguments: &[String]) -> Result<()> {

@@ -1,8 +1,8 @@
-//! Cuts a program into what the page begins with, and what comes later.
+//! Splits a module into a first part that the page starts with, and a second part that loads later.
 //!
-//! Both parts share the memory, the table of functions and the globals of the first. The second calls functions of the
-//! first by their exports; the first calls those of the second through the table. Where such a place of the table is
-//! empty until the second part is there, it holds a function that first loads the second part and then goes on.
+//! Both parts share the memory, the function table and the globals of the first. The second calls functions of the
+//! first by their exports; the first calls those of the second through the table. Until the second part is loaded, such
+//! a table slot holds a stub that loads it and then forwards the call.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -27,15 +27,14 @@ const FIRST: &str = "0";
 pub(crate) struct Plan<'a> {
     /// The names of the functions that come later.
     pub(crate) later: BTreeSet<&'a str>,
-    /// Those of them that the first part may call through the table.
+    /// The functions in `later` that the first part may call through the table.
     pub(crate) border: BTreeSet<&'a str>,
     /// The addresses of the data that comes later, in order.
     pub(crate) data: Vec<Range<u32>>,
-    /// The function that loads the second part at once.
+    /// The function that loads the second part synchronously.
     pub(crate) loads: &'a str,
 }
 
-/// The two parts.
 pub(crate) struct Parts {
     pub(crate) first: Vec<u8>,
     pub(crate) later: Vec<u8>,
@@ -44,7 +43,7 @@ pub(crate) struct Parts {
 /// Gives functions their new indices.
 struct Renumbered<'m>(&'m [Option<u32>]);
 
-/// A function was referred to where it is not.
+/// The error for a reference to a function of the other part.
 #[derive(Debug)]
 struct InTheOtherPart(u32);
 
@@ -68,22 +67,16 @@ impl Reencode for Renumbered<'_> {
     }
 }
 
-/// Cuts a program in two.
+/// Splits a module in two.
 ///
-/// # Errors
-///
-/// The program is not valid, or not as wasm-bindgen writes it.
+/// Fails if the module is invalid, or not shaped like wasm-bindgen's output.
 pub(crate) fn cut(whole: &[u8], plan: &Plan) -> Result<Parts> {
     let program = Program::read(whole)?;
     let cut = Cut::new(&program, plan)?;
     Ok(Parts { first: cut.first()?, later: cut.later()? })
 }
 
-/// Plans a cut: what is reached only through functions with such names comes later.
-///
-/// # Errors
-///
-/// The program is not valid.
+/// Plans a split: everything that is reachable only through functions that match `is_cut` loads later.
 pub(crate) fn plan<'a>(
     whole: &'a [u8],
     graph: &'a Graph<'a>,
@@ -101,7 +94,7 @@ pub(crate) fn plan<'a>(
     })
 }
 
-/// The names of functions that the page must begin with.
+/// The names of the functions that must be in the first part.
 pub(crate) fn roots<'a>(
     whole: &'a [u8],
     graph: &Graph<'a>,
@@ -115,15 +108,15 @@ pub(crate) fn roots<'a>(
 struct Cut<'p, 'a> {
     program: &'p Program<'a>,
     plan: &'p Plan<'p>,
-    /// Of each function, whether it comes later.
+    /// For each function, whether it is in the second part.
     is_later: Vec<bool>,
     /// The functions that come later and are called by the first part.
     called: BTreeSet<u32>,
     /// The functions of the first part that the second calls.
     shared: BTreeSet<u32>,
-    /// The function at each place of the table.
+    /// The function in each slot of the table.
     table: BTreeMap<u32, u32>,
-    /// Of each function that comes later, its place in the table.
+    /// The table slot of each function of the second part.
     places: BTreeMap<u32, u32>,
     /// The size of the table.
     size: u32,
@@ -142,7 +135,7 @@ impl<'p, 'a> Cut<'p, 'a> {
             is_later[*function as usize] =
                 is_known && *function as usize >= program.imported && *function != loads;
         }
-        // What the page calls by name stays.
+        // Exported functions stay in the first part.
         for export in program.exports.iter().filter(|export| export.kind == ExternalKind::Func) {
             is_later[export.index as usize] = false;
         }
@@ -195,12 +188,12 @@ impl<'p, 'a> Cut<'p, 'a> {
         self.program.functions[function as usize]
     }
 
-    /// The place in the table of a function that comes later.
+    /// The table slot of a function of the second part.
     fn place(&self, function: u32) -> Result<u32> {
         self.places.get(&function).copied().context("A function has no place in the table.")
     }
 
-    /// A function that calls the function at a place of the table, and loads the second part before if it is told how.
+    /// A stub that calls `function` through the table. If `loads` is given, the stub calls that first.
     fn forwards(&self, function: u32, loads: Option<u32>) -> Result<Function> {
         let type_index = self.type_of(function);
         let parameters = self.program.types[type_index as usize].params().len() as u32;
@@ -296,7 +289,7 @@ impl<'p, 'a> Cut<'p, 'a> {
         Ok(module.finish())
     }
 
-    /// The tables, of which the first has room for what was called directly before.
+    /// The tables. The first one grows by a slot for each direct call target that has moved to the second part.
     fn tables(&self) -> Result<TableSection> {
         let mut section = TableSection::new();
         for (number, table) in self.program.tables.iter().enumerate() {
@@ -334,7 +327,7 @@ impl<'p, 'a> Cut<'p, 'a> {
         Ok(section)
     }
 
-    /// What both parts share beside functions: its kind, the letter of its names, and how many there are.
+    /// The globals, tables and memories that both parts share: each kind with its export prefix and its count.
     fn surroundings(&self) -> [(ExportKind, char, u32); 3] {
         let program = self.program;
         [
@@ -351,7 +344,7 @@ impl<'p, 'a> Cut<'p, 'a> {
             for range in &self.plan.data {
                 let from = range.start.saturating_sub(*address) as usize;
                 let to = (range.end.saturating_sub(*address) as usize).min(bytes.len());
-                // An optimizer leaves out what is empty.
+                // The optimizer drops zeroed data.
                 bytes.get_mut(from..to).into_iter().for_each(|bytes| bytes.fill(0));
             }
             section.active(0, &ConstExpr::i32_const(*address as i32), bytes);
@@ -430,7 +423,7 @@ impl<'p, 'a> Cut<'p, 'a> {
     }
 }
 
-/// Fills places of the first table, neighbours together.
+/// An element section for the first table, with one segment per run of adjacent slots.
 fn elements(filled: &BTreeMap<u32, u32>) -> ElementSection {
     let mut section = ElementSection::new();
     let mut runs: Vec<(u32, Vec<u32>)> = Vec::new();

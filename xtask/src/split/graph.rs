@@ -1,4 +1,4 @@
-//! What refers to what in a linked program, by the relocations that its linker left in it (`--emit-relocs`).
+//! The reference graph of a linked module, built from the relocations that the linker left in it (`--emit-relocs`).
 //!
 //! Nodes are functions and pieces of constant data. The format is described in the tool conventions of WebAssembly,
 //! `Linking.md`.
@@ -14,26 +14,26 @@ use wasmparser::{
 /// A piece of data: its addresses in memory.
 type Addresses = Range<u32>;
 
-/// A node's place: functions come first, then data.
+/// A node's index: functions come first, then data.
 type Node = usize;
 
 #[derive(Default)]
 pub(crate) struct Graph<'a> {
-    /// Of each function, the name.
+    /// The name of each function.
     names: Vec<&'a str>,
-    /// In the order of where they begin.
+    /// Sorted by start address.
     data: Vec<Addresses>,
-    /// Of each node, what it refers to.
+    /// For each node, the nodes that it refers to.
     edges: Vec<Vec<Node>>,
 }
 
-/// The sections of a linked program, as far as they matter here.
+/// The relevant sections of a linked module.
 #[derive(Default)]
 struct Sections<'a> {
     functions: usize,
     names: Vec<(u32, &'a str)>,
     code_start: usize,
-    /// Of each function with a body, where that is in the file.
+    /// The file range of each function body.
     bodies: Vec<Range<usize>>,
     data_start: usize,
     segments: Vec<Segment>,
@@ -55,11 +55,7 @@ pub(crate) struct Reached<'g, 'a> {
 }
 
 impl<'a> Graph<'a> {
-    /// Reads a linked program; `None` if it was linked without its relocations.
-    ///
-    /// # Errors
-    ///
-    /// It is no valid program.
+    /// Reads a linked module; `None` if it was linked without its relocations.
     pub(crate) fn read(linked: &'a [u8]) -> Result<Option<Self>> {
         let sections = Sections::read(linked)?;
         if sections.code.is_empty() {
@@ -78,7 +74,7 @@ impl<'a> Graph<'a> {
         let mut data: Vec<(Addresses, usize)> = Vec::new();
         for (number, symbol) in sections.symbols.iter().enumerate() {
             let SymbolInfo::Data { symbol: Some(place), .. } = symbol else { continue };
-            // Memory that begins empty has no segment in the file.
+            // Zero-initialized memory has no segment in the file.
             if let Some(segment) = sections.segments.get(place.index as usize) {
                 let start = segment.address + place.offset;
                 data.push((start..start + place.size, number));
@@ -118,7 +114,7 @@ impl<'a> Graph<'a> {
         Ok(())
     }
 
-    /// The pieces of data that hold this address. Only texts overlap, and these are short.
+    /// The pieces of data that contain this address. Only strings overlap, and these are short.
     fn data_at(&self, address: u32) -> Vec<usize> {
         const MOST_OVERLAPPING: usize = 64;
         let end = self.data.partition_point(|addresses| addresses.start <= address);
@@ -131,7 +127,7 @@ impl<'a> Graph<'a> {
         self.names.iter().copied()
     }
 
-    /// What is reached from the functions that are roots, without those that are cut off.
+    /// Finds everything reachable from the root functions without passing through a function that matches `is_cut`.
     pub(crate) fn reach(
         &self,
         is_root: impl Fn(&str) -> bool,
@@ -158,7 +154,7 @@ impl<'a> Reached<'_, 'a> {
         names.filter(|(_, is_reached)| !**is_reached).map(|(name, _)| *name)
     }
 
-    /// The functions beyond that something reached refers to.
+    /// The unreached functions that a reached node refers to.
     pub(crate) fn border(&self) -> impl Iterator<Item = &'a str> {
         let nodes = (0..self.is_reached.len()).filter(|node| self.is_reached[*node]);
         let targets = nodes.flat_map(|node| &self.graph.edges[node]);
@@ -170,7 +166,7 @@ impl<'a> Reached<'_, 'a> {
     pub(crate) fn data_beyond(&self) -> Vec<Addresses> {
         let first = self.graph.names.len();
         let mut beyond: Vec<Addresses> = Vec::new();
-        // The end of what is reached so far. Data is in the order of where it begins.
+        // The end of the reached data so far. The data is sorted by start address.
         let mut kept = 0;
         for (place, addresses) in self.graph.data.iter().enumerate() {
             if self.is_reached[first + place] {
@@ -270,7 +266,7 @@ impl<'a> Sections<'a> {
     }
 }
 
-/// Reads the place of a relocation and the number of its symbol.
+/// Reads the offset and the symbol index of each relocation.
 fn read_relocations(
     relocations: &RelocSectionReader,
     into: &mut Vec<(usize, usize)>,

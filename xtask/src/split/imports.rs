@@ -1,4 +1,4 @@
-//! Numbers the functions that the program imports from its script.
+//! Replaces the names of the functions that the module imports from its JavaScript glue with numbers.
 //!
 //! wasm-bindgen ends each of some 400 names with a hash, which can't be compressed, and both files contain them all.
 
@@ -9,12 +9,10 @@ use wasmparser::{Parser, Payload};
 
 use crate::seal::changed;
 
-/// Returns the program and its script with numbers for names. The numbers follow the order of the names, so the same script
-/// always has the same result, and the hash in its file name stays valid.
+/// Returns the module and its glue with numbers for names. The numbers follow the order of the names, so the same glue
+/// always gives the same result, and the hash in its file name stays valid.
 ///
-/// # Errors
-///
-/// The program is not valid, or the script does not define each import once.
+/// Fails if the module is invalid, or the glue does not define each import exactly once.
 pub(super) fn numbered(program: &[u8], script: &str) -> Result<(Vec<u8>, String)> {
     let (mut module, mut script) = (Module::new(), script.to_owned());
     for payload in Parser::new(0).parse_all(program) {

@@ -1,11 +1,10 @@
-//! Cuts the program of a release in two: what draws the first cards, and the rest, which the page loads when it has
-//! time or when something of it is asked for (`page/src/browser/later.rs`).
+//! Splits the WebAssembly module of a release in two: the code that draws the first cards, and the rest, which the page
+//! loads when it is idle or on demand (`page/src/browser/later.rs`).
 //!
-//! What is cut off is named below by modules, whose functions are entered from elsewhere only when somebody asks for
-//! them; with them goes all that nothing else refers to. The graph of what refers to what is the linker's own
-//! (`graph.rs`), so that data can go, too. Where the beginning calls something that is not there yet, a function in its
-//! place loads the rest first, while everything stands still: that keeps the program right, and the page avoids it
-//! (`page/src/app/awaiting.rs`).
+//! The second part consists of Rust modules that run only at the user's request, plus everything that only they refer
+//! to. The reference graph comes from the linker (`graph.rs`), so data can move, too. If the first part calls a
+//! function that is not loaded yet, a stub loads the rest synchronously. That is correct but blocks the page, so the
+//! page avoids it (`page/src/app/awaiting.rs`).
 //!
 //! `later.txt` lists the names of the functions that load later. The compiler merges a function that has only one
 //! caller into its caller, and then it can't load later: `#[inline(never)]` prevents that for the functions in the
@@ -27,21 +26,17 @@ use crate::seal::{Shrinks, changed, fingerprint};
 use crate::split::graph::Graph;
 use crate::tools::{Toolbox, WASM_TARGET, run as run_command, wasm_opt};
 
-/// What the linker is told so that a program can be cut: to leave what refers to what, and whole names.
+/// The flags that make a module splittable: keep full symbol names and relocations.
 pub(crate) const FLAGS: &str = "-Csymbol-mangling-version=v0 -Clink-arg=--emit-relocs";
 
-/// What comes later, by names.
+/// The name prefixes of the functions that load later.
 const LATER: &str = include_str!("later.txt");
 
-/// The function that loads the rest at once.
+/// The function that loads the second part synchronously.
 const LOADS: &str = "page::browser::later::load_now";
 
-/// Cuts the program in the folder of a build in two, and names the second in the page. One that was linked
-/// without [`FLAGS`] stays whole.
-///
-/// # Errors
-///
-/// The program is not there or not as expected, or wasm-opt fails.
+/// Splits the module in a build's folder, and links the second part in the page. A module that was linked without
+/// [`FLAGS`] stays whole.
 pub(crate) fn release(
     toolbox: &Toolbox,
     shrinks: Shrinks,
@@ -86,7 +81,7 @@ fn parts(whole: &[u8], linked: &[u8]) -> Result<Option<cut::Parts>> {
     let choice = Choice::read(LATER);
     for beginning in &choice.later {
         if !plain.values().any(|name| own(name).starts_with(beginning)) {
-            // The compiler may have put a single function into those that call it.
+            // The compiler may have inlined the function into its callers.
             println!("xtask/src/split/later.txt: no function name begins with {beginning}");
         }
     }
@@ -97,7 +92,7 @@ fn parts(whole: &[u8], linked: &[u8]) -> Result<Option<cut::Parts>> {
     cut::cut(whole, &plan).map(Some)
 }
 
-/// Which functions are named to come later, and which of those to stay.
+/// The name prefixes of the functions that load later, and the exceptions that stay.
 struct Choice<'a> {
     later: Vec<&'a str>,
     stays: Vec<&'a str>,
@@ -111,7 +106,7 @@ impl<'a> Choice<'a> {
     }
 
     fn is_later(&self, name: &str) -> bool {
-        // The linker has one function for all that are alike, as derived ones and copies of slices often are.
+        // The linker merges identical functions, which derived impls and slice copies often are.
         let is_derived = name.contains(" as core::") && !name.contains(" as core::fmt");
         let may_be_shared = is_derived || name.contains(" as <[_]>::");
         let begins = |with: &Vec<&str>| with.iter().any(|with| own(name).starts_with(with));
@@ -119,13 +114,14 @@ impl<'a> Choice<'a> {
     }
 }
 
-/// The name of a function, starting with its module: also of a method, and of what Yew calls for a component.
+/// A function's name, stripped to begin with its module path, also for methods and Yew's component wrappers.
 fn own(name: &str) -> &str {
     let name = name.trim_start_matches('<');
     name.strip_prefix("yew::virtual_dom::vcomp::PropsWrapper<").unwrap_or(name)
 }
 
-/// What a program for `wasm32-unknown-unknown` may use of WebAssembly: a cut one no longer says it itself.
+/// The WebAssembly features of `wasm32-unknown-unknown`. wasm-opt needs them as flags, because a split module does not
+/// declare them.
 const FEATURES: [&str; 7] = [
     "--enable-bulk-memory",
     "--enable-bulk-memory-opt",
@@ -141,7 +137,7 @@ const FEATURES: [&str; 7] = [
 const OPTIMIZATIONS: [&str; 3] =
     ["-O3", "--low-memory-unused", "--one-caller-inline-max-function-size=20"];
 
-/// Writes a program, and returns the name of its file.
+/// Writes a module, and returns the name of its file.
 fn written(
     toolbox: &Toolbox,
     shrinks: Shrinks,
@@ -159,7 +155,7 @@ fn written(
     Ok(name)
 }
 
-/// Makes a program small with wasm-opt.
+/// Optimizes a module with wasm-opt, or takes the result from the cache.
 fn small(toolbox: &Toolbox, name: &str, program: &[u8]) -> Result<Vec<u8>> {
     let kept = toolbox.target()?.join("small");
     fs::create_dir_all(&kept)?;
@@ -170,21 +166,21 @@ fn small(toolbox: &Toolbox, name: &str, program: &[u8]) -> Result<Vec<u8>> {
     Ok(fs::read(&file)?)
 }
 
-/// Writes the small form of a program into a folder in which it is kept: it takes a minute of a core, and whoever changes a
-/// style or serves the page builds the same program again.
+/// Runs wasm-opt into the cache folder. It takes a minute of one core, and changing a style or serving the page builds
+/// the same module again.
 fn shrink(toolbox: &Toolbox, kept: &Path, name: &str, program: &[u8], into: &Path) -> Result<()> {
-    /// A build has two.
+    /// Each build adds two files.
     const MOST_KEPT: usize = 8;
     let mut files = fs::read_dir(kept)?.collect::<io::Result<Vec<_>>>()?;
     files.sort_by_cached_key(|file| file.metadata().and_then(|it| it.modified()).ok());
     for old in files.iter().rev().skip(MOST_KEPT - 2) {
-        // Another build may have taken it away.
+        // Another build may have deleted it already.
         let _ = fs::remove_file(old.path());
     }
     let [from, to] =
         ["large", "small"].map(|end| kept.join(format!("{name}-{}.{end}", process::id())));
     fs::write(&from, program)?;
-    // It takes all cores, and tests with real processes may run beside it.
+    // wasm-opt uses all cores, and tests with real processes may be running.
     let mut command = toolbox.in_background().command("wasm-opt")?;
     run_command(command.args(FEATURES).args(OPTIMIZATIONS).arg("-o").args([&to, &from]))?;
     fs::remove_file(&from)?;

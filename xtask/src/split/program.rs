@@ -1,4 +1,4 @@
-//! Reads a program as far as it has to be known for a cut.
+//! Parses the parts of a WebAssembly module that splitting needs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -10,14 +10,14 @@ use wasmparser::{
     KnownCustom, Name, Operator, Parser, Payload, TypeRef,
 };
 
-/// A program as it was read. Indices are those of the whole program.
+/// A parsed module. Indices are those of the unsplit module.
 #[derive(Default)]
 pub(super) struct Program<'a> {
     whole: &'a [u8],
-    /// Sections that both parts have as they are, by their ids.
+    /// The sections that are copied unchanged, by id.
     raw: BTreeMap<u8, Range<usize>>,
     pub(super) types: Vec<FuncType>,
-    /// Of each function, its type. The imported ones come first.
+    /// The type of each function. The imported ones come first.
     pub(super) functions: Vec<u32>,
     pub(super) imported: usize,
     pub(super) names: BTreeMap<u32, &'a str>,
@@ -32,7 +32,7 @@ pub(super) struct Program<'a> {
 }
 
 impl<'a> Program<'a> {
-    /// Reads a program that wasm-bindgen has written.
+    /// Reads a module that wasm-bindgen has written.
     pub(super) fn read(whole: &'a [u8]) -> Result<Self> {
         let mut program = Self { whole, ..Self::default() };
         for payload in Parser::new(0).parse_all(whole) {
@@ -114,8 +114,8 @@ impl<'a> Program<'a> {
         Ok(())
     }
 
-    /// The names of functions that the page must begin with: what it calls by name, and whatever the linker did not know,
-    /// with what that calls.
+    /// The names of the functions that must be in the first part: exports, the start function, functions with ambiguous
+    /// names, and those called by functions that the linker did not know.
     pub(super) fn roots(&self, known: &BTreeSet<&str>) -> Result<BTreeSet<&'a str>> {
         let name = |function: u32| self.names.get(&function).copied();
         let exports = self.exports.iter().filter(|export| export.kind == ExternalKind::Func);
@@ -136,7 +136,7 @@ impl<'a> Program<'a> {
         Ok(roots)
     }
 
-    /// The functions in the first table, by their places.
+    /// The functions in the first table, by slot.
     pub(super) fn table(&self) -> Result<BTreeMap<u32, u32>> {
         let mut table = BTreeMap::new();
         for element in &self.elements {

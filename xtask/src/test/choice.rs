@@ -1,4 +1,4 @@
-//! Which steps and tests the words behind `cargo xtask test` choose.
+//! Selects steps and tests by the arguments of `cargo xtask test`.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use anyhow::{Result, bail};
 use super::step::Step;
 use super::targets::Target;
 
-/// What is run of each step; a step that is missing is left out.
+/// The part of each step to run. Steps that are not in the map are skipped.
 pub(crate) type Choice = BTreeMap<Step, Part>;
 
 #[derive(Debug, PartialEq, Eq)]
@@ -33,11 +33,10 @@ pub(crate) fn everything() -> Choice {
     Step::ALL.into_iter().map(|step| (step, Part::All)).collect()
 }
 
-/// The steps, the targets and the tests whose names contain one of the words. Each target comes with the names of its tests.
+/// Selects the steps, targets and tests whose names contain one of the words. `targets` pairs each target with its
+/// tests' names.
 ///
-/// # Errors
-///
-/// A word fits nothing.
+/// Fails if a word matches nothing.
 pub(crate) fn of(words: &[String], targets: &[(Target, Vec<String>)]) -> Result<Choice> {
     let mut choice = Choice::new();
     let mut idle: Vec<&String> = words.iter().collect();
@@ -84,7 +83,7 @@ mod tests {
         (Target::new(name, Kind::Tests, step), tests)
     }
 
-    /// What the words choose among a few targets: `step`, `target` or `target: some` on each line.
+    /// The selection that the words make among a few targets: `step`, `target` or `target: some` on each line.
     fn chosen(words: &[&str]) -> Result<Vec<String>> {
         let targets = [
             target("digests", Some(Step::Native), &["a_run_has_its_digests", "grades"]),
@@ -114,7 +113,7 @@ mod tests {
         assert_eq!(chosen(&["partition"]).unwrap(), ["e2e: some"]);
         assert_eq!(chosen(&["grades"]).unwrap(), ["digests: some", "e2e: some"]);
         assert_eq!(chosen(&["faults::", "figure"]).unwrap(), ["scripts: some", "e2e: some"]);
-        // A step runs everything in it, so that nothing of it is chosen again.
+        // A selected step runs all its tests, so they are not selected again.
         assert_eq!(chosen(&["e2e", "deny", "partition"]).unwrap(), ["deny", "e2e"]);
     }
 
@@ -125,7 +124,7 @@ mod tests {
         for step in Step::ALL {
             assert!(error.contains(&format!("\n  {} ", step.name())), "{error}");
         }
-        // What measures is no test.
+        // Benchmarks are not tests.
         assert!(chosen(&["frames"]).is_err());
     }
 }

@@ -1,4 +1,4 @@
-//! The commands behind the steps of the tests, and behind the chores that drive a browser.
+//! The commands behind the test steps, and behind the tasks that drive a browser.
 
 use std::env::consts::EXE_SUFFIX;
 use std::fs;
@@ -14,16 +14,16 @@ use crate::tools::browser::Browser;
 use crate::tools::engines::Engines;
 use crate::tools::{Toolbox, WASM_TARGET, axe, output, run as run_command};
 
-/// `cargo test` for the workspace without these chores. For a package alone cargo would choose other features of the same
+/// `cargo test` for the workspace without xtask. For a single package, cargo would choose other features of the same
 /// libraries, and compile nearly all of them again.
 ///
-/// Clippy compiles what is ours, where it is installed: it lints and compiles in one go. Its warnings are only counted by the
-/// step that lints, so that nobody has to tidy up before a test runs.
+/// If Clippy is installed, it compiles the workspace's packages, and so lints them in the same pass. Only the lint step
+/// fails on its warnings, so that tests can run on untidy code.
 pub(crate) fn test(toolbox: &Toolbox) -> Result<Command> {
     linted(toolbox, &["test", "--locked", "--workspace", "--exclude", "xtask"])
 }
 
-/// `cargo test` for these chores, in the folder in which `cargo xtask` has compiled their libraries.
+/// `cargo test` for xtask, in the folder in which `cargo xtask` has already compiled its libraries.
 pub(crate) fn test_chores(toolbox: &Toolbox) -> Result<Command> {
     linted(toolbox, &["test", "--locked", "--package", "xtask", "--profile", "chores"])
 }
@@ -36,13 +36,13 @@ pub(crate) fn examples(toolbox: &Toolbox) -> Result<Command> {
 fn linted(toolbox: &Toolbox, words: &[&str]) -> Result<Command> {
     let mut command = toolbox.cargo(words)?;
     if let Some(clippy) = clippy(toolbox)? {
-        // No variable: what a test starts would inherit it, and compile everything of ours again.
+        // Not an environment variable: a cargo started by a test would inherit that, and recompile the whole workspace.
         command.arg("--config").arg(format!("build.rustc-workspace-wrapper={clippy:?}"));
     }
     Ok(command)
 }
 
-/// Clippy in the place of the compiler, as `cargo clippy` calls it.
+/// The path of `clippy-driver`, which replaces the compiler as in `cargo clippy`; `None` if it is not installed.
 pub(crate) fn clippy(toolbox: &Toolbox) -> Result<Option<PathBuf>> {
     let folder = output(toolbox.command("rustc")?.args(["--print", "sysroot"]))?;
     let driver = PathBuf::from(folder.trim()).join(format!("bin/clippy-driver{EXE_SUFFIX}"));
@@ -95,7 +95,7 @@ pub(crate) fn measurement(name: &str) -> [&str; 5] {
     ["--quiet", "--test", "measure", "--", name]
 }
 
-/// The hub in front of real processes.
+/// A `cargo test` with a real etcd.
 pub(crate) fn with_etcd(toolbox: &Toolbox) -> Result<Command> {
     let mut command = test(toolbox)?;
     command.env("ETCD", toolbox.file("etcd")?);
@@ -121,7 +121,7 @@ pub(crate) fn in_other_engines(toolbox: &Toolbox) -> Result<Command> {
 
 /// A `cargo test` that drives Chromium on the release page, and starts the hub where it needs one.
 pub(crate) fn driven(toolbox: &Toolbox, browser: &Browser) -> Result<Command> {
-    // The hub's own tests bring the program with them, with the features that all tests share.
+    // Building the hub's tests also builds its binary, with the features that all tests share.
     run_command(test(toolbox)?.args(["--test", "hub", "--no-run", "--quiet"]))?;
     let mut command = on_page(toolbox)?;
     command.env("CHROMIUM", &browser.chromium).env("CHROMEDRIVER", &browser.driver);
@@ -132,7 +132,7 @@ pub(crate) fn driven(toolbox: &Toolbox, browser: &Browser) -> Result<Command> {
 /// A `cargo test` on the release page.
 fn on_page(toolbox: &Toolbox) -> Result<Command> {
     let mut command = test(toolbox)?;
-    // A failing test says what the page shows. The calls that led there are those of the driver, and hide it.
+    // A failing test prints what the page shows. A backtrace would only bury that under the driver's calls.
     command.env("KVORUM_DIST", toolbox.root().join("dist")).env("RUST_BACKTRACE", "0");
     Ok(command)
 }

@@ -86,7 +86,8 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
-    /// What needs no page. Real processes mostly wait for each other, so that they don't need a core of their own.
+    /// The steps that need no page. The etcd tests mostly wait, so they run in parallel without needing a core of their
+    /// own.
     fn native(&self) -> Result<()> {
         self.some(&[Step::Fmt, Step::Deny, Step::Clippy])?;
         thread::scope(|scope| {
@@ -97,7 +98,7 @@ impl<'a> Run<'a> {
         })
     }
 
-    /// Runs those of some steps that are chosen, one after another.
+    /// Runs the selected ones among `steps`, one after another.
     fn some(&self, steps: &[Step]) -> Result<()> {
         let chosen = steps.iter().filter_map(|step| self.choice.get_key_value(step));
         for (step, part) in chosen {
@@ -136,7 +137,7 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Compiles every target, those that measure included. Clippy does it, and says what it finds.
+    /// Compiles every target with Clippy, including the benchmarks, and fails on warnings.
     fn lint(&self) -> Result<()> {
         ensure!(
             commands::clippy(&self.toolbox)?.is_some(),
@@ -151,7 +152,7 @@ impl<'a> Run<'a> {
         for mut command in [workspace, commands::examples(&self.toolbox)?, chores] {
             hear(&mut command, |line| {
                 println!("{line}");
-                // Cargo's last word on a target, even on one that was compiled before.
+                // Cargo prints this summary for each target with warnings, even for a cached one.
                 if line.starts_with("warning: `") && line.contains(" generated ") {
                     warned.push(line.to_owned());
                 }
@@ -166,7 +167,7 @@ impl<'a> Run<'a> {
         let Part::Some { whole, partly } = part else {
             let targets = || self.targets.iter().filter(|target| target.step == Some(step));
             let mut command = command()?;
-            // By itself cargo takes the same targets, and adds the examples in the documentation.
+            // Without arguments, cargo takes the same targets for these two steps, and also runs the doctests.
             if !matches!(step, Step::Native | Step::Chores) {
                 command.args(arguments(targets()));
             }

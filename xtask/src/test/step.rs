@@ -69,7 +69,7 @@ impl Step {
         }
     }
 
-    /// As it is announced.
+    /// The title that is printed when the step begins.
     pub(crate) fn title(self) -> String {
         format!("{}: {}", self.name(), self.about())
     }

@@ -23,7 +23,7 @@ struct Tally {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Extent {
     All,
-    /// Those that somebody has chosen, at least one.
+    /// The tests that were selected by name, at least one.
     Some,
 }
 

@@ -1,5 +1,5 @@
-//! The targets that have tests, as cargo lists them, and the names of their tests, as their sources have them: a test is found
-//! by its name before anything is compiled.
+//! Lists the test targets from cargo's metadata, and their tests' names from their sources, so that a test can be found
+//! by name before anything is compiled.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -17,7 +17,7 @@ pub(crate) struct Target {
     pub(crate) kind: Kind,
     /// The step that runs its tests; `None` if it measures instead of testing.
     pub(crate) step: Option<Step>,
-    /// Where its source begins.
+    /// The target's root source file.
     source: PathBuf,
 }
 
@@ -43,7 +43,7 @@ pub(crate) fn all(metadata: &str) -> Result<Vec<Target>> {
             let kind = match () {
                 () if is(target, "lib") => Kind::Library,
                 () if is(target, "test") => Kind::Tests,
-                // The tests of a program beside a library are in the library.
+                // If a package has a library, its binaries have no tests of their own.
                 () if is(target, "bin") && !has_library => Kind::Program,
                 () => continue,
             };

@@ -33,7 +33,7 @@ impl Browser {
     }
 }
 
-/// The program named by the environment variable, or the first of these on the PATH.
+/// The executable named by the environment variable, or the first of `names` on the PATH.
 pub(crate) fn program(variable: &str, names: &[&str]) -> Option<PathBuf> {
     let named = env::var_os(variable).and_then(|file| which::which(file).ok());
     named.or_else(|| names.iter().find_map(|name| which::which(name).ok()))

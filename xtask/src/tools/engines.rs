@@ -1,6 +1,5 @@
-//! The tests' other engines: Debian's Firefox, and WebKit in the small browser that its library
-//! brings along, with a screen in memory, since that browser can't do without one. Each program can
-//! be named by an environment variable instead.
+//! The other browsers for tests: Debian's Firefox, and WebKit's MiniBrowser with Xvfb, since it has no headless mode.
+//! An environment variable can override each executable.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -20,8 +19,7 @@ pub(crate) struct Engines {
 }
 
 impl Engines {
-    /// Installs both browsers, WebKit's driver and the screen. Firefox's driver is a tool of its
-    /// own.
+    /// Installs both browsers, WebKit's driver and Xvfb. Firefox's driver is a separate tool.
     pub(crate) fn install(voice: &Voice) -> Result<()> {
         let packages = ["firefox-esr", "webkit2gtk-driver", "xvfb"];
         install::debian(&packages, "Firefox, WebKit's driver or Xvfb", voice)

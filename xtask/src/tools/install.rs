@@ -94,7 +94,7 @@ fn apt(voice: &Voice, words: &[&str], folder: &Path) -> Result<()> {
     let _turn = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
     let apt = || {
         let mut command = Command::new("apt-get");
-        // Its own user can't write into a folder of this one.
+        // apt's sandbox user can't write into the current user's folders.
         let quiet = ["--quiet=2", "--option=APT::Sandbox::User=root"];
         command.env("DEBIAN_FRONTEND", "noninteractive").args(quiet).current_dir(folder);
         command
@@ -134,7 +134,7 @@ fn from_crates(
         }
     }
     let mut command = Command::new("cargo");
-    // In place of what a failed attempt may have left.
+    // `--force` overwrites the leftovers of a failed attempt.
     command.args(["install", "--locked", "--force", "--version", version, package]);
     root(command.args(words(recipe)).arg("--target-dir").arg(build))
 }

@@ -1,5 +1,5 @@
-//! The tools that build and test the page, each in exactly one version, but for Debian's: found on the
-//! PATH or in this project's cache, or installed there. Child processes have them first on their PATH.
+//! The tools that build and test the page, each pinned to one version, except for Debian's. A tool is found on the PATH
+//! or in this project's cache, or installed there. Child processes have the tools first on their PATH.
 //!
 //! Downloads come from crates.io, npm, Debian and conda-forge only; Trunk, which would download its own
 //! tools, runs with `--offline`.
@@ -29,18 +29,18 @@ const ESBUILD: &str = "0.28.2";
 const CARGO_FUZZ: &str = "0.13.1";
 /// Drives Debian's Firefox ESR.
 const GECKODRIVER: &str = "0.37.1";
-/// Checks what comes in from outside. The newest that conda-forge has built.
+/// Checks the dependencies. The newest version that conda-forge has built.
 const CARGO_DENY: &str = "0.19.0";
 /// Checks the page's accessibility in the end-to-end tests.
 const AXE: &str = "4.14.1";
 pub(crate) const WASM_TARGET: &str = "wasm32-unknown-unknown";
 
-/// A tool in its one version.
+/// A tool with its pinned version.
 pub(crate) struct Tool {
     /// The package's name at its registry, and of the cache folder.
     pub(crate) package: &'static str,
     pub(crate) version: String,
-    /// The program that is run, and looked for on the PATH; of a script, its file.
+    /// The executable to run and to look for on the PATH; for a script, its file.
     pub(crate) program: &'static str,
     /// A word in the output of `program --version` that identifies the version.
     word: String,
@@ -49,14 +49,14 @@ pub(crate) struct Tool {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Source {
-    /// Built from crates.io, unless somebody has built it already.
+    /// Built from crates.io, unless a prebuilt binary is available.
     Crates(Recipe),
     /// The npm registry.
     Npm,
     /// A script for a page from the npm registry, in this folder of its package.
     NpmScript { folder: &'static str },
-    /// A program of Debian's, in the version that this Debian has. Its package is unpacked, not
-    /// installed: nobody needs to be root, and no service of Debian's is started.
+    /// A Debian package, in the version that this Debian has. It is unpacked, not installed, so root is not needed and
+    /// no service is started.
     Debian,
 }
 
@@ -66,7 +66,7 @@ pub(crate) enum Source {
 pub(crate) struct Recipe {
     /// How many minutes it takes on two cores, announced before it begins.
     pub(crate) minutes: &'static str,
-    /// The programs to build; all of the package if empty.
+    /// The binaries to build; all of the package's if empty.
     pub(crate) programs: &'static [&'static str],
     /// Whether conda-forge has this version built, too.
     pub(crate) on_conda_forge: bool,
@@ -77,7 +77,7 @@ pub(crate) struct Recipe {
 }
 
 impl Source {
-    /// The folder of an installed tool's programs, below its cache folder.
+    /// The folder of an installed tool's executables, below its cache folder.
     fn programs(self) -> &'static str {
         match self {
             Self::Crates(_) => "bin",
@@ -130,7 +130,7 @@ impl Toolbox {
         Ok(command)
     }
 
-    /// The program that a command runs.
+    /// The path of an executable on the toolbox's PATH.
     pub(crate) fn file(&self, program: &str) -> Result<PathBuf> {
         which::which_in(program, Some(&self.path), &self.root)
             .with_context(|| format!("{program} is not on the PATH."))
@@ -147,7 +147,7 @@ impl Toolbox {
         &self.root
     }
 
-    /// What cargo knows of the workspace, as JSON.
+    /// The workspace's `cargo metadata`, as JSON.
     pub(crate) fn metadata(&self) -> Result<String> {
         let arguments = ["metadata", "--locked", "--no-deps", "--format-version", "1"];
         output(&mut self.cargo(&arguments)?)
@@ -206,8 +206,8 @@ pub(crate) fn shown(command: &Command) -> String {
     words.map(|word| word.to_string_lossy().into_owned()).collect::<Vec<_>>().join(" ")
 }
 
-/// Removes the environment of the cargo that started this program, so that a nested cargo sees what
-/// it would see in a terminal and rebuilds nothing.
+/// Removes the environment of the cargo that started this process, so that a nested cargo sees the same as in a
+/// terminal and rebuilds nothing.
 fn forget_outer_cargo(command: &mut Command) {
     for name in ["CARGO", "CARGO_MANIFEST_DIR", "CARGO_MANIFEST_PATH", "CARGO_PRIMARY_PACKAGE"] {
         command.env_remove(name);
@@ -219,7 +219,7 @@ fn forget_outer_cargo(command: &mut Command) {
     }
 }
 
-/// The runner of `wasm-bindgen-test`, and the program `wasm-bindgen`, which Trunk starts.
+/// The runner of `wasm-bindgen-test`, and the `wasm-bindgen` binary, which Trunk starts.
 pub(crate) fn wasm_bindgen(root: &Path) -> Result<Tool> {
     let version = locked_version(root, "wasm-bindgen")?;
     Ok(Tool {
@@ -267,7 +267,7 @@ pub(crate) fn wasm_opt() -> Tool {
     }
 }
 
-/// Makes the texts of a release small.
+/// Minifies the scripts and styles of a release.
 pub(crate) fn esbuild() -> Tool {
     Tool {
         package: "esbuild",
@@ -289,17 +289,17 @@ pub(crate) fn axe() -> Tool {
     }
 }
 
-/// The real thing, beside which the simulated cluster is tested.
+/// A real etcd, against which the simulated cluster is compared.
 pub(crate) fn etcd() -> Tool {
     of_debian("etcd-server", "etcd")
 }
 
-/// Etcd's own client, which the tests ask what was written.
+/// etcd's own client, with which the tests check what was written.
 pub(crate) fn etcdctl() -> Tool {
     of_debian("etcd-client", "etcdctl")
 }
 
-/// Any version on the PATH will do, since nobody chooses Debian's.
+/// Any version on the PATH will do, since Debian's can't be pinned.
 fn of_debian(package: &'static str, program: &'static str) -> Tool {
     let (version, word) = ("debian".to_owned(), program.to_owned());
     Tool { package, version, program, word, source: Source::Debian }

@@ -1,5 +1,5 @@
-//! The needs of each chore beside Rust. Missing ones are installed in parallel, since compilation
-//! and downloads leave room for each other.
+//! The prerequisites of each task besides Rust. Missing ones are installed in parallel, since compiling and downloading
+//! overlap well.
 
 use std::path::Path;
 use std::thread;
@@ -26,11 +26,11 @@ enum Need {
     Tool(Tool),
     Browser,
     Engines,
-    /// A program on the PATH, and its Debian packages.
+    /// An executable on the PATH, and its Debian packages.
     Debian(&'static str, &'static [&'static str]),
 }
 
-/// They run the example nodes.
+/// The interpreters that run the example nodes.
 const INTERPRETERS: [Need; 2] =
     [Need::Debian("python3", &["python3"]), Need::Debian("node", &["nodejs"])];
 
@@ -70,7 +70,7 @@ pub(crate) fn to_test(root: &Path, steps: impl Iterator<Item = Step>) -> Result<
             Step::Windows => vec![Need::WindowsTarget],
             Step::Page => release_page(),
             Step::Wasm => vec![Need::WasmTarget, Need::Tool(wasm_bindgen(root)?), Need::Browser],
-            // Its tests also serve the page, with Trunk too, and pack a release.
+            // These tests also serve the page, with and without Trunk, and pack a release.
             Step::EndToEnd => {
                 let tools = tools([trunk(), wasm_bindgen(root)?, axe(), etcd(), etcdctl()]);
                 let page = release_page().into_iter().chain(INTERPRETERS);
@@ -113,7 +113,7 @@ fn tools<const N: usize>(tools: [Tool; N]) -> [Need; N] {
     tools.map(Need::Tool)
 }
 
-/// Installs what is missing, and returns a toolbox with all tools.
+/// Installs the missing prerequisites, and returns a toolbox with all tools.
 fn meet(root: &Path, needs: &[Need]) -> Result<Toolbox> {
     let mut missing = Vec::new();
     for need in needs {

@@ -11,7 +11,8 @@ const TOO_DEEP: &str = "functions have called each other 200 levels deep";
 
 /// Command lines, each with texts that its output must contain. Later ones read the files that earlier ones write.
 ///
-/// None uses `--json`: a program that was built with the tests has other features of `serde_json`, and orders keys differently.
+/// None uses `--json`: a binary that was built with the tests has other features of `serde_json`, and orders keys
+/// differently.
 pub(super) const CASES: &[(&str, &[&str])] = &[
     ("--version", &["kvorum", PASSED]),
     ("run figure-8.kvorum --details --link --save figure-8.saved", &["1 passed", PASSED]),
@@ -76,7 +77,7 @@ const COPIED: [(&str, &str); 10] = [
 const SCRIPT: &str =
     "\u{feff}cluster 3 seed 7\nwait leader\nset city \"São Paulo\"\nexpect answer ok\n";
 
-/// Each call passes through a built-in function, and so takes room on the machine's stack.
+/// Each call passes through a built-in function, and so uses the native stack.
 const RECURSIVE: &str = "({ start() { const f = () => [1].forEach(f); f(); } })";
 
 /// Fills a working folder. The files below `crlf/` get the line endings of Windows.

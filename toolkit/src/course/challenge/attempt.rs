@@ -1,4 +1,4 @@
-//! A challenge that a visitor tries on a playground.
+//! A visitor's attempt at a challenge, on a playground.
 
 use std::rc::Rc;
 
@@ -11,14 +11,14 @@ use crate::playground::view::JobProgress;
 use crate::playground::{Input, Playground, RunId};
 use crate::recording::{Recording, RunPosition};
 
-/// The greatest number of events that are graded at once. Each may take long, by the goals of a file from elsewhere.
+/// The maximum number of events graded in one call. The goals of an untrusted file can make each event slow.
 const EVENTS_PER_LOOK: u32 = 100;
 
-/// A challenge that is being tried.
+/// A challenge in progress.
 #[derive(Debug)]
 pub struct Attempt {
     challenge: Rc<Challenge>,
-    /// The run that it is tried on.
+    /// The run that the attempt belongs to.
     run: RunId,
     start: Start,
     grader: Grader,
@@ -26,24 +26,24 @@ pub struct Attempt {
     hints: usize,
     /// Whether the solution is shown in this run.
     was_shown: bool,
-    /// Whether it ever was: who has seen it and begins again did not find it.
+    /// Whether the solution was ever shown. Stays set when the visitor starts over.
     has_watched: bool,
-    /// The first solution of this run, and the run up to there.
+    /// The first time this run solved the challenge, and the recording up to there.
     solution: Option<(Solved, Recording)>,
 }
 
 /// The result of grading the next piece of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Looked {
-    /// There is more to look at.
+    /// More events remain to be graded.
     Further,
     /// The challenge has just been solved.
     Solved,
-    /// It has come to where the run is.
+    /// The grader has caught up with the run.
     AtAll,
 }
 
-/// What a page shows of a challenge.
+/// The page's view of a challenge.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ChallengeView {
     pub challenge: Rc<Challenge>,
@@ -53,16 +53,14 @@ pub struct ChallengeView {
     pub solved: Option<Solved>,
     /// Whether the solution is shown.
     pub was_shown: bool,
-    /// Whether it ever was, also before the visitor began again.
+    /// Whether the solution was ever shown, even before the visitor started over.
     pub has_watched: bool,
 }
 
 impl Attempt {
-    /// Begins a challenge in place of the run that is shown, and pauses where the visitor begins.
+    /// Replaces the playground's run with the challenge, paused at its start.
     ///
-    /// # Errors
-    ///
-    /// Why it can't be begun. Then the run that is shown stays.
+    /// On failure, the playground keeps its run.
     pub fn begin(
         challenge: Rc<Challenge>,
         playground: &mut Playground,
@@ -70,7 +68,6 @@ impl Attempt {
         Preparation::begin(challenge)?.finish(playground)
     }
 
-    /// One that has just begun in this run.
     pub(super) fn new(challenge: Rc<Challenge>, run: RunId, start: Start, grader: Grader) -> Self {
         Self {
             challenge,
@@ -84,12 +81,12 @@ impl Attempt {
         }
     }
 
-    /// Whether the run that it is tried on is still shown.
+    /// Whether the playground still shows this attempt's run.
     pub fn is_on(&self, playground: &Playground) -> bool {
         self.run == playground.run_id()
     }
 
-    /// Looks how far the run has come, and whether it has just been solved: all of it.
+    /// Grades the run up to its current position. Returns whether the challenge has just been solved.
     pub fn look(&mut self, playground: &Playground) -> bool {
         loop {
             match self.look_on(playground) {
@@ -100,7 +97,7 @@ impl Attempt {
         }
     }
 
-    /// Looks at the next piece of the run.
+    /// Grades the next batch of events.
     pub fn look_on(&mut self, playground: &Playground) -> Looked {
         let is_away = matches!(
             playground.progress(),
@@ -122,12 +119,11 @@ impl Attempt {
         Looked::Solved
     }
 
-    /// Up to where the run is graded.
+    /// The position up to which the run has been graded.
     pub fn graded(&self) -> RunPosition {
         self.grader.position()
     }
 
-    /// How far it has come.
     pub fn view(&mut self) -> ChallengeView {
         ChallengeView {
             challenge: Rc::clone(&self.challenge),
@@ -176,7 +172,7 @@ impl Attempt {
         self.hints = (self.hints + 1).min(self.challenge.hints.len());
     }
 
-    /// Returns to where the visitor began, to solve it again. What was done stays as a branch.
+    /// Returns to the start for another try. The previous try is kept as a branch.
     pub fn begin_again(&mut self, playground: &mut Playground) {
         self.return_to_start(playground);
         (self.was_shown, self.solution) = (false, None);
@@ -185,17 +181,13 @@ impl Attempt {
     fn return_to_start(&self, playground: &mut Playground) {
         let spot =
             crate::playground::Spot { run: self.run, branch: 0, position: self.start.position };
-        // The first branch of a run exists as long as the run.
+        // Can't fail: the first branch of a run exists as long as the run.
         let _ = playground.apply(Input::GiveUp);
         let _ = playground.apply(Input::Return(spot));
         let _ = playground.apply(Input::Fork);
     }
 
     /// Plays the solution from the start, at the speed that is set. It is not counted as the visitor's.
-    ///
-    /// # Errors
-    ///
-    /// Why the playground refuses it.
     pub fn show_solution(&mut self, playground: &mut Playground) -> Result<(), String> {
         self.return_to_start(playground);
         (self.was_shown, self.has_watched) = (true, true);
@@ -204,11 +196,7 @@ impl Attempt {
     }
 }
 
-/// Plays a challenge's own solution, and says how far it comes.
-///
-/// # Errors
-///
-/// That the challenge or its solution can't be played.
+/// Plays a challenge's own solution and grades it.
 pub fn try_solution(
     challenge: &Rc<Challenge>,
 ) -> Result<(Grade, Recording, RunPosition), Unplayable> {

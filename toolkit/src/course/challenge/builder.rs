@@ -1,7 +1,6 @@
-//! A teacher's own challenge: the text of its file, made from what was done in a cluster and what was typed.
+//! The challenge builder: generates the file of a teacher's own challenge from a run and a form.
 //!
-//! A [`Draft`] holds words as they were typed. What is wrong with them is found by the parser of every other file, and
-//! by [`check_challenge`].
+//! A [`Draft`] holds the form's text as typed. The ordinary file parser and [`check_challenge`] validate it.
 //!
 //! The actions that the teacher has done in the cluster become `at` lines. A challenge can be given out only after it
 //! has passed the checks for the challenges of the course.
@@ -20,10 +19,10 @@ use crate::playground::{BadLink, Behavior, Bookmark, ClusterConfig, Instant, Pla
 use crate::recording::{Recording, RunPosition};
 use crate::script::parse_line;
 
-/// What the ids of own challenges begin with, so that none is that of a challenge of the course.
+/// The id prefix of teachers' own challenges, which prevents collisions with the built-in ones.
 const OWN: &str = "own-";
 
-/// The version of the text that is kept; another one is refused.
+/// The version of the storage format; other versions are refused.
 const VERSION: u32 = 1;
 
 /// A challenge that is being made.
@@ -35,19 +34,19 @@ pub struct Draft {
     pub start: Option<Beginning>,
     pub goals: Vec<DraftGoal>,
     pub commands: Commands,
-    /// The greatest number of actions; may be empty, as all that follows.
+    /// The maximum number of actions. This field and those below may be empty.
     pub limit: String,
-    /// The greatest cluster time.
+    /// The maximum cluster time.
     pub within: String,
-    /// One a line, from weak to strong.
+    /// One per line, from weak to strong.
     pub hints: String,
     /// The lines that reach the goal.
     pub solution: String,
-    /// What to remember.
+    /// The takeaway.
     pub after: String,
 }
 
-/// The instant at which a visitor begins, and all that was done until then.
+/// The instant at which a visitor begins, and the actions that lead to it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Beginning {
@@ -77,7 +76,7 @@ pub enum Commands {
 /// Why a challenge can't be given out yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Unfinished {
-    /// This is missing.
+    /// The named part is missing.
     Lacks(&'static str),
     /// A line of the file can't be read: the line, and why.
     Line(String, String),
@@ -106,7 +105,7 @@ impl fmt::Display for Unfinished {
 impl std::error::Error for Unfinished {}
 
 impl Beginning {
-    /// The instant that is shown.
+    /// The playground's current instant.
     pub fn here(playground: &Playground) -> Self {
         let position = playground.spot().position;
         let mut recording = playground.recording().clone();
@@ -114,8 +113,8 @@ impl Beginning {
         Self { start: Start::of(recording, playground), digest: playground.digest() }
     }
 
-    /// What was done from here to the instant that is shown, as lines; `None` where that instant belongs to another run, or
-    /// lies before.
+    /// The script lines that lead from this start to the playground's current instant; `None` if that instant is
+    /// earlier or belongs to another run.
     pub fn lines_to(&self, playground: &Playground) -> Option<String> {
         let (from, to) = (self.start.position, playground.spot().position);
         let recording = playground.recording();
@@ -153,13 +152,13 @@ impl TryFrom<String> for Beginning {
     }
 }
 
-/// The lines that do again what was done between two positions of a run.
+/// The script lines that repeat the actions between two positions of a run.
 fn lines(recording: &Recording, from: RunPosition, to: RunPosition) -> String {
     let (mut text, mut here) = (String::new(), from.instant);
     for Timed { when, action } in &recording.actions[from.done..to.done] {
         let line = action.to_string();
         if *when == here {
-            // `at` would let everything of that instant happen before.
+            // With `at`, all events of that instant would happen before the action.
             let background = format!("{line} &");
             let can_wait = matches!(parse_line(&background), Ok(Some(_)));
             text += if can_wait { &background } else { &line };
@@ -175,7 +174,7 @@ fn lines(recording: &Recording, from: RunPosition, to: RunPosition) -> String {
     text
 }
 
-/// A draft as it is kept.
+/// The storage format of a draft.
 #[derive(Serialize, Deserialize)]
 struct Kept {
     kvorum_draft: u32,
@@ -183,19 +182,19 @@ struct Kept {
 }
 
 impl Draft {
-    /// The text that a browser keeps.
+    /// Serializes the draft for the browser's storage.
     pub fn to_text(&self) -> String {
         let kept = Kept { kvorum_draft: VERSION, draft: self.clone() };
         serde_json::to_string(&kept).unwrap_or_default()
     }
 
-    /// Reads what [`Draft::to_text`] has written; `None` where it is damaged or of another version.
+    /// Parses the output of [`Draft::to_text`]; `None` if it is damaged or of another version.
     pub fn parse(text: &str) -> Option<Self> {
         let Kept { kvorum_draft, draft } = serde_json::from_str(text).ok()?;
         (kvorum_draft == VERSION).then_some(draft)
     }
 
-    /// The text of its file.
+    /// The text of the challenge's file.
     pub fn file_text(&self) -> String {
         let start = self.start.as_ref().map(|beginning| &beginning.start);
         let cluster = start.map(|start| start.recording.cluster_config);
@@ -232,11 +231,7 @@ impl Draft {
         text
     }
 
-    /// The challenge, checked as those of the course are.
-    ///
-    /// # Errors
-    ///
-    /// What is missing or wrong.
+    /// Builds the challenge, and runs the same checks as for the built-in ones.
     pub fn finish(&self) -> Result<Rc<Challenge>, Unfinished> {
         let beginning = self.start.as_ref().ok_or(Unfinished::Lacks("start"))?;
         let is_empty = |words: &str| words.trim().is_empty();
@@ -278,7 +273,7 @@ impl DraftGoal {
             When::Once => "once",
             When::Never => "never",
         };
-        // Two colons part the words from the claim.
+        // `::` separates the description from the claim.
         let told = one_line(&self.told).replace("::", ":");
         let told = if told.is_empty() { told } else { format!("{told} :: ") };
         format!("{told}{when} {}", one_line(&self.claim))
@@ -298,7 +293,7 @@ fn id(title: &str) -> Slug {
     let letter = |letter: char| if letter.is_ascii_alphanumeric() { letter } else { ' ' };
     let plain: String = title.to_lowercase().chars().map(letter).collect();
     let words = plain.split_whitespace().collect::<Vec<_>>().join("-");
-    // A title in other letters has none of these.
+    // A title in a non-Latin script leaves no words.
     let words = if words.is_empty() { Digest::of(title.as_bytes()).to_string() } else { words };
     let short: String = words.to_lowercase().chars().take(50).collect();
     Slug::new(&format!("{OWN}{}", short.trim_end_matches('-'))).unwrap_or_else(|| {
@@ -306,7 +301,7 @@ fn id(title: &str) -> Slug {
     })
 }
 
-/// The number of events up to an instant from which a challenge can still begin.
+/// Whether a challenge can start at this instant without exceeding the event limit of a set-up.
 pub fn is_early_enough(instant: Instant) -> bool {
     instant.events <= crate::course::challenge::MOST_EVENTS
 }

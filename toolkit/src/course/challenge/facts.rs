@@ -11,23 +11,22 @@ use crate::recording::RunPosition;
 use crate::script::Claim;
 use crate::store::Word;
 
-/// The greatest number of events of a run of which the present facts are told: a second of work.
+/// Facts are computed only for runs of up to this many events: a second of work.
 const MOST_EVENTS: u64 = 300_000;
 
-/// Something that is so at an instant, and can become a part of the goal.
+/// A statement about an instant, which can become a part of the goal.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fact {
     /// The text for people.
     pub told: String,
-    /// When it is to hold as a part of the goal.
+    /// When the claim must hold if it becomes a goal.
     pub when: When,
     pub claim: Claim,
-    /// Whether it was not so at the start.
+    /// Whether it was false at the start.
     pub is_new: bool,
 }
 
-/// What is so at the instant that is shown; first what was not so at the start. `None` where the run is too long to be
-/// looked through.
+/// The facts at the playground's current instant, new ones first. `None` if the run is too long to replay.
 pub fn facts(playground: &Playground, start: Option<&Beginning>) -> Option<Vec<Fact>> {
     let now = playground.spot().position;
     if now.instant.events > MOST_EVENTS {
@@ -61,7 +60,7 @@ pub fn facts(playground: &Playground, start: Option<&Beginning>) -> Option<Vec<F
     Some(facts)
 }
 
-/// Possible goals, in words and as a claim. The engine finds out which are true.
+/// Possible goals, each as a description and a claim. The caller checks which are true.
 fn candidates(view: &View) -> Vec<(String, String)> {
     let mut all = Vec::new();
     let mut add = |told: String, claim: String| all.push((told, claim));
@@ -116,11 +115,11 @@ fn candidates(view: &View) -> Vec<(String, String)> {
     all
 }
 
-/// What has happened so far, as a number: at least as many are a goal, or none where it is better if there are none.
+/// Turns a counter into a goal: "at least this many", or "never" if it is zero and counts something bad.
 fn count(what: Counted, run: &Playthrough) -> Option<(String, When, String)> {
     let number = run.count(what);
     let (none, one, many) = match what {
-        // One is told by its name.
+        // A single leader is offered by name instead.
         Counted::Leaders if number < 2 => return None,
         Counted::Leaders => ("", "", "nodes believe that they lead"),
         Counted::TermsWithLeader => ("", "term had a leader", "terms had a leader"),

@@ -1,7 +1,7 @@
 //! Grading: a pure function of a challenge, a recording and an end.
 //!
-//! The recording is played again and the goals are looked at after every event, so that a run can't claim what it does
-//! not reach. The page follows the visitor's run with the same grader while it is played.
+//! The grader replays the recording and checks the goals after every event, so an answer can't claim a result that its
+//! run does not reach. The page follows the visitor's live run with the same grader.
 
 use std::fmt;
 use std::mem::take;
@@ -14,10 +14,10 @@ use crate::digest::Digest;
 use crate::playground::{Action, Behavior, Bookmark, Duration, Playground};
 use crate::recording::{Recording, RunPosition};
 
-/// The greatest number of events of a run that is graded at once: some seconds of work.
+/// The maximum number of events of a graded run: a few seconds of work.
 const MOST_EVENTS: u64 = 5_000_000;
 
-/// Follows a run and says how far it has come.
+/// Follows a run and tracks its progress toward the goals.
 #[derive(Clone, Debug)]
 pub struct Grader {
     challenge: Rc<Challenge>,
@@ -25,16 +25,16 @@ pub struct Grader {
     /// The run as it was at the start of the challenge.
     at_start: Rc<Playthrough>,
     run: Playthrough,
-    /// For each goal, whether it was so at an instant since the start.
+    /// For each goal, whether its claim has held at some instant since the start.
     has_been: Vec<bool>,
-    /// The first position at which everything was reached.
+    /// The first position at which all goals were met.
     solved: Option<Solved>,
 }
 
-/// How far a run has come.
+/// A run's progress toward the goals.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Grade {
-    /// For each goal, whether it is met now; a `never` goal is until it is broken.
+    /// For each goal, whether it is met now. A `never` goal counts as met until it is broken.
     pub goals: Vec<bool>,
     /// The number of actions since the start.
     pub actions: usize,
@@ -44,7 +44,7 @@ pub struct Grade {
     pub solved: Option<Solved>,
 }
 
-/// A solution.
+/// The point at which a run solved the challenge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Solved {
     pub position: RunPosition,
@@ -108,8 +108,8 @@ impl Grader {
         grader
     }
 
-    /// Follows a run to a position, by at most `work` events. Who has gone back, or to another branch, is followed from the
-    /// start again. Returns whether it has arrived.
+    /// Follows a run toward a position, for at most `work` events. Starts over if the user has gone back or switched
+    /// branches. Returns whether it has arrived.
     pub fn follow(&mut self, recording: &Recording, to: RunPosition, work: u32) -> bool {
         let here = self.run.position();
         let is_ahead = here.instant <= to.instant && here.done <= to.done;
@@ -129,12 +129,12 @@ impl Grader {
         false
     }
 
-    /// How far it has followed the run.
+    /// The position up to which the run has been graded.
     pub fn position(&self) -> RunPosition {
         self.run.position()
     }
 
-    /// Looks at the goals, after every event.
+    /// Checks the goals; called after every event.
     fn look(&mut self) {
         if self.solved.is_some() {
             return;
@@ -164,7 +164,6 @@ impl Grader {
         (done, position.instant.at.since(self.start.instant.at))
     }
 
-    /// How far the run has come.
     pub fn grade(&mut self) -> Grade {
         let mut goals = Vec::new();
         for (goal, has_been) in self.challenge.goals.iter().zip(&self.has_been) {
@@ -179,26 +178,24 @@ impl Grader {
     }
 }
 
-/// A run that is being graded, in pieces.
+/// The incremental grading of a whole run.
 #[derive(Clone, Debug)]
 pub struct Grading {
     grader: Grader,
     recording: Recording,
     end: RunPosition,
-    /// The digest where it was solved, as whoever hands it in says.
+    /// The digest at the point of solution, as the answer claims it.
     digest: Option<Digest>,
-    /// The behaviors that are tried if it plays differently, the next one last.
+    /// The behaviors to try if the digest does not match, the next one last.
     untried: Vec<Behavior>,
-    /// What came of the first behavior, if others are tried.
+    /// The result under the first behavior, returned if no other one matches either.
     first: Option<Result<Grade, Ungradable>>,
 }
 
 impl Grading {
-    /// Looks at all that can be told of a run without playing it.
+    /// Runs the checks that need no replay.
     ///
-    /// # Errors
-    ///
-    /// Why it can't be graded: it does not begin with the challenge, holds what the challenge forbids, or is too long.
+    /// Fails if the run does not begin like the challenge, contains a forbidden action, or is too long.
     pub fn begin(
         challenge: &Rc<Challenge>,
         recording: &Recording,
@@ -207,11 +204,8 @@ impl Grading {
         Self::with_behavior(challenge, recording, end, Behavior::NEWEST)
     }
 
-    /// The same for a run that was handed in, with the behavior that it names. If it names none, its digest decides.
-    ///
-    /// # Errors
-    ///
-    /// Those of [`Grading::begin`].
+    /// Like [`Grading::begin`], for a submitted run and the behavior that it names. If it names none, all behaviors are
+    /// tried until the digest matches.
     pub(in crate::course) fn of(
         challenge: &Rc<Challenge>,
         run: &Bookmark,
@@ -227,7 +221,7 @@ impl Grading {
         Ok(Self { digest: run.digest, ..grading })
     }
 
-    /// Begins with the last of these behaviors with which it begins as the challenge does.
+    /// Tries the behaviors from last to first, and takes the first one under which the run begins like the challenge.
     fn first_of(
         challenge: &Rc<Challenge>,
         recording: &Recording,
@@ -262,7 +256,7 @@ impl Grading {
         if own.first().is_some_and(|first| first.when < start.position.instant) {
             return Err(Ungradable::OtherStart);
         }
-        // A program's steps can take any time, and this run is played where the grader waits for it.
+        // Programs are never allowed: their steps can take arbitrarily long, and this replay blocks the grader.
         let is_allowed = |action: &Action| {
             !matches!(action, Action::Program { .. })
                 && challenge.permission.as_ref().is_none_or(|permission| permission.allows(action))
@@ -277,11 +271,9 @@ impl Grading {
         Ok(Self { grader, recording, end, digest: None, untried: Vec::new(), first: None })
     }
 
-    /// Goes on by at most `work` events. Returns the grade once it is known.
+    /// Grades at most `work` more events. Returns the grade once it is known.
     ///
-    /// # Errors
-    ///
-    /// That the run does not reach its end.
+    /// Fails if the replay does not reach the run's end.
     pub fn go_on(&mut self, work: u32) -> Result<Option<Grade>, Ungradable> {
         if !self.grader.follow(&self.recording, self.end, work) {
             return Ok(None);
@@ -299,11 +291,7 @@ impl Grading {
         Ok(None)
     }
 
-    /// Goes on to the end.
-    ///
-    /// # Errors
-    ///
-    /// As [`Grading::go_on`].
+    /// Grades the rest of the run.
     pub fn finish(mut self) -> Result<Grade, Ungradable> {
         loop {
             if let Some(grade) = self.go_on(u32::MAX)? {
@@ -314,10 +302,6 @@ impl Grading {
 }
 
 /// Grades a whole run.
-///
-/// # Errors
-///
-/// Those of [`Grading`].
 pub fn grade(
     challenge: &Rc<Challenge>,
     recording: &Recording,

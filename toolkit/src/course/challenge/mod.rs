@@ -1,6 +1,6 @@
-//! What a challenge is, and how its beginning is reached. `preparation.rs` goes there in
-//! pieces, `attempt.rs` is one that a visitor tries, `grading.rs` judges a
-//! recording of it, `builder.rs` makes one from the facts of `facts.rs`, and `soundness.rs` checks it.
+//! Challenges and their set-up. `preparation.rs` plays the set-up incrementally, `attempt.rs` is a visitor's attempt,
+//! `grading.rs` grades a recording, `builder.rs` makes a challenge from the facts of `facts.rs`, and `soundness.rs`
+//! validates it.
 
 pub(super) mod attempt;
 pub(super) mod builder;
@@ -22,10 +22,10 @@ use crate::raft::Behavior;
 use crate::recording::{Recording, RunPosition};
 use crate::script::Claim;
 
-/// The greatest number of events of a set-up: less than a second of work.
+/// The maximum number of events of a set-up: less than a second of work.
 pub(super) const MOST_EVENTS: u64 = 150_000;
 
-/// Something to reach in a cluster.
+/// A goal for the visitor to reach in a prepared cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Challenge {
     pub heading: Heading,
@@ -33,13 +33,13 @@ pub struct Challenge {
     /// The task, as the visitor reads it.
     pub task: String,
     pub notes: Vec<String>,
-    /// What is done before the visitor begins.
+    /// The script that runs before the visitor begins.
     pub set_up: Script,
     pub goals: Vec<Goal>,
     pub permission: Option<Permission>,
-    /// The greatest number of actions.
+    /// The maximum number of actions.
     pub limit: Option<usize>,
-    /// The greatest cluster time, from the visitor's beginning.
+    /// The maximum cluster time, counted from the visitor's start.
     pub within: Option<Duration>,
     /// From weak to strong.
     pub hints: Vec<String>,
@@ -70,7 +70,7 @@ pub enum When {
     Never,
 }
 
-/// Some lines of a file, at their places: a mistake names the line of the file.
+/// Selected lines of a file, padded with empty lines so that errors report the file's line numbers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Script(String);
 
@@ -78,7 +78,7 @@ impl Script {
     /// Adds line `number` of the file.
     pub(super) fn add(&mut self, number: usize, line: &str) {
         if self.0.is_empty() {
-            // The first line of a file is its title. A script of several lines waits for answers.
+            // Line 1 is the file's title. Padding it also makes the script multi-line, and only those wait for answers.
             self.0.push_str("#\n");
         }
         let have = self.0.lines().count();
@@ -91,7 +91,6 @@ impl Script {
         self.0.is_empty()
     }
 
-    /// The script.
     pub fn text(&self) -> &str {
         &self.0
     }
@@ -100,21 +99,21 @@ impl Script {
 /// Where the visitor begins.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Start {
-    /// What was done until then, and with which behavior.
+    /// The actions up to the start.
     pub recording: Recording,
     pub behavior: Behavior,
     pub position: RunPosition,
 }
 
 impl Start {
-    /// The instant that a playground shows, with the recording of what was done until then.
+    /// The playground's current instant, with the recording that leads to it.
     fn of(recording: Recording, playground: &Playground) -> Self {
         Self { recording, behavior: playground.behavior(), position: playground.spot().position }
     }
 }
 
 impl Challenge {
-    /// A challenge without anything but its text.
+    /// An empty challenge, for the parser to fill in.
     pub(super) fn new(text: &str, heading: Heading, cluster_config: ClusterConfig) -> Self {
         Self {
             heading,
@@ -135,9 +134,7 @@ impl Challenge {
 
     /// Reads a challenge's file.
     ///
-    /// # Errors
-    ///
-    /// Those of [`CourseFile::parse`], or that it is a lesson.
+    /// Fails like [`CourseFile::parse`], and if the file is a lesson.
     pub fn parse(text: &str) -> Result<Self, Unplayable> {
         match CourseFile::parse(text)? {
             CourseFile::Challenge(challenge) => Ok(Rc::unwrap_or_clone(challenge)),
@@ -149,18 +146,15 @@ impl Challenge {
         &self.heading.id
     }
 
-    /// The digest of the text, by which an answer says which challenge it was made for. White space at the ends of
-    /// lines does not count.
+    /// The digest of the text, which ties an answer to this version of the challenge. Ignores trailing whitespace.
     pub fn digest(&self) -> Digest {
         let lines = self.text.trim().lines().map(str::trim_end);
         Digest::of(lines.collect::<Vec<_>>().join("\n").as_bytes())
     }
 
-    /// Takes a directive of a challenge.
+    /// Applies a directive.
     ///
-    /// # Errors
-    ///
-    /// Why it is not allowed there.
+    /// Fails if a challenge can't have the directive, or can have it only once.
     pub(super) fn take(&mut self, directive: Directive) -> Result<(), &'static str> {
         let is_new = match directive {
             Directive::Sentence(words) => {
@@ -188,11 +182,9 @@ impl Challenge {
         if is_new { Ok(()) } else { Err("this line can appear only once") }
     }
 
-    /// Plays up to where the visitor begins, in place of the run that is shown and with its behavior, and pauses there.
+    /// Replaces the playground's run with the set-up, keeping its behavior, and pauses where the visitor begins.
     ///
-    /// # Errors
-    ///
-    /// Names the line of the set-up that can't be done, or says that it takes too long.
+    /// Fails if a line of the set-up fails, or if the set-up takes too long.
     pub fn play_set_up(&self, playground: &mut Playground) -> Result<Start, Unplayable> {
         let set_up = self.begin_set_up(playground)?;
         while !set_up.go_on(playground)? {}
@@ -200,10 +192,6 @@ impl Challenge {
     }
 
     /// Begins a new run and the set-up in it.
-    ///
-    /// # Errors
-    ///
-    /// As [`Challenge::play_set_up`].
     fn begin_set_up(&self, playground: &mut Playground) -> Result<Playing, Unplayable> {
         playground.found(self.cluster_config, Some(playground.behavior()));
         let paused = playground.apply(Input::Pause);
@@ -211,27 +199,23 @@ impl Challenge {
         Playing::begin(&self.set_up, playground)
     }
 
-    /// The set-up is played: the visitor begins here.
+    /// Applies the challenge's permissions after the set-up, and returns the visitor's start.
     fn end_set_up(&self, playground: &mut Playground) -> Start {
-        // No permission is refused.
+        // This input can't be refused.
         let _ = playground.apply(Input::Permit(self.permission.clone()));
         Start::of(playground.recording().clone(), playground)
     }
 }
 
-/// A script that is being played at the highest speed, in pieces.
+/// A script that is played incrementally at top speed.
 #[derive(Debug)]
 pub(super) struct Playing {
-    /// The greatest number of events that it may come to.
+    /// The event count at which the script is aborted.
     most: u64,
 }
 
 impl Playing {
-    /// Does what needs no time.
-    ///
-    /// # Errors
-    ///
-    /// Names the line that can't be done.
+    /// Starts the script, and runs the lines that take no cluster time.
     fn begin(script: &Script, playground: &mut Playground) -> Result<Self, Unplayable> {
         let most = playground.instant().events + MOST_EVENTS;
         if !script.is_empty() {
@@ -242,17 +226,15 @@ impl Playing {
         Ok(Self { most })
     }
 
-    /// Goes on by a piece. Returns whether the script has come to its end, where the playground pauses.
+    /// Plays the next batch of events. Returns whether the script has ended, which pauses the playground.
     ///
-    /// # Errors
-    ///
-    /// Names the line that can't be done, or says that it takes too long.
+    /// Fails if a line fails, or if the script takes too long.
     fn go_on(&self, playground: &mut Playground) -> Result<bool, Unplayable> {
         if playground.script_progress().is_none() {
             return Ok(true);
         }
         let failed = |problem: crate::playground::Problem| Unplayable::SetUp(problem.to_string());
-        // A run pauses where a property breaks, and the script waits for more.
+        // A broken property pauses the run, but the script has to continue.
         if !playground.is_playing() {
             playground.apply(Input::Play).map_err(failed)?;
         }
@@ -266,10 +248,6 @@ impl Playing {
 }
 
 /// Plays a script at the highest speed to its end, and pauses there.
-///
-/// # Errors
-///
-/// Names the line that can't be done, or says that it takes too long.
 pub(super) fn play(script: &Script, playground: &mut Playground) -> Result<(), Unplayable> {
     let set_up = Playing::begin(script, playground)?;
     while !set_up.go_on(playground)? {}

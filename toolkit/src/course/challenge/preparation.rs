@@ -1,5 +1,4 @@
-//! The way to where a visitor begins: played beside the run that is shown, and in pieces, since a file from elsewhere may
-//! need long for it.
+//! Plays a challenge's set-up in a separate playground, and incrementally, because an untrusted file may take long.
 
 use std::rc::Rc;
 
@@ -10,10 +9,10 @@ use crate::course::file::Unplayable;
 use crate::course::playthrough::Playthrough;
 use crate::playground::{Behavior, Input, Playground};
 
-/// The number of events of a piece.
+/// The number of events per batch.
 const EVENTS: u32 = 500;
 
-/// A challenge on the way to its start.
+/// A challenge whose set-up is being played.
 #[derive(Debug)]
 pub struct Preparation {
     challenge: Rc<Challenge>,
@@ -21,21 +20,16 @@ pub struct Preparation {
     way: Way,
 }
 
-/// How far it has come.
 #[derive(Debug)]
 enum Way {
     SetUp(Playing),
-    /// The start is known, and is played to once more for the grader.
+    /// The start is known, and the run is replayed up to it for the grader.
     Grader(Start, Playthrough),
     Ready(Start, Grader),
 }
 
 impl Preparation {
-    /// Does what can be done at once.
-    ///
-    /// # Errors
-    ///
-    /// Why it can't be begun.
+    /// Starts the set-up.
     pub fn begin(challenge: Rc<Challenge>) -> Result<Self, Unplayable> {
         Self::with_behavior(challenge, Behavior::NEWEST)
     }
@@ -55,11 +49,7 @@ impl Preparation {
         matches!(self.way, Way::Ready(..))
     }
 
-    /// Goes on by a piece. Returns whether the visitor can begin.
-    ///
-    /// # Errors
-    ///
-    /// Why it can't be begun.
+    /// Plays the next batch of events. Returns whether the visitor can begin.
     pub fn go_on(&mut self) -> Result<bool, Unplayable> {
         match &mut self.way {
             Way::SetUp(set_up) => {
@@ -81,18 +71,15 @@ impl Preparation {
         Ok(self.is_ready())
     }
 
-    /// Goes the rest of the way, and takes the challenge up in the run that a playground shows, if it was begun there.
-    ///
-    /// # Errors
-    ///
-    /// Why it can't be begun.
+    /// Finishes the set-up, and resumes the challenge in the playground's current run. `None` if that run does not
+    /// begin like the challenge.
     pub fn take_up(
         mut self,
         playground: &mut Playground,
         hints: usize,
     ) -> Result<Option<Attempt>, Unplayable> {
         if self.playground.behavior() != playground.behavior() {
-            // It was begun with an older version of the page.
+            // The run was started by an older version of the page.
             self = Self::with_behavior(self.challenge, playground.behavior())?;
         }
         while !self.go_on()? {}
@@ -103,18 +90,16 @@ impl Preparation {
         if !is_begun {
             return Ok(None);
         }
-        // No permission is refused.
+        // This input can't be refused.
         let _ = playground.apply(Input::Permit(self.challenge.permission.clone()));
         let mut attempt = Attempt::new(self.challenge, playground.run_id(), start, grader);
         (0..hints).for_each(|_| attempt.take_hint());
         Ok(Some(attempt))
     }
 
-    /// Goes the rest of the way, and begins the challenge in place of the run that a playground shows.
+    /// Finishes the set-up, and replaces the playground's run with the challenge.
     ///
-    /// # Errors
-    ///
-    /// Why it can't be begun. Then the run that is shown stays.
+    /// On failure, the playground keeps its run.
     pub fn finish(mut self, playground: &mut Playground) -> Result<Attempt, Unplayable> {
         loop {
             if let Way::Ready(start, grader) = self.way {

@@ -11,7 +11,7 @@ use crate::playground::{Instant, Playground};
 use crate::recording::RunPosition;
 use crate::time::Duration;
 
-/// How long nothing is done, in cluster time, and the greatest number of events of that.
+/// How long the check waits without acting, in cluster time and in events.
 const IDLE: Duration = Duration::from_secs(60);
 const MOST_IDLE_EVENTS: u64 = 300_000;
 
@@ -24,11 +24,10 @@ pub enum Unsound {
     SolvedAtStart,
     /// The goal is met by doing nothing for a while.
     SolvedByWaiting,
-    /// It has no solution.
     NoSolution,
     /// Its solution does not reach these parts of the goal.
     Unsolved(Vec<String>),
-    /// Its solution needs more than the limits allow: so many actions, and this cluster time.
+    /// The solution exceeds the limits; holds its number of actions and its cluster time.
     OverLimits(usize, Duration),
 }
 
@@ -55,10 +54,6 @@ impl fmt::Display for Unsound {
 impl std::error::Error for Unsound {}
 
 /// Checks a challenge by playing it. Returns how its own solution solves it.
-///
-/// # Errors
-///
-/// The first thing that is wrong with it.
 pub fn check_challenge(challenge: &Rc<Challenge>) -> Result<Solved, Unsound> {
     let start = challenge.play_set_up(&mut Playground::new(1, 1)).map_err(Unsound::Unplayable)?;
     if Grader::new(Rc::clone(challenge), &start).grade().solved.is_some() {

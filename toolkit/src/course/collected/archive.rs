@@ -13,24 +13,24 @@ use crate::course::collected::table::Rows;
 
 const MOST_FILES: usize = 10_000;
 
-/// What a file holds.
+/// The contents of an archive.
 pub(super) enum Opened {
     Files(Vec<(String, Vec<u8>)>),
     Sheets(Vec<Rows>),
-    /// The words of a letter.
+    /// The text of a word processor's document.
     Letter(String),
 }
 
 const OLD_OFFICE: &[u8] = b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1";
 
-/// Whether a file holds others, by its first bytes.
+/// Whether a file is an archive, judging by its magic bytes.
 pub(super) fn is_one(bytes: &[u8]) -> bool {
     const ZIP: &[u8] = b"PK\x03\x04";
     const EMPTY_ZIP: &[u8] = b"PK\x05\x06";
     [ZIP, EMPTY_ZIP, OLD_OFFICE].iter().any(|begin| bytes.starts_with(begin))
 }
 
-/// Opens a file; `None` if it holds no others.
+/// Opens an archive; `None` if the file is not one.
 pub(super) fn open(bytes: &[u8]) -> Option<Result<Opened, &'static str>> {
     if bytes.starts_with(OLD_OFFICE) {
         return Some(sheets(bytes).map(Opened::Sheets));
@@ -38,7 +38,7 @@ pub(super) fn open(bytes: &[u8]) -> Option<Result<Opened, &'static str>> {
     is_one(bytes).then(|| unpack(bytes).and_then(|files| read(bytes, files)))
 }
 
-/// Unpacks an archive, up to a limit for all of it.
+/// Unpacks a ZIP file, with a limit on the total size.
 fn unpack(bytes: &[u8]) -> Result<Vec<(String, Vec<u8>)>, &'static str> {
     const DAMAGED: &str = "this archive is damaged";
     let mut archive = ZipArchive::new(Cursor::new(bytes)).map_err(|_| DAMAGED)?;
@@ -62,7 +62,7 @@ fn unpack(bytes: &[u8]) -> Result<Vec<(String, Vec<u8>)>, &'static str> {
     Ok(files)
 }
 
-/// What an archive is, by the files in it.
+/// Distinguishes spreadsheets, text documents and plain archives by the files inside.
 fn read(bytes: &[u8], files: Vec<(String, Vec<u8>)>) -> Result<Opened, &'static str> {
     let file = |name: &str| files.iter().find(|(known, _)| known == name).map(|(_, file)| file);
     let text = |name: &str| file(name).map(|file| String::from_utf8_lossy(file));
@@ -72,17 +72,17 @@ fn read(bytes: &[u8], files: Vec<(String, Vec<u8>)>) -> Result<Opened, &'static 
     }
     let written = ["word/document.xml", "content.xml"].into_iter().find_map(text);
     let Some(written) = written else { return Ok(Opened::Files(files)) };
-    // The addresses behind its words, which may be others than those that are shown.
+    // The targets of the hyperlinks, which may differ from the visible text.
     let behind = text("word/_rels/document.xml.rels").unwrap_or_default();
     Ok(Opened::Letter(format!("{behind}\n{}", without_tags(&written))))
 }
 
-/// The words of an XML file, with a line for each paragraph. A program may part a word by tags.
+/// The text of an XML file, one line per paragraph. Word processors may split a word with tags.
 fn without_tags(xml: &str) -> String {
     let mut words = String::new();
     for part in xml.split('<') {
         let (tag, text) = part.split_once('>').unwrap_or(("", part));
-        // An address behind words, as OpenDocument has it.
+        // A hyperlink's target in OpenDocument.
         if let Some((_, address)) = tag.split_once("xlink:href=\"") {
             words.push_str(address.split('"').next().unwrap_or_default());
             words.push(' ');
@@ -111,7 +111,7 @@ fn sheets(bytes: &[u8]) -> Result<Vec<Rows>, &'static str> {
         let rows = (above + 1..).zip(range.rows()).map(|(line, row)| (line, cells(row)));
         sheets.push(rows.collect::<Rows>());
     }
-    // Other sheets have lists or notes.
+    // Sheets without links contain only lists or notes.
     let has_links =
         |rows: &Rows| rows.iter().flat_map(|(_, cells)| cells).any(|cell| cell.contains('#'));
     if sheets.iter().any(has_links) {

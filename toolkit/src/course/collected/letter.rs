@@ -1,4 +1,4 @@
-//! Mails as programs save them.
+//! Decodes emails that mail clients have saved as files.
 
 use std::borrow::Cow;
 
@@ -9,12 +9,12 @@ use crate::text::decode;
 /// The header of a part in Base64.
 const PACKED: &str = "content-transfer-encoding: base64";
 
-/// A mail with what is packed in it: the parts that are texts, behind all the rest.
+/// The text of an email, with its Base64 parts decoded and appended.
 pub(super) fn whole(text: &str) -> Cow<'_, str> {
     let lower = text.to_ascii_lowercase();
     let mut whole = Cow::Borrowed(text);
     for (at, _) in lower.match_indices(PACKED) {
-        // The part begins behind the next empty line, and ends with another or before a border.
+        // The body starts after the next empty line, and ends at another one or at a MIME boundary.
         let lines = text[at..].lines().map(str::trim).skip_while(|line| !line.is_empty()).skip(1);
         let part: String =
             lines.take_while(|line| !line.is_empty() && !line.starts_with("--")).collect();

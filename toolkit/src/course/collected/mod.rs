@@ -1,7 +1,7 @@
 //! The answers that a class has handed in: links in texts, mails and tables, in folders and archives.
 //!
-//! Each file is given to [`Collected::add`] as people have sent it. It finds the answers, reports where each was
-//! and the text beside it, and lists the files that it skips. [`Judge`] grades them.
+//! [`Collected::add`] takes each file as it was sent. It finds the answers, records the location of each and the text
+//! beside it, and lists the files that it skips. [`Judge`] grades the answers.
 
 mod archive;
 mod letter;
@@ -17,34 +17,34 @@ use crate::playground::MARK;
 use crate::playground::formats::packed::{packed_letters, places};
 use crate::text::{Encoding, decode};
 
-/// The greatest length of a file, and of all that an archive unpacks to, in bytes.
+/// The maximum size of a file, and of an archive's unpacked contents, in bytes.
 pub const MOST_COLLECTED: u64 = 64 << 20;
 
-/// Why a picture is passed over.
+/// The reason for skipping a binary file such as a picture.
 const NO_TEXT: &str = "it is not text: ask for the link, or for a file that contains it";
 
-/// How deep archives may lie in each other.
+/// The maximum nesting depth of archives.
 const DEEPEST: usize = 3;
 
-/// All links that people might hand in.
+/// The markers of all kinds of links that students might hand in.
 const MARKS: [&str; 3] = [ANSWER_MARK, ASSIGNMENT_MARK, MARK];
 
 /// The answers of a class, in the order in which they were found.
 #[derive(Clone, Debug, Default)]
 pub struct Collected {
     pub answers: Vec<HandedIn>,
-    /// The columns of the tables among the files, but for those with the links.
+    /// The column names of all tables, except the columns with links.
     pub columns: Vec<String>,
     /// The delimiter of the last table. The spreadsheet program that wrote the table reads grades best with the same
     /// one.
     pub delimiter: Option<char>,
-    /// The files that were passed over, each with the reason.
+    /// The skipped files, each with the reason.
     pub skipped: Vec<(String, String)>,
-    /// What was read, but may be wrong: each file with the reason.
+    /// Warnings about files that were read, each as file and reason.
     pub doubts: Vec<(String, String)>,
 }
 
-/// What somebody has handed in.
+/// A student's submission.
 #[derive(Clone, Debug)]
 pub struct HandedIn {
     /// The file, and its line if it has several.
@@ -57,7 +57,7 @@ pub struct HandedIn {
 }
 
 impl HandedIn {
-    /// Whom a table or a learning platform names for it. Other text beside a link may be anything.
+    /// The student's name according to a table or a learning platform. Other text beside a link is unreliable.
     fn listed(&self) -> String {
         if self.cells.is_empty() { person(&self.from) } else { self.beside.clone() }
     }
@@ -68,13 +68,13 @@ impl HandedIn {
 pub enum NoAnswer {
     /// The file is empty, or has nothing but spaces.
     Empty,
-    /// A person of a table has no link.
+    /// A table's row has no link.
     Missing,
-    /// It is the link of a run.
+    /// The link opens a run, not an answer.
     Run,
-    /// It is what the teacher has given out.
+    /// The link is the teacher's assignment.
     Assignment,
-    /// A picture or the like is all that somebody has sent.
+    /// The student sent only a picture or another binary file.
     NoText,
     Bad(BadHomework),
 }
@@ -99,18 +99,17 @@ impl std::fmt::Display for NoAnswer {
 /// A link in a text.
 struct Found<'t> {
     at: usize,
-    /// From its mark to the next link.
+    /// The text from the link's marker up to the next link.
     text: &'t str,
 }
 
 impl Collected {
-    /// Adds the link of an answer, which somebody has typed.
+    /// Adds an answer's link that was given directly, not in a file.
     pub fn add_link(&mut self, from: &str, link: &str) {
         self.push(from.to_string(), String::new(), read(link));
     }
 
-    /// Adds the link of an answer that comes by itself, as when a teacher opens one after the other. One that came in this way
-    /// before counts once.
+    /// Adds a single pasted or opened link. A link that is pasted twice counts once.
     pub fn paste(&mut self, link: &str) {
         let answer = read(link);
         let is_pasted =
@@ -124,17 +123,17 @@ impl Collected {
         self.doubts.push(doubt);
     }
 
-    /// Whether a file is an archive or a document of an office program, and no text.
+    /// Whether a file is an archive or an office document.
     pub fn is_archive(bytes: &[u8]) -> bool {
         archive::is_one(bytes)
     }
 
-    /// Adds a file. Its name may have folders in front of it.
+    /// Adds a file. Its name may include folders.
     pub fn add(&mut self, name: &str, bytes: &[u8]) {
         self.add_at(name, bytes, 0);
     }
 
-    /// Adds what came later, such as a late answer or a newer copy of a table. An answer that is here already counts once.
+    /// Adds later submissions, such as a late answer or a newer copy of a table. Duplicates count once.
     pub fn merge(&mut self, later: Self) {
         let places: Vec<usize> = later.columns.iter().map(|head| self.column(head)).collect();
         let mut again: BTreeMap<&str, Vec<&HandedIn>> = BTreeMap::new();
@@ -203,7 +202,7 @@ impl Collected {
         self.skipped.push((name.to_string(), why.to_string()));
     }
 
-    /// Once all files are there: whoever has sent nothing else than a file that can't be read has a row, too.
+    /// Call this after the last file: it adds a row for each student who sent only an unreadable file.
     pub fn complete(&mut self) {
         let folder = |name: &str| name.rsplit_once('/').map(|(folder, _)| format!("{folder}/"));
         for (name, why) in std::mem::take(&mut self.skipped) {
@@ -223,7 +222,7 @@ impl Collected {
         self.answers.push(HandedIn { from, beside, cells: Vec::new(), answer });
     }
 
-    /// Adds the links of a text. A letter may have the same link several times: as it is, and as it is shown.
+    /// Adds the links of a text. An email or document may contain a link twice: as the target and as the visible text.
     fn add_text(&mut self, name: &str, text: &str, is_letter: bool) {
         let links = links(text);
         if links.is_empty() {
@@ -243,7 +242,7 @@ impl Collected {
         }
         for near in found.chunk_by(|(one, ..), (other, ..)| is_letter || one == other) {
             for (place, (line, letters, link)) in near.iter().enumerate() {
-                // Programs show the beginning of a long address, and `…`.
+                // Mail clients shorten the visible text of a long URL with `…`.
                 let is_told_elsewhere = near.iter().enumerate().any(|(other, (_, whole, _))| {
                     let is_longer =
                         whole.len() > letters.len() || (whole == letters && other < place);
@@ -262,7 +261,7 @@ impl Collected {
         }
     }
 
-    /// Adds the persons of a table: a row for each, or for each link of theirs.
+    /// Adds a submission for each link in a table, and for each row without a link.
     fn add_table(&mut self, name: &str, rows: &Rows) {
         let has_links = |cell: &String| !links(cell).is_empty();
         let width = rows.iter().map(|(_, cells)| cells.len()).max().unwrap_or_default();
@@ -276,14 +275,14 @@ impl Collected {
             |column: usize| rows.iter().any(|(_, cells)| cells.get(column).is_some_and(has_links));
         let linked: Vec<bool> = (0..width).map(is_linked).collect();
         let filled = |cells: &[String]| cells.iter().filter(|cell| !cell.trim().is_empty()).count();
-        // Where nobody has a link yet, the first row has the names of the columns.
+        // If no row has a link yet, the first row is the header.
         let head = table::head(&rows[..first.unwrap_or(rows.len())], &linked);
         let mut heads: Vec<String> = Vec::new();
         for column in 0..width {
             let cell = head.and_then(|head| rows[head].1.get(column)).map(|cell| cell.trim());
             let cell =
                 cell.filter(|cell| !cell.is_empty() && !heads.iter().any(|head| head == cell));
-            // Two columns of one name would be one.
+            // Columns with the same name would be merged.
             heads.push(cell.map_or_else(|| format!("column {}", column + 1), str::to_string));
         }
         let places: Vec<Option<usize>> = (0..width)
@@ -319,7 +318,7 @@ impl Collected {
         }
     }
 
-    /// The place of a column, which is new if no table had it.
+    /// The index of a column, which is added if it is new.
     fn column(&mut self, head: &str) -> usize {
         self.columns.iter().position(|known| known == head).unwrap_or_else(|| {
             self.columns.push(head.to_string());
@@ -337,7 +336,7 @@ fn read(link: &str) -> Result<Answer, NoAnswer> {
     })
 }
 
-/// Who a file is from, as Moodle names its folder: `Ada Lovelace_12345_assignsubmission_file`.
+/// The student's name from a Moodle folder name: `Ada Lovelace_12345_assignsubmission_file`.
 fn person(name: &str) -> String {
     let folder = name.split('/').find_map(|part| part.split_once("_assignsubmission"));
     let name = folder.and_then(|(name, _)| name.rsplit_once('_'));
@@ -363,7 +362,7 @@ fn is_litter(name: &str) -> bool {
         || name.contains("__MACOSX/")
 }
 
-/// Whether a text is a letter or a page, in which a link stands as it is and as it is shown.
+/// Whether a text is an email or markup, where a link can appear both as a target and as visible text.
 fn is_letter(name: &str, text: &str) -> bool {
     let ending = name.rsplit('.').next().unwrap_or_default().to_lowercase();
     ["html", "htm", "eml", "md"].contains(&&*ending) || text.trim_start().starts_with('<')
@@ -371,7 +370,7 @@ fn is_letter(name: &str, text: &str) -> bool {
 
 /// The words in front of a link in its line, as `Ada` in `Ada: http://...`.
 fn beside(text: &str) -> String {
-    /// More is a sentence.
+    /// Longer text is a sentence, not a name.
     const LONGEST: usize = 60;
     let line = text.rsplit('\n').next().unwrap_or_default();
     let address = line.rfind(|c: char| c.is_whitespace() || "<>(\"';,|".contains(c));

@@ -20,7 +20,7 @@ use crate::playground::{Bookmark, Introduction};
 pub struct Row {
     /// The file and its line, or the number of the argument.
     pub from: String,
-    /// As the student has written it, or what is beside the link.
+    /// The name that the student typed, or else the text beside the link.
     pub name: String,
     pub challenge: String,
     pub passed: bool,
@@ -33,11 +33,11 @@ pub struct Row {
     pub seconds: Option<f64>,
     /// An earlier answer with the very same run, or with the same program apart from names, comments and layout.
     pub same_as: String,
-    /// Whether the solution was shown before, as the answer says itself.
+    /// Whether the student saw the solution first; self-reported.
     pub watched: bool,
-    /// How long the student worked, as the answer says itself.
+    /// How long the student worked; self-reported.
     pub minutes: Option<u32>,
-    /// Of the answer to a stage: its number, the storms that the program has passed, and the lines that were changed.
+    /// For an exercise: its number, the number of trials passed, and the number of lines changed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stage: Option<usize>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -47,13 +47,13 @@ pub struct Row {
     /// Why the program did not pass, in words that are equal for equal mistakes.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub mistake: String,
-    /// The storm that shows it.
+    /// The trial that shows the mistake.
     #[serde(skip)]
     pub storm: Option<Bookmark>,
     /// The other cells of its row in a table.
     #[serde(skip)]
     pub cells: Vec<String>,
-    /// Whom a table or a learning platform names for it.
+    /// The student's name according to a table or a learning platform.
     #[serde(skip)]
     pub listed: String,
 }
@@ -63,15 +63,15 @@ pub struct Row {
 pub struct Judge {
     /// The teacher's own challenges: an answer to one of these ids must be made for that text.
     own: Vec<Rc<Challenge>>,
-    /// Whether no other challenge counts.
+    /// Whether only the assignment's tasks are accepted.
     is_assigned: bool,
     /// Where each run was first seen.
     runs: BTreeMap<String, String>,
-    /// The stages of the assignment.
+    /// The exercises of the assignment.
     stages: Vec<&'static Stage>,
-    /// By the text of each trial.
+    /// Cached verdicts, keyed by the text of each `Trial`.
     verdicts: BTreeMap<String, Verdict>,
-    /// Where each program was first seen, by its stage.
+    /// Where each program was first seen, keyed by exercise and fingerprint.
     programs: BTreeMap<(usize, Shape), String>,
 }
 
@@ -83,16 +83,12 @@ pub struct Judging {
 }
 
 impl Judge {
-    /// One who takes answers to any challenge, and knows these of the teacher's own.
+    /// Accepts answers to any challenge, including the teacher's own in `own`.
     pub fn new(own: Vec<Rc<Challenge>>) -> Self {
         Self { own, ..Self::default() }
     }
 
-    /// One who takes answers to the challenges of an assignment only.
-    ///
-    /// # Errors
-    ///
-    /// What is wrong with a part of it.
+    /// Accepts only answers to the tasks of an assignment.
     pub fn of(assignment: &Assignment) -> Result<Self, BadHomework> {
         let (mut own, mut stages) = (Vec::new(), Vec::new());
         for part in &assignment.parts {
@@ -105,8 +101,8 @@ impl Judge {
         Ok(Self { own, stages, is_assigned: true, ..Self::default() })
     }
 
-    /// The programs of these answers that have no verdict yet, each once. Their storms take seconds, and a program can be
-    /// slow on purpose: play them beside each other and with a time limit, and pass the results to [`Judge::learn`].
+    /// The distinct programs among these answers that have no verdict yet. Their trials take seconds, and a program can
+    /// be slow on purpose: run them in parallel with a time limit, and pass the results to [`Judge::learn`].
     pub fn trials(&self, answers: &[HandedIn]) -> Vec<Trial> {
         let mut seen = BTreeSet::new();
         let trials = answers.iter().filter_map(|handed| handed.answer.as_ref().ok()?.trial());
@@ -125,7 +121,7 @@ impl Judge {
         !self.is_assigned || self.stages.contains(&stage)
     }
 
-    /// Grades the answer to a stage. A program without a verdict is played now.
+    /// Grades the answer to an exercise. Runs the trials now if the program has no verdict yet.
     fn grade_program(&mut self, answer: &Answer, row: &mut Row) -> Result<(), BadHomework> {
         let trial = answer.trial().ok_or(BadHomework::Damaged)?;
         let (stage, program) = (trial.stage, trial.source.text());
@@ -138,7 +134,7 @@ impl Judge {
         (row.passed, row.lines) = (failed.is_none(), Some(stage.lines_changed(program)));
         if let Some(failed) = failed {
             (row.why, row.mistake) = (failed.to_string(), failed.mistake.clone());
-            // A missing answer or leader breaks no property, so nothing else would tell what the storm shows.
+            // A missing answer or leader breaks no property, so only this note explains the failure.
             let note = format!("Not passed: {failed}.").replace('`', "\"");
             let introduction = Introduction::new(&stage.heading(), &note);
             row.storm = failed.storm().map(|storm| Bookmark { introduction, ..storm });
@@ -204,7 +200,7 @@ impl Judge {
         }
     }
 
-    /// What the persons of these rows have not handed in of an assignment, a row for each.
+    /// A row for each task of the assignment that a student in `rows` has not handed in.
     pub fn missing(&self, rows: &[Row]) -> Vec<Row> {
         if !self.is_assigned {
             return Vec::new();
@@ -228,13 +224,13 @@ impl Judge {
     }
 }
 
-/// Equal for names that differ only in capitals and spaces.
+/// Normalizes the case and whitespace of a name.
 pub(in crate::course) fn person_key(name: &str) -> String {
     name.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase()
 }
 
-/// Whose answer each row is. People whom a table lists apart stay apart, even if their answers have the same name: two can
-/// be called Alex, and one can hand in the link of another.
+/// The student's name for each row. Students that a table lists separately stay separate even if their answers carry
+/// the same name: two can be called Alex, and one can hand in another's link.
 pub(in crate::course) fn names(rows: &[Row]) -> Vec<&str> {
     let mut listed: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for row in rows.iter().filter(|row| !row.listed.is_empty()) {
@@ -246,7 +242,7 @@ pub(in crate::course) fn names(rows: &[Row]) -> Vec<&str> {
 }
 
 impl Judging {
-    /// Goes on by at most `work` events. Returns the row once it is known.
+    /// Grades at most `work` more events. Returns the row once it is known.
     pub fn go_on(&mut self, work: u32) -> Option<Row> {
         let graded = match &mut self.work {
             None => return Some(self.row.clone()),
@@ -265,7 +261,7 @@ impl Judging {
         Some(self.row.clone())
     }
 
-    /// Goes on to the end.
+    /// Grades the rest of the run.
     pub fn finish(mut self) -> Row {
         loop {
             if let Some(row) = self.go_on(u32::MAX) {
@@ -308,7 +304,7 @@ impl Row {
     }
 }
 
-/// As a spreadsheet opens it: with a mark that says how its letters are written. The columns of the form come first.
+/// The grades as CSV with a byte order mark. The columns of the submitted tables come first.
 pub fn grades_as_csv(rows: &[Row], of: &Collected) -> String {
     let columns = &of.columns;
     const OWN: [&str; 12] = [

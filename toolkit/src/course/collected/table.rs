@@ -8,12 +8,12 @@ pub(super) type Rows = Vec<(u64, Vec<String>)>;
 /// The possible delimiters. If two fit equally well, the first is taken.
 const DELIMITERS: [char; 3] = ['\t', ';', ','];
 
-/// How much of a table is looked at to find out what parts its cells.
+/// The number of rows that are sampled to detect the delimiter.
 const ROWS_TO_TRY: usize = 50;
 
-/// The rows of a text that is a table, by its name or by the tabs in most of its lines; and what parts the cells.
+/// The rows and delimiter of a table. A text counts as a table by its file extension, or if most lines contain tabs.
 pub(super) fn read(name: &str, text: &str) -> Option<(Rows, char)> {
-    // The reader counts lines by single ends.
+    // Line numbers are counted by `\n` alone.
     let text = &text.replace("\r\n", "\n");
     let ending = name.rsplit('.').next().unwrap_or_default().to_lowercase();
     if ["csv", "tsv", "tab"].contains(&&*ending) {
@@ -25,9 +25,9 @@ pub(super) fn read(name: &str, text: &str) -> Option<(Rows, char)> {
     (tabbed > 1 && tabbed * 2 > all).then(|| (rows(text, '\t', 0).collect(), '\t'))
 }
 
-/// What parts the cells, and how many lines above the table say it.
+/// Detects the delimiter. Also returns the number of lines to skip, for a leading `sep=` line.
 fn delimiter(text: &str) -> (char, u64) {
-    // A line for Excel.
+    // Excel's way to declare the delimiter.
     if let Some(told) = text.strip_prefix("sep=").and_then(|rest| rest.chars().next()) {
         return (told, 1);
     }
@@ -48,7 +48,7 @@ fn rows(text: &str, delimiter: char, above: u64) -> impl Iterator<Item = (u64, V
     let records = reader.from_reader(table.as_bytes()).into_records();
     let (mut line, mut counted) = (above + 1, 0);
     records.flatten().map(move |record| {
-        // The reader passes over empty lines, and says where it began to.
+        // The reader skips empty lines, but reports the position before them.
         let begins =
             record.position().map_or(0, |place| usize::try_from(place.byte()).unwrap_or_default());
         let rest = table.get(begins..).unwrap_or_default();
@@ -59,8 +59,7 @@ fn rows(text: &str, delimiter: char, above: u64) -> impl Iterator<Item = (u64, V
     })
 }
 
-/// The row with the names of the columns, of those above the links: the first one that names the column with the links. A
-/// title may be above it.
+/// The header row: among the rows above the links, the first that names the link column. A title may precede it.
 pub(super) fn head(above: &[(u64, Vec<String>)], linked: &[bool]) -> Option<usize> {
     let filled = |cells: &[String]| cells.iter().filter(|cell| !cell.trim().is_empty()).count();
     let names_links = |cells: &[String]| {
@@ -71,9 +70,9 @@ pub(super) fn head(above: &[(u64, Vec<String>)], linked: &[bool]) -> Option<usiz
     heads().find(|row| names_links(&above[*row].1)).or_else(|| heads().next())
 }
 
-/// Who a row is about: the cells below names, or else the first one that is no date or number.
+/// The student's name in a row: the cells of the name columns, or else the first cell that is not a date or number.
 pub(super) fn person(heads: &[String], cells: &[String], linked: &[bool]) -> String {
-    /// Parts of the heads of such columns, in a few languages.
+    /// Substrings that mark a name column, in a few languages.
     const NAMES: [&str; 6] = ["name", "student", "nom", "teilnehm", "nombre", "person"];
     let is_name = |head: &str| {
         let head = head.to_lowercase();
@@ -86,7 +85,7 @@ pub(super) fn person(heads: &[String], cells: &[String], linked: &[bool]) -> Str
         return named.join(" ");
     }
     let words = || own().map(|((cell, _), _)| cell.trim());
-    // A form begins with the time, which can have letters: `2031/03/14 9:26:53 PM GMT+1`.
+    // A form's first column is a timestamp, which can contain letters: `2031/03/14 9:26:53 PM GMT+1`.
     let is_time =
         |cell: &str| cell.starts_with(|it: char| it.is_ascii_digit()) && cell.contains(':');
     words()
@@ -95,7 +94,7 @@ pub(super) fn person(heads: &[String], cells: &[String], linked: &[bool]) -> Str
         .to_string()
 }
 
-/// Whether a row says what the others add up to. "Sum" is also a name.
+/// Whether a row holds totals. "Sum" is not in the list, because it is also a name.
 pub(super) fn sums_up(cells: &[String]) -> bool {
     const WORDS: [&str; 6] = ["total", "totals", "grand total", "average", "summe", "gesamt"];
     let mut words = cells.iter().map(|cell| cell.trim_matches(|it: char| !it.is_alphabetic()));

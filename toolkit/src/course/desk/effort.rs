@@ -1,4 +1,4 @@
-//! How long a lesson, a challenge or a stage takes, and how hard it is. Both are estimates.
+//! Estimates of the duration and difficulty of lessons, challenges and exercises.
 
 use std::fmt;
 
@@ -7,7 +7,6 @@ use crate::course::file::CourseFile;
 use crate::course::homework::{Assignment, Part};
 use crate::course::stages::Stage;
 
-/// How much work something is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Effort {
     pub minutes: usize,
@@ -63,7 +62,7 @@ impl Part {
 }
 
 impl Assignment {
-    /// About how long all its parts take.
+    /// The estimated total time of all parts.
     pub fn minutes(&self) -> usize {
         self.parts.iter().filter_map(Part::effort).map(|effort| effort.minutes).sum()
     }
@@ -73,7 +72,7 @@ impl Assignment {
 pub(in crate::course) fn reading_minutes(text: &str) -> usize {
     let letters: usize = text.lines().filter_map(|it| it.strip_prefix("#: ")).map(str::len).sum();
     let count = |start: &str| text.lines().filter(|line| line.starts_with(start)).count();
-    // Fifteen letters a second, what moves after each sentence, and time to think at a question.
+    // 15 characters per second of reading, 12 seconds of animation per sentence, 45 seconds of thought per question.
     let seconds = letters / 15 + 12 * count("#: ") + 45 * count("#predict ");
     seconds.div_ceil(60).max(1)
 }

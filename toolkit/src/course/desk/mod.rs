@@ -1,6 +1,6 @@
-//! What a teacher needs around the course: how much work an assignment is (`effort.rs`), how long a student has worked
-//! (`stopwatch.rs`), a class's answers by student and by task (`overview.rs`), the questions of a lesson for paper
-//! (`sheet.rs`), and tables for spreadsheets (`spreadsheet.rs`).
+//! Tools for teachers: the estimated effort of an assignment (`effort.rs`), a student's working time (`stopwatch.rs`),
+//! a class's answers by student and by task (`overview.rs`), printable worksheets (`sheet.rs`), and CSV output
+//! (`spreadsheet.rs`).
 
 pub(super) mod effort;
 pub(super) mod overview;

@@ -1,6 +1,6 @@
 //! The graded answers of a class at a glance: a row for each student, and the tasks that most got wrong.
 //!
-//! Everything here refers to an answer by its place among the rows that it was made from.
+//! Answers are referred to by their index in the rows that the overview was made from.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,7 +15,7 @@ use crate::course::homework::{Assignment, Part};
 use crate::course::lesson::Slug;
 use crate::course::stages::{STAGES, Stage};
 
-/// The greatest number of tasks. An answer can name any task, and each one is a column for all students.
+/// Limits the table's width: an answer can name any task, and each task becomes a column.
 const MOST_TASKS: usize = 60;
 
 /// A class, by student and by task.
@@ -25,11 +25,11 @@ pub struct Overview {
     pub tasks: Vec<Task>,
     /// In the order of their names.
     pub students: Vec<Student>,
-    /// The tasks that somebody did not solve without help, first those that most have failed.
+    /// The tasks that some student did not solve without help, the most often failed first.
     pub hurdles: Vec<Hurdle>,
 }
 
-/// Something that is handed in.
+/// A challenge or exercise that students hand in.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Task {
     pub id: String,
@@ -43,7 +43,7 @@ pub struct Student {
     /// For each task the student's best answer, if there is one.
     pub best: Vec<Option<(usize, Mark)>>,
     pub passed: usize,
-    /// The sum of the best answers; `None` if none of them has minutes.
+    /// The total over the best answers; `None` if none of them reports minutes.
     pub minutes: Option<u64>,
     pub hints: usize,
     /// The number of answers that belong to none of the tasks, such as damaged links.
@@ -64,13 +64,13 @@ pub enum Mark {
 /// A task that was hard for the class.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Hurdle {
-    /// Its place among the tasks.
+    /// The index into the tasks.
     pub task: usize,
     /// The numbers of students who did not pass, handed nothing in, and passed with a hint or the solution.
     pub failed: usize,
     pub missing: usize,
     pub helped: usize,
-    /// The most frequent reason not to pass, and how many have it.
+    /// The most frequent reason for failing, and how many students share it.
     pub mistake: Option<(String, usize)>,
     /// The answer to show: the shortest with that mistake, or else the shortest that passed.
     pub example: Option<usize>,
@@ -117,7 +117,7 @@ impl Hurdle {
 }
 
 impl Overview {
-    /// With an assignment, its challenges and stages are the tasks. Without one, all that were handed in are.
+    /// The tasks are the assignment's challenges and exercises, or without an assignment all that were handed in.
     pub fn of(rows: &[Row], assignment: Option<&Assignment>) -> Self {
         let tasks = assignment.map_or_else(|| handed_in(rows), assigned);
         let students: Vec<Student> =
@@ -172,7 +172,7 @@ fn handed_in(rows: &[Row]) -> Vec<Task> {
 
 /// Each student's name and answers. Capitals and spaces in a name make no difference.
 fn by_student(rows: &[Row]) -> Vec<(String, Vec<usize>)> {
-    // A damaged link has no name of its own: it belongs to whoever signed another one in the same line.
+    // A damaged link carries no name, so it takes the name of another answer in the same line.
     let named = || names(rows).into_iter().zip(rows);
     let is_signed = |name: &str, row: &Row| !row.challenge.is_empty() && !name.is_empty();
     let signed = named().filter(|(name, row)| is_signed(name, row));
@@ -215,16 +215,16 @@ fn hurdle(task: usize, students: &[Student], rows: &[Row], is_assigned: bool) ->
     };
     let failed = with(&[Mark::NotPassed]);
     let helped = with(&[Mark::WithHints, Mark::AfterSolution]).len();
-    // What only a few have handed in was probably not asked for.
+    // A task that few have handed in was probably not assigned.
     let was_due = is_assigned || best.len() * 2 >= students.len();
     let missing = if was_due { students.len() - best.len() } else { 0 };
     let mut mistakes: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
     for place in &failed {
-        // The sentence about a program names its nodes and lines, which differ.
+        // For a program, `why` contains nodes and line numbers, which differ between students.
         let Row { mistake, why, .. } = &rows[*place];
         mistakes.entry(if mistake.is_empty() { why } else { mistake }).or_default().push(*place);
     }
-    // A storm teaches more than a program that can't run.
+    // On a tie, prefer a failed trial: it teaches more than a program that can't run.
     let has_storm = |places: &[usize]| places.iter().any(|place| rows[*place].storm.is_some());
     let most = mistakes.into_iter().max_by_key(|(_, places)| (places.len(), has_storm(places)));
     let mistake = most.as_ref().map(|(why, places)| (why.to_string(), places.len()));

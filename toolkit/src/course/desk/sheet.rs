@@ -1,10 +1,11 @@
-//! The questions of a lesson, for paper. A lesson's file does not say which answer is right, so the lesson is played.
+//! A printable worksheet with a lesson's questions. The file does not say which answers are right, so the lesson is
+//! played.
 
 use crate::course::{Heading, Lesson, LessonStep, Player, Trouble};
 use crate::playground::Playground;
 use crate::playground::view::{Motion, View};
 
-/// How often a step is urged on before it is given up: each broken property pauses it once.
+/// How often a step is resumed before giving up: each broken property pauses it once.
 const MOST_PAUSES: usize = 20;
 
 /// The questions of a lesson, with their answers.
@@ -18,7 +19,7 @@ pub struct Sheet {
 pub struct SheetQuestion {
     /// The sentences that lead up to it.
     pub before: Vec<String>,
-    /// The cluster when it is asked.
+    /// The cluster at the time of the question.
     pub view: View,
     pub motion: Motion,
     pub text: String,
@@ -35,9 +36,7 @@ pub struct SheetQuestion {
 impl Sheet {
     /// Plays a lesson from its beginning to its end.
     ///
-    /// # Errors
-    ///
-    /// Names the first step that can't be played, or whose question has no right answer.
+    /// Fails at the first step that can't be played, or whose question has no right answer.
     pub fn of(lesson: &Lesson) -> Result<Self, String> {
         let mut playground = Playground::new(1, 1);
         let mut player = Player::begin(lesson.clone(), &mut playground);

@@ -21,7 +21,7 @@ pub(crate) fn cell(number: Option<impl ToString>) -> String {
     number.map(|number| number.to_string()).unwrap_or_default()
 }
 
-/// What came from outside must not become a formula in a spreadsheet. Numbers stay numbers.
+/// Escapes untrusted text so that a spreadsheet can't run it as a formula. Numbers stay numbers.
 fn harmless(cell: &str) -> String {
     let is_formula =
         cell.trim_start().starts_with(['=', '+', '-', '@']) || cell.starts_with(['\t', '\r']);

@@ -1,9 +1,9 @@
-//! How long a student works on a task. The page looks at the stopwatch whenever it shows something new of the task.
+//! Measures how long a student works on a task. The page polls the stopwatch whenever the task's view changes.
 
-/// A longer time in which nothing happened was a break, and counts only this much, in milliseconds.
+/// A longer gap without activity is a break, and counts only this much.
 const LONGEST_THOUGHT_MS: f64 = 120_000.0;
 
-/// Time is noted in pieces of at least this length, so that the browser's storage is seldom written.
+/// Time is reported in chunks of at least this length, so that the browser's storage is seldom written.
 const PIECE_MS: f64 = 10_000.0;
 
 /// Measures the time of work, without breaks.
@@ -14,14 +14,14 @@ pub struct Stopwatch {
 }
 
 impl Stopwatch {
-    /// Something happened at this time of the viewer's clock. Returns the seconds of work to note, if some are due.
+    /// Records activity at this real time. Returns the seconds of work to store, once enough have accumulated.
     pub fn look(&mut self, now_ms: f64) -> Option<u32> {
         let passed = now_ms - self.last_ms.replace(now_ms)?;
         self.unnoted_ms += passed.clamp(0.0, LONGEST_THOUGHT_MS);
         if self.unnoted_ms < PIECE_MS {
             return None;
         }
-        // Little more than two minutes at most: it fits.
+        // The cast is safe: the value is at most a little over two minutes.
         let seconds = (self.unnoted_ms / 1_000.0) as u32;
         self.unnoted_ms -= f64::from(seconds) * 1_000.0;
         Some(seconds)

@@ -1,5 +1,5 @@
-//! Answers that were made before the words of a challenge changed. What the challenge asks for is the same, so they are
-//! graded like any other.
+//! Accepts answers to earlier wordings of the built-in challenges. The goals are the same, so they are graded like any
+//! other answer.
 
 use crate::course::catalog::Entry;
 use crate::course::challenge::Challenge;
@@ -21,8 +21,8 @@ const EARLIER: [(&str, u64); 12] = [
     ("unnoticed", 0xa475_5a74_f168_ba8e),
 ];
 
-/// Whether this challenge of the course had a text with this digest before. A challenge of a teacher's own had none,
-/// even if it took over an id.
+/// Whether an earlier wording of this built-in challenge had this digest. False for a teacher's own challenge, even if
+/// it reuses a built-in id.
 pub(super) fn had_digest(challenge: &Challenge, digest: Digest) -> bool {
     let id = challenge.id().as_str();
     EARLIER.contains(&(id, digest.0))

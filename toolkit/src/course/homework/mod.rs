@@ -1,8 +1,8 @@
-//! Homework: an assignment that a teacher gives out, and the answer that a student hands in. Both are links; nothing is
-//! sent by itself.
+//! Homework: an assignment that a teacher gives out, and the answer that a student hands in. Both are links; Kvorum
+//! sends nothing itself.
 //!
-//! An answer is a recording with the digest of the challenge's text. It is graded by playing it again, so it can't
-//! claim a result that its run does not reach. The answer to a stage has a program instead (`programs.rs`).
+//! An answer is a recording with the digest of the challenge's text. It is graded by replaying it, so it can't claim a
+//! result that its run does not reach. The answer to an exercise has a program instead (`programs.rs`).
 
 mod earlier;
 mod programs;
@@ -25,14 +25,14 @@ use crate::raft::UnknownBehavior;
 use crate::recording::{Recording, RunPosition};
 use crate::script::has_program;
 
-/// The beginnings of the fragments of an assignment's link and of an answer's.
+/// The prefixes of the URL fragments of an assignment and of an answer.
 pub const ASSIGNMENT_MARK: &str = "assignment=";
 pub const ANSWER_MARK: &str = "answer=";
 
-/// The version of both.
+/// The version of both link formats.
 const VERSION: &str = "1";
 
-/// The greatest number of parts of an assignment, and the greatest length of a name or a note, in characters.
+/// The maximum number of parts of an assignment, and the maximum length of a name or a note, in characters.
 pub const MOST_PARTS: usize = 40;
 const LONGEST_NOTE: usize = 300;
 
@@ -45,7 +45,7 @@ pub fn homework_in(text: &str) -> Option<String> {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Assignment {
     pub title: String,
-    /// Until when, and whatever else the teacher says.
+    /// The teacher's free text, such as the deadline.
     pub note: String,
     pub parts: Vec<Part>,
     /// Whether the page shows the solution of a part only to a student who has solved it.
@@ -53,16 +53,16 @@ pub struct Assignment {
     pub locks_solutions: bool,
 }
 
-/// A lesson, a challenge or a stage of an assignment.
+/// A lesson, a challenge or an exercise of an assignment.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Part {
-    /// One of the course.
+    /// The id of a built-in one.
     Known(Slug),
-    /// A file of the teacher's own, whole.
+    /// The full text of a teacher's own file.
     Own(String),
 }
 
-/// What a student hands in: the run that solved a challenge, or an attempt at it.
+/// A student's submission: the run that solved a challenge, or an attempt at it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Answer {
     /// The student's name, as typed; may be empty.
@@ -70,11 +70,11 @@ pub struct Answer {
     pub challenge: Slug,
     /// The digest of the challenge's text.
     pub digest: Digest,
-    /// The number of hints that were taken, as the answer says itself.
+    /// The number of hints taken; self-reported.
     pub hints: usize,
-    /// Whether the solution was shown before, as the answer says itself.
+    /// Whether the student saw the solution first; self-reported.
     pub watched: bool,
-    /// How long the student worked on it, as the answer says itself. Older answers do not say.
+    /// How long the student worked; self-reported. Older answers lack it.
     pub minutes: Option<u32>,
     /// The run, up to where the challenge was solved.
     pub run: Bookmark,
@@ -82,10 +82,10 @@ pub struct Answer {
     pub own: Option<String>,
 }
 
-/// Why a text is no assignment or no answer.
+/// Why a text is not a valid assignment or answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BadHomework {
-    /// It is no such link.
+    /// The text contains no such link.
     NoLink,
     /// Its version is not supported.
     Version(String),
@@ -101,9 +101,9 @@ pub enum BadHomework {
     Unplayable(Unplayable),
     /// The answer was made for another text of the challenge.
     OtherText,
-    /// The challenge is no part of the assignment.
+    /// The challenge is not part of the assignment.
     NotAssigned,
-    /// It brings a challenge of its own that runs a program, which could take any time.
+    /// The answer embeds its own challenge with a program, which could run arbitrarily long.
     OwnProgram,
     /// The run in it can't be graded.
     Ungradable(Ungradable),
@@ -154,10 +154,6 @@ impl From<Unpackable> for BadHomework {
 
 impl Part {
     /// The lesson or challenge.
-    ///
-    /// # Errors
-    ///
-    /// That there is none of this id, or what is wrong with the teacher's own.
     pub fn file(&self) -> Result<CourseFile, BadHomework> {
         let text = match self {
             Self::Known(id) => {
@@ -186,10 +182,6 @@ impl Assignment {
     }
 
     /// Reads a link, or only its fragment.
-    ///
-    /// # Errors
-    ///
-    /// Why it is no assignment that could be done here.
     pub fn parse(link: &str) -> Result<Self, BadHomework> {
         let text = unpack(ASSIGNMENT_MARK, VERSION, link)?;
         let assignment: Self = serde_json::from_str(&text).map_err(|_| BadHomework::Damaged)?;
@@ -205,7 +197,7 @@ impl Assignment {
     }
 }
 
-/// An answer as it is written, but for its run.
+/// The serialized fields of an answer, except for its run.
 #[derive(Serialize, Deserialize)]
 struct Head {
     name: String,
@@ -266,10 +258,6 @@ impl Answer {
     }
 
     /// Reads a link, or only its fragment.
-    ///
-    /// # Errors
-    ///
-    /// Why it is no answer.
     pub fn parse(link: &str) -> Result<Self, BadHomework> {
         let text = unpack(ANSWER_MARK, VERSION, link)?;
         let (head, run) = text.split_once('\n').ok_or(BadHomework::Damaged)?;
@@ -288,7 +276,7 @@ impl Answer {
     /// The run, to be opened where it was solved.
     pub fn to_watch(&self) -> Bookmark {
         let mut run = self.run.clone();
-        // An opened run counts its actions only where more of them follow at the same instant.
+        // Opening a run honors `done` only if more actions follow at the same instant, so drop the later actions.
         if let Some(done) = run.done.take() {
             run.recording.actions.truncate(done);
         }
@@ -297,9 +285,7 @@ impl Answer {
 
     /// The challenge that it was made for.
     ///
-    /// # Errors
-    ///
-    /// That there is none, or that its text is another one here.
+    /// Fails if the challenge is unknown or invalid, has a different text here, or is embedded and runs a program.
     pub fn challenge(&self) -> Result<Rc<Challenge>, BadHomework> {
         let text = match (&self.own, Entry::named(self.challenge.as_str())) {
             (Some(own), _) => own,
@@ -314,11 +300,7 @@ impl Answer {
         Ok(Rc::new(challenge))
     }
 
-    /// Checks whether it was made for this text of a challenge.
-    ///
-    /// # Errors
-    ///
-    /// [`BadHomework::OtherText`].
+    /// Checks that the answer was made for this text of the challenge.
     pub fn check_text(&self, challenge: &Challenge) -> Result<(), BadHomework> {
         let is_same =
             challenge.digest() == self.digest || earlier::had_digest(challenge, self.digest);
@@ -328,20 +310,12 @@ impl Answer {
         }
     }
 
-    /// Begins to play the run again and to grade it.
-    ///
-    /// # Errors
-    ///
-    /// Why it can't be graded.
+    /// Starts to replay and grade the run.
     pub fn grading(&self, challenge: &Rc<Challenge>) -> Result<Grading, BadHomework> {
         Grading::of(challenge, &self.run).map_err(BadHomework::Ungradable)
     }
 
-    /// Checks a grade against what the answer says of its run.
-    ///
-    /// # Errors
-    ///
-    /// That the run is another one here.
+    /// Checks that the replay solved the challenge with the digest that the answer claims.
     pub fn confirm(&self, graded: Grade) -> Result<Grade, BadHomework> {
         match graded.solved {
             Some(solved) if Some(solved.digest) != self.run.digest => {
@@ -352,10 +326,6 @@ impl Answer {
     }
 
     /// Plays the run again and grades it.
-    ///
-    /// # Errors
-    ///
-    /// Why it can't be graded.
     pub fn grade(&self, challenge: &Rc<Challenge>) -> Result<Grade, BadHomework> {
         let graded = self.grading(challenge)?.finish().map_err(BadHomework::Ungradable)?;
         self.confirm(graded)

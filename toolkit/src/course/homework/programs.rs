@@ -1,5 +1,5 @@
-//! Stages as homework. The run of such an answer has one action, which starts the program; whoever grades plays the
-//! stage's storms over it.
+//! Exercises as homework. The run of such an answer has one action, which loads the program; the grader runs the
+//! exercise's trials on it.
 
 use crate::cluster::ClusterConfig;
 use crate::course::homework::{Answer, Part};
@@ -9,7 +9,7 @@ use crate::playground::{Bookmark, Program};
 use crate::recording::{Instant, Recording, Timed};
 
 impl Part {
-    /// The stage, if it is one. Then it has no [`file`](Part::file).
+    /// The exercise, if this part is one. An exercise has no [`file`](Part::file).
     pub fn stage(&self) -> Option<&'static Stage> {
         match self {
             Self::Known(id) => Stage::of(id),
@@ -19,7 +19,7 @@ impl Part {
 }
 
 impl Answer {
-    /// The answer with a program for a stage, whether it passes or not.
+    /// The answer that submits a program for an exercise, whether it passes or not.
     pub fn for_stage(trial: &Trial) -> Self {
         let action = Program { nodes: Vec::new(), source: trial.source.clone() }.into_action();
         let cluster_config = ClusterConfig { nodes: trial.stage.nodes(), seed: 0 };
@@ -36,12 +36,12 @@ impl Answer {
         }
     }
 
-    /// The stage that it answers, if it is one.
+    /// The exercise that this answer is for, if any.
     pub fn stage(&self) -> Option<&'static Stage> {
         Stage::of(&self.challenge).filter(|_| self.own.is_none())
     }
 
-    /// Its stage and its program.
+    /// The answer's exercise and program.
     pub fn trial(&self) -> Option<Trial> {
         Some(Trial { stage: self.stage()?, source: Program::of(&self.run.recording)?.source })
     }

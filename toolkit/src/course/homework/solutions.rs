@@ -1,4 +1,4 @@
-//! The solutions that can be handed in: the best one of each challenge, with all that its answer holds.
+//! The solutions that a student can hand in: the best answer to each challenge.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,14 +7,14 @@ use crate::course::homework::Answer;
 use crate::course::lesson::Slug;
 use crate::time::Duration;
 
-/// The version of the text; another one is refused.
+/// The version of the storage format; other versions are refused.
 const VERSION: u32 = 1;
 
-/// What can be handed in.
+/// The best answer to each challenge, and the latest to each exercise.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Solutions(Vec<Solution>);
 
-/// An answer as it is kept.
+/// A stored answer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Solution {
     challenge: Slug,
@@ -30,7 +30,7 @@ struct Solution {
     link: String,
 }
 
-/// As it is written.
+/// The storage format.
 #[derive(Serialize, Deserialize)]
 struct Kept {
     kvorum_solutions: u32,
@@ -50,14 +50,14 @@ impl Solution {
         }
     }
 
-    /// One's own is better than one that was watched, then fewer actions, fewer hints, and less time.
+    /// Lower is better: solved without watching the solution, then fewer actions, fewer hints, and less time.
     fn cost(&self) -> (bool, usize, usize, Duration) {
         (self.watched, self.actions, self.hints, self.time)
     }
 }
 
 impl Solutions {
-    /// Adds an answer. A better one to the same text of the challenge stays in its place.
+    /// Adds an answer, unless a better one to the same text of the challenge is stored.
     pub fn add(&mut self, answer: &Answer, solved: Solved) {
         let new = Solution::new(answer, solved.actions, solved.time);
         let known = self.0.iter().position(|known| known.challenge == new.challenge);
@@ -66,26 +66,25 @@ impl Solutions {
         self.0.push(better.unwrap_or(new));
     }
 
-    /// Adds the answer to a stage, in the place of an earlier one: its author decides which program is better.
+    /// Adds the answer to an exercise. It always replaces an earlier one: the student decides which program is better.
     pub fn replace(&mut self, answer: &Answer) {
         self.0.retain(|known| known.challenge != answer.challenge);
         self.0.push(Solution::new(answer, 0, Duration::ZERO));
     }
 
-    /// The answers, first that to the challenge which was solved last. An answer to a text that is another one by now is
-    /// left out.
+    /// The answers, most recently solved first. Omits answers to challenges whose text has changed since.
     pub fn answers(&self) -> Vec<Answer> {
         let answers = self.0.iter().rev().filter_map(|known| Answer::parse(&known.link).ok());
         answers.filter(|answer| answer.stage().is_some() || answer.challenge().is_ok()).collect()
     }
 
-    /// The text that is kept.
+    /// Serializes the solutions for storage.
     pub fn to_text(&self) -> String {
         let kept = Kept { kvorum_solutions: VERSION, solutions: self.0.clone() };
         serde_json::to_string(&kept).unwrap_or_default()
     }
 
-    /// Reads what [`Solutions::to_text`] has written; `None` where it is damaged or of another version.
+    /// Parses the output of [`Solutions::to_text`]; `None` if it is damaged or of another version.
     pub fn parse(text: &str) -> Option<Self> {
         let Kept { kvorum_solutions, solutions } = serde_json::from_str(text).ok()?;
         (kvorum_solutions == VERSION).then_some(Self(solutions))

@@ -1,6 +1,6 @@
 //! The same experiments on each protocol: what a request costs, and which clients are served after a fault.
 //!
-//! No result is written down. Each comes from a script on three nodes, whose run can be watched.
+//! No result is hard-coded. Each comes from a script on three nodes, whose run can be watched.
 
 use std::fmt;
 
@@ -19,7 +19,7 @@ use crate::time::Duration;
 /// How long the run of an experiment takes to watch.
 const WATCHED: RealTime = RealTime::from_secs(20);
 
-/// What is done to a cluster in which n1 has just served a write.
+/// A request or fault, applied to a cluster in which n1 has just served a write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Experiment {
     Write,
@@ -40,7 +40,7 @@ pub struct Measured {
     pub archive: Archive,
 }
 
-/// What clients get after a fault.
+/// The service that clients get after a fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Service {
     Full,
@@ -93,11 +93,9 @@ impl Experiment {
         }
     }
 
-    /// Does it to a protocol.
+    /// Runs the experiment on a protocol.
     ///
-    /// # Errors
-    ///
-    /// The line that fails, for example where there is no engine for programs.
+    /// Fails if a line of the script fails, for example because there is no engine for programs.
     pub fn on(self, protocol: &Protocol) -> Result<Measured, Failure> {
         let mut runner = Runner::default();
         // The other protocols begin with n1 by themselves.
@@ -122,8 +120,8 @@ fn instant(run: &Run) -> Instant {
     Instant { events: run.cluster().events(), at: run.cluster().now() }
 }
 
-/// The messages between nodes that follow from the request that has just begun, and the time until its answer. Heartbeats
-/// follow from timers, so they don't count.
+/// Counts the messages between nodes that the pending request causes, and the time until its answer. Heartbeats are
+/// caused by timers, so they don't count.
 fn cost(mut run: Run) -> String {
     let began = run.cluster().now();
     let (mut on_the_way, mut messages) = (Vec::<(NodeId, NodeId, Plain)>::new(), 0);

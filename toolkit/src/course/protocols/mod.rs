@@ -1,4 +1,4 @@
-//! The protocols beside Raft. Each is a program, a lesson, and a classic failure that the search finds.
+//! The protocols other than Raft. Each has a program, a lesson, and a classic failure that the search finds.
 //! `comparison.rs` puts them all through the same experiments.
 
 mod comparison;
@@ -13,21 +13,21 @@ use crate::swarm::Search;
 #[derive(Debug, PartialEq, Eq)]
 pub struct Protocol {
     pub title: &'static str,
-    /// The name of its [example](crate::examples). Beside Raft, also the id of its lesson.
+    /// The name of its [example](crate::examples). Except for Raft, also the id of its lesson.
     pub name: &'static str,
-    /// Raft has its counterexamples instead.
+    /// `None` for Raft, which has its counterexamples instead.
     pub weakness: Option<Weakness>,
 }
 
 /// The failure that a protocol is known for.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Weakness {
-    /// What is searched for: `two primaries`.
+    /// A short name of the failure: `two primaries`.
     pub words: &'static str,
     /// The name of the example that has it.
     pub example: &'static str,
     pub property: Property,
-    /// The faults that it takes. With more kinds, the search may meet another failure first.
+    /// The faults needed to cause it. With more kinds, the search may find another failure first.
     pub faults: &'static [FaultKind],
     /// The size of the cluster in which it shows best.
     pub nodes: u32,

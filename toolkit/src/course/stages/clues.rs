@@ -1,6 +1,6 @@
 //! Clues for a failure that no single step shows: nothing happens, or an answer is wrong because of an earlier step.
 //!
-//! The storm is played once more, and its steps are searched for the slips that students make most.
+//! The trial is replayed, and its steps are searched for the most common mistakes of students.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,26 +14,26 @@ use crate::recording::{Instant, Recording};
 /// Messages that the given code sends all the time, and that need no answer.
 const HEARTBEATS: [&str; 2] = ["Ping", "AppendEntries"];
 
-/// What probably led to a failure.
+/// The probable cause of a failure.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Clue {
     /// A sentence without a full stop.
     pub words: String,
-    /// The line that did it, if one did.
+    /// The responsible line of the program, if there is one.
     pub line: Option<u32>,
 }
 
-/// The steps of a storm.
+/// The program's steps in one trial.
 pub(super) struct Steps {
     all: Vec<Seen>,
-    /// The place of the first step after the storm's last action.
+    /// The index of the first step after the trial's last action.
     since: usize,
     has_crash: bool,
 }
 
 struct Seen {
     step: ProgramStep,
-    /// The memory after it.
+    /// The node's memory after the step.
     memory: Option<Plain>,
 }
 
@@ -178,7 +178,8 @@ impl Steps {
         })
     }
 
-    /// A write that is answered in the step that gets it: by a single node before a save, by one of two at all.
+    /// Finds a write that is acknowledged in the step that receives it: by a single node before it saves, or by one of
+    /// two nodes at all.
     fn early_answer(&self) -> Option<Clue> {
         let changes = self.all.iter().rev().filter(|it| it.has_changed() && it.step.nodes() <= 2);
         changes.map(|seen| &seen.step).find_map(|step| {
@@ -212,7 +213,7 @@ impl Seen {
         !self.step.effects.iter().any(leaves)
     }
 
-    /// The type of the message that has arrived; requests have the empty one.
+    /// The type of the received message; empty for a client's request.
     fn kind(&self) -> Option<&str> {
         match &self.step.event {
             Event::Receive { message, .. } => message.get("type")?.as_str(),

@@ -1,19 +1,19 @@
-//! Compares programs by their words and signs, apart from comments and spacing.
+//! Compares programs by their tokens, ignoring comments and whitespace, to detect copies and count changed lines.
 
 use strsim::generic_levenshtein;
 
 use crate::course::stages::Stage;
 use crate::digest::Digest;
 
-/// A program is somebody's own if they wrote this many words and signs, and this many of them differ from the solution.
-/// Less is what anybody writes who gets a small gap right.
+/// A program is distinctive if it differs from the starter code in `WRITTEN` tokens, and from the solution in `UNUSUAL`
+/// tokens. Below that, students who fill a small gap correctly write the same code by chance.
 const WRITTEN: usize = 25;
 const UNUSUAL: usize = 8;
 
 const KEYWORDS: &str = "break case continue default delete do else false for function if in new null of return switch \
     this true typeof undefined while";
 
-/// A program without its names: equal for programs that differ only in names, comments and layout.
+/// A hash that is equal for programs that differ only in names, comments and layout.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::course) struct Shape(u64);
 
@@ -52,7 +52,7 @@ enum Token<'t> {
     Other(&'t str),
 }
 
-/// The tokens without those that are a matter of taste. All variables have the same name.
+/// The tokens, without those that are a matter of style. All variables get the same name.
 fn skeleton(program: &str) -> Vec<Token<'_>> {
     let mut skeleton = Vec::new();
     for (_, text) in tokens(program) {
@@ -77,7 +77,7 @@ pub(super) fn lines_changed(before: &str, after: &str) -> usize {
     distance(&lines(before), &lines(after))
 }
 
-/// The edit distance. Most of two programs is equal at their ends, and costs nothing.
+/// The edit distance. Skips the common prefix and suffix, which are most of two programs.
 fn distance<T: PartialEq>(one: &[T], other: &[T]) -> usize {
     let is_same = |(one, other): &(&T, &T)| one == other;
     let front = one.iter().zip(other).take_while(is_same).count();
@@ -91,7 +91,8 @@ fn is_in_word(letter: char) -> bool {
     letter.is_alphanumeric() || letter == '_' || letter == '$'
 }
 
-/// Words, texts in quotes and single signs, each with its line. Programs have no regular expressions.
+/// Splits a program into words, string literals and single symbols, each with its line. Programs have no regular
+/// expressions.
 fn tokens(program: &str) -> Vec<(usize, &str)> {
     let (mut tokens, mut line, mut rest) = (Vec::new(), 0, program);
     while let Some(first) = rest.chars().next() {
@@ -109,7 +110,7 @@ fn tokens(program: &str) -> Vec<(usize, &str)> {
     tokens
 }
 
-/// The length of the text in quotes at the beginning.
+/// The length of the string literal at the start of `text`.
 fn quoted(text: &str, quote: char) -> Option<usize> {
     let mut is_escaped = false;
     let ends = |letter: char| {

@@ -1,8 +1,8 @@
-//! *Build it*: eight stages in which a student writes Raft. `docs/build.md` describes them for users.
+//! *Build it*: eight exercises ("stages" for users) in which a student writes Raft. `docs/build.md` describes them.
 //!
-//! A [`Stage`] has a program with gaps (`versions.rs` derives it and its solution from one source), and short storms that
-//! aim at what the gaps decide (`weather.rs`, played by `storm.rs`). A [`Trial`] plays them over a student's program and
-//! gives a [`Verdict`]. `likeness.rs` compares programs.
+//! A [`Stage`] has a program with gaps (`versions.rs` derives it and its solution from one source), and a scenario of
+//! faults that targets those gaps (`weather.rs`, played by `storm.rs`). A [`Trial`] runs a student's program through
+//! short trials of that scenario and gives a [`Verdict`]. `likeness.rs` compares programs.
 
 mod clues;
 mod likeness;
@@ -20,16 +20,16 @@ pub use trial::{Failed, STORMS, TIME_LIMIT, Trial, Verdict};
 use crate::course::lesson::Slug;
 use crate::course::stages::weather::Weather;
 
-/// A step on the way from a store on one node to Raft.
+/// An exercise on the way from a single-node store to Raft.
 #[derive(Debug)]
 pub struct Stage {
     /// From 1.
     pub number: usize,
     pub id: &'static str,
     pub title: &'static str,
-    /// What is missing, in a sentence.
+    /// A sentence that says what the starter code lacks.
     pub missing: &'static str,
-    /// What its storms do.
+    /// A description of the faults in its trials.
     pub storms: &'static str,
     /// From weak to strong.
     pub hints: [&'static str; 3],
@@ -38,7 +38,7 @@ pub struct Stage {
     pub minutes: usize,
     /// `easy`, `medium` or `hard`.
     pub difficulty: &'static str,
-    /// What a storm shows that no solution survives, if the stage ends with one ([`Trial::epilogue`]).
+    /// If the exercise ends with a trial that no solution survives ([`Trial::epilogue`]), its explanation.
     pub epilogue: Option<&'static str>,
     /// All versions of its program.
     source: &'static str,
@@ -54,12 +54,12 @@ impl PartialEq for Stage {
 impl Eq for Stage {}
 
 impl Stage {
-    /// The stage with this id or number.
+    /// The exercise with this id or number.
     pub fn named(name: &str) -> Option<&'static Self> {
         STAGES.iter().find(|stage| stage.id == name || name.parse() == Ok(stage.number))
     }
 
-    /// The stage that progress, an assignment or an answer means by this id.
+    /// The exercise with this id, as used in progress, assignments and answers.
     pub fn of(id: &Slug) -> Option<&'static Self> {
         STAGES.iter().find(|stage| stage.id == id.as_str())
     }
@@ -85,7 +85,7 @@ impl Stage {
         self.weather.sizes[0]
     }
 
-    /// The program with its gaps. It has nothing of later stages.
+    /// The starter code: the program with its gaps, and without the code of later exercises.
     pub fn start(&self) -> String {
         self.program(false)
     }
@@ -99,7 +99,7 @@ impl Stage {
         format!("// {}. Fill in the gaps marked TODO.\n//\n{text}", self.heading())
     }
 
-    /// Whether a program is the page's example `raft.js`, which passes the later stages, too.
+    /// Whether a program is the page's example `raft.js`, which passes the later exercises, too.
     pub(super) fn is_example(&self, program: &str) -> bool {
         Shape::of(program) == Shape::of(&versions::version(self.source, (STAGES.len() + 1, false)))
             && self.number > 2

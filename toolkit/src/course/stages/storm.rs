@@ -1,7 +1,7 @@
-//! A storm while it is played: the moves of which `weather.rs` makes the storms of each stage.
+//! A running trial, and the building blocks of the scenarios in `weather.rs`.
 //!
-//! A storm steers (it lets a certain node time out, and goes on if another one wins) and demands (a leader, an answer).
-//! It demands only what every correct program does, so that a program fails that does nothing.
+//! A trial steers (it makes a certain node time out, but continues if another one wins) and demands (a leader, an
+//! answer). The demands make a program fail that does nothing, and every correct program meets them.
 
 use std::ops::RangeInclusive;
 
@@ -14,25 +14,25 @@ use crate::store::{ClientId, Command, Key, Value};
 use crate::swarm::Replay;
 use crate::time::{Duration, Time};
 
-/// The random stream of a stage's storms.
+/// The number of the random stream that trials use.
 const STREAM: u64 = 40;
 
-/// How long a storm waits for what it demands, in milliseconds. Clients give up later.
+/// How long a trial waits for a demand to be met, in milliseconds. Shorter than the clients' timeout.
 const PATIENCE: u64 = 2_000;
 
-/// Some twenty times the events that a solution needs.
+/// About twenty times the events that a solution needs.
 const MOST_EVENTS: u64 = 3_000;
 
-/// Why a storm ends early.
+/// Why a trial ends early.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Halt {
     /// A property is broken.
     Broken,
-    /// The program has not done what the storm demands; the sentence says what.
+    /// The program has not met a demand, which the sentence describes.
     Unmet(&'static str),
-    /// It has too many events.
+    /// The trial has too many events.
     Endless,
-    /// Whoever plays it waits no longer.
+    /// The caller has canceled the trial.
     Stopped,
 }
 
@@ -40,7 +40,7 @@ pub(super) type Flow<T = ()> = Result<T, Halt>;
 
 pub(super) struct Storm<'a> {
     pub(super) replay: Replay,
-    /// What a wrong answer to a client means in this part of the storm.
+    /// The explanation of a wrong answer to a client in the current phase of the trial.
     pub(super) wrong_answer: Option<&'static str>,
     now: Time,
     rng: Rng,
@@ -78,7 +78,7 @@ impl<'a> Storm<'a> {
         self.rng.range(range)
     }
 
-    /// True in one of so many cases.
+    /// True with probability 1 / `cases`.
     pub(super) fn one_in(&mut self, cases: u64) -> bool {
         self.draw(1..=cases) == 1
     }
@@ -93,7 +93,7 @@ impl<'a> Storm<'a> {
         nodes
     }
 
-    /// Performs an action, unless a property is broken: the next wait ends the storm then.
+    /// Performs an action, unless a property is broken; in that case the next wait ends the trial.
     pub(super) fn act(&mut self, action: Action) {
         if self.replay.run().violation().is_none() {
             self.replay.act(self.now, &action);
@@ -132,7 +132,7 @@ impl<'a> Storm<'a> {
         self.act(Action::Link { from, to, change: takes(latency) });
     }
 
-    /// Cuts these nodes off from the others, in the place of an earlier partition.
+    /// Cuts these nodes off from the others, replacing any earlier partition.
     pub(super) fn isolate(&mut self, nodes: &[NodeId]) {
         self.act(Action::Partition(vec![nodes.to_vec()]));
     }
@@ -168,7 +168,7 @@ impl<'a> Storm<'a> {
         self.ask_or(unmet, via, operation)
     }
 
-    /// The same, with the sentence for a missing answer.
+    /// Like `ask`, with a custom sentence for a missing answer.
     pub(super) fn ask_or(
         &mut self,
         unmet: &'static str,
@@ -184,7 +184,8 @@ impl<'a> Storm<'a> {
         self.demand(unmet, |cluster| cluster.request_traces().all(|it| it.client != client))
     }
 
-    /// A new client sends a request, and the storm goes on. Without `via`, it asks n1 first and any node later.
+    /// Sends a request from a new client without waiting for the answer. Without `via`, the client asks n1 first and
+    /// any node later.
     pub(super) fn tell(&mut self, via: Option<NodeId>, operation: Option<Operation>) -> ClientId {
         self.clients += 1;
         let client = ClientId::named(self.clients).unwrap_or(YOU);
@@ -203,7 +204,7 @@ impl<'a> Storm<'a> {
         Some(Operation::Write(Command::Set { key: Key::new(key).ok()?, value: self.value()? }))
     }
 
-    /// A write to a key of its own, `k1` first: it does no harm if it is executed twice.
+    /// A write to a fresh key, starting with `k1`, so executing it twice does no harm.
     pub(super) fn set_another(&mut self) -> Option<Operation> {
         self.set(&format!("k{}", self.values + 1))
     }
@@ -214,7 +215,7 @@ impl<'a> Storm<'a> {
         Some(Operation::Write(Command::Cas { key: Key::new(key).ok()?, old, new: self.value()? }))
     }
 
-    /// Any operation on a key.
+    /// A random operation on a key.
     pub(super) fn any(&mut self, key: &str) -> Option<Operation> {
         match self.draw(0..=5) {
             0 => get(key),

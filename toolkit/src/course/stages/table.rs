@@ -1,11 +1,11 @@
-//! The eight stages and their texts.
+//! The eight exercises and their texts.
 
 use crate::course::stages::Stage;
 use crate::course::stages::weather::{self, Weather};
 
 const RAFT: &str = include_str!("../../../../programs/stages/raft.js");
 
-/// All stages, in their order.
+/// All exercises, in order.
 pub static STAGES: [Stage; 8] = [
     Stage {
         number: 1,

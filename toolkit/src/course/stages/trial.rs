@@ -1,5 +1,5 @@
-//! A program in the storms of a stage. The verdict depends on nothing but the stage and the program's text, so the
-//! student's page, the teacher's page and the terminal agree.
+//! Runs a program through the trials of an exercise. The verdict depends only on the exercise and the program's text,
+//! so the student's page, the teacher's page and the CLI agree.
 
 use std::fmt;
 
@@ -16,30 +16,30 @@ use crate::recording::{Instant, Recording};
 use crate::swarm::{Effort, Replay, shrink};
 use crate::time::{RealTime, Time};
 
-/// The number of storms that a stage has.
+/// The number of trials per exercise.
 pub const STORMS: u64 = 200;
 
-/// How long a grader waits for the storms of one program. A solution needs one or two seconds; only a program whose steps
-/// are hundreds of times slower gets here.
+/// How long a grader waits for the trials of one program. A solution needs one or two seconds; only a program whose
+/// steps are hundreds of times slower reaches this limit.
 pub const TIME_LIMIT: RealTime = RealTime::from_secs(60);
 
-/// The effort for shrinking a storm: about a second.
+/// The effort for shrinking a failed trial: about a second.
 const EFFORT: Effort = Effort(8_000);
 
-/// The real time that a failed storm takes to play.
+/// The real time that it takes to watch a failed trial.
 const PLAYED_IN: RealTime = RealTime::from_secs(15);
 
-/// A program that is handed in for a stage.
+/// A program that is handed in for an exercise.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Trial {
     pub stage: &'static Stage,
     pub source: Source,
 }
 
-/// How a program has done.
+/// The result of a program's trials.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Verdict {
-    /// The number of storms that it has passed. None are played after one in which the program stopped with an error.
+    /// The number of trials passed. No more are run after one in which the program stopped with an error.
     pub storms: u64,
     /// `None` if it has passed all.
     pub failed: Option<Failed>,
@@ -52,34 +52,35 @@ pub struct Failed {
     pub why: String,
     /// The same without nodes and numbers: equal for equal mistakes.
     pub mistake: String,
-    /// What probably led to it, where no step is wrong by itself.
+    /// The probable cause, if no single step is wrong.
     pub clue: Option<Clue>,
-    /// The line of the clue; or else that of the first wrong step, and those that called it.
+    /// The line of the clue, or else the line of the first wrong step and those of its callers.
     pub lines: Vec<u32>,
-    /// The fragment of a link to the smallest storm that shows it, at that instant.
+    /// The URL fragment of the smallest failing trial, at the instant of the failure.
     pub link: Option<String>,
 }
 
-/// A storm that a program has not passed.
+/// A trial that a program has not passed.
 struct Lost {
-    /// `None` if it came to its end, but with a step that Raft forbids.
+    /// `None` if the trial ran to its end, but contains a step that Raft forbids.
     halt: Option<Halt>,
     wrong_answer: Option<&'static str>,
     replay: Replay,
 }
 
 impl Trial {
-    /// Plays so many storms. `goes_on` gets the number of those that are over, very often, and can give up.
+    /// Runs `storms` trials. `goes_on` is called very often with the number of finished trials, and returns false to
+    /// cancel.
     pub fn play(&self, storms: u64, goes_on: &dyn Fn(u64) -> bool) -> Verdict {
         self.judge(storms, goes_on, false)
     }
 
-    /// The same, and shrinks the storm that failed.
+    /// Runs all trials, and shrinks the one that failed.
     pub fn play_and_shrink(&self, goes_on: &dyn Fn(u64) -> bool) -> Verdict {
         self.judge(STORMS, goes_on, true)
     }
 
-    /// What becomes of the program in the partition after stage 2, where even a solution loses data.
+    /// Runs the partition that follows exercise 2, in which even a solution loses data.
     pub fn epilogue(&self) -> Option<Failed> {
         self.stage.epilogue?;
         Some(self.storm(0, weather::partition, &|| true)?.told())
@@ -105,7 +106,7 @@ impl Trial {
             if lost.halt == Some(Halt::Stopped) {
                 return Verdict::not_played("the program is too slow to be graded");
             }
-            // Errors and floods take long, and the next storm would only repeat them.
+            // Errors and floods take long, and the next trial would only repeat them.
             let is_last = lost.rank().0 == 0;
             clearest = clearest.filter(|known| known.rank() <= lost.rank()).or(Some(lost));
             if is_last {
@@ -137,8 +138,8 @@ impl Trial {
         })
     }
 
-    /// A smaller storm that breaks the same property. Shrinking can stray into faults that belong to a later stage, so the
-    /// result counts only if the stage's solution survives it.
+    /// A smaller trial that breaks the same property. Shrinking can stray into faults that belong to a later exercise,
+    /// so the result counts only if this exercise's solution survives it.
     fn shrunk(&self, lost: &Lost) -> Option<Failed> {
         let (_, violation) = lost.replay.run().violation()?;
         let effort = if violation.property == Property::Program { Effort(0) } else { EFFORT };
@@ -157,7 +158,7 @@ impl Trial {
     }
 }
 
-/// The stage's id, and the program from the second line on.
+/// The exercise's id, and the program from the second line on.
 impl fmt::Display for Trial {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}\n{}", self.stage.id, self.source.text())
@@ -165,7 +166,7 @@ impl fmt::Display for Trial {
 }
 
 impl Trial {
-    /// Reads what [`Display`](fmt::Display) has written.
+    /// Parses the output of [`Display`](fmt::Display).
     pub fn parse(text: &str) -> Option<Self> {
         let (id, program) = text.split_once('\n')?;
         Some(Self { stage: Stage::named(id)?, source: Source::new(program) })
@@ -173,7 +174,7 @@ impl Trial {
 }
 
 impl Verdict {
-    /// As a worker reports it.
+    /// Serializes the verdict, for a worker to report it.
     pub fn to_text(&self) -> String {
         serde_json::to_string(self).unwrap_or_default()
     }
@@ -182,14 +183,15 @@ impl Verdict {
         serde_json::from_str(text).ok()
     }
 
-    /// The verdict on a program whose storms could not be played.
+    /// The verdict on a program whose trials could not be run.
     pub fn not_played(why: &str) -> Self {
         Self { storms: 0, failed: Some(Failed::because(why)) }
     }
 }
 
 impl Lost {
-    /// The lower, the clearer: an error, then a broken property, then a forbidden step or a missing result; and a short one.
+    /// Lower is easier to understand: an error, then a broken property, a forbidden step, and a missing result. Shorter
+    /// trials win ties.
     fn rank(&self) -> (u8, usize, u64) {
         let kind = match (self.replay.run().violation(), self.halt) {
             (Some((_, Violation { property: Property::Program, .. })), _) => 0,
@@ -261,7 +263,7 @@ impl Failed {
         Self { why, mistake, clue: None, lines: Vec::new(), link: None }
     }
 
-    /// The storm that shows it.
+    /// The trial that shows the failure.
     pub fn storm(&self) -> Option<Bookmark> {
         Bookmark::parse(self.link.as_ref()?).ok()
     }

@@ -1,9 +1,9 @@
-//! One source for the programs of several stages, with and without their solutions, so that they can't drift apart.
+//! One source for the programs of several exercises, with and without their solutions, so that they can't drift apart.
 //!
-//! A line `//# FIRST..LAST` names the versions that have the lines below it. `5` is stage 5 with its gaps, `5+` its
-//! solution. An end that is left out is open, `//#` alone means all versions, and `//# never` none.
+//! A line `//# FIRST..LAST` names the versions that contain the lines below it. `5` is exercise 5 with its gaps, `5+`
+//! its solution. An omitted bound is open, `//#` alone means all versions, and `//# never` none.
 
-/// A stage's number, and whether its gaps are filled.
+/// An exercise's number, and whether its gaps are filled.
 pub(super) type Version = (usize, bool);
 
 pub(super) fn version(source: &str, wanted: Version) -> String {

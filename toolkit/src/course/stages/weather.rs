@@ -1,5 +1,5 @@
-//! The storms of each stage. They aim at what the stage's gaps decide, and avoid what only a later stage can survive.
-//! Each has about a hundred events, so that a class is graded in seconds.
+//! The scenario of each exercise. It targets the exercise's gaps, and avoids faults that only a later exercise can
+//! survive. A trial has about a hundred events, so that a class is graded in seconds.
 
 use crate::cluster::{Action, Cluster, Server, ServerEvent};
 use crate::course::stages::storm::{Flow, Halt, Storm, get};
@@ -9,13 +9,14 @@ use crate::time::Duration;
 const N1: NodeId = NodeId(1);
 const N2: NodeId = NodeId(2);
 
-/// The storms of a stage.
+/// The recipe for an exercise's trials.
 #[derive(Debug)]
 pub(super) struct Weather {
-    /// The sizes of the clusters, which take turns.
+    /// The cluster sizes, used in rotation.
     pub(super) sizes: &'static [u32],
     pub(super) play: fn(&mut Storm) -> Flow,
-    /// Whether a storm that fails is shrunk. In stage 2 that would leave a cut link without the death that it is part of.
+    /// Whether a failed trial is shrunk. In exercise 2, shrinking would keep a cut link but drop the crash that it
+    /// models.
     pub(super) shrinks: bool,
 }
 
@@ -76,7 +77,7 @@ pub(super) fn backup(storm: &mut Storm) -> Flow {
     storm.ask_or("the node that is left does not answer within two seconds", left, get("x"))
 }
 
-/// What no program survives that goes on alone after a silence.
+/// A partition that defeats every program in which a node continues alone when its partner falls silent.
 pub(super) fn partition(storm: &mut Storm) -> Flow {
     storm.wrong_answer = Some("a write that was answered during the partition is lost");
     let first = storm.set("x");

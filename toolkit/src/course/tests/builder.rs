@@ -1,4 +1,4 @@
-//! A challenge of a teacher's own: its file says what the draft says, and only a sound one is given out.
+//! A teacher's own challenge: its file matches the draft, and only a sound one is given out.
 
 use super::FRAME;
 use crate::course::{
@@ -19,7 +19,7 @@ fn plays(playground: &mut Playground, frames: u32) {
     playground.apply(Input::Pause).unwrap();
 }
 
-/// A run in which somebody leads and has written something.
+/// A run with a leader and a write.
 fn begun(seed: u64) -> Playground {
     let mut playground = Playground::new(3, seed);
     playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
@@ -32,7 +32,7 @@ fn begun(seed: u64) -> Playground {
     playground
 }
 
-/// A draft whose solution is played: n2 leads in the place of n1.
+/// A draft whose solution has been played: n2 leads instead of n1.
 fn draft() -> (Draft, Playground) {
     let mut playground = begun(7);
     let beginning = Beginning::here(&playground);
@@ -162,7 +162,7 @@ fn what_is_so_is_offered_and_first_what_is_new() {
     assert!(facts[0].is_new && !facts[facts.len() - 1].is_new);
 }
 
-/// What has happened is a goal, too, and so is what has not.
+/// Both events that have happened and events that have not are offered as goals.
 #[test]
 fn what_has_happened_is_offered_in_numbers() {
     let (draft, playground) = draft();

@@ -110,14 +110,14 @@ fn an_attempt_says_which_goals_are_met_and_what_was_spent() {
     }
     assert_eq!(Some(watching.digest()), answer.run.digest, "it opens where it was solved");
 
-    // Back before the action it is not met there, and what was reached stays.
+    // After undo the goal is not met, but the challenge stays solved.
     playground.apply(Input::Undo).unwrap();
     attempt.look(&playground);
     let view = attempt.view();
     assert_eq!((view.grade.goals[0], view.solved), (false, Some(solved)));
 }
 
-/// Plays these lines after a small challenge, with so many hints, and adds what is solved.
+/// Plays these lines in a challenge, takes `hints` hints, and adds the answer to `solutions`.
 fn solve(solutions: &mut Solutions, challenge: &Rc<Challenge>, lines: &[&str], hints: usize) {
     let (mut attempt, _) = played(challenge, lines);
     (0..hints).for_each(|_| attempt.take_hint());
@@ -139,7 +139,7 @@ fn the_best_solution_of_each_challenge_can_be_handed_in_later() {
     let best = &solutions.answers()[0];
     assert_eq!(best.grade(&challenge).unwrap().solved.unwrap().actions, 1);
 
-    // Another one, and another text of the first.
+    // Another challenge, and another text of the first.
     let mut also = |from: &str, to: &str| {
         let other = Rc::new(Challenge::parse(&challenge.text.replace(from, to)).unwrap());
         solve(&mut solutions, &other, &["transfer n3", "transfer n2"], 0);
@@ -194,7 +194,7 @@ fn a_solution_that_is_shown_is_not_the_visitors() {
     }
     assert!(attempt.view().solved.is_some());
     assert!(attempt.answer().unwrap().watched, "begun again or not");
-    // Whoever begins again can solve it better.
+    // Starting over allows a better solution.
     attempt.begin_again(&mut playground);
     assert_eq!(attempt.view().solved, None);
 }

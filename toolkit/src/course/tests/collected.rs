@@ -1,4 +1,4 @@
-//! What a class hands in, as mail programs, learning platforms and spreadsheets send it.
+//! A class's submissions, in the formats of mail clients, learning platforms and spreadsheets.
 
 use std::io::{Cursor, Write};
 use std::rc::Rc;
@@ -40,7 +40,7 @@ fn graded(collected: &Collected, judge: &mut Judge) -> Vec<Row> {
     collected.answers.iter().map(|handed| judge.begin(handed).finish()).collect()
 }
 
-/// From where each answer came, whom it is from, and whether it passed.
+/// The source, the student and the result of each answer.
 fn told(collected: &Collected) -> Vec<String> {
     let rows = graded(collected, &mut Judge::default());
     let word = |row: &Row| if row.passed { "passed".to_string() } else { row.why.clone() };
@@ -56,7 +56,7 @@ fn archive(files: &[(&str, &[u8])]) -> Vec<u8> {
     zip.finish().unwrap().into_inner()
 }
 
-/// As mail programs pack a text with umlauts.
+/// Base64, as mail clients encode a text with umlauts.
 fn packed(text: &str) -> String {
     let letters = Base64::encode_string(format!("Grüße,\n{text}\n").as_bytes());
     letters.as_bytes().chunks(76).map(|line| String::from_utf8_lossy(line) + "\n").collect()

@@ -1,4 +1,4 @@
-//! Files from elsewhere that would hold up the page: they are refused, or gone through in pieces.
+//! Untrusted files that could block the page are refused or processed incrementally.
 
 use std::rc::Rc;
 

@@ -26,7 +26,7 @@ fn named(sentence: &str) -> Vec<String> {
     words.filter(is_name).map(str::to_string).collect()
 }
 
-/// Whether the node is now what a sentence says that it is.
+/// Whether the node's current state matches the sentence.
 fn is_so(playground: &Playground, node: &str, sentence: &str) -> bool {
     let view = playground.view();
     let says = |words: &str| sentence.contains(&format!("{node} {words}"));

@@ -74,8 +74,8 @@ const LINES: [&str; 44] = [
     "cluster 3 seed 4",
 ];
 
-/// Names, several things at once, and scripts. A second user of each seed types them too: the first one still finds
-/// what it once found.
+/// Names, several actions at once, and scripts. Only a second user of each seed types these, so that the first user's
+/// inputs, and the bugs that they reproduce, stay the same.
 const SCRIPTS: [&str; 10] = [
     "kill leader",
     "kill n1 n2",
@@ -101,7 +101,7 @@ impl Drop for Named {
     }
 }
 
-/// A user who gives random inputs, and what they have stored.
+/// A user who gives random inputs and stores runs.
 struct RandomUser {
     rng: Rng,
     lines: Vec<&'static str>,
@@ -317,7 +317,7 @@ impl RandomUser {
         Input::Open(Box::new(archive))
     }
 
-    /// Applies an input, and checks what it must not do.
+    /// Applies an input, and checks the invariants.
     fn gives(&mut self, input: Input) {
         let before = (self.playground.run_id(), self.playground.opening_id());
         let state = |playground: &Playground| {
@@ -327,7 +327,7 @@ impl RandomUser {
         let is_travelling = matches!(self.playground.progress(), Some(JobProgress::Seeking(_)));
         let result = self.playground.apply(input.clone());
         let now = (self.playground.run_id(), self.playground.opening_id());
-        // What a script has done before its mistake stays done.
+        // A script's actions before its failing line stay in effect.
         let is_script = |line: &str| line.contains('\n') || line.starts_with("repeat");
         let is_script = matches!(&input, Input::Console(line) if is_script(line));
         let is_reached = matches!(result, Err(Problem::NoneAfter(_) | Problem::InScript(..)));

@@ -1,9 +1,9 @@
-//! How long somebody has to wait in a lesson before it goes on, in real time.
+//! How long a lesson's steps keep the user waiting, in real time.
 
 use super::*;
 use crate::playground::Speed;
 
-/// Nobody looks on for longer than this while a step plays.
+/// The maximum time that a step may play.
 const LONGEST_WAIT: RealTime = RealTime::from_secs(15);
 
 #[test]

@@ -10,7 +10,7 @@ use crate::voice::{Shown, Voice};
 /// The engine never asks for random numbers, so the module needs no import for them.
 const FLAGS: &str = "--cfg=getrandom_backend=\"unsupported\"";
 
-/// A stack of 8 MB, like a native program's, and at most 512 MB in all, so that no program can crash the tab.
+/// A stack of 8 MB, like a native process's, and at most 512 MB in all, so that no program can crash the tab.
 const MEMORY: [&str; 2] = ["-Clink-arg=-zstack-size=8388608", "-Clink-arg=--max-memory=536870912"];
 
 /// Chromium refuses to instantiate a larger module synchronously, as the page does.

@@ -19,7 +19,7 @@ use crate::bundle::Files;
 use crate::tools::Toolbox;
 use crate::voice::Voice;
 
-/// The beginning of their names. It tells the service worker to keep them only for people who have used them.
+/// The prefix of both file names. The service worker caches such files only once they have been used.
 pub(crate) const PREFIX: &str = "code-";
 
 struct Part {
@@ -29,7 +29,7 @@ struct Part {
     build: fn(&Toolbox) -> Result<Vec<u8>>,
 }
 
-/// The engine is last, in this list and by name: the page takes its arrival for that of both.
+/// The engine is last, in this list and by name: when it arrives, the page assumes that both are there.
 const PARTS: [Part; 2] = [
     Part { name: "editor", extension: "js", media_type: "text/javascript", build: editor::script },
     Part {
@@ -90,7 +90,8 @@ pub(crate) fn deliver(root: &Path) -> Result<()> {
     let (staging, dist) = (variable("TRUNK_STAGING_DIR")?, variable("TRUNK_DIST_DIR")?);
     let toolbox = Toolbox::of(root, [].iter())?.in_background();
     let files = for_development(&toolbox)?;
-    // After its hook, Trunk empties the served folder and moves the staged files there. It may also have been ended.
+    // After its hook, Trunk empties the served folder and moves the staged files there. The wait is bounded, since
+    // Trunk may have been killed.
     for _ in (0..100).take_while(|_| Path::new(&staging).exists()) {
         thread::sleep(Duration::from_millis(100));
     }

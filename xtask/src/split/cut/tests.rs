@@ -1,4 +1,4 @@
-//! A small program that is cut in two.
+//! Splits a small module in two.
 
 use wasm_encoder::{
     GlobalSection, MemorySection, MemoryType, NameMap, NameSection, RefType, TypeSection, ValType,
@@ -8,7 +8,7 @@ use wasmparser::{Parser, Payload};
 
 use super::*;
 
-/// `main` calls `far`, which calls `near`. `load` is what loads. The first two bytes of data are of `far`.
+/// `main` calls `far`, which calls `near`. `load` is the loader. The first two bytes of data belong to `far`.
 fn program() -> Vec<u8> {
     let mut module = Module::new();
     let mut types = TypeSection::new();
@@ -71,7 +71,7 @@ fn a_function_goes_with_its_data_and_is_called_through_the_table() {
     let whole = program();
     let parts = cut(&whole, &plan).unwrap();
     let (first, later) = (Program::read(&parts.first).unwrap(), parts.later);
-    // Three stay; one calls through the table, and one is there until the rest is loaded.
+    // Three functions stay, plus a stub that calls through the table and a stub that loads the second part.
     assert_eq!((first.bodies.len(), first.tables[0].initial), (5, 2));
     assert_eq!(first.table().unwrap(), [(1, 4)].into());
     assert_eq!(first.data, [(100, &b"\0\0\0near"[..])]);
