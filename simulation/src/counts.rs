@@ -1,4 +1,4 @@
-//! Numbers with their nouns: one of something, or many. Every sentence with a count is made with these.
+//! Formats counts with singular or plural nouns. Every sentence with a count uses these functions.
 
 /// `1 run`, `2 runs`, `12,345 runs`.
 pub fn counted(number: u64, one: &str, many: &str) -> String {

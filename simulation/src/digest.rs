@@ -8,7 +8,7 @@ use std::fmt;
 
 use xxhash_rust::xxh64::{Xxh64, xxh64};
 
-/// The digest of a piece of state.
+/// A 64-bit hash of some state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Digest(pub u64);
 
@@ -18,13 +18,13 @@ impl Digest {
         Self::default().then(bytes)
     }
 
-    /// The digest of `bytes` following after `self`.
+    /// Chains a digest: hashes `bytes` with `self` as the seed.
     pub fn then(self, bytes: &[u8]) -> Self {
         Self(xxh64(bytes, self.0))
     }
 }
 
-/// As the page shows it: 16 hexadecimal digits.
+/// 16 hexadecimal digits, as on the page.
 impl fmt::Display for Digest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:016x}", self.0)
@@ -33,13 +33,13 @@ impl fmt::Display for Digest {
 
 /// Builds the digest of something made of several parts.
 ///
-/// Most things are short: they are put together and hashed at once, which is faster than part by part.
+/// Most inputs are short, so parts are buffered and hashed at once, which is faster than streaming them.
 pub struct Digester {
     domain: u64,
-    /// The last parts, and how many bytes they have.
+    /// Buffers the latest parts; `length` bytes are in use.
     last: [u8; 64],
     length: usize,
-    /// What was added before them, if there was no room for all of it.
+    /// A streaming hasher for the earlier parts, created when the buffer overflows.
     before: Option<Xxh64>,
 }
 

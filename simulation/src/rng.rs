@@ -1,4 +1,4 @@
-//! Randomness: the only source of it below the page.
+//! The only source of randomness outside the page.
 //!
 //! A thin wrapper of `rand_pcg`'s Pcg32, a small generator that gives the same numbers natively and
 //! in WebAssembly. It draws integers only: no float takes part in a decision. The crate is pinned

@@ -1,9 +1,8 @@
-//! Maps and sets that are sorted lists, each in one piece of memory.
+//! Small maps and sets, stored as sorted vectors.
 //!
-//! Most maps here have an entry for each server, or for each request that is under way: a handful. A B-tree is no
-//! quicker for so few, takes more memory, and each pair of types adds some 4 KB to the program that a page loads. Where
-//! there may be thousands that come in any order, a `SortedMap` is right: here each of them moves all that come after
-//! it.
+//! Most maps here have a handful of entries: one per node, or per pending request. At that size a B-tree is no faster,
+//! takes more memory, and adds about 4 KB to the page's download for each pair of types. Use a `BTreeMap` instead if
+//! thousands of keys may arrive in any order: here, each insertion moves all later entries.
 
 use std::borrow::Borrow;
 use std::fmt;
@@ -14,7 +13,7 @@ use std::slice;
 use serde::de::{Error as _, MapAccess, Unexpected, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// A map in the order of its keys. What has the name of a method of [`std::collections::BTreeMap`] does the same.
+/// A map sorted by key. Methods named like those of [`std::collections::BTreeMap`] behave the same.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SortedMap<K, V>(Vec<(K, V)>);
 
@@ -75,7 +74,7 @@ impl<K, V> SortedMap<K, V> {
         self.0.retain_mut(|(key, value)| keeps(key, value));
     }
 
-    /// Takes out the entries that are chosen.
+    /// Removes and yields the entries for which `is_chosen` holds.
     pub fn extract_if(
         &mut self,
         mut is_chosen: impl FnMut(&K, &mut V) -> bool,
@@ -85,7 +84,7 @@ impl<K, V> SortedMap<K, V> {
 }
 
 impl<K: Ord, V> SortedMap<K, V> {
-    /// The place of a key, or where it would be.
+    /// The index of a key, or the index at which to insert it.
     fn place<Q: Ord + ?Sized>(&self, key: &Q) -> Result<usize, usize>
     where
         K: Borrow<Q>,
@@ -107,14 +106,14 @@ impl<K: Ord, V> SortedMap<K, V> {
         self.place(key).ok().map(|place| &mut self.0[place].1)
     }
 
-    /// The value of a key that is before this place, and mostly right before it.
+    /// Looks up a key by scanning backward from index `place` (exclusive). Fast if the key is just before it.
     pub fn get_before(&self, place: usize, key: &K) -> Option<&V> {
         let end = place.min(self.len());
         let (found, value) = self.0[..end].iter().rfind(|(other, _)| other <= key)?;
         (found == key).then_some(value)
     }
 
-    /// The value that [`Self::get_before`] finds, to change it.
+    /// The mutable version of [`Self::get_before`].
     pub fn get_mut_before(&mut self, place: usize, key: &K) -> Option<&mut V> {
         let end = place.min(self.len());
         let (found, value) = self.0[..end].iter_mut().rfind(|(other, _)| other <= key)?;
@@ -145,7 +144,7 @@ impl<K: Ord, V> SortedMap<K, V> {
         self.place(key).ok().map(|place| self.0.remove(place).1)
     }
 
-    /// The value of a key, which gets one if it has none.
+    /// The key's value, after inserting `value()` if it is missing.
     pub fn or_insert_with(&mut self, key: K, value: impl FnOnce() -> V) -> &mut V {
         let place = self.place(&key).unwrap_or_else(|place| {
             self.0.insert(place, (key, value()));
@@ -154,7 +153,7 @@ impl<K: Ord, V> SortedMap<K, V> {
         &mut self.0[place].1
     }
 
-    /// The value of a key, which gets the default if it has none.
+    /// The key's value, after inserting the default if it is missing.
     pub fn or_default(&mut self, key: K) -> &mut V
     where
         V: Default,
@@ -198,9 +197,7 @@ impl<K: fmt::Debug, V: fmt::Debug> fmt::Debug for SortedMap<K, V> {
 impl<K: Ord, V> Index<&K> for SortedMap<K, V> {
     type Output = V;
 
-    /// # Panics
-    ///
-    /// The key is not there.
+    /// Panics if the key is missing.
     fn index(&self, key: &K) -> &V {
         self.get(key).expect("the key is there")
     }
@@ -212,7 +209,7 @@ impl<K: Serialize, V: Serialize> Serialize for SortedMap<K, V> {
     }
 }
 
-/// As a `BTreeMap` is written. One whose keys are not in order is refused: it comes from nobody who had a map.
+/// Reads the format of a `BTreeMap`. Rejects keys that are out of order, since no sorted map writes them.
 impl<'de, K: Ord + Deserialize<'de>, V: Deserialize<'de>> Deserialize<'de> for SortedMap<K, V> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_map(Entries(PhantomData))
@@ -311,7 +308,7 @@ impl<K, V> IntoIterator for SortedMap<K, V> {
     }
 }
 
-/// A set in its order. What has the name of a method of [`std::collections::BTreeSet`] does the same.
+/// A sorted set. Methods named like those of [`std::collections::BTreeSet`] behave the same.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SortedSet<T>(SortedMap<T, ()>);
 
@@ -419,7 +416,7 @@ mod tests {
     use super::*;
     use crate::rng::Rng;
 
-    /// Whatever is done to it is done to a `BTreeMap`, too.
+    /// Applies the same random operations to a `SortedMap` and a `BTreeMap`.
     #[test]
     fn it_does_what_a_tree_does() {
         for seed in 1..=200 {

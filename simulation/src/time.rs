@@ -1,4 +1,4 @@
-//! Cluster time: the only clock below the page.
+//! Simulated time: the only clock outside the page.
 //!
 //! Times are integers of microseconds, so that a run is the same natively and in WebAssembly. The
 //! machine's clock can't be read here: `now` is always passed in. Real time has a type of its own,
@@ -42,7 +42,7 @@ impl Time {
         self.0 / 1_000
     }
 
-    /// The last whole multiple of `step` since the beginning that is not after it.
+    /// Rounds down to a multiple of `step`.
     pub const fn round_down(self, step: Duration) -> Self {
         match self.0.checked_rem(step.0) {
             Some(rest) => Self(self.0 - rest),
@@ -59,22 +59,18 @@ impl Time {
 impl Duration {
     pub const ZERO: Self = Self(0);
 
-    /// A span of `micros` microseconds.
     pub const fn from_micros(micros: u64) -> Self {
         Self(micros)
     }
 
-    /// A span of `millis` milliseconds.
     pub const fn from_millis(millis: u64) -> Self {
         Self(millis.saturating_mul(1_000))
     }
 
-    /// A span of `secs` seconds.
     pub const fn from_secs(secs: u64) -> Self {
         Self(secs.saturating_mul(1_000_000))
     }
 
-    /// The span in microseconds.
     pub const fn as_micros(self) -> u64 {
         self.0
     }
@@ -98,7 +94,7 @@ impl AddAssign<Duration> for Time {
     }
 }
 
-/// Never before the beginning.
+/// Saturates at zero.
 impl Sub<Duration> for Time {
     type Output = Time;
     fn sub(self, rhs: Duration) -> Time {

@@ -19,11 +19,11 @@ use crate::time::{Duration, Time};
 /// How long a follower may make no progress under good conditions.
 const PATIENCE: Duration = Duration::from_secs(8);
 
-/// The greatest latency of a good link: sixteen round trips fit into the patience.
+/// The highest latency of a good link: sixteen round trips fit into [`PATIENCE`].
 const SLOWEST: Duration = Duration::from_millis(250);
 
-/// So many times in a row the distance to the leader may have grown within [`PATIENCE`], and so many entries may be
-/// missing: clients may ask more than usual for a while.
+/// A follower is left behind once its lag has grown in `GROWTHS` consecutive periods of [`PATIENCE`] and exceeds `MANY`
+/// entries. This tolerates bursts of requests.
 const GROWTHS: u32 = 3;
 const MANY: u64 = 200;
 
@@ -46,13 +46,13 @@ struct Behind {
 /// How many entries a follower lacks, over time.
 #[derive(Clone, Copy, Debug)]
 struct Distance {
-    /// Since when it only grows.
+    /// When the lag started to grow.
     since: Time,
-    /// When the present stretch of time has begun, with the least number in it and in the one before.
+    /// The start of the current period; `least` and `before` are the minimum lag in this period and the previous one.
     began: Time,
     least: u64,
     before: u64,
-    /// In how many stretches in a row it has grown.
+    /// The number of consecutive periods in which the lag has grown.
     growths: u32,
 }
 
@@ -61,7 +61,7 @@ impl Distance {
         Self { since: now, began: now, least: u64::MAX, before: u64::MAX, growths: 0 }
     }
 
-    /// So many entries are missing now. Returns whether it falls further and further behind.
+    /// Records the current lag. Returns whether the follower keeps falling further behind.
     fn measure(&mut self, now: Time, missing: u64) -> bool {
         self.least = self.least.min(missing);
         if now.since(self.began) <= PATIENCE {
@@ -118,12 +118,7 @@ impl Reached {
 }
 
 impl CatchUp {
-    /// Checks the cluster.
-    ///
-    /// # Errors
-    ///
-    /// Breaks [`Property::CatchUp`] where a follower is behind a leader that it is connected to, and has come
-    /// no nearer to its log for too long.
+    /// Reports [`Property::CatchUp`] if a follower that is connected to its leader has made no progress for too long.
     pub fn check(&mut self, cluster: &Cluster) -> Result<(), Violation> {
         let now = cluster.now();
         let leader = cluster.leader().and_then(|id| cluster.server(id));

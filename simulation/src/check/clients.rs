@@ -1,4 +1,4 @@
-//! Promises to clients: a request is executed once, and an answered write stays.
+//! Judges two guarantees to clients: a request is executed once, and an acknowledged write is never lost.
 
 use super::latest::Latest;
 use super::property::{Evidence, Property, Violation, broken};
@@ -30,10 +30,8 @@ impl Clients {
     /// A state machine has applied an entry. `request` is the request in it, if any; its last
     /// element is `true` if the request was executed and not suppressed as a duplicate.
     ///
-    /// # Errors
-    ///
-    /// Breaks [`Property::AcknowledgedWrites`] where another entry is in the place of a write that was
-    /// answered, and [`Property::ExactlyOnce`] where a request is executed at a second place.
+    /// Reports [`Property::AcknowledgedWrites`] if the entry replaces an acknowledged write, and
+    /// [`Property::ExactlyOnce`] if the request was already executed at another index.
     pub fn applied(
         &mut self,
         node: NodeId,
@@ -57,11 +55,7 @@ impl Clients {
         Ok(())
     }
 
-    /// A client was told the result of its write.
-    ///
-    /// # Errors
-    ///
-    /// Breaks [`Property::AcknowledgedWrites`] where no server has executed the write.
+    /// Records an acknowledged write. Reports [`Property::AcknowledgedWrites`] if no node has executed it.
     pub fn answered(&mut self, id: RequestId, (session, seq): Request) -> Result<(), Violation> {
         let Some(index) = self.place(session, seq) else {
             let evidence = Evidence::NeverExecuted { request: id };

@@ -17,7 +17,7 @@ const INTERVAL: Duration = Duration::from_millis(200);
 /// default election timeout.
 const PATIENCE: Duration = Duration::from_secs(8);
 
-/// What was observed so far.
+/// The judge of liveness.
 #[derive(Clone, Debug, Default)]
 pub struct Liveness {
     next_check: Time,
@@ -25,7 +25,7 @@ pub struct Liveness {
     waiting_since: Option<Time>,
     /// The highest commit index of a running server.
     commit_index: Option<Index>,
-    /// How many requests were answered since the last check. Of programs nothing else is known to get on.
+    /// The requests answered since the last check. For programs, this is the only sign of progress.
     answers: u64,
 }
 
@@ -40,12 +40,7 @@ impl Liveness {
         now >= self.next_check
     }
 
-    /// Checks the cluster.
-    ///
-    /// # Errors
-    ///
-    /// Breaks [`Property::Liveness`] where a majority has been connected for long, and nobody leads or
-    /// nothing is committed.
+    /// Reports [`Property::Liveness`] if a majority has long been connected, but there is no leader or no commit.
     pub fn check(&mut self, cluster: &Cluster) -> Result<(), Violation> {
         let now = cluster.now();
         self.next_check = now + INTERVAL;

@@ -87,9 +87,8 @@ impl Run {
         }
     }
 
-    /// A new cluster for a search that is about one property (`None` for any). It plays as every run of this
-    /// configuration does, but whether the clients' history has an order is judged only for a search about that, and
-    /// it tells no facts.
+    /// A new cluster for a search for one property (`None` for any). It plays like any run of this configuration, but
+    /// records no facts, and checks linearizability only if the search may be for it.
     pub fn about(cluster_config: ClusterConfig, wanted: Option<Property>) -> Self {
         let asks_for_order = wanted.is_none_or(|wanted| wanted == Property::Linearizability);
         let mut run = Self { asks_for_order, ..Self::new(cluster_config) };
@@ -101,7 +100,7 @@ impl Run {
         &self.cluster
     }
 
-    /// Keeps what is equal on several servers in the same memory. For a copy that is kept.
+    /// Shares the memory of equal logs. Call this on a copy that is stored, such as a keyframe.
     pub fn share(&mut self) {
         self.cluster.share_logs();
         self.invariants.share();
@@ -112,7 +111,7 @@ impl Run {
         &self.linearizability
     }
 
-    /// How many of these there are, or were so far.
+    /// The current value of a counter.
     pub fn count(&self, counted: Counted) -> u64 {
         match counted {
             Counted::Leaders => {
@@ -152,7 +151,7 @@ impl Run {
         Some(touched)
     }
 
-    /// Judges whether the cluster gets on: now and then, since that shows only after a while.
+    /// Runs the periodic judges: liveness and catch-up.
     #[inline(never)]
     fn judge_progress(&mut self) {
         let found = self.liveness.check(&self.cluster);
@@ -161,11 +160,7 @@ impl Run {
         self.keep(other);
     }
 
-    /// Performs an action and judges it.
-    ///
-    /// # Errors
-    ///
-    /// Those of [`Cluster::apply`]: nothing has happened then.
+    /// Performs an action and judges the result. Fails like [`Cluster::apply`].
     pub fn apply(&mut self, action: &Action) -> Result<Option<RequestId>, Refused> {
         self.cluster.forget_deeds();
         let result = self.cluster.apply(action);
@@ -219,12 +214,13 @@ impl Run {
         }
     }
 
-    /// The first step of a program that Raft forbids, or that broke a property. It can be there before any has broken.
+    /// The first step of a program that Raft forbids, or that broke a property. It may be found before any property
+    /// breaks.
     pub fn wrong_step(&self) -> Option<WrongStep> {
         self.steps.first()
     }
 
-    /// Judges the steps of programs: mostly none.
+    /// Judges the steps of programs; usually there are none.
     fn judge_programs(&mut self) {
         if !self.cluster.program_steps().is_empty() {
             self.judge_program_steps();
@@ -297,7 +293,7 @@ impl Run {
         }
     }
 
-    /// Judges what clients have begun and got since the last event: mostly nothing.
+    /// Judges the clients' invocations and completions of the last event; usually there are none.
     fn judge_clients(&mut self) {
         if !self.cluster.calls().is_empty() {
             self.judge_calls();
@@ -322,7 +318,7 @@ impl Run {
                 }
                 CallEvent::Ended { id, answer, wrote } => {
                     changed = changed.and(self.changes.ended(*id, answer, &self.cluster));
-                    // What a program executes is not seen: `steps` looks at its log instead.
+                    // A program's executions can't be observed, so `steps` checks its log instead.
                     if let (Some(wrote), Answer::Outcome(outcome)) = (wrote, answer)
                         && outcome.tells()
                         && !self.cluster.has_programs()
@@ -390,7 +386,7 @@ fn observation<'a>(server: &'a Server, cluster: &'a Cluster) -> Option<Observati
     })
 }
 
-/// What a program shows in the paper's words, if that is enough to judge it by.
+/// Observes a program, if its memory has a state and a term under the paper's names.
 #[inline(never)]
 fn observation_of_program<'a>(
     server: &Server,
@@ -410,7 +406,7 @@ fn observation_of_program<'a>(
         base: None,
         compacted_on_disk: None,
         log: shown.comparable_log(),
-        // A node that is alone commits in the step in which it saves. Only its answer waits for the disk, so that is judged.
+        // A single node commits in the same step as it saves. Only its answer waits for the disk, so judge only that.
         commit_index: shown.commit_index.filter(|_| cluster.servers().len() > 1),
         last_applied: None,
         store_digest: Digest::default(),

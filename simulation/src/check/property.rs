@@ -47,12 +47,12 @@ pub enum Property {
     CatchUp,
     /// With a connected majority there is a leader, and it commits, within a bounded time.
     Liveness,
-    /// The program of a node does not end by a mistake of its own. Only clusters that run programs have this one.
+    /// No node's program fails. Applies only to clusters that run programs.
     Program,
 }
 
 impl Property {
-    /// All properties of a cluster that runs our Raft.
+    /// All properties of a cluster that runs the built-in Raft.
     pub const ALL: [Self; 17] = [
         Self::ElectionSafety,
         Self::LeaderAppendOnly,
@@ -97,7 +97,7 @@ impl Property {
         }
     }
 
-    /// What it demands, in a few plain words.
+    /// The property in a few plain words.
     pub const fn title(self) -> &'static str {
         match self {
             Self::ElectionSafety => "One leader per term",
@@ -121,7 +121,7 @@ impl Property {
         }
     }
 
-    /// What it demands, in a plain sentence.
+    /// The property in a plain sentence.
     pub const fn means(self) -> &'static str {
         match self {
             Self::ElectionSafety => "At most one leader is elected in a term.",
@@ -213,23 +213,23 @@ pub struct Violation {
     pub evidence: Evidence,
 }
 
-/// A verdict: the property is broken. It is cold, so that the way of a judge that finds nothing is short.
+/// Returns a violation. Marked cold, to keep the judges' normal path fast.
 #[cold]
 #[inline(never)]
 pub(super) fn broken(property: Property, evidence: Evidence) -> Result<(), Violation> {
     Err(Violation { property, evidence })
 }
 
-/// What contradicts a property.
+/// The details of a violation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Evidence {
     /// Both servers led this term.
     TwoLeaders { term: Term, first: NodeId, second: NodeId },
-    /// The leader's log differs from what it was, from this index on.
+    /// The leader changed its own log from this index on.
     Overwritten { leader: NodeId, term: Term, index: Index },
     /// This server's entry, or one before it, differs from another's of the same index and term.
     Mismatch { node: NodeId, index: Index, term: Term },
-    /// The leader lacks what was committed at this index.
+    /// The leader lacks the committed entry at this index.
     Missing { leader: NodeId, term: Term, index: Index },
     /// This server commits or applies another entry than an earlier server did.
     Different { node: NodeId, index: Index },
@@ -278,7 +278,7 @@ pub enum Evidence {
     Unanswered { since: Time },
     /// Programs have repeatedly started an election right after a message of their leader, this node last.
     Restless { node: NodeId },
-    /// The program of this server has ended by a mistake, in this line.
+    /// This node's program failed, in this line.
     Failed { node: NodeId, line: Option<u32> },
 }
 
@@ -381,7 +381,7 @@ impl Evidence {
         })
     }
 
-    /// Writes what contradicts a client's request; `fmt` writes all else.
+    /// Formats the evidence about client requests; `fmt` handles the rest.
     fn write_of_requests(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Twice { client, seq, first, second } => write!(

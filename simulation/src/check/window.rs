@@ -1,8 +1,8 @@
-//! A table by place whose beginning can be dropped.
+//! A growable array whose prefix can be dropped without changing the indexes.
 
 use std::collections::VecDeque;
 
-/// A table from some place on; it grows as needed.
+/// The items from index `first` on.
 #[derive(Clone, Debug)]
 pub(super) struct Window<T> {
     first: usize,

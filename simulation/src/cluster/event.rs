@@ -1,4 +1,4 @@
-//! The event queue: what is scheduled, in the order in which it will happen.
+//! The event queue.
 //!
 //! A scheduled event names the state that it belongs to: the message, the start of the machine, or the attempt of a
 //! request. If that state has gone, the event is skipped. The nodes' own timers are not in the queue, because each
@@ -13,38 +13,37 @@ use crate::raft::NodeId;
 use crate::store::ClientId;
 use crate::time::Time;
 
-/// What is scheduled. Each names the state in which it was scheduled, so that it can be told when it
-/// is void.
+/// A scheduled event. Each carries an id or a generation number, by which stale events are skipped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Event {
     /// A server's own timer. Never in the queue: the servers know their deadlines.
     Timer(NodeId),
-    /// A message comes to the end of its flight.
+    /// A message arrives or is lost.
     Mail(Slot, MessageId),
-    /// A disk is done, of a machine in its n-th life.
+    /// An fsync ends; the number is the node's incarnation.
     Fsync(NodeId, u32),
-    /// A process that was paused turns to the next thing that waited.
+    /// A resumed or slow process handles the next item in its inbox.
     Inbox(NodeId, u32),
     /// The n-th timer of a request ends: an attempt, or a pause between two.
     ClientTimer(RequestId, u32),
     /// A client of the n-th workload takes its turn.
     Turn(ClientId, u64),
-    /// The n-th setting of the dial of faults lets one come.
+    /// The chaos dial, at its n-th setting, injects a fault.
     Chaos(u64),
 }
 
-/// What the next event will be, for whoever looks on.
+/// A preview of the next event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Upcoming<'a> {
     /// A server's election timeout, or a leader's heartbeat.
     Timer(NodeId),
-    /// A message comes to the end of its flight.
+    /// A message arrives or is lost.
     Mail(&'a Flight),
     /// The disk of a server is done with a write.
     Fsync(NodeId),
-    /// A process that was paused, or is slow, turns to what waited: a message, or its disk's answer.
+    /// A resumed or slow process handles a queued message or disk completion.
     Inbox { node: NodeId, mail: Option<&'a Flight> },
-    /// A client waited long enough for an answer, or between two attempts.
+    /// A client's attempt times out, or its backoff ends.
     ClientTimer(RequestId),
     /// A client of the workload sends its next request.
     Turn(ClientId),
@@ -55,13 +54,12 @@ pub enum Upcoming<'a> {
 /// Events by time and, at one time, in the order of their scheduling.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Queue {
-    /// Those that were scheduled in the order of their times: mostly the timers of clients, which are long, so that
-    /// the heap stays small.
+    /// Events that were scheduled in time order, mostly the long timers of clients. This keeps the heap small.
     in_order: VecDeque<Scheduled>,
     /// The others.
     heap: BinaryHeap<Reverse<Scheduled>>,
     scheduled: u64,
-    /// Counts the workloads.
+    /// The workload's generation, incremented at each change.
     pub(super) workloads: u64,
 }
 
@@ -69,13 +67,13 @@ pub(super) struct Queue {
 #[derive(Clone, Copy, Debug)]
 struct Scheduled {
     at: Time,
-    /// How many were scheduled up to this one.
+    /// The sequence number, which breaks ties.
     number: u64,
     event: Event,
 }
 
 impl Scheduled {
-    /// Its place in the order of all events, as one number: two of them are compared at once.
+    /// The sort key: time and sequence number, packed for a single comparison.
     fn place(&self) -> u128 {
         u128::from(self.at.as_micros()) << 64 | u128::from(self.number)
     }
@@ -129,7 +127,7 @@ impl Queue {
         }
     }
 
-    /// Whether the next event is one of those that were scheduled in order.
+    /// Whether the next event is in `in_order` rather than in the heap.
     fn is_in_order(&self) -> bool {
         match (self.in_order.front(), self.heap.peek()) {
             (Some(one), Some(Reverse(other))) => one < other,

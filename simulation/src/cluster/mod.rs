@@ -1,9 +1,8 @@
 //! The simulated world that hosts the servers: machines, network and clients under one clock.
 //!
-//! A run is a pure function of the configuration (size and seed) and the timed actions. [`Cluster::step`]
-//! handles exactly one event, in the strict order of time and, at one time, of when it was scheduled;
-//! the servers' own timers come after everything else at the same instant, in the order of their
-//! names. Nothing here knows a real clock.
+//! A run is a pure function of the configuration (size and seed) and the timed actions. [`Cluster::step`] handles
+//! exactly one event. Events are ordered by time, then by when they were scheduled; the nodes' own timers come last at
+//! each instant, in the order of the nodes' ids. Nothing here reads a real clock.
 //!
 //! `actions` has everything that can be done to a cluster, `machine` its machines, `network.rs` the messages between
 //! them, `clients` the clients, and `facts` the cluster's reports. `event.rs` is the queue of scheduled events, and
@@ -56,10 +55,10 @@ use machine::server::Process;
 /// The most servers of a cluster.
 pub const MAX_NODES: usize = 51;
 
-/// The visitor's own client.
+/// The user's own client.
 pub const YOU: ClientId = ClientId::YOU;
 
-/// What a cluster begins with.
+/// The initial size and the seed of a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ClusterConfig {
     /// How many servers, from n1 on; 1 to [`MAX_NODES`].
@@ -68,7 +67,7 @@ pub struct ClusterConfig {
     pub seed: u64,
 }
 
-/// What an event touched.
+/// The nodes whose state an event may have changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Touched {
     /// No server.
@@ -79,7 +78,7 @@ pub enum Touched {
     Anybody,
 }
 
-/// When servers take snapshots of their own accord.
+/// How often nodes take snapshots automatically.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Snapshots {
     /// After so many applied entries; `None` for never.
@@ -99,7 +98,7 @@ impl Snapshots {
     }
 }
 
-/// What a server did that its state does not show.
+/// An action of a node that the judges can't read from its state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ServerEvent {
     /// The server gave its vote; to itself when it asked others for theirs.
@@ -107,9 +106,9 @@ pub enum ServerEvent {
     /// The server's state machine has come to an entry. `request` is the request in the entry, if there is
     /// one, and whether it was executed now; a duplicate is not.
     Applied { by: NodeId, index: Index, request: Option<(SessionId, Seq, bool)> },
-    /// As the leader of the term it has taken a client's change on; or its write, without one.
+    /// The leader accepted a client's membership change, or a write if `change` is `None`.
     Accepted { by: NodeId, term: Term, id: RequestId, change: Option<Change> },
-    /// As the leader of the term it has refused a client's write or change.
+    /// The leader refused a client's write or membership change.
     Refused { by: NodeId, term: Term, id: RequestId },
 }
 
@@ -120,15 +119,15 @@ pub struct Cluster {
     now: Time,
     events: u64,
     queue: Queue,
-    /// What comes next, once it has been looked for and until something is done.
+    /// Caches the next event until the next step or action.
     next: Option<(Time, Event)>,
-    /// When the first of the servers' timers runs out, and whose it is, as it was last looked for.
+    /// Caches the earliest timer of all nodes.
     first_timer: Option<(Time, NodeId)>,
-    /// What was touched since then.
+    /// The nodes touched since `first_timer` was computed.
     touched: Touched,
     servers: ByNode<Server>,
-    /// The last name that was given to a server. Names are never used again: what an earlier bearer
-    /// promised may still be in the network.
+    /// The highest node id so far. Ids are never reused: a vote or an acknowledgment of an earlier node may still be in
+    /// the network.
     last_name: NodeId,
     network: Network,
     clients: Clients,
@@ -140,15 +139,15 @@ pub struct Cluster {
     /// How long a client session lasts that is not used.
     session_lasts: Duration,
     disk_rng: Rng,
-    /// The sides of a split network.
+    /// The groups of the current partition.
     sides: Vec<Vec<NodeId>>,
-    /// The last committed configuration that anybody applied, and where.
+    /// The latest configuration that any node has applied, and its index.
     committed_config: (Option<Index>, Config),
-    /// Of the processes that have ended, the store of the one that had executed most, and its last entry.
+    /// The most advanced store of any dead process, and its last applied index.
     ended_store: Option<(Index, Arc<Store>)>,
-    /// Machines that are no longer members and still run, since nobody who knows it reaches them.
+    /// Removed nodes that still run, because no node that knows of the removal can reach them.
     retired: SortedSet<NodeId>,
-    /// Whether nobody wants to know its facts and the requests that ended.
+    /// Whether to skip recording facts and request traces.
     is_quiet: bool,
     facts: Vec<Fact>,
     finished: Vec<RequestTrace>,
@@ -172,7 +171,7 @@ impl Cluster {
         Self::with_behavior(cluster_config, Behavior::NEWEST)
     }
 
-    /// The same, with the behavior that a recorded run was made with.
+    /// Like [`Self::new`], with the behavior of a recorded run.
     pub fn with_behavior(cluster_config: ClusterConfig, behavior: Behavior) -> Self {
         let size = cluster_config.nodes.clamp(1, u32::try_from(MAX_NODES).unwrap_or(u32::MAX));
         let cluster_config = ClusterConfig { nodes: size, ..cluster_config };
@@ -216,8 +215,7 @@ impl Cluster {
         cluster
     }
 
-    /// Handles the next event, and tells what it touched. `None` where nothing will ever happen
-    /// again unless somebody acts.
+    /// Handles the next event, and returns the nodes that it touched. `None` if no event is pending.
     pub fn step(&mut self) -> Option<Touched> {
         let (at, event) = self.next_event()?;
         self.next = None;
@@ -231,7 +229,7 @@ impl Cluster {
             Event::Timer(node) | Event::Fsync(node, _) | Event::Inbox(node, _) => {
                 Touched::Server(node)
             }
-            // A message touches whom it is delivered to.
+            // `deliver` marks a message's receiver as touched.
             Event::Mail(..) | Event::ClientTimer(..) | Event::Turn(..) => Touched::Nobody,
             Event::Chaos(_) => Touched::Anybody,
         };
@@ -265,7 +263,7 @@ impl Cluster {
         })
     }
 
-    /// One step of a server's consensus, and all that it asks for.
+    /// Steps a node and carries out its effects.
     fn step_node(&mut self, id: NodeId, input: Input) -> Option<NodeId> {
         self.step_node_and(id, input, |_, _| ()).map(|()| id)
     }
@@ -298,7 +296,7 @@ impl Cluster {
         if server.hosted.is_some() {
             return self.ring(id);
         }
-        // A candidate whose timer runs out has asked in vain.
+        // If a candidate's timer expires, its election has failed: report why.
         let may_wait = server.node().is_some_and(Node::may_wait_for_others);
         let stepped = self.step_node(id, Input::Tick);
         if may_wait {
@@ -345,8 +343,8 @@ impl Cluster {
         self.send_askers_on(id);
     }
 
-    /// A server that has lost entries refuses what comes after them again and again, and so does one whose answers are
-    /// lost: that is told once.
+    /// Reports a step's notes as facts. A node that has lost entries, or whose responses are lost, rejects the leader's
+    /// entries again and again; that is reported only once.
     fn tell_notes(&mut self, id: NodeId, notes: &mut Vec<Note>) {
         let refuses = notes.iter().any(|note| matches!(note, Note::Conflicted { .. }));
         if refuses && self.has_told_refusals(id) {

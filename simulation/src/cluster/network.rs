@@ -1,8 +1,7 @@
 //! The network: messages in flight, and what can happen to them.
 //!
-//! Every message takes a latency drawn again, so that later ones overtake earlier ones. A message that
-//! will be lost, by chance or on a cut link, travels half of its way and vanishes there. Links between
-//! clients and servers have the network's latency and loss but are never cut.
+//! Each message draws its own latency, so messages can be reordered. A message that will be lost, by chance or on a cut
+//! link, vanishes halfway. Links between clients and nodes have the network's latency and loss but are never cut.
 
 use std::fmt;
 
@@ -25,7 +24,7 @@ pub enum Endpoint {
     Client(ClientId),
 }
 
-/// What a message carries.
+/// The payload of a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Body {
     /// Between servers.
@@ -50,7 +49,7 @@ pub struct Flight {
     pub to: Endpoint,
     pub body: Body,
     pub sent_at: Time,
-    /// When it would be there.
+    /// When it arrives, or would arrive if it weren't lost.
     pub arrives_at: Time,
     /// Why it will vanish half way, if it will.
     pub lost: Option<Loss>,
@@ -65,9 +64,9 @@ pub enum Loss {
     Chance,
     /// The link is cut.
     Cut,
-    /// Somebody dropped it.
+    /// It was dropped by hand.
     Dropped,
-    /// Nobody was there to receive it.
+    /// The receiver was down or switched off.
     Unreachable,
 }
 
@@ -91,7 +90,7 @@ impl Default for Link {
     }
 }
 
-/// A change of a link's properties; what is `None` stays.
+/// A change of a link's properties; fields that are `None` stay unchanged.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LinkChange {
     pub latency: Option<(Duration, Duration)>,
@@ -159,7 +158,7 @@ impl fmt::Display for Endpoint {
 }
 
 impl Body {
-    /// The kind of a message between servers; a program's message has one if its `type` is called like it in the paper.
+    /// The kind of a message between nodes. A program's message has one if its `type` is a name from the paper.
     pub fn raft_kind(&self) -> Option<MessageKind> {
         match self {
             Self::Raft(envelope) => Some(envelope.message.kind()),
@@ -169,8 +168,8 @@ impl Body {
     }
 }
 
-/// A place in the network's memory; only together with the message's id does it name a message. Half a word: the
-/// queue is full of them.
+/// An index into the slab of messages. Slots are reused, so only slot and id together identify a message. 32 bits keep
+/// the queue's events small.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Slot(u32);
 
@@ -184,7 +183,7 @@ impl Slot {
     }
 }
 
-/// The time at which something will happen to a message, and the message.
+/// A message, and the time at which it arrives or is lost.
 pub(super) struct Departure {
     pub(super) at: Time,
     pub(super) slot: Slot,
@@ -219,22 +218,21 @@ impl Network {
         &self.default
     }
 
-    /// The properties of the way from one server to another.
+    /// The properties of the link from one node to another.
     pub fn link(&self, from: NodeId, to: NodeId) -> &Link {
         self.links.get(&(from, to)).unwrap_or(&self.default)
     }
 
-    /// Whether the way from one server to another is cut.
     pub fn is_cut(&self, from: NodeId, to: NodeId) -> bool {
         !self.cuts.is_empty() && self.cuts.contains(&(from, to))
     }
 
-    /// All cut ways.
+    /// All cut links, as `(from, to)`.
     pub fn cuts(&self) -> impl Iterator<Item = (NodeId, NodeId)> {
         self.cuts.iter().copied()
     }
 
-    /// The ways whose properties are not those of the others, with these.
+    /// The links whose properties differ from the default.
     pub fn own_links(&self) -> impl Iterator<Item = ((NodeId, NodeId), &Link)> {
         let own = self.links.iter().filter(|(_, link)| **link != self.default);
         own.map(|(way, link)| (*way, link))
@@ -250,7 +248,7 @@ impl Network {
         self.sent
     }
 
-    /// The message in this place, if it is still this one.
+    /// The message in this slot, unless the slot was freed or reused.
     pub(super) fn flight(&self, slot: Slot, id: MessageId) -> Option<&Flight> {
         self.flights.get(slot.place()).filter(|flight| flight.id == id)
     }
@@ -282,7 +280,7 @@ impl Network {
         self.cuts.clear();
     }
 
-    /// Sends a message. Tells when something will happen to it, and to its duplicate if it has one.
+    /// Sends a message. Returns when it is due, and when its duplicate is, if the network makes one.
     pub(super) fn send(
         &mut self,
         now: Time,
@@ -297,7 +295,7 @@ impl Network {
         (first, twice.map(post))
     }
 
-    /// The properties of the way between two ends, and whether it is cut.
+    /// The properties of the link between two endpoints, and whether it is cut.
     fn way(&self, from: Endpoint, to: Endpoint) -> (Link, bool) {
         match (from, to) {
             (Endpoint::Node(from), Endpoint::Node(to)) => {
@@ -329,13 +327,12 @@ impl Network {
         Departure { at: due, slot: Slot::new(self.flights.insert(flight)), id }
     }
 
-    /// Whether this is the time at which something happens to this message, and it is still in flight.
+    /// Whether the message is still in flight and due at `at`.
     pub(super) fn is_due(&self, at: Time, slot: Slot, id: MessageId) -> bool {
         self.flight(slot, id).is_some_and(|flight| flight.due == at)
     }
 
-    /// Takes a message out at the end of its flight. One that comes to a link that was cut meanwhile
-    /// is lost too.
+    /// Removes a message that is due. If its link was cut meanwhile, it is marked as lost.
     pub(super) fn take(&mut self, slot: Slot, id: MessageId) -> Option<Flight> {
         self.flight(slot, id)?;
         let mut flight = self.flights.remove(slot.place());
@@ -347,7 +344,6 @@ impl Network {
         Some(flight)
     }
 
-    /// Where a message is.
     pub(super) fn find(&self, which: Which) -> Option<Slot> {
         let is_meant = |flight: &Flight| match which {
             Which::Numbered(id) => flight.id == id,
@@ -366,7 +362,7 @@ impl Network {
         Flight { lost: Some(Loss::Dropped), ..self.flights.remove(slot.place()) }
     }
 
-    /// Lets what is to happen to a message happen so much later.
+    /// Postpones a message's arrival or loss.
     pub(super) fn delay(&mut self, slot: Slot, by: Duration) -> Departure {
         let flight = &mut self.flights[slot.place()];
         (flight.due, flight.arrives_at) = (flight.due + by, flight.arrives_at + by);

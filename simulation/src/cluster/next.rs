@@ -1,11 +1,11 @@
-//! Which event happens next: the first in the queue that is still to happen, or the first timer of a server.
+//! Finds the next event: the first valid one in the queue, or the earliest timer of a node.
 
 use super::event::{Event, Upcoming};
 use super::{Cluster, Server, Touched};
 use crate::time::Time;
 
 impl Cluster {
-    /// What the next event will be, and when. Whatever is done before may change it.
+    /// The next event and its time. An action before then may change it.
     pub fn upcoming(&mut self) -> Option<(Time, Upcoming<'_>)> {
         let (at, event) = self.next_event()?;
         let upcoming = match event {
@@ -77,7 +77,7 @@ impl Cluster {
         self.first_timer.map(|(at, id)| (at.max(self.now), Event::Timer(id)))
     }
 
-    /// Whether what was scheduled is no longer to happen.
+    /// Whether a scheduled event is stale and must be skipped.
     fn is_void(&self, at: Time, event: Event) -> bool {
         match event {
             Event::Timer(_) => false,

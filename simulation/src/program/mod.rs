@@ -1,15 +1,15 @@
-//! Programs: what a node runs instead of our Raft.
+//! Programs: user code that a node runs instead of the built-in Raft.
 //!
-//! A program handles one [`Event`] at a time, with its node's memory. It leaves a new memory behind, and [`Effect`]s: what
-//! it asks of the world, in its order. The world does that (`cluster/machine/hosted.rs`), as it does for our own nodes.
-//! `docs/programs.md` has the rules as people who write programs see them.
+//! A program handles one [`Event`] at a time. It gets the node's memory, and returns the new memory and an ordered list
+//! of [`Effect`]s, which the cluster carries out (`cluster/machine/hosted.rs`). `docs/programs.md` describes the rules
+//! for authors of programs.
 //!
 //! # Design
 //!
-//! A node's memory is [`Plain`] data, so that it can be copied, compared, shown and judged without the engine. What runs a
-//! program is an [`Engine`]: a large part, which nobody needs who runs no program. So this package only says what an engine
-//! must do, and whoever has one [installs](install) it. An engine may keep what makes it fast, but a step depends on nothing
-//! but the source, the memory, the context and the event.
+//! A node's memory is [`Plain`] data, so that it can be copied, compared, shown and judged without the engine. An
+//! [`Engine`] runs programs. Engines are large and most runs need none, so this package only defines the trait, and the
+//! application [installs](install) an implementation. An engine may cache, but a step must depend only on the source,
+//! the memory, the context and the event.
 
 mod patch;
 mod plain;
@@ -27,7 +27,7 @@ use crate::raft::NodeId;
 use crate::store::{Command, Key, Value};
 use crate::time::{Duration, RealTime, Time};
 
-/// The text of a program. Its copies share it.
+/// The source code of a program. Cheap to clone.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Source {
     text: Arc<str>,
@@ -45,59 +45,59 @@ impl Source {
         &self.text
     }
 
-    /// By which an engine knows a program that it has read before.
+    /// The key under which an engine caches the parsed program.
     pub fn digest(&self) -> Digest {
         self.digest
     }
 }
 
-/// Only its digest: a program has hundreds of lines.
+/// Prints only the digest, because a program has hundreds of lines.
 impl fmt::Debug for Source {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Source({})", self.digest)
     }
 }
 
-/// What a program is told of its node in a step.
+/// The node's identity, clock and random seed for one step.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Context {
     pub id: NodeId,
     /// The other nodes of the cluster.
     pub peers: Vec<NodeId>,
-    /// What the node's own clock shows.
+    /// The time by the node's own clock.
     pub now: Time,
-    /// The seed of what is random in this step.
+    /// The seed for this step's random numbers.
     pub seed: u64,
 }
 
-/// What a program handles.
+/// The input of a step.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Event {
-    /// The node has started, with what its disk has.
+    /// The node has started; `saved` is the data on its disk.
     Start { saved: Option<Plain> },
     /// The timer of this name has run out.
     Timer { name: Arc<str> },
     /// A message of another node has arrived.
     Receive { from: NodeId, message: Plain },
-    /// A client asks for something. It may ask again under the same number if no answer comes.
+    /// A client's request. The client may retry with the same `id` if it gets no answer.
     Request { id: u64, wanted: Wanted },
 }
 
-/// What a client asks for.
+/// The operation that a client requests.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Wanted {
     Read(Key),
     Write(Command),
 }
 
-/// What a program asks of the world, and the line that did it, counted from 1.
+/// An effect of a step, with the source line (from 1) that caused it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Effect {
     pub line: u32,
     pub does: Does,
 }
 
-/// What a program can ask for.
+/// The kinds of effects that a program can request.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Does {
     /// Sends a message to a node, also to itself.
@@ -105,10 +105,9 @@ pub enum Does {
         to: NodeId,
         message: Plain,
     },
-    /// Brings this to disk, in the place of what was saved before. What the node sends and answers after it leaves when the
-    /// disk has it.
+    /// Replaces the data on disk. Later messages and replies are held back until the write is durable.
     Save(Plain),
-    /// Sets the timer of this name, again if it runs.
+    /// Starts the named timer, or restarts it if it is running.
     SetTimer {
         name: Arc<str>,
         after: Duration,
@@ -121,23 +120,22 @@ pub enum Does {
         id: u64,
         before: Option<Value>,
     },
-    /// Sends a client on to a node; `None` if it knows none.
+    /// Redirects a client; `to` is `None` if the program knows no node to name.
     Redirect {
         id: u64,
         to: Option<NodeId>,
     },
-    /// Says something to whoever watches.
+    /// Writes a line to the event log.
     Log(Arc<str>),
 }
 
 /// The result of a step.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Stepped {
-    /// What the node remembers. A program that has failed leaves what it had before.
+    /// The node's memory after the step. A failed step leaves it unchanged.
     pub memory: Plain,
     pub effects: Vec<Effect>,
-    /// Why the program can't go on. What it asked for in this step is not done: `effects` has only what it
-    /// has logged.
+    /// The error that stopped the program. The step's effects are then discarded, except for log lines.
     pub failed: Option<Failure>,
 }
 
@@ -152,7 +150,7 @@ impl Stepped {
 /// Why a program was stopped, or can't be started, in a sentence without a full stop.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failure {
-    /// The line and the column, counted from 1; `None` if it is about no single place.
+    /// The line and the column, counted from 1; `None` if the failure has no single location.
     pub place: Option<(u32, u32)>,
     pub why: Arc<str>,
 }
@@ -169,24 +167,21 @@ impl fmt::Display for Failure {
 
 impl std::error::Error for Failure {}
 
-/// Where a step did what: each time the line that did it, and then the lines that called it.
+/// The call stacks of a step's changes and effects. Each stack is a list of line numbers, innermost first.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Way {
-    /// The fields of the memory that the step gave another value, with the last change of each.
+    /// The memory fields that the step changed, each with the stack of its last change.
     pub changes: Vec<(Arc<str>, Vec<u32>)>,
-    /// The effects, in their order.
+    /// The stack of each effect, in order.
     pub effects: Vec<Vec<u32>>,
 }
 
 /// Runs programs.
 pub trait Engine: Sync {
-    /// Reads a program, and runs nothing of it but what makes a node's first memory.
-    ///
-    /// # Errors
-    /// What is wrong with it.
+    /// Parses a program and runs only the code that initializes a node's memory.
     fn check(&self, source: &Source) -> Result<(), Failure>;
 
-    /// One step of a node. `memory` is what the last step has left; `None` for a node that has just started.
+    /// Runs one step. `memory` is the result of the previous step, or `None` for a node that has just started.
     fn step(
         &self,
         source: &Source,
@@ -195,8 +190,8 @@ pub trait Engine: Sync {
         event: &Event,
     ) -> Stepped;
 
-    /// Runs a step once more, and notes its way. That takes much longer than the step; an engine that can't do it says
-    /// nothing.
+    /// Reruns a step and records its call stacks, which is much slower than the step. An engine that can't trace
+    /// returns an empty result.
     fn follow(
         &self,
         _source: &Source,
@@ -216,13 +211,13 @@ pub trait Engine: Sync {
 
 static ENGINE: OnceLock<&'static dyn Engine> = OnceLock::new();
 
-/// Gives programs an engine. The first one stays.
+/// Installs the global engine. Only the first call has an effect.
 pub fn install(engine: &'static dyn Engine) {
-    // Another one gives the same results.
+    // All engines give the same results, so a second one can be ignored.
     let _ = ENGINE.set(engine);
 }
 
-/// The engine, if there is one by now.
+/// The installed engine, if any.
 pub fn engine() -> Option<&'static dyn Engine> {
     ENGINE.get().copied()
 }

@@ -21,7 +21,7 @@ pub(super) enum Patch {
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Field {
-    /// The old field at this place.
+    /// The old field at this index, patched.
     Old(usize, Patch),
     New(Arc<str>, Plain),
 }
@@ -78,7 +78,7 @@ impl Patch {
     }
 }
 
-/// The length of the common beginning.
+/// The length of the common prefix.
 fn common<T: PartialEq>(old: &[T], new: &[T]) -> usize {
     old.iter().zip(new).take_while(|(old, new)| old == new).count()
 }

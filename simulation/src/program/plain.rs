@@ -1,4 +1,4 @@
-//! Plain data: what a node's memory, its messages and its disk consist of.
+//! The JSON-like values that make up a program's memory, messages and saved data.
 
 use std::fmt;
 use std::sync::Arc;
@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::digest::{Digest, Digester};
 
-/// What JSON can hold, and maps and sets. Copies share their parts.
+/// A JSON value, a map or a set. Clones share their contents.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub enum Plain {
     #[default]
@@ -47,9 +47,9 @@ impl Plain {
         }
     }
 
-    /// A whole number from 0 on.
+    /// The value as a non-negative integer, if it is one.
     pub fn as_whole(&self) -> Option<u64> {
-        /// Every whole number up to this one is a number of JavaScript.
+        /// JavaScript's `Number.MAX_SAFE_INTEGER`.
         const LARGEST: f64 = 9_007_199_254_740_991.0;
         match self {
             Self::Number(number) if number.fract() == 0.0 && (0.0..=LARGEST).contains(number) => {
@@ -72,14 +72,14 @@ impl Plain {
         }
     }
 
-    /// The digest of its text, which is the same on every machine.
+    /// A digest of the value, the same on every platform.
     pub fn digest(&self) -> Digest {
         let mut digester = Digester::new(0);
         self.add_to(&mut digester);
         digester.finish()
     }
 
-    /// Adds its parts, each with its kind and its length, so that different data never looks the same.
+    /// Hashes each part with its kind and length, so that different values never have the same encoding.
     pub fn add_to(&self, digester: &mut Digester) {
         match self {
             Self::Null => {
@@ -121,7 +121,7 @@ impl Plain {
     }
 }
 
-/// Numbers are equal if they are the same: also what is not a number.
+/// Compares numbers by their bits, so NaN equals NaN.
 impl PartialEq for Plain {
     fn eq(&self, other: &Self) -> bool {
         match (self, other) {

@@ -1,8 +1,8 @@
-//! An engine that has a memory of its own and is called with bytes, as in a browser, where it is a separate WebAssembly
+//! Calls an engine in another address space by exchanging bytes. In a browser, the engine is a separate WebAssembly
 //! module.
 //!
-//! The [`Caller`] writes the calls, and the [`Callee`] answers them. Both remember the last source and each node's last
-//! memory, so only differences travel. After a call without an answer, both must be replaced.
+//! The [`Caller`] encodes the calls, and the [`Callee`] answers them. Both cache the last source and each node's last
+//! memory, so only differences are sent. After a call without an answer, both must be replaced.
 
 use std::sync::Arc;
 
@@ -31,14 +31,14 @@ enum Function {
 /// The answer to [`Function::Step`]: the memory, the effects with their lines, and the failure.
 type Answer = (Patch, Vec<(u32, Sent)>, Option<Failure>);
 
-/// An effect. Saved data is mostly a part of the new memory.
+/// An encoded effect. Saved data is usually part of the new memory, so it is sent as a patch against that.
 #[derive(Serialize, Deserialize)]
 enum Sent {
     Save(Patch),
     Other(Does),
 }
 
-/// Calls an engine through `F`, which returns `None` if the engine has crashed. Each method does the same then.
+/// Calls an engine through `F`. If the engine has crashed, `F` returns `None`, and so does each method.
 pub struct Caller<F> {
     exchange: F,
     source: Option<Source>,
@@ -104,7 +104,7 @@ pub struct Callee {
 }
 
 impl Callee {
-    /// The answer to a call; `None` if the bytes are no call.
+    /// Answers a call; `None` if the bytes are not a valid call.
     pub fn answer(&mut self, engine: &impl Engine, call: &[u8]) -> Option<Vec<u8>> {
         let Call { text, function } = postcard::from_bytes(call).ok()?;
         self.source = text.map(Source::new).or(self.source.take());

@@ -1,24 +1,25 @@
-//! The number of a behavior. A run plays the same for ever, because it is played with the behavior that it was made with.
+//! Behavior versions. A run replays identically in every release, because it uses the version that it was recorded
+//! with.
 //!
-//! A change of the protocol, of the world or of the judges that makes any recorded run play differently gets the next
-//! number, and the old way stays beside the new one. All differences are methods of [`Behavior`] below: the code asks
-//! `settings.behavior`, which nodes, clusters and judges have, and compares no numbers itself.
+//! Any change to the protocol, the simulation or the judges that alters a recorded run gets the next number, and the
+//! old code path stays. Each difference is a method of [`Behavior`]: other code calls it on `settings.behavior` and
+//! never compares numbers.
 //!
 //! | number | since | difference |
 //! |---|---|---|
-//! | 1 | 0.2.0 | the first one: texts don't name it |
+//! | 1 | 0.2.0 | the first version; recordings omit its number |
 //!
-//! What only makes a run faster, or tells more about it, is no change of behavior.
+//! Changes that only speed up a run, or report more about it, need no new number.
 
 use std::fmt;
 
 use crate::time::Duration;
 
-/// The behavior that a run was made with.
+/// The behavior version that a run was recorded with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Behavior(u16);
 
-/// The number of a behavior that this version does not have, since a newer one made it.
+/// A behavior number that this release doesn't know, usually from a newer release.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct UnknownBehavior(pub u64);
 
@@ -42,15 +43,11 @@ impl Behavior {
     /// The behavior of new clusters.
     pub const NEWEST: Self = Self(1);
 
-    /// Exists for the tests of this mechanism alone, as an older one; a release does not have it.
+    /// A fake older behavior for testing this mechanism. Release builds don't have it.
     #[cfg(debug_assertions)]
     pub const TRIAL: Self = Self(0);
 
     /// The behavior with this number.
-    ///
-    /// # Errors
-    ///
-    /// This version does not have it.
     pub fn numbered(number: u64) -> Result<Self, UnknownBehavior> {
         let known = Self::all().find(|known| u64::from(known.0) == number);
         known.ok_or(UnknownBehavior(number))
@@ -62,12 +59,13 @@ impl Behavior {
         (oldest..=Self::NEWEST.0).rev().map(Self)
     }
 
-    /// What a text says of it: nothing of the first, so that versions from before the numbers can read it.
+    /// The behavior to write into a recording. The first is omitted, so that releases without behavior numbers can read
+    /// the recording.
     pub fn named(self) -> Option<Self> {
         (self != Self::FIRST).then_some(self)
     }
 
-    /// How often a leader sends heartbeats, unless somebody changes it.
+    /// The default heartbeat interval.
     pub(super) fn heartbeat_interval(self) -> Duration {
         Duration::from_millis(if self < Self::FIRST { 40 } else { 50 })
     }
@@ -79,7 +77,6 @@ impl Default for Behavior {
     }
 }
 
-/// Its number.
 impl fmt::Display for Behavior {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(f)

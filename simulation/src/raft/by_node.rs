@@ -1,12 +1,12 @@
-//! A map by the servers' names, which is asked several times for each event.
+//! A map keyed by node id, optimized for the several lookups that each event makes.
 
 use std::ops::{Deref, DerefMut, Index};
 
 use super::message::NodeId;
 use crate::sorted::SortedMap;
 
-/// A [`SortedMap`] that finds a server faster. Names are numbers from 1 on, none of them is given twice, and most
-/// clusters have all of them: so a server mostly stands where its number says, and never behind that.
+/// A [`SortedMap`] with faster lookups by node id. Ids start at 1 and most clusters have no gaps, so node `n` is
+/// usually the `n`th entry, and never a later one.
 #[derive(Clone, Debug)]
 pub struct ByNode<V>(SortedMap<NodeId, V>);
 
@@ -23,7 +23,7 @@ impl<V> ByNode<V> {
         self.0.get_mut_before(id.0 as usize, id)
     }
 
-    /// The value of a server, which gets the default if it has none.
+    /// The node's value, after inserting the default if it is missing.
     pub fn or_default(&mut self, id: NodeId) -> &mut V
     where
         V: Default,
@@ -35,7 +35,6 @@ impl<V> ByNode<V> {
     }
 }
 
-/// Whatever else a map does.
 impl<V> Deref for ByNode<V> {
     type Target = SortedMap<NodeId, V>;
 
@@ -59,9 +58,7 @@ impl<V> Default for ByNode<V> {
 impl<V> Index<&NodeId> for ByNode<V> {
     type Output = V;
 
-    /// # Panics
-    ///
-    /// The server is not there.
+    /// Panics if the node is missing.
     fn index(&self, id: &NodeId) -> &V {
         &self.0[id]
     }

@@ -8,20 +8,20 @@ use super::message::{NodeId, Position};
 /// A change of the configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Change {
-    /// The server becomes a voter, and a learner before that.
+    /// Adds the node as a learner, then promotes it to voter.
     Add(NodeId),
-    /// The server becomes a learner and stays one.
+    /// Adds the node as a permanent learner.
     Learn(NodeId),
-    /// The server is a member no longer.
+    /// Removes the node.
     Remove(NodeId),
-    /// The voter becomes a learner and stays one: it gets the log, and is not counted.
+    /// Turns a voter into a permanent learner.
     Demote(NodeId),
-    /// These are to be the voters.
+    /// Replaces the set of voters.
     Members(Vec<NodeId>),
 }
 
 impl Change {
-    /// Whether the configuration is as the change wants it.
+    /// Whether `config` already reflects the change.
     pub fn is_done(&self, config: &Config) -> bool {
         !config.is_joint()
             && match self {
@@ -33,7 +33,7 @@ impl Change {
             }
     }
 
-    /// The servers that it takes in, if they are not in already.
+    /// The nodes that the change adds, unless they are members already.
     pub fn wanted(&self) -> &[NodeId] {
         match self {
             Self::Add(id) | Self::Learn(id) => std::slice::from_ref(id),
@@ -42,7 +42,7 @@ impl Change {
         }
     }
 
-    /// The servers that it names.
+    /// The nodes that the change mentions.
     pub fn named(&self) -> &[NodeId] {
         match self {
             Self::Add(id) | Self::Learn(id) | Self::Remove(id) | Self::Demote(id) => {
@@ -52,7 +52,7 @@ impl Change {
         }
     }
 
-    /// Whether it wants the server to vote; `None` where it leaves that as it is.
+    /// Whether the node is a voter after the change; `None` if the change doesn't affect that.
     pub(super) fn wants_vote_of(&self, id: NodeId) -> Option<bool> {
         match self {
             Self::Add(own) => (*own == id).then_some(true),
@@ -62,7 +62,7 @@ impl Change {
         }
     }
 
-    /// Whether no configuration can be as both want it.
+    /// Whether no configuration can satisfy both changes.
     pub(super) fn contradicts(&self, other: &Self) -> bool {
         let differs = |id: &NodeId| {
             let wanted = (self.wants_vote_of(*id), other.wants_vote_of(*id));

@@ -1,8 +1,7 @@
 //! The members of the cluster and their roles in it (paper, section 6; thesis, chapter 4).
 //!
-//! A configuration has voters. While the cluster goes over from one set of voters to another, the
-//! configuration is *joint*: it has the outgoing voters too, and every decision needs a majority of both
-//! sets. Learners get the log and are not counted.
+//! During a change from one set of voters to another, the configuration is *joint*: it also has the outgoing voters,
+//! and every decision needs a majority of both sets. Learners receive the log but don't count toward majorities.
 
 use std::fmt;
 use std::sync::Arc;
@@ -14,7 +13,7 @@ use crate::digest::Digester;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Config(Arc<Lists>);
 
-/// Sorted and without doubles, each.
+/// Each list is sorted and has no duplicates.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Lists {
     voters: Vec<NodeId>,
@@ -28,7 +27,7 @@ impl Config {
         Self::of(Lists { voters: sorted(voters), ..Lists::default() })
     }
 
-    /// A configuration of voters, outgoing voters and learners, as a disk or a snapshot gives it back.
+    /// A configuration with all three lists, as restored from a disk or a snapshot.
     pub fn with_all(
         voters: impl IntoIterator<Item = NodeId>,
         outgoing: impl IntoIterator<Item = NodeId>,
@@ -73,47 +72,46 @@ impl Config {
         std::iter::once(self.voters()).chain(outgoing)
     }
 
-    /// All who vote, each once.
+    /// The voters of both sets, without duplicates.
     pub fn all_voters(&self) -> impl Iterator<Item = NodeId> {
         let leaving = self.outgoing().iter().filter(|id| !self.voters().contains(id));
         self.voters().iter().chain(leaving).copied()
     }
 
-    /// All who belong to it, each once: voters, then those who leave, then learners.
+    /// All members, without duplicates: voters, then outgoing voters, then learners.
     pub fn members(&self) -> impl Iterator<Item = NodeId> {
         self.all_voters().chain(self.learners().iter().copied())
     }
 
-    /// Whether the server votes.
+    /// Whether the node votes in either set.
     pub fn is_voter(&self, id: NodeId) -> bool {
         has(self.voters(), id) || has(self.outgoing(), id)
     }
 
-    /// Whether the server only learns.
     pub fn is_learner(&self, id: NodeId) -> bool {
         has(self.learners(), id)
     }
 
-    /// Whether the server belongs to it in any way.
+    /// Whether the node is a voter or a learner.
     pub fn contains(&self, id: NodeId) -> bool {
         self.is_voter(id) || self.is_learner(id)
     }
 
-    /// With these as learners, as far as they do not belong to it yet.
+    /// Adds these nodes as learners, unless they are members already.
     pub fn with_learners(&self, ids: impl IntoIterator<Item = NodeId>) -> Self {
         let mut lists = Lists::clone(&self.0);
         lists.learners = sorted(lists.learners.iter().copied().chain(ids));
         Self::of(lists)
     }
 
-    /// With one voter more, who may have been a learner.
+    /// Adds a voter, or promotes a learner.
     pub fn with_voter(&self, id: NodeId) -> Self {
         let mut lists = Lists::clone(&self.0);
         lists.voters = sorted(lists.voters.iter().copied().chain([id]));
         Self::of(lists)
     }
 
-    /// Without this server.
+    /// Removes the node from the voters and the learners.
     pub fn without(&self, id: NodeId) -> Self {
         let mut lists = Lists::clone(&self.0);
         lists.voters.retain(|voter| *voter != id);
@@ -121,7 +119,7 @@ impl Config {
         Self::of(lists)
     }
 
-    /// With this server as a learner and no longer as a voter.
+    /// Turns a voter into a learner.
     pub fn demoted(&self, id: NodeId) -> Self {
         self.without(id).with_learners([id])
     }
@@ -162,7 +160,7 @@ fn sorted(ids: impl IntoIterator<Item = NodeId>) -> Vec<NodeId> {
     ids
 }
 
-/// `n1 n2 n3`, with `and n4 n5` for the outgoing half and `learning n6`.
+/// `n1 n2 n3`, followed by `, together with n4 n5` for outgoing voters and `, learning n6` for learners.
 impl fmt::Display for Config {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write_list(f, self.voters())?;

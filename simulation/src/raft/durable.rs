@@ -3,7 +3,7 @@
 use super::log::Log;
 use super::message::{Entry, Index, NodeId, Position, Snapshot, Term};
 
-/// What a server finds on its disk when it starts: Figure 2's persistent state.
+/// The persistent state of Figure 2, which a node reads from its disk when it starts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Durable {
     pub current_term: Term,
@@ -13,28 +13,28 @@ pub struct Durable {
     pub log: Log,
 }
 
-/// The number of a write. The disk finishes them in this order.
+/// The sequence number of a write. The disk completes writes in this order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Ticket(pub u64);
 
-/// A change to what is on disk, to be made as a whole.
+/// An atomic change to the state on disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Write {
     pub ticket: Ticket,
     pub current_term: Term,
     pub voted_for: Option<NodeId>,
-    /// A new snapshot, in the place of the last.
+    /// A new snapshot that replaces the previous one.
     pub snapshot: Option<Snapshot>,
-    /// The log on disk begins after this entry ...
+    /// The log on disk begins after this entry.
     pub base: Option<Position>,
-    /// ... is cut off before this index ...
+    /// The log on disk is truncated from this index on.
     pub first: Index,
-    /// ... and continued with these.
+    /// The entries to append, starting at `first`.
     pub entries: Vec<Entry>,
 }
 
 impl Durable {
-    /// Makes a write part of what is on disk.
+    /// Applies a write.
     pub fn keep(&mut self, write: Write) {
         self.current_term = write.current_term;
         self.voted_for = write.voted_for;

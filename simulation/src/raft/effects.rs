@@ -1,4 +1,4 @@
-//! The result of a step: tasks for the host, answers, and notes for people who watch.
+//! The result of a step: tasks for the host, answers, and notes for the event log.
 //!
 //! The caller keeps one `Effects` and `Node::step` fills it, so that a step allocates no new one.
 
@@ -10,16 +10,16 @@ use super::message::{Data, Envelope, Index, NodeId, Position, Term};
 use super::quorum::Agreement;
 use crate::time::Duration;
 
-/// What the host is to do after a step. The docs of this module (`raft/mod.rs`) say in which order.
+/// The host's tasks after a step. `raft/mod.rs` documents their order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Effects {
     /// Messages to send.
     pub messages: Vec<Envelope>,
-    /// What to bring to disk; the node waits for its ticket.
+    /// A disk write. The node waits for its ticket.
     pub write: Option<Write>,
-    /// The state machine is to go on from a snapshot with these bytes, before it applies anything more.
+    /// A snapshot that the state machine must load before it applies further entries.
     pub restore: Option<Data>,
-    /// Reads that are decided.
+    /// Reads that are now confirmed or rejected.
     pub reads: Vec<ReadAnswer>,
     /// The result of `Input::Propose`; for `Input::ProposeAll` the last position, the others are right
     /// before it.
@@ -28,7 +28,7 @@ pub struct Effects {
     pub change: Option<Result<Accepted, Refusal>>,
     /// The result of `Input::Transfer`.
     pub transfer: Option<Result<(), Refusal>>,
-    /// What happened and why, for people who watch. Nothing depends on it.
+    /// Explanations for the event log. The protocol doesn't depend on them.
     pub notes: Vec<Note>,
 }
 
@@ -46,24 +46,24 @@ impl Effects {
     }
 }
 
-/// A decided read.
+/// The node's decision on a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReadAnswer {
     /// The state machine may serve the read once it has applied this index.
     Ready { id: ReadId, read_index: Option<Index> },
-    /// This server can't serve it: it is no leader, or no longer.
+    /// This node is not the leader, or has lost the leadership.
     NotLeader { id: ReadId, leader: Option<NodeId> },
 }
 
-/// Why a proposal was not taken: nothing of it has happened, and nothing of it will.
+/// Why a proposal was refused. A refused proposal has no effect, now or later.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Refusal {
-    /// This server is no leader; it may know who is.
+    /// This node is not the leader; `leader` is the one it knows of.
     NotLeader { leader: Option<NodeId> },
     /// An earlier membership change is not committed yet (thesis, section 4.1), or no entry of the
     /// leader's own term is (the correction of 2015 to it).
     ChangeInProgress,
-    /// The configuration is so already.
+    /// The change would have no effect.
     NoChange,
     /// The last voter can't be removed, nor lose its vote.
     LastServer,
@@ -73,73 +73,72 @@ pub enum Refusal {
     NotVoter(NodeId),
 }
 
-/// Something that a watcher would want to be told.
+/// A decision or state change of a node, reported for the event log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Note {
     /// The election timer ran out; the server asks whether it could win this term.
     AskedForPreVotes { term: Term, waited: Duration },
-    /// It would vote for the candidate, or would not.
+    /// The node answered a PreVote; `refused` is `None` if it would vote for the candidate.
     AnsweredPreVote { candidate: NodeId, term: Term, refused: Option<RefusedVote> },
-    /// The server starts an election. `waited` is how long its election timer ran; `None` where it has asked
-    /// for pre-votes before, or where the leader has asked it to start one (`transfer`).
+    /// The node starts an election. `waited` is how long its election timer ran; `None` after a PreVote round, or if
+    /// the leader asked for the election (`transfer`).
     StoodForElection { term: Term, waited: Option<Duration>, transfer: bool },
-    /// It voted for the candidate; `last` is the candidate's last entry. `newer` is its own, where that
-    /// should have kept it from voting.
+    /// The node voted for the candidate, whose last entry is `last`. `newer` is the node's own last entry, if that is
+    /// newer and should have prevented the vote.
     Voted { candidate: NodeId, term: Term, last: Option<Position>, newer: Option<Position> },
-    /// It voted for the candidate, as the wire of a real cluster shows: why was not seen.
+    /// A vote observed in the traffic of a real cluster, where the reason is unknown.
     GaveVote { candidate: NodeId, term: Term },
-    /// It did not vote for the candidate.
+    /// The node refused its vote.
     RefusedVote { candidate: NodeId, term: Term, why: RefusedVote },
-    /// A vote came in; all that the candidate has now.
+    /// The candidate received a vote; `votes` is its new total.
     CountedVote { from: NodeId, votes: Agreement },
-    /// It leads.
+    /// The candidate won the election.
     BecameLeader { term: Term, votes: Agreement },
-    /// It no longer leads, or is no longer a candidate.
+    /// A leader (`led`) or a candidate became a follower.
     SteppedDown { led: bool, term: Term, why: StepDown },
-    /// As the leader it added an entry to its log; a `noop` opens its term.
+    /// The leader appended an entry; `noop` marks the no-op entry that opens its term.
     Proposed { position: Position, noop: bool },
-    /// As the leader it proposes this configuration.
+    /// The leader appended a configuration entry.
     ProposedConfig { config: Config, position: Position },
-    /// As the leader it ends a change, since it has accepted a later one that wants the contrary.
+    /// The leader abandoned a membership change, because it accepted a later one that contradicts it.
     ChangeEnded { ended: Change, by: Change },
-    /// It has a snapshot of its state machine; so many entries of the log are kept.
+    /// The node took a snapshot; `kept` entries remain in its log.
     TookSnapshot { last: Position, kept: u64 },
-    /// As the leader it sends a snapshot: the log no longer has what the follower lacks.
+    /// The leader sends a snapshot, because the entries that the follower needs are compacted.
     SendsSnapshot { follower: NodeId, last: Position },
-    /// As the leader it gives up the sending of a snapshot.
+    /// The leader stopped sending a snapshot.
     GaveUpSnapshot { follower: NodeId, last: Position, why: GivenUp },
-    /// As a follower it goes on from the leader's snapshot, with so many entries after it.
+    /// The follower installed the leader's snapshot; `kept` entries remain after it.
     InstalledSnapshot { from: NodeId, last: Position, kept: u64 },
-    /// The bytes of a snapshot are not those that it was made of.
+    /// A received snapshot doesn't match its checksum.
     RefusedSnapshot { leader: NodeId, last: Position },
-    /// As the leader it brings `to` up to date, to hand over.
+    /// The leader began a leadership transfer, and brings `to` up to date.
     TransferBegan { to: NodeId },
-    /// It asks `to` to stand for election.
+    /// The leader sent TimeoutNow to `to`.
     AskedToStand { to: NodeId },
-    /// It does not hand over to `to` any more, and goes on leading.
+    /// The leader aborted the transfer to `to`, and keeps leading.
     TransferEnded { to: NodeId, why: TransferEnd },
-    /// As a follower it added the leader's entries.
+    /// The follower appended the leader's entries.
     Appended { from: NodeId, first: Index, last: Index },
-    /// As a follower it deleted entries that conflict with the leader's.
+    /// The follower deleted entries that conflict with the leader's.
     Truncated { first: Index, last: Index },
-    /// As a follower it lacks the entry before the entries that it was sent.
+    /// The follower's consistency check failed; `found` is the term of its entry at the index of `prev`.
     Conflicted { leader: NodeId, prev: Position, found: Option<Term> },
     /// The leader steps back to an earlier entry for this follower.
     SteppedBack { follower: NodeId, next_index: Index },
-    /// Entries up to here are committed, known to the leader since so many servers have it.
+    /// The leader committed the entries up to `last`; `copies` counts the voters that have them.
     Committed { last: Index, copies: Agreement, own_term: bool, on_disk: bool },
     /// A follower learned that entries up to here are committed.
     LearnedCommit { last: Index },
-    /// A read may be served at this index. `by` is what makes the leader sure that it leads.
+    /// A read may be served at this index. `by` says how the leader confirmed its leadership.
     ConfirmedRead { read_index: Option<Index>, by: Certainty },
-    /// As the leader it ignores an answer to a round of messages that it has not begun. It has begun `begun`
-    /// rounds.
+    /// The leader ignored a response to a round that it has not begun; `begun` is its latest round.
     IgnoredAnswer { from: NodeId, round: u64, begun: u64 },
-    /// The disk has what was written up to here.
+    /// The log is durable up to `last`.
     Persisted { last: Option<Index> },
 }
 
-/// Why the sending of a snapshot can no longer help.
+/// Why a leader stopped sending a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum GivenUp {
     /// The follower does not answer, and the log no longer has what follows the snapshot.
@@ -170,13 +169,13 @@ pub enum RefusedVote {
 pub enum StepDown {
     /// It heard of a higher term.
     HigherTerm { from: NodeId },
-    /// It is in a higher term. In a real cluster it was not seen who told it.
+    /// It moved to a higher term. Used for real clusters, where the source of the term was not observed.
     NewTerm,
     /// The term has a leader already.
     LeaderExists(NodeId),
     /// It is no longer in the configuration (thesis, section 4.2.2).
     Removed,
-    /// It has no vote in the configuration any more, and learns (thesis, section 4.2.2).
+    /// It was demoted to a learner (thesis, section 4.2.2).
     Demoted,
     /// It has heard from no majority for an election timeout (thesis, section 6.2).
     NoQuorum,
@@ -185,23 +184,23 @@ pub enum StepDown {
 /// Why a leader ends a transfer, and goes on leading.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TransferEnd {
-    /// The other has not taken over within an election timeout.
+    /// The target did not take over within an election timeout.
     TooLate,
-    /// The leader was named itself.
+    /// A new transfer named the leader itself.
     Recalled,
-    /// Another server was named.
+    /// A new transfer named another node.
     Replaced { by: NodeId },
-    /// A change of the membership was accepted after which the other does not vote.
+    /// An accepted membership change takes the target's vote away.
     LosesVote,
 }
 
-/// What makes a leader sure that a read is not stale.
+/// How a leader confirmed that a read is not stale.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Certainty {
-    /// Nothing does.
+    /// The read was not confirmed.
     None,
     /// A majority has answered a round of heartbeats.
     Round,
-    /// Its lease lasts.
+    /// The leader's lease is valid.
     Lease,
 }

@@ -4,7 +4,7 @@ use super::change::Change;
 use super::durable::Ticket;
 use super::message::{Data, Envelope, NodeId};
 
-/// What happens to a server.
+/// The input of one step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
     /// A message arrived.
@@ -15,25 +15,24 @@ pub enum Input {
     Durable(Ticket),
     /// A client's command.
     Propose(Data),
-    /// Commands that came together, in this order: one write and one message to each follower bring
-    /// them on their way (thesis, section 10.2.2).
+    /// A batch of commands, which share one disk write and one message to each follower (thesis, section 10.2.2).
     ProposeAll(Vec<Data>),
     /// A change of the configuration.
     Change(Change),
-    /// A read, to be made sure of in this way.
+    /// A read, and how to confirm the leadership for it.
     Read(ReadId, ReadMode),
     /// The state machine's bytes as of the last applied entry: the log may forget what is before, but
     /// for the last `keep` entries.
     Snapshot { data: Data, keep: u64 },
-    /// The leadership is to go over to this server.
+    /// Transfers the leadership to this node.
     Transfer(NodeId),
 }
 
-/// A name that the host gives to a read.
+/// The host's id for a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ReadId(pub u64);
 
-/// How a read is made sure of.
+/// How a leader confirms its leadership before it serves a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReadMode {
     /// By a round of heartbeats.

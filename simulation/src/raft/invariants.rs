@@ -1,23 +1,23 @@
 //! The assertions of a node, and the rules of Raft that each of them relies on.
 //!
-//! An assertion is skipped only where a rule that it rests on was ever off, or a disk lost data: the damage
-//! may show long after. A run in which only rules for liveness were off asserts everything.
+//! An assertion is skipped only if a rule that it relies on was ever off, or a disk lost data: the damage may show much
+//! later. A run in which only liveness rules were off asserts everything.
 
 use super::rules::{Rule, Rules};
 
-/// What holds at every server at all times, as long as Raft is what is done.
+/// An invariant that holds on every node while all of Raft's rules are followed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Invariant {
     /// A term has one leader at most (paper, section 5.2: Election Safety).
     OneLeader,
     /// Terms never decrease along a log (paper, section 5.3).
     SortedTerms,
-    /// What is committed here is in this log and stays in it (paper, section 5.4: Leader Completeness).
+    /// A committed entry is in the log and is never deleted (paper, section 5.4: Leader Completeness).
     CommittedStays,
 }
 
-/// All rules that guard safety of the consensus itself. Each of them keeps a committed configuration in
-/// force, too, and so keeps any two majorities from missing each other.
+/// The rules that guard the safety of consensus. Each also protects committed configurations, and so keeps any two
+/// majorities overlapping.
 const SAFETY: &[Rule] = &[
     Rule::ElectionRestriction,
     Rule::VoteOnDisk,
@@ -34,17 +34,17 @@ const SAFETY: &[Rule] = &[
 ];
 
 impl Invariant {
-    /// The rules that it rests on.
+    /// The rules that the invariant relies on.
     const fn rests_on(self) -> &'static [Rule] {
         match self {
             Self::OneLeader | Self::CommittedStays => SAFETY,
-            // A leader appends its own term, which is never lower than its log's last one; everybody else has
-            // the leader's log up to where the two agree, and what the leader has after that.
+            // A leader appends entries of its own term, which is never lower than its last entry's. A follower only
+            // appends the leader's entries after a prefix that matches the leader's log.
             Self::SortedTerms => &[Rule::ConsistencyCheck],
         }
     }
 
-    /// Whether it rests on disks that keep what they were given.
+    /// Whether the invariant relies on disks never losing data.
     const fn rests_on_disks(self) -> bool {
         match self {
             Self::OneLeader | Self::CommittedStays => true,
@@ -53,19 +53,19 @@ impl Invariant {
     }
 }
 
-/// What of Raft was ever done without in a run.
+/// The ways in which a run has ever departed from Raft's assumptions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Lapses {
-    /// A bit for each rule that was ever other than Raft has it.
+    /// A bit for each rule that was ever switched from its default.
     rules: u32,
-    /// Whether a disk ever lost what it had been given.
+    /// Whether a disk ever lost data.
     disks: bool,
     /// Whether some of the other nodes run a program, which may break any rule.
     programs: bool,
 }
 
 impl Lapses {
-    /// From now on these rules are in force.
+    /// Records the rules that differ from their defaults.
     pub fn add_rules(&mut self, rules: Rules) {
         for about in &Rule::TABLE {
             if rules.on(about.rule) != about.rule.on_by_default() {
@@ -74,12 +74,12 @@ impl Lapses {
         }
     }
 
-    /// A disk has lost what it had been given.
+    /// Records that a disk lost data.
     pub fn add_lost_disk(&mut self) {
         self.disks = true;
     }
 
-    /// From now on some of the other nodes run a program.
+    /// Records that some of the other nodes run a program.
     pub fn add_programs(&mut self) {
         self.programs = true;
     }
@@ -89,12 +89,12 @@ impl Lapses {
         self.programs
     }
 
-    /// Whether all was done as Raft has it.
+    /// Whether no rule was ever switched and no disk lost data.
     pub fn is_empty(self) -> bool {
         self.rules == 0 && !self.disks
     }
 
-    /// Whether the invariant can be counted on all the same.
+    /// Whether the invariant still holds despite these lapses.
     pub(super) fn spare(self, invariant: Invariant) -> bool {
         let fell = |rule: &Rule| self.rules & (1 << *rule as u32) != 0;
         !(self.programs
@@ -118,7 +118,7 @@ mod tests {
             rules.set(about.rule, !about.rule.on_by_default());
             let mut lapses = Lapses::default();
             lapses.add_rules(rules);
-            // It was so once: that it is back in force undoes nothing.
+            // Switching the rule back on doesn't undo the lapse.
             lapses.add_rules(Rules::default());
             assert!(!lapses.is_empty());
             for invariant in ALL {

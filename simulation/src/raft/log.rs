@@ -1,9 +1,8 @@
 //! The log of one server and its invariants.
 //!
-//! Indexes are dense; terms never decrease along the log as long as all rules are in force (the node
-//! asserts it). A log that was compacted begins after its *base*: the entries up to there are in a
-//! snapshot (paper, section 7), and was committed. The log knows nothing of disks or of what is
-//! committed.
+//! Indexes have no gaps. Terms never decrease along the log while all rules are on (the node asserts this). A compacted
+//! log begins after its *base*: the entries up to there are committed and in a snapshot (paper, section 7). The log
+//! knows nothing of disks or of the commit index.
 
 use std::sync::Arc;
 
@@ -18,7 +17,7 @@ pub struct Log {
     entries: Arc<Vec<Entry>>,
 }
 
-/// The entries of some logs, of each content once.
+/// The distinct entry lists that [`Log::share`] has seen.
 #[derive(Debug, Default)]
 pub struct SharedEntries(Vec<Arc<Vec<Entry>>>);
 
@@ -47,7 +46,7 @@ impl Log {
         self.base.map(|base| base.index)
     }
 
-    /// The place of an index among the entries; `None` for one that was compacted.
+    /// The offset of `index` in `entries`; `None` if it was compacted.
     fn slot(&self, index: Index) -> Option<usize> {
         let place = index.get().checked_sub(count(self.base_index()) + 1)?;
         usize::try_from(place).ok()
@@ -58,7 +57,7 @@ impl Log {
         self.entries.get(self.slot(index)?)
     }
 
-    /// The entries from `index` on, at most `limit` of them. None where they were compacted.
+    /// At most `limit` entries from `index` on. Empty if `index` was compacted.
     pub fn from(&self, index: Index, limit: usize) -> &[Entry] {
         let rest = self.slot(index).and_then(|slot| self.entries.get(slot..)).unwrap_or_default();
         &rest[..rest.len().min(limit)]
@@ -92,16 +91,15 @@ impl Log {
         index < self.base_index()
     }
 
-    /// The consistency check (paper, section 5.3): whether the log has the entry at `prev`. Every
-    /// log has the nothing before its first entry, and what was compacted is committed and so agrees
-    /// with every leader's log.
+    /// The consistency check (paper, section 5.3): whether the log has the entry at `prev`. `None` always passes. So
+    /// does a compacted entry, which is committed and therefore matches every leader's log.
     pub fn contains(&self, prev: Option<Position>) -> bool {
         prev.is_none_or(|prev| {
             self.is_compacted(Some(prev.index)) || self.term_at(prev.index) == Some(prev.term)
         })
     }
 
-    /// The first index that is kept of the term that the entry at `index` has.
+    /// The first uncompacted index with the same term as the entry at `index`.
     pub fn first_index_of_term_at(&self, index: Index) -> Index {
         let Some(term) = self.term_at(index) else {
             return index;
@@ -117,7 +115,7 @@ impl Log {
         (self.term_at(index) == Some(term)).then_some(index)
     }
 
-    /// Adds an entry at the end and tells where it went.
+    /// Appends an entry and returns its position.
     pub fn append(&mut self, entry: Entry) -> Position {
         let term = entry.term;
         let index = Index::after(self.last_index());
@@ -131,8 +129,8 @@ impl Log {
         Arc::make_mut(&mut self.entries).truncate(kept);
     }
 
-    /// Forgets the entries up to `base`, which a snapshot has. Where the log has another entry there,
-    /// or none, all of it goes.
+    /// Discards the entries up to `base`, which a snapshot covers. If the log has no matching entry at `base`, discards
+    /// all entries.
     pub fn begin_after(&mut self, base: Position) {
         if self.is_compacted(Some(base.index)) {
             return;
@@ -147,8 +145,8 @@ impl Log {
         self.base = Some(base);
     }
 
-    /// Keeps its entries in the same memory as an equal log that was shared before. The servers' logs and
-    /// their disks mostly have the same, and whoever keeps many copies of a cluster needs them once.
+    /// Shares the entries' allocation with an equal log in `known`. Nodes and their disks usually have equal logs, so
+    /// this saves memory when many copies of a cluster are stored.
     pub fn share(&mut self, known: &mut SharedEntries) {
         match known.0.iter().find(|entries| **entries == self.entries) {
             Some(same) => self.entries = Arc::clone(same),
@@ -156,12 +154,11 @@ impl Log {
         }
     }
 
-    /// How many entries are kept.
+    /// The number of uncompacted entries.
     pub fn len(&self) -> usize {
         self.entries.len()
     }
 
-    /// Whether none are.
     pub fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }

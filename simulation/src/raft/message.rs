@@ -26,8 +26,8 @@ pub struct Term(pub u64);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Index(NonZeroU64);
 
-/// Which entry: its term and its index. The order of positions is the paper's "at least as
-/// up-to-date" (section 5.4.1): the later term wins, then the longer log; no entry is less than any.
+/// An entry's term and index. Positions are ordered by the paper's "at least as up-to-date" (section 5.4.1): the later
+/// term wins, then the longer log. `None`, an empty log, is the lowest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Position {
     pub term: Term,
@@ -35,7 +35,6 @@ pub struct Position {
 }
 
 impl Term {
-    /// The term after this one.
     #[must_use]
     pub const fn next(self) -> Self {
         Self(self.0 + 1)
@@ -43,7 +42,6 @@ impl Term {
 }
 
 impl Index {
-    /// The index of the first entry.
     pub const FIRST: Self = Self(NonZeroU64::MIN);
 
     /// The index with this number; `None` for 0.
@@ -59,7 +57,6 @@ impl Index {
         self.0.get()
     }
 
-    /// The index after this one.
     #[must_use]
     pub const fn next(self) -> Self {
         Self(self.0.saturating_add(1))
@@ -85,7 +82,7 @@ pub fn count(index: Option<Index>) -> u64 {
 #[derive(Clone, Debug, Eq)]
 pub struct Data(Arc<[u8]>);
 
-/// Copies share their bytes, which then need not be compared.
+/// Skips comparing the bytes if both share one allocation.
 impl PartialEq for Data {
     fn eq(&self, other: &Self) -> bool {
         self.is_same(other) || self.0 == other.0
@@ -93,26 +90,24 @@ impl PartialEq for Data {
 }
 
 impl Data {
-    /// Wraps encoded bytes.
     pub fn new(bytes: impl Into<Arc<[u8]>>) -> Self {
         Self(bytes.into())
     }
 
-    /// Whether one is a copy of the other.
+    /// Whether both share one allocation.
     pub fn is_same(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.0, &other.0)
     }
 
-    /// The bytes.
     pub fn as_bytes(&self) -> &[u8] {
         &self.0
     }
 }
 
-/// What an entry of the log carries.
+/// The content of a log entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Payload {
-    /// Nothing: a leader opens its term with it (paper, section 8).
+    /// The no-op entry with which a leader opens its term (paper, section 8).
     Noop,
     /// A command for the state machine.
     Command(Data),
@@ -125,7 +120,6 @@ pub enum Payload {
 pub struct Entry {
     /// The term of the leader that made it.
     pub term: Term,
-    /// The content of the entry.
     pub payload: Payload,
 }
 
@@ -144,7 +138,7 @@ impl Entry {
     }
 }
 
-/// A message on its way.
+/// A message with its sender, its receiver and the sender's term.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Envelope {
     pub from: NodeId,
@@ -159,45 +153,40 @@ pub struct Envelope {
 pub enum Message {
     /// Asks whether the receiver would vote for the sender in the next term (thesis, section 9.6).
     PreVote { last: Option<Position> },
-    /// Answers it, and promises nothing.
+    /// Unlike a vote, this answer promises nothing.
     PreVoteResponse { vote_granted: bool },
     /// Asks for a vote; `last` is the candidate's last entry.
     RequestVote {
         last: Option<Position>,
-        /// The leader itself has asked for this election, so that nobody needs to protect it
-        /// (thesis, sections 3.10 and 4.2.3).
+        /// The leader asked for this election, so voters ignore leader stickiness (thesis, sections 3.10 and 4.2.3).
         transfer: bool,
     },
-    /// Answers it.
     RequestVoteResponse { vote_granted: bool },
-    /// Brings entries, or none as a heartbeat.
+    /// Replicates entries; without entries it is a heartbeat.
     AppendEntries {
         /// The entry before `entries`: `prev_log_index` and `prev_log_term`.
         prev: Option<Position>,
         entries: Vec<Entry>,
         leader_commit: Option<Index>,
-        /// Which of the leader's rounds it belongs to: the answer repeats it, so that the leader
-        /// knows which reads it confirms (thesis, section 6.4).
+        /// The leader's heartbeat round. The response echoes it, so that the leader knows which reads are confirmed
+        /// (thesis, section 6.4).
         round: u64,
     },
-    /// Answers it.
     AppendEntriesResponse { result: Appended, round: u64 },
-    /// Brings a part of a snapshot to a follower that lacks what the leader's log no longer has
-    /// (paper, section 7, Figure 13).
+    /// Sends a chunk of a snapshot to a follower that needs compacted entries (paper, section 7, Figure 13).
     InstallSnapshot {
-        /// What the snapshot stands for, and what its bytes must come to.
+        /// The snapshot's last entry, configuration and checksum.
         about: SnapshotInfo,
         /// Where in the snapshot's bytes this part belongs.
         offset: u64,
         part: Data,
-        /// It is the last part.
+        /// Whether this is the last chunk.
         done: bool,
         round: u64,
     },
-    /// Answers it: so many bytes of the snapshot up to `last` are there; `installed` when all are, on
-    /// disk.
+    /// The follower has `received` bytes of the snapshot that ends at `last`; `installed` once all of it is on disk.
     InstallSnapshotResponse { last: Position, received: u64, installed: bool, round: u64 },
-    /// Asks the receiver to stand for election at once (thesis, section 3.10).
+    /// Asks the receiver to start an election at once (thesis, section 3.10).
     TimeoutNow,
 }
 
@@ -225,13 +214,13 @@ impl Snapshot {
         Self { about: SnapshotInfo { last, config, checksum }, data }
     }
 
-    /// Whether the bytes are those that the snapshot was made of.
+    /// Whether the bytes match the checksum.
     pub fn is_whole(&self) -> bool {
         Digest::of(self.data.as_bytes()) == self.about.checksum
     }
 }
 
-/// What became of an AppendEntries.
+/// The result of an AppendEntries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Appended {
     /// The log agrees with the leader's up to here, and this much is on disk.
@@ -245,12 +234,12 @@ pub enum Appended {
         /// The first index of that term; where the log is too short, the index after its last.
         first: Index,
     },
-    /// The sender was of an earlier term than the receiver (Figure 2: "reply false if term < currentTerm"). The
-    /// answer's own term makes it step down; where it leads that one too, nothing follows from it.
+    /// The request had a stale term (Figure 2: "reply false if term < currentTerm"). The response's term makes the old
+    /// leader step down. If that node leads the newer term too, it ignores the response.
     Outdated,
 }
 
-/// The kind of a message: what it is called, without what it says.
+/// A message's type without its fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum MessageKind {
     PreVote,
@@ -265,7 +254,6 @@ pub enum MessageKind {
 }
 
 impl MessageKind {
-    /// All kinds.
     pub const ALL: [Self; 9] = [
         Self::PreVote,
         Self::PreVoteResponse,
@@ -295,7 +283,6 @@ impl MessageKind {
 }
 
 impl Message {
-    /// What kind of message it is.
     pub const fn kind(&self) -> MessageKind {
         match self {
             Self::PreVote { .. } => MessageKind::PreVote,
@@ -336,7 +323,7 @@ impl fmt::Display for Index {
     }
 }
 
-/// As the narration says it: `term 2, index 6`.
+/// As in the event log: `term 2, index 6`.
 impl fmt::Display for Position {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "term {}, index {}", self.term, self.index)

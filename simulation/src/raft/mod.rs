@@ -1,9 +1,9 @@
 //! One server's consensus: Raft, as in "In Search of an Understandable Consensus Algorithm"
 //! (extended version; "the paper") and Diego Ongaro's dissertation ("the thesis").
 //!
-//! A [`Node`] does no I/O and knows no store. It is told what happens ([`Input`]) and at what time by
-//! its own clock, and says what is to be done ([`Effects`]). The files beside this one have the types; what a node
-//! does is in `node/`. This table maps the paper's Figure 2 to the files:
+//! A [`Node`] does no I/O and knows no store. It gets an [`Input`] and the time by its own clock, and returns
+//! [`Effects`]. The files beside this one define the types; `node/` has the logic. This table maps the paper's Figure 2
+//! to the files:
 //!
 //! | Figure 2 | here |
 //! |---|---|
@@ -18,39 +18,38 @@
 //! | thesis 3.10, leadership transfer | `node/transfer.rs` |
 //! | majorities, joint ones too | `quorum.rs` |
 //! | rules as switches | `rules.rs` |
-//! | what is asserted, and the rules that it rests on | `invariants.rs` |
-//! | durability: what waits for the disk | `node/disk_promises.rs`, `durable.rs` |
+//! | assertions, and the rules that they rely on | `invariants.rs` |
+//! | durability: messages that wait for the disk | `node/disk_promises.rs`, `durable.rs` |
 //!
 //! Each claim of the paper and the thesis has a test in `tests/library/raft_paper`; `tests/raft_scripts` shows the
 //! protocol at work, message by message.
 //!
-//! # What a node asks of its host
+//! # The host's duties
 //!
-//! The host owns the clock, the disk, the network and the state machine. It calls [`Node::step`] with whatever
-//! happens, and carries the [`Effects`] out before the next step of the same node:
+//! The host owns the clock, the disk, the network and the state machine. It calls [`Node::step`] for each input, and
+//! carries out the [`Effects`] before that node's next step:
 //!
-//! 1. [`Effects::write`] goes to the disk. The host does not wait for the disk. Writes become durable in the order of
-//!    their tickets, each of them whole or not at all. When one is durable the host says so by [`Input::Durable`].
-//! 2. [`Effects::messages`] are sent. No message there waits for anything: what promises something that is not on
-//!    disk (a vote, appended entries, an installed snapshot) the node holds back until the ticket comes back.
-//!    The network may lose messages, reorder them and bring them twice.
-//! 3. [`Effects::restore`] takes the place of the state machine's contents.
-//! 4. [`Node::apply_next`] is called until there is nothing more, and each entry is given to the state machine.
-//! 5. [`Effects::reads`] are answered: one that is ready as soon as the state machine has come to its index.
-//! 6. `proposed`, `change` and `transfer` say what became of an input of that kind. A proposal that is taken is
-//!    not yet committed: the client is answered when its entry is applied at the index that was told, in the term that
-//!    was told. [`Accepted::CatchingUp`] is no refusal: the change waits for a server that learns. Where
-//!    [`Change::Add`] is answered with [`Accepted::Proposed`], and the server was unknown, the entry is the one by
-//!    which it becomes a learner; the one that gives it a vote follows of its own accord.
+//! 1. Start [`Effects::write`], without waiting for it. Writes must become durable atomically, in the order of their
+//!    tickets. Report each durable write with [`Input::Durable`].
+//! 2. Send [`Effects::messages`] at once. The node itself holds back messages that promise durable state (a vote,
+//!    appended entries, an installed snapshot) until the write is reported. The network may lose, reorder and
+//!    duplicate messages.
+//! 3. Replace the state machine's contents with [`Effects::restore`].
+//! 4. Call [`Node::apply_next`] until it returns `None`, and apply each entry to the state machine.
+//! 5. Answer [`Effects::reads`]. A ready read must wait until the state machine has reached its index.
+//! 6. `proposed`, `change` and `transfer` hold the result of an input of that kind. An accepted proposal is not
+//!    committed yet: answer the client when an entry with the returned index and term is applied.
+//!    [`Accepted::CatchingUp`] is not a refusal: the change waits for a learner to catch up. If [`Change::Add`] of an
+//!    unknown node returns [`Accepted::Proposed`], that entry adds the node as a learner, and the leader later promotes
+//!    it by itself.
 //!
-//! 1 to 3 may come in any order among themselves, and so may 5 and 6; 4 comes after 3.
+//! Steps 1 to 3 may run in any order, and so may 5 and 6; 4 must follow 3.
 //!
-//! [`Node::deadline`] is asked after every step. When it has come by the node's clock the host steps with
-//! [`Input::Tick`]. A timer that the host lets run out by [`Node::expire_election_timer`] needs that tick, too:
-//! nothing happens before.
+//! Read [`Node::deadline`] after every step, and step with [`Input::Tick`] when the node's clock reaches it.
+//! [`Node::expire_election_timer`] also takes effect only with the next tick.
 //!
-//! A process that starts again calls [`Node::start`] with what its disk has. It builds the state machine from the
-//! snapshot there, and the node gives it the entries after that once it knows them to be committed.
+//! After a restart, call [`Node::start`] with the state on disk, and restore the state machine from the snapshot there.
+//! The node hands out the later entries once it learns that they are committed.
 //!
 //! ```
 //! use std::collections::{BTreeMap, VecDeque};

@@ -9,7 +9,7 @@ pub fn majority(voters: &[NodeId]) -> usize {
     voters.len() / 2 + 1
 }
 
-/// How many of these voters decide while `majority-quorum` is in force, or not: then half of them do.
+/// The quorum size: a majority, or only half of the voters if the rule `majority-quorum` is off.
 fn needed(voters: &[NodeId], rules: Rules) -> usize {
     if rules.on(Rule::MajorityQuorum) { majority(voters) } else { (voters.len() / 2).max(1) }
 }
@@ -18,7 +18,7 @@ fn needed(voters: &[NodeId], rules: Rules) -> usize {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Half {
     pub agree: usize,
-    /// How many must, for the set to agree.
+    /// The set's quorum size.
     pub needed: usize,
     /// How many voters the set has.
     pub of: usize,
@@ -69,8 +69,8 @@ impl Agreement {
     }
 }
 
-/// Whether the servers for which `agrees` holds are a majority of the configuration, or of both its
-/// halves while it is joint (paper, section 6). No configuration without servers has one.
+/// Whether the nodes for which `agrees` holds are a majority of the configuration, or of both halves of a joint one
+/// (paper, section 6). An empty configuration has no majority.
 pub(super) fn is_majority(
     config: &Config,
     rules: Rules,
@@ -79,8 +79,8 @@ pub(super) fn is_majority(
     !config.voters().is_empty() && Agreement::count(config, rules, agrees).decides()
 }
 
-/// The highest point that a majority has reached, where `reached` tells how far each server is (paper,
-/// section 5.3: "a majority of matchIndex"), and both majorities where the configuration is joint.
+/// The highest value that a majority has reached, given each node's value in `reached` (paper, section 5.3: "a majority
+/// of matchIndex"). A joint configuration needs both majorities.
 pub(super) fn reached_by_majority<T: Copy + Ord>(
     config: &Config,
     rules: Rules,
@@ -94,7 +94,7 @@ fn reached_by_half<T: Copy + Ord>(
     rules: Rules,
     reached: &mut impl FnMut(NodeId) -> Option<T>,
 ) -> Option<T> {
-    // Room for as many servers as most clusters have. Clearing more room would cost more than sorting.
+    // Enough for most clusters. Initializing a larger array would cost more than the sort.
     const INLINE: usize = 8;
     if voters.is_empty() {
         return None;
@@ -107,7 +107,7 @@ fn reached_by_half<T: Copy + Ord>(
         heap = vec![None; voters.len()];
         &mut heap
     };
-    // In order. Mostly all are equally far, and nothing is moved.
+    // Insertion sort: usually all values are equal, and nothing moves.
     for (count, voter) in voters.iter().enumerate() {
         let (point, mut place) = (reached(*voter), count);
         while place > 0 && points[place - 1] > point {

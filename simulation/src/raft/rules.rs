@@ -1,12 +1,10 @@
 //! Every rule that guards safety or liveness, as a named switch.
 //!
-//! All guards are on by default. Switching one off lets a person, or the swarm, see what it was good
-//! for; such a run is marked as modified for ever. The other direction exists too: a rule that is off
-//! by default since it is no Raft, the original store's "the first node in the list leads".
+//! Raft's rules are on by default. Switching one off shows a user, or the swarm, why it is needed; such a run is
+//! permanently marked as modified. One rule, `first-node-leads`, is not part of Raft and is off by default.
 //!
-//! For each rule a table has what it guards, its section in the paper or thesis, and the property that breaks without
-//! it. A node asserts only the invariants whose rules were always on (`invariants.rs`); the judges always check
-//! everything.
+//! A table lists each rule's purpose, its section in the paper or thesis, and the property that breaks without it. A
+//! node asserts only the invariants whose rules were always on (`invariants.rs`); the judges always check everything.
 
 use std::fmt;
 
@@ -42,13 +40,13 @@ pub struct About {
     pub rule: Rule,
     /// Its name in the script language.
     pub name: &'static str,
-    /// What it demands, in a few plain words.
+    /// The rule in a few plain words.
     pub title: &'static str,
-    /// What it guards, or does.
+    /// The rule as a full clause.
     pub guards: &'static str,
-    /// Where the paper or the thesis has it.
+    /// Its section in the paper or the thesis.
     pub section: &'static str,
-    /// The property that falls without it (for `first-node-leads`: with it).
+    /// The property that breaks without the rule (for `first-node-leads`: with it).
     pub falls: &'static str,
 }
 
@@ -236,7 +234,6 @@ impl Rule {
         ),
     ];
 
-    /// The description of the rule.
     pub fn about(self) -> &'static About {
         &Self::TABLE[self as usize]
     }
@@ -246,7 +243,6 @@ impl Rule {
         Self::TABLE.iter().find(|about| about.name == name).map(|about| about.rule)
     }
 
-    /// Whether it is in force unless somebody switches it.
     pub fn on_by_default(self) -> bool {
         self != Self::FirstNodeLeads
     }
@@ -280,7 +276,6 @@ impl Rules {
         self.on & (1 << rule as u32) != 0
     }
 
-    /// Switches it.
     pub fn set(&mut self, rule: Rule, on: bool) {
         self.on = if on { self.on | (1 << rule as u32) } else { self.on & !(1 << rule as u32) };
     }

@@ -14,7 +14,7 @@ pub struct Settings {
     pub election_timeout_min: Duration,
     /// The longest election timeout (paper, section 5.2: chosen randomly from a fixed interval).
     pub election_timeout_max: Duration,
-    /// How often a leader that has nothing to say says so.
+    /// How often an idle leader sends heartbeats.
     pub heartbeat_interval: Duration,
     /// The most entries in one AppendEntries.
     pub max_batch: usize,
@@ -22,7 +22,7 @@ pub struct Settings {
     pub max_in_flight: u64,
     /// The most bytes of a snapshot in one InstallSnapshot.
     pub snapshot_chunk: usize,
-    /// By how much the rate of any clock may differ from the true one, as leases assume: less than 100.
+    /// The clock drift that leases allow for, in percent; less than 100.
     pub clock_drift_percent: u8,
     /// Which rules are in force.
     pub rules: Rules,

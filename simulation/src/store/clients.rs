@@ -83,13 +83,13 @@ pub struct Request {
     /// The client no longer needs the outcomes of requests below this number; the store may forget
     /// them.
     pub known_below: Seq,
-    /// What the leader adds when it appends the request to its log.
+    /// Added by the leader when it appends the request to its log.
     pub stamp: Stamp,
     /// The operation on the store.
     pub command: Command,
 }
 
-/// What all servers must treat in the same way, and is therefore part of the log.
+/// The leader's time and settings, stored in the log so that all nodes apply the request in the same way.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stamp {
     /// The time of the request, in microseconds by the leader's clock.

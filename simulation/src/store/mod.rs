@@ -20,15 +20,15 @@ use crate::digest::{Digest, Digester};
 use crate::sorted::SortedMap;
 use clients::Sessions;
 
-/// A key: 1 to 256 bytes of UTF-8. Its copies share them.
+/// A key: 1 to 256 bytes of UTF-8. Cheap to clone.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Key(#[serde(deserialize_with = "read_text")] Arc<str>);
 
-/// A value: up to 64 KiB of UTF-8. Its copies share them.
+/// A value: up to 64 KiB of UTF-8. Cheap to clone.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Value(#[serde(deserialize_with = "read_text")] Arc<str>);
 
-/// Copies a text once, where serde itself would do it twice.
+/// Deserializes with one copy; serde's own implementation for `Arc<str>` makes two.
 fn read_text<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Arc<str>, D::Error> {
     #[derive(Deserialize)]
     struct Text<'a>(#[serde(borrow)] Cow<'a, str>);
@@ -50,12 +50,7 @@ impl Key {
     /// The longest key in bytes.
     pub const MAX_BYTES: usize = 256;
 
-    /// Checks `text` as a key.
-    ///
-    /// # Errors
-    ///
-    /// [`LimitError::EmptyKey`] where the text is empty, and [`LimitError::LongKey`] where it has more than
-    /// [`Key::MAX_BYTES`] bytes.
+    /// Fails if the text is empty or longer than [`Key::MAX_BYTES`].
     pub fn new(text: impl Into<Arc<str>>) -> Result<Self, LimitError> {
         let text = text.into();
         match text.len() {
@@ -65,7 +60,6 @@ impl Key {
         }
     }
 
-    /// The key's text.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -75,11 +69,7 @@ impl Value {
     /// The longest value in bytes.
     pub const MAX_BYTES: usize = 64 * 1024;
 
-    /// Checks `text` as a value.
-    ///
-    /// # Errors
-    ///
-    /// [`LimitError::LongValue`] where it has more than [`Value::MAX_BYTES`] bytes.
+    /// Fails if the text is longer than [`Value::MAX_BYTES`].
     pub fn new(text: impl Into<Arc<str>>) -> Result<Self, LimitError> {
         let text = text.into();
         if text.len() > Self::MAX_BYTES {
@@ -88,7 +78,6 @@ impl Value {
         Ok(Self(text))
     }
 
-    /// The value's text.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -161,12 +150,12 @@ impl fmt::Display for Word<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let plain =
             |c: char| c.is_alphanumeric() || (c.is_ascii_punctuation() && !"\"\\#".contains(c));
-        // People write single quotes around a text, too.
+        // Users also quote with single quotes or backticks, so a word must not start with one.
         let is_quote = |c: char| matches!(c, '\'' | '`');
         if !self.0.is_empty() && !self.0.starts_with(is_quote) && self.0.chars().all(plain) {
             return f.write_str(self.0);
         }
-        // `"C:\temp"` is read as a path, and not as a text with a tab.
+        // The parser reads `"C:\temp"` as a path, not as a text with a tab, so such a text needs another escape.
         let looks_like_a_path = |text: &str| matches!(text.as_bytes(), [b'"', _, b':', b'\\', next, ..] if *next != b'\\');
         let text = format!("{:?}", self.0);
         match self.0.get(2..).and_then(|rest| rest.chars().next()) {
@@ -198,7 +187,7 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    /// Whether it is the outcome of an execution, now or before.
+    /// Whether this is the result of executing the request, now or earlier.
     pub fn tells(&self) -> bool {
         !matches!(self, Self::Forgotten | Self::Expired(_))
     }
@@ -214,7 +203,6 @@ pub struct Store {
 }
 
 impl Store {
-    /// An empty store.
     pub fn new() -> Self {
         Self::default()
     }

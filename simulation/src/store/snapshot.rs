@@ -1,8 +1,8 @@
 //! Snapshots: the store as bytes, and back.
 //!
-//! A snapshot is a mark with a version, the checksum of the rest, and the store encoded with
-//! `postcard`, like log entries. The bytes are untrusted input: a snapshot that is damaged, cut or
-//! of another version is refused with a reason.
+//! A snapshot is a magic number with a version, the checksum of the rest, and the store encoded with `postcard`, like
+//! log entries. The bytes are untrusted input: a snapshot that is damaged, truncated or of another version is refused
+//! with a reason.
 
 use std::fmt;
 
@@ -69,12 +69,6 @@ impl Store {
     }
 
     /// Restores the store from a snapshot's bytes.
-    ///
-    /// # Errors
-    ///
-    /// [`Damaged::NoSnapshot`] where the bytes do not begin like a snapshot, [`Damaged::Version`] where they
-    /// are of another version, [`Damaged::Checksum`] where they were changed or cut short, and
-    /// [`Damaged::Content`] where they hold what no store can.
     #[inline(never)]
     pub fn restore(bytes: &[u8]) -> Result<Self, Damaged> {
         let (mark, rest) = bytes.split_first_chunk::<8>().ok_or(Damaged::NoSnapshot)?;

@@ -1,5 +1,5 @@
-//! Servers that run a program: what the world promises to one. The programs here are written in Rust, for an engine that
-//! knows no language.
+//! The simulation's guarantees to nodes that run a program. The programs here are written in Rust, and a stub engine
+//! selects them by name.
 #![expect(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
 
 use std::sync::Arc;
@@ -144,7 +144,7 @@ fn what_was_answered_after_it_was_saved_survives_a_crash() {
     assert_eq!(run.violations(), []);
 }
 
-/// The judge of the clients' history knows nothing of programs, and finds it.
+/// The linearizability judge finds the loss without knowing anything about programs.
 #[test]
 fn what_was_answered_before_it_was_saved_can_be_lost() {
     let mut run = run_of("careless", 1);

@@ -1,6 +1,5 @@
-//! The results of clients' requests to leaders: what a leader has refused changes nothing, now or
-//! later; a membership change that was answered has happened, and one that has happened is
-//! answered.
+//! Judges the results of requests to leaders. A refused request must change nothing, now or later. An acknowledged
+//! membership change must have happened, and a completed one must be acknowledged.
 
 use super::invariants::Observation;
 use super::property::{Evidence, Property, Violation, broken};
@@ -9,7 +8,7 @@ use crate::raft::{ByNode, Change, Config, NodeId, Term, count};
 use crate::sorted::SortedMap;
 use crate::time::{Duration, Time};
 
-/// How long an answer may take beside the network's latency: its sender sends it at once.
+/// The time allowed for an answer on top of the network's latency. A correct leader sends it at once.
 const SLACK: Duration = Duration::from_secs(1);
 
 /// The requests and leaders seen so far.
@@ -26,11 +25,11 @@ struct Asked {
     change: Change,
     /// The leader that accepted it first, and in which term.
     taken: Option<(NodeId, Term)>,
-    /// When that leader knew that it has happened.
+    /// When that leader applied the configuration that completes the change.
     made: Option<Time>,
     /// Whether the committed configuration has matched it at any time since it was requested.
     was_so: bool,
-    /// Whether messages of clients may have been lost meanwhile, or were touched by actions.
+    /// Whether the client's messages may have been lost, or were manipulated by an action.
     disturbed: bool,
 }
 
@@ -46,7 +45,7 @@ struct Leading {
     goals: Vec<Change>,
     /// The changes that it has accepted in this term.
     accepted: Vec<Change>,
-    /// A request that it has refused since.
+    /// A request that it has refused since the last observation.
     refused: Option<RequestId>,
 }
 
@@ -84,12 +83,10 @@ impl Changes {
         self.leaders.get_mut(&by).filter(|leader| leader.term == term)
     }
 
-    /// Observes a server after an event; `goals` are the changes that it is still carrying out.
+    /// Observes a node after an event; `goals` are its unfinished membership changes.
     ///
-    /// # Errors
-    ///
-    /// Breaks [`Property::RefusedStaysRefused`] where a leader has refused a request and changed what it does
-    /// all the same, or has changed the membership without having accepted a request for it.
+    /// Reports [`Property::RefusedStaysRefused`] if a leader changed its log or goals while refusing a request, or
+    /// changed the membership without an accepted request.
     pub fn observe(&mut self, saw: &Observation<'_>, goals: &[Change]) -> Result<(), Violation> {
         let (leader, term) = (saw.node, saw.current_term);
         if !saw.is_leader {
@@ -156,12 +153,8 @@ impl Changes {
         }
     }
 
-    /// A client's request has ended.
-    ///
-    /// # Errors
-    ///
-    /// Breaks [`Property::AnsweredChanges`] where a change was answered as done and the members were never
-    /// so, or was done and the client was not told.
+    /// Records the end of a request. Reports [`Property::AnsweredChanges`] if a change was acknowledged but never
+    /// happened, or happened but was not acknowledged.
     pub fn ended(
         &mut self,
         id: RequestId,

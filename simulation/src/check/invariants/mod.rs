@@ -65,7 +65,7 @@ impl<'a> Observation<'a> {
     }
 }
 
-/// What was observed so far.
+/// The judge of the five properties of Figure 3.
 #[derive(Clone, Debug, Default)]
 pub struct Invariants {
     mirrors: ByNode<Mirror>,
@@ -74,11 +74,11 @@ pub struct Invariants {
     committed: Window<Option<Committed>>,
     /// By index, the store's digest after applying it.
     stores: Window<Option<Digest>>,
-    /// How many entries servers have thrown away for others.
+    /// How many entries nodes have replaced with a leader's.
     overwritten: u64,
 }
 
-/// By index and term, the chain up to there.
+/// The chain digest of each entry seen, by index and term.
 #[derive(Clone, Debug, Default)]
 struct Entries {
     /// The entry of the term that was seen first.
@@ -128,7 +128,7 @@ struct Mirror {
     base_chain: Digest,
     /// Shared with equal ones after [`Invariants::share`].
     chain: Arc<Vec<(Term, Digest)>>,
-    /// The last entry of its log, by which a log that has not changed is known.
+    /// The last entry of its log, used to detect that the log is unchanged.
     last: Option<Entry>,
     compacted_on_disk: usize,
     commit_index: Option<Index>,
@@ -136,7 +136,8 @@ struct Mirror {
 }
 
 impl Mirror {
-    /// Whether the server is as it was last observed, as far as its log can be known by its length and last entry.
+    /// Whether the node seems unchanged since the last observation. Of the log, compares only the length and last
+    /// entry.
     fn fits(&self, seen: &Observation<'_>) -> bool {
         self.incarnation == seen.incarnation
             && self.commit_index == seen.commit_index
@@ -161,14 +162,9 @@ impl Mirror {
 }
 
 impl Invariants {
-    /// Observes a server after an event.
-    ///
-    /// # Errors
-    ///
-    /// Breaks the property of Figure 3 that the server contradicts, by its log, as a leader, by what it
-    /// counts as committed or by what it has applied.
+    /// Observes a node after an event, and reports the property of Figure 3 that it breaks, if any.
     pub fn observe(&mut self, seen: &Observation<'_>) -> Result<(), Violation> {
-        // Most events change nothing of this.
+        // Most events change none of the observed state.
         if self.mirrors.get(&seen.node).is_some_and(|mirror| mirror.fits(seen)) {
             return Ok(());
         }
@@ -191,7 +187,7 @@ impl Invariants {
         self.check_applied(seen)
     }
 
-    /// Keeps the mirrors of equal logs in the same memory.
+    /// Shares the memory of the mirrors of equal logs.
     pub fn share(&mut self) {
         let mut known: Vec<Arc<Vec<(Term, Digest)>>> = Vec::new();
         for mirror in self.mirrors.values_mut() {
@@ -202,11 +198,7 @@ impl Invariants {
         }
     }
 
-    /// Compares the whole log of a server, not only its end.
-    ///
-    /// # Errors
-    ///
-    /// Those of [`Invariants::observe`], for any entry of the log.
+    /// Like [`Invariants::observe`], but compares the whole log, not only its end.
     pub fn audit(&mut self, seen: &Observation<'_>) -> Result<(), Violation> {
         let mirror = self.mirrors.or_default(seen.node);
         let mut common = 0;
@@ -237,14 +229,14 @@ impl Invariants {
         let held = held.filter(|(term, _)| Some(*term) == seen.base.map(|base| base.term));
         let mut found = Ok(());
         if let (Some((_, chain)), Some(gone)) = (held.copied(), gone) {
-            // What it commits and compacts in one step.
+            // Check entries that were committed and compacted in the same step.
             self.check_commit(seen, base)?;
             let Some(mirror) = self.mirrors.get_mut(&seen.node) else { return Ok(()) };
             Arc::make_mut(&mut mirror.chain).drain(..gone);
             mirror.base_chain = chain;
         } else {
             if base > mirror.base {
-                // A snapshot takes the place of the log, and of what was never committed in it.
+                // A snapshot replaces the log; count the entries that conflict with committed ones as overwritten.
                 let is_other = |place: usize, chain: Digest| {
                     let committed = self.committed.get(place).copied().flatten();
                     committed.is_some_and(|committed| committed.chain != chain)
@@ -259,7 +251,7 @@ impl Invariants {
                 mirror.base_chain = self.entries.get(base - 1, term).unwrap_or(ROOT);
                 let committed = self.committed.get(base - 1).copied().flatten();
                 if committed.is_none_or(|committed| committed.chain != mirror.base_chain) {
-                    // The snapshot contains what was never committed.
+                    // The snapshot contains entries that were never committed.
                     let evidence = Evidence::Different { node: seen.node, index };
                     found = broken(Property::StateMachineSafety, evidence);
                 }
@@ -272,7 +264,7 @@ impl Invariants {
         found
     }
 
-    /// How many entries servers had in their logs and threw away for those of a leader.
+    /// How many entries nodes have replaced with a leader's.
     pub fn overwritten_entries(&self) -> u64 {
         self.overwritten
     }
@@ -362,7 +354,7 @@ impl Invariants {
         let (Some(owed), Some(mirror)) = (owed, self.mirrors.get(&leader)) else {
             return Ok(());
         };
-        // What it has compacted was compared before that.
+        // Compacted entries were checked before they were compacted.
         let has = |at: usize| {
             at + 1 < mirror.base
                 || self.committed.get(at).is_none_or(|known| {
@@ -377,7 +369,7 @@ impl Invariants {
         broken(Property::LeaderCompleteness, evidence)
     }
 
-    /// Checks what the server newly considers committed, up to the place `most`.
+    /// Checks the entries that the node newly considers committed, up to the index `most`.
     fn check_commit(&mut self, seen: &Observation<'_>, most: usize) -> Result<(), Violation> {
         let Some(mirror) = self.mirrors.get_mut(&seen.node) else {
             return Ok(());

@@ -1,4 +1,4 @@
-//! Why a history has no order: a small subset of its operations that has none.
+//! Explains a history that is not linearizable, by finding a small subset of operations that has no valid order.
 //!
 //! Operations are removed as long as the rest still has no order. A removed operation may have had
 //! any answer, and its write may appear at any time after its invocation, or never. So the

@@ -42,9 +42,9 @@ pub struct Linearizability<T = ()> {
 /// The state of the judge for one key.
 #[derive(Clone, Debug)]
 struct History<T> {
-    /// What may still take effect: operations whose answers are still to come, and writes whose clients gave up.
+    /// Operations that may still take effect: pending ones, and writes whose clients gave up.
     under_way: SortedMap<RequestId, KeyOperation>,
-    /// Those of them whose clients gave up.
+    /// The writes in `under_way` whose clients gave up.
     abandoned: SortedSet<RequestId>,
     /// Values that may appear at any time, from writes that were removed from the history.
     loose: SortedSet<Option<Value>>,
@@ -67,12 +67,10 @@ impl<T: Trail> Linearizability<T> {
         }
     }
 
-    /// An operation was answered or given up. The judge goes on after an error as if the client had
+    /// Records that an operation was answered or given up.
+    ///
+    /// Fails with the key if its history is no longer linearizable. The judge then continues as if this client had
     /// given up.
-    ///
-    /// # Errors
-    ///
-    /// The key whose history has no order any more. The judge goes on as if this client had given up.
     pub fn ended(&mut self, id: RequestId, answer: &Answer) -> Result<(), Key> {
         let Some(key) = self.key_of.remove(&id) else { return Ok(()) };
         let Some(history) = self.keys.get_mut(&key) else { return Ok(()) };
@@ -148,7 +146,7 @@ impl<T: Trail> History<T> {
     fn allowing(&self, states: &States<T>, id: RequestId, effect: &Effect) -> Option<States<T>> {
         let ending = self.under_way.get(&id)?;
         let mut allowing = States::default();
-        // Without others nothing happens in between.
+        // With no concurrent operations, there are no intermediate states.
         let is_alone = self.under_way.len() == 1 && self.loose.is_empty();
         let mut reached = if is_alone { States::default() } else { states.clone() };
         let start = states.iter().map(|(state, way)| (state.clone(), way.clone(), false));
@@ -166,7 +164,7 @@ impl<T: Trail> History<T> {
             }
             for (other, step) in &self.under_way {
                 let is_given_up = self.abandoned.contains(other);
-                // Nobody asked for the value in between: it need not have been there.
+                // Skip overwriting one abandoned write with another: nothing observed the value in between.
                 let is_idle = was_given_up && is_given_up && step.overwrites();
                 if other == &id || is_idle || state.has_done(*other) || way.has_spent(*other) {
                     continue;

@@ -6,7 +6,7 @@ use super::{History, Linearizability, States};
 use crate::cluster::RequestId;
 use crate::store::Key;
 
-/// How a state was reached: `()` for a judge that need not know, or an [`Order`].
+/// Records how a state was reached: `()` records nothing, [`Order`] the order of operations.
 pub trait Trail: Clone + Default {
     /// The trail extended by an operation.
     #[must_use]

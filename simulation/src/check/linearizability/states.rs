@@ -4,7 +4,7 @@ use super::Trail;
 use crate::cluster::RequestId;
 use crate::store::{Command, Value};
 
-/// What an operation does to its key.
+/// An operation on a single key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum KeyOperation {
     Read,
@@ -33,29 +33,26 @@ impl Effect {
     }
 }
 
-/// What the store holds, and which of the pending operations have taken effect, by their ids.
+/// A possible state of a key: its value, and the pending operations that have taken effect.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct State {
-    /// Those whose answers are still to come, with their results. They stand first, since they are compared faster.
+    /// The pending operations that have taken effect, with their results. The first field, because it compares faster.
     done: Vec<(RequestId, Effect)>,
     pub(super) value: Option<Value>,
 }
 
-/// One way to a state.
+/// One path to a state.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Way<T> {
-    /// Writes that took effect though their clients gave up, in order of id. Their results are of no interest.
+    /// The abandoned writes that took effect on this path, sorted by id. Their results don't matter.
     spent: Vec<RequestId>,
     pub(super) trail: T,
 }
 
-/// A set of states with the ways to them.
+/// A set of states with the paths to them, sorted by state. Usually there are one or two.
 ///
-/// A write that was given up need never take effect. So whatever can follow on one way can also follow
-/// on another to the same state on which fewer of them are spent: the former is left out. Otherwise each
-/// write that was given up would double the number of states.
-///
-/// They stand in the order of the states. Mostly there are one or two.
+/// An abandoned write need never take effect. So a path is redundant if another path to the same state has spent only a
+/// subset of its abandoned writes, and it is dropped. Otherwise each abandoned write would double the number of states.
 #[derive(Clone, Debug)]
 pub(super) struct States<T>(Vec<(State, Way<T>)>);
 
@@ -68,7 +65,7 @@ impl KeyOperation {
         }
     }
 
-    /// Whether it leaves the same value whatever it finds.
+    /// Whether the resulting value is independent of the previous one.
     pub(super) fn overwrites(&self) -> bool {
         matches!(self, Self::Set(_) | Self::Delete)
     }
@@ -122,12 +119,12 @@ impl State {
 }
 
 impl<T: Trail> Way<T> {
-    /// The way extended by an operation.
+    /// The path extended by an operation.
     pub(super) fn then(&self, id: RequestId) -> Self {
         Self { spent: self.spent.clone(), trail: self.trail.then(id) }
     }
 
-    /// Notes that a write has taken effect whose client gave up.
+    /// Records that an abandoned write has taken effect.
     pub(super) fn spend(&mut self, id: RequestId) {
         let at = self.spent.partition_point(|other| *other < id);
         self.spent.insert(at, id);
@@ -137,7 +134,7 @@ impl<T: Trail> Way<T> {
         self.spent.binary_search(&id).is_ok()
     }
 
-    /// Whether the other way has spent all that this one has.
+    /// Whether this path's spent writes are a subset of the other's.
     fn spends_no_more_than(&self, other: &Self) -> bool {
         self.spent.len() <= other.spent.len() && self.spent.iter().all(|id| other.has_spent(*id))
     }
@@ -163,7 +160,7 @@ impl<T: Trail> States<T> {
         Self(vec![(State::default(), Way::default())])
     }
 
-    /// Adds a way to a state. Returns `false` if another one makes it superfluous.
+    /// Adds a path to a state. Returns `false` if another path makes it redundant.
     pub(super) fn add(&mut self, state: State, way: Way<T>) -> bool {
         let place = match self.0.binary_search_by(|(other, _)| other.cmp(&state)) {
             Ok(place) => place,
@@ -188,7 +185,7 @@ impl<T: Trail> States<T> {
         self.0.iter()
     }
 
-    /// The number of ways to all states.
+    /// The number of paths to all states.
     pub(super) fn len(&self) -> usize {
         self.0.len()
     }
@@ -203,7 +200,7 @@ impl<T: Trail> States<T> {
         }
     }
 
-    /// Takes out the writes that are spent on every way: what was given up and is certain.
+    /// Removes and returns the abandoned writes that have taken effect on every path.
     pub(super) fn take_certain(&mut self) -> Vec<RequestId> {
         let mut certain = self.0.first().map_or_else(Vec::new, |(_, way)| way.spent.clone());
         certain.retain(|id| self.0.iter().all(|(_, way)| way.has_spent(*id)));
@@ -215,7 +212,7 @@ impl<T: Trail> States<T> {
         certain
     }
 
-    /// The fewest effects of operations that need not have taken effect yet, and how that state was reached.
+    /// The trail of the state in which the fewest pending or abandoned operations have taken effect.
     pub(super) fn least(&self) -> Option<&T> {
         let least = self.0.iter().min_by_key(|(state, way)| state.done.len() + way.spent.len());
         least.map(|(_, way)| &way.trail)

@@ -122,7 +122,7 @@ fn keys_are_judged_on_their_own_and_stale_reads_not_at_all() {
     assert_eq!(judge.ended(RequestId(1), &Answer::Value(Some(value("x")))), Ok(()));
 }
 
-/// Each of them may take effect late or never: were all combinations kept, there would be 2^40.
+/// Each write may take effect late or never: keeping all combinations would need 2^40 states.
 #[test]
 fn many_writes_that_were_given_up_are_still_judged() {
     let given_up: String = (1..=40).map(|id| format!("{id} set v{id}, {id} ?, ")).collect();

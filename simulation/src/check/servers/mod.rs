@@ -6,7 +6,7 @@ use super::property::{Evidence, Property, Violation, broken};
 use crate::raft::{ByNode, Config, Index, NodeId, Term};
 use crate::time::{Duration, Time};
 
-/// What was observed of the servers so far.
+/// The judge of these properties, with the last observation of each node.
 #[derive(Clone, Debug, Default)]
 pub struct Servers {
     /// Each server's last vote.
@@ -45,11 +45,7 @@ struct Pending {
 const LATE: Duration = Duration::from_secs(1);
 
 impl Servers {
-    /// A server has voted, for itself or another.
-    ///
-    /// # Errors
-    ///
-    /// Breaks [`Property::OneVote`] where the server has given its vote of the term to another.
+    /// Records a vote. Reports [`Property::OneVote`] if the node has already voted for another candidate in this term.
     pub fn voted(&mut self, by: NodeId, term: Term, candidate: NodeId) -> Result<(), Violation> {
         let (last, first) = *self.votes.or_insert_with(by, || (term, candidate));
         if last < term {
@@ -67,13 +63,8 @@ impl Servers {
         self.committed = Some((config.clone(), term));
     }
 
-    /// Observes a server at the time `now`, after an event.
-    ///
-    /// # Errors
-    ///
-    /// Breaks [`Property::Monotonic`] where a term or a commit index went back, [`Property::QuorumOverlap`]
-    /// and [`Property::LeaseSafety`] where a leader leads in a configuration or beside a lease that forbid
-    /// it, and [`Property::TransferEnds`] where a transfer goes on longer than it was to.
+    /// Observes a node at the time `now`, after an event. Reports violations of [`Property::Monotonic`],
+    /// [`Property::QuorumOverlap`], [`Property::LeaseSafety`] and [`Property::TransferEnds`].
     pub fn observe(&mut self, now: Time, saw: &Observation<'_>) -> Result<(), Violation> {
         let seen = self.seen.or_default(saw.node);
         if seen.incarnation != saw.incarnation {
@@ -179,8 +170,8 @@ fn must_overlap(one: &Config, other: &Config) -> bool {
     one.halves().any(|left| other.halves().any(|right| majorities_overlap(left, right)))
 }
 
-/// Two majorities with the smallest intersection prefer voters that the other configuration does
-/// not have.
+/// Whether all majorities of the two sets intersect. In the worst case, each majority first takes the voters that the
+/// other set lacks.
 fn majorities_overlap(left: &[NodeId], right: &[NodeId]) -> bool {
     let common = left.iter().filter(|id| right.contains(id)).count();
     let needs_common = |voters: &[NodeId]| {

@@ -1,4 +1,4 @@
-//! The answers of programs: which step gave each, and whether the entry of an answered write stays in the log.
+//! Tracks which step of a program gave each answer, and checks that acknowledged writes stay in the log.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use crate::sorted::SortedMap;
 use crate::store::{Seq, SessionId};
 use crate::time::Time;
 
-/// How many answers on their way, and how many answered writes, are remembered.
+/// The maximum number of open requests, and of acknowledged writes, to remember.
 const MOST: usize = 1_024;
 
 #[derive(Clone, Debug, Default)]
@@ -27,7 +27,7 @@ pub(super) struct Answers {
 pub(super) struct Answered {
     pub(super) when: (Time, u64),
     pub(super) step: Arc<ProgramStep>,
-    /// The place of the answer among the step's effects.
+    /// The answer's index in the step's effects.
     pub(super) place: usize,
 }
 
@@ -44,7 +44,7 @@ impl Answers {
         self.open.get(&id)?.as_ref()
     }
 
-    /// Notes the answers of a step, and checks that it commits nothing else in the place of an answered write.
+    /// Records a step's answers, and checks that it commits no other entry at the index of an acknowledged write.
     pub(super) fn observe(
         &mut self,
         when: (Time, u64),
@@ -68,7 +68,7 @@ impl Answers {
         })
     }
 
-    /// A request has ended. `wrote` is there if it is a write that got an answer.
+    /// Records the end of a request. `wrote` is set for an acknowledged write.
     pub(super) fn ended(&mut self, id: RequestId, wrote: Option<(SessionId, Seq)>) {
         if let Some((answered, (session, seq))) = self.open.remove(&id).flatten().zip(wrote)
             && let Some((index, term)) = entry_of(id, &answered.step)

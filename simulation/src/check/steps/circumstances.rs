@@ -1,10 +1,10 @@
-//! What a node knew before a step and which event it handled, in a few words.
+//! Summarizes a node's memory before a step, and the event that it handled.
 
 use crate::cluster::ProgramStep;
 use crate::counts::counted;
 use crate::program::{Event, Plain, Wanted};
 
-/// The most letters of a value, and of an event.
+/// The maximum number of characters shown of a value, and of an event.
 const VALUE: usize = 60;
 const EVENT: usize = 160;
 
@@ -12,7 +12,7 @@ const EVENT: usize = 160;
 pub(super) fn knew(step: &ProgramStep) -> Vec<(String, String)> {
     match &step.event {
         Event::Start { saved } => fields(saved.as_ref()),
-        // `card` only says what the page shows.
+        // The field `card` only controls the display.
         _ => fields(step.memory.as_ref()).into_iter().filter(|(name, _)| name != "card").collect(),
     }
 }

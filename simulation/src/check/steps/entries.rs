@@ -1,4 +1,4 @@
-//! Logs and commits.
+//! Checks a program's steps for mistakes with logs and commits.
 
 use std::sync::Arc;
 
@@ -8,20 +8,20 @@ use crate::cluster::{ProgramStep, Stance};
 use crate::program::Plain;
 use crate::raft::{Entry, Index, MessageKind, NodeId, Term};
 
-/// What a leader sent to be taken over.
+/// An AppendEntries that a program received.
 pub(super) struct Offer<'s> {
     leader: NodeId,
     term: Term,
-    /// The place before the first entry, from 0.
+    /// `prevLogIndex`.
     before: u64,
     before_term: Term,
     entries: &'s [Plain],
-    /// The last entry that the leader has committed.
+    /// `leaderCommit`.
     committed: u64,
 }
 
 impl<'s> Offer<'s> {
-    /// The offer that a step has handled, if it is in the paper's words.
+    /// The AppendEntries that a step handled, if it has the paper's fields.
     pub(super) fn of(step: &'s ProgramStep) -> Option<Self> {
         let (MessageKind::AppendEntries, leader, message) = step.received()? else { return None };
         Some(Self {
@@ -34,12 +34,12 @@ impl<'s> Offer<'s> {
         })
     }
 
-    /// The last entry that it is about.
+    /// The index of its last entry.
     fn last(&self) -> u64 {
         self.before + self.entries.len() as u64
     }
 
-    /// The entries with their places and terms.
+    /// The index and term of each entry.
     fn terms(&self) -> impl Iterator<Item = (u64, Term)> {
         let term = |entry: &Plain| number(entry, "term").map(Term);
         (self.before + 1..).zip(self.entries).filter_map(move |(at, it)| Some((at, term(it)?)))
@@ -52,7 +52,7 @@ impl<'s> Offer<'s> {
     }
 }
 
-/// The term of an entry, from 1.
+/// The term of the entry at index `at`, counted from 1.
 pub(super) fn term_at(log: &[Entry], at: u64) -> Option<Term> {
     let place = usize::try_from(at.checked_sub(1)?).ok()?;
     log.get(place).map(|entry| entry.term)
@@ -62,7 +62,7 @@ fn index(at: u64) -> Index {
     Index::new(at).unwrap_or(Index::FIRST)
 }
 
-/// What a follower does wrong with a leader's entries.
+/// Checks how a follower handles a leader's entries.
 pub(super) fn taken(step: &ProgramStep, offer: &Offer) -> Option<Wrong> {
     let (before, after) = (&step.before, &step.after);
     if Some(offer.term) < before.current_term {
@@ -88,7 +88,7 @@ pub(super) fn taken(step: &ProgramStep, offer: &Offer) -> Option<Wrong> {
         .then_some((Misstep::UnknownCommit(committed), Deed::Changed("commitIndex")))
 }
 
-/// The place of the answer that the entries were taken, if that was the answer.
+/// The index among the step's effects of a successful AppendEntriesResponse, if it sent one.
 fn accepted(step: &ProgramStep, offer: &Offer) -> Option<usize> {
     let mut answers = step.sent().filter(|(_, kind, to, message)| {
         *kind == MessageKind::AppendEntriesResponse
@@ -98,14 +98,14 @@ fn accepted(step: &ProgramStep, offer: &Offer) -> Option<usize> {
     answers.next().map(|(place, ..)| place)
 }
 
-/// The last entry that a step says it has, and the place of that answer.
+/// The last entry that a step acknowledges, with the response's index among the effects.
 pub(super) fn promised(step: &ProgramStep) -> Option<(usize, Index, Term)> {
     let offer = Offer::of(step)?;
     let (at, term) = offer.terms().last()?;
     Some((accepted(step, &offer)?, index(at), term))
 }
 
-/// Whether what was saved has this entry. Who saves by other names is believed.
+/// Whether the saved data has this entry. Data with other field names is assumed to have it.
 pub(super) fn has_entry(saved: Option<&Plain>, index: Index, term: Term) -> bool {
     let Some(saved) = saved else { return false };
     let Some(log) = saved.get("log").and_then(Plain::as_list) else {
@@ -118,7 +118,7 @@ pub(super) fn has_entry(saved: Option<&Plain>, index: Index, term: Term) -> bool
     log.get(place).and_then(term_of).map(Term) == Some(term)
 }
 
-/// What a leader does wrong with its own log. `copies` counts the nodes that have saved an entry.
+/// Checks how a leader treats its own log and commit index. `copies` counts the nodes that have saved an entry.
 pub(super) fn led(
     step: &ProgramStep,
     copies: impl Fn(Index, Term) -> Option<usize>,

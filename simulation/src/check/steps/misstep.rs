@@ -1,4 +1,4 @@
-//! What Raft forbids a node to do in a single step, in words.
+//! The mistakes that a node can make in a single step, with their sentences.
 
 use std::fmt;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use crate::raft::{Index, NodeId, Rule, Term};
 /// A step that Raft forbids, or one that ends a program.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Misstep {
-    /// The program has ended by a mistake of its own.
+    /// The program failed with this error.
     Failed(Arc<str>),
     /// The step broke this property itself.
     Broke(Violation),
@@ -18,11 +18,11 @@ pub(super) enum Misstep {
     Forgot(&'static str),
     TermWentBack(Term),
     CommitWentBack,
-    /// It has handled a message of a higher term, and stays in its own.
+    /// It handled a message of a higher term without adopting that term.
     IgnoredTerm(Term),
-    /// It has learned of a higher term, and goes on leading, or asking for votes.
+    /// It adopted a higher term, but remained leader or candidate.
     StayedInCharge(Term),
-    /// It has taken entries from a leader of an earlier term, or voted in one.
+    /// It accepted entries or granted a vote for a message of an earlier term.
     Outdated(Term),
     SecondVote {
         term: Term,
@@ -34,7 +34,7 @@ pub(super) enum Misstep {
         candidate: NodeId,
     },
     OlderLog(NodeId),
-    /// It asks for votes in a term that had begun before.
+    /// It requested votes without incrementing its term.
     SameTerm(Term),
     NoMajority {
         term: Term,
@@ -44,11 +44,11 @@ pub(super) enum Misstep {
     },
     /// It has no timer any more.
     NoTimer,
-    /// It did not set its timer again when a leader's message came, and so stood for election.
+    /// It did not reset its timer on a leader's message, and so started an election.
     Impatient(NodeId),
-    /// It has taken entries although the one before them is missing, or another.
+    /// It accepted entries although the previous entry is missing or has another term.
     Mismatch(Index),
-    /// It has reported an entry as taken that it does not have.
+    /// It acknowledged an entry that it does not have.
     NotTaken(Index),
     UnsavedEntry(Index),
     /// It has removed entries that did not conflict with the leader's.
@@ -61,7 +61,7 @@ pub(super) enum Misstep {
         index: Index,
         copies: usize,
     },
-    /// As a follower, it has committed more than it knows to be the leader's.
+    /// As a follower, it committed entries that the leader has not confirmed.
     UnknownCommit(Index),
     /// It has answered a write that no other node has.
     EarlyAnswer,
@@ -111,7 +111,7 @@ impl Misstep {
     }
 }
 
-/// What the node does, after its name: `votes for n3 in term 4, but …`.
+/// The predicate that follows the node's name: `votes for n3 in term 4, but …`.
 impl fmt::Display for Misstep {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -164,7 +164,7 @@ impl fmt::Display for Misstep {
 }
 
 impl Misstep {
-    /// Writes what is wrong with entries and commits; `fmt` writes all else.
+    /// Formats the mistakes with entries and commits; `fmt` handles the rest.
     fn write_of_entries(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Mismatch(index) => {

@@ -1,11 +1,11 @@
-//! The first wrong step of a program: what a node did that Raft forbids, when it did it, and in which line.
+//! Finds the first wrong step of a program: the forbidden action, its time and its source line.
 //!
-//! A property breaks where two facts contradict each other, often long after the mistake. This judge looks at each step by
-//! itself: at what the node got, knew, saved and sent. It reports only what the paper forbids, never what is merely
-//! unusual. [`Run::wrong_step`](super::Run::wrong_step) tells it.
+//! A property often breaks long after the mistake that caused it. This judge checks each step by itself: the node's
+//! input, memory, saves and messages. It reports only steps that the paper forbids, never merely unusual ones.
+//! [`Run::wrong_step`](super::Run::wrong_step) returns the result.
 //!
-//! It understands the names of the paper's Figure 2, in memories, messages and on disks. What has other names is believed.
-//! Where no step was forbidden by itself, the one counts that broke the property.
+//! It understands the names of the paper's Figure 2 in memories, messages and saved data, and assumes that data under
+//! other names is correct. If no step was forbidden by itself, it blames the step that broke the property.
 
 mod answers;
 mod circumstances;
@@ -36,11 +36,11 @@ pub struct WrongStep {
     /// The number of events up to and including it.
     pub events: u64,
     pub node: NodeId,
-    /// What the node does, after its name: `votes for n3 in term 4, but has already voted for n1`.
+    /// The mistake, as a predicate after the node's name: `votes for n3 in term 4, but has already voted for n1`.
     pub what: String,
     /// The section that forbids it; `None` for a mistake that has nothing to do with Raft.
     pub section: Option<&'static str>,
-    /// The line that did it, and then the lines that called it, each with its text.
+    /// The call stack, innermost first: each line's number and text.
     pub lines: Vec<(u32, String)>,
     /// The fields of the node's memory before the step, or of its disk at a start, each with a short value.
     pub knew: Vec<(String, String)>,
@@ -56,19 +56,19 @@ impl std::fmt::Display for WrongStep {
     }
 }
 
-/// What a step did wrong, and by what.
+/// A mistake, and the part of the step to blame for it.
 type Wrong = (Misstep, Deed);
 
-/// By what a step did something.
+/// The effect or field through which a step broke a rule.
 #[derive(Clone, Copy, Debug)]
 enum Deed {
     /// It gave a new value to this field.
     Changed(&'static str),
-    /// It asked for this effect.
+    /// The effect at this index.
     Asked(usize),
-    /// It left something out: only the function that was called can be named.
+    /// An omission: only the handler's first line can be blamed.
     Began,
-    /// It was in this line.
+    /// This source line.
     Line(u32),
 }
 
@@ -76,7 +76,7 @@ enum Deed {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Steps {
     nodes: ByNode<Known>,
-    /// Whether votes are answered in the paper's words.
+    /// Whether the program's vote responses use the paper's names.
     knows_votes: bool,
     requested: SortedSet<u64>,
     answers: Answers,
@@ -84,10 +84,10 @@ pub(super) struct Steps {
     first: Option<Box<Found>>,
 }
 
-/// What is known of a node.
+/// The judge's record of one node.
 #[derive(Clone, Debug, Default)]
 struct Known {
-    /// What it has saved last.
+    /// The data that it saved last.
     saved: Option<Plain>,
     /// The last vote that it has promised.
     promised: Option<(Term, NodeId)>,
@@ -126,7 +126,7 @@ impl Steps {
     ) -> Result<(), Violation> {
         let mut known = self.nodes.remove(&step.node()).unwrap_or_default();
         if let Event::Start { saved } = &step.event {
-            // What waited for the disk when the node ended has never left.
+            // Messages that waited for the disk when the node crashed were never sent.
             (known.saved, known.promised, known.heard) = (saved.clone(), None, None);
         }
         if self.first.is_none()
@@ -154,7 +154,7 @@ impl Steps {
         Ok(())
     }
 
-    /// What is wrong with a step, if anything; and the earlier step that is to blame, if it is another.
+    /// Returns the step's mistake, if any, and the earlier step to blame if it isn't this one.
     #[expect(clippy::type_complexity, reason = "a step with its time, once")]
     fn judge(
         &mut self,
@@ -195,7 +195,8 @@ impl Steps {
         (count == step.nodes()).then_some(copies)
     }
 
-    /// An answer to a write that nobody else can have, by a node that speaks of itself as Raft's do.
+    /// Detects an answer to a write that no other node can have yet. Applies only to programs with Raft's state and
+    /// term.
     fn early_answer(&self, step: &ProgramStep) -> Option<Wrong> {
         step.after.stance.zip(step.after.current_term)?;
         let Event::Request { id, wanted: Wanted::Write(Command::Set { .. }) } = &step.event else {
@@ -204,7 +205,7 @@ impl Steps {
         let answers =
             |does: &Does| matches!(does, Does::Reply { id: answered, .. } if answered == id);
         let place = step.effects.iter().position(|effect| answers(&effect.does))?;
-        // In a mixed cluster, the request may have come to one of our nodes before.
+        // In a mixed cluster, a built-in node may have received the request before.
         let is_new = step.nodes() > 1
             && !self.requested.contains(id)
             && step.before.log_items().iter().all(|entry| number(entry, "id") != Some(*id));
@@ -220,7 +221,7 @@ impl Steps {
         }
     }
 
-    /// A property has broken. If no step was wrong by itself, it is the one that broke it.
+    /// Blames a violation on the step that caused it, unless a wrong step was already found.
     pub(super) fn blame(&mut self, when: (Time, u64), violation: Violation, steps: &[ProgramStep]) {
         if self.first.is_some() {
             return;
@@ -268,7 +269,7 @@ fn unsaved(step: &ProgramStep, known: &mut Known) -> Option<Wrong> {
         if let Some((at, index, term)) = taken
             && at == place
             && !entries::has_entry(known.saved.as_ref(), index, term)
-            // Else it does not have it at all, which is another mistake.
+            // A node that lacks the entry altogether has made another mistake.
             && entries::term_at(&step.after.log, index.get()) == Some(term)
         {
             wrong = wrong.or(Some((Misstep::UnsavedEntry(index), Deed::Asked(place))));
@@ -314,7 +315,7 @@ impl Found {
         }
     }
 
-    /// The line that did it, and those that called it. The engine runs the step once more for that.
+    /// The call stack of the mistake. The engine reruns the step to trace it.
     fn lines(&self) -> Vec<u32> {
         let (_, deed) = &self.wrong;
         let step = &self.step;
@@ -343,7 +344,7 @@ impl Found {
     }
 }
 
-/// The line in which the function begins that was called for an event.
+/// The first line of the handler for the step's event.
 fn called(step: &ProgramStep) -> Option<u32> {
     let name = match step.event {
         Event::Start { .. } => "start",

@@ -1,4 +1,4 @@
-//! Terms, votes and timers.
+//! Checks a program's steps for mistakes with terms, votes and timers.
 
 use super::misstep::{Miscounted, Misstep};
 use super::{Deed, Heard, Known, Wrong, number};
@@ -6,7 +6,7 @@ use crate::cluster::{ProgramStep, Stance};
 use crate::program::{Does, Event, Plain};
 use crate::raft::{MessageKind, NodeId, Term};
 
-/// What a step does wrong about terms.
+/// Checks how a step handles terms.
 pub(super) fn terms(step: &ProgramStep) -> Option<Wrong> {
     let (before, after) = (&step.before, &step.after);
     if let Event::Start { saved: Some(saved) } = &step.event {
@@ -22,7 +22,8 @@ pub(super) fn terms(step: &ProgramStep) -> Option<Wrong> {
     }
     let (kind, from, message) = step.received()?;
     let term = Term(number(message, "term")?);
-    // Who hears from a leader may disregard a candidate (section 6), and a pre-vote is about a term that has not begun.
+    // A node that hears from a leader may ignore a candidate (section 6), and a pre-vote is for a term that has not
+    // begun.
     let is_binding = !matches!(
         kind,
         MessageKind::RequestVote | MessageKind::PreVote | MessageKind::PreVoteResponse
@@ -46,7 +47,7 @@ pub(super) fn terms(step: &ProgramStep) -> Option<Wrong> {
     Some((Misstep::Outdated(term), Deed::Asked(place)))
 }
 
-/// The field of which a node has started with less than its disk has.
+/// The saved field that a restarted node failed to restore, if any.
 fn forgotten(saved: &Plain, step: &ProgramStep) -> Option<&'static str> {
     let after = &step.after;
     let (term, is) = number(saved, "currentTerm").map(Term).zip(after.current_term)?;
@@ -62,7 +63,7 @@ fn forgotten(saved: &Plain, step: &ProgramStep) -> Option<&'static str> {
     lacks.into_iter().find_map(|(field, lacks)| lacks.then_some(field))
 }
 
-/// What a step does wrong about votes that it gives.
+/// Checks the votes that a step grants.
 pub(super) fn votes(step: &ProgramStep, known: &Known) -> Option<Wrong> {
     let (before, after) = (&step.before, &step.after);
     if let (Some(first), Some(second)) = (before.voted_for, after.voted_for)
@@ -94,7 +95,7 @@ pub(super) fn votes(step: &ProgramStep, known: &Known) -> Option<Wrong> {
     None
 }
 
-/// Whether what was saved has this vote. Who saves by other names is believed.
+/// Whether the saved data has this vote. Data with other field names is assumed to have it.
 pub(super) fn has_vote(saved: Option<&Plain>, term: Term, candidate: NodeId) -> bool {
     let Some(saved) = saved else { return false };
     match number(saved, "currentTerm").map(Term) {
@@ -107,7 +108,7 @@ pub(super) fn has_vote(saved: Option<&Plain>, term: Term, candidate: NodeId) -> 
     }
 }
 
-/// What a step does wrong to lead.
+/// Checks how a step starts or wins an election.
 pub(super) fn elections(step: &ProgramStep, known: &Known, knows_votes: bool) -> Option<Wrong> {
     let (before, after) = (&step.before, &step.after);
     let (is, term) = (after.stance?, after.current_term?);
@@ -133,7 +134,7 @@ pub(super) fn elections(step: &ProgramStep, known: &Known, knows_votes: bool) ->
     None
 }
 
-/// What a step does wrong about timers. The second part is the earlier step that it comes from.
+/// Checks a step's timers. Also returns the earlier step to blame, if there is one.
 pub(super) fn timers<'k>(
     step: &ProgramStep,
     known: &'k Known,
@@ -158,7 +159,7 @@ pub(super) fn disregarded<'k>(step: &ProgramStep, known: &'k Known) -> Option<&'
     (asks && now.since(heard.step.context.now) * 4 < now.since(*set)).then_some(heard)
 }
 
-/// Notes the votes that a node has got, before it is judged what it makes of them. Whether it was one.
+/// Records a vote response, before the step is judged. Returns whether the step handled one.
 pub(super) fn note_vote(step: &ProgramStep, known: &mut Known) -> bool {
     let Some((MessageKind::RequestVoteResponse, from, message)) = step.received() else {
         return false;
@@ -178,7 +179,7 @@ pub(super) fn note_vote(step: &ProgramStep, known: &mut Known) -> bool {
     true
 }
 
-/// Notes what later steps are judged by.
+/// Records the timers and the vote by which later steps are judged.
 pub(super) fn note(step: &ProgramStep, known: &mut Known) {
     let now = step.context.now;
     if matches!(step.event, Event::Start { .. }) {

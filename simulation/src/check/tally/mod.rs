@@ -1,6 +1,6 @@
 //! Counts events of a run, for expectations such as `count terms-without-leader at least 3`.
 //!
-//! [`Counted`] is the table of what is counted. The tally observes a run as the judges do, and judges nothing.
+//! [`Counted`] lists the counters. The tally observes a run as the judges do, but reports no violations.
 
 mod requests;
 
@@ -36,7 +36,7 @@ pub enum Counted {
     StaleReads,
 }
 
-/// How long a slow write has no answer.
+/// A write is slow if it has no answer after this long.
 pub const SLOW: Duration = Duration::from_millis(500);
 
 impl Counted {
@@ -59,7 +59,7 @@ impl Counted {
     }
 }
 
-/// What was counted so far.
+/// The counters of a run.
 #[derive(Clone, Debug, Default)]
 pub struct Tally {
     terms: Terms,
@@ -107,7 +107,7 @@ impl Tally {
         self.requests.ended(now, id, (answer, wrote), clients);
     }
 
-    /// The number so far; of what the judges count themselves there is none here.
+    /// A counter's value; 0 for the counters that `Run::count` computes itself.
     pub(super) fn count(&self, counted: Counted, now: Time) -> u64 {
         match counted {
             Counted::Leaders | Counted::OverwrittenEntries => 0,

@@ -10,12 +10,12 @@ use crate::raft::Index;
 use crate::store::{Command, Outcome, Seq, SessionId, Value};
 use crate::time::Time;
 
-/// How many writes of a key without a known end are remembered: any of them may be executed later.
+/// How many writes with an unknown outcome to remember per key. Any of them may still be executed.
 const DOUBTFUL: usize = 32;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Requests {
-    /// In no order. There is at most one for each client, mostly.
+    /// Unordered; usually at most one per client.
     under_way: Vec<UnderWay>,
     keys: BTreeMap<Digest, Written>,
     pub(super) acknowledged: u64,
@@ -36,19 +36,19 @@ struct UnderWay {
 
 #[derive(Clone, Copy, Debug)]
 enum Asked {
-    /// This is the value that the key will have; a missing one has a digest too.
+    /// The digest of the value to write. A delete has a digest too.
     Write(Digest),
-    /// The last acknowledged write of the key stood here when the read began.
+    /// The index of the key's last acknowledged write when the read began.
     Read(Option<Index>),
 }
 
-/// What was written to a key and can still be read truly, by those who read it now.
+/// The writes to a key whose values a current read may return without being stale.
 #[derive(Clone, Debug, Default)]
 struct Written {
     acknowledged: Option<Index>,
-    /// Acknowledged values and their places in the log.
+    /// Acknowledged values and their indexes in the log.
     values: Vec<(Index, Digest)>,
-    /// Values of writes whose end is not known.
+    /// The values of writes with an unknown outcome.
     doubtful: Vec<(SessionId, Seq, Digest)>,
 }
 
@@ -99,7 +99,7 @@ impl Requests {
         }
     }
 
-    /// Keeps what a write did to its key.
+    /// Records a write's effect on its key.
     fn wrote(
         &mut self,
         (key, value): (Digest, Digest),
@@ -114,7 +114,7 @@ impl Requests {
                 let Some(index) = clients.place(session, seq) else { return };
                 written.acknowledged = written.acknowledged.max(Some(index));
                 written.values.push((index, value));
-                // Who reads the key now may still see what was there when the read began.
+                // A pending read may still return the value from when it began.
                 let reads = self.under_way.iter().filter(|other| other.key == key);
                 let since = reads.filter_map(|read| match read.asked {
                     Asked::Read(since) => since,
@@ -132,7 +132,7 @@ impl Requests {
         }
     }
 
-    /// Whether the key may have had this value after its log had come to `since`.
+    /// Whether the key may have had this value at or after the index `since`.
     fn is_fresh(&self, key: Digest, value: Digest, since: Index, clients: &Clients) -> bool {
         let Some(written) = self.keys.get(&key) else { return true };
         written.values.iter().any(|(index, other)| *other == value && *index >= since)

@@ -1,4 +1,4 @@
-//! For everything that is counted a history in which it is, and one in which it is not.
+//! For each counter, a history that increments it and one that does not.
 
 use super::*;
 use crate::cluster::Consistency;
@@ -7,7 +7,7 @@ use crate::store::{ClientId, Command, Key, Outcome, Value};
 
 const SESSION: SessionId = SessionId { client: ClientId(1), opened: 0 };
 
-/// A tally, the judge who knows the places of writes, and the time.
+/// A tally, the judge that knows the indexes of writes, and the time.
 #[derive(Default)]
 struct History {
     tally: Tally,
@@ -168,7 +168,7 @@ fn a_read_may_see_what_is_written_or_replaced_meanwhile() {
     assert_eq!(history.count(Counted::StaleReads), 0);
 }
 
-/// Where a write stands whose client gave up decides whether its value was replaced.
+/// The log index of an abandoned write decides whether its value was replaced.
 #[test]
 fn a_write_without_an_answer_may_come_before_or_after_an_acknowledged_one() {
     for (lost, acknowledged, stale) in [(1, 2, 1), (2, 1, 0)] {

@@ -17,35 +17,35 @@ use crate::time::Duration;
 /// does the same.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// Starts a blank server and asks the cluster to take it in.
+    /// Starts a blank node and asks the cluster to add it as a voter.
     Add(NodeId),
-    /// Starts a blank server and asks the cluster to let it learn the log, without a vote.
+    /// Starts a blank node and asks the cluster to add it as a learner.
     Learn(NodeId),
-    /// Asks the cluster to go over to these voters; blank servers are started for those that are new.
+    /// Asks the cluster to change to these voters, and starts blank nodes for the new ones.
     Members(Vec<NodeId>),
-    /// Asks the cluster to go on without the server, which is switched off when that is agreed.
+    /// Asks the cluster to remove the node, which is switched off after the removal is committed.
     Remove(NodeId),
-    /// Asks the cluster to take the server's vote away, and to let it learn the log.
+    /// Asks the cluster to turn the voter into a learner.
     Demote(NodeId),
     /// The process ends at once; what was not on disk is lost.
     Kill(NodeId),
     /// Kills the process, and may leave the last write to its disk torn.
     KillTorn(NodeId),
-    /// The process ends and its disk is emptied, which Raft does not provide for.
+    /// Kills the process and erases its disk, which violates Raft's assumptions.
     Wipe(NodeId),
     /// The process starts again with what is on its disk.
     Restart(NodeId),
-    /// The process stands still; it keeps its memory and its messages wait.
+    /// Freezes the process. It keeps its memory, and its messages queue up.
     Pause(NodeId),
     /// The paused process goes on.
     Resume(NodeId),
     /// Cuts every link between servers of different groups; those not named form a group together.
     Partition(Vec<Vec<NodeId>>),
-    /// Mends all links.
+    /// Restores all cut links.
     Heal,
-    /// Cuts the way from one server to another.
+    /// Cuts a link in one direction.
     Cut { from: NodeId, to: NodeId },
-    /// Mends that way.
+    /// Restores a link in one direction.
     Mend { from: NodeId, to: NodeId },
     /// Changes all links.
     Network(LinkChange),
@@ -57,13 +57,13 @@ pub enum Action {
     SetDisk { node: NodeId, state: DiskState },
     /// Changes a machine's clock from now on.
     Clock { node: NodeId, change: ClockChange },
-    /// Changes how long a machine's processor takes for whatever comes in.
+    /// Changes how long a node's processor takes for each input.
     Cpu { node: NodeId, takes: Duration },
     /// Hands the leadership over.
     Transfer(NodeId),
     /// Lets a server take a snapshot and forget its log up to there.
     Snapshot(NodeId),
-    /// Changes when servers take snapshots of their own accord, and how much of one a message brings.
+    /// Changes how often nodes take snapshots automatically, and the chunk size of InstallSnapshot.
     Snapshots { every: Option<u64>, chunk: Option<u32> },
     /// Changes the servers' timing.
     Timing(Timing),
@@ -73,18 +73,17 @@ pub enum Action {
     Timeout(NodeId),
     /// Does something to a message in flight.
     Mail { which: Which, handling: Handling },
-    /// Sends a client's request, to a given server or to whom the client thinks best.
+    /// Sends a client's request to `via`, or to the node that the client picks.
     Request { client: ClientId, operation: Operation, via: Option<NodeId> },
     /// Starts, changes or ends the background workload.
     Clients(Option<Workload>),
-    /// Lets servers run this program from now on instead of our Raft; without names all of them.
+    /// Runs this program on `nodes` instead of the built-in Raft; an empty list means all nodes.
     Program { nodes: Vec<NodeId>, source: Source },
-    /// Lets faults come at random from now on, the more the greater the chance; `None` ends that, and what
-    /// is broken by then stays so.
+    /// Injects random faults, more often at a higher chance. `None` stops injecting, but repairs nothing.
     Chaos(Option<Chance>),
 }
 
-/// A message in flight.
+/// Selects a message in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Which {
     /// The oldest of a kind on a link.
@@ -93,7 +92,7 @@ pub enum Which {
     Numbered(MessageId),
 }
 
-/// What is done to a message in flight.
+/// A manual operation on a message in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Handling {
     /// It is lost, here and now.
@@ -106,7 +105,7 @@ pub enum Handling {
     Deliver,
 }
 
-/// A change of the servers' timing; what is `None` stays.
+/// A change of the nodes' timing; fields that are `None` stay unchanged.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Timing {
     /// The shortest and the longest election timeout.
@@ -121,23 +120,23 @@ pub struct Timing {
     pub drift: Option<u8>,
 }
 
-/// A change of a clock; what is `None` stays.
+/// A change of a clock; fields that are `None` stay unchanged.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ClockChange {
     pub rate: Option<Rate>,
     pub offset: Option<Offset>,
 }
 
-/// Why an action can't be done. Nothing has changed then.
+/// Why an action was refused. A refused action changes nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Refused {
     /// There is no such server.
     Unknown(NodeId),
-    /// There is one already.
+    /// A node with this id exists already.
     Exists(NodeId),
-    /// There was one once, or its name comes before that of another.
+    /// The id is not higher than all ids used so far.
     UsedName(NodeId),
-    /// Its number is too high for a name.
+    /// The id exceeds the maximum.
     HighName(NodeId),
     /// The cluster is as large as it may be.
     Full,
@@ -145,11 +144,11 @@ pub enum Refused {
     Last(NodeId),
     /// It is down already.
     Down(NodeId),
-    /// It runs.
+    /// The node is running.
     Running(NodeId),
     /// It is paused already.
     Paused(NodeId),
-    /// A link needs two ends.
+    /// Both ends of the link are the same node.
     SameNode(NodeId),
     /// The server is in two groups.
     TwoGroups(NodeId),
@@ -157,7 +156,7 @@ pub enum Refused {
     OneGroup,
     /// There is no leader that could do it.
     NoLeader,
-    /// The leader does not do it.
+    /// The leader refused it.
     Refused(Refusal),
     /// It has applied nothing since its last snapshot.
     NothingNew(NodeId),
@@ -171,25 +170,25 @@ pub enum Refused {
     EmptyWorkload,
     /// More clients or keys than there may be.
     LargeWorkload,
-    /// The client belongs to the workload, and only the workload lets it ask.
+    /// The client belongs to the workload, so the user can't send its requests.
     NoName(ClientId),
-    /// Only our Raft can do it, and nodes run a program.
+    /// The action needs the built-in Raft, but nodes run a program.
     NeedsRaft,
-    /// Programs can join our Raft only before its first election.
+    /// Programs can join the built-in Raft only before its first election.
     MixedTooLate,
     /// There is no engine that could run a program.
     NoEngine,
 }
 
 impl Action {
-    /// Whether only our Raft can do it: a program knows nothing of members, transfers and snapshots.
+    /// Whether the action needs the built-in Raft: programs support no membership changes, transfers or snapshots.
     pub(super) fn needs_raft(&self) -> bool {
         self.asker().is_some() && !matches!(self, Self::Request { .. })
             || matches!(self, Self::Transfer(_) | Self::Snapshot(_))
             || matches!(self, Self::Request { operation: Operation::Change(_), .. })
     }
 
-    /// Whose request it sends, if it sends one: changes of the membership are the visitor's.
+    /// The client whose request this action sends, if any. Membership changes come from the user's client.
     pub fn asker(&self) -> Option<ClientId> {
         match self {
             Self::Request { client, .. } => Some(*client),

@@ -1,7 +1,6 @@
-//! Faults at random, drawn one after the other. The page's dial lets them come while a person plays, and the
-//! swarm while it searches.
+//! Draws random faults, for the page's chaos dial and for the swarm.
 //!
-//! Deliberately lacks wiped disks: Raft promises nothing where a server forgets what it was told to keep.
+//! Disks are deliberately never wiped: Raft guarantees nothing if a node loses durable state.
 
 use super::super::{
     Action, ClockChange, Cluster, Consistency, DiskState, Event, Operation, Rate, Server, Status,
@@ -54,21 +53,21 @@ impl FaultKind {
         Self::Demote,
     ];
 
-    /// Kinds that were added since runs of the swarm are recorded. They are drawn from a stream of their own, so
-    /// that a run without them goes as it always went.
+    /// Kinds added after swarm runs were first recorded. They use a separate random stream, so that recorded runs
+    /// without them stay the same.
     pub const LATER: [Self; 3] = [Self::Disk, Self::Ask, Self::Demote];
 
-    /// Whether this kind is one of those.
+    /// Whether this kind is in [`Self::LATER`].
     pub fn is_later(self) -> bool {
         Self::LATER.contains(&self)
     }
 
-    /// The kinds that runs of the swarm were first recorded with.
+    /// The kinds that are not in [`Self::LATER`].
     pub fn first() -> Vec<Self> {
         Self::ALL.into_iter().filter(|kind| !kind.is_later()).collect()
     }
 
-    /// Its name for those who choose.
+    /// The name by which users select it.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Kill => "kill",
@@ -90,7 +89,7 @@ impl FaultKind {
         }
     }
 
-    /// What it does, in a few words.
+    /// A description in a few words.
     pub const fn about(self) -> &'static str {
         match self {
             Self::Kill => "a node is killed but keeps its disk",
@@ -118,16 +117,16 @@ impl FaultKind {
     }
 }
 
-/// Which faults there are.
+/// The kinds of faults to draw from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FaultMix {
     pub kinds: Vec<FaultKind>,
-    /// The faults go for the leader, in quick succession.
+    /// Whether faults target the leader, in quick succession.
     pub hunts: bool,
 }
 
 impl FaultMix {
-    /// A random fault, or the end of one; several actions make up some.
+    /// Draws a random fault or repair. Some faults consist of several actions.
     pub fn draw(&self, cluster: &Cluster, rng: &mut Rng) -> Option<Vec<Action>> {
         let servers: Vec<&Server> = cluster.servers().collect();
         let server = *rng.pick(&servers)?;
@@ -169,8 +168,8 @@ impl FaultMix {
         }])
     }
 
-    /// A fault for whoever leads: it is killed, or cut off with one other at most, in some runs with a
-    /// change of the membership that nobody else will hear of.
+    /// Draws a fault for the leader: kills it, pauses it, or isolates it with at most one other node. If membership
+    /// faults are on, an isolated leader is also asked for a change that it can't replicate to the rest.
     fn hunt(&self, cluster: &Cluster, servers: &[&Server], rng: &mut Rng) -> Option<Vec<Action>> {
         let leader = cluster.leader()?;
         let other = rng.pick(servers)?.id();
@@ -215,7 +214,7 @@ fn membership(cluster: &Cluster, servers: &[&Server], rng: &mut Rng) -> Option<A
     })
 }
 
-/// A fault of a kind that was added later. `None` for the other kinds, and where there is nothing to draw.
+/// Draws a fault of a kind in [`FaultKind::LATER`]. `None` for other kinds, or if no such fault is possible.
 pub fn later_fault(kind: FaultKind, cluster: &Cluster, rng: &mut Rng) -> Option<Action> {
     let servers: Vec<&Server> = cluster.servers().collect();
     let server = *rng.pick(&servers)?;
@@ -236,8 +235,7 @@ fn demote(cluster: &Cluster, rng: &mut Rng) -> Option<Action> {
     rng.pick(learners).map(|node| Action::Add(*node))
 }
 
-/// A disk that takes no writes, or one that takes them again. Deliberately none that lies: Raft promises nothing
-/// on such a disk.
+/// Makes a disk full or failing, or repairs it. Never makes it lie: Raft guarantees nothing on such a disk.
 fn disk(server: &Server, rng: &mut Rng) -> Action {
     let state = match (server.disk().state().takes_writes(), rng.range(0..=1)) {
         (false, _) => DiskState::Good,
@@ -251,7 +249,7 @@ fn disk(server: &Server, rng: &mut Rng) -> Action {
 fn ask(node: NodeId, cluster: &Cluster, rng: &mut Rng) -> Option<Action> {
     let name = u32::try_from(rng.range(1..=3)).ok()?;
     let key = Key::new(format!("k{}", rng.range(1..=4))).ok()?;
-    // What is written is unique, as a workload's values are.
+    // Written values are unique, like a workload's.
     let value = Value::new(format!("{name}.{}", cluster.events())).ok()?;
     let operation = match rng.range(0..=5) {
         0 => Operation::Read { key, consistency: Consistency::Linearizable },
@@ -268,7 +266,7 @@ fn ask(node: NodeId, cluster: &Cluster, rng: &mut Rng) -> Option<Action> {
     Some(Action::Request { client: ClientId::named(name)?, operation, via })
 }
 
-/// A rate as far from the true one as leases bear, at most.
+/// Draws a clock rate within the drift that leases tolerate.
 pub fn drift(rng: &mut Rng) -> ClockChange {
     let rates = [900_000, 900_000, 1_000_000, 1_100_000, 1_100_000];
     ClockChange { rate: rng.pick(&rates).copied().and_then(Rate::from_millionths), offset: None }
@@ -282,18 +280,18 @@ fn some_of(servers: &[&Server], rng: &mut Rng) -> Vec<NodeId> {
 /// The stream of the run's randomness that the dial draws from.
 pub(in crate::cluster) const STREAM: u64 = 5;
 
-/// The longest pause between two faults of the dial, which it comes near to at its lower end.
+/// Roughly the mean pause between two faults at the dial's lowest setting.
 const LONGEST: Duration = Duration::from_secs(4);
 
-/// The pause at its upper end.
+/// The mean pause at the dial's highest setting.
 const SHORTEST: Duration = Duration::from_millis(100);
 
-/// Faults that come while one plays.
+/// The state of the chaos dial, which injects random faults during play.
 #[derive(Clone, Debug)]
 pub(in crate::cluster) struct Chaos {
-    /// How many: none without it.
+    /// The dial's setting; `None` is off.
     pub(in crate::cluster) level: Option<Chance>,
-    /// Counts the settings of the dial, so that what an earlier one scheduled is void.
+    /// Incremented whenever the dial is set, which invalidates faults scheduled earlier.
     pub(in crate::cluster) setting: u64,
     mix: FaultMix,
     rng: Rng,
@@ -335,7 +333,7 @@ impl Cluster {
         }
     }
 
-    /// The next fault, or the end of one.
+    /// Injects the next fault or repair, and schedules the one after it.
     pub(in crate::cluster) fn let_chaos_act(&mut self) {
         let mut rng = self.chaos.rng.clone();
         let drawn = self.chaos.mix.draw(self, &mut rng);

@@ -1,6 +1,6 @@
 //! Changes of the membership: each is a request to the cluster, and starts the machines that it needs.
 //!
-//! The id of a machine is never used again: a promise of the earlier machine may still be in the network.
+//! Node ids are never reused: a vote or an acknowledgment of the earlier node may still be in the network.
 
 use super::super::clients::client::{Operation, RequestId};
 use super::super::facts::fact::What;
@@ -14,7 +14,7 @@ const HIGHEST_NAME: NodeId = NodeId(9_999);
 impl Cluster {
     pub(super) fn add(&mut self, change: Change) -> Result<RequestId, Refused> {
         for node in change.wanted() {
-            // A learner is there already and can become a voter.
+            // An existing learner is promoted, and needs no new machine.
             let learns = self.committed_config.1.is_learner(*node);
             if !(learns && matches!(change, Change::Add(_))) {
                 self.start_blank(*node)?;
@@ -37,7 +37,7 @@ impl Cluster {
         Ok(self.begin_request(YOU, Operation::Change(change), None))
     }
 
-    /// Whether machines with these names can be put into the world.
+    /// Checks that nodes with these ids can be added.
     fn check_new(&self, nodes: &[NodeId]) -> Result<(), Refused> {
         for node in nodes {
             if self.servers.contains_key(node) {
@@ -60,7 +60,7 @@ impl Cluster {
         self.install(node, Config::default());
         self.boot(node);
         self.tell(What::Started(node));
-        // In a split network it is on the last side.
+        // During a partition, the new node joins the last group.
         if let Some((own, others)) = self.sides.split_last_mut() {
             for other in others.iter().flatten() {
                 self.network.cut(*other, node);

@@ -1,5 +1,5 @@
-//! Actions on a cluster from outside: `action.rs` lists it, `perform.rs` does it, `members.rs` changes who
-//! belongs to it, and `chaos.rs` draws faults by chance.
+//! Actions on a cluster from outside: `action.rs` defines them, `perform.rs` performs them, `members.rs` handles
+//! membership changes, and `chaos.rs` draws random faults.
 
 pub(super) mod action;
 pub(super) mod chaos;

@@ -17,17 +17,15 @@ use crate::sorted::SortedMap;
 use crate::store::ClientId;
 use crate::time::{Duration, Time};
 
-/// The shortest interval of timers and clients. With shorter ones nothing can be seen, and everything stalls.
+/// The minimum interval of timers and clients. Shorter ones are too fast to watch, and stall the simulation.
 const SHORTEST: Duration = Duration::from_millis(1);
 
 impl Cluster {
-    /// Performs the action now. Requests and changes of the membership return the number of the request that
-    /// travels. Everything else has happened when this returns.
+    /// Performs the action now. Client requests and membership changes return the id of the request that was sent; all
+    /// other actions are complete on return.
     ///
-    /// # Errors
-    ///
-    /// Says why the action can't be done now: a server, link, message or leader that it needs is not there,
-    /// it would change nothing, or a number is out of its range. Nothing has happened then.
+    /// Fails, and changes nothing, if a node, link, message or leader is missing, if the action would have no effect,
+    /// or if a number is out of range.
     pub fn apply(&mut self, action: &Action) -> Result<Option<RequestId>, Refused> {
         self.next = None;
         self.touched = Touched::Anybody;
@@ -95,11 +93,7 @@ impl Cluster {
         Ok(None)
     }
 
-    /// Whether all of this can be done now, one after the other. That is tried on a copy.
-    ///
-    /// # Errors
-    ///
-    /// Why the first that can't be done is refused.
+    /// Tries the actions in order on a copy of the cluster, and returns the first refusal.
     pub fn check_all(&self, actions: &[Action]) -> Result<(), Refused> {
         let mut copy = self.clone();
         actions.iter().try_for_each(|action| copy.apply(action).map(drop))
@@ -151,7 +145,7 @@ impl Cluster {
             Some(_) => committed,
             None => committed.min(server.disk.durable().log.last_index()),
         };
-        // Void what was scheduled for this life.
+        // Invalidate the events scheduled for the old process.
         server.incarnation += 1;
         if let Some((applied, store)) =
             ended.and_then(|it| Some((it.node.last_applied()?, it.store)))
@@ -164,7 +158,7 @@ impl Cluster {
         }
     }
 
-    /// From the moment at which a disk begins to lie Raft's invariants may not be counted on.
+    /// Sets a disk's state. Once a disk lies, Raft's invariants can no longer be asserted.
     #[inline(never)]
     fn set_disk(&mut self, node: NodeId, state: DiskState) -> Result<(), Refused> {
         let server = self.servers.get_mut(&node).ok_or(Refused::Unknown(node))?;
@@ -178,8 +172,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// Empties a disk. Raft counts on disks that keep what they were given, so from now on its invariants
-    /// may not be counted on. The server comes back blank, and may be told again who belongs to the cluster.
+    /// Erases a disk, after which Raft's invariants can no longer be asserted. The node restarts blank, and must learn
+    /// the configuration again.
     fn wipe(&mut self, node: NodeId) -> Result<(), Refused> {
         self.known(node)?;
         self.end_process(node, false);
@@ -386,8 +380,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// Gives machines a program instead of our Raft, or another one: they start with it at once. What our Raft had on disk
-    /// means nothing to a program; what an earlier version of the program had is there.
+    /// Restarts the nodes with a program. The built-in Raft's data on disk is erased; data saved by an earlier program
+    /// is kept.
     #[inline(never)]
     fn set_program(&mut self, nodes: &[NodeId], source: &Source) -> Result<(), Refused> {
         if engine().is_none() {
@@ -451,7 +445,7 @@ impl Cluster {
             return Ok(());
         };
         for client in 1..=clients {
-            // Spread over the first interval, so that they do not march in step.
+            // Spread the clients over the first interval, so that they don't all send at once.
             let share = every * u64::from(client) / u64::from(clients);
             let turn = Event::Turn(ClientId(client), self.queue.workloads);
             self.queue.push(self.now + share, turn);
@@ -468,7 +462,6 @@ fn check_change(change: LinkChange) -> Result<LinkChange, Refused> {
 }
 
 impl Endpoint {
-    /// The server, if it is one.
     pub fn node(self) -> Option<NodeId> {
         match self {
             Self::Node(node) => Some(node),

@@ -1,9 +1,9 @@
-//! The clients. They are part of the world, and send over the same network as the servers.
+//! Simulated clients, which use the same network as the nodes.
 //!
-//! A client sends a request to the server that it believes leads, follows redirects, and tries again
-//! when no answer comes, always under the same number of its session, so that nothing is written twice
-//! (thesis, section 6.3). A request that was sent through a given server stays with it until that
-//! names another. After a while the client gives up, and does not know what became of the request.
+//! A client sends a request to the node that it believes to be the leader, follows redirects, and retries after a
+//! timeout. Retries keep the sequence number, so that no write is executed twice (thesis, section 6.3). A request sent
+//! through a given node stays with that node until it redirects. After [`CLIENT_PATIENCE`] the client gives up, and the
+//! outcome is unknown.
 
 use std::fmt;
 
@@ -12,7 +12,7 @@ use crate::sorted::{SortedMap, SortedSet};
 use crate::store::{ClientId, Command, Key, Outcome, Request, Seq, SessionId, Stamp, Value, Word};
 use crate::time::{Duration, Time};
 
-/// How strong a read is.
+/// The consistency level of a read.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Consistency {
     /// Sees every write that was answered before it began (ReadIndex; thesis, section 6.4).
@@ -21,7 +21,7 @@ pub enum Consistency {
     /// The same, but the leader relies on its lease instead of asking a majority (thesis, section 6.4.1). Safe while
     /// no clock drifts more than the cluster allows for.
     Lease,
-    /// Sees what the leader has applied. An old leader answers, too, while it believes that it leads.
+    /// Sees the leader's applied state. A deposed leader answers too, while it believes that it leads.
     Leader,
     /// Sees what the asked node has applied so far, however old.
     Stale,
@@ -36,7 +36,7 @@ pub enum Operation {
 }
 
 impl Operation {
-    /// How a request for it ends to which no answer has come in time.
+    /// The result of this operation if it times out.
     pub(in crate::cluster) const fn without_answer(&self) -> Answer {
         match self {
             Self::Write(_) | Self::Change(_) => Answer::Unknown,
@@ -44,7 +44,6 @@ impl Operation {
         }
     }
 
-    /// The key that it is about, if it is about one.
     pub fn key(&self) -> Option<&Key> {
         match self {
             Self::Write(command) => Some(command.key()),
@@ -53,15 +52,14 @@ impl Operation {
         }
     }
 
-    /// The key in whose one order of operations it has a place: of a write, or of a read that is to see every
-    /// write that was answered before.
+    /// The key whose history must linearize this operation; `None` for weak reads and membership changes.
     pub fn ordered_key(&self) -> Option<&Key> {
         let is_weak = matches!(self, Self::Read { consistency, .. } if !consistency.is_strong());
         self.key().filter(|_| !is_weak)
     }
 }
 
-/// The number of a request, over all clients of a run.
+/// Identifies a request among all clients of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RequestId(pub u64);
 
@@ -92,13 +90,13 @@ pub struct ClientAnswer {
 }
 
 impl ClientAnswer {
-    /// Whether it sends the client elsewhere, or asks it to come again.
+    /// Whether the client must retry, at another node or later.
     pub fn is_redirect(&self) -> bool {
         !matches!(self.reply, Reply::Done(_))
     }
 }
 
-/// What a server answers.
+/// A node's reply to one attempt.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {
     /// The end of the request.
@@ -114,13 +112,13 @@ pub enum Reply {
 pub enum Answer {
     /// The write was executed.
     Outcome(Outcome),
-    /// What was read; `None` where there is no such key.
+    /// The value that was read; `None` if there is no such key.
     Value(Option<Value>),
-    /// The configuration is as wanted.
+    /// The membership change is complete.
     Changed,
-    /// The change of the configuration was accepted, and a later one that wants the contrary has ended it.
+    /// The membership change was accepted, then ended by a later one that contradicts it.
     Ended { by: Change },
-    /// It was refused for good.
+    /// The request was refused, and retrying would not help.
     Refused(Refusal),
     /// No answer to a write or a change came in time: it may have been executed, or not.
     Unknown,
@@ -133,13 +131,13 @@ pub enum Answer {
 }
 
 impl Answer {
-    /// Whether anything was answered at all.
+    /// Whether a node answered, that is, the request did not time out.
     pub const fn has_come(&self) -> bool {
         !matches!(self, Self::Unknown | Self::Unread)
     }
 }
 
-/// The two ends of an operation, as its client sees them.
+/// The invocation or completion of an operation, as in a Jepsen history.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CallEvent {
     Began {
@@ -147,7 +145,7 @@ pub enum CallEvent {
         client: ClientId,
         operation: Operation,
     },
-    /// With the write's place in its session, if it was one.
+    /// `wrote` is the session and sequence number, if the operation was a write.
     Ended {
         id: RequestId,
         answer: Answer,
@@ -189,12 +187,12 @@ pub enum Hop {
     Answered {
         by: NodeId,
     },
-    /// The leader can't take it on yet.
+    /// The leader can't accept the request yet.
     Postponed {
         by: NodeId,
         why: Postponement,
     },
-    /// The leader goes on with the change when this server has caught up with its log.
+    /// The leader continues the change once this learner has caught up.
     AwaitsLearner {
         by: NodeId,
         learner: NodeId,
@@ -205,16 +203,16 @@ pub enum Hop {
     GaveUp,
 }
 
-/// Why a leader can't take a request on yet.
+/// Why a leader can't accept a request yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Postponement {
-    /// It hands over to this server (thesis, section 3.10).
+    /// It is transferring the leadership to this node (thesis, section 3.10).
     HandsOver(NodeId),
-    /// An earlier change of the members is not committed: this entry (thesis, section 4.1).
+    /// The earlier membership change at this index is not committed (thesis, section 4.1).
     ChangePending(Index),
     /// It has committed no entry of its own term (the correction of 2015 to thesis, section 4.1).
     NewTerm,
-    /// The same change is under way, and waits for this server's log (thesis, section 4.2.1).
+    /// The same change is under way, and waits for this learner to catch up (thesis, section 4.2.1).
     CatchesUp(NodeId),
     /// The same change is under way.
     UnderWay,
@@ -300,7 +298,7 @@ impl fmt::Display for Answer {
 pub const CLIENT_PATIENCE: Duration = Duration::from_secs(3);
 /// How long it waits for the answer to one attempt.
 pub(in crate::cluster) const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(500);
-/// The first pause before a client asks again; each is twice as long as the last, up to eight times.
+/// The first pause before a retry. It doubles with each attempt, up to eight times this value.
 pub(in crate::cluster) const BACKOFF: Duration = Duration::from_millis(50);
 
 /// A request that has no answer yet.
@@ -308,12 +306,11 @@ pub(in crate::cluster) const BACKOFF: Duration = Duration::from_millis(50);
 pub(in crate::cluster) struct Pending {
     pub(in crate::cluster) request_trace: RequestTrace,
     pub(in crate::cluster) call: Call,
-    /// It stays with the server it was given to.
+    /// Whether the request was sent through a given node, so that the client tries no other unless redirected.
     pub(in crate::cluster) pinned: bool,
     pub(in crate::cluster) target: NodeId,
     pub(in crate::cluster) attempt: u32,
-    /// Counts the timers that were set, for the end of an attempt or of a pause: only the last one
-    /// counts.
+    /// The number of the latest timer (an attempt's timeout or a backoff). Earlier timers are ignored.
     pub(in crate::cluster) timer: u32,
     /// Between two attempts; otherwise an attempt is under way.
     pub(in crate::cluster) pausing: bool,
@@ -323,7 +320,7 @@ pub(in crate::cluster) struct Pending {
 /// All clients and their requests.
 #[derive(Clone, Debug, Default)]
 pub(in crate::cluster) struct Clients {
-    /// Those with names that have asked for something.
+    /// The named clients that have sent a request.
     pub(in crate::cluster) named: SortedSet<ClientId>,
     pub(in crate::cluster) pending: SortedMap<RequestId, Pending>,
     sessions: SortedMap<ClientId, Session>,
@@ -342,7 +339,7 @@ struct Session {
 }
 
 impl Session {
-    /// When the client's next session can be opened: no two of them have the same name.
+    /// The earliest opening time of the client's next session, which keeps session ids unique.
     fn next_opening(&self) -> Time {
         self.opened + Duration::from_micros(1)
     }
@@ -403,7 +400,7 @@ impl Clients {
         {
             session.unanswered.remove(&request.seq);
             if let Answer::Outcome(Outcome::Expired(clock)) = answer {
-                // The store's time, where the client's own clock is behind.
+                // Use the store's time if the client's clock is behind it.
                 let opened = now.max(Time::from_micros(clock)).max(session.next_opening());
                 *session = Session { opened, last_used: now, ..Session::default() };
             }
@@ -417,7 +414,7 @@ impl Clients {
         self.pending.values().any(|pending| pending.request_trace.client == client)
     }
 
-    /// Notes where a request is.
+    /// Adds a hop to a request's trace.
     pub(in crate::cluster) fn note(&mut self, id: RequestId, at: Time, hop: Hop) {
         if let Some(pending) = self.pending.get_mut(&id) {
             pending.request_trace.hops.push((at, hop));

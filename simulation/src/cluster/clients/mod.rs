@@ -1,5 +1,5 @@
-//! Clients, and how they and servers talk: `client.rs` is what a client knows and asks, `serve.rs` is how a server
-//! answers, and `workload.rs` is the clients that ask of their own accord.
+//! Clients: `client.rs` has their state and messages, `serve.rs` the protocol between clients and nodes, and
+//! `workload.rs` the background workload.
 
 pub(super) mod client;
 pub(super) mod serve;

@@ -1,4 +1,4 @@
-//! How clients and servers talk: requests, redirects, answers, and what a client does when none comes.
+//! The protocol between clients and nodes: requests, redirects, answers, timeouts and retries.
 
 use super::super::event::Event;
 use super::super::facts::fact::What;
@@ -42,7 +42,7 @@ impl Cluster {
                 let data = Data::new(Request { stamp, ..write }.encode());
                 self.serve_write(by, asker, data)
             }
-            // A machine that was switched off meanwhile can't be taken in, and programs know no other members.
+            // A node that was switched off meanwhile can't be added, and programs don't support membership changes.
             Call::Change(change)
                 if self.is_mixed()
                     || !change.wanted().iter().all(|node| self.servers.contains_key(node)) =>
@@ -115,8 +115,7 @@ impl Cluster {
         Some(by)
     }
 
-    /// The clients that waited for a change that has ended, each with the later change that ended it. They
-    /// wait no longer.
+    /// Removes and returns the clients that waited for a superseded change, each with the change that superseded it.
     fn take_ended(&mut self, at: NodeId, notes: &[Note]) -> Vec<(Asker, Change)> {
         let Some(process) = self.process_mut(at) else { return Vec::new() };
         let mut told = Vec::new();
@@ -131,7 +130,7 @@ impl Cluster {
         told
     }
 
-    /// The client that has asked waits for the entry at that position.
+    /// Registers the client as waiting for the entry at `position`.
     fn await_entry(
         &mut self,
         by: NodeId,
@@ -145,7 +144,7 @@ impl Cluster {
         self.note(asker.id, Hop::Appended { by, position });
     }
 
-    /// A write or a change was accepted, or refused for the reason given.
+    /// Records that a write or a change was accepted or refused, and replies to a refusal.
     fn decide(
         &mut self,
         by: NodeId,
@@ -180,9 +179,8 @@ impl Cluster {
         self.reply(by, asker, reply);
     }
 
-    /// The configuration is as wanted by what this leader knows. One that was deposed and has not heard of
-    /// it would say so too: the answer waits, as a read does, until it is sure that it still leads (thesis,
-    /// section 6.4).
+    /// Answers a change that seems to be in effect already. A deposed leader could wrongly think so, so the answer
+    /// first confirms the leadership, as a read does (thesis, section 6.4).
     fn confirm_no_change(&mut self, by: NodeId, asker: Asker) {
         let Some(process) = self.process_mut(by) else { return };
         let sought = Sought::NoChange;
@@ -191,8 +189,8 @@ impl Cluster {
         self.step_node(by, Input::Read(ReadId(asker.id.0), ReadMode::ReadIndex));
     }
 
-    /// The entry at `index` is applied, or skipped where it repeats a request. The client that waits for it gets an
-    /// answer, if it is still the entry that was proposed there.
+    /// Answers the client that waits for the entry just applied at `index`. Redirects it if another entry has replaced
+    /// its proposal.
     pub(in crate::cluster) fn finish_proposal(
         &mut self,
         by: NodeId,
@@ -222,8 +220,7 @@ impl Cluster {
         }
     }
 
-    /// A configuration is applied. The client that has asked for it gets an answer, or waits on where the
-    /// configuration is only a step on the way.
+    /// Answers the clients whose changes the applied configuration completes. The others keep waiting.
     pub(in crate::cluster) fn finish_change(
         &mut self,
         by: NodeId,
@@ -250,7 +247,7 @@ impl Cluster {
         }
     }
 
-    /// A read is decided.
+    /// Answers a read that the node has confirmed or rejected.
     pub(in crate::cluster) fn finish_read(&mut self, by: NodeId, answer: ReadAnswer) {
         let (ReadAnswer::Ready { id, .. } | ReadAnswer::NotLeader { id, .. }) = answer;
         let Some(process) = self.process_mut(by) else {
@@ -275,8 +272,8 @@ impl Cluster {
         self.reply(by, asker, reply);
     }
 
-    /// A server that no longer leads sends those who wait for it on: their requests may still be
-    /// executed, and asking again under the same number is safe.
+    /// Redirects the clients that wait at a node that is no longer the leader. Their requests may still be executed,
+    /// but retrying with the same sequence number is safe.
     pub(in crate::cluster) fn send_askers_on(&mut self, by: NodeId) {
         let Some(process) = self.process_mut(by) else {
             return;
@@ -383,7 +380,7 @@ impl Cluster {
                 }
                 self.finish_request(id, answer);
             }
-            // An answer to an attempt that was given up says nothing about the current one.
+            // Ignore the reply to an attempt that has timed out.
             Reply::Redirect(_) | Reply::Busy if attempt != pending.attempt || pending.pausing => {}
             Reply::Redirect(Some(leader)) if leader != pending.target => {
                 pending.target = leader;
@@ -395,7 +392,7 @@ impl Cluster {
         }
     }
 
-    /// Waits a little and asks again, maybe another server.
+    /// Retries after a backoff; at the next node if `elsewhere`.
     fn ask_again_later(&mut self, id: RequestId, elsewhere: bool) {
         if elsewhere {
             self.turn_to_next(id);
@@ -431,7 +428,7 @@ impl Cluster {
         self.attempt(id);
     }
 
-    /// The next server in the order of names, unless the request stays with the one it was given to.
+    /// Targets the node with the next id, unless the request is pinned.
     fn turn_to_next(&mut self, id: RequestId) {
         let Some(pending) = self.clients.pending.get_mut(&id) else {
             return;
@@ -460,7 +457,7 @@ impl Cluster {
         self.calls.push(CallEvent::Ended { id, answer, wrote });
     }
 
-    /// Notes where a request is, and tells it where somebody asked by hand.
+    /// Records and reports a hop of a user's request. Workload requests are not traced.
     pub(in crate::cluster) fn note(&mut self, id: RequestId, hop: Hop) {
         if self.is_quiet {
             return;
@@ -469,7 +466,7 @@ impl Cluster {
             return;
         };
         let client = pending.request_trace.client;
-        // A client that is told to come again later hears the same each time.
+        // A postponed request gets the same reason at each retry; report it once.
         let is_known = matches!(hop, Hop::Postponed { .. } | Hop::AwaitsLearner { .. })
             && pending.request_trace.hops.iter().any(|(_, known)| *known == hop);
         if !client.is_by_hand() || is_known {

@@ -12,7 +12,7 @@ use crate::time::Duration;
 pub struct Workload {
     /// How many clients take part.
     pub clients: u32,
-    /// Over how many keys.
+    /// How many keys they use.
     pub keys: u32,
     /// How likely an operation is a write.
     pub writes: Chance,
@@ -28,9 +28,7 @@ const _: () = assert!(
 );
 
 impl Workload {
-    /// The most clients.
     pub const MAX_CLIENTS: u32 = 100;
-    /// The most keys.
     pub const MAX_KEYS: u32 = 1_000;
 
     /// One operation of one client; `number` makes what it writes unique.

@@ -20,22 +20,22 @@ pub struct Blocked {
     pub on: BlockedOn,
 }
 
-/// What it is blocked on.
+/// The thing that a blocked node waits for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BlockedOn {
-    /// Its disk: a write takes longer than the shortest election timeout, and this waits for it.
+    /// A disk write that takes longer than the minimum election timeout.
     Disk(Awaited),
-    /// The leader: it believes that the server has entries up to this one, but their disk has lost them.
+    /// The leader believes that the node has the entries up to `last`, but the node's disk has lost them.
     LostEntries { leader: NodeId, last: Index },
-    /// The link to this leader: it hears the leader, which gets none of its answers.
+    /// The node hears this leader, but the link back is cut.
     Unheard { leader: NodeId },
-    /// Votes: as a candidate it can't get more than these.
+    /// The candidate can get at most the votes `in_reach`.
     Votes { in_reach: Agreement, others: Vec<Obstacle> },
-    /// Copies of this entry: as the leader it can't get more than these.
+    /// The leader can get at most the copies `in_reach` of the entry `of`.
     Copies { of: Index, in_reach: Agreement, others: Vec<Obstacle> },
-    /// The log of this server, which votes as soon as it has caught up (thesis, section 4.2.1), and what keeps it.
+    /// The leader waits for this learner to catch up (thesis, section 4.2.1).
     Learner { learner: NodeId, obstacle: Option<ObstacleKind> },
-    /// The commit of its last change of the members, before which it takes no other one (thesis, section 4.1).
+    /// The leader accepts no other membership change until this one is committed (thesis, section 4.1).
     Change(Index),
 }
 
@@ -52,14 +52,14 @@ pub enum Awaited {
     Answer(NodeId),
 }
 
-/// Why the vote or the copy of some servers can't be had.
+/// A group of nodes that can't vote or replicate, for the same reason.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Obstacle {
     pub kind: ObstacleKind,
     pub nodes: Vec<NodeId>,
 }
 
-/// Why the vote or the copy of a server can't be had.
+/// Why a node can't vote or replicate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ObstacleKind {
     Down,
@@ -83,7 +83,7 @@ pub enum ObstacleKind {
 }
 
 impl BlockedOn {
-    /// What it is about, for filters and colours.
+    /// The topic, for filters and colors.
     pub const fn topic(&self) -> Topic {
         match self {
             Self::Votes { .. } | Self::Disk(Awaited::OwnVote | Awaited::Vote(_)) => Topic::Election,
@@ -97,9 +97,9 @@ impl BlockedOn {
 }
 
 impl Cluster {
-    /// What a server is blocked on, if anything can be seen that does not pass by itself.
+    /// Why a node is blocked, if there is a visible cause that won't pass by itself.
     pub fn blocked(&self, id: NodeId) -> Option<Blocked> {
-        // The reasons assume that all nodes follow our rules, and keep their logs as we do.
+        // The analysis assumes that all nodes run the built-in Raft.
         let server = self.servers.get(&id).filter(|_| !self.has_programs())?;
         let on = self.lost_entries(server).or_else(|| {
             let node = server.node().filter(|_| server.status() == Status::Running)?;
@@ -116,17 +116,17 @@ impl Cluster {
         Some(Blocked { node: id, on })
     }
 
-    /// Tells what a server is blocked on, once, until it is blocked on nothing.
+    /// Reports why a node is blocked. Each reason is reported once, until the node is unblocked.
     pub(in crate::cluster) fn tell_blocked(&mut self, id: NodeId) {
         let blocked = self.blocked(id);
         let Some(server) = self.servers.get_mut(&id) else { return };
         let Some(blocked) = blocked else {
-            // Without a leader one attempt to elect one follows the other.
+            // Elections repeat while there is no leader, so don't report their obstacles again.
             let goes_on = server.node().is_some_and(|node| node.leader().is_none());
             server.told_blocked.retain(|on| goes_on && on.topic() == Topic::Election);
             return;
         };
-        // A change is told when it is proposed.
+        // A membership change was already reported when it was proposed.
         let is_told =
             matches!(blocked.on, BlockedOn::Change(_)) || server.told_blocked.contains(&blocked.on);
         if !is_told {
@@ -135,8 +135,8 @@ impl Cluster {
         }
     }
 
-    /// Whether it was told why a server refuses the leader's entries again and again: it has lost some on which the
-    /// leader counts, or the leader gets none of its answers.
+    /// Whether the event log already explains why a node keeps rejecting the leader's entries: it has lost acknowledged
+    /// entries, or its responses don't arrive.
     pub(in crate::cluster) fn has_told_refusals(&self, id: NodeId) -> bool {
         let explains = |on: &BlockedOn| {
             matches!(on, BlockedOn::LostEntries { .. } | BlockedOn::Unheard { .. })
@@ -146,7 +146,7 @@ impl Cluster {
         told && self.blocked(id).is_some_and(|blocked| explains(&blocked.on))
     }
 
-    /// A leader that a follower hears, and that can't hear the follower.
+    /// Detects a follower that hears its leader but can't answer.
     fn unheard(&self, node: &Node) -> Option<BlockedOn> {
         let leader = node.leader()?;
         let is_heard = self.leads_and_reaches(leader, node);
@@ -154,9 +154,9 @@ impl Cluster {
             .then_some(BlockedOn::Unheard { leader })
     }
 
-    /// Entries that the leader believes a server to have, and that its disk has lost.
+    /// Detects a node whose disk has lost entries that it acknowledged.
     fn lost_entries(&self, server: &Server) -> Option<BlockedOn> {
-        // Without the rule a leader takes back what it believes.
+        // Without this rule, the leader lowers its `match_index` instead.
         if !self.obeys(Rule::LogOnDisk) {
             return None;
         }
@@ -167,7 +167,7 @@ impl Cluster {
         (log.last_index() < Some(last)).then_some(BlockedOn::LostEntries { leader, last })
     }
 
-    /// What waits for a disk that takes long.
+    /// Detects a message or a copy that waits for a slow disk.
     fn disk(&self, server: &Server, node: &Node) -> Option<BlockedOn> {
         if !server.disk.hangs(self.now, self.settings.election_timeout_min) {
             return None;
@@ -181,7 +181,7 @@ impl Cluster {
         held.or_else(own).map(BlockedOn::Disk)
     }
 
-    /// As a candidate it can't get enough votes at the moment.
+    /// Detects a candidate that can't get enough votes.
     fn votes(&self, server: &Server, node: &Node) -> Option<BlockedOn> {
         let obstacles = |with_logs: bool| {
             node.config().all_voters().filter_map(move |voter| {
@@ -194,7 +194,7 @@ impl Cluster {
             node.agreement_of(|voter| !missing.contains(&voter))
         };
         if self.takes_too_long(server.disk.fsync()) {
-            // It asks nobody before its own vote is on disk.
+            // It requests no votes before its own vote is on disk.
             let obstacle = Obstacle { kind: ObstacleKind::Disk, nodes: vec![server.id] };
             let in_reach = node.agreement_of(|_| false);
             return Some(BlockedOn::Votes { in_reach, others: vec![obstacle] });
@@ -203,7 +203,7 @@ impl Cluster {
         if agreement.decides() || self.obeys(Rule::FirstNodeLeads) {
             return None;
         }
-        // An old log hinders nobody else.
+        // A stale log isn't worth reporting if another node can win.
         if in_reach(false).decides() && self.another_can_win(server.id) {
             return None;
         }
@@ -271,11 +271,11 @@ impl Cluster {
         leads && (leader == follower.id() || self.is_heard_often(leader, follower.id()))
     }
 
-    /// Whether a leader's heartbeats come so often that a follower never misses it for long: what is slow, or lost
-    /// mostly, may let the follower vote for another.
+    /// Whether a leader's heartbeats reliably reach a follower before its election timeout. Over a slow or lossy link,
+    /// the follower may vote for another node.
     fn is_heard_often(&self, leader: NodeId, follower: NodeId) -> bool {
         let link = self.network.link(leader, follower);
-        // A timer that is set to a span lasts so long in truth.
+        // Converts a span on the node's clock to true time.
         let lasts = |node: NodeId, span: Duration| {
             let rate =
                 self.servers.get(&node).map_or(1_000_000, |it| it.clock().rate().millionths());
@@ -288,7 +288,7 @@ impl Cluster {
                 < lasts(follower, election_timeout_min)
     }
 
-    /// As the leader it has entries that are not committed, and the copies in its reach are too few.
+    /// Detects a leader that can't reach enough nodes to commit its entries.
     fn copies(&self, server: &Server, node: &Node) -> Option<BlockedOn> {
         if node.commit_index() >= node.log().last_index() {
             return None;
@@ -297,7 +297,7 @@ impl Cluster {
         let limit = self.settings.election_timeout_min;
         let hangs = |server: &Server| server.disk.hangs(self.now, limit);
         let of = Index::after(node.commit_index());
-        // What is committed next is of the leader's own term.
+        // The next commit must include an entry of the leader's own term.
         let next = node.log().last_index_of_term(node.current_term())?;
         let next = node.log().first_index_of_term_at(next).max(of);
         let has_copy = |voter: NodeId| match voter == server.id {
@@ -334,7 +334,7 @@ impl Cluster {
         Some(BlockedOn::Learner { learner, obstacle })
     }
 
-    /// Why one server can't ask another and be answered.
+    /// Why `one` can't complete a round trip to `other`.
     fn unreachable(&self, one: NodeId, other: NodeId) -> Option<ObstacleKind> {
         let to = self.network.is_cut(one, other);
         let from = self.network.is_cut(other, one);
@@ -352,7 +352,7 @@ impl Cluster {
     }
 }
 
-/// The servers with the same obstacle together, in the order in which it comes first.
+/// Groups nodes by obstacle, in order of first appearance.
 fn grouped(obstacles: impl Iterator<Item = (NodeId, ObstacleKind)>) -> Vec<Obstacle> {
     let mut groups: Vec<Obstacle> = Vec::new();
     for (node, kind) in obstacles {

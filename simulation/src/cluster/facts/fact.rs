@@ -26,32 +26,32 @@ pub struct Fact {
     pub what: What,
 }
 
-/// What happened.
+/// The content of a [`Fact`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum What {
     /// A server did or decided something.
     Server(NodeId, Note),
     /// The memory of a program has changed.
     Shifted(NodeId, Shift),
-    /// A program has said something, in this line.
+    /// A program logged this text from this source line.
     Said { node: NodeId, line: u32, words: Arc<str> },
     /// A process has printed this line, or Kvorum says this about it.
     Printed { node: NodeId, words: Arc<str>, is_problem: bool },
-    /// A program has ended by itself.
+    /// A program failed.
     Failed(NodeId, Failure),
-    /// A server can't go on without something, from now on.
+    /// A node became blocked.
     Blocked(Box<Blocked>),
     /// A fault, or the end of one.
     Fault(Fault),
     /// A rule was switched on or off.
     Switched(Rule, bool),
-    /// A server entered or left the world.
+    /// A new node was started.
     Started(NodeId),
     /// The configuration without the server is committed; it is switched off.
     SwitchedOff(NodeId),
     /// A message was lost.
     Lost { kind: MailKind, from: Endpoint, to: Endpoint, loss: Loss },
-    /// Somebody took a message in hand, and did not drop it.
+    /// A message was delayed, duplicated or delivered by hand.
     Handled { kind: MailKind, from: Endpoint, to: Endpoint, handling: Handling },
     /// A client's request went a step further.
     Request { id: RequestId, client: ClientId, operation: Operation, hop: Hop },
@@ -63,7 +63,7 @@ pub enum What {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MailKind {
     Raft(MessageKind),
-    /// A program's own.
+    /// A program's message whose type is not one of Raft's.
     Other,
     Request,
     Answer,
@@ -79,33 +79,33 @@ pub enum Fault {
     },
     /// Its disk is empty.
     Wiped(NodeId),
-    /// With so many entries on its disk, the first of them only as a snapshot, and what it found behind
-    /// the last durable write.
+    /// Restarted with `entries` entries on disk, the first `snapshot` of them compacted. `recovered` describes the
+    /// bytes found after the last durable write.
     Restarted {
         node: NodeId,
         entries: u64,
         snapshot: u64,
         recovered: Recovered,
     },
-    /// The same of a server that runs a program: whether its disk has what that has saved.
+    /// The restart of a node that runs a program; `has_saved` if its disk has saved data.
     Relaunched {
         node: NodeId,
         has_saved: bool,
     },
     ClockSet(NodeId, ClockChange),
-    /// Its disk treats writes so from now on.
+    /// The disk's state was changed.
     DiskSet(NodeId, DiskState),
-    /// Its disk is so and refused a write: the server has stopped.
+    /// The node stopped, because its disk refused a write.
     Stopped {
         node: NodeId,
         state: DiskState,
     },
-    /// So many writes are lost that its disk had reported as durable.
+    /// A crash lost writes that the disk had reported as durable.
     Lied {
         node: NodeId,
         lost: usize,
     },
-    /// A real process has ended by itself; with what it said last.
+    /// A real process exited by itself; `said` is its last output.
     Ended {
         node: NodeId,
         said: Arc<str>,
@@ -118,7 +118,7 @@ pub enum Fault {
     Mended(NodeId, NodeId),
 }
 
-/// What a fact is about, for filters and colours.
+/// The category of a fact, for filters and colors.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Topic {
     Election,
@@ -127,7 +127,7 @@ pub enum Topic {
     Membership,
     Fault,
     Client,
-    /// What a program says.
+    /// A program's output.
     Program,
 }
 
@@ -147,7 +147,6 @@ impl Topic {
 }
 
 impl Body {
-    /// What kind of message it is.
     pub fn kind(&self) -> MailKind {
         match self {
             Self::Raft(_) | Self::Program(_) => {
@@ -160,7 +159,7 @@ impl Body {
 }
 
 impl MailKind {
-    /// The paper's word for it; a client's is a request or an answer.
+    /// The paper's name of the message; `request` or `answer` for client traffic.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Raft(kind) => kind.name(),
@@ -238,7 +237,7 @@ impl What {
         }
     }
 
-    /// Whether it must not be missed: there is a new leader.
+    /// Whether the fact deserves emphasis: there is a new leader.
     pub fn is_headline(&self) -> bool {
         matches!(
             self,
@@ -247,7 +246,7 @@ impl What {
         )
     }
 
-    /// The server that it is about first of all.
+    /// The node that the fact is mainly about.
     pub fn node(&self) -> Option<NodeId> {
         match self {
             Self::Server(node, _)

@@ -92,7 +92,7 @@ impl Body {
     }
 }
 
-/// The fields of a program's message, which have names of its own.
+/// The fields of a program's message, under the program's own names.
 fn own_fields(message: &Plain) -> Value {
     match message {
         Plain::Record(fields) => {
@@ -102,8 +102,8 @@ fn own_fields(message: &Plain) -> Value {
     }
 }
 
-/// The fields of Figure 2 and Figure 13, of the thesis's section 9.6 and 3.10, and Kvorum's own: what
-/// rounds (thesis 6.4) and hints (paper 5.3) need.
+/// The fields of Figures 2 and 13 and of the thesis's sections 9.6 and 3.10, plus Kvorum's own for rounds (thesis 6.4)
+/// and conflict hints (paper 5.3).
 fn raft_fields(envelope: &Envelope) -> Vec<Field> {
     let Envelope { from, term, message, .. } = envelope;
     let mut fields = vec![("term", number(*term))];
@@ -190,7 +190,7 @@ fn text(item: impl fmt::Display) -> Value {
     Value::Text(item.to_string())
 }
 
-/// What an entry does: `set color blue`, `no-op`, `members n1 n2 n3`.
+/// Describes an entry: `set color blue`, `no-op`, `members n1 n2 n3`.
 pub fn what(payload: &Payload) -> String {
     match payload {
         Payload::Noop => "no-op".to_string(),

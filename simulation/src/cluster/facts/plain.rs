@@ -14,7 +14,7 @@ impl What {
     }
 }
 
-/// What newcomers see most; `None` where the usual sentence does.
+/// Simpler sentences for the most common notes; `None` if the usual sentence is simple enough.
 fn in_everyday_words(node: NodeId, note: &Note) -> Option<String> {
     Some(match note {
         Note::AskedForPreVotes { .. } => {
@@ -73,7 +73,7 @@ fn is_majority(agreement: Agreement) -> bool {
     agreement.old.is_none() && 2 * agreement.new.agree > agreement.new.of
 }
 
-/// The sentence without what names sections of the paper or the thesis: ` (§5.2)`, ` (thesis §9.6)`.
+/// Removes references to the paper or the thesis: ` (§5.2)`, ` (thesis §9.6)`.
 fn without_sections(text: &str) -> String {
     let mut plain = String::with_capacity(text.len());
     let mut rest = text;

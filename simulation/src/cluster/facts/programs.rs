@@ -7,7 +7,7 @@ use super::fact::{Fault, Topic, What};
 use crate::counts::counted;
 use crate::raft::{NodeId, Term, count};
 
-/// A change of the fields that have the paper's names. The term is 0 for a program without terms.
+/// A change in the Raft fields of a program's memory. The term is 0 for a program without terms.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Shift {
     Became { stance: Stance, term: Term },
@@ -44,7 +44,7 @@ impl ProgramStep {
     }
 }
 
-/// The number of entries with which both logs begin.
+/// The length of the logs' common prefix.
 fn same_entries(one: &Shown, other: &Shown) -> u64 {
     let (one, other) = (&one.log[..], &other.log[..]);
     if std::ptr::eq(one, other) {

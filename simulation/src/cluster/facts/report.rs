@@ -11,9 +11,8 @@ use crate::raft::{Behavior, Config, Index, Node, NodeId, Role, Settings, SharedE
 use crate::store::{ClientId, Store};
 use crate::time::{Duration, Time};
 
-/// What a cluster reports of itself.
 impl Cluster {
-    /// What it began with.
+    /// The initial size and the seed.
     pub fn cluster_config(&self) -> ClusterConfig {
         self.cluster_config
     }
@@ -23,7 +22,7 @@ impl Cluster {
         self.settings.behavior
     }
 
-    /// The time.
+    /// The simulated time.
     pub fn now(&self) -> Time {
         self.now
     }
@@ -38,12 +37,10 @@ impl Cluster {
         self.servers.values()
     }
 
-    /// One machine.
     pub fn server(&self, id: NodeId) -> Option<&Server> {
         self.servers.get(&id)
     }
 
-    /// The network.
     pub fn network(&self) -> &Network {
         &self.network
     }
@@ -82,7 +79,7 @@ impl Cluster {
         self.servers.values().filter(running).filter_map(Server::node)
     }
 
-    /// The members that the cluster last agreed on, as far as anybody knows.
+    /// The latest configuration that any node has applied.
     pub fn members(&self) -> &Config {
         &self.committed_config.1
     }
@@ -92,7 +89,7 @@ impl Cluster {
         NodeId(self.last_name.0.saturating_add(1))
     }
 
-    /// The named clients that have asked for something.
+    /// The named clients that have sent a request.
     pub fn named_clients(&self) -> impl ExactSizeIterator<Item = ClientId> {
         self.clients.named.iter().copied()
     }
@@ -102,31 +99,30 @@ impl Cluster {
         self.clients.pending.values().map(|pending| &pending.request_trace)
     }
 
-    /// Keeps the entries of equal logs in the same memory. For a copy that is kept.
+    /// Shares the memory of equal logs. Call this on a copy that is stored, such as a keyframe.
     pub fn share_logs(&mut self) {
         let mut known = SharedEntries::default();
         self.servers.values_mut().for_each(|server| server.share_logs(&mut known));
     }
 
-    /// From now on there are no facts and no requests that ended to take, and nothing is done for them: the run
-    /// is only judged.
+    /// Stops recording facts and request traces, which speeds up a run that is only judged.
     pub fn be_quiet(&mut self) {
         self.is_quiet = true;
         self.facts = Vec::new();
         self.finished = Vec::new();
     }
 
-    /// Takes what happened since it was last taken.
+    /// Drains the facts recorded so far.
     pub fn take_facts(&mut self) -> std::vec::Drain<'_, Fact> {
         self.facts.drain(..)
     }
 
-    /// What servers did since it was last forgotten.
+    /// The server events since the last [`Self::forget_deeds`].
     pub fn server_events(&self) -> &[ServerEvent] {
         &self.server_events
     }
 
-    /// What clients began and ended since it was last forgotten, in that order.
+    /// The clients' invocations and completions since the last [`Self::forget_deeds`], in order.
     pub fn calls(&self) -> &[CallEvent] {
         &self.calls
     }
@@ -136,20 +132,20 @@ impl Cluster {
         &self.program_steps
     }
 
-    /// Forgets what servers did, and what clients began and ended.
+    /// Clears the server events, program steps and client calls that the judges read.
     pub fn forget_deeds(&mut self) {
         self.server_events.clear();
         self.program_steps.clear();
         self.calls.clear();
     }
 
-    /// The configuration that was last committed, as far as anybody knows, and its index.
+    /// The latest configuration that any node has applied, and its index.
     pub fn committed_config(&self) -> (Option<Index>, &Config) {
         (self.committed_config.0, &self.committed_config.1)
     }
 
-    /// The store of a process that has ended with more executed than these entries. What it had executed stays
-    /// committed; `None` where a rule is off or a disk was lost, since nothing is promised then.
+    /// The most advanced store of a dead process, if it had applied entries beyond `executed`. Those entries stay
+    /// committed, unless a rule was switched or a disk lost data: then this returns `None`.
     pub fn ended_store(&self, executed: Option<Index>) -> Option<(Index, &Store)> {
         let (applied, store) = self.ended_store.as_ref().filter(|_| !self.is_modified())?;
         (Some(*applied) > executed).then_some((*applied, &**store))
@@ -170,8 +166,8 @@ impl Cluster {
         self.finished.drain(..)
     }
 
-    /// One number for what the servers are and what is on its way: equal runs have equal digests after
-    /// every event. What has had no effect yet (a rule just switched, a link just cut) is not in it.
+    /// A digest of the nodes and the messages in flight: equal runs have equal digests after every event. It omits
+    /// settings that have had no effect yet, such as a rule just switched or a link just cut.
     pub fn digest(&self) -> Digest {
         let mut digester = Digester::new(self.cluster_config.seed);
         digester.number(self.now.as_micros()).number(self.events);

@@ -6,7 +6,7 @@ use super::super::clients::client::{Answer, Hop, Operation, Postponement};
 use crate::raft::NodeId;
 use crate::store::{ClientId, Command, Outcome, Word};
 
-/// A client at the beginning of a sentence.
+/// A client as the subject of a sentence.
 pub(super) struct Who(pub(super) ClientId);
 
 impl Who {
@@ -19,7 +19,7 @@ impl Who {
     }
 }
 
-/// Where a request is on its way to an answer.
+/// Writes the sentence for one hop of a request.
 pub(super) fn write_station(
     f: &mut fmt::Formatter<'_>,
     who: Who,
@@ -95,7 +95,7 @@ fn write_postponed(
     write!(f, "; the client will try again soon.")
 }
 
-/// What a client was told. What was saved, deleted or read is named by its key; any other answer is quoted.
+/// Writes the sentence for an answer. Successful writes, deletes and reads name their key; other answers are quoted.
 pub(super) fn write_answer(
     f: &mut fmt::Formatter<'_>,
     who: Who,

@@ -8,7 +8,7 @@ use crate::raft::{
     TransferEnd, count,
 };
 
-/// `no entry` or `term 2, index 6`.
+/// `empty` or `term 2, index 6`.
 struct Last(Option<Position>);
 
 impl fmt::Display for Last {

@@ -1,5 +1,4 @@
-//! The state machines: applying what is committed, snapshots of it, and what a committed configuration
-//! means for the machines.
+//! Applies committed entries to the nodes' stores, takes and restores snapshots, and switches off removed nodes.
 //!
 //! A machine that is no longer a member is switched off only when a node that knows of the removal can reach it. If
 //! the simulation did this at once, it would hide the problem that Ongaro's correction of 2015 solves.
@@ -13,19 +12,18 @@ use super::translation::carried;
 use crate::raft::{Config, Data, Index, Input, Node, NodeId, Payload, Rule};
 use crate::store::{Outcome, Request, Seq, SessionId, Store};
 
-/// Whose request was executed, which one, and whether it was executed now and not before.
+/// A request's session and sequence number, and whether it was executed now (`false` for a duplicate).
 type Executed = (SessionId, Seq, bool);
 
-/// The requests in the entries that were applied last. All servers apply the same entries, mostly shortly after each
-/// other: so a request is decoded once, and not once on each of them.
+/// A cache of recently decoded requests. All nodes apply the same entries at about the same time, so each request is
+/// decoded only once.
 #[derive(Clone, Debug, Default)]
 pub(in crate::cluster) struct Decoded(VecDeque<(Data, Arc<Request>)>);
 
 impl Decoded {
     const MOST: usize = 8;
 
-    /// Executes the request in an entry, and tells which it was, whether it was executed now, and its outcome. `None`
-    /// where there is no request.
+    /// Executes the request in an entry, and returns its identity and outcome; `None` if the entry is not a request.
     #[inline(never)]
     fn execute(&mut self, data: &Data, store: &mut Store) -> Option<(Executed, Outcome)> {
         let request = self.request(data)?;
@@ -46,7 +44,7 @@ impl Decoded {
 }
 
 impl Cluster {
-    /// A server goes on from a snapshot: whoever waited for what it stands for is sent on.
+    /// Replaces a node's store with the contents of a snapshot.
     pub(in crate::cluster) fn restore_store(&mut self, id: NodeId, data: &Data) {
         let Some(process) = self.servers.get_mut(&id).and_then(|server| server.process.as_mut())
         else {
@@ -57,7 +55,7 @@ impl Cluster {
         process.store = restored.unwrap_or_default();
     }
 
-    /// Takes a snapshot of a server's state machine, and lets its log forget what that stands for.
+    /// Takes a snapshot of a node's store, and compacts its log.
     #[inline(never)]
     pub(in crate::cluster) fn take_snapshot(&mut self, id: NodeId, keep: u64) {
         let with_sessions = self.settings.rules.on(Rule::SessionsInSnapshots);
@@ -127,14 +125,14 @@ impl Cluster {
         self.switch_off_retired();
     }
 
-    /// Whether the cluster has agreed to go on without this machine, which may not know it yet and run on.
+    /// Whether the node's removal is committed. The node may not know yet, and may still run.
     pub fn is_removed(&self, node: NodeId) -> bool {
         self.retired.contains(&node)
             || (node <= self.last_name && !self.servers.contains_key(&node))
     }
 
-    /// A client was told that this machine is no member, and of one that never was any the configurations
-    /// don't tell. It may have become a member while the answer travelled.
+    /// Retires a node whose removal was acknowledged to a client. This covers nodes that never appeared in a
+    /// configuration. The node may have become a member while the answer was in flight.
     pub(in crate::cluster) fn retire(&mut self, node: NodeId) {
         if !self.committed_config.1.contains(node) {
             self.retired.insert(node);
@@ -142,9 +140,9 @@ impl Cluster {
         self.switch_off_retired();
     }
 
-    /// Switches off the machines that are no longer members, as far as a running server that knows it
-    /// reaches them: nobody else could tell them. One that has just come knows of no members at all; and whom
-    /// the leader counts on is about to come back.
+    /// Switches off each removed node that can be reached by a running node that knows of the removal. A blank node,
+    /// which has no configuration, doesn't count as knowing. A node in the leader's configuration keeps running,
+    /// because it is about to rejoin.
     pub(in crate::cluster) fn switch_off_retired(&mut self) {
         let leader = self.leader().and_then(|leader| self.servers.get(&leader));
         let reached = |gone: &NodeId| {

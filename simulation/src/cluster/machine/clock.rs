@@ -1,7 +1,7 @@
 //! A machine's clock: it may run fast or slow, and its calendar may be wrong.
 //!
-//! Servers measure timeouts and leases with the steady clock, whose rate may differ from the true one;
-//! they stamp requests with the calendar, which may be ahead or behind besides. All in integers.
+//! Nodes measure timeouts and leases with the steady (monotonic) clock, whose rate may differ from the true one. They
+//! stamp requests with the calendar (wall clock), which may also have an offset. All arithmetic is in integers.
 //!
 //! Events happen in true time. `server.rs` converts each time that leaves a node, such as its deadline, to true time.
 
@@ -9,7 +9,7 @@ use std::fmt;
 
 use crate::time::{Duration, Time};
 
-/// How fast a clock runs: so many millionths of the true rate.
+/// A clock's speed, in millionths of the true rate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Rate(u32);
 
@@ -17,7 +17,7 @@ impl Rate {
     /// The true rate.
     pub const TRUE: Self = Self(1_000_000);
 
-    /// So many millionths of the true rate; `None` for less than a tenth or more than ten times.
+    /// `None` for less than a tenth or more than ten times the true rate.
     pub const fn from_millionths(millionths: u32) -> Option<Self> {
         if millionths >= 100_000 && millionths <= 10_000_000 {
             Some(Self(millionths))
@@ -66,7 +66,7 @@ impl fmt::Display for Offset {
 pub struct Clock {
     rate: Rate,
     offset: Offset,
-    /// What the steady clock showed at a true time, since when it has run at this rate.
+    /// The steady clock read `showed` at the true time `at`, when the rate last changed.
     showed: Time,
     at: Time,
 }
@@ -79,17 +79,16 @@ impl Default for Clock {
 }
 
 impl Clock {
-    /// How fast it runs.
     pub fn rate(&self) -> Rate {
         self.rate
     }
 
-    /// How wrong its calendar is.
+    /// The calendar's error.
     pub fn offset(&self) -> Offset {
         self.offset
     }
 
-    /// What the steady clock shows at the true time `now`.
+    /// The steady clock's reading at the true time `now`.
     pub fn steady(&self, now: Time) -> Time {
         if self.rate == Rate::TRUE && self.showed == self.at {
             return now;
@@ -97,7 +96,7 @@ impl Clock {
         self.showed + scale(now.since(self.at), self.rate.0.into(), 1_000_000)
     }
 
-    /// What the calendar shows at the true time `now`.
+    /// The calendar's reading at the true time `now`.
     pub fn calendar(&self, now: Time) -> Time {
         match self.offset {
             Offset::Ahead(by) => self.steady(now) + by,
@@ -118,13 +117,12 @@ impl Clock {
         self.at + Duration::from_micros(u64::try_from(micros).unwrap_or(u64::MAX))
     }
 
-    /// From `now` on it runs at another rate.
+    /// Changes the rate from `now` on.
     pub(in crate::cluster) fn set_rate(&mut self, now: Time, rate: Rate) {
         (self.showed, self.at) = (self.steady(now), now);
         self.rate = rate;
     }
 
-    /// Its calendar is off by so much from now on.
     pub(in crate::cluster) fn set_offset(&mut self, offset: Offset) {
         self.offset = offset;
     }
@@ -202,7 +200,7 @@ mod tests {
             prop_assert_eq!(u128::from(shown), exact / 1_000_000);
         }
 
-        /// A timer is set to what the clock will show: it rings at the first true time that shows it.
+        /// A timer fires at the first true time at which the clock has reached its deadline.
         #[test]
         fn a_timer_rings_at_the_first_instant((clock, set) in clocks(), span in 0_u64..1 << 40) {
             let shown = clock.steady(set) + Duration::from_micros(span);

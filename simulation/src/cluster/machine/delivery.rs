@@ -1,6 +1,6 @@
-//! How what comes in reaches a process: messages at the end of their flights, and the answers of its disk.
+//! Delivers messages and disk completions to a process.
 //!
-//! A process that is paused or slow comes to it later, in the order in which it came.
+//! A paused or slow process queues them, and handles them later in order of arrival.
 
 use super::super::event::Event;
 use super::super::facts::fact::{Fault, What};
@@ -12,7 +12,7 @@ use crate::raft::{Input, NodeId};
 use crate::time::Duration;
 
 impl Cluster {
-    /// The end of a message's flight.
+    /// Delivers a message that is due, or reports its loss.
     pub(in crate::cluster) fn deliver(&mut self, flight: Flight) -> Option<NodeId> {
         if flight.lost.is_some() {
             self.tell_lost(&flight);
@@ -82,7 +82,7 @@ impl Cluster {
         self.turn_to(id, waiting)
     }
 
-    /// A process turns to something that has come in.
+    /// Hands one input to a process.
     fn turn_to(&mut self, id: NodeId, waiting: Waiting) -> Option<NodeId> {
         match waiting {
             Waiting::Mail(flight) => self.receive(id, flight.from, flight.body),
@@ -92,8 +92,8 @@ impl Cluster {
         }
     }
 
-    /// A server that can't write can't keep its promises, and does not know what of the write is on disk: it
-    /// stops, as etcd and databases do.
+    /// Stops a node whose write failed, as etcd and databases do: it can't keep its promises, and doesn't know how much
+    /// of the write is on disk.
     fn stop_for_disk(&mut self, id: NodeId) -> NodeId {
         let state = self.servers.get(&id).map_or(DiskState::Good, |server| server.disk.state());
         self.tell(What::Fault(Fault::Stopped { node: id, state }));
@@ -101,8 +101,7 @@ impl Cluster {
         id
     }
 
-    /// Puts something into the inbox of a paused or slow process. A slow one comes to it when it is done
-    /// with all that came before.
+    /// Queues an input for a paused or slow process. A slow one handles it after all earlier inputs.
     fn let_wait(&mut self, id: NodeId, waiting: Waiting) {
         let Some(server) = self.servers.get_mut(&id) else { return };
         server.inbox.push_back(waiting);

@@ -1,9 +1,8 @@
-//! A server's disk: what a write asks for is durable only after the fsync.
+//! A node's disk: a write is durable only after its fsync.
 //!
-//! One fsync runs at a time; writes that come meanwhile wait and go together with the next one. A
-//! crash loses all that is not durable. It may also leave the first part of what the running fsync was
-//! writing: when the server starts again, whole records at the end count, and the torn one after them
-//! is found by its checksum and cut off (`wal.rs`).
+//! One fsync runs at a time; writes that arrive meanwhile are batched into the next one. A crash loses everything that
+//! is not durable. It may also leave a prefix of the bytes that were being synced: on restart, complete records count,
+//! and the torn one after them is detected by its checksum and discarded (`wal.rs`).
 //!
 //! A disk can be full or failing. It refuses writes then, and the server stops (`Fault::Stopped`). A disk can
 //! also lie: it reports writes as durable that a crash will lose. Raft promises nothing on such a disk.
@@ -22,7 +21,7 @@ pub struct Disk {
     fsync: Duration,
     durable: Durable,
     state: DiskState,
-    /// Writes that were reported as durable and are not, the oldest first: an honest fsync makes up for it.
+    /// Writes that a lying disk reported as durable, oldest first. The next honest fsync makes them durable.
     claimed: VecDeque<Write>,
     /// How many such writes crashes have lost so far.
     lost: u64,
@@ -30,7 +29,7 @@ pub struct Disk {
     /// When the running fsync began.
     began: Time,
     waiting: VecDeque<Write>,
-    /// What a crash has left after the last durable write.
+    /// The bytes that a crash left after the last durable write.
     tail: Vec<u8>,
 }
 
@@ -49,7 +48,6 @@ pub enum DiskState {
 }
 
 impl DiskState {
-    /// All states.
     pub const ALL: [Self; 4] = [Self::Good, Self::Full, Self::Failing, Self::Lying];
 
     /// The word in the script language.
@@ -62,7 +60,7 @@ impl DiskState {
         }
     }
 
-    /// Whether a server can go on with it.
+    /// Whether writes succeed, or seem to.
     pub const fn takes_writes(self) -> bool {
         matches!(self, Self::Good | Self::Lying)
     }
@@ -77,18 +75,18 @@ impl fmt::Display for DiskState {
 /// The result of an fsync.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::cluster) enum Synced {
-    /// The writes up to this one are reported as durable, if there were any; and whether the next fsync begins.
+    /// The writes up to `last` are reported as durable; `next` is whether another fsync begins.
     Done { last: Option<Ticket>, next: bool },
-    /// The disk was full, or failed: nothing of it is durable.
+    /// The disk was full or failed; none of the writes is durable.
     Refused,
 }
 
-/// What a server finds behind the last durable write when it starts.
+/// The result of reading the bytes after the last durable write at a restart.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Recovered {
-    /// So many writes are whole, although nobody was told that they are durable.
+    /// The number of writes that are complete, although they were never reported as durable.
     pub whole: usize,
-    /// So many bytes belong to a write that is torn; they are cut off.
+    /// The number of discarded bytes of a torn write.
     pub torn_bytes: usize,
 }
 
@@ -96,8 +94,7 @@ impl Disk {
     /// How long an fsync of a good disk takes.
     pub const FSYNC: Duration = Duration::from_millis(2);
 
-    /// The most writes that a lying disk holds back. Its own memory has an end, and older writes reach the
-    /// disk.
+    /// The size of a lying disk's write cache. Older writes do reach the disk.
     pub const CLAIMS: usize = 1_000;
 
     pub(in crate::cluster) fn new(fsync: Duration) -> Self {
@@ -119,7 +116,6 @@ impl Disk {
         self.fsync
     }
 
-    /// How it treats writes.
     pub fn state(&self) -> DiskState {
         self.state
     }
@@ -137,7 +133,7 @@ impl Disk {
         self.fsync = fsync;
     }
 
-    /// What would survive a crash now for sure.
+    /// The state that is certain to survive a crash.
     pub fn durable(&self) -> &Durable {
         &self.durable
     }
@@ -151,7 +147,7 @@ impl Disk {
         self.tail.len()
     }
 
-    /// How long it takes until it is known what comes of an fsync that begins now: a full disk says so at once.
+    /// The time until an fsync that begins now returns. A full disk fails at once.
     pub(in crate::cluster) fn answers_after(&self) -> Duration {
         if self.state == DiskState::Full { Duration::ZERO } else { self.fsync }
     }
@@ -182,8 +178,8 @@ impl Disk {
         Synced::Done { last, next: self.begin(now) }
     }
 
-    /// The machine stops: what was not durable is gone. With `torn`, a part of what was being written
-    /// stays, as long as chance wants. Returns how many writes are lost that were reported as durable.
+    /// Discards everything that is not durable. With `torn`, a random prefix of the unsynced bytes survives. Returns
+    /// how many writes are lost that were reported as durable.
     pub(in crate::cluster) fn crash(&mut self, torn: Option<&mut Rng>) -> usize {
         if let Some(rng) = torn {
             self.tear(rng);
@@ -197,7 +193,7 @@ impl Disk {
         lost
     }
 
-    /// The machine starts: what a crash has left is read, and cut off where it is torn.
+    /// Replays the complete records that a crash left, and discards the torn rest.
     pub(in crate::cluster) fn recover(&mut self) -> Recovered {
         if self.tail.is_empty() { Recovered::default() } else { self.read_tail() }
     }
@@ -214,7 +210,7 @@ impl Disk {
         Recovered { whole, torn_bytes: rest.len() }
     }
 
-    /// What was being written is there up to a random byte.
+    /// Keeps a random prefix of the unsynced bytes.
     #[inline(never)]
     fn tear(&mut self, rng: &mut Rng) {
         let written = self.claimed.iter().chain(&self.syncing);
@@ -238,7 +234,7 @@ impl Disk {
     }
 }
 
-/// How many writes can be read again at the beginning of what a crash has left.
+/// The number of complete records at the start of `tail`.
 #[inline(never)]
 fn whole_records(tail: &[u8]) -> usize {
     let (mut rest, mut whole) = (tail, 0);

@@ -1,8 +1,8 @@
-//! Machines that run a program instead of our Raft (`program/mod.rs`).
+//! Hosts a program on a node, in place of the built-in Raft (`program/mod.rs`).
 //!
-//! To the disk, what a program saves is a snapshot that takes the place of the last one: so saves are torn, lost and refused
-//! as all other writes are. What a program sends or answers after a save waits until the disk has it, also if a later step
-//! sends it: else a node could promise in a later step what a crash makes it forget.
+//! Each save is written as a snapshot that replaces the previous one, so saves can be torn, lost and refused like other
+//! writes. Messages and replies after a save are held until it is durable, even those of later steps: otherwise a node
+//! could promise something that a crash makes it forget.
 
 mod flood;
 mod saving;
@@ -34,7 +34,7 @@ use crate::sorted::SortedMap;
 use crate::store::{Command, Outcome};
 use crate::time::Time;
 
-/// A running program: what a crash destroys.
+/// The volatile state of a running program, which a crash destroys.
 #[derive(Clone, Debug)]
 pub(in crate::cluster) struct Hosted {
     source: Source,
@@ -43,19 +43,19 @@ pub(in crate::cluster) struct Hosted {
     /// When each timer runs out, by the machine's own clock.
     timers: SortedMap<Arc<str>, Time>,
     rng: Rng,
-    /// The clients that wait for an answer, and for what.
+    /// The clients that wait for an answer, with their operations.
     askers: SortedMap<RequestId, (Asker, Wanted)>,
     /// The last write that was submitted, and the last that the disk has.
     saved: Ticket,
     durable: Ticket,
-    /// What waits until the disk has this write.
+    /// Outgoing messages and replies, each held until its write is durable.
     held: VecDeque<(Ticket, Leaving)>,
     encoder: Encoder,
     flood: Flood,
     pub(in crate::cluster) shown: Shown,
 }
 
-/// A message or an answer, with its translation if it goes to one of our nodes.
+/// An outgoing message or reply, with its translation if it goes to a node that runs the built-in Raft.
 #[derive(Clone, Debug)]
 struct Leaving {
     does: Does,
@@ -80,18 +80,17 @@ impl Hosted {
         }
     }
 
-    /// What the program remembers.
     pub(in crate::cluster) fn memory(&self) -> Option<&Plain> {
         self.memory.as_ref()
     }
 
-    /// Lets its first timer run out now. Whether it has one.
+    /// Makes the earliest timer expire now. Returns whether there is one.
     pub(in crate::cluster) fn hurry_timer(&mut self, now: Time) -> bool {
         let first = self.first_timer().map(|(_, name)| Arc::clone(name));
         first.is_some_and(|name| self.timers.insert(name, now).is_some())
     }
 
-    /// Adds all that its next steps depend on.
+    /// Hashes the state that later steps depend on.
     pub(in crate::cluster) fn add_to(&self, digester: &mut Digester) {
         digester.number(self.source.digest().0);
         self.memory.iter().for_each(|memory| memory.add_to(digester));
@@ -108,14 +107,15 @@ impl Hosted {
     }
 }
 
-/// What a program has saved, as its disk has it.
+/// Decodes the program's saved data from the disk.
 fn on_disk(server: &Server) -> Option<Plain> {
     let snapshot = server.disk.durable().snapshot.as_ref()?;
     postcard::from_bytes(snapshot.data.as_bytes()).ok()
 }
 
 impl Cluster {
-    /// Whether programs and our Raft have run side by side. Our nodes then take no snapshots and hold no leases.
+    /// Whether programs and the built-in Raft have run side by side. Built-in nodes then take no snapshots and hold no
+    /// leases.
     pub fn is_mixed(&self) -> bool {
         self.settings.lapses.has_programs()
     }
@@ -130,8 +130,8 @@ impl Cluster {
         self.step_program(id, Event::Start { saved }, None);
     }
 
-    /// Lets the program of a machine handle an event, and does what it asks for. `None` if it runs none.
-    /// `asked` is the message of our Raft that the event was translated from.
+    /// Runs one step of a node's program and carries out its effects; `None` if the node runs no program. `asked` is
+    /// the built-in Raft's message that the event was translated from.
     fn step_program(
         &mut self,
         id: NodeId,
@@ -188,7 +188,7 @@ impl Cluster {
         Some(id)
     }
 
-    /// A program that can't go on ends its process. The machine remembers why until it is started again.
+    /// Ends the process of a failed program, and keeps the failure until the next start.
     fn stop_program(&mut self, id: NodeId, failure: Failure) {
         self.tell(What::Failed(id, failure.clone()));
         self.end_process(id, false);
@@ -233,7 +233,7 @@ impl Cluster {
         }
     }
 
-    /// The disk has everything up to this write: what has waited for it leaves.
+    /// Releases the messages and replies that waited for the writes up to `last`.
     #[inline(never)]
     pub(in crate::cluster) fn on_saved(&mut self, id: NodeId, last: Ticket) -> Option<NodeId> {
         let hosted = self.servers.get_mut(&id)?.hosted.as_mut()?;
@@ -244,7 +244,7 @@ impl Cluster {
         Some(id)
     }
 
-    /// Something leaves a machine.
+    /// Sends a message or a reply.
     fn let_out(&mut self, id: NodeId, Leaving { does, translated }: Leaving) {
         match does {
             Does::Send { to, message } => {
@@ -280,13 +280,13 @@ impl Cluster {
         }
     }
 
-    /// Who waits for this answer, for the last time.
+    /// Removes and returns the client that waits for this request.
     fn asker_of(&mut self, id: NodeId, request: RequestId) -> Option<(Asker, Wanted)> {
         self.servers.get_mut(&id)?.hosted.as_mut()?.askers.remove(&request)
     }
 
-    /// How many nodes further a client asks after an attempt without an answer. A program may keep leading without a majority,
-    /// and the next node would redirect the client to it forever: so any other node can be next.
+    /// How many nodes a client skips ahead after a timeout. With programs the number is pseudo-random: a program may
+    /// keep leading without a majority, and the next node would redirect the client to it forever.
     pub(in crate::cluster) fn nodes_to_advance(&self, request: RequestId, attempt: u32) -> u64 {
         if !self.has_programs() {
             return 1;
@@ -312,7 +312,7 @@ impl Cluster {
             (Body::Program(message), Endpoint::Node(from)) => {
                 self.step_program(to, Event::Receive { from, message }, None)
             }
-            // Figure 2 has no pre-vote. A yes promises nothing, so the machine gives it for the program.
+            // Figure 2 has no PreVote. Granting one promises nothing, so the host grants it for the program.
             (Body::Raft(Envelope { from, term, message: Message::PreVote { .. }, .. }), asker) => {
                 let message = Message::PreVoteResponse { vote_granted: true };
                 let answer = Envelope { from: to, to: from, term, message };
@@ -345,7 +345,7 @@ impl Cluster {
         self.step_program(by, Event::Request { id: id.0, wanted }, None)
     }
 
-    /// The first timer of a program has run out.
+    /// Fires the program's earliest timer.
     #[inline(never)]
     pub(in crate::cluster) fn ring(&mut self, id: NodeId) -> Option<NodeId> {
         let hosted = self.servers.get_mut(&id)?.hosted.as_mut()?;
@@ -354,7 +354,7 @@ impl Cluster {
         self.step_program(id, Event::Timer { name }, None)
     }
 
-    /// Tells what has changed in the state that a program shows, in the words for our own nodes.
+    /// Reports the changes in a program's Raft fields as facts.
     fn tell_changes(&mut self, id: NodeId, step: &ProgramStep) {
         if !self.is_quiet {
             step.shifts().into_iter().for_each(|shift| self.tell(What::Shifted(id, shift)));
@@ -362,7 +362,7 @@ impl Cluster {
     }
 }
 
-/// What a program saves, as a write of our own nodes.
+/// Wraps a program's saved data in a disk write.
 fn write_of(ticket: Ticket, bytes: Vec<u8>) -> Write {
     let last = Position { index: Index::after(Index::new(ticket.0)), term: Term::default() };
     Write {

@@ -1,7 +1,8 @@
-//! The machines: `server.rs` is one with its process, `clock.rs`, `disk.rs` and `wal.rs` are its parts,
-//! `delivery.rs` brings what comes in to the process, and `apply.rs` brings its state machine on. `hosted.rs` runs a
-//! program in the place of our Raft, `shown.rs` reads what that shows, and `program_step.rs` is what judges get of it.
-//! `translation.rs` lets a program talk to our Raft.
+//! The simulated machines. `server.rs` is a machine with its process; `clock.rs`, `disk.rs` and `wal.rs` are its parts.
+//! `delivery.rs` delivers its inputs, and `apply.rs` applies committed entries to its store.
+//!
+//! For programs: `hosted.rs` runs one in place of the built-in Raft, `shown.rs` reads the Raft fields of its memory,
+//! `program_step.rs` records its steps for the judges, and `translation.rs` lets it talk to the built-in Raft.
 
 pub(super) mod apply;
 pub(super) mod clock;

@@ -1,18 +1,18 @@
-//! What a program did in one step, for judges.
+//! The record of one step of a program, for the judges.
 
 use super::shown::{Shown, kind_of, promised_vote};
 use crate::program::{Context, Does, Effect, Event, Failure, Plain, Source};
 use crate::raft::{MessageKind, NodeId, Term};
 
-/// A step of a program: what it was given, and what came of it.
+/// The inputs and results of one step of a program.
 #[derive(Clone, Debug)]
 pub struct ProgramStep {
     pub source: Source,
     pub context: Context,
     pub event: Event,
-    /// What the node remembered before; `None` where it has just started.
+    /// The memory before the step; `None` if the node has just started.
     pub memory: Option<Plain>,
-    /// What it showed before and after.
+    /// The Raft fields before and after the step.
     pub before: Shown,
     pub after: Shown,
     pub effects: Vec<Effect>,
@@ -31,7 +31,7 @@ impl ProgramStep {
         self.context.peers.len() + 1
     }
 
-    /// The message that it handled, if the paper has one of that name.
+    /// The message that the step handled, if its type is one of Raft's.
     pub fn received(&self) -> Option<(MessageKind, NodeId, &Plain)> {
         match &self.event {
             Event::Receive { from, message } => Some((kind_of(message)?, *from, message)),
@@ -39,7 +39,7 @@ impl ProgramStep {
         }
     }
 
-    /// The messages of the paper's names that it sent: with the place among its effects.
+    /// The Raft messages that the step sent, each with its index in `effects`.
     pub fn sent(&self) -> impl Iterator<Item = (usize, MessageKind, NodeId, &Plain)> {
         self.effects.iter().enumerate().filter_map(|(place, effect)| match &effect.does {
             Does::Send { to, message } => Some((place, kind_of(message)?, *to, message)),
@@ -47,7 +47,7 @@ impl ProgramStep {
         })
     }
 
-    /// The votes that it promised: with the place among its effects, the term and the candidate.
+    /// The votes that the step promised: the index in `effects`, the term and the candidate.
     pub fn votes(&self) -> impl Iterator<Item = (usize, Term, NodeId)> {
         self.sent().filter_map(|(place, _, to, message)| {
             let (term, candidate) = promised_vote(self.node(), to, message)?;

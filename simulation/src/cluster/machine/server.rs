@@ -20,26 +20,25 @@ use crate::time::{Duration, Time};
 #[derive(Clone, Debug)]
 pub struct Server {
     pub(in crate::cluster) id: NodeId,
-    /// The configuration that it was founded with; empty for one that was added later.
+    /// The founding configuration; empty for a node that was added later.
     pub(in crate::cluster) initial: Config,
     pub(in crate::cluster) disk: Disk,
     pub(in crate::cluster) clock: Clock,
-    /// How long its processor takes for whatever comes in.
+    /// The processing time for each input.
     pub(in crate::cluster) cpu: Duration,
-    /// When the processor is done with all that has come in.
+    /// When the processor will have handled all queued inputs.
     pub(in crate::cluster) busy_until: Time,
     pub(in crate::cluster) process: Option<Process>,
-    /// The program that it runs instead of our Raft.
+    /// The program that it runs instead of the built-in Raft.
     pub(in crate::cluster) program: Option<Source>,
-    /// That program's process: only one of the two is there.
+    /// The running program. At most one of `process` and `hosted` is set.
     pub(in crate::cluster) hosted: Option<Box<Hosted>>,
-    /// Why its program has ended by itself.
+    /// Why its program failed.
     pub(in crate::cluster) failure: Option<Failure>,
     pub(in crate::cluster) paused: bool,
-    /// What waits until a paused or slow process turns to it.
+    /// The inputs that a paused or slow process has not handled yet.
     pub(in crate::cluster) inbox: VecDeque<Waiting>,
-    /// The last entry that the last process knew to be committed, as far as its disk has it. Raft does not need
-    /// it: what is shown of a machine that is down does.
+    /// The commit index of the last process, capped by the log on disk. Only used to display a node that is down.
     pub(in crate::cluster) known_committed: Option<Index>,
     /// The reasons for waiting that the event log has reported since the node last waited for nothing.
     pub(in crate::cluster) told_blocked: Vec<BlockedOn>,
@@ -56,7 +55,7 @@ pub(in crate::cluster) enum Waiting {
     Refused,
 }
 
-/// A running process: what a crash destroys.
+/// The volatile state of a node that runs the built-in Raft, which a crash destroys.
 #[derive(Clone, Debug)]
 pub(in crate::cluster) struct Process {
     pub(in crate::cluster) node: Node,
@@ -70,7 +69,7 @@ pub(in crate::cluster) struct Process {
 }
 
 impl Process {
-    /// Why its leader can't take a change of the members on yet.
+    /// Why the leader can't accept a membership change yet.
     pub(in crate::cluster) fn change_waits_for(&self) -> Postponement {
         match self.node.pending_config() {
             Some(index) => Postponement::ChangePending(index),
@@ -102,7 +101,7 @@ pub(in crate::cluster) struct PendingRead {
 pub(in crate::cluster) enum Sought {
     /// The value of the key.
     Value(Key),
-    /// That the configuration is as wanted already.
+    /// Confirms that a membership change is in effect already.
     NoChange,
 }
 
@@ -123,7 +122,7 @@ impl Asker {
     }
 }
 
-/// Whether a machine works.
+/// The state of a machine's process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Status {
     Running,
@@ -143,12 +142,10 @@ impl fmt::Display for Status {
 }
 
 impl Server {
-    /// Its name.
     pub fn id(&self) -> NodeId {
         self.id
     }
 
-    /// Whether it works.
     pub fn status(&self) -> Status {
         match (self.process.is_some() || self.hosted.is_some(), self.paused) {
             (false, _) => Status::Down,
@@ -157,22 +154,22 @@ impl Server {
         }
     }
 
-    /// The program that it runs instead of our Raft.
+    /// The program that it runs instead of the built-in Raft.
     pub fn program(&self) -> Option<&Source> {
         self.program.as_ref()
     }
 
-    /// What its program remembers; `None` while it is down, or runs our Raft.
+    /// Its program's memory; `None` while it is down, or if it runs the built-in Raft.
     pub fn memory(&self) -> Option<&Plain> {
         self.hosted.as_ref()?.memory()
     }
 
-    /// What its program shows in the paper's words; `None` while it is down, or runs our Raft.
+    /// The Raft fields of its program's memory; `None` while it is down, or if it runs the built-in Raft.
     pub fn shown(&self) -> Option<&Shown> {
         self.hosted.as_ref().map(|hosted| &hosted.shown)
     }
 
-    /// Why its program has ended by itself, until it is started again.
+    /// Why its program failed; cleared at the next start.
     pub fn failure(&self) -> Option<&Failure> {
         self.failure.as_ref()
     }
@@ -190,12 +187,12 @@ impl Server {
         }
     }
 
-    /// Whether this server's configuration has that member; of one that is down nothing can be known.
+    /// Whether this node's configuration contains `member`; `false` while this node is down.
     pub(in crate::cluster) fn counts_on(&self, member: NodeId) -> bool {
         self.node().is_some_and(|node| node.config().contains(member))
     }
 
-    /// Keeps the entries of its log, in memory and on disk, in the same memory as equal ones.
+    /// Shares the memory of its logs, volatile and durable, with equal logs.
     pub(in crate::cluster) fn share_logs(&mut self, known: &mut SharedEntries) {
         if let Some(process) = &mut self.process {
             process.node.share_log(known);
@@ -208,7 +205,6 @@ impl Server {
         self.process.as_ref().map(|process| &process.store)
     }
 
-    /// Its disk.
     pub fn disk(&self) -> &Disk {
         &self.disk
     }
@@ -221,22 +217,21 @@ impl Server {
         }
     }
 
-    /// Whether it has to be looked at what it is blocked on: its disk hangs, or it was blocked before.
+    /// A cheap test for whether to look for a blockage: the disk hangs, or the node was blocked before.
     pub(in crate::cluster) fn may_be_blocked(&self, now: Time, limit: Duration) -> bool {
         !self.told_blocked.is_empty() || self.disk.hangs(now, limit)
     }
 
-    /// Its clock.
     pub fn clock(&self) -> &Clock {
         &self.clock
     }
 
-    /// How long its processor takes for whatever comes in.
+    /// The processing time for each input.
     pub fn cpu(&self) -> Duration {
         self.cpu
     }
 
-    /// When its next timer runs out, in true time, and its name; `None` where none runs.
+    /// The true time of its next timer, and the node's id; `None` if no timer runs.
     pub(in crate::cluster) fn next_timer(&self) -> Option<(Time, NodeId)> {
         if self.paused {
             return None;
@@ -273,7 +268,7 @@ impl Server {
         self.incarnation
     }
 
-    /// The message that the process turns to next, if a message has waited longest.
+    /// The first item of the inbox, if it is a message.
     pub(in crate::cluster) fn waiting_mail(&self) -> Option<&Flight> {
         match self.inbox.front()? {
             Waiting::Mail(flight) => Some(flight),

@@ -1,5 +1,5 @@
-//! What a program shows of itself: where its memory has the paper's names (Figure 2), it is seen and judged like our own
-//! nodes.
+//! Reads the Raft fields of a program's memory. A program that uses the names of the paper's Figure 2 is displayed and
+//! judged like the built-in Raft.
 //!
 //! | field | what it is |
 //! |---|---|
@@ -41,7 +41,7 @@ impl fmt::Display for Stance {
     }
 }
 
-/// What is known of a program's state. What its memory does not have is `None`, or empty.
+/// The Raft fields of a program's memory. Missing fields are `None` or empty.
 #[derive(Clone, Debug, Default)]
 pub struct Shown {
     pub stance: Option<Stance>,
@@ -51,7 +51,7 @@ pub struct Shown {
     pub commit_index: Option<Index>,
     /// The list that `log` was made of.
     items: Arc<[Plain]>,
-    /// In a mixed cluster: the log as our nodes would store it.
+    /// In a mixed cluster: the log as the built-in Raft would store it.
     translated: Option<Arc<Vec<Entry>>>,
 }
 
@@ -60,7 +60,7 @@ impl Shown {
         Self { translated: is_mixed.then(Arc::default), ..Self::default() }
     }
 
-    /// The log in a form that can be compared with the log of every other node, also of one that runs our Raft.
+    /// The log in a form that is comparable with every other node's, including those of the built-in Raft.
     pub fn comparable_log(&self) -> &[Entry] {
         self.translated.as_ref().unwrap_or(&self.log)
     }
@@ -70,7 +70,7 @@ impl Shown {
         &self.items[begins_at_zero(&self.items)..]
     }
 
-    /// Takes over what a memory shows now.
+    /// Updates the fields from `memory`.
     pub(in crate::cluster) fn follow(&mut self, memory: &Plain) {
         let number = |name: &str| memory.get(name).and_then(Plain::as_whole);
         let text = |name: &str| memory.get(name).and_then(Plain::as_str);
@@ -105,13 +105,13 @@ impl Shown {
     }
 }
 
-/// Many programs put an entry of term 0 in front, so that the first one has the index 1.
+/// 1 if the log starts with a dummy entry of term 0, else 0. Many programs use one so that indexes start at 1.
 fn begins_at_zero(items: &[Plain]) -> usize {
     let first = items.first().and_then(|first| first.get("term")?.as_whole());
     usize::from(first == Some(0))
 }
 
-/// An entry as judges compare it: its term, and the text of all else.
+/// Converts an entry for the judges: its term, and its other fields as text.
 fn entry(item: &Plain) -> Entry {
     let term = Term(item.get("term").and_then(Plain::as_whole).unwrap_or_default());
     let rest = match item {
@@ -121,7 +121,7 @@ fn entry(item: &Plain) -> Entry {
         other => other.clone(),
     };
     let rest = match &rest {
-        // `{ term, command }` is what most have.
+        // Most programs use `{ term, command }`.
         Plain::Record(fields) if fields.len() == 1 => &fields[0].1,
         rest => rest,
     };
@@ -131,7 +131,7 @@ fn entry(item: &Plain) -> Entry {
     }
 }
 
-/// The node that is called so: `n2`.
+/// Parses a node's name, such as `n2`.
 fn node_named(name: &str) -> Option<NodeId> {
     name.strip_prefix('n')?.parse().ok().map(NodeId)
 }
@@ -142,7 +142,8 @@ pub(in crate::cluster) fn kind_of(message: &Plain) -> Option<MessageKind> {
     MessageKind::ALL.into_iter().find(|kind| kind.name() == name)
 }
 
-/// The vote that a message promises, and in which term: to whom it goes, or to its sender if it asks for votes.
+/// The term and candidate of the vote that a message promises: the receiver for a granted vote, the sender for a
+/// RequestVote.
 pub(in crate::cluster) fn promised_vote(
     from: NodeId,
     to: NodeId,
@@ -188,7 +189,7 @@ mod tests {
         assert_eq!((shown.stance, shown.current_term, shown.log.len()), (None, None, 0));
     }
 
-    /// Whatever happens to a log, it is the same as if it were seen for the first time.
+    /// Incremental updates must give the same result as reading the log from scratch.
     #[test]
     fn a_log_is_followed_through_every_change() {
         let (zero, a, b, c) = (item(0.0, ""), item(1.0, "a"), item(1.0, "b"), item(2.0, "c"));

@@ -1,12 +1,12 @@
-//! Mixed clusters: translates between the messages of our Raft and the paper's messages as programs write them.
-//! `docs/programs.md` lists them.
+//! Mixed clusters: translates between the messages of the built-in Raft and the paper's messages as programs write
+//! them. `docs/programs.md` lists them.
 //!
-//! A message from or to one of our nodes travels in our form, and is translated on the machine of the program. An entry must
-//! mean the same after any number of translations, so the translation keeps no state:
+//! A message from or to a built-in node travels in the built-in form, and is translated on the program's machine. An
+//! entry must mean the same after any number of translations, so the translation keeps no state:
 //!
-//! * All writes of a mixed cluster share one session, and their number in it is the `id` that programs see.
-//! * An entry that is neither a write nor a no-op, such as a read, is *carried*: our nodes store it and pass it on, but don't
-//!   execute it.
+//! - All writes of a mixed cluster share one session, and their sequence number is the `id` that programs see.
+//! - An entry that is neither a write nor a no-op, such as a read, is *carried*: built-in nodes store and replicate it,
+//!   but don't execute it.
 
 use super::shown::kind_of;
 use crate::program::Plain;
@@ -32,7 +32,7 @@ pub(super) fn carried(data: &Data) -> Option<Plain> {
     postcard::from_bytes(data.as_bytes().strip_prefix(CARRIED)?).ok()
 }
 
-/// A carried entry for people: `get color`, or the entry as the program wrote it.
+/// Describes a carried entry: `get color`, or the entry as the program wrote it.
 #[inline(never)]
 pub(in crate::cluster) fn carried_words(data: &Data) -> Option<String> {
     let entry = carried(data)?;
@@ -43,7 +43,7 @@ pub(in crate::cluster) fn carried_words(data: &Data) -> Option<String> {
     })
 }
 
-/// Our message for a program; `None` if Figure 2 has no such message.
+/// Translates a built-in message for a program; `None` if Figure 2 has no such message.
 pub(super) fn for_program(envelope: &Envelope) -> Option<Plain> {
     let index = |at: &Option<Position>| number(count(at.map(|at| at.index)));
     let term = |at: &Option<Position>| number(at.map_or(0, |at| at.term.0));
@@ -75,7 +75,8 @@ pub(super) fn for_program(envelope: &Envelope) -> Option<Plain> {
     Some(Plain::record(head.into_iter().chain(fields)))
 }
 
-/// A program's message for one of our nodes, if it has the paper's fields. `asked` is our message that the program is handling.
+/// Translates a program's message for a built-in node, if it has the paper's fields. `asked` is the built-in message
+/// that the program is handling.
 pub(super) fn for_raft(
     (from, to): (NodeId, NodeId),
     plain: &Plain,
@@ -110,7 +111,8 @@ pub(super) fn for_raft(
     Some(Envelope { from, to, term, message })
 }
 
-/// The answer to our AppendEntries. In the paper, it is the result of a call, so it need not repeat what was asked.
+/// Builds the response to the AppendEntries `asked`. In the paper it is an RPC result, so a program need not repeat the
+/// request's fields.
 fn answer(asked: &Envelope, term: Term, success: bool, last: Option<u64>) -> Option<Message> {
     let Message::AppendEntries { prev, entries, round, .. } = &asked.message else { return None };
     let prev = prev.map(|prev| prev.index);
@@ -137,7 +139,7 @@ fn entry_for_program(entry: &Entry) -> Plain {
     Plain::record([term, ("id", number(seq.0)), ("op", Plain::from(&command))])
 }
 
-/// A program's entry as our nodes store it.
+/// A program's entry as the built-in Raft stores it.
 pub(super) fn entry_for_raft(item: &Plain) -> Entry {
     let whole = |name| item.get(name)?.as_whole();
     let op = item.get("op");

@@ -1,7 +1,7 @@
-//! The records in which a disk keeps writes: a length, a checksum, and the write by `postcard`.
+//! The write-ahead log's record format: a length, a checksum, and the write encoded with `postcard`.
 //!
-//! Only what a crash leaves is ever read back, so bytes are made only then. Nothing that is read is
-//! trusted: a record that is cut short, damaged or senseless is refused with a reason.
+//! Only the tail that a crash leaves is ever read back, so writes are encoded only then. The bytes are untrusted: a
+//! truncated, damaged or invalid record is refused with a reason.
 
 use std::fmt;
 
@@ -19,9 +19,9 @@ pub enum Unreadable {
     End,
     /// They end before the record does.
     CutShort,
-    /// They are not those that were written.
+    /// The checksum does not match.
     Checksum,
-    /// They are whole, but say nothing that could have been written.
+    /// The checksum matches, but the content is not a valid write.
     Content,
 }
 
@@ -109,12 +109,9 @@ fn payload_record(entry: &Entry) -> PayloadRecord {
     }
 }
 
-/// The first write in `bytes`, and the bytes after it.
+/// Decodes the first write in `bytes`, and returns it with the remaining bytes.
 ///
-/// # Errors
-///
-/// [`Unreadable::End`] where there are no more bytes. The other errors are what a torn write leaves behind: a
-/// record that is cut short, has another checksum, or is no write.
+/// Fails with [`Unreadable::End`] if `bytes` is empty; the other errors indicate a torn write.
 pub fn decode(bytes: &[u8]) -> Result<(Write, &[u8]), Unreadable> {
     if bytes.is_empty() {
         return Err(Unreadable::End);

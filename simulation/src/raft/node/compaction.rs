@@ -1,18 +1,16 @@
-//! Log compaction (paper, section 7): snapshots, and sending them in parts to followers that lack what
-//! the log no longer has.
+//! Log compaction (paper, section 7): takes snapshots, and sends them in chunks to followers that need compacted
+//! entries.
 //!
-//! The leader sends a snapshot to the end, even if it takes newer ones meanwhile. If it began again with each
-//! newer snapshot, a slow sending would never end. The entries after the snapshot must still be in the
-//! leader's log when the snapshot has arrived. So the log keeps what a follower that catches up lacks, as
-//! long as that follower answers and up to a bound. (The paper leaves to the leader what it keeps; etcd keeps
-//! a number of entries, TiKV keeps what followers that answer lack.)
+//! The leader finishes sending a snapshot even if it takes newer ones meanwhile; otherwise a slow transfer might never
+//! end. The entries after the snapshot must still be in the leader's log when it has arrived. So the log retains the
+//! entries that such a follower needs, up to a limit and while the follower responds. (The paper leaves retention to
+//! the leader; etcd keeps a fixed number of entries, and TiKV keeps those that responsive followers lack.)
 //!
-//! The host decides when a snapshot is taken, and brings the state machine's bytes. A snapshot stands for the
-//! log up to the last applied entry. A follower answers every part with how much it has. When the whole
-//! snapshot is on its disk, the follower goes on from there. Deliberately lacks copy-on-write: the bytes are
-//! made at once.
+//! The host decides when to take a snapshot, and supplies the state machine's bytes. A snapshot covers the log up to
+//! the last applied entry. A follower answers each chunk with the number of bytes that it has, and continues from the
+//! snapshot once all of it is on disk. There is deliberately no copy-on-write: the bytes are produced at once.
 //!
-//! The leader does not reply to an answer that tells it nothing new. Such an answer is a copy, and replying to copies
+//! The leader ignores a response that reports no progress. Such a response is a duplicate, and answering duplicates
 //! could go on forever: the swarm found a run of 22 million events in which no property was broken.
 
 use super::leader::ProgressState;
@@ -47,14 +45,13 @@ impl Node {
         self.snapshot.as_ref()
     }
 
-    /// How much of a snapshot has come in: its last entry, and the bytes so far.
+    /// The last entry of the snapshot that is being received, and the number of bytes so far.
     pub fn incoming_snapshot(&self) -> Option<(Position, u64)> {
         self.incoming.as_ref().map(|incoming| (incoming.about.last, incoming.bytes.len() as u64))
     }
 
-    /// Takes the state machine's bytes as of the last applied entry, and forgets the log up to `keep`
-    /// entries before it: those are kept for followers that are a little behind. More are kept for those that
-    /// catch up by a snapshot.
+    /// Stores `data` as the snapshot at the last applied entry, and compacts the log. Retains `keep` entries for
+    /// followers that lag a little, and more for followers that are catching up by a snapshot.
     #[inline(never)]
     pub(super) fn compact(&mut self, now: Time, data: Data, keep: u64, effects: &mut Effects) {
         let Some(last) = self.log.position(self.last_applied) else { return };
@@ -72,8 +69,7 @@ impl Node {
         self.give_up_sendings(now, effects);
     }
 
-    /// The last entry that every follower has, of those that catch up and answer. The log needs what comes
-    /// after it.
+    /// The lowest index reached by a responsive follower that is catching up. The log must retain all later entries.
     fn needed_after(&self, now: Time) -> u64 {
         let Role::Leader(leader) = &self.role else { return u64::MAX };
         let patience = self.settings.election_timeout_max;
@@ -84,8 +80,8 @@ impl Node {
         in_need.map(|progress| count(progress.reaches())).min().unwrap_or(u64::MAX)
     }
 
-    /// Gives up the sendings that can no longer help: the follower does not answer, and the log has lost what
-    /// follows the snapshot, so that a newer snapshot would have to come after it.
+    /// Aborts snapshot transfers that have become useless: the follower is silent and the entries after the snapshot
+    /// are compacted, so it would need a newer snapshot anyway.
     fn give_up_sendings(&mut self, now: Time, effects: &mut Effects) {
         let patience = self.settings.election_timeout_max;
         let base = self.log.base().map(|base| base.index);
@@ -102,8 +98,7 @@ impl Node {
         }
     }
 
-    /// Sends the part of a snapshot that `to` lacks: of the one that is on its way to it, or else of the
-    /// latest.
+    /// Sends `to` the next chunk of the snapshot in transfer, or starts sending the latest snapshot.
     pub(super) fn send_snapshot(&mut self, to: NodeId, even_again: bool, effects: &mut Effects) {
         let chunk = self.settings.snapshot_chunk.max(1);
         let Role::Leader(leader) = &mut self.role else { return };
@@ -135,7 +130,6 @@ impl Node {
         effects.messages.push(self.envelope(to, message));
     }
 
-    /// A follower has answered a part.
     pub(super) fn on_snapshot_response(
         &mut self,
         now: Time,
@@ -161,7 +155,7 @@ impl Node {
             && snapshot.about.last == last
             && received != *offset
         {
-            // An answer that tells nothing new is a copy. The part that it asks for is on its way, or comes
+            // A response without progress is a duplicate. The chunk that it asks for is in flight, or will be resent
             // with a heartbeat.
             (*offset, *waiting) = (received, false);
             self.send_snapshot(from, false, effects);
@@ -182,8 +176,7 @@ impl Node {
         self.recognise_leader(now, from, effects);
         let last = about.last;
         if Some(last.index) <= self.commit_index {
-            // This server has all of the snapshot already: what it knows to be committed agrees with the
-            // leader's log.
+            // The snapshot has nothing new: this node has committed these entries, so they match the leader's log.
             let answer =
                 Message::InstallSnapshotResponse { last, received: 0, installed: true, round };
             self.disk.promise(self.envelope(from, answer));
@@ -191,7 +184,7 @@ impl Node {
         }
         let coming = self.incoming.as_ref().map(|incoming| &incoming.about);
         if coming.is_some_and(|coming| last.index < coming.last.index) {
-            // A copy of a part of a sending that the leader has given up since then.
+            // A stale chunk of a transfer that the leader has since aborted.
             return;
         }
         if coming != Some(&about) {
@@ -221,8 +214,8 @@ impl Node {
         self.disk.promise(self.envelope(from, answer));
     }
 
-    /// Goes on from a snapshot. If the log has the snapshot's last entry, the entries after it stay.
-    /// Otherwise the whole log goes.
+    /// Installs a snapshot. If the log has the snapshot's last entry, the later entries stay; otherwise the whole log
+    /// is discarded.
     fn install(&mut self, from: NodeId, snapshot: Snapshot, effects: &mut Effects) {
         let SnapshotInfo { last, config, .. } = snapshot.about.clone();
         let fits = self.log.term_at(last.index) == Some(last.term);
@@ -243,8 +236,7 @@ impl Node {
         effects.notes.push(Note::InstalledSnapshot { from, last, kept });
     }
 
-    /// How many entries the log has beyond the latest snapshot and up to the last applied one: what
-    /// the next snapshot would save.
+    /// The number of entries applied since the latest snapshot.
     pub fn applied_since_snapshot(&self) -> u64 {
         let last = self.snapshot.as_ref().map(|snapshot| snapshot.about.last.index);
         count(self.last_applied).saturating_sub(count(last))

@@ -1,4 +1,4 @@
-//! Durability: no message that promises something leaves before the disk has what it promises.
+//! Durability: holds back each message until the state that it promises is on disk.
 //!
 //! Figure 2: "Updated on stable storage before responding to RPCs". A step changes the state in
 //! memory at once and asks for one [`Write`]; granted votes, appended entries and the request for
@@ -10,7 +10,7 @@ use std::collections::VecDeque;
 use super::Node;
 use crate::raft::{Effects, Envelope, Index, Note, Rule, Ticket, Write};
 
-/// What a node has asked of its disk and what waits for it.
+/// A node's pending disk writes, and the messages that wait for them.
 #[derive(Clone, Debug, Default)]
 pub(super) struct DiskPromises {
     issued: Ticket,
@@ -18,7 +18,7 @@ pub(super) struct DiskPromises {
     in_flight: VecDeque<(Ticket, Option<Index>)>,
     /// The last index on disk, as far as it is still in the log.
     durable: Option<Index>,
-    /// What this step changed.
+    /// The state that the current step changed.
     term_or_vote_changed: bool,
     log_changed_from: Option<Index>,
     snapshot_changed: bool,
@@ -34,8 +34,7 @@ impl DiskPromises {
         Self { durable, ..Self::default() }
     }
 
-    /// `current_term` or `voted_for` changed. Promises made in an earlier term are void: nobody
-    /// would take them any more.
+    /// Records that `current_term` or `voted_for` changed.
     pub(super) fn hard_state_changed(&mut self) {
         self.term_or_vote_changed = true;
     }
@@ -52,7 +51,7 @@ impl DiskPromises {
         self.log_changed_from = Some(from);
         let kept = from.previous();
         self.durable = self.durable.min(kept);
-        // They grow along the queue, and mostly nothing was cut off.
+        // The indexes grow along the queue, so search from the back; usually nothing was truncated.
         for (_, last) in self.in_flight.iter_mut().rev().take_while(|(_, last)| *last > kept) {
             *last = kept;
         }
@@ -75,13 +74,12 @@ impl Node {
         self.disk.durable
     }
 
-    /// Whether something of this server is in memory only.
+    /// Whether a write is not yet durable.
     pub fn awaits_disk(&self) -> bool {
         !self.disk.in_flight.is_empty()
     }
 
-    /// The messages that this server holds back, since they promise something that is not on disk: each with
-    /// the last write that it waits for.
+    /// The messages held back until their state is durable, each with the last write that it waits for.
     pub fn held_back(&self) -> impl Iterator<Item = &(Ticket, Envelope)> {
         self.disk.held.iter()
     }

@@ -20,10 +20,10 @@ use crate::raft::{
 use crate::sorted::SortedSet;
 use crate::time::Time;
 
-/// What a candidate knows.
+/// The state of a candidate.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Candidate {
-    /// Whether it only asks if it could win (thesis, section 9.6).
+    /// Whether it is in the PreVote phase (thesis, section 9.6).
     pre_vote: bool,
     /// Whether the leader has asked it to start an election (thesis, section 3.10).
     transfer: bool,
@@ -31,7 +31,7 @@ pub struct Candidate {
 }
 
 impl Candidate {
-    /// Whether it only asks if it could win, and has not begun a new term.
+    /// Whether it is in the PreVote phase, and has not begun a new term.
     pub fn is_pre_vote(&self) -> bool {
         self.pre_vote
     }
@@ -49,8 +49,7 @@ pub(super) enum Asked {
 }
 
 impl Node {
-    /// Whether this server may become a candidate: voters may. A learner, or one that was never told
-    /// who belongs to the cluster, may not.
+    /// Whether this node may start an election. Voters may; learners and nodes without a configuration may not.
     pub(super) fn may_stand(&self) -> bool {
         if self.obeys(Rule::FirstNodeLeads) {
             return self.config().voters().first() == Some(&self.id);
@@ -58,13 +57,13 @@ impl Node {
         self.counts_as_voter()
     }
 
-    /// Why this server stays with the leader that it has, or may have: it has heard from a leader within the
-    /// shortest election timeout (thesis, section 4.2.3). Leases count on it (section 6.4.1).
+    /// Leader stickiness: the reason to refuse `asked`, if this node has heard (or may have heard) from a leader within
+    /// the minimum election timeout (thesis, section 4.2.3). Leases rely on this (section 6.4.1).
     pub(super) fn reason_to_stay(&self, now: Time, asked: Asked) -> Option<RefusedVote> {
         let in_force = self.obeys(Rule::LeaderStickiness);
         let heard_lately = now < self.sticky_until;
         let (stays, why) = match (asked, self.leader()) {
-            // The leader of the term that the server was in before may hold a lease.
+            // The leader of the previous term may still hold a lease.
             (Asked::Vote, _) => (in_force && heard_lately, RefusedVote::HeardLately),
             (Asked::PreVote, Some(leader)) => {
                 // PreVote demands this by itself: a server that hears a leader needs no election (section
@@ -83,7 +82,7 @@ impl Node {
         stays.then_some(why)
     }
 
-    /// The election timer ran out: asks whether it could win, or starts an election at once where the rules say so.
+    /// Starts a PreVote round, or an election at once if the rules skip PreVote.
     pub(super) fn on_election_timeout(&mut self, now: Time, effects: &mut Effects) {
         if !self.obeys(Rule::PreVote) || self.obeys(Rule::FirstNodeLeads) {
             self.stand_for_election(now, false, effects);
@@ -122,7 +121,7 @@ impl Node {
         effects.messages.push(self.envelope(candidate, response));
     }
 
-    /// A server would vote for this one. With a majority of such answers this server stands for election.
+    /// Counts a pre-vote, and starts the election once a majority has granted one.
     pub(super) fn on_pre_vote_response(
         &mut self,
         now: Time,
@@ -178,7 +177,7 @@ impl Node {
         (last, transfer): (Option<Position>, bool),
         effects: &mut Effects,
     ) {
-        // A candidate that has this vote already need not wait, nor one that the leader has asked to start an election.
+        // Leader stickiness doesn't apply to a candidate that already has this vote, or to a leadership transfer.
         let waits = !transfer && self.voted_for != Some(candidate);
         let refused = self
             .reason_to_refuse(candidate, term, last)
@@ -249,15 +248,13 @@ impl Node {
         }
     }
 
-    /// How many votes a candidate has, and how many it needs; in a joint configuration those of the half that
-    /// lacks most.
+    /// The votes that a candidate has and needs. In a joint configuration, those of the half that lacks the most.
     pub fn tally(&self) -> Option<(usize, usize)> {
         let half = self.votes()?.half_that_lacks_most();
         Some((half.agree, half.needed))
     }
 
-    /// The votes that a candidate has. Only votes of voters count. The candidate's own vote does not count if it
-    /// is to leave.
+    /// A candidate's votes. Only voters count, so a candidate that is being removed doesn't count its own.
     fn votes(&self) -> Option<Agreement> {
         let Role::Candidate(candidate) = &self.role else { return None };
         Some(self.agreement_of(|voter| candidate.votes.contains(&voter)))
@@ -271,7 +268,7 @@ impl Node {
     /// A candidate's own vote counts when it is on disk.
     pub(super) fn count_own_vote(&mut self, now: Time, effects: &mut Effects) {
         let Role::Candidate(Candidate { transfer, .. }) = self.role else { return };
-        // The rules for votes hold for its own vote too: it is not given while a leader is heard.
+        // Leader stickiness applies to the candidate's own vote too.
         let free = transfer || self.reason_to_stay(now, Asked::Vote).is_none();
         if free && (!self.awaits_disk() || !self.obeys(Rule::VoteOnDisk)) {
             self.on_vote(now, self.id, true, effects);
@@ -301,7 +298,7 @@ impl Node {
         let next_index = Index::after(self.log.last_index());
         leader.follow(now, self.id, self.config(), next_index);
         self.role = Role::Leader(leader);
-        // Section 8: a no-op commits what earlier terms left behind.
+        // Section 8: a no-op entry commits the entries left over from earlier terms.
         if self.obeys(Rule::NoOp) {
             let proposed = self.propose(now, Payload::Noop, effects);
             assert!(proposed.is_ok(), "a leader must accept its own no-op");

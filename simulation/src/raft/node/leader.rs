@@ -7,7 +7,7 @@ use super::transfer::Transfer;
 use crate::raft::{ByNode, Change, Config, Index, NodeId, Position, ReadId, Snapshot};
 use crate::time::{Duration, Time};
 
-/// What a leader knows: Figure 2's volatile state on leaders.
+/// Figure 2's volatile state on leaders.
 #[derive(Clone, Debug)]
 pub struct Leader {
     pub(super) followers: ByNode<Progress>,
@@ -20,30 +20,30 @@ pub struct Leader {
     pub(super) earlier_rounds: VecDeque<(u64, Time)>,
     pub(super) reads: VecDeque<PendingRead>,
     pub(super) transfer: Option<Transfer>,
-    /// Changes of the membership of which not all steps are done, in the order in which they came.
+    /// Unfinished membership changes, in order of arrival.
     pub(super) goals: Vec<Change>,
-    /// It has asked another node to start an election in this term, so it counts on no lease any more.
+    /// Set once the leader has sent TimeoutNow in this term, after which it can't rely on a lease.
     pub(super) lease_is_void: bool,
-    /// What a majority has answered; `None` when it has to be found again, since what it follows from has changed.
+    /// A cache; `None` when its inputs have changed and it must be recomputed.
     pub(super) answered: Option<Answered>,
 }
 
-/// What a majority has answered, the leader included.
+/// The latest heartbeat round that a majority, including the leader, has acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Answered {
-    /// The last round that so many have answered.
+    /// The round's number.
     pub(super) round: Option<u64>,
-    /// When the latest round began that so many have answered (thesis, section 6.4.1).
+    /// The round's start time, from which the lease runs (thesis, section 6.4.1).
     pub(super) what_left_at: Option<Time>,
 }
 
 impl Leader {
-    /// How far it knows each other server to be.
+    /// The replication progress of each other member.
     pub fn followers(&self) -> &ByNode<Progress> {
         &self.followers
     }
 
-    /// A leader that begins its term now: it has sent nothing, and its followers may have all of its log.
+    /// The state at the start of a term, before anything is sent.
     pub(super) fn new(now: Time, heartbeat_due: Time) -> Self {
         Self {
             followers: ByNode::new(),
@@ -64,7 +64,7 @@ impl Leader {
     }
 }
 
-/// What a leader knows of one follower.
+/// The leader's record of one follower's replication progress.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Progress {
     /// The next entry to send.
@@ -78,13 +78,12 @@ pub struct Progress {
     /// When the latest round began that it has answered (thesis, section 6.4.1).
     pub(super) answered_what_left_at: Option<Time>,
     pub(super) state: ProgressState,
-    /// Whether a snapshot was begun for it since it last had all that is committed: as long as it answers,
-    /// the log keeps what follows.
+    /// Set from the start of a snapshot transfer until the follower has all committed entries. Meanwhile the log
+    /// retains the entries that it needs, as long as it responds.
     pub(super) catches_up: bool,
 }
 
 impl Progress {
-    /// How the leader sends to it.
     pub fn state(&self) -> &ProgressState {
         &self.state
     }
@@ -94,7 +93,7 @@ impl Progress {
         now.since(self.heard_at) <= patience
     }
 
-    /// The last entry of the snapshot that is on its way to it, if one is.
+    /// The last entry of the snapshot in transfer, if any.
     pub(super) fn sending(&self) -> Option<Position> {
         match &self.state {
             ProgressState::Snapshot { snapshot, .. } => Some(snapshot.about.last),
@@ -102,12 +101,12 @@ impl Progress {
         }
     }
 
-    /// The last entry that it has, or will have with the snapshot that is on its way to it.
+    /// The follower's last entry, counting a snapshot in transfer.
     pub(super) fn reaches(&self) -> Option<Index> {
         self.match_index.max(self.sending().map(|last| last.index))
     }
 
-    /// The follower's log agrees with the leader's up to this entry, on its disk. Whether that is news.
+    /// Records that the follower's durable log matches up to `match_index`. Returns whether that is progress.
     pub(super) fn matched(
         &mut self,
         match_index: Option<Index>,
@@ -129,15 +128,15 @@ impl Progress {
 pub enum ProgressState {
     /// Looks for the place where the logs agree; `waiting` for the answer to the last attempt.
     Probe { waiting: bool },
-    /// Sends on without waiting.
+    /// Sends entries without waiting for responses.
     Pipeline,
-    /// Sends this snapshot, be there a newer one or not. So many bytes of it have arrived; `waiting` for the
-    /// answer to the next part.
+    /// Sends this snapshot, even if a newer one exists. `offset` bytes have arrived; `waiting` for the response to the
+    /// next chunk.
     Snapshot { snapshot: Snapshot, offset: u64, waiting: bool },
 }
 
 impl Leader {
-    /// A round of AppendEntries begins: what is answered from now on proves that this server led now.
+    /// Begins a round of AppendEntries. A majority of responses to it proves that this node was still leader at `now`.
     pub(super) fn begin_round(&mut self, now: Time) {
         const ANSWERABLE: usize = 64;
         self.earlier_rounds.push_back((self.round, self.round_began));
@@ -149,12 +148,12 @@ impl Leader {
         self.answered = None;
     }
 
-    /// A follower has answered something of this round, which has begun.
+    /// Records a follower's response to `round`, which must have begun.
     pub(super) fn heard(&mut self, now: Time, from: NodeId, round: u64) {
         let began = if round == self.round {
             Some(self.round_began)
         } else {
-            // Each round has the number after the one before it.
+            // Round numbers are consecutive.
             let first = self.earlier_rounds.front().map_or(0, |(number, _)| *number);
             let place = round.checked_sub(first).and_then(|place| usize::try_from(place).ok());
             place.and_then(|place| self.earlier_rounds.get(place)).map(|(_, began)| *began)
@@ -164,7 +163,7 @@ impl Leader {
             if round > progress.round || began > progress.answered_what_left_at {
                 progress.round = progress.round.max(round);
                 progress.answered_what_left_at = progress.answered_what_left_at.max(began);
-                // Who answers what a majority has answered before adds nothing to it.
+                // The cache stays valid if a majority had already acknowledged this round.
                 self.answered = self.answered.filter(|known| {
                     Some(progress.round) <= known.round
                         && progress.answered_what_left_at <= known.what_left_at

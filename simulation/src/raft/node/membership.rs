@@ -1,12 +1,11 @@
 //! Membership changes (paper, section 6; thesis, chapter 4).
 //!
-//! A new server comes as a learner, which gets the log and is not counted, until it has caught up. A
-//! change of one voter goes over at once: the majorities of the two configurations always intersect
-//! (thesis 4.1). A change of more goes through a joint configuration, in which both the old and the new
-//! majority must agree (thesis 4.3); once that is committed the leader goes on to the new one. Either
-//! way a configuration is in force from the moment it is in the log, and the next change must wait
-//! until the last is committed and, as Ongaro's correction of 2015 says, until the leader has committed
-//! an entry of its own term.
+//! A new node is a learner until it has caught up: it receives the log but doesn't vote. A change of one voter takes a
+//! single entry, because the majorities of the two configurations always intersect (thesis 4.1). A larger change goes
+//! through a joint configuration, in which both the old and the new majority must agree (thesis 4.3); once that is
+//! committed, the leader proposes the new one. Either way, a configuration takes effect as soon as it is in the log.
+//! The next change must wait until the previous one is committed and, by Ongaro's correction of 2015, until the leader
+//! has committed an entry of its own term.
 //!
 //! # Design
 //!
@@ -28,7 +27,7 @@ use crate::raft::{
 };
 use crate::time::Time;
 
-/// The next step towards what a change wants.
+/// The next step of a membership change.
 enum NextStep {
     Propose(Config),
     CatchUp(NodeId),
@@ -37,14 +36,13 @@ enum NextStep {
 /// The configurations of a server: the one that holds before its log, and those in its log.
 #[derive(Clone, Debug)]
 pub(super) struct Configs {
-    /// With the index that it was in force at, where that was compacted.
+    /// The configuration before the log, with the snapshot's last index if it comes from a snapshot.
     initial: (Option<Index>, Config),
     in_log: Vec<(Index, Config)>,
 }
 
 impl Configs {
-    /// The configurations of a server that starts with this log, where `initial` held at an index, or
-    /// holds before the first.
+    /// Collects the configurations in `log` that follow `initial`.
     pub(super) fn new(initial: (Option<Index>, Config), log: &Log) -> Self {
         let mut in_log = Vec::new();
         let mut index = log.first_index();
@@ -89,8 +87,7 @@ impl Configs {
 }
 
 impl Node {
-    /// The changes of the membership of which not all steps are done, as far as this server goes on with
-    /// them as the leader.
+    /// The leader's unfinished membership changes; empty on other nodes.
     pub fn goals(&self) -> &[Change] {
         match &self.role {
             Role::Leader(leader) => &leader.goals,
@@ -98,9 +95,8 @@ impl Node {
         }
     }
 
-    /// The leader's part of a change: takes the first step towards it, and remembers it until all are
-    /// done. A refused one changes nothing, now or later; an accepted one ends those under way that want
-    /// the contrary.
+    /// Takes the first step of a change, and remembers the change until it is complete. A refused change has no effect,
+    /// now or later. An accepted one ends pending changes that contradict it.
     #[inline(never)]
     pub(super) fn change(
         &mut self,
@@ -127,13 +123,13 @@ impl Node {
         }
         self.forget_reached_goals();
         if handed_over {
-            // It has ended the transfer, which others may have waited for.
+            // The change may have ended the transfer, for which other changes were waiting.
             self.after_commit(now, effects);
         }
         Ok(accepted)
     }
 
-    /// Takes the next step on the way to what `change` wants, or tells what it waits for.
+    /// Proposes the next step of `change`, or returns the learner that it waits for.
     fn next_step(
         &mut self,
         now: Time,
@@ -146,7 +142,7 @@ impl Node {
             return Err(Refusal::ChangeInProgress);
         }
         let step = self.next_config(change)?;
-        // A server that is to vote no longer is not handed over to.
+        // Abort a transfer to a node that is about to lose its vote.
         let names = |to| change.wants_vote_of(to) == Some(false);
         if self.transfer().is_some_and(|transfer| names(transfer.to)) {
             self.end_transfer(TransferEnd::LosesVote, effects);
@@ -162,8 +158,7 @@ impl Node {
         }
     }
 
-    /// Goes on with the changes that take several steps, as far as it can go by now. One that waits for a
-    /// server to catch up holds no other up.
+    /// Advances the pending changes as far as possible. A change that waits for a learner doesn't block the others.
     pub(super) fn pursue_goals(&mut self, now: Time, effects: &mut Effects) {
         let Role::Leader(leader) = &self.role else { return };
         if leader.goals.is_empty() || leader.transfer.is_some() || !self.config_is_committed() {
@@ -185,10 +180,9 @@ impl Node {
         }
     }
 
-    /// The next step on the way to what `change` wants.
     fn next_config(&self, change: &Change) -> Result<NextStep, Refusal> {
         let config = self.config();
-        // Only a committed configuration may be called "so already": another can still be undone.
+        // `NoChange` is only true of a committed configuration: an uncommitted one can still be undone.
         if change.is_done(config) {
             return Err(Refusal::NoChange);
         }
@@ -240,8 +234,8 @@ impl Node {
             })
     }
 
-    /// As the leader, where all is committed of its changes that is in its log: the server that it waits for,
-    /// before the next step of a change (thesis, section 4.2.1).
+    /// The learner that must catch up before the leader's next membership step (thesis, section 4.2.1). `None` while
+    /// the current configuration is uncommitted.
     pub fn awaits_to_catch_up(&self) -> Option<NodeId> {
         self.goals().iter().find_map(|goal| match self.next_config(goal) {
             Ok(NextStep::CatchUp(id)) if self.config_is_committed() => Some(id),

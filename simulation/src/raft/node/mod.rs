@@ -1,5 +1,5 @@
-//! The dispatch: one server's state (paper, Figure 2), what each input leads to, and the rules that
-//! hold for all servers. The other files in this folder handle the messages.
+//! One node's state (paper, Figure 2), the dispatch of its inputs, and the rules for all roles. The other files in this
+//! folder handle the messages.
 
 mod compaction;
 mod disk_promises;
@@ -26,18 +26,16 @@ use election::{Asked, Candidate};
 use membership::Configs;
 use replication::Append;
 
-/// What a server is at the moment, with what only this role knows.
+/// A node's role, with the state that only this role has.
 #[derive(Clone, Debug)]
 pub enum Role {
     /// Answers to leaders and candidates; knows its leader once it has heard from it.
     Follower { leader: Option<NodeId> },
-    /// Stands for election.
     Candidate(Candidate),
-    /// Leads.
     Leader(Leader),
 }
 
-/// One server.
+/// The Raft state machine of one node.
 #[derive(Clone, Debug)]
 pub struct Node {
     id: NodeId,
@@ -54,9 +52,9 @@ pub struct Node {
     role: Role,
     configs: Configs,
     election: ElectionTimer,
-    /// What [`Node::deadline`] says. A host asks after every event of every server, and most of them have not changed.
+    /// Caches [`Node::deadline`]: the host reads it for every node after every event, and it rarely changes.
     deadline: Option<Time>,
-    /// This server votes for nobody until then, since it has heard from a leader, or may have.
+    /// The node grants no vote before this time, because it has heard from a leader, or may have.
     sticky_until: Time,
     /// A snapshot that is coming in.
     incoming: Option<Incoming>,
@@ -71,7 +69,7 @@ struct ElectionTimer {
 }
 
 impl ElectionTimer {
-    /// Begins again with the timeout that was drawn last: a leader has not needed it.
+    /// Restarts the timer with its previous timeout, which went unused while the node was leader.
     fn restart(&mut self, now: Time) {
         let timeout = self.deadline.since(self.set_at);
         *self = Self { set_at: now, deadline: now + timeout };
@@ -79,8 +77,8 @@ impl ElectionTimer {
 }
 
 impl Node {
-    /// Starts a server with what is on its disk. `initial` is the configuration that holds until the
-    /// log has one: that of the cluster's configuration, or an empty one for a server that is to be added.
+    /// Starts a node from the state on its disk. `initial` applies until the log has a configuration: the founding
+    /// members, or an empty configuration for a node that will be added.
     pub fn start(
         id: NodeId,
         settings: Settings,
@@ -98,7 +96,7 @@ impl Node {
         let last_included = snapshot.as_ref().map(|snapshot| snapshot.about.last.index);
         let known = snapshot.as_ref().map(|snapshot| snapshot.about.config.clone());
         let configs = Configs::new((last_included, known.unwrap_or(initial)), &log);
-        // A server that has lived before may have heard from a leader just before it stopped.
+        // A restarted node may have heard from a leader just before it stopped.
         let is_new = current_term == Term::default();
         let silence = if is_new { Duration::ZERO } else { settings.election_timeout_min };
         let mut node = Self {
@@ -124,8 +122,7 @@ impl Node {
         node
     }
 
-    /// Handles one input at the time `now` of this server's clock. `effects` must be empty; what is
-    /// to be done is put into it.
+    /// Handles one input at time `now` by this node's clock, and fills `effects`, which must be empty.
     pub fn step(&mut self, now: Time, input: Input, effects: &mut Effects) {
         match input {
             Input::Receive(envelope) => self.receive(now, envelope, effects),
@@ -294,7 +291,7 @@ impl Node {
         self.settings.rules.on(rule)
     }
 
-    /// Whether all that the invariant rests on was in force the whole time.
+    /// Whether the invariant can be asserted: none of its assumptions was ever broken.
     fn counts_on(&self, invariant: Invariant) -> bool {
         self.settings.lapses.spare(invariant)
     }
@@ -309,7 +306,7 @@ impl Node {
         self.disk.forget_promises();
     }
 
-    /// Becomes a follower of `leader`, and fails what only a leader could have finished.
+    /// Becomes a follower of `leader`. A former leader fails its pending reads.
     fn become_follower(&mut self, leader: Option<NodeId>, why: StepDown, effects: &mut Effects) {
         let before = std::mem::replace(&mut self.role, Role::Follower { leader });
         let led = match before {
@@ -341,14 +338,12 @@ impl Node {
     }
 }
 
-/// What a node reports of itself.
+/// Accessors.
 impl Node {
-    /// Its name.
     pub fn id(&self) -> NodeId {
         self.id
     }
 
-    /// Its timing and limits.
     pub fn settings(&self) -> &Settings {
         &self.settings
     }
@@ -363,12 +358,11 @@ impl Node {
         self.deadline = self.find_deadline();
     }
 
-    /// Keeps the entries of its log in the same memory as equal ones.
+    /// Shares the log's memory with equal logs; see [`Log::share`].
     pub fn share_log(&mut self, known: &mut SharedEntries) {
         self.log.share(known);
     }
 
-    /// Its role.
     pub fn role(&self) -> &Role {
         &self.role
     }
@@ -387,8 +381,8 @@ impl Node {
         matches!(self.role, Role::Leader(_))
     }
 
-    /// Whether it has asked others for something that it does not have: a candidate for votes, a leader for copies
-    /// of its last entries, or for the next step of a change.
+    /// Whether the node may be waiting for others: a candidate for votes, or a leader for the replication of its last
+    /// entries or the next step of a membership change.
     pub fn may_wait_for_others(&self) -> bool {
         match &self.role {
             Role::Follower { .. } => false,
@@ -404,12 +398,10 @@ impl Node {
         self.current_term
     }
 
-    /// Whom it voted for in this term.
     pub fn voted_for(&self) -> Option<NodeId> {
         self.voted_for
     }
 
-    /// Its log.
     pub fn log(&self) -> &Log {
         &self.log
     }

@@ -1,15 +1,13 @@
 //! Reads without the log (thesis, section 6.4).
 //!
-//! *ReadIndex*: the leader notes its commit index, makes sure by one round of heartbeats that no newer
-//! leader has taken over meanwhile, and lets the read be served once the state machine has come that
-//! far. Before an entry of its own term is committed it does not know what is committed, so reads wait
-//! for that.
+//! *ReadIndex*: the leader notes its commit index, confirms its leadership with one round of heartbeats, and lets the
+//! read be served once the state machine has reached that index. A new leader doesn't know the commit index until it
+//! has committed an entry of its own term, so reads wait for that.
 //!
-//! *Leases* (section 6.4.1) save the round. While a majority has answered lately, nobody else can be
-//! elected: each of those servers gives no vote for a shortest election timeout after it heard from the
-//! leader (the rule `leader-stickiness`). So the leader may answer at once until that time has passed
-//! since it *sent* what the majority has answered, made shorter by how much clocks may drift apart: if
-//! each clock runs at a rate between 1 - d and 1 + d, the factor is (1 - d) / (1 + d).
+//! *Leases* (section 6.4.1) save the round. A node grants no vote for the minimum election timeout after it has heard
+//! from the leader (the rule `leader-stickiness`). So the leader may answer at once for that long after it *sent* a
+//! round that a majority has acknowledged. The lease is shortened for clock drift: if each clock runs at a rate between
+//! 1 - d and 1 + d, the factor is (1 - d) / (1 + d).
 
 use super::leader::Answered;
 use super::{Node, Role};
@@ -17,7 +15,7 @@ use crate::raft::quorum::reached_by_majority;
 use crate::raft::{Certainty, Effects, Index, Note, ReadAnswer, ReadId, ReadMode, Rule};
 use crate::time::Time;
 
-/// A read that the leader has taken.
+/// A read that the leader has accepted but not yet confirmed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct PendingRead {
     pub(super) id: ReadId,
@@ -25,7 +23,6 @@ pub(super) struct PendingRead {
     pub(super) stage: Stage,
 }
 
-/// How far a read is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stage {
     /// Waits for the first commit of the leader's term.
@@ -35,7 +32,7 @@ pub(super) enum Stage {
 }
 
 impl Node {
-    /// Takes a read, or sends the reader on.
+    /// Accepts a read, or redirects it if this node is not the leader.
     pub(super) fn read(&mut self, now: Time, id: ReadId, mode: ReadMode, effects: &mut Effects) {
         let (leader, last_applied) = (self.leader(), self.last_applied);
         let Role::Leader(state) = &mut self.role else {
@@ -67,7 +64,7 @@ impl Node {
         Some(since + self.settings.lease())
     }
 
-    /// What a majority has answered to this leader.
+    /// Computes the latest round that a majority has acknowledged.
     fn find_answered(&self) -> Option<Answered> {
         let Role::Leader(leader) = &self.role else { return None };
         let (config, rules) = (self.config(), self.settings.rules);
@@ -85,7 +82,7 @@ impl Node {
         })
     }
 
-    /// Finds what a majority has answered, if it is not known.
+    /// Refills the cache `Leader::answered` if it was invalidated.
     pub(super) fn take_note_of_answers(&mut self) {
         if matches!(&self.role, Role::Leader(leader) if leader.answered.is_none()) {
             let answered = self.find_answered();
@@ -153,8 +150,8 @@ impl Node {
         committed.is_some_and(|last| last.term == self.current_term)
     }
 
-    /// Gives waiting reads their index and their round; `true` if there were any. The round is the
-    /// next one, since only what is sent from now on proves anything.
+    /// Assigns a read index and a round to waiting reads; returns whether there were any. They get the next round,
+    /// because only messages sent after the read prove leadership.
     fn start_confirming(&mut self) -> bool {
         let read_index = self.commit_index;
         if !self.has_committed_own_term() {

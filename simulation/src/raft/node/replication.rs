@@ -62,7 +62,7 @@ impl Node {
         last
     }
 
-    /// Whether this server takes commands: it leads, and does not hand over.
+    /// Fails unless this node accepts proposals: it is the leader, and no transfer is under way.
     pub(super) fn check_open(&self) -> Result<(), Refusal> {
         match (self.is_leader(), self.transfer()) {
             (false, _) => Err(self.not_leader()),
@@ -71,7 +71,7 @@ impl Node {
         }
     }
 
-    /// As the leader adds an entry to its log.
+    /// Appends an entry to the leader's own log.
     fn append_own(&mut self, now: Time, payload: Payload, effects: &mut Effects) -> Position {
         let noop = payload == Payload::Noop;
         let config = match &payload {
@@ -92,7 +92,7 @@ impl Node {
         position
     }
 
-    /// Sends a heartbeat to all: what they lack, or nothing.
+    /// Sends AppendEntries to every follower, with missing entries or empty.
     pub(super) fn heartbeat(&mut self, now: Time, effects: &mut Effects) {
         let patience = self.settings.election_timeout_max;
         if self.obeys(Rule::CheckQuorum) && !self.hears_quorum(now, patience) {
@@ -133,7 +133,8 @@ impl Node {
         }
     }
 
-    /// Sends what `to` lacks. With nothing to send, or nothing allowed, sends only if `even_empty`.
+    /// Sends `to` the entries that it lacks. If there are none, or flow control allows none, sends only if
+    /// `even_empty`.
     pub(super) fn send_append(&mut self, to: NodeId, even_empty: bool, effects: &mut Effects) {
         let settings = self.settings;
         let Role::Leader(leader) = &mut self.role else {
@@ -177,7 +178,6 @@ impl Node {
         effects.messages.push(self.envelope(to, append));
     }
 
-    /// A follower has answered.
     pub(super) fn on_append_response(
         &mut self,
         now: Time,
@@ -186,7 +186,7 @@ impl Node {
         round: u64,
         effects: &mut Effects,
     ) {
-        // What was sent in an earlier term proves nothing in this one: rounds are counted again in each.
+        // A response to an earlier term's request proves nothing: round numbers restart in each term.
         if result == Appended::Outdated {
             return;
         }
@@ -242,12 +242,12 @@ impl Node {
             return;
         };
         if may_forget && Some(rejected) <= progress.match_index {
-            // The follower did not keep what it acknowledged.
+            // The follower has lost entries that it acknowledged.
             progress.match_index = rejected.previous();
             progress.next_index = rejected.next();
             progress.state = ProgressState::Probe { waiting: true };
         }
-        // An answer to something older than what the leader knows by now.
+        // Ignore a response to a request that is older than the leader's current knowledge.
         let stale = match progress.state {
             ProgressState::Probe { .. } => Some(rejected) != progress.next_index.previous(),
             ProgressState::Pipeline => Some(rejected) <= progress.match_index,
@@ -271,7 +271,7 @@ impl Node {
         self.send_append(from, true, effects);
     }
 
-    /// Something of this server's own is on disk: its own vote, or its own copy of entries.
+    /// Called when a write is durable: the node's own vote, or its own copy of entries, may count now.
     pub(super) fn after_own_write(&mut self, now: Time, effects: &mut Effects) {
         self.count_own_vote(now, effects);
         self.advance_commit_index(now, effects);
@@ -392,15 +392,14 @@ impl Node {
                 Payload::Config(config) => Some(config.clone()),
                 Payload::Noop | Payload::Command(_) => None,
             };
-            // Not what was compacted: a leader that lacks committed entries may send earlier terms after them.
+            // Ignores compacted entries: a leader that lacks committed entries may send lower terms after them.
             assert!(
                 !self.counts_on(Invariant::SortedTerms)
                     || self.log.entries().last().is_none_or(|last| last.term <= entry.term),
                 "{}: terms never decrease along a log",
                 self.id
             );
-            // The index at which the entry is: with the consistency check off there may be a gap before
-            // it.
+            // The entry's actual index, which may differ from `index` if the consistency check is off.
             let at = self.log.append(entry).index;
             first_appended = first_appended.or(Some(at));
             if let Some(config) = config {

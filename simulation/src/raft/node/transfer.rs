@@ -1,9 +1,9 @@
 //! Leadership transfer (thesis, section 3.10): the leader brings a follower's log up to date, takes no
 //! more proposals meanwhile, and asks it to start an election at once.
 //!
-//! The leader goes on as before if the follower has not taken over within an election timeout, if the leader
-//! is named itself, or if the follower loses its vote. Once the leader has asked, it counts on no lease in
-//! this term: that follower may be elected at any time.
+//! The leader aborts the transfer if the target has not taken over within an election timeout, if a new transfer names
+//! the leader itself, or if the target loses its vote. After sending TimeoutNow, the leader uses no lease in this term,
+//! because the target may be elected at any time.
 
 use super::{Node, Role};
 use crate::raft::{Effects, Message, NodeId, Note, Refusal, TransferEnd};
@@ -16,7 +16,7 @@ pub struct Transfer {
     pub to: NodeId,
     /// When the leader gives it up.
     pub deadline: Time,
-    /// Whether the other has been asked to start an election.
+    /// Whether TimeoutNow was sent.
     pub asked: bool,
 }
 
@@ -29,8 +29,8 @@ impl Node {
         }
     }
 
-    /// Begins to hand the leadership over to `to`. Naming the server that a transfer under way is for
-    /// changes nothing, not its deadline either; naming another one, or this leader itself, ends it.
+    /// Begins a transfer to `to`. Repeating the current target changes nothing, not even the deadline. Naming another
+    /// node, or the leader itself, ends the current transfer.
     pub(super) fn begin_transfer(
         &mut self,
         now: Time,
@@ -66,8 +66,8 @@ impl Node {
         Ok(())
     }
 
-    /// Ends the transfer under way, and returns whether there was one. The caller goes on with what had to
-    /// wait for the transfer, such as the end of a joint configuration.
+    /// Ends the current transfer, and returns whether there was one. The caller must resume work that waited for it,
+    /// such as leaving a joint configuration.
     pub(super) fn end_transfer(&mut self, why: TransferEnd, effects: &mut Effects) -> bool {
         let Role::Leader(leader) = &mut self.role else { return false };
         let Some(Transfer { to, .. }) = leader.transfer.take() else { return false };
@@ -102,7 +102,7 @@ impl Node {
         }
     }
 
-    /// The leader asks this server to stand for election without waiting and without asking first.
+    /// Starts an election at the leader's request, without waiting for the timer and without PreVote.
     pub(super) fn on_timeout_now(&mut self, now: Time, effects: &mut Effects) {
         if !self.is_leader() && self.config().is_voter(self.id) {
             self.stand_for_election(now, true, effects);

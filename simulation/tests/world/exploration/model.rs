@@ -45,8 +45,7 @@ pub(crate) struct Small {
     pub(crate) steps: Mutex<Steps>,
 }
 
-/// The result of a step by the digests of a server and of what happens to it; `None` if that can't
-/// happen.
+/// Caches each step's result by the digests of the server and the event; `None` if the event is impossible.
 type Steps = BTreeMap<(Digest, Digest), Option<Arc<Step>>>;
 
 /// How much of the bounds is used up.
@@ -80,7 +79,7 @@ enum Fact {
     Committed { index: u64, log: u64, term: u64 },
 }
 
-/// Something happens to the server at this place.
+/// An event for the server at index `at`.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Action {
     at: usize,
@@ -184,7 +183,7 @@ impl State {
         }
     }
 
-    /// Stores what is new.
+    /// Records the votes, leadership and commits of the server at `at`.
     fn witness(&mut self, at: usize, sent: &[Message]) {
         for message in sent {
             let Envelope { from, to, term, message } = &*message.envelope;
@@ -318,7 +317,7 @@ impl Model for Small {
 
 /// The properties of the paper's Figure 3.
 impl State {
-    /// Whether some key has two different facts.
+    /// Whether no two facts have the same key.
     fn differ(&self, key: impl Fn(&Fact) -> Option<(u64, u32)>) -> bool {
         let mut known = BTreeSet::new();
         self.seen.iter().filter_map(key).all(|key| known.insert(key))

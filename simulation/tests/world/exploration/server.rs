@@ -25,7 +25,7 @@ pub(crate) struct Server {
     pub(crate) prefixes: Vec<(Term, Digest)>,
 }
 
-/// What can happen to a server.
+/// An event at a server.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Happening {
     /// Its election timer expires.
@@ -114,8 +114,8 @@ impl From<Envelope> for Message {
     }
 }
 
-/// What is equal in two servers with the same future. It does not contain the numbers of writes,
-/// nor how many times the same message waits for the disk.
+/// A canonical text that is equal for servers with the same future. It omits write tickets and duplicates among the
+/// held messages.
 fn essence(node: &Node, disk: &Durable, writes: &VecDeque<Write>) -> String {
     let waiting = |write: &Write| {
         let held = node.held_back().filter(|(ticket, _)| *ticket == write.ticket);

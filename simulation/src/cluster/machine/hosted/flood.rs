@@ -10,7 +10,7 @@ use crate::time::{Duration, Time};
 /// The most timers that run at once.
 const MOST_TIMERS: usize = 1_000;
 
-/// Timers that run out and messages are counted for this long, by the node's clock.
+/// The period, by the node's clock, over which timer expiries and messages are counted.
 const WINDOW: Duration = Duration::from_millis(100);
 
 /// The most timers that run out within a window.
@@ -20,7 +20,7 @@ const MOST_RINGS: u64 = 1_000;
 const MOST_MESSAGES: u64 = 400;
 const MESSAGES_OF_A_REQUEST: u64 = 4;
 
-/// What a node has done in the current window.
+/// A node's timer expiries and messages in the current window.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Flood {
     since: Time,

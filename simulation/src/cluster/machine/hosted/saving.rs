@@ -1,5 +1,5 @@
-//! Encodes what a program saves. Most programs save their whole log after each new entry, so the bytes of the earlier entries
-//! are reused. The result is the same as `postcard` gives for the whole.
+//! Encodes a program's saved data. Most programs save their whole log after each new entry, so the bytes of the earlier
+//! entries are reused. The result is the same as encoding everything with `postcard`.
 
 use std::sync::Arc;
 
@@ -50,7 +50,7 @@ fn push(bytes: &mut Vec<u8>, value: &impl Serialize) {
     *bytes = postcard::to_extend(value, std::mem::take(bytes)).unwrap_or_default();
 }
 
-/// Begins a list or a record: like an empty one, with another length.
+/// Writes the header of a list or a record: the encoding of `empty`, with its length replaced.
 fn push_head(bytes: &mut Vec<u8>, empty: &Plain, length: usize) {
     push(bytes, empty);
     bytes.pop();

@@ -1,4 +1,4 @@
-//! What viewers see of a program besides its memory: its timers and its saved data. No run depends on it.
+//! A program's timers and saved data, tracked for display only. No run depends on them.
 
 use std::sync::Arc;
 
