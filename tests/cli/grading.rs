@@ -1,4 +1,4 @@
-//! `kvorum grade`: the answers of a class, of which some are altered, double, or for another challenge.
+//! `kvorum grade`: the answers of a class, of which some are altered, duplicated, or for another challenge.
 //!
 //! `UPDATE_EXPECT=1 cargo test --test cli grading` rewrites the table; read the difference before you commit it.
 
@@ -20,7 +20,7 @@ use serde_json::Value;
 const OWN: &str = "# Down\n# Somebody must go.\n#id own-down\n#chapter own\n#challenge\ncluster 3 seed 4\n\
     #: Kill n3.\n#goal n3 is down :: now n3 is down\n#limit 1 action\n#solution\nkill n3\n";
 
-/// The answer that a challenge's own solution is.
+/// An answer with the challenge's own solution.
 fn solved(text: &str, name: &str) -> Answer {
     let challenge = Rc::new(Challenge::parse(text).expect("a challenge"));
     let (grade, recording, _) = try_solution(&challenge).expect("it can be played");
@@ -28,7 +28,7 @@ fn solved(text: &str, name: &str) -> Answer {
     Answer { name: name.to_string(), ..Answer::new(&challenge, &recording, solved, 0) }
 }
 
-/// The answer of somebody who did something else.
+/// The link of such an answer after `alter` has tampered with it.
 fn altered(text: &str, name: &str, alter: impl Fn(&mut Answer)) -> String {
     let mut answer = solved(text, name);
     alter(&mut answer);
@@ -43,7 +43,7 @@ fn text(id: &str) -> &'static str {
     CHALLENGES.iter().find(|entry| entry.id == id).expect("a challenge of the course").text
 }
 
-/// Puts another action in the place of the last one.
+/// Replaces the last action.
 fn act(answer: &mut Answer, line: &str) {
     let Ok(Some(Line::Act { action, .. })) = parse_line(line) else { panic!("{line}") };
     answer.run.recording.actions.last_mut().expect("a solution").action = action;
@@ -70,7 +70,7 @@ fn class() -> Vec<String> {
     let (quiet, patient) = (text("quiet-election"), text("patient-client"));
     let ada = links[0].clone();
     links.extend([
-        // Double: the very link of another, and the same run under another name.
+        // Duplicates: another student's link, and the same run under another name.
         ada.clone(),
         link(&solved(quiet, "Mallory")),
         // A solution of one's own, and one to a challenge of the teacher's own.
@@ -80,7 +80,7 @@ fn class() -> Vec<String> {
         ada[..ada.len() - 20].to_string(),
         ada.replacen("1.", "2.", 1),
         ada.replace("answer=1.", "answer=1.A"),
-        // Not what was asked for.
+        // Not answers to the assignment.
         format!("http://localhost:8080/#{}", assignment().to_fragment()),
         "I could not do it.".to_string(),
         altered(quiet, "Olga", |answer| answer.challenge = solved(patient, "").challenge),
@@ -89,7 +89,7 @@ fn class() -> Vec<String> {
             (answer.challenge, answer.digest) = (other.challenge, other.digest);
         }),
         altered(&quiet.replace("#limit 4", "#limit 9"), "Quentin", |answer| answer.own = None),
-        // Another run than it says.
+        // The run differs from the one that the answer claims.
         altered(quiet, "Radia", |answer| act(answer, "transfer n3")),
         altered(quiet, "Shafi", |answer| act(answer, "kill n1")),
         altered(quiet, "Tony", |answer| drop(answer.run.recording.actions.pop())),
@@ -111,7 +111,7 @@ fn assignment() -> Assignment {
 /// Writes each answer to a file of a folder that has nothing else.
 fn folder(name: &str, links: &[String]) -> PathBuf {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
-    // There is none the first time.
+    // The folder doesn't exist on the first run.
     let _ = fs::remove_dir_all(&folder);
     fs::create_dir_all(&folder).expect("the folder for tests can be written to");
     for (number, link) in (1..).zip(links) {
@@ -206,8 +206,8 @@ fn programs_are_run_again_and_copies_are_named_but_not_the_usual_solution() {
     assert!(row("Ada,build-backup").contains("not handed in"), "{csv}");
 }
 
-/// `STAGE=8` leaves answers to the slowest stage in `target/tmp/thirty`, to measure with, and `STAGE=all` answers to all
-/// stages in turn.
+/// `STAGE=8` leaves answers to the slowest exercise in `target/tmp/thirty`, for measurements; `STAGE=all` leaves
+/// answers to all exercises in turn.
 #[test]
 fn thirty_different_programs_are_graded() {
     let name = std::env::var("STAGE").unwrap_or("1".into());
@@ -224,7 +224,7 @@ fn thirty_different_programs_are_graded() {
     assert_eq!(table.matches("200 of 200").count(), 30);
 }
 
-/// What spreadsheets and mail programs make of a list of answers is graded like the list.
+/// A list of answers is graded the same after a spreadsheet or a mail client has reformatted it.
 #[test]
 fn a_table_of_two_hundred_is_graded_in_seconds_and_a_pipe_that_closes_is_no_problem() {
     let links: Vec<String> =
@@ -251,7 +251,7 @@ fn a_table_of_two_hundred_is_graded_in_seconds_and_a_pipe_that_closes_is_no_prob
     assert_eq!(String::from_utf8_lossy(&output.stderr), "");
 }
 
-/// A script that fails in somebody's CI prints a link that shows it, and what it has done can be opened.
+/// A script that fails in CI prints a link to the failure, and its run can be opened.
 #[test]
 fn a_script_is_linked_saved_exported_and_replayed() {
     let folder = folder("runs", &[]);

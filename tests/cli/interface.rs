@@ -1,6 +1,6 @@
-//! What people have typed into terminals and scripts since version 0.2.0, and what their programs read: all of it keeps
-//! working. Nothing here is ever changed or taken away; `hub/tests/hub/interface.rs` does the same for the programs of
-//! that version, `headless` and `hub`.
+//! The commands, flags and output fields that users have relied on since version 0.2.0 keep working. Nothing here is
+//! ever changed or removed. `hub/tests/hub/interface.rs` does the same for that version's binaries, `headless` and
+//! `hub`.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -12,7 +12,7 @@ use serde_json::Value;
 /// The commands with all their flags.
 const COMMANDS: &str = include_str!("../recorded/commands.txt");
 
-/// What `export` writes.
+/// The formats of `export`.
 const FORMATS: [&str; 10] = [
     "text",
     "csv",
@@ -43,7 +43,7 @@ fn file(name: &str, text: &str) -> PathBuf {
     path
 }
 
-/// Whether all words of a command are understood. Help is printed once they are read, and nothing is done.
+/// Whether the CLI accepts these arguments. With `--help` appended, it parses them and does nothing else.
 fn is_understood(words: &str) -> bool {
     let words: Vec<&str> = words.split_whitespace().chain(["--help"]).collect();
     kvorum(&words).status.success()
@@ -67,7 +67,8 @@ fn every_format_is_exported() {
     assert_eq!(kvorum(&["export", "nonsense", link()]).status.code(), Some(2));
 }
 
-/// All lines are read before anything is done, so the first one ends the script.
+/// A script is parsed completely before it runs, so a failing first line checks the syntax of the rest without running
+/// it.
 #[test]
 fn every_line_of_a_script_is_read() {
     let lines = include_str!("../recorded/lines.txt");

@@ -1,4 +1,4 @@
-//! The program `kvorum` as people use it, and the scripts, documents and homework that it plays.
+//! The `kvorum` binary as people use it, and the scripts, documents and homework that it plays.
 
 mod desk;
 mod documents;

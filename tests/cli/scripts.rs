@@ -80,8 +80,8 @@ fn every_famous_run_has_its_golden_output_and_is_offered() {
     }
 }
 
-/// `1 entry` and not `1 entries`: a number of one stands before no noun in the plural, in any sentence that is
-/// told. Lines with `>` repeat the script, whose words are fixed.
+/// No output has the number 1 before a plural noun: `1 entry`, not `1 entries`. Lines with `>` are exempt, since they
+/// echo the script.
 #[test]
 fn one_of_something_is_told_in_the_singular() {
     let told = [files("tests/golden", "txt"), raft_stories()].concat();
@@ -117,7 +117,7 @@ fn says_one_of_many(line: &str) -> bool {
     })
 }
 
-/// What the tests of the protocol alone tell.
+/// The golden scripts of the protocol alone.
 fn raft_stories() -> Vec<PathBuf> {
     let place = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/raft_scripts");
     let entries = fs::read_dir(place).expect("the folder can be read");
@@ -154,7 +154,7 @@ fn every_lesson_and_challenge_passes_as_a_script_and_is_offered() {
     }
 }
 
-/// `docs/teaching.md` ends in the list of what there is.
+/// `docs/teaching.md` ends with the list of the course's content.
 #[test]
 fn the_teachers_list_is_that_of_the_files() {
     let path = format!("{}/docs/teaching.md", env!("CARGO_MANIFEST_DIR"));
@@ -201,7 +201,7 @@ fn waiting_for_what_never_comes_ends() {
     assert!(matches!(failure, Failure::Waited { line: 3, .. }), "{failure}");
 }
 
-/// A wait that ends without its event, and an expectation that is not met, say what is instead.
+/// A wait that times out and a failed expectation both report the actual state.
 #[test]
 fn what_does_not_come_says_what_is_instead() {
     let three = "cluster 3 seed 1\ntimeout n3\nwait leader\nset a b\nwait agree\n";
@@ -239,7 +239,7 @@ fn what_does_not_come_says_what_is_instead() {
     assert!(failure.contains("the nodes have 2 different stores: n1 n2 | n3"), "{failure}");
 }
 
-/// Several things are done all or none; a name that stands for nobody is a failure of its own.
+/// The actions of a line are applied all or none; a name that matches no node is a separate error.
 #[test]
 fn what_is_refused_in_a_line_leaves_nothing_done() {
     let mut runner = Runner::default();
@@ -259,9 +259,8 @@ fn count(story: &[String], words: &str) -> usize {
     story.iter().filter(|line| line.contains(words)).count()
 }
 
-/// Section 7: n3 returns to a leader that takes new snapshots faster than one can be sent. Each
-/// transfer is completed, and under the same load n3 catches up in the end: what it lacks is no
-/// more than what is in flight to it.
+/// Section 7: n3 returns to a leader that takes new snapshots faster than one can be sent. Each transfer completes, and
+/// under the same load n3 catches up in the end: it lacks only the entries in flight.
 #[test]
 fn a_follower_catches_up_while_the_leader_takes_new_snapshots() {
     let slow = "link n1 -> n3 latency 200ms\nlink n3 -> n1 latency 200ms\nsnapshot every 50";
@@ -289,7 +288,7 @@ fn a_follower_catches_up_while_the_leader_takes_new_snapshots() {
     }
 }
 
-/// The program's exit code, and that it names the failed line.
+/// The CLI's exit code, and that it names the failed line.
 #[test]
 fn run_exits_by_what_the_scripts_expect() {
     let run = |text: &str| {

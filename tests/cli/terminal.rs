@@ -1,5 +1,4 @@
-//! The program `kvorum` as a person types it: one's own cluster behind a port, its names, and what it says where something is
-//! wrong.
+//! The CLI as a person types it: a cluster behind a port, the binary's names, and its error messages.
 
 use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
@@ -155,7 +154,7 @@ fn a_shell_completes_its_commands() {
     }
 }
 
-/// Colors are for terminals: what is read by a program has none.
+/// Colors are for terminals: piped output has none.
 #[test]
 fn a_pipe_gets_plain_text() {
     let script = file("plain.kvorum", "cluster 3 seed 1\nwait leader\n");
@@ -172,7 +171,7 @@ fn the_threads_of_a_search_have_the_stack_for_deep_brackets() {
     assert!(matches!(status, Some(0 | 1)), "{status:?}: {said}");
 }
 
-/// The whole way of a protocol that somebody writes: a search, its smallest case, a link, and that again.
+/// The whole workflow for a user's protocol: a search, the shrunk case, its link, and the replay of that link.
 #[test]
 fn a_program_is_searched_and_its_first_wrong_step_is_named() {
     let raft = include_str!("../../programs/raft.js");
@@ -198,7 +197,7 @@ fn a_program_is_searched_and_its_first_wrong_step_is_named() {
     let (status, said) = done(&["export", "csv", link]);
     assert_eq!(status, Some(0), "{said}");
 
-    // The smallest case is a script, which passes once the program is mended.
+    // The shrunk case is a script, which passes once the program is fixed.
     let (_, said) = done(&["swarm", "--program", &path, "--seeds", "0..40", "--shrink"]);
     let from = said.find("\ncluster ").expect("a script");
     let (script, _) = said[from..].split_once("\nfirst wrong step").expect("its end");

@@ -4,7 +4,7 @@ use driver::Outcome;
 use driver::monkey::play::{Limit, Script};
 use driver::monkey::{file, let_loose};
 
-/// Some seconds each.
+/// Each seed takes a few seconds.
 const SEEDS: [u64; 3] = [1, 2, 3];
 const STEPS: usize = 150;
 

@@ -73,7 +73,7 @@ async fn a_shared_program_waits_for_a_click_and_a_kept_one_does_not() -> Outcome
             assert_eq!(native_digest(&link), digest);
             assert!(link.len() < 6_000, "{} letters", link.len());
 
-            // What is typed is kept even though it can't run.
+            // The draft is saved even though it can't run.
             let unfinished = format!("if (\n{text}");
             page.go_to_line(1).await?;
             page.paste_program(&unfinished).await?;

@@ -1,4 +1,4 @@
-//! A student takes a stage, and a teacher opens the desk.
+//! A student does an exercise, and a teacher opens the overview of answers.
 
 use driver::code::native_verdict;
 use driver::states::{TEST, class_table};
@@ -6,7 +6,7 @@ use driver::{Outcome, Page};
 use kvorum::course::{STAGES, Trial};
 use kvorum::program::Source;
 
-/// The gaps fail in as many storms as in this process, and the solution passes.
+/// The starter code fails after as many trials as it does natively, and the solution passes.
 pub(crate) async fn stage(page: &Page) -> Outcome {
     let stage = &STAGES[1];
     page.go("?seed=8&mode=code&stage=2").await?;
@@ -18,7 +18,7 @@ pub(crate) async fn stage(page: &Page) -> Outcome {
     page.paste_program(&stage.solution()).await?;
     page.click("button", TEST).await?;
     page.reports("Passed all 200 storms").await?;
-    // The browser would come back to the stage.
+    // Otherwise the browser would reopen the exercise.
     page.click("button", "Leave").await?;
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! How the page looks, in two sizes: its layout's promises, and that something is painted.
+//! Checks the layout in two sizes, and that something is painted.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use tokio::time::sleep;
 const SIZES: [(u32, u32); 2] = [(1440, 900), (PHONE, 844)];
 const PHONE: u32 = 390;
 
-/// The number of looks before a misplaced part counts.
+/// The number of retries before a misplaced part fails the test.
 const LOOKS: u32 = 20;
 const PAUSE: Duration = Duration::from_millis(100);
 
@@ -27,14 +27,13 @@ const FRAME: &str = "const [address] = arguments;
 const RESIZE: &str = "const [frame, width, height] = arguments;
     frame.style.cssText = `position: fixed; inset: 0; border: 0; width: ${width}px; height: ${height}px`;";
 
-/// Whether the stage's canvas has a dot that is not transparent.
+/// Whether the stage's canvas has a pixel that is not transparent.
 const PAINTED: &str = "const canvas = document.getElementById('stage-canvas');
     if (!canvas?.width || !canvas.height) return false;
     const { data } = canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height);
     return data.some((part, place) => place % 4 === 3 && part > 0);";
 
-/// What breaks the promises of the page's frame: a part that covers another or leaves the screen, and a button at the
-/// edges that is covered or cut off.
+/// Lists layout problems: parts that overlap or leave the screen, and buttons at the edges that are covered or cut off.
 const MISPLACED: &str = "const wrong = [];
     const isSeen = element => element.checkVisibility({ visibilityProperty: true });
     const places = ['.top', '.guide', '.view-modes', '.controls', '.stage', '.drawer', '.request', '.tabs', '.caption', '.sheet-buttons', '.transport'];
@@ -48,7 +47,7 @@ const MISPLACED: &str = "const wrong = [];
             if (meet) wrong.push(name + ' meets ' + other);
         }
     });
-    // Styled without markers, a list is none to WebKit unless it says so.
+    // WebKit doesn't expose a list without markers as a list, unless it has the role.
     for (const list of document.querySelectorAll('ul:not([role]), ol:not([role])')) {
         if (!list.ariaHidden) wrong.push('a list without its role: ' + list.className);
     }
@@ -63,7 +62,7 @@ const MISPLACED: &str = "const wrong = [];
     }
     return wrong;";
 
-/// Somebody comes for the first time: little is shown, the tour is offered, the cluster runs.
+/// A first visit: few parts are shown, the tour is offered, and the cluster runs.
 pub(crate) async fn first_visit(page: &Page) -> Outcome {
     page.go("?mode=watch&speed=1000").await?;
     page.shows("region", "Guide", "New here?").await?;
@@ -72,7 +71,7 @@ pub(crate) async fn first_visit(page: &Page) -> Outcome {
     is_in_order(page, "a first visit").await
 }
 
-/// All of the page, while messages travel.
+/// The page with all panels, while messages travel.
 pub(crate) async fn all_of_it(page: &Page, site: &Site) -> Outcome {
     let driver = page.driver();
     driver.goto(site.blank()).await?;
@@ -102,7 +101,7 @@ async fn is_in_order(page: &Page, context: &str) -> Outcome {
         is(page, PAINTED).await
     })
     .await?;
-    // Sheets may still be on their way after a change of size.
+    // Sheets may still be moving after a resize.
     let mut misplaced = json!(null);
     for _ in 0..LOOKS {
         misplaced = page.script(MISPLACED).await?;

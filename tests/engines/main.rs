@@ -20,9 +20,9 @@ use kvorum::course::LESSONS;
 use kvorum::raft::Rule;
 use tokio::time::timeout;
 
-/// The time for one story on a busy machine of two cores; a browser that hangs takes longer.
+/// The timeout for one story, enough for a busy machine with two cores.
 const LONGEST: Duration = Duration::from_secs(150);
-/// The time for a picture of a page that has failed.
+/// The timeout for a screenshot of a page that has failed.
 const LOOK: Duration = Duration::from_secs(20);
 
 #[tokio::test]
@@ -80,17 +80,17 @@ async fn reload(page: &Page) -> Outcome {
     stories::reload_and_go_on(page).await
 }
 
-/// Whoever tells which engine plays what.
+/// Plays stories in one browser engine, and prints their progress.
 struct Told<'a> {
     engine: Engine,
     page: &'a Page,
 }
 
 impl Told<'_> {
-    /// Plays a story to its end, and says how long it took.
+    /// Plays a story to its end, and prints how long it took.
     ///
     /// # Panics
-    /// If it fails or takes too long: with the engine, the story, and what is seen.
+    /// If the story fails or times out. The message names the engine and the story, and describes the page.
     async fn story(&self, name: &str, story: impl Future<Output = Outcome>) {
         let Self { engine, page } = self;
         let started = Instant::now();
@@ -104,7 +104,7 @@ impl Told<'_> {
             let seen = seen.unwrap_or_else(|_| "the browser does not answer".to_owned());
             panic!("{engine:?}, {name}: {failure}; {seen}");
         }
-        // Not through `println!`, which tests keep to themselves.
+        // Not `println!`, whose output the test harness captures.
         let seconds = started.elapsed().as_secs_f64();
         let _ = writeln!(stdout(), "{engine:?}: {name} in {seconds:.1} s");
     }

@@ -50,7 +50,7 @@ impl Incident {
         self.text.lines().nth(number - 1).expect("a line of the script")
     }
 
-    /// A field of the head. Indented comments continue it.
+    /// A field of the script's header. Indented comments continue it.
     pub(crate) fn field(&self, name: &str) -> Option<String> {
         let (_, rest) = self.text.split_once(&format!("\n# {name}: "))?;
         let more = rest.lines().skip(1).map_while(|line| line.strip_prefix("#   "));
@@ -105,7 +105,7 @@ impl Incident {
     }
 }
 
-/// What plays incidents, besides our Raft.
+/// The engines that play incidents, besides our Raft.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Engine {
     /// `programs/raft.js`
@@ -118,7 +118,7 @@ pub(crate) enum Engine {
 impl Engine {
     pub(crate) const ALL: [Self; 3] = [Self::JavaScript, Self::Python, Self::Etcd];
 
-    /// Whether it can do all that the script asks.
+    /// Whether it supports all commands of the script.
     pub(crate) fn plays(self, incident: &Incident) -> bool {
         let commands = incident.commands();
         let can = |system: System| {
@@ -134,7 +134,7 @@ impl Engine {
         }
     }
 
-    /// The rules that it does not have, and has nothing in place of.
+    /// The rules that it lacks, without any substitute.
     pub(crate) fn lacks(self) -> &'static [Rule] {
         match self {
             Self::JavaScript | Self::Python => {

@@ -13,14 +13,15 @@ use super::{Engine, Incident, root};
 /// The clusters that run at once. They wait for their timers most of the time.
 const AT_ONCE: usize = 8;
 
-/// The attempts, alone, of a script that failed beside the others.
+/// How often a script that failed beside the others is retried alone.
 ///
 /// Real processes run by real timers. When the machine stalls one of them, the others hold an election that the story does not
 /// have, and the script's next line meets another leader. No condition can wait that away, since the election has happened. A
 /// broken property is never retried.
 const RETRIES: usize = 3;
 
-/// Asserts that every incident passes that the engine can play. `program` is Kvorum, and `on` names the engine to it.
+/// Asserts that every incident passes that the engine can play. `program` is the `kvorum` binary, and `on` is the value
+/// of its `--on`.
 pub(crate) fn assert_all_pass(engine: Engine, program: &str, on: &str) {
     let mut incidents = Incident::all();
     incidents.retain(|incident| engine.plays(incident));
@@ -41,7 +42,7 @@ pub(crate) fn assert_all_pass(engine: Engine, program: &str, on: &str) {
     }
 }
 
-/// Plays it once. The error is what the program printed.
+/// Plays the incident once. The error is the CLI's output.
 fn play(engine: Engine, incident: &Incident, program: &str, on: &str) -> Result<(), String> {
     let name = format!("{}-{engine:?}.trace", incident.name());
     let recording = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
@@ -59,7 +60,7 @@ fn play(engine: Engine, incident: &Incident, program: &str, on: &str) -> Result<
     let story = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
     let verdict = story.lines().find(|line| line.contains("FAILED")).unwrap_or_default();
     eprintln!("{verdict}");
-    // No load excuses a broken property.
+    // Load may excuse a failed expectation, but never a broken property.
     let is_sound = incident.text.contains("\nexpect violates ") || !has_violation(&recording);
     assert!(is_sound, "a property broke in {}:\n{story}", recording.display());
     let may_stop_from = incident.wrong_line().filter(|_| engine.is_exposed_to(incident));

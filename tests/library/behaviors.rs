@@ -1,5 +1,5 @@
-//! A run is played with the behavior that it was made with, wherever it goes. [`Behavior::TRIAL`], which exists for these
-//! tests alone, stands for an older one.
+//! A run replays with the behavior that it was recorded with, in every format. [`Behavior::TRIAL`] exists only for
+//! these tests, and simulates an older behavior.
 
 #![cfg(debug_assertions)]
 
@@ -51,7 +51,7 @@ fn playing(behavior: Behavior) -> Playground {
     playground
 }
 
-/// A write, a leader that is killed, and another branch without that.
+/// A run with a write and a killed leader, and a second branch without the kill.
 fn a_run(behavior: Behavior) -> Playground {
     let mut playground = playing(behavior);
     pass(&mut playground, 800);
@@ -121,14 +121,14 @@ fn a_run_that_names_no_behavior_is_opened_with_the_one_that_reaches_its_digest()
         let archive = Archive { behavior: None, ..run.archive() };
         let mut again = opened(archive);
         assert_eq!((again.digest(), again.behavior()), (run.digest(), behavior));
-        // The other branch has the same behavior, and so has what is done now.
+        // The other branch has the same behavior, and so do new actions.
         go(&mut again, Input::Branch(0)).unwrap();
         act(&mut again, "set color green");
         pass(&mut again, 300);
         assert!(again.view().branches.iter().all(|branch| branch.differs_from.is_none()));
         assert_eq!(opened(Archive::parse(&text_of(&again)).unwrap()).digest(), again.digest());
     }
-    // No behavior fits: it is opened as the newest plays it.
+    // If no behavior matches, the run opens with the newest.
     let mut archive = a_run(Behavior::TRIAL).archive();
     archive.behavior = None;
     let current = archive.current;
@@ -175,7 +175,7 @@ fn a_script_can_name_the_behavior() {
     }
 }
 
-/// Whatever plays a branch again does so with its behavior.
+/// Every feature that replays a branch uses the branch's behavior.
 #[test]
 fn questions_exports_and_those_who_follow_see_the_same_run() {
     let mut run = a_run(Behavior::TRIAL);

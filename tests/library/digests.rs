@@ -30,7 +30,7 @@ fn runs_of_every_behavior_play_as_they_were_recorded() {
     assert_eq!(last.to_string(), Behavior::NEWEST.to_string(), "each behavior has recorded runs");
     for (number, runs) in (1..).zip(recorded::RUNS) {
         if runs.is_empty() && number == last {
-            // It is a new behavior, whose runs are recorded now.
+            // A new behavior has no recorded runs yet, so record them.
             let file = format!("{}/tests/recorded/runs-{number}.txt", env!("CARGO_MANIFEST_DIR"));
             expect_file![file].assert_eq(&new_runs());
             continue;

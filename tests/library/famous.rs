@@ -136,7 +136,7 @@ fn an_opened_famous_run_plays_from_its_beginning_and_pauses_at_the_break() {
         let votes_twice = matches!(famous.rule, Rule::VoteOnDisk | Rule::TermGrows);
         assert_eq!(stops, if votes_twice { 2 } else { 1 }, "{}", famous.rule);
 
-        // The other branch lasts as long, and is sound.
+        // The other branch lasts as long, and breaks no property.
         playground.apply(Input::Branch(1)).expect("there is another branch");
         assert_eq!(playground.end(), end, "{}", famous.rule);
         playground.apply(Input::Seek(end)).expect("its end is near");
@@ -145,8 +145,8 @@ fn an_opened_famous_run_plays_from_its_beginning_and_pauses_at_the_break() {
     }
 }
 
-/// They diverge at an event, not at the switch, and the sentence, if there is one, is about what
-/// differs.
+/// The branches diverge at an event, not at the rule's switch, and that event's sentence, if any, describes the
+/// difference.
 #[test]
 fn its_two_branches_diverge_where_the_rule_has_an_effect() {
     let mut told = 0;

@@ -51,7 +51,7 @@ impl Layers {
         (1..=module.len()).rev().find(is_listed).map_or(&[], |length| &module[..length])
     }
 
-    /// What is wrong with an import from one module of another, if anything.
+    /// Why an import between these two modules is forbidden, if it is.
     fn fault(&self, from: &[String], to: &[String]) -> Option<&'static str> {
         let (from, to) = (self.listed(from), self.listed(to));
         let common = from.iter().zip(to).take_while(|(one, other)| one == other).count();
@@ -88,7 +88,7 @@ struct Reader<'a> {
     modules: &'a BTreeSet<Module>,
     file: &'a Path,
     module: Module,
-    /// Whether it reads code for tests only.
+    /// Whether the visitor is inside test-only code.
     in_tests: bool,
     wrong: Vec<Wrong>,
 }

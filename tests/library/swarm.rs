@@ -1,4 +1,4 @@
-//! A small swarm of random clusters, and shrinking of finds; `kvorum swarm` runs larger ones.
+//! A small swarm of random clusters, and the shrinking of findings; `kvorum swarm` runs larger swarms.
 
 use kvorum::check::Property;
 use kvorum::cluster::FaultKind;
@@ -21,14 +21,14 @@ fn random_clusters_under_random_faults_break_nothing() {
 #[test]
 fn seeds_that_once_found_a_bug_find_none() {
     // 41: a change that was not committed yet was reported as done, and its machine switched off.
-    // 874, 4066: the last server with the newest log was not a member any more and did not stand.
+    // 874, 4066: the last server with the newest log was not a member any more and started no election.
     // 2071: a machine that was switched off while it was being added was added all the same.
-    // 27242, 43922: a server became a member while the answer that it was none was on its way.
+    // 27242, 43922: a server became a member while a response that said otherwise was in flight.
     // 10: a client gave its new session the name of the one before.
     // 125888: a server that was removed and taken back was switched off by one that knew of no members yet.
     // 123138: a follower far behind came nearer, entry by entry, and was given up too early.
     // 825686: an answer to what a leader had sent in an earlier term counted in the one that it led now.
-    // 14203, 36979: a server whose disk had failed while it was paused stopped after everything was mended, and
+    // 14203, 36979: a server whose disk had failed while it was paused stopped after everything was restored, and
     // the search did not start it again.
     let seeds = [10, 41, 874, 2071, 4066, 14203, 27242, 36979, 43922, 125888, 123138, 825686];
     for seed in seeds {
@@ -41,8 +41,8 @@ fn seeds_that_once_found_a_bug_find_none() {
     }
 }
 
-/// A follower with a slow disk is always a snapshot behind, and the network duplicates its
-/// responses. Once each copy was answered, and the copies of those too, until there were millions.
+/// A follower with a slow disk is always a snapshot behind, and the network duplicates its responses. Answering each
+/// copy, and the copies of those answers, would lead to millions of messages.
 #[test]
 fn copies_of_messages_do_not_beget_more() {
     let events = Search::default().run(24846).events;
@@ -110,7 +110,7 @@ const AIMED_AT: [Rule; 7] = [
     Rule::ReadConfirmation,
 ];
 
-/// The page searches so.
+/// The search as the page runs it.
 fn aimed(rule: Rule) -> Search {
     Search { aimed_at: vec![rule], ..without(rule) }
 }
@@ -131,7 +131,7 @@ fn aimed_faults_soon_show_what_a_rule_guards_and_break_nothing_with_it() {
     }
 }
 
-/// Some runs stay as they are without an aim, and so do all where the aim needs what must not be.
+/// Aiming changes only some runs, and none if it needs a kind of fault that is switched off.
 #[test]
 fn faults_are_aimed_in_some_runs_and_only_with_the_kinds_that_may_be() {
     for rule in AIMED_AT {
@@ -153,7 +153,7 @@ fn line(rule: Rule, seed: u64) -> String {
     format!("kvorum swarm --seeds {seed}..{} --rule-off {rule} --most-nodes 5", seed + 1)
 }
 
-/// A find is shrunk, and the shrunk run breaks the same property when its link is opened.
+/// A finding is shrunk, and the shrunk run breaks the same property when its link is opened.
 #[test]
 fn a_find_is_shrunk_and_its_link_breaks_the_same_property() {
     for (rule, seed, property) in BROKEN {
@@ -180,7 +180,7 @@ fn a_find_is_shrunk_and_its_link_breaks_the_same_property() {
     }
 }
 
-/// A playground in which the find's link was opened.
+/// A playground in which the finding's link was opened.
 fn opened(small: &Shrunk) -> Playground {
     let Shrunk { recording, shown, digest, .. } = small.clone();
     let bookmark = Bookmark { digest: Some(digest), ..Bookmark::new(recording, shown) };

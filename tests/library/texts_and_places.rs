@@ -1,4 +1,4 @@
-//! Texts, and where things are on the stage.
+//! The page's texts, and the layout of the stage.
 
 use kvorum::drawing::colors::Colors;
 use kvorum::format::clock::{clock_text, seconds};
@@ -283,7 +283,7 @@ fn words_are_explained_where_they_stand_first_and_in_their_other_forms() {
     }
 }
 
-/// Messages are drawn above the cards, but not above this.
+/// Messages are drawn over the cards, but not over a card's name.
 #[test]
 fn the_name_on_a_card_is_within_it() {
     for (width, height) in STAGES {
@@ -300,8 +300,8 @@ fn the_name_on_a_card_is_within_it() {
     }
 }
 
-/// How far a path reaches from where it begins, across and down, not counting what curves add. It may hold relative commands
-/// alone, each with its numbers: a browser leaves out the rest of a path from the first mistake on.
+/// The horizontal and vertical extent of an SVG path from its start, ignoring the bulge of curves. Only relative
+/// commands with all their numbers are allowed: a browser drops the rest of a path after the first error.
 fn reach(path: &str) -> (f64, f64) {
     let token = Regex::new(r"[a-z]|-?(?:\d+(?:\.\d+)?|\.\d+)").expect("an expression");
     assert_eq!(token.replace_all(path, "").trim(), "", "{path}");

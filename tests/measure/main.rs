@@ -1,6 +1,7 @@
-//! Measurements and pictures. They are no tests: `cargo xtask bench`, `monkey` and `screenshots` each run some of them.
+//! Measurements and screenshots. They aren't tests: `cargo xtask bench`, `monkey` and `screenshots` each run some of
+//! them.
 //!
-//! The argument chooses one. They share a program because each program is linked with the whole of Kvorum.
+//! The argument chooses one. They share a binary because each binary links the whole of Kvorum.
 
 mod commits;
 mod frames;

@@ -55,7 +55,7 @@ async fn of_real_processes(page: &Page, folder: &Path) -> Outcome {
     page.click("button", &format!("Cut off n{leader}")).await?;
     page.leader(&[leader]).await?;
     take(page, folder, |size, scheme| picture("etcd", size, scheme)).await?;
-    // What is left is in the folder for such things.
+    // Any leftovers are in a temporary folder.
     let _ = fs::remove_dir_all(data);
     Ok(())
 }
@@ -75,7 +75,7 @@ async fn take(
             println!("{}", file.display());
         }
     }
-    // As the next state expects it.
+    // Restore the size and the scheme that the next state expects.
     page.resize(SIZES[0].0, SIZES[0].1).await?;
     page.media(Scheme::Light, true).await
 }

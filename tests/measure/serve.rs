@@ -89,7 +89,7 @@ fn fresh_command(folder: &Path) -> std::io::Result<Command> {
     git.args(["clone", "--quiet", env!("CARGO_MANIFEST_DIR")]).arg(&clone);
     assert!(git.status()?.success(), "git can't clone the repository");
     let mut command = Command::new("cargo");
-    // The variables of the cargo and the task that started this program would spare it some work.
+    // Variables inherited from the outer cargo and xtask would spare the fresh build some work.
     let is_inherited = |name: &str| name.starts_with("CARGO") || name.starts_with("KVORUM_");
     for (name, _) in env::vars_os().filter(|(name, _)| is_inherited(&name.to_string_lossy())) {
         command.env_remove(name);

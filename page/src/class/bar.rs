@@ -1,4 +1,4 @@
-//! The bar of a participant: what the host tells and asks, and what can be done here.
+//! A participant's bar: the host's caption or question, and the participant's buttons.
 
 use std::rc::Rc;
 
@@ -122,7 +122,7 @@ pub struct HostProps {
     pub on_ask: Callback<ClassAsk>,
 }
 
-/// A question of the host's own, on the host's page: the room sees it there, too.
+/// Shows the host's own question on the host's page too, where the room can see it.
 #[component]
 pub fn HostQuestion(props: &HostProps) -> Html {
     let HostProps { class, on_ask } = props;
@@ -139,7 +139,7 @@ pub fn HostQuestion(props: &HostProps) -> Html {
     bar("Question for the class", (Some("class"), "answered"), parts, Callback::noop())
 }
 
-/// What the host can do with a question that is put.
+/// The host's buttons for the current question.
 pub(super) fn question_buttons(put: &ClassQuestion, on_command: &Callback<Command>) -> Html {
     let button = |command: Command, words: &'static str, class: &'static str| {
         let onclick = on_command.reform(move |_: web_sys::MouseEvent| command.clone());

@@ -1,8 +1,8 @@
-//! The host of the hub's live run: this page plays it, answers what terminals and participants ask, and says what it
-//! shows, so that a class can follow, and the hub can go on from there.
+//! The host of the hub's live run. This page plays the run and answers requests from terminals and participants. It
+//! sends its state to the hub, so that a class can follow and the hub can continue the run.
 //!
-//! A hidden page has no time of its own. So it leaves the run to the hub while it is hidden, unless nothing moves in
-//! it, and takes it back when somebody looks again.
+//! Time doesn't advance in a hidden page. So the page hands a moving run over to the hub while it is hidden, and takes
+//! it back when it becomes visible.
 
 use std::cell::RefCell;
 use std::rc::{Rc, Weak};
@@ -28,25 +28,25 @@ use crate::state::session::Session;
 
 const PATH: &str = "/hub/page";
 
-/// How often the hub is told what is new, in milliseconds.
+/// How often updates are sent to the hub, in milliseconds.
 const EVERY_MS: u32 = 100;
 
-/// How long after a lost connection the next one is tried, in milliseconds.
+/// The delay before reconnecting, in milliseconds.
 const AGAIN_MS: u32 = 3_000;
 
 /// Marks the body until the hub's run is open. Input on the first picture waits for that (`assets/picture.js`).
 const JOINING: &str = "data-joining";
 
-/// What the page around the host does for it.
+/// The callbacks through which the host opens a run and finds where it is saved.
 #[derive(Clone)]
 pub struct Keeper {
     /// Opens a run in place of the one that is shown.
     pub take: Callback<LiveRun>,
-    /// Where this browser keeps the run that is shown; the answer is `None` where it does not.
+    /// Returns the storage entry of the shown run, or `None` if this browser doesn't save it.
     pub kept_as: Rc<dyn Fn() -> Option<KeptAs>>,
 }
 
-/// Offers to play the live run, for as long as it is kept.
+/// Offers to play the hub's live run, until it is dropped.
 pub struct Host {
     inner: Rc<Inner>,
     _timer: Interval,
@@ -67,13 +67,13 @@ struct Inner {
     again: RefCell<Option<Timeout>>,
 }
 
-/// Who plays the live run.
+/// Which side plays the live run.
 enum Standing {
-    /// Not known yet: this page has offered to, with what it brings.
+    /// Undecided: this page has sent this offer and awaits the hub's answer.
     Offered(Brings),
-    /// This page. The hub knows this much of the run.
+    /// This page. Holds the state that the hub already knows.
     Plays(Box<Told>),
-    /// The hub, since this page is hidden; it was left at this position.
+    /// The hub, because this page is hidden. The page left the run at this position.
     Left(Position),
     /// Another page.
     Hosted,
@@ -82,7 +82,7 @@ enum Standing {
 /// The state that was last sent to the hub.
 struct Told {
     teller: Teller,
-    /// `None` where nothing was said yet.
+    /// `None` until the first update was sent.
     kept_as: Option<Option<KeptAs>>,
     look: Vec<u8>,
     questions: LessonQuestions,
@@ -121,7 +121,7 @@ impl Host {
             again: RefCell::default(),
         });
         inner.connect();
-        // An element accepts every attribute.
+        // Setting an attribute with a valid name never fails.
         let _ = page::find("body").map(|body| body.set_attribute(JOINING, ""));
         let telling = Rc::downgrade(&inner);
         let timer = Interval::new(EVERY_MS, move || {
@@ -178,12 +178,13 @@ impl Inner {
         }
     }
 
-    /// The page is left. The browser may keep it for *Back*, and its connection with it: then nobody else could lead.
+    /// Disconnects on `pagehide`. The browser may cache the page for *Back* with its connection open, and then no other
+    /// page could become the host.
     fn go(self: &Rc<Self>) {
         self.connection.take();
     }
 
-    /// The page is shown again as it was left.
+    /// Reconnects when the browser restores the page from its cache.
     fn come_back(self: &Rc<Self>) {
         if self.connection.borrow().is_some() {
             return;
@@ -219,7 +220,7 @@ impl Inner {
         }
     }
 
-    /// The host is told first where nobody can follow any more.
+    /// Warns the host, once, that the class can no longer follow.
     fn lose_class(&self) {
         if self.class.take().is_some() {
             let words = "The class can't be reached: its program has ended, or the network is down. Trying again…";
@@ -232,7 +233,7 @@ impl Inner {
         self.say(&FromPage::Offer { brings, token: self.token.clone() });
     }
 
-    /// Connects once more, later: the hub may have ended and begun again. What is shown here goes on meanwhile.
+    /// Reconnects after a delay, since the hub may have restarted. The shown run continues meanwhile.
     fn connect_again(self: &Rc<Self>) {
         let brings = match *self.standing.borrow() {
             Standing::Offered(brings) => brings,
@@ -275,7 +276,7 @@ impl Inner {
         }
     }
 
-    /// Asks the cluster, if this page plays it.
+    /// Passes a request to the cluster, or declines it if this page doesn't play the run.
     fn ask(&self, ticket: u64, request: Result<Asked, NoRequest>) {
         if !matches!(*self.standing.borrow(), Standing::Plays(_)) {
             return self.say(&FromPage::Declined { ticket });
@@ -287,7 +288,8 @@ impl Inner {
         answer.into_iter().for_each(|answer| self.say(&FromPage::answer(ticket, answer)));
     }
 
-    /// Tells the hub what is new: answers, what is shown and, where there is a class, what is looked at and asked.
+    /// Sends the hub the new answers and changes to the run and, in a class, the host's view and the lesson's
+    /// questions.
     fn tell(self: &Rc<Self>) {
         let Standing::Plays(told) = &mut *self.standing.borrow_mut() else { return };
         self.tell_answers();
@@ -319,7 +321,7 @@ impl Inner {
         self.session.take_outside_answers().into_iter().for_each(tell);
     }
 
-    /// The page was hidden, or is seen again.
+    /// Hands the run to the hub when the page is hidden, and asks for it back when the page becomes visible.
     fn hide(self: &Rc<Self>) {
         let is_hidden = page::is_hidden();
         let plays = matches!(*self.standing.borrow(), Standing::Plays(_));

@@ -12,7 +12,6 @@ use crate::state::page::middle::ViewMode;
 use crate::state::page::panels::Tab;
 use crate::state::screen::Mode;
 
-/// The view and the cards that somebody has open.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Look {
     pub mode: Mode,
@@ -25,13 +24,13 @@ pub struct Look {
     pub pointed: Option<Highlight>,
     /// The sentence that is below the stage.
     pub sentence: String,
-    /// Whether the cluster takes no request from outside now.
+    /// Whether the cluster currently refuses requests from outside.
     pub refuses_requests: bool,
 }
 
 impl Message for Look {}
 
-/// A handle to what the user of this page looks at; clones share it.
+/// A handle to this page's current [`Look`]; clones share it.
 #[derive(Clone)]
 pub struct Looking {
     look: Rc<RefCell<Look>>,
@@ -43,12 +42,12 @@ impl Looking {
         Self { look: Rc::default(), pointer }
     }
 
-    /// The page was rendered again. What is pointed at is known without that.
+    /// Updates the look after a render. The pointer's highlight changes without a render, so it is read separately.
     pub fn at(&self, look: Look) {
         *self.look.borrow_mut() = look;
     }
 
-    /// What to tell whoever follows, if it is not what was told last.
+    /// Returns the encoded look if it differs from the last one sent, `told`, and updates `told`.
     pub fn news(&self, told: &mut Vec<u8>) -> Option<Vec<u8>> {
         let pointed = self.pointer.highlight();
         let look = write(&Look { pointed, ..self.look.borrow().clone() });

@@ -14,32 +14,32 @@ use crate::browser::page;
 use crate::browser::page::Behind;
 use crate::class::looking::Look;
 
-/// What this page is when it begins.
+/// The role of this page in a class, decided at startup.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Part {
-    /// On its own.
+    /// Not connected to a hub or another window.
     Alone,
-    /// It offers to play the hub's live run. In a class only the token makes it the host; elsewhere it is empty.
-    /// `is_back`: it was the host before it was loaded again.
+    /// Offers to play the hub's live run. In a class, the token makes the page the host; elsewhere the token is empty.
+    /// `is_back` is true if the page was the host before a reload.
     Host { token: String, is_back: bool },
-    /// It shows what another page does.
+    /// Mirrors another page.
     Participant(Whom),
 }
 
-/// Whom a participant follows.
+/// The page that a participant follows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Whom {
-    /// The host of the class that the hub holds.
+    /// The host of the hub's class.
     Host,
-    /// Another window of this browser, which has drawn this id.
+    /// Another window of this browser, with this random id.
     Window(String),
 }
 
-/// The parameter of a second window.
+/// The query parameter that makes a page a second window.
 const FOLLOW: &str = "follow";
 
 impl Part {
-    /// As the address and whoever serves this page say.
+    /// Derives the role from the address and from the kind of server behind this page.
     pub fn here() -> Self {
         if let Some(id) = page::parameter(FOLLOW) {
             return Self::Participant(Whom::Window(id));
@@ -60,26 +60,26 @@ impl Part {
     }
 }
 
-/// Where a tab keeps the token, so that the host stays the host after a reload.
+/// The session storage key of the token, so that the host stays the host after a reload.
 const TOKEN: &str = "kvorum-host";
 
 /// Messages to the page about a class.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ClassNews {
-    /// Something is different: render.
+    /// The state of the class has changed, so the page must render.
     Changed,
-    /// A question was put, which this page can answer.
+    /// The host has asked a question that this page can answer.
     Asked,
-    /// The host looks at something else.
+    /// The host's view has changed.
     Look(Box<Look>),
 }
 
 /// Requests of the user in a class.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ClassAsk {
-    /// As a participant: to go on with the cluster on one's own.
+    /// The participant continues with a private copy of the cluster.
     TakeCopy,
-    /// After the class: that it has ended was read.
+    /// Dismisses the notice that the class has ended.
     Dismiss,
     GoBack,
     Answer(u8),

@@ -1,4 +1,4 @@
-//! The host's dialog for a class: how it is found, who is there, what they may do, and what they are asked.
+//! The host's dialog for a class: its address, the participants, their permissions, and questions.
 
 use std::rc::Rc;
 
@@ -21,7 +21,7 @@ use crate::widgets::text::marked_text::text_with_marks;
 pub struct Props {
     pub is_open: bool,
     pub session: Session,
-    /// `None` where there is no class: then there is only a second window.
+    /// `None` if there is no class. A second window can be opened even then.
     pub class: Option<Rc<HostView>>,
     pub on_ask: Callback<ClassAsk>,
     pub on_close: Callback<()>,
@@ -92,7 +92,7 @@ struct AddressProps {
     addresses: Vec<String>,
 }
 
-/// Where participants find the class, as a text and as a QR code for the whole screen.
+/// The address of the class, as text and as a full-screen QR code.
 #[component]
 fn Address(props: &AddressProps) -> Html {
     let shows_code = use_state(|| false);

@@ -1,4 +1,4 @@
-//! A participant: this page shows what the host of a class does, or what another window of this browser does.
+//! A participant: a page that mirrors the host of a class, or another window of this browser.
 
 use std::cell::{Cell, RefCell};
 use std::rc::{Rc, Weak};
@@ -23,29 +23,29 @@ use crate::state::session::Session;
 
 const PATH: &str = "/hub/class";
 
-/// How often a lost connection is tried again, and another window is told that this one is there, in milliseconds.
+/// The interval of reconnect attempts and of a second window's heartbeats, in milliseconds.
 const AGAIN_MS: u32 = 2_000;
 
-/// Where a tab keeps the id that it has drawn, so that it is the same participant after a reload.
+/// The session storage key of the tab's random id, so that it is the same participant after a reload.
 const ID: &str = "kvorum-participant";
 
-/// Where a tab keeps what it has answered last, a digit and the question, and the number of its client.
+/// The session storage keys of the last answer (a digit, then the question) and of the client number.
 const CHOSEN: &str = "kvorum-answered";
 const CLIENT: &str = "kvorum-client";
 
-/// Where a tab keeps a participant's own cluster over a reload.
+/// The session storage key of a participant's private copy of the cluster.
 const COPY: &str = "kvorum-copy";
 
-/// The name that a participant gave, as this browser keeps it.
+/// The local storage key of the participant's name.
 const NAME: &str = "kvorum-name";
 
-/// How it is with the connection.
+/// The state of the connection to the host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Standing {
     #[default]
     Joining,
     Follows,
-    /// The connection is lost, and tried again.
+    /// The connection is lost; the page keeps reconnecting.
     Lost,
     /// The class has refused this page, for this reason.
     Refused(String),
@@ -53,54 +53,54 @@ pub enum Standing {
     Over,
 }
 
-/// A participant as it is shown.
+/// The state that a participant's page renders.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ParticipantView {
     pub standing: Standing,
-    /// Whether it goes on with the cluster on its own.
+    /// Whether the participant has switched to a private copy of the cluster.
     pub has_copy: bool,
     /// Whether this is a second window of the host.
     pub is_window: bool,
-    /// The number of its client.
+    /// The participant's client number in the host's cluster.
     pub client: Option<u32>,
     pub name: String,
     pub class: ClassView,
-    /// The question that it has answered last, and its choice.
+    /// The key of the question that was answered last, and the chosen answer.
     pub chosen: Option<(String, u8)>,
-    /// What the host reads below its stage.
+    /// The caption below the host's stage.
     pub sentence: String,
-    /// The nodes that the host has before it.
+    /// The nodes that the host's lesson names, or whose menu the host has open.
     pub named: Vec<NodeId>,
-    /// Whether the host's cluster takes no request now.
+    /// Whether the host's cluster currently refuses requests.
     pub refuses_requests: bool,
-    /// Whether it was read that the class has ended.
+    /// Whether the participant has dismissed the notice that the class has ended.
     pub is_dismissed: bool,
 }
 
 impl ParticipantView {
-    /// Whether it shows what the host does.
+    /// Whether the page currently mirrors the host.
     pub fn follows(&self) -> bool {
         !self.has_copy && self.standing != Standing::Over
     }
 
-    /// Whether it can answer a question.
+    /// Whether a question is open for this participant.
     pub fn is_asked(&self) -> bool {
         self.follows() && self.class.question.as_ref().is_some_and(|put| put.tally.is_none())
     }
 
-    /// What it has answered to this question.
+    /// The participant's answer to this question.
     pub fn choice(&self, question: &ClassQuestion) -> Option<u8> {
         let (_, choice) = self.chosen.as_ref().filter(|(of, _)| *of == key(question))?;
         Some(*choice)
     }
 }
 
-/// What a question is known by in this tab.
+/// Identifies a question in this tab.
 fn key(question: &ClassQuestion) -> String {
     format!("{} {}", question.number, question.text)
 }
 
-/// Takes part for as long as it is kept.
+/// Takes part in a class until it is dropped.
 pub struct Participant {
     inner: Rc<Inner>,
     _timer: Interval,
@@ -113,18 +113,18 @@ struct Inner {
     id: String,
     on_news: Callback<ClassNews>,
     connection: RefCell<Option<Connection>>,
-    /// Shared with whoever renders it.
+    /// Shared with the components that render it.
     view: RefCell<Rc<ParticipantView>>,
-    /// Whether it was told that the host is of another version.
+    /// Whether the user was already warned that the cluster has diverged from the host's.
     has_complained: Cell<bool>,
     /// When the last message came, in milliseconds since the page began.
     heard_at: Cell<f64>,
-    /// Waits until the cluster is where the class has ended.
+    /// Polls until the cluster has caught up with the instant at which the class ended.
     ending: RefCell<Option<Timeout>>,
 }
 
 impl Participant {
-    /// Joins. Until the host's cluster is there, nothing can be done on this page.
+    /// Joins the class. The page accepts no actions until the host's cluster has arrived.
     #[inline(never)]
     pub fn start(session: Session, whom: Whom, on_news: Callback<ClassNews>) -> Self {
         let is_window = whom != Whom::Host;
@@ -134,10 +134,10 @@ impl Participant {
                 let playground = session.look();
                 (playground.recording().clone(), playground.behavior())
             };
-            // What comes from whom it follows is never refused.
+            // The playground never refuses mirrored input.
             let _ = session.apply_quietly(Input::Mirror(Mirror::Run(empty, behavior)));
         }
-        // A second window is another one each time, so that it is told all.
+        // A second window takes a new id on each load, so that the host sends it the whole state.
         let id = page::recall(ID).filter(|_| !is_window).unwrap_or_else(page::draw_id);
         page::remember(ID, &id);
         let name = page::kept(NAME).unwrap_or_default();
@@ -173,7 +173,7 @@ impl Participant {
         let timer = Interval::new(AGAIN_MS, move || with(&trying, Inner::try_again));
         let document = page::window().and_then(|window| window.document());
         let listener = document.map(|document| {
-            // A phone that slept comes back at once.
+            // A phone that wakes up reconnects at once.
             EventListener::new(&document, "visibilitychange", move |_| {
                 with(&looking, Inner::try_again);
             })
@@ -189,7 +189,7 @@ impl Participant {
         Rc::clone(&self.inner.view.borrow())
     }
 
-    /// The host looks there.
+    /// Adopts the host's caption, named nodes and refusal of requests.
     pub fn host_is_at(&self, look: &Look) {
         self.inner.change(|view| {
             view.sentence.clone_from(&look.sentence);
@@ -198,27 +198,27 @@ impl Participant {
         });
     }
 
-    /// That the class has ended was read.
+    /// Dismisses the notice that the class has ended.
     pub fn dismiss(&self) {
         self.inner.change(|view| view.is_dismissed = true);
         self.inner.tell();
     }
 
-    /// Goes on with the cluster on one's own, from the instant that is shown.
+    /// Continues with a private copy of the cluster, from the shown instant.
     pub fn take_copy(&self) {
         self.inner.change(|view| view.has_copy = true);
         self.inner.own_cluster();
     }
 
-    /// Shows again what the host does.
+    /// Mirrors the host again.
     pub fn go_back(&self) {
         self.inner.change(|view| (view.has_copy, view.standing) = (false, Standing::Joining));
-        // A new connection is told the whole run.
+        // The hub sends the whole run on a new connection.
         self.inner.connect();
         self.inner.tell();
     }
 
-    /// Answers the question that is put.
+    /// Answers the current question.
     pub fn answer(&self, choice: u8) {
         let put = self.inner.view.borrow().class.question.clone();
         if let Some(put) = put {
@@ -239,7 +239,7 @@ impl Participant {
     }
 }
 
-/// Opens the cluster of one's own that this tab had before a reload. Returns whether there was one.
+/// Reopens the private copy that this tab had before a reload. Returns whether there was one.
 fn takes_up_copy(session: &Session) -> bool {
     let kept = page::recall(COPY).and_then(|text| Archive::parse(&text).ok());
     page::forget(COPY);
@@ -266,7 +266,7 @@ impl Inner {
         *self.connection.borrow_mut() = Some(connection);
     }
 
-    /// Connects once more if the connection is lost; tells another window that this one is still there.
+    /// Reconnects if the connection is lost. In a second window, sends a heartbeat instead.
     fn try_again(self: &Rc<Self>) {
         let is_lost = self.view.borrow().standing == Standing::Lost;
         match self.whom {
@@ -313,7 +313,8 @@ impl Inner {
             }
             ToParticipant::Shows(news) => self.follow(&news),
             ToParticipant::Look(bytes) => {
-                // Where nobody looks, or a host of another version, there is nothing to be shown.
+                // The look is unreadable if no host is watching, or if the host has another version. Use the default
+                // then.
                 let look = read(&bytes, LIMITS.look_bytes).unwrap_or_default();
                 self.on_news.emit(ClassNews::Look(Box::new(look)));
             }
@@ -326,7 +327,7 @@ impl Inner {
                     self.on_news.emit(ClassNews::Asked);
                 }
             }
-            // Those of the cluster are seen in it.
+            // These answers come from the cluster, and the mirrored run shows them already.
             ToParticipant::Answer { status: 200 | 404 | 412, .. } => {}
             ToParticipant::Answer { body, .. } => {
                 self.session.tell(Notice::problem(sentence(&body)));
@@ -335,7 +336,7 @@ impl Inner {
         }
     }
 
-    /// The class has ended: the cluster is the participant's own once it is where the class was.
+    /// Ends the class: once the cluster has caught up with the host's, it becomes the participant's own.
     fn end(self: &Rc<Self>) {
         if !self.session.look().has_arrived() {
             let inner = Rc::downgrade(self);
@@ -350,7 +351,7 @@ impl Inner {
         }
     }
 
-    /// The page is left: a cluster of one's own is there again after a reload.
+    /// Saves the private copy on `pagehide`, so that a reload restores it.
     fn keep_copy(&self) {
         if !self.view.borrow().follows() {
             page::remember(COPY, &self.session.look().archive().to_string());
@@ -364,7 +365,7 @@ impl Inner {
         let told = news.for_mirror(&self.session.look());
         match told {
             Ok(inputs) => {
-                // What comes from whom it follows is never refused.
+                // The playground never refuses mirrored input.
                 let apply = |input| drop(self.session.apply_quietly(input));
                 inputs.into_iter().for_each(apply);
                 self.stand(Standing::Follows);
@@ -378,13 +379,13 @@ impl Inner {
         }
     }
 
-    /// The client of this participant is the user only while the cluster is the host's.
+    /// Treats the participant's client as the user's own, but only while the page mirrors the host.
     fn own_client(&self) {
         let view = self.view.borrow();
         self.session.set_own_client(view.client.filter(|_| view.follows()));
     }
 
-    /// The cluster belongs to this page from now on.
+    /// Stops mirroring, so that the user controls the cluster.
     fn own_cluster(&self) {
         self.own_client();
         let _ = self.session.apply(Input::Mirror(Mirror::End));

@@ -37,16 +37,16 @@ const TALLIES: Kind<Tallies> = Kind {
 
 const EXAMPLE: &str = "Of five nodes, how many may fail?\n- One\n* Two\n- Four\nBecause: Three of five are a majority.";
 
-/// The class that this page leads: each has a token of its own.
+/// Identifies the class that this page leads by the digest of its token.
 fn this_class() -> u64 {
     Digest::of(page::recall(TOKEN).unwrap_or_default().as_bytes()).0
 }
 
-/// Notes how the class answers, whether or not the dialog is open.
+/// Records the class's answers, whether or not the dialog is open.
 #[yew::hook]
 pub(super) fn use_tallies(session: &Session, class: Option<Rc<HostView>>) -> Kept<Tallies> {
     let tallies = Kept::clone(&use_memo((), |()| Kept::new(&TALLIES, session.clone())));
-    // Before the dialog is rendered, which shows them.
+    // A memo runs before the dialog renders the tallies; an effect would run after.
     use_memo(class.filter(|class| class.class.question.is_some()), |class| {
         if let Some(class) = class {
             tallies.change(|tallies| tallies.note(this_class(), class, &now()));
@@ -82,7 +82,8 @@ pub(super) struct Props {
     pub on_command: Callback<Command>,
 }
 
-/// The list, and the text that it comes from. The room may see this dialog, so the text with the right answers is folded.
+/// The prepared questions and their source text. The text has the right answers and the room may see this dialog, so it
+/// is collapsed.
 #[component]
 pub(super) fn PreparedQuestions(props: &Props) -> Html {
     let kept = use_memo((), |()| Kept::new(&QUESTIONS, props.session.clone()));
@@ -130,7 +131,7 @@ pub(super) fn PreparedQuestions(props: &Props) -> Html {
     }
 }
 
-/// The text of a file, if it may replace the questions.
+/// Accepts a file's text only if it parses and has at least one question.
 fn checked(text: String) -> Result<String, String> {
     match Prepared::read_all(&text) {
         Ok(questions) if questions.is_empty() => Err("This file has no questions.".to_string()),
@@ -148,7 +149,7 @@ fn question(props: &Props, tallies: &Tallies, question: &Prepared) -> Html {
         about += " · asked";
     }
     let class = props.class.as_ref().filter(|class| !class.has_ended);
-    // Another question would take its answers away, or get in the way of the lesson.
+    // A new question would discard the open question's answers, or disturb the lesson.
     let put = class.and_then(|class| class.class.question.as_ref());
     let waits = put.is_some_and(|put| put.tally.is_none() || put.is_of_lesson);
     let onclick = {
@@ -171,11 +172,11 @@ fn question(props: &Props, tallies: &Tallies, question: &Prepared) -> Html {
 #[derive(Properties, PartialEq)]
 pub(super) struct TallyProps {
     pub tallies: Kept<Tallies>,
-    /// The tallies change with it.
+    /// Triggers a render, since the tallies change with the class.
     pub class: Option<Rc<HostView>>,
 }
 
-/// Saves the tallies, or forgets them if that is pressed twice.
+/// The buttons that save the tallies and, after a confirmation, delete them.
 #[component]
 pub(super) fn TallyButtons(props: &TallyProps) -> Html {
     let is_sure = use_state_eq(|| false);

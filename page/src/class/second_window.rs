@@ -17,16 +17,16 @@ use crate::class::{ClassNews, FOLLOW};
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 
-/// How often the other window is told what is new, in milliseconds.
+/// How often updates are sent to the other window, in milliseconds.
 const EVERY_MS: u32 = 100;
 
-/// The other side has been closed when nothing was heard of it for so long.
+/// After this much silence, the other window counts as closed.
 pub(super) const SILENCE_MS: f64 = 7_000.0;
 
-/// Where this tab keeps the id under which it speaks to its windows, so that they go on after a reload.
+/// The session storage key of this tab's channel id, so that its windows keep following after a reload.
 const ID: &str = "kvorum-windows";
 
-/// The names under which windows speak to the host with this id, and it to them.
+/// The names of the two broadcast channels for this id: to the host, and to the windows.
 pub(super) fn names(id: &str) -> (String, String) {
     (format!("kvorum-{id}-host"), format!("kvorum-{id}-windows"))
 }
@@ -45,7 +45,7 @@ struct Inner {
     on_news: Callback<ClassNews>,
     connection: RefCell<Option<Connection>>,
     told: RefCell<Told>,
-    /// The window that was heard last, and when.
+    /// The id of the window that sent the last heartbeat, and when it arrived.
     heard: RefCell<Option<(String, f64)>>,
     is_open: Cell<bool>,
 }
@@ -64,8 +64,8 @@ impl Default for Told {
 }
 
 impl SecondWindow {
-    /// Goes on with the windows that this tab had before a reload. A participant has none: a browser gives a new window
-    /// what the tab remembers that has opened it.
+    /// Reconnects to the windows that this tab had before a reload. A participant has none: any id that it finds is the
+    /// opener's, because the browser copies session storage into a new window.
     pub fn new(
         is_participant: bool,
         session: Session,
@@ -128,7 +128,7 @@ impl SecondWindow {
 }
 
 impl Inner {
-    /// A window says again and again that it is there. A new one is told everything.
+    /// Handles a window's heartbeat. A new window gets the whole state with the next update.
     fn hear(&self, bytes: &[u8]) {
         let Ok(FromParticipant::Join { id, .. }) = read(bytes, LIMITS.participant_message_bytes)
         else {
@@ -139,7 +139,7 @@ impl Inner {
             self.told.take();
         }
         *self.heard.borrow_mut() = Some((id, page::now()));
-        // A sign of life.
+        // The reply shows the window that this page is alive.
         self.say(&ToParticipant::Welcome { client: None });
     }
 

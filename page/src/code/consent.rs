@@ -1,4 +1,4 @@
-//! The question before a shared program runs.
+//! The dialog that asks for consent before a shared program runs.
 
 use kvorum::counts::counted;
 use kvorum::playground::Input;

@@ -1,6 +1,6 @@
-//! What was typed, kept in the browser with every key, also while it is no valid program.
+//! Drafts: the editor's text, saved in the browser on every keystroke, even while it isn't a valid program.
 //!
-//! Editing another program begins another draft, in the place of the oldest one.
+//! Editing another program starts a new draft, which replaces the oldest one.
 
 use kvorum::program::Source;
 
@@ -8,7 +8,7 @@ use crate::browser::page;
 
 const SLOTS: usize = 20;
 
-/// Where a tab remembers which draft its editor has.
+/// The session storage key of the draft that this tab edits.
 const EDITED: &str = "kvorum-draft";
 
 /// The run is saved a moment later than the draft, so a draft remembers several of its versions.
@@ -26,14 +26,14 @@ pub(super) struct Draft {
 }
 
 impl Draft {
-    /// All that are kept, the newest first.
+    /// All saved drafts, the newest first.
     pub(super) fn all() -> Vec<Self> {
         let mut all: Vec<Self> = (0..SLOTS).filter_map(Self::read).collect();
         tiny_sort::unstable::sort_by(&mut all, |one, other| other.saved.cmp(&one.saved));
         all
     }
 
-    /// Changes over to the draft with this text, or to a new one.
+    /// Switches to the saved draft with this text, or to a new one.
     pub(super) fn of(text: &str) -> Self {
         page::forget(EDITED);
         let known = Self::all().into_iter().find(|draft| draft.text == text);
@@ -62,7 +62,7 @@ impl Draft {
         self.text = text;
     }
 
-    /// Returns whether the browser keeps it.
+    /// Saves the draft. Returns whether the browser stored it.
     pub(super) fn keep(&mut self) -> bool {
         let saved = |slot: &usize| Self::read(*slot).map(|draft| draft.saved);
         // Another tab may have used the slot meanwhile.
@@ -92,7 +92,7 @@ fn key(slot: usize) -> String {
 }
 
 fn replaces_most(old: &[u8], new: &[u8]) -> bool {
-    /// Less than this is quickly typed again.
+    /// Losing fewer bytes than this is harmless: they are quickly typed again.
     const LITTLE: usize = 80;
     let is_same = |(old, new): &(&u8, &u8)| old == new;
     let front = old.iter().zip(new).take_while(is_same).count();

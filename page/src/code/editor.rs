@@ -1,4 +1,4 @@
-//! The element `<code-editor>`, which a script defines that is loaded with the mode (`page/editor`).
+//! The custom element `<code-editor>`. Its JavaScript (`page/editor`) is loaded when the mode *Code* opens.
 //!
 //! | part of its interface | meaning |
 //! |---|---|
@@ -36,7 +36,7 @@ fn add_script(done: &Callback<bool>) -> Option<()> {
     link.parent_node()?.append_child(&script).ok().map(drop)
 }
 
-/// The element. Each method returns `None` while it is not there.
+/// A handle to the element. Each method returns `None` while the element isn't mounted.
 #[derive(Default)]
 pub(super) struct Editor(pub(super) NodeRef);
 

@@ -1,4 +1,4 @@
-//! Which example a program was made from.
+//! Recognizes the example that a program was made from.
 
 use std::collections::BTreeSet;
 
@@ -35,7 +35,7 @@ fn longer_lines(text: &str) -> BTreeSet<&str> {
     text.lines().map(str::trim).filter(|line| line.len() > 24).collect()
 }
 
-/// `raft.js, changed`, or the comment in the first line.
+/// A name for the program, such as `raft.js, changed`, or else the comment in its first line.
 pub(super) fn name(text: &str) -> String {
     if let Some(name) = Example::names().find(|it| Example::program(it).as_deref() == Some(text)) {
         return format!("{name}.js");

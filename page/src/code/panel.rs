@@ -42,14 +42,14 @@ pub struct Props {
     /// Whether the editor scrolls to the line that just ran.
     pub follows: bool,
     pub on_key: Callback<Shortcut>,
-    /// The id or the number of the stage of *Build it* that is asked for.
+    /// The id or the number of the requested exercise of *Build it*.
     pub stage: Option<AttrValue>,
     pub progress: KeptProgress,
     pub solutions: KeptSolutions,
     pub on_ask: Callback<Ask>,
 }
 
-/// The panel reads the session, so it is rendered with the page while it is shown.
+/// The panel reads the session directly, so it must render with the page whenever it is visible.
 impl PartialEq for Props {
     fn eq(&self, other: &Self) -> bool {
         !self.is_shown && !other.is_shown
@@ -78,7 +78,7 @@ pub struct Code {
     editor: Editor,
     script: Arrival,
     draft: Draft,
-    /// The stage that was asked for at the last look, and the work on it.
+    /// The exercise that the props requested at the last sync, and the work on it.
     asked: Option<AttrValue>,
     building: Option<Building>,
     /// A draft that could not run when another branch or run was shown, and the program that ran instead.
@@ -89,21 +89,22 @@ pub struct Code {
     is_unsaved: bool,
     /// The nodes that are to run the program; empty for all.
     nodes: Vec<NodeId>,
-    /// The run and its program at the last look.
+    /// The run and its program at the last sync.
     seen: Option<(RunId, Option<Program>)>,
     /// The program that was last given to the run.
     sent: Option<Program>,
     typing: Option<Timeout>,
     /// Why the draft doesn't run.
     mistake: Option<Failure>,
-    /// The first wrong step, which takes long to find, and its run and branch. It stays while the user rewinds.
+    /// The first wrong step, cached for the run and branch in `judged` because it is slow to find. It survives
+    /// rewinding.
     wrong: Option<WrongStep>,
     judged: (RunId, usize),
     marks: String,
     /// The line to scroll to, and the one that was scrolled to last.
     line: Option<u32>,
     revealed: Option<u32>,
-    /// Whether a stage has just begun, so that its task gets the focus.
+    /// Whether an exercise has just begun, so that its task gets the focus.
     is_new_stage: bool,
 }
 
@@ -240,7 +241,7 @@ impl Code {
                 } else {
                     <Toolbar session={session.clone()} program={program.clone()} {size} {on_open} on_nodes={link.callback(Message::Nodes)} {on_build} />
                 }
-                // Each stage has an undo history of its own.
+                // Each exercise has its own undo history.
                 <code-editor key={building.map_or("", |it| it.stage.id)} ref={self.editor.0.clone()} marks={self.marks.clone()} onchange={link.callback(|_| Message::Typed)} onkeydown={leave_by_escape} />
                 <p class="problem" role="alert">{ self.is_unsaved.then_some("This browser can't keep what you type. Save the program as a file.") }</p>
                 if let Some(building) = building {
@@ -266,15 +267,15 @@ impl Code {
         (self.draft, self.is_in_editor, self.mistake, self.typing) = (draft, false, None, None);
     }
 
-    /// The draft has another text. Returns `false` if the browser can't keep it for the stage.
+    /// Passes an edit on to the exercise. Returns `false` if the browser can't save it.
     fn note_edit(&mut self, ctx: &Context<Self>) -> bool {
         self.building.as_mut().is_none_or(|building| building.edit(&self.draft.text, ctx.props()))
     }
 
-    /// Begins the stage that is asked for on a new, paused cluster, or leaves the one that is on.
+    /// Begins the requested exercise on a new, paused cluster, or leaves the current one.
     fn change_stage(&mut self, props: &Props) {
         let Props { session, pool, stage: name, on_ask, .. } = props;
-        // A failed storm has set a speed that suits only itself.
+        // Replaying a failed trial sets a speed that suits only that run.
         let speed = self.building.take().map(|_| Input::Speed(preferred_speed()));
         (self.asked, self.is_in_editor) = (name.clone(), false);
         let Some(name) = name else { return page::focus_soon(".workbench-search > :enabled") };
@@ -292,7 +293,7 @@ impl Code {
             .into_iter()
             .chain(speed)
         {
-            // None is refused for a cluster of one's own.
+            // These inputs are never refused on the user's own cluster.
             let _ = session.apply_quietly(input);
         }
         self.run(session, true);
@@ -319,7 +320,7 @@ impl Code {
         }
     }
 
-    /// Follows what has changed in the session.
+    /// Syncs the panel with the session.
     fn look(&mut self, ctx: &Context<Self>) {
         let Props { session, is_shown, follows, .. } = ctx.props();
         let is_settled = !session.is_opening() && !session.expects_run();
@@ -339,7 +340,7 @@ impl Code {
             }
             self.follow_run(session, now.1, before.is_none());
             if self.draft.text != text && self.building.is_some() {
-                // Another branch has another version of the stage's program; another run may have any program.
+                // Another branch has another version of the exercise's program; another run may have any program.
                 if is_other_run {
                     self.building = None;
                     ctx.props().on_ask.emit(Ask::StopBuilding);
@@ -353,7 +354,7 @@ impl Code {
         let playground = session.look();
         let judged = (playground.run_id(), playground.branch());
         if std::mem::replace(&mut self.judged, judged) != judged || self.wrong.is_none() {
-            // In a stage, a forbidden step fails even if no harm has followed.
+            // In an exercise, a forbidden step fails even if no harm has followed.
             let is_strict = self.building.is_some();
             self.wrong =
                 if is_strict { playground.forbidden_step() } else { playground.wrong_step() };
@@ -368,7 +369,7 @@ impl Code {
         }
     }
 
-    /// Another run or another program is shown.
+    /// Updates the editor after the shown run or its program has changed.
     fn follow_run(&mut self, session: &Session, program: Option<Program>, is_first: bool) {
         let Some(program) = program else { return self.run(session, false) };
         if self.sent.take().as_ref() == Some(&program) {
@@ -376,7 +377,7 @@ impl Code {
         }
         let Program { nodes, source } = program;
         self.nodes = nodes;
-        // After a reload, what was typed can be ahead of the kept run.
+        // After a reload, the draft can be newer than the saved run.
         let is_own = is_first && !session.shows_shared_program();
         let ahead = Draft::all().into_iter().find(|draft| is_own && draft.is_ahead_of(&source));
         let unfinished = self.unfinished.take_if(|(ran, _)| *ran == source).map(|(_, draft)| draft);
@@ -387,7 +388,7 @@ impl Code {
         }
     }
 
-    /// Marks the mistake, or else the clue of a stage or the first wrong step, or else the lines that just ran.
+    /// Marks the mistake, or else the exercise's clue or the first wrong step, or else the lines that just ran.
     fn mark(&mut self, ran: &[u32], follows: bool) {
         let clue = self.building.as_ref().and_then(Building::clue);
         let wrong = match (&self.mistake, &self.wrong) {

@@ -1,4 +1,5 @@
-//! The report below the editor: a mistake, the first wrong step with its story, or what the last change has changed.
+//! The report below the editor: an error in the program, the first wrong step with the run's actions, or the effect of
+//! the last edit.
 
 use kvorum::check::{Property, WrongStep};
 use kvorum::counts::counted;
@@ -16,12 +17,12 @@ use crate::state::playback::go_to;
 use crate::state::session::Session;
 use crate::widgets::text::marked_text::text_with_marks;
 
-/// The most actions of a story, differences of a node, and lines of `node.log` that are listed.
+/// Limits on the listed actions, differences per node, and lines of `node.log`.
 const ACTIONS: usize = 30;
 const DIFFERENCES: usize = 4;
 const LOGGED: usize = 5;
 
-/// The verdict of a stage's test, which takes the place of the report's title.
+/// The verdict of an exercise's test, which replaces the report's title.
 pub(super) struct Told {
     pub(super) is_fault: bool,
     pub(super) title: String,
@@ -30,9 +31,9 @@ pub(super) struct Told {
 
 pub(super) struct Report<'a> {
     pub(super) verdict: Option<Told>,
-    /// What probably led to the verdict's failure. If it has a line, the step that only shows the failure is left out.
+    /// The likely cause of the failed test. If it names a line, the wrong step is omitted, since it is only a symptom.
     pub(super) clue: Option<&'a Clue>,
-    /// In a stage: what to do while nothing is wrong.
+    /// The text to show while nothing is wrong. `Some` only in an exercise.
     pub(super) advice: Option<String>,
     /// The classic failure of the example that the program was made from.
     pub(super) weakness: Option<&'static Weakness>,
@@ -97,7 +98,7 @@ impl Report<'_> {
         let is_broken = |it: &Weakness| {
             last_broken(&playground).is_some_and(|(_, property)| property == it.property.name())
         };
-        // Any other text may have another failure, or none.
+        // An edited program may fail differently, or not at all.
         let is_unchanged = |it: &&Weakness| {
             playground
                 .program()
@@ -120,7 +121,7 @@ impl Report<'_> {
         }
     }
 
-    /// A stage begins before anything has happened, where no change can make a difference.
+    /// Whether to report this change. An exercise begins at time zero, where no edit can make a difference.
     fn shows(&self, change: &Change) -> bool {
         self.advice.is_none() || (self.verdict.is_none() && change.at > Time::ZERO)
     }
@@ -156,7 +157,7 @@ impl Report<'_> {
         }
     }
 
-    /// The clue of a stage's verdict, and the wrong step.
+    /// The clue of an exercise's verdict, and the wrong step.
     fn cause(&self, step: Option<&WrongStep>) -> Html {
         let line = self.clue.and_then(|clue| clue.line);
         let words = self.clue.map(|clue| text_with_marks(&format!("{}.", clue.words), &[]));
@@ -187,7 +188,7 @@ impl Report<'_> {
                 <p hidden={knew.is_empty()}>{ had }<code>{ knew.join(", ") }</code></p>
                 <p hidden={!is_symptom}>{ "The cause can be in an earlier step, which lost or changed the data." }</p>
                 <div>{ self.contradiction() }</div>
-                // In a stage, another mode would take the task and the editor away.
+                // In an exercise, switching the mode would hide the task and the editor.
                 <div class="row" hidden={self.advice.is_some()}>
                     <button type="button" class="button" onclick={self.on_key.reform(|_| Shortcut::Verdicts)} title="Opens the verdicts in the mode Study">{ "Show all causes" }</button>
                 </div>
@@ -299,12 +300,12 @@ pub(super) fn explain(session: &Session) {
     let is_idle = !session.look().is_playing() && session.look().progress().is_none();
     let broken = last_broken(&session.look());
     if let Some((_, property)) = broken.filter(|_| is_idle) {
-        // The report does without them.
+        // If this is refused, the report just omits the facts.
         let _ = session.apply_quietly(Input::Why(Question::Broken(property)));
     }
 }
 
-/// The interface of a program in short.
+/// A short reference of the programs' API.
 fn reference() -> Html {
     const LINES: [&str; 6] = [
         "Kvorum calls `start(node)`, `timer(node, name)`, `receive(node, from, msg)` and `request(node, id, op)`.",

@@ -1,4 +1,4 @@
-//! The search for a storm that breaks the program in the editor.
+//! The search for a trial that breaks the program in the editor.
 
 use kvorum::check::Property;
 use kvorum::counts::counted;
@@ -13,7 +13,7 @@ use yew::{TargetCast, use_state};
 use crate::browser::page;
 use crate::search::worker_pool::{WorkerPool, use_status};
 
-/// What can be searched for.
+/// The violations that the user can search for.
 const AIMS: [(&str, Option<Property>); 5] = [
     ("anything wrong", None),
     ("two leaders", Some(Property::ElectionSafety)),
@@ -45,7 +45,7 @@ pub(super) fn Search(props: &Props) -> Html {
             if pool.status().is_busy() {
                 return pool.stop();
             }
-            // The button for two leaders disappears now.
+            // Move the focus, since the button “Find two leaders” is about to disappear.
             page::focus(".workbench-search > button");
             pool.begin_for_program(&program, &storms);
         })

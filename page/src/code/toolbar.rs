@@ -1,4 +1,4 @@
-//! The row above the editor: which program it has, which nodes run it, and its file.
+//! The toolbar above the editor: the program's name, the nodes that run it, and buttons to open and save.
 
 use kvorum::counts::counted;
 use kvorum::examples::{EXAMPLES, Example};
@@ -23,7 +23,7 @@ pub(super) struct Props {
     pub(super) size: u32,
     pub(super) on_open: Callback<String>,
     pub(super) on_nodes: Callback<Vec<NodeId>>,
-    /// Goes to the first stage of *Build it* that is not passed yet.
+    /// Opens the first exercise of *Build it* that is not passed yet.
     pub(super) on_build: Callback<()>,
 }
 

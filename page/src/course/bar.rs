@@ -22,7 +22,7 @@ pub struct Props {
     pub on_ask: Callback<Ask>,
     /// Whether another window shows the stage, so that only the teacher sees this one.
     pub has_second_window: bool,
-    /// How the class has answered, once that is shown.
+    /// The class's answers, once the host has revealed them.
     pub tally: Option<ClassQuestion>,
 }
 
@@ -82,7 +82,7 @@ fn keys(on_ask: &Callback<Ask>) -> Callback<KeyboardEvent> {
     })
 }
 
-/// A button that asks for something.
+/// A button that emits `ask`.
 pub(super) fn button(
     on_ask: &Callback<Ask>,
     ask: Ask,
@@ -93,7 +93,7 @@ pub(super) fn button(
     html! { <button type="button" class="button" {title} {onclick}>{ words.into() }</button> }
 }
 
-/// The one button that leads on. It stays the same element from step to step, so that it keeps the focus.
+/// The “Next” button. It stays the same element from step to step, so that it keeps the focus.
 pub(super) fn next_button(on_ask: &Callback<Ask>, words: &'static str) -> Html {
     let onclick = on_ask.reform(|_: web_sys::MouseEvent| Ask::Next);
     html! { <button key="next" type="button" id="guide-next" class="button primary" title="Enter or PgDn" {onclick}>{ words }</button> }

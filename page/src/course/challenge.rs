@@ -1,5 +1,4 @@
-//! A challenge as the bar shows it: the task, how far it has come, what the limits leave, hints, and what follows once
-//! it is solved.
+//! A challenge in the guide's bar: the task, the goals, the remaining limits, hints, and where to go once it is solved.
 
 use kvorum::counts::counted;
 use kvorum::course::{Best, Challenge, ChallengeView, Goal, Solved, When};
@@ -36,14 +35,14 @@ pub struct Props {
 pub fn ChallengePart(props: &Props) -> Html {
     let Props { view, on_ask, .. } = props;
     let is_asked = use_state_eq(|| false);
-    // Another challenge, or another try, asks again.
+    // Another challenge or another attempt resets the confirmation for the solution.
     let place = (view.challenge.id().clone(), view.was_shown);
     use_effect_with(place, {
         let is_asked = is_asked.setter();
         move |_| is_asked.set(false)
     });
     use_effect_with(view.hints, |_| {
-        // On a phone the task may leave no room for it.
+        // On a phone, the task may push the new hint out of view.
         if let Some(hint) = page::find(".hints p:last-child") {
             hint.scroll_into_view();
         }
@@ -70,7 +69,6 @@ pub fn ChallengePart(props: &Props) -> Html {
     }
 }
 
-/// The small buttons of a challenge.
 fn small_buttons(
     view: &ChallengeView,
     is_locked: bool,
@@ -142,7 +140,7 @@ fn goal(goal: &Goal, is_met: bool) -> Html {
     }
 }
 
-/// Why it can't be solved any more as it is.
+/// A warning if the attempt has exceeded a limit.
 fn too_much(view: &ChallengeView) -> Option<String> {
     let ChallengeView { challenge, grade, was_shown, .. } = view;
     let by = if challenge.limit.is_some_and(|most| grade.actions > most) {
@@ -155,7 +153,7 @@ fn too_much(view: &ChallengeView) -> Option<String> {
     (!was_shown).then(|| format!("That took {by} than allowed. Go back or begin again."))
 }
 
-/// Used so far, what may be done, and the next hint.
+/// The actions and time used so far, the allowed commands, and the hint button.
 fn standing(view: &ChallengeView, on_ask: &Callback<Ask>) -> Html {
     let ChallengeView { challenge, grade, hints, .. } = view;
     let actions = match challenge.limit {
@@ -175,7 +173,7 @@ fn standing(view: &ChallengeView, on_ask: &Callback<Ask>) -> Html {
     }
 }
 
-/// The commands that are allowed, or not, and what each does.
+/// The allowed or forbidden commands, each with its help text.
 fn commands(challenge: &Challenge) -> Html {
     let (title, names) = match &challenge.permission {
         None => return html! { <span hidden=true /> },
@@ -200,7 +198,7 @@ fn commands(challenge: &Challenge) -> Html {
     }
 }
 
-/// The moment of success: against par and the visitor's own best, and what to remember.
+/// The success message: the score against par and the visitor's best, and the takeaways.
 fn is_solved(view: &ChallengeView, solved: Solved, best: Option<Best>) -> Html {
     let par = view.challenge.par;
     let actions = counted(solved.actions as u64, "action", "actions");

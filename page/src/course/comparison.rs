@@ -21,7 +21,7 @@ pub struct Props {
     pub is_open: bool,
     pub session: Session,
     pub on_ask: Callback<Ask>,
-    /// Another run has begun.
+    /// Called when a result has opened its run.
     pub on_begun: Callback<()>,
     pub on_close: Callback<()>,
 }
@@ -42,7 +42,7 @@ pub fn Comparison(props: &Props) -> Html {
     }
     let close = {
         let (dialog, on_close) = (dialog.clone(), props.on_close.clone());
-        // At once: it gives the focus back, and what begins takes it then.
+        // Close synchronously: closing restores the focus, and must do so before the new run takes it.
         Callback::from(move |()| {
             dialog.cast::<web_sys::HtmlDialogElement>().inspect(|dialog| dialog.close());
             on_close.emit(());
@@ -90,7 +90,7 @@ pub fn Comparison(props: &Props) -> Html {
 
 const FAILURE: &str = "classic failure";
 
-/// Plays one experiment after the other, and lets the page work in between.
+/// Plays the experiments in turn, and yields to the browser between them.
 async fn measure(session: Session, results: UseStateSetter<Results>) {
     let mut done = Vec::new();
     results.set(Some(Ok(Vec::new())));

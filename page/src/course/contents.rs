@@ -1,4 +1,4 @@
-//! The contents of the course: its chapters with their lessons and challenges, and what is done of them.
+//! The course's table of contents: chapters, lessons and challenges, with the visitor's progress.
 
 use kvorum::course::{
     Best, CHALLENGES, Entry, LESSONS, LessonProgress, Progress, Protocol, STAGES, Slug, Stage,
@@ -14,12 +14,11 @@ pub struct Props {
     pub progress: Progress,
     pub on_ask: Callback<Ask>,
     pub on_close: Callback<()>,
-    /// More that can be done with the course.
+    /// Further controls for the dialog's footer.
     #[prop_or_default]
     pub children: Html,
 }
 
-/// The dialog.
 #[component]
 pub fn Contents(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
@@ -28,7 +27,7 @@ pub fn Contents(props: &Props) -> Html {
         let (dialog, on_close, on_ask) =
             (dialog.clone(), props.on_close.clone(), props.on_ask.clone());
         Callback::from(move |ask| {
-            // At once: it gives the focus back, and the lesson takes it then.
+            // Close synchronously: closing restores the focus, and must do so before the lesson takes it.
             if let Some(dialog) = dialog.cast::<web_sys::HtmlDialogElement>() {
                 dialog.close();
             }
@@ -128,7 +127,7 @@ fn lesson(
     known: Option<LessonProgress>,
     on_ask: &Callback<Ask>,
 ) -> Html {
-    // Who was at the first step has nothing to take up.
+    // A lesson that was left at its first step has nothing to resume.
     let left = known.filter(|known| !known.done && known.step > 1).map(|known| known.step);
     let state = match known {
         Some(LessonProgress { done: true, .. }) => "✓ done".to_string(),
@@ -165,7 +164,7 @@ fn begin(entry: &'static Entry, ask: Ask, sign: &str, state: &str, on_ask: &Call
     item(sign, entry.title(), (kind, entry.about()), &state, onclick)
 }
 
-/// What it is about and how far it is done describe it, and are no part of its name.
+/// A menu item. The summary and the progress are its accessible description, not part of its accessible name.
 fn item(
     sign: &str,
     title: &str,

@@ -1,11 +1,9 @@
-//! The course data that this browser keeps for a visitor: progress, solutions to hand in, and a challenge that is being
-//! made.
+//! The course data in local storage: progress, solutions to hand in, and the draft of a challenge.
 
 use kvorum::course::{Draft, Progress, Solutions};
 
 pub use crate::state::kept::{Kept, Kind};
 
-/// What is done of the course.
 pub const PROGRESS: Kind<Progress> = Kind {
     memory: "kvorum-progress",
     to_text: Progress::to_text,
@@ -16,7 +14,7 @@ pub const PROGRESS: Kind<Progress> = Kind {
     your progress is lost when you close the page.",
 };
 
-/// What can be handed in.
+/// The solutions that can be handed in.
 pub const SOLUTIONS: Kind<Solutions> = Kind {
     memory: "kvorum-solutions",
     to_text: Solutions::to_text,
@@ -27,7 +25,7 @@ pub const SOLUTIONS: Kind<Solutions> = Kind {
     you close the page.",
 };
 
-/// A challenge that is being made.
+/// The draft in the challenge builder.
 pub const DRAFT: Kind<Draft> = Kind {
     memory: "kvorum-draft",
     to_text: Draft::to_text,

@@ -1,4 +1,4 @@
-//! A lesson as the bar shows it: a sentence or a question, what came of the answer, and what to remember.
+//! A lesson in the guide's bar: a sentence or a question, the outcome of the answer, and the takeaways.
 
 use kvorum::course::{Caption, Entry, Outcome, Prediction, Protocol, Question, Trouble};
 use kvorum::format::glossary::RAFT_ONLY;
@@ -18,7 +18,7 @@ use crate::widgets::time_buttons::moment;
 const NOTES_ID: &str = "teachers-notes";
 const EVENTS_ID: &str = "since-the-question";
 
-/// A step.
+/// The bar's content for one step.
 #[inline(never)]
 pub(super) fn step(caption: &Caption, session: &Session, on_ask: &Callback<Ask>) -> Parts {
     let prediction = caption
@@ -40,14 +40,14 @@ pub(super) fn step(caption: &Caption, session: &Session, on_ask: &Callback<Ask>)
     }
 }
 
-/// The words that the glossary must not explain: beside Raft, a leader or a commit is something else.
+/// The terms that the glossary must not explain: in other protocols, “leader” or “commit” mean something else.
 fn unexplained(session: &Session) -> Vec<&'static str> {
     session.look().program().map_or_else(Vec::new, |_| RAFT_ONLY.to_vec())
 }
 
-/// Where it is, and what is a click away: words, the teacher's notes, to go on without clicks, to leave.
+/// The step counter, and the buttons for the glossary, the teacher's notes, auto-advance and leaving.
 fn beside_title(caption: &Caption, on_ask: &Callback<Ask>) -> Html {
-    // The cluster has not yet done what the sentence says.
+    // Says so if the cluster has not yet done what the sentence describes.
     let state = match caption {
         _ if caption.asks() => ": time is paused",
         _ if matches!(caption.trouble, Some(Trouble::Broken(_))) => ": a property is broken",
@@ -83,7 +83,7 @@ fn notes(caption: &Caption) -> Html {
     html! { <>{ for caption.notes.iter().map(|note| html! { <p>{ text_with_marks(note, &[]) }</p> }) }</> }
 }
 
-/// What the teacher may say, and what comes next.
+/// The teacher's notes and a preview of the next step.
 #[inline(never)]
 pub(super) fn aside(caption: &Caption) -> Html {
     html! {
@@ -114,7 +114,7 @@ fn buttons(caption: &Caption, on_ask: &Callback<Ask>) -> Html {
     }
 }
 
-/// The answers to a question. The numbers are keys.
+/// The answer buttons. Their numbers are keyboard shortcuts.
 fn answers(question: &Question, on_ask: &Callback<Ask>) -> Html {
     let answer = |(place, label): (usize, &String)| {
         let onclick = on_ask.reform(move |_: web_sys::MouseEvent| Ask::Answer(Some(place)));
@@ -145,7 +145,7 @@ fn outcome(question: &Question, prediction: &Prediction, session: &Session) -> H
     }
 }
 
-/// What has happened since the question, each with its time, which leads there.
+/// The events since the question, each with a button that seeks to its time.
 fn since(caption: &Caption, session: &Session) -> Html {
     let prediction = caption.question.as_ref().and_then(|question| question.prediction.as_ref());
     let events = prediction.and_then(|it| it.outcome.as_ref()).map(|outcome| &outcome.events[..]);
@@ -204,7 +204,7 @@ fn trouble(trouble: &Trouble) -> String {
     }
 }
 
-/// What to remember, and where to go from there.
+/// The summary after the last step: takeaways, and links onward.
 #[inline(never)]
 pub(super) fn after(
     caption: &Caption,
@@ -231,7 +231,7 @@ pub(super) fn after(
     }
 }
 
-/// From the lesson of a protocol to its program, in which the search finds the failure by itself.
+/// In a protocol's lesson, the button that opens its program and searches for its classic failure.
 fn failure_button(caption: &Caption, on_ask: &Callback<Ask>) -> Html {
     let weakness = Protocol::named(caption.id.as_str()).and_then(|it| it.weakness.as_ref());
     let Some(weakness) = weakness else { return Html::default() };
@@ -243,14 +243,14 @@ fn failure_button(caption: &Caption, on_ask: &Callback<Ask>) -> Html {
     }
 }
 
-/// The sentences to remember.
+/// The list of takeaways.
 pub(super) fn remember(after: &[String], unexplained: &[&'static str]) -> Html {
     html! {
         <ul role="list" class="guide-remember">{ for after.iter().map(|line| html! { <li key={line.clone()}>{ text_with_new_words(line, &mut unexplained.to_vec()) }</li> }) }</ul>
     }
 }
 
-/// The buttons that lead on from there; `first` comes before them.
+/// The buttons that lead to the next lesson or challenge; `first` comes before them.
 pub(super) fn onward_buttons(first: Html, onward: Onward, on_ask: &Callback<Ask>) -> Html {
     let to = |entry: Option<&'static Entry>, kind: &'static str, class: &'static str| {
         let Some(entry) = entry else { return html! { <span key={kind} hidden=true /> } };
@@ -264,7 +264,7 @@ pub(super) fn onward_buttons(first: Html, onward: Onward, on_ask: &Callback<Ask>
             { first }
             <button key="free" type="button" class="button onward" title="Send requests and cause faults" onclick={on_free}><small>{ "This cluster " }</small>{ "Play freely" }</button>
             { to(onward.challenge, "Challenge", "button onward") }
-            // Where “Next” was, for whoever clicks on.
+            // Placed where “Next” was, so that the user can keep clicking.
             if onward.compares {
                 <button key="compare" type="button" class="button onward primary" onclick={on_compare}><small>{ "Protocols " }</small>{ "Compare" }</button>
             } else {

@@ -1,4 +1,4 @@
-//! The course: lessons, challenges, the tour, and what is done of them.
+//! The course: lessons, challenges, the tour, homework, and the visitor's progress.
 
 pub mod bar;
 pub mod challenge;

@@ -1,7 +1,7 @@
 //! The command palette: everything the page can do, found by typing, and any line of the script language.
 //!
-//! The palette is a dialog with a field and a list, in which one row is always chosen. The app and the console do what
-//! the row says.
+//! The palette is a dialog with a field and a list, in which one row is always selected. The app or the console
+//! executes that row.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -40,28 +40,26 @@ pub struct Props {
 /// A row of the list.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Command {
-    /// What is read, and what is typed to find it.
+    /// The row's label, which the search matches.
     pub words: String,
     /// The text beside the row: its key, or the line that does the same.
     pub hint: String,
     pub does: Does,
 }
 
-/// What a row does.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Does {
     Key(Shortcut),
     Go(Landmark, bool),
     /// A line of the script language.
     Line(String),
-    /// Goes on with the line in the field.
+    /// Replaces the field's text with this completion.
     Complete(String),
 }
 
-/// What of a long list is shown.
 const MOST: usize = 60;
 
-/// What the field says, and the row that is chosen.
+/// The field's text, the selected row, and the last error.
 #[derive(Clone, Default)]
 struct Draft {
     text: String,
@@ -69,10 +67,10 @@ struct Draft {
     problem: Option<String>,
 }
 
-/// The draft. It is not a Yew state, since a fast typist is ahead of the rendering.
+/// A `RefCell` instead of a Yew state, since fast typing outruns the rendering.
 type Kept = Rc<RefCell<Draft>>;
 
-/// Puts another draft in its place, and renders it.
+/// Replaces the palette's state, and renders it.
 type Set = Callback<Draft>;
 
 #[component]
@@ -136,7 +134,7 @@ fn option(number: usize, command: &Command, is_chosen: bool, choose: &Callback<C
     }
 }
 
-/// Does what a row does, and closes the dialog; or says why it can't be done.
+/// Executes a row and closes the dialog, or shows why the row was refused.
 fn choose(
     props: &Props,
     (draft, set): (&Kept, &Set),
@@ -178,7 +176,7 @@ fn choose(
     })
 }
 
-/// Up and down along the rows.
+/// Moves the selection with the arrow keys.
 fn walk(props: &Props, draft: &Kept, set: &Set) -> Callback<KeyboardEvent> {
     let (props, draft, set) = (props.clone(), Rc::clone(draft), set.clone());
     Callback::from(move |event: KeyboardEvent| {
@@ -195,7 +193,7 @@ fn walk(props: &Props, draft: &Kept, set: &Set) -> Callback<KeyboardEvent> {
     })
 }
 
-/// Enter takes the row that is chosen.
+/// Enter executes the selected row.
 fn submit(props: &Props, draft: &Kept, choose: &Callback<Command>) -> Callback<SubmitEvent> {
     let (props, draft, choose) = (props.clone(), Rc::clone(draft), choose.clone());
     Callback::from(move |event: SubmitEvent| {
@@ -209,7 +207,7 @@ fn submit(props: &Props, draft: &Kept, choose: &Callback<Command>) -> Callback<S
     })
 }
 
-/// The event comes late: the dialog may be open again by then.
+/// The `close` event arrives late, so ignore it if the dialog is open again by then.
 fn closed(on_close: &Callback<()>) -> Callback<yew::Event> {
     let on_close = on_close.clone();
     Callback::from(move |event: yew::Event| {
@@ -219,7 +217,7 @@ fn closed(on_close: &Callback<()>) -> Callback<yew::Event> {
     })
 }
 
-/// The row that is chosen is always seen.
+/// Scrolls the selected row into view.
 fn show_row(row: usize) {
     let document = page::window().and_then(|window| window.document());
     let row = document.and_then(|document| document.get_element_by_id(&format!("command-{row}")));
@@ -233,8 +231,8 @@ fn show_row(row: usize) {
     }
 }
 
-/// The rows for what stands in the field: the line as it stands, if it can be read; then commands of the page that
-/// have all its words, and the ways to go on with the line.
+/// The rows for the typed text: the text itself if it parses as a script line, then the page's commands that contain
+/// all its words, then completions.
 fn rows(props: &Props, text: &str) -> Vec<Command> {
     let mut rows = Vec::new();
     if !text.trim().is_empty() && mistake(props, text).is_none() {
@@ -257,17 +255,17 @@ fn rows(props: &Props, text: &str) -> Vec<Command> {
     rows
 }
 
-/// The error in the line that was typed into the field, if it can't be read.
+/// The parse error of the typed line, if any.
 fn mistake(props: &Props, text: &str) -> Option<String> {
     let mistake = props.session.look().mistake_in(text);
     mistake.map(|mistake| sentence(&mistake.to_string()))
 }
 
-/// Those that have every word that was typed.
+/// The commands that contain every typed word.
 pub fn fitting(commands: Vec<Command>, text: &str) -> Vec<Command> {
     let text = text.to_lowercase();
     let fits = |command: &Command| {
-        // Counterexamples are also found by the name that they had first.
+        // “famous” is an alias that also finds the counterexamples.
         let also =
             if matches!(command.does, Does::Key(Shortcut::Famous(_))) { "famous" } else { "" };
         let words = format!("{} {} {also}", command.words, command.hint).to_lowercase();
@@ -276,13 +274,13 @@ pub fn fitting(commands: Vec<Command>, text: &str) -> Vec<Command> {
     commands.into_iter().filter(fits).collect()
 }
 
-/// The line as it stands.
+/// A row that runs the typed line.
 fn line(text: &str) -> Command {
     let line = text.trim().to_string();
     Command { words: line.clone(), hint: "run".to_string(), does: Does::Line(line) }
 }
 
-/// The line with what could be its last word.
+/// A row for each completion of the line's last word.
 pub fn longer(text: &str, completions: Vec<String>) -> Vec<Command> {
     let begun = text.rfind(char::is_whitespace).map_or(0, |space| space + 1);
     let head = &text[..begun];
@@ -294,7 +292,7 @@ pub fn longer(text: &str, completions: Vec<String>) -> Vec<Command> {
     go_on.collect()
 }
 
-/// Everything that the page can do at this moment, beside lines.
+/// All commands that the page offers at this moment, apart from typed lines.
 pub fn commands(nodes: &[Rc<NodeView>], keymap: &Keymap) -> Vec<Command> {
     let mut all = Vec::new();
     for (place, (_, _, shortcut, what)) in KEYS.into_iter().enumerate() {
@@ -364,14 +362,14 @@ fn of_network(nodes: &[Rc<NodeView>]) -> Vec<Command> {
     all
 }
 
-/// Whether a node leads.
+/// Whether a running node is the leader.
 fn leads(nodes: &[Rc<NodeView>]) -> bool {
     let is_leader =
         |node: &Rc<NodeView>| node.status == Status::Running && node.role == Some(RoleView::Leader);
     nodes.iter().any(is_leader)
 }
 
-/// What can be done to a node; `nodes` are all.
+/// The commands for one node; `nodes` is the whole cluster.
 fn of_node(node: &NodeView, nodes: &[Rc<NodeView>]) -> Vec<Command> {
     let id = node.id;
     let line = |words: &str, line: &str| {
@@ -413,7 +411,7 @@ fn of_node(node: &NodeView, nodes: &[Rc<NodeView>]) -> Vec<Command> {
     all
 }
 
-/// The other states that its disk can have.
+/// A command for each other state of the node's disk.
 fn of_disk(node: &NodeView) -> impl Iterator<Item = Command> {
     let (id, now) = (node.id, node.disk);
     DiskState::ALL.into_iter().filter(move |state| *state != now).map(move |state| {

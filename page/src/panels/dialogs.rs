@@ -82,7 +82,7 @@ pub fn Help(props: &HelpProps) -> Html {
     }
 }
 
-/// Which Kvorum this is, and what it is made of.
+/// The version, the commit, and a link to the licenses.
 fn about() -> Html {
     let Release { commit, licences } = Release::here();
     let version = concat!("Kvorum ", env!("CARGO_PKG_VERSION"));
@@ -95,7 +95,7 @@ fn about() -> Html {
     }
 }
 
-/// What is typed, and what it does.
+/// A list of keys or query parameters, each with its description.
 fn pairs(class: &'static str, rows: &[(&'static str, &'static str)]) -> Html {
     let row = |(typed, words): &(&'static str, &'static str)| html! { <div key={*typed}><dt><kbd>{ *typed }</kbd></dt><dd>{ *words }</dd></div> };
     html! { <dl {class}>{ for rows.iter().map(row) }</dl> }
@@ -139,7 +139,7 @@ fn messages() -> Html {
             <div key={words}><dt data-hue="3">{ icons::picture(signs::message(shape), SIGN, label) }</dt><dd>{ words }</dd></div>
         }
     };
-    // No node of the page runs a program yet.
+    // The legend leaves out the generic sign for a program's messages.
     let seen = MESSAGES.into_iter().filter(|(shape, _)| *shape != Shape::Message);
     html! { <dl class="legend">{ for seen.map(row) }</dl> }
 }
@@ -149,7 +149,7 @@ pub struct NewProps {
     pub is_open: bool,
     pub session: Session,
     pub on_close: Callback<()>,
-    /// After a new cluster has begun.
+    /// Called after a new cluster has begun.
     pub on_begun: Callback<()>,
 }
 
@@ -218,7 +218,7 @@ pub fn NewCluster(props: &NewProps) -> Html {
     }
 }
 
-/// Keeps what is typed in a field.
+/// Stores a field's text in the state.
 fn typed(text: &UseStateHandle<String>) -> Callback<InputEvent> {
     let text = text.setter();
     Callback::from(move |event: InputEvent| {

@@ -1,4 +1,4 @@
-//! The line at the top: what the cluster is at this moment, and the page's own buttons.
+//! The header: the cluster's current status, and the page's own buttons.
 
 use kvorum::format::clock::clock_text;
 use kvorum::playground::view::{Broken, Modified, Part, Summary};
@@ -12,7 +12,7 @@ use crate::widgets::text::word::word;
 #[derive(Properties, PartialEq)]
 pub struct Props {
     pub summary: Summary,
-    /// What the cluster is, where it is a real one.
+    /// The name of the system, if the cluster is a real one.
     pub engine: Option<String>,
     /// How many nodes are on each side of a partition.
     pub sides: Vec<usize>,
@@ -24,13 +24,13 @@ pub struct Props {
     pub children: Html,
     pub on_new: Callback<()>,
     pub on_share: Callback<()>,
-    /// Where runs are kept.
+    /// Opens the saved runs. `None` if this page saves none.
     pub on_runs: Option<Callback<()>>,
     pub on_help: Callback<()>,
-    /// Runs when a button asks for the same as a key.
+    /// Called by buttons that do the same as a keyboard shortcut.
     pub on_key: Callback<Shortcut>,
     pub projector: bool,
-    /// Whether the page shows the verdicts when they are asked for.
+    /// Whether the page has a verdicts panel to open.
     pub has_verdicts: bool,
 }
 
@@ -148,7 +148,7 @@ fn modified_chip(modified: &Modified) -> Html {
     html! { <li class="chip" data-tone="fault" data-modified={if is_past { "before" } else { "now" }} {title}>{ words }</li> }
 }
 
-/// What is wrong with the world as a whole.
+/// The chips for cluster-wide faults: a partition, and chaos.
 fn fault_chips(sides: &[usize], chaos: u32) -> Html {
     let counts: Vec<String> = sides.iter().map(usize::to_string).collect();
     html! {

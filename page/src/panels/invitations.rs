@@ -1,4 +1,4 @@
-//! Four things to do, each a click away, in a row that stays as it is: what was done can be taken back at the same place.
+//! A row of four suggested actions. The buttons never move, so a fault is undone by the button that caused it.
 
 use kvorum::playground::{Action, ClientId, Command, Input, Key, NodeId, Operation, Value};
 use yew::prelude::{Callback, Html, Properties, component, html, use_state_eq};
@@ -7,7 +7,7 @@ use crate::browser::page;
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 
-/// One of the things to do. The tour asks for one at a time.
+/// The tour offers one of these at a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Deed {
     Write,
@@ -16,7 +16,7 @@ pub enum Deed {
     Begin,
 }
 
-/// What is written, one after the other.
+/// The values that the write button cycles through.
 const CITIES: [&str; 6] = ["Oslo", "Rome", "Lima", "Cairo", "Tokyo", "Quito"];
 
 #[derive(Properties, PartialEq)]
@@ -24,11 +24,11 @@ pub struct Props {
     pub session: Session,
     pub leader: Option<NodeId>,
     pub nodes: Vec<NodeId>,
-    /// Those of them that are down.
+    /// The nodes that are down.
     pub down: Vec<NodeId>,
     /// Whether the network is cut now.
     pub is_cut: bool,
-    /// What can be done now. The others keep their places.
+    /// The actions that are enabled. The other buttons keep their places.
     pub offered: Vec<Deed>,
     /// Writes a note about what was done.
     pub on_note: Callback<String>,
@@ -75,7 +75,7 @@ fn write(city: &str) -> Option<Input> {
     Some(Input::Act(Action::Request { client: ClientId::YOU, operation, via: None }))
 }
 
-/// Kills the leader, or restarts whoever is down.
+/// Kills the leader, or restarts the nodes that are down.
 fn kill(props: &Props) -> Html {
     let words = match props.down.as_slice() {
         [] => "Kill the leader".to_string(),
@@ -112,15 +112,15 @@ fn cut(props: &Props) -> Html {
     invitation(props, Deed::Cut, words, is_possible, onclick)
 }
 
-/// Another cluster of the same size. The one before is among the runs.
+/// Starts another cluster of the same size. The previous one stays among the saved runs.
 fn begin(props: &Props) -> Html {
     let nodes = u32::try_from(props.nodes.len().max(1)).unwrap_or(5);
     let onclick = send(props, move || Some(Input::Restart { nodes, seed: page::draw_seed() }));
     invitation(props, Deed::Begin, "New cluster".to_string(), true, onclick)
 }
 
-/// Does it, and lets time pass, so that it is seen. Says why if it is refused. The second click of a double click would
-/// take back what the first has done.
+/// Applies the input and resumes playback so that its effect is visible, or reports the refusal. Ignores the second
+/// click of a double click, which would undo the first.
 fn send(
     props: &Props,
     input: impl Fn() -> Option<Input> + 'static,

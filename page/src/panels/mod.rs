@@ -1,7 +1,7 @@
 //! The parts around the stage: the header, controls, requests, tabs, notices, dialogs.
 //!
-//! `tabs` has the panels of which one is open: events, inspector, verdicts, console, branches. `controls` has the
-//! buttons and sliders for the world.
+//! `tabs` has the tabbed panels: events, inspector, verdicts, console, branches. `controls` has the buttons and sliders
+//! for the network, timing and faults.
 
 pub mod commands;
 pub mod controls;

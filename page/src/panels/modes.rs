@@ -1,4 +1,4 @@
-//! How much of the page is shown: the choice of a mode, and the drawers that lead from the stage to more.
+//! The mode selector, and the drawers that lead from the stage to modes with more panels.
 
 use yew::prelude::{Callback, Html, Properties, component, html};
 
@@ -9,7 +9,7 @@ use crate::state::screen::Mode;
 #[derive(Properties, PartialEq)]
 pub struct Props {
     pub mode: Mode,
-    /// Whether a lesson or a challenge is on.
+    /// Whether a lesson or a challenge is active.
     #[prop_or_default]
     pub with_lesson: bool,
     /// Whether the nodes can be given a program.
@@ -21,7 +21,7 @@ pub struct Props {
     pub on_sheet: Callback<Sheet>,
 }
 
-/// The tooltip of what leads to this mode, with the key if it does too.
+/// The tooltip of a control that switches to this mode. It names the key if the key would switch there too.
 fn tooltip(title: &str, mode: Mode, props: &Props) -> String {
     let key = if props.mode.next(props.with_lesson) == mode { " (q)" } else { "" };
     format!("{title}{key}")
@@ -62,7 +62,7 @@ pub fn Drawers(props: &Props) -> Html {
             }
         });
         let title = tooltip(title, mode, props);
-        // The words have a part of their own: WebKit writes no button from top to bottom.
+        // The label needs its own element: WebKit can't lay out a button's text vertically.
         html! { <button key={label} type="button" class="drawer" data-to={mode.name()} {title} {onclick}><span>{ label }</span></button> }
     };
     html! {

@@ -24,11 +24,11 @@ pub struct Props {
     pub notice: Option<Notice>,
     pub progress: Option<JobProgress>,
     pub script: Option<ScriptProgress>,
-    /// Whether something that was asked for waits for the rest of the program.
+    /// Whether a request of the user waits for the lazily loaded part of the page.
     pub is_waiting: bool,
     /// Saves the run as a file.
     pub on_save: Callback<()>,
-    /// Runs when a button asks for the same as a key.
+    /// Called by buttons that do the same as a keyboard shortcut.
     pub on_key: Callback<Shortcut>,
 }
 
@@ -109,7 +109,7 @@ fn remember_origin(came_from: Rc<RefCell<Option<HtmlElement>>>) -> Callback<Focu
     })
 }
 
-/// What a job does, and its progress in percent.
+/// The label of a job, and its progress in percent.
 fn job(progress: JobProgress) -> (String, u64) {
     let (words, percent) = match progress {
         JobProgress::Seeking(percent) => ("Playing up to that instant", percent),
@@ -130,9 +130,9 @@ fn is_here(element: &HtmlElement) -> bool {
     element.closest(".notices").is_ok_and(|found: Option<Element>| found.is_some())
 }
 
-/// The user has read the notice that is shown.
+/// Dismisses the shown notice.
 pub fn read(session: &Session) {
-    // A new version is told of only where there is no other notice.
+    // The notice of a new version appears only when there is no other, so that is the one being dismissed.
     if session.notice().is_none() {
         offline::put_off();
     }

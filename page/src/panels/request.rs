@@ -1,7 +1,6 @@
-//! The form that sends a request, and the ways of the latest ones.
+//! The form that sends a request, and the traces of the latest requests.
 //!
-//! An error in a field is shown beside it, in the words of the store's own limits; nothing is
-//! sent then.
+//! If a field exceeds the store's limits, the store's error appears beside it and nothing is sent.
 
 use kvorum::format::sentences::sentence;
 use kvorum::observed::trace::System;
@@ -183,7 +182,7 @@ fn field(
     }
 }
 
-/// So many named clients are offered; the console knows more.
+/// The number of named clients in the form; the console accepts more.
 const NAMED: u32 = 5;
 
 fn client_choice(draft: &UseStateHandle<Draft>) -> Html {
@@ -293,7 +292,7 @@ fn send(props: &Props, draft: &UseStateHandle<Draft>, verb: Verb) -> Callback<()
     })
 }
 
-/// Any request with this verb.
+/// A sample request with this verb, to check whether the verb is permitted.
 fn any(verb: Verb) -> Option<Action> {
     let draft = Draft { expected: "blue".to_string(), ..Draft::default() };
     let operation = operation(&draft, verb).ok()?;

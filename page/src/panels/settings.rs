@@ -1,4 +1,4 @@
-//! The settings: what a user chooses once for every visit, and which key does what.
+//! The settings dialog: preferences that last across visits, and key bindings.
 
 use web_sys::{HtmlInputElement, KeyboardEvent, MouseEvent};
 use yew::prelude::{Callback, Html, Properties, component, html};
@@ -15,7 +15,7 @@ use crate::widgets::dialog::use_dialog;
 pub struct Props {
     pub is_open: bool,
     pub keys: Keys,
-    /// Runs when something was chosen that the page shows.
+    /// Called when a setting has changed, so that the page renders again.
     pub on_change: Callback<()>,
     pub on_close: Callback<()>,
 }
@@ -24,7 +24,7 @@ pub struct Props {
 pub fn Settings(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
     let said = use_state(String::new);
-    // Says what came of a choice, and renders it.
+    // Shows a status message after a choice, and renders the page.
     let say = {
         let (said, on_change) = (said.setter(), props.on_change.clone());
         Callback::from(move |text: String| {
@@ -72,7 +72,7 @@ fn choices(preference: &'static Preference, say: &Callback<String>) -> Html {
     }
 }
 
-/// Every key of the page, with a field that takes another one.
+/// The list of shortcuts, each with a field to rebind it.
 fn keys(keys: &Keys, say: &Callback<String>) -> Html {
     let on_usual = {
         let (keys, say) = (keys.clone(), say.clone());
@@ -107,7 +107,7 @@ fn keys(keys: &Keys, say: &Callback<String>) -> Html {
     }
 }
 
-/// Makes the key that is pressed in a field the key for the command at this place of the table.
+/// Binds the key that is pressed in a field to the command at this index of `KEYS`.
 fn take_key(keys: &Keys, place: usize, say: &Callback<String>) -> Callback<KeyboardEvent> {
     let (keys, say) = (keys.clone(), say.clone());
     Callback::from(move |event: KeyboardEvent| {
@@ -123,7 +123,7 @@ fn take_key(keys: &Keys, place: usize, say: &Callback<String>) -> Callback<Keybo
             _ => keys.change(|keymap| keymap.choose(place, &key)),
         };
         match done {
-            // It leads on, or out of the dialog.
+            // The key is needed to move the focus or to close the dialog.
             Err(NotFree::Needed) => return,
             Err(NotFree::Taken(taken)) => {
                 say.emit(format!("{} is taken: {taken}.", key_name(&key)))

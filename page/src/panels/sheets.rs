@@ -1,4 +1,4 @@
-//! The panels that are sheets on a phone, and the buttons that open them there and lead to the other modes.
+//! On a phone, panels are sheets that cover the stage. These buttons open them and switch modes.
 
 use yew::prelude::{Callback, Html, Properties, component, html};
 
@@ -10,18 +10,17 @@ const CONTROLS: (Sheet, &str, &str) = (Sheet::Controls, "controls", "Controls");
 const REQUEST: (Sheet, &str, &str) = (Sheet::Request, "request", "Request");
 const LOG: (Sheet, &str, &str) = (Sheet::Log, "log", "Events");
 
-/// Whether a sheet lies over the stage. Where there is room for the panels beside it, none does.
+/// Whether a sheet covers the stage. Never true if the panels fit beside it.
 pub fn is_any_seen() -> bool {
     page::is_seen(".sheet-buttons [aria-expanded=true]")
 }
 
 #[derive(Properties, PartialEq)]
 pub struct Props {
-    /// The one that is open.
     pub open: Option<Sheet>,
     pub on_sheet: Callback<Sheet>,
     pub mode: Mode,
-    /// Whether a lesson or a challenge is on.
+    /// Whether a lesson or a challenge is active.
     pub with_lesson: bool,
     pub on_mode: Callback<Mode>,
 }
@@ -32,7 +31,7 @@ pub fn SheetButtons(props: &Props) -> Html {
         let is_open = props.open == Some(sheet);
         let onclick = props.on_sheet.reform(move |_: web_sys::MouseEvent| {
             if !is_open {
-                // It lies over the rest: the next Tab leads into it.
+                // The sheet covers the page, so the next Tab must lead into it.
                 page::focus_soon(format!("#sheet-{id}"));
             }
             sheet

@@ -1,9 +1,9 @@
-//! Nothing is lost: saves the run in the browser as it goes, and brings it back after a reload.
+//! Saves the run in the browser as it changes, and restores it after a reload.
 //!
-//! A tab remembers which run it keeps. What was done is saved soon after it, before another run takes its place, and
-//! when the page goes: then without waiting for anything, and for safety's sake also into the tab's own memory, which
-//! needs no turn of the program, and whose run is put among the others at the next start. Where the browser keeps
-//! nothing, or what it kept is damaged, the user is told once and the page goes on without saving.
+//! Each tab remembers which saved run is its own. The run is saved shortly after each action, before another run
+//! replaces it, and when the page is hidden or unloaded. That last save can't be awaited, so it also writes a backup to
+//! session storage, which is synchronous; the next start moves the backup into the database. If storage is unavailable
+//! or damaged, the user is warned once and the page continues without saving.
 
 use std::cell::{Cell, RefCell};
 use std::rc::{Rc, Weak};
@@ -32,18 +32,18 @@ use crate::state::session::Session;
 /// How often the run is saved while it changes, in milliseconds.
 const EVERY_MS: u32 = 1_000;
 
-/// How soon it is saved after something was done: several things done at once are saved together.
+/// The delay between an action and its save, so that actions in quick succession are saved together.
 const SOON_MS: u32 = 100;
 
-/// What a tab remembers beside its run (`tab.rs`): the link that it opened last, and what it may not have kept any more
-/// when it went.
+/// Session storage keys, besides those in `tab.rs`: the link that this tab opened last, and the backup of its last
+/// save.
 const LINK: &str = "kvorum-link";
 const LAST: &str = "kvorum-last";
 
-/// The longest text of a run that a tab remembers, in bytes: browsers give a tab some megabytes.
+/// The size limit of the backup: session storage holds only a few megabytes.
 const MOST_LAST: usize = 1_000_000;
 
-/// Saves for as long as it is kept; clones share it.
+/// Saves the run until the last clone is dropped.
 #[derive(Clone)]
 pub struct Autosave(Rc<Inner>);
 
@@ -53,17 +53,18 @@ struct Inner {
     keeping: RefCell<Keeping>,
     /// The link that is being opened, and the run that it will be.
     link: RefCell<Option<(RunId, String)>>,
-    /// In a frame of another page: opens what the address names, and keeps nothing.
+    /// Whether the page is embedded in another. It then opens the run in its address, and saves nothing.
     is_guest: bool,
-    /// Whether it still looks for the run of this tab. The run that is shown until then is not saved.
+    /// Whether this tab's saved run is still being looked up. Until then, the shown run is not saved.
     is_looking: Cell<bool>,
-    /// Whether a run was handed over. The hub's may arrive before the storage is open, and is newer than the one kept there.
+    /// Whether a run was already opened. The hub's run may arrive before the database is open, and is newer than the
+    /// saved one.
     has_opened: Cell<bool>,
-    /// Whether it is known if the browser keeps anything for this page.
+    /// Whether the attempt to open the database has finished.
     is_storage_known: Cell<bool>,
-    /// Whether it is writing.
+    /// Whether a write is in progress.
     is_busy: Cell<bool>,
-    /// When the tab remembered its run for safety's sake, as [`StoredRun::saved`].
+    /// When the backup was written to session storage, as in [`StoredRun::saved`].
     last: Cell<f64>,
     /// Whether the user was told that nothing can be saved.
     is_told: Cell<bool>,
@@ -78,8 +79,7 @@ impl PartialEq for Autosave {
 }
 
 impl Autosave {
-    /// Opens the run that the address names, or the one that this tab kept before it was reloaded, and
-    /// saves from then on.
+    /// Opens the run that the address names, or else this tab's run from before the reload, and starts saving.
     pub fn start(session: Session, is_guest: bool) -> Self {
         let is_back =
             |link: &String| page::is_loaded_again() && page::recall(LINK).as_ref() == Some(link);
@@ -101,7 +101,7 @@ impl Autosave {
             soon: RefCell::default(),
             timers: RefCell::default(),
         }));
-        // Nothing moves while it is looked for.
+        // Pause the cluster while the saved run is looked up.
         autosave.0.session.expect_run(kept.is_some());
         let waits = kept.is_some() && autosave.0.session.look().is_playing();
         if waits {
@@ -121,7 +121,7 @@ impl Autosave {
         autosave
     }
 
-    /// Opens the run that was kept, and saves from then on. `waits`: the cluster stands still until then.
+    /// Opens the saved run, and enables saving. `waits` says that the cluster was paused for the lookup.
     async fn look_for(self, kept: Option<(String, String)>, waits: bool) {
         let is_new = kept.is_none();
         page::next_task().await;
@@ -135,7 +135,8 @@ impl Autosave {
         self.0.session.expect_run(false);
         let store = self.0.store.borrow().clone();
         if let Some(store) = store.filter(|_| is_new) {
-            // The browser compiles a function when it is first called. With all of that, the first saving would block a slow phone.
+            // Warm up: the browser compiles functions on their first call, so a cold first save would block a slow
+            // phone.
             page::next_task().await;
             std::hint::black_box(self.0.session.look().archive().to_string());
             page::next_task().await;
@@ -143,7 +144,7 @@ impl Autosave {
         }
     }
 
-    /// Opens the storage, and the run that was kept in it. Whether one is being opened.
+    /// Opens the database and this tab's saved run. Returns whether a run is being opened.
     async fn begin(&self, kept: Option<(String, String)>) -> bool {
         if self.0.is_guest {
             return false;
@@ -166,7 +167,7 @@ impl Autosave {
         *self.0.store.borrow_mut() = Some(store);
         match kept {
             Some((id, line)) if self.0.session.has_lesson() => {
-                // It was taken up at its step, in a run of its own: that takes the place of the one before.
+                // The lesson was resumed at its step in a new run, which replaces the saved one.
                 let playground = self.0.session.look();
                 let entry = Entry::of_kept(page::draw_id(), playground.title(), &id, &line);
                 self.0.keeping.borrow_mut().expect(playground.run_id(), entry);
@@ -192,7 +193,7 @@ impl Autosave {
         if let (Some(window), Some(document)) = (window, document) {
             let listeners = [
                 EventListener::new(&window, "pagehide", move |_| with(&going, Self::save_last)),
-                // As it was left, when one comes back to it: this tab may have kept another run meanwhile.
+                // The page is back from the browser's cache, and this tab may have saved another run meanwhile.
                 EventListener::new(&window, "pageshow", move |_| {
                     with(&coming, Self::remember_shown)
                 }),
@@ -208,7 +209,7 @@ impl Autosave {
         }
     }
 
-    /// Something was done: saves it soon.
+    /// Schedules a save after an action.
     pub fn save_soon(&self) {
         let mut soon = self.0.soon.borrow_mut();
         if soon.is_none() {
@@ -223,7 +224,7 @@ impl Autosave {
         }
     }
 
-    /// Saves the run if it has changed and nothing is being written: else it is saved the next time.
+    /// Saves the run if it has changed, unless a write is in progress; the next tick catches up then.
     fn save_in_turn(&self) {
         if !self.0.is_busy.get() {
             self.save();
@@ -238,7 +239,7 @@ impl Autosave {
         }
     }
 
-    /// The same when this may be the last that the page does.
+    /// Saves the run and writes the backup, since the page may be about to end.
     fn save_last(&self) {
         if !later::is_here() && self.0.session.look().before_last_action().is_some() {
             tab::remember_unsaved();
@@ -257,7 +258,7 @@ impl Autosave {
         }
     }
 
-    /// What a reload of this tab is to bring back.
+    /// Records the run that a reload of this tab should restore.
     fn remember(&self, kept: &StoredRun) {
         tab::remember_run(&kept.id, &kept.line);
         let run = self.0.session.look().run_id();
@@ -274,7 +275,7 @@ impl Autosave {
 
     fn write(&self, store: &RunStore, kept: StoredRun) {
         self.remember(&kept);
-        // It is on its way from here on.
+        // This starts the write, before anything is awaited.
         let written = store.keep(&kept);
         self.0.is_busy.set(true);
         let (autosave, store) = (self.clone(), store.clone());
@@ -310,7 +311,7 @@ impl Autosave {
         }
     }
 
-    /// What is to be saved now, if anything.
+    /// The run to save now, if it needs saving.
     fn next(&self) -> Option<StoredRun> {
         if self.0.is_guest || self.0.is_looking.get() {
             return None;
@@ -327,7 +328,7 @@ impl Autosave {
             archive.branches.iter().map(|branch| branch.recording.actions.len()).sum();
         let is_idle = count == 0 && archive.branches.len() == 1;
         if is_idle && playground.opening_id().is_some() {
-            // The state while a run is opened with the page.
+            // Don't save the placeholder that is shown while the page opens a run.
             entry.mark_unsaved();
             return None;
         }
@@ -358,13 +359,13 @@ impl Autosave {
         }
     }
 
-    /// The same where the playground is being looked at.
+    /// Defers the notice, for callers that have borrowed the playground.
     fn tell_later(&self, notice: Notice) {
         let autosave = self.clone();
         spawn_local(async move { autosave.tell_once(notice) });
     }
 
-    /// Opens a run that is kept here, and goes on keeping it. Whether it is being opened.
+    /// Opens a saved run, and keeps saving it. Returns whether it is being opened.
     pub async fn reopen(&self, id: &str, line: &str) -> bool {
         let Some(store) = self.0.store.borrow().clone() else { return false };
         let standing = self.0.session.standing();
@@ -388,7 +389,7 @@ impl Autosave {
         self.open_run(&LiveRun { text, kept_as: Some(KeptAs { id, line, name }) })
     }
 
-    /// Opens a run that is handed over, by the storage or by the hub, and goes on keeping it. Whether it is being opened.
+    /// Opens a run from the database or the hub, and keeps saving it. Returns whether it is being opened.
     pub fn open_run(&self, run: &LiveRun) -> bool {
         let archive = match Archive::parse(&run.text) {
             Ok(archive) => archive,
@@ -398,7 +399,7 @@ impl Autosave {
                 return false;
             }
         };
-        // How it ends is told when it does.
+        // The session reports the outcome when the run has opened.
         let is_begun = self.0.session.apply(Input::Open(Box::new(archive))).is_ok();
         self.0.has_opened.set(is_begun);
         let opening = self.0.session.look().opening_id().filter(|_| is_begun);
@@ -424,7 +425,7 @@ impl Autosave {
         }
     }
 
-    /// All that is stored, the newest first; `None` where nothing can be kept.
+    /// All stored entries, the newest first; `None` if storage is unavailable.
     pub async fn list(&self) -> Option<Vec<Stored>> {
         later::ask();
         while !self.0.is_storage_known.get() {
@@ -434,7 +435,6 @@ impl Autosave {
         store.list().await.ok()
     }
 
-    /// Forgets what is stored under a key.
     pub async fn delete(&self, key: &JsValue) {
         let store = self.0.store.borrow().clone();
         if let Some(store) = store
@@ -444,7 +444,7 @@ impl Autosave {
         }
     }
 
-    /// Names the run that is being kept.
+    /// Renames the shown run.
     pub fn rename(&self, name: &str) {
         let name: String = name.trim().chars().take(60).collect();
         if !name.is_empty() {
@@ -462,12 +462,12 @@ impl Autosave {
     }
 }
 
-/// What this tab may not have kept any more when it went.
+/// The backup that this tab wrote when it was last hidden or unloaded.
 fn last() -> Option<StoredRun> {
     run_store::from_text(&page::recall(LAST)?)
 }
 
-/// Keeps that, unless it is there, or another tab has it by now.
+/// Moves the backup into the database, unless that already has the same or a newer state, perhaps from another tab.
 async fn put_back(store: &RunStore) {
     let Some(last) = last() else { return };
     let Ok(known) = store.find(&last.id, &last.line).await else { return };

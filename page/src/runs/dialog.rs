@@ -1,4 +1,4 @@
-//! The runs that are kept in this browser: open one again, name this one, delete.
+//! The dialog of the runs saved in this browser: reopen, rename or delete them.
 
 use kvorum::playground::formats::entry::Entry;
 use wasm_bindgen::JsValue;
@@ -22,11 +22,10 @@ pub struct Props {
     pub on_close: Callback<()>,
 }
 
-/// What the browser keeps.
 enum Found {
-    /// It is being looked up.
+    /// The list is still loading.
     NotYet,
-    /// The browser keeps nothing for this page.
+    /// Storage is unavailable.
     Nowhere,
     Runs(Vec<Stored>),
 }
@@ -58,7 +57,7 @@ pub fn Runs(props: &Props) -> Html {
             |entry: &Entry| entry.id == kept.id || entry.replaces.as_ref() == Some(&kept.id);
         current.as_ref().is_some_and(is_it)
     };
-    // At each letter: a dialog that is closed by a key tells of no change.
+    // Rename on every keystroke: closing the dialog by a key fires no `change` event.
     let on_name = {
         let autosave = props.autosave.clone();
         Callback::from(move |event: yew::InputEvent| {
@@ -100,7 +99,7 @@ pub fn Runs(props: &Props) -> Html {
 
 fn row(props: &Props, (place, stored): (usize, &Stored), reload: &Callback<()>) -> Html {
     let words = key_words(&stored.key);
-    // Two keys may have the same words.
+    // Two database keys may have the same text.
     let key = format!("{place}: {words}");
     let delete = {
         let (autosave, key, reload) = (props.autosave.clone(), stored.key.clone(), reload.clone());
@@ -141,7 +140,7 @@ fn row(props: &Props, (place, stored): (usize, &Stored), reload: &Callback<()>) 
     }
 }
 
-/// The day and the hour, as people here write them.
+/// The date and time in the browser's locale.
 fn when(millis: f64) -> String {
     let date = js_sys::Date::new(&JsValue::from_f64(millis));
     date.to_locale_string("default", &JsValue::UNDEFINED).into()

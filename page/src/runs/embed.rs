@@ -1,4 +1,4 @@
-//! Writes the frame that shows a run, a lesson or a challenge in another page, with a preview that is alive.
+//! The dialog that generates an `<iframe>` for a run, a lesson or a challenge, with a live preview.
 
 use kvorum::course::{CHALLENGES, Entry, LESSONS};
 use kvorum::drawing::escaped;
@@ -14,7 +14,7 @@ use crate::state::session::Session;
 use crate::widgets::dialog::use_dialog;
 use crate::widgets::link::{copy, select_all};
 
-/// The sizes of frames: what each is called, and its width and height in pixels. A narrow one is as high as the page needs.
+/// The frame sizes: name, width and height in pixels. Narrow frames are as tall as the page's layout needs.
 const SIZES: [(&str, u32, u32); 4] =
     [("Small", 640, 540), ("Medium", 920, 560), ("Large", 1_040, 640), ("Wide", 1_280, 720)];
 
@@ -26,14 +26,14 @@ pub(super) struct Props {
     pub(super) on_close: Callback<()>,
 }
 
-/// What the frame shows.
+/// The options of the frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Frame {
-    /// A lesson or a challenge as in the address; without one it is the run.
+    /// A lesson or a challenge, as a query parameter. `None` embeds the run.
     course: Option<String>,
     /// As in [`PARTS`].
     parts: Vec<&'static str>,
-    /// The place in [`SIZES`].
+    /// An index into [`SIZES`].
     size: usize,
 }
 
@@ -44,7 +44,7 @@ impl Frame {
         (width, if self.course.is_some() && width < 900 { height + 220 } else { height })
     }
 
-    /// What it shows, in words; `run` is what the run is called.
+    /// The frame's title: that of the lesson or challenge, or else `run`.
     fn title(&self, run: &str) -> String {
         let id = self.course.as_deref().and_then(|course| course.split_once('='));
         let entry = id.and_then(|(_, id)| Entry::named(id));
@@ -104,7 +104,7 @@ pub(super) fn Embed(props: &Props) -> Html {
                     if *known == part { is_on } else { frame.parts.contains(known) }
                 };
                 let parts: Vec<_> = PARTS.into_iter().filter(is_wanted).collect();
-                // A frame shows something.
+                // A frame needs at least one part.
                 if !parts.is_empty() {
                     frame.parts = parts;
                 }
@@ -154,7 +154,7 @@ pub(super) fn Embed(props: &Props) -> Html {
     }
 }
 
-/// The choice between this run and what the course has.
+/// The selector for this run, a lesson or a challenge.
 fn contents(chosen: Option<&str>, on_content: &Callback<yew::Event>) -> Html {
     let option = |kind: &'static str, id: &'static str, title: &str| {
         let value = format!("{kind}={id}");

@@ -1,4 +1,4 @@
-//! Files: the run saved as one, and one opened, by button or by drop.
+//! Saves the run as a file, and opens files that are chosen or dropped.
 
 use gloo_events::{EventListener, EventListenerOptions};
 use gloo_file::Blob;
@@ -27,7 +27,7 @@ pub fn save(session: &Session, name: &str) {
     download(&file_name(name, "kvorum"), &text);
 }
 
-/// `5 nodes, seed 42` as a file's name that ends so.
+/// Builds a file name from a run's name: `5 nodes, seed 42` becomes `kvorum-5-nodes-seed-42.<extension>`.
 pub(super) fn file_name(name: &str, extension: &str) -> String {
     let plain = |c: char| if c.is_alphanumeric() { c } else { '-' };
     let name: String = name.chars().map(plain).collect();
@@ -47,8 +47,8 @@ pub(super) fn open_all(session: Session, mut files: Vec<web_sys::File>) {
     }
 }
 
-/// Opens a file: a run that was saved, or a text with a link in it; or runs it, if it is a script; or grades the answers that
-/// it has, if it is a table or an archive of them.
+/// Opens a file according to its kind: a saved run, a trace, a link, a program, a lesson or challenge, a script to run,
+/// or answers to grade.
 pub fn open(session: Session, file: web_sys::File) {
     if file.size() > trace::MOST_BYTES as f64 {
         session.tell(Notice::problem("This file is too large to be a run."));
@@ -82,7 +82,7 @@ fn open_program(session: &Session, bytes: &[u8]) {
     }
 }
 
-/// What a class has handed in, if a file has more than one answer, is an archive, or joins a class on the desk.
+/// The answers in a file, if it has several, is an archive, or adds to a class that is being graded.
 fn answers(name: &str, bytes: &[u8]) -> Option<Collected> {
     let is_archive = Collected::is_archive(bytes);
     let has_answer =
@@ -125,7 +125,7 @@ fn open_text(session: &Session, text: &str) {
     };
     match archive {
         Ok(archive) if archive.introduction.is_empty() && archive.programs().is_empty() => {
-            // How it ends is told when it does.
+            // The session reports the outcome when the run has opened.
             drop(session.apply(Input::Open(Box::new(archive))));
         }
         Ok(archive) => session.open_shared(archive),
@@ -133,7 +133,7 @@ fn open_text(session: &Session, text: &str) {
     }
 }
 
-/// Runs a script in the console, which tells what came of each line.
+/// Runs a script in the console, which shows the result of each line.
 fn run_script(session: &Session, text: &str) {
     if let Err(why) = session.apply(Input::Console(text.to_string())) {
         session.tell(Notice::problem(why));

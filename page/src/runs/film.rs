@@ -1,4 +1,4 @@
-//! A stretch of the run as an animated picture.
+//! Exports a part of the run as an animated GIF.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -16,7 +16,7 @@ use crate::browser::download::download;
 use crate::runs::files::file_name;
 use crate::runs::pictures::{Props, drawn};
 
-/// How many seconds a film can last, and how many frames it has in each.
+/// The durations on offer, in seconds, and the frames per second.
 const LASTS: [u32; 4] = [3, 5, 10, 20];
 const FRAMES: u32 = 10;
 
@@ -30,7 +30,7 @@ pub(super) fn FilmRow(props: &Props) -> Html {
     let lasts = use_state(|| LASTS[2]);
     let (is_making, goes_on) = (use_state(|| false), use_mut_ref(|| false));
     {
-        // It ends with the dialog.
+        // Closing the dialog cancels the export.
         let goes_on = Rc::clone(&goes_on);
         use_effect_with((), move |()| {
             move || {
@@ -103,15 +103,15 @@ fn field(name: &'static str, text: &UseStateHandle<String>) -> Html {
     html! { <input type="text" inputmode="decimal" autocomplete="off" aria-label={name} value={(**text).clone()} {oninput} /> }
 }
 
-/// `1.234`.
+/// Formats a time in seconds, as in `1.234`.
 fn seconds(at: Time) -> String {
     format!("{}.{:03}", at.as_millis() / 1_000, at.as_millis() % 1_000)
 }
 
-/// Reads what [`seconds`] writes, and what people write.
+/// Parses seconds, with a decimal point or a comma.
 fn time(text: &str) -> Option<Time> {
     let seconds: f64 = text.trim().replace(',', ".").parse().ok()?;
-    // No branch lasts more than a day: it fits.
+    // No branch lasts more than a day, so this range is enough and the cast is safe.
     (0.0..=1e6).contains(&seconds).then(|| Time::from_micros((seconds * 1e6).round() as u64))
 }
 
@@ -129,8 +129,7 @@ async fn save(film: Film, file: &str, said: &UseStateSetter<String>, goes_on: &R
     });
 }
 
-/// Makes the whole film, as long as it is wanted, and tells how far it is, in percent. `None` where that was stopped, or the
-/// browser can't draw it.
+/// Encodes the film, and reports the progress in percent. `None` if it was cancelled or the browser can't draw it.
 async fn make(mut film: Film, goes_on: &RefCell<bool>, told: impl Fn(u32)) -> Option<Vec<u8>> {
     // In hundredths of a second.
     let delay = u16::try_from(100 / FRAMES).ok()?;

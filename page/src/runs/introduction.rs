@@ -8,7 +8,6 @@ use yew::{TargetCast, use_state};
 
 use crate::state::session::Session;
 
-/// Where it can start, in words.
 const STARTS: [(LinkStart, &str); 3] = [
     (LinkStart::Shared, "At this instant"),
     (LinkStart::Beginning, "At the beginning"),
@@ -19,14 +18,14 @@ const STARTS: [(LinkStart, &str); 3] = [
 pub(super) struct Props {
     pub(super) session: Session,
     pub(super) start: LinkStart,
-    /// Runs when the link is another one, with where it starts.
+    /// Called with the chosen start whenever the link changes.
     pub(super) on_change: Callback<LinkStart>,
 }
 
 #[component]
 pub(super) fn IntroductionFields(props: &Props) -> Html {
     let Props { session, start, on_change } = props;
-    // As they are typed. The run has them without empty lines and outer spaces.
+    // The texts as typed. The run stores them without empty lines and outer spaces.
     let title = use_state(|| session.look().introduction().title().to_string());
     let note = use_state(|| session.look().introduction().note().to_string());
     let problem = use_state(|| None::<String>);
@@ -55,7 +54,7 @@ pub(super) fn IntroductionFields(props: &Props) -> Html {
             note.set(input.value());
         })
     };
-    // It stays open while its fields are emptied.
+    // Decided once, so that the section stays open when its fields are emptied.
     let is_open = use_state(|| !session.look().introduction().is_empty());
     let has_last = session.look().before_last_action().is_some();
     let choice = |(value, words): (LinkStart, &'static str)| {

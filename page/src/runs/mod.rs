@@ -1,4 +1,4 @@
-//! Runs that are kept, opened and shared.
+//! Saving, opening, exporting and sharing runs.
 
 pub mod autosave;
 pub mod dialog;

@@ -1,4 +1,4 @@
-//! The views as pictures.
+//! Exports the views as SVG or PNG.
 
 use kvorum::drawing::picture::{Chosen, Picture};
 use kvorum::playground::With;
@@ -20,9 +20,9 @@ use crate::state::view_choices::Choices;
 #[derive(Clone, Properties, PartialEq)]
 pub(super) struct Props {
     pub(super) handles: Handles,
-    /// What the run is called.
+    /// The name of the run.
     pub(super) name: String,
-    /// Says what came of it.
+    /// Sets the status message.
     pub(super) said: UseStateSetter<String>,
 }
 
@@ -76,7 +76,7 @@ pub(super) fn Pictures(props: &Props) -> Html {
     }
 }
 
-/// What the views show, as the user has chosen it there.
+/// The options that the user has chosen in the views.
 fn chosen(handles: &Handles) -> Chosen {
     let Choices { spacetime, operations, compared } = handles.choices.get();
     let with = compared.with.map_or(With::Pin, With::Node);
@@ -85,7 +85,7 @@ fn chosen(handles: &Handles) -> Chosen {
 }
 
 async fn save_pixels(svg: String, file: String, said: UseStateSetter<String>) {
-    /// Pixels for each of the picture's, so that it is sharp on a projector.
+    /// Double resolution, so that the picture is sharp on a projector.
     const SCALE: f64 = 2.0;
     let url = match drawn(&svg, SCALE).await {
         Ok((canvas, _)) => canvas.to_data_url(),
@@ -100,10 +100,7 @@ async fn save_pixels(svg: String, file: String, said: UseStateSetter<String>) {
     });
 }
 
-/// Draws an SVG on a canvas of its own, with so many pixels for each of its own.
-///
-/// # Errors
-/// What the browser says if it can't draw it.
+/// Draws an SVG on a new canvas at this scale. Fails with the browser's error if it can't.
 pub(super) async fn drawn(
     svg: &str,
     scale: f64,
@@ -116,7 +113,7 @@ pub(super) async fn drawn(
     let canvas: HtmlCanvasElement = document.create_element("canvas")?.dyn_into()?;
     let size = |side: u32| f64::from(side) * scale;
     let (width, height) = (size(image.natural_width()), size(image.natural_height()));
-    // Both are some thousands at most.
+    // Both are at most a few thousand, so the casts are safe.
     canvas.set_width(width as u32);
     canvas.set_height(height as u32);
     let ctx = canvas.get_context("2d")?.ok_or(JsValue::NULL)?;

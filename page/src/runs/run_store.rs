@@ -1,9 +1,8 @@
-//! The browser's storage: the last several runs, each under an id of its own.
+//! The last few runs in IndexedDB (through the crate `idb`), each under its own id.
 //!
-//! IndexedDB, through the crate `idb`. Every call may fail, since storage can be full, blocked, private
-//! or damaged; the page then says so and goes on. Nothing is read before it is written, so that a page that goes has
-//! all on its way before it is gone; that two tabs never write under the same id is
-//! [`kvorum::playground::formats::entry`]'s.
+//! Every call may fail, since storage can be full, blocked, private or damaged; the page then says so and continues. A
+//! save never reads first, so a page that is unloading can issue the whole write before it ends.
+//! [`kvorum::playground::formats::entry`] ensures that two tabs never write under the same id.
 
 use std::rc::Rc;
 
@@ -14,29 +13,28 @@ use idb::{
 use js_sys::{JSON, Object, Reflect};
 use wasm_bindgen::JsValue;
 
-/// How many runs are kept; with more the oldest goes.
+/// Beyond this many runs, the oldest is deleted.
 pub const MOST_RUNS: usize = 12;
 
-/// The longest text that is kept, in bytes.
+/// The size limit for the text of a run.
 pub const MOST_KEPT: usize = 4_000_000;
 
 const DATABASE: &str = "kvorum";
 const STORE: &str = "runs";
 
-/// A run as it is kept.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct StoredRun {
     pub id: String,
-    /// The id of the first entry that this one goes on from, or its own.
+    /// The id of the first entry in the chain that this one continues, or its own id.
     pub line: String,
     pub name: String,
-    /// When, in milliseconds since 1970.
+    /// When it was saved, in milliseconds since 1970.
     pub saved: f64,
-    /// How much was done in it, in words.
+    /// A summary of the run: its duration, actions and branches.
     pub about: String,
-    /// Whether nothing was done in it: such a run is the first to go.
+    /// Whether the run has no actions. Such runs are deleted first.
     pub is_idle: bool,
-    /// The entry that goes when this one comes.
+    /// The id of the entry that is deleted when this one is saved.
     pub replaces: Option<String>,
     /// [`Archive`](kvorum::playground::Archive)'s text.
     pub text: String,
@@ -47,11 +45,10 @@ pub struct StoredRun {
 pub struct Stored {
     /// The key, of any kind.
     pub key: JsValue,
-    /// `None` if another program has written the entry.
+    /// `None` if the entry can't be read, as when other software wrote it.
     pub kept: Option<StoredRun>,
 }
 
-/// Something is not kept, found or deleted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Failed;
 
@@ -66,11 +63,8 @@ impl From<Error> for Failed {
 pub struct RunStore(Rc<Database>);
 
 impl RunStore {
-    /// Opens it, and makes it if there is none yet.
-    ///
-    /// # Errors
-    ///
-    /// The browser has no storage for this page, as in some private windows, or it is damaged.
+    /// Opens the database, and creates it if needed. Fails if it is damaged or the browser has no storage for this
+    /// page, as in some private windows.
     pub async fn open() -> Result<Self, Failed> {
         // Without the crate's builder, whose migrations a slow phone would have to compile for this one store.
         let mut request = Factory::new()?.open(DATABASE, Some(1))?;
@@ -83,7 +77,7 @@ impl RunStore {
         Ok(Self(Rc::new(request.await?)))
     }
 
-    /// Goes through a transaction that does nothing: the browser has more to do for the first one than for others.
+    /// Runs an empty transaction as a warm-up: the first one costs the browser more than later ones.
     pub async fn rehearse(&self) {
         let Ok(transaction) = self.0.transaction(&[STORE], TransactionMode::ReadOnly) else {
             return;
@@ -92,19 +86,18 @@ impl RunStore {
         let _ = end(transaction).await;
     }
 
-    /// Keeps a run in place of what is kept under its id, and of what it replaces: both or nothing. All of it is on
-    /// its way when this returns; wait for its end to know whether it succeeded.
+    /// Atomically saves a run under its id and deletes the entry that it replaces. The write has been issued when this
+    /// returns; await the future to learn whether it succeeded.
     ///
-    /// # Errors
-    ///
-    /// At once where the storage is closed or refuses the run; by the future where it is full or the write is aborted.
+    /// Fails at once if the database is closed or refuses the run. The future fails if storage is full or the write is
+    /// aborted.
     pub fn keep(
         &self,
         kept: &StoredRun,
     ) -> Result<impl Future<Output = Result<(), Failed>> + use<>, Failed> {
         let transaction = self.0.transaction(&[STORE], TransactionMode::ReadWrite)?;
         let store = transaction.object_store(STORE)?;
-        // The end of the transaction tells whether they have succeeded.
+        // The transaction's outcome covers both requests.
         store.put(&write(kept), None)?;
         if let Some(old) = &kept.replaces {
             store.delete(Query::Key(JsValue::from_str(old)))?;
@@ -112,11 +105,8 @@ impl RunStore {
         Ok(end(transaction.commit()?))
     }
 
-    /// Forgets the idle runs and the oldest beyond the most, when `new` has come.
-    ///
-    /// # Errors
-    ///
-    /// The storage can be neither read nor written. Some runs may be gone already.
+    /// Deletes the idle runs and those beyond [`MOST_RUNS`], but never `new`. After a failure, some may be deleted
+    /// already.
     pub async fn tidy(&self, new: &str) -> Result<(), Failed> {
         let all = self.list().await?.into_iter().filter_map(|stored| stored.kept).collect();
         for old in too_many(all, new) {
@@ -125,11 +115,7 @@ impl RunStore {
         Ok(())
     }
 
-    /// All that is stored, the newest first.
-    ///
-    /// # Errors
-    ///
-    /// The storage can't be read.
+    /// All entries, the newest first.
     pub async fn list(&self) -> Result<Vec<Stored>, Failed> {
         let transaction = self.0.transaction(&[STORE], TransactionMode::ReadOnly)?;
         let store = transaction.object_store(STORE)?;
@@ -142,11 +128,7 @@ impl RunStore {
         Ok(all)
     }
 
-    /// One run; that of a line if there is none with the id, as when another tab has opened it since.
-    ///
-    /// # Errors
-    ///
-    /// The storage can't be read.
+    /// Finds the run with this id, or else one with the same `line`: another tab may have reopened it under a new id.
     pub async fn find(&self, id: &str, line: &str) -> Result<Option<StoredRun>, Failed> {
         let transaction = self.0.transaction(&[STORE], TransactionMode::ReadOnly)?;
         let value = transaction.object_store(STORE)?.get(Query::Key(JsValue::from_str(id)))?;
@@ -157,11 +139,6 @@ impl RunStore {
         Ok(all.find(|kept| kept.line == line))
     }
 
-    /// Forgets what has this key.
-    ///
-    /// # Errors
-    ///
-    /// The storage can't be written.
     pub async fn delete(&self, key: &JsValue) -> Result<(), Failed> {
         let transaction = self.0.transaction(&[STORE], TransactionMode::ReadWrite)?;
         transaction.object_store(STORE)?.delete(Query::Key(key.clone()))?;
@@ -169,13 +146,13 @@ impl RunStore {
     }
 }
 
-/// Listens to the end of a transaction from now on, and not only when it is waited for.
+/// Subscribes to the transaction's outcome now, not only when the future is first polled.
 fn end(transaction: Transaction) -> impl Future<Output = Result<(), Failed>> {
     let end = transaction.into_future();
     async move { if end.await?.is_committed() { Ok(()) } else { Err(Failed) } }
 }
 
-/// The ids of those that go when `new` has come: the idle ones, and the oldest beyond the most.
+/// The ids to delete after `new` was saved: the idle runs, and the oldest beyond [`MOST_RUNS`].
 fn too_many(mut all: Vec<StoredRun>, new: &str) -> Vec<String> {
     all.retain(|kept| kept.id != new);
     all.sort_by(|one, other| other.saved.total_cmp(&one.saved));
@@ -185,7 +162,7 @@ fn too_many(mut all: Vec<StoredRun>, new: &str) -> Vec<String> {
     idle.into_iter().chain(old).map(|kept| kept.id).collect()
 }
 
-/// A run as a text, for what keeps only those.
+/// A run as JSON, for session storage.
 pub fn to_text(kept: &StoredRun) -> Option<String> {
     JSON::stringify(&write(kept)).ok().map(String::from)
 }
@@ -195,14 +172,14 @@ pub fn from_text(text: &str) -> Option<StoredRun> {
     read(&JSON::parse(text).ok()?)
 }
 
-/// A key in words: `7`, `"x"`.
+/// A database key as text: `7`, `"x"`.
 pub fn key_words(key: &JsValue) -> String {
     let words = JSON::stringify(key).ok().and_then(|words| words.as_string());
     words.unwrap_or_default()
 }
 
-/// The fields are written and read by hand: `serde-wasm-bindgen` refuses a whole entry for one field of another kind,
-/// and adds 2 KB (brotli) to the program.
+/// The fields are written and read by hand: `serde-wasm-bindgen` rejects a whole entry for one field of the wrong type,
+/// and adds 2 KB (brotli) to the module.
 fn write(kept: &StoredRun) -> JsValue {
     let object = Object::new();
     let text = |text: &str| JsValue::from_str(text);

@@ -1,4 +1,4 @@
-//! The run as files that other programs open.
+//! Exports the run in formats for other tools.
 
 use gloo_timers::future::TimeoutFuture;
 use kvorum::drawing::storyboard::storyboard;
@@ -18,11 +18,10 @@ use crate::state::session::Session;
 #[derive(Properties, PartialEq)]
 pub struct Props {
     pub handles: Handles,
-    /// What the run is called; empty where it has no name of its own.
+    /// The name of the run; empty if it has none.
     pub name: String,
 }
 
-/// What the run is saved as.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Form {
     Text(Format),
@@ -30,7 +29,7 @@ enum Form {
 }
 
 impl Form {
-    /// What is in the file, what it is for, and how its name ends.
+    /// The format's title, purpose and file extension.
     fn about(self) -> (&'static str, &'static str, &'static str) {
         match self {
             Self::Text(format) => (format.title(), format.purpose(), format.extension()),
@@ -43,7 +42,7 @@ impl Form {
     }
 }
 
-/// The list of forms, which opens when it is asked for.
+/// The collapsible list of export formats.
 #[component]
 pub fn SaveAs(props: &Props) -> Html {
     let said = use_state(String::new);
@@ -75,11 +74,11 @@ pub fn SaveAs(props: &Props) -> Html {
     }
 }
 
-/// How far a file is that is written in pieces, since a long run takes a while.
+/// The progress of an export, which is written in slices because a long run takes a while.
 enum Written {
     /// In percent.
     Partly(u64),
-    /// The files, each with what tells it from the others.
+    /// The finished files: for each, a suffix for its name, and its text.
     Whole(Vec<(String, String)>),
 }
 

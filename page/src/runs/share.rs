@@ -1,5 +1,5 @@
 //! Sharing the run: its link, the link as a QR code for a class to scan, the run as a file, and a frame for another page.
-//! While a lesson is on, the link can lead to its step instead.
+//! During a lesson, the link can lead to the current step instead.
 
 use kvorum::counts::counted;
 use kvorum::course::{Caption, LESSONS};
@@ -23,9 +23,9 @@ use crate::widgets::link::{Code, LONGEST_LINK, copy, select_all};
 pub struct Props {
     pub is_open: bool,
     pub session: Session,
-    /// What the run is called.
+    /// The name of the run.
     pub name: String,
-    /// How much of the page was chosen to be shown.
+    /// The mode that the user has chosen, if any.
     pub mode: Option<Mode>,
     pub on_close: Callback<()>,
 }
@@ -40,7 +40,7 @@ struct SharedStep {
 }
 
 impl SharedStep {
-    /// The step that is on.
+    /// The current step of the active lesson.
     fn of(session: &Session) -> Option<Self> {
         let Caption { title, number, .. } = session.caption()?;
         let lesson = LESSONS.iter().find(|known| known.title() == title)?.id;
@@ -51,7 +51,7 @@ impl SharedStep {
 /// Where the link leads to.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Target {
-    /// The step of a lesson; without one it is the run.
+    /// The step of a lesson. `None` links to the run.
     step: Option<SharedStep>,
     /// Where the run starts.
     start: LinkStart,
@@ -88,7 +88,7 @@ pub fn Share(props: &Props) -> Html {
         let shows_frame = shows_frame.setter();
         use_effect_with((props.is_open, props.mode), move |(is_open, mode)| {
             if *is_open {
-                // Where a link starts is still so the next time.
+                // The chosen start is kept when the dialog reopens.
                 let next = Target { step: None, start: target.start };
                 link.set(link_to(&session, *mode, &next));
                 said.set(String::new());
@@ -178,7 +178,7 @@ pub fn Share(props: &Props) -> Html {
     }
 }
 
-/// What whoever opens the link sees first.
+/// Describes the instant at which the link opens.
 fn first_seen(start: LinkStart) -> &'static str {
     match start {
         LinkStart::Shared => "The link opens at exactly this instant.",
@@ -187,7 +187,7 @@ fn first_seen(start: LinkStart) -> &'static str {
     }
 }
 
-/// What the link leads to, where that can be chosen.
+/// During a lesson, the choice between a link to the run and a link to the step.
 fn destination(
     session: &Session,
     chosen: Option<&SharedStep>,

@@ -1,4 +1,4 @@
-//! Sharing a recording or a live cluster: its link, the trace as a file, and files for other programs.
+//! Sharing a recording or a live cluster: its link, the trace as a file, and exports for other tools.
 
 use kvorum::counts::grouped;
 use kvorum::format::clock::clock_text;
@@ -34,7 +34,7 @@ pub fn ShareTrace(props: &Props) -> Html {
     }
 }
 
-/// The ways to share it. The link is made once, when the dialog opens: a live cluster goes on.
+/// The dialog's body. The link is made only once, when the dialog opens, since a live cluster keeps changing.
 #[component]
 fn Ways(props: &Props) -> Html {
     let session = &props.handles.session;

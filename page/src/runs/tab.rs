@@ -1,39 +1,38 @@
-//! Which run a tab keeps: a reload brings it back.
+//! Remembers in session storage which saved run belongs to this tab, so that a reload restores it.
 
 use crate::browser::page;
 
 const RUN: &str = "kvorum-run";
 const UNSAVED: &str = "kvorum-unsaved";
 
-/// Remembers the run that this tab keeps.
 pub(super) fn remember_run(id: &str, line: &str) {
     page::remember(RUN, &format!("{id} {line} {}", page::query()));
     page::forget(UNSAVED);
 }
 
-/// Remembers that the page may go with actions that it can't save yet: saving comes with the later part of the program.
+/// Records that the page may unload with unsaved actions: the code for saving is loaded lazily, and isn't here yet.
 pub(super) fn remember_unsaved() {
     page::remember(UNSAVED, "");
 }
 
-/// Whether this page was reloaded with such actions. It says so once.
+/// Whether a reload has lost such actions. Clears the flag.
 pub(super) fn has_lost_actions() -> bool {
     let were_unsaved = page::recall(UNSAVED).is_some();
     page::forget(UNSAVED);
     were_unsaved && page::is_loaded_again()
 }
 
-/// Whether this tab kept a run, which a reload brings back.
+/// Whether this tab has a saved run to restore.
 pub fn keeps_a_run() -> bool {
     run().is_some()
 }
 
-/// The id and the line of the run that this tab kept.
+/// The id and the `line` of this tab's saved run.
 pub(super) fn run() -> Option<(String, String)> {
     run_of_tab(&page::recall(RUN)?, &page::query())
 }
 
-/// Reads what a tab remembers of its run. Another query asks for another cluster.
+/// Parses the stored id and `line`. `None` if the query has changed, since it then asks for another cluster.
 ///
 /// Version 0.1.0 wrote no line, and the query right behind the id.
 fn run_of_tab(text: &str, query: &str) -> Option<(String, String)> {

@@ -44,7 +44,7 @@ fn work_is_counted_without_breaks_and_kept_with_the_progress() {
     let (task, mut progress) = (slug("figure-8"), Progress::default());
     assert!(!progress.to_text().contains("worked"), "older versions wrote the same text");
     let mut stopwatch = Stopwatch::default();
-    // Ten looks a second for 150 s, and one more after an hour.
+    // Ten samples a second for 150 s, and one more after an hour.
     for now_ms in (0..=1_500).map(|look| 5_000 + look * 100).chain([3_755_000]) {
         stopwatch.look(f64::from(now_ms)).into_iter().for_each(|it| progress.work(&task, it));
     }

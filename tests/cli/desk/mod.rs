@@ -1,4 +1,4 @@
-//! The teacher's desk: assignments, a class's answers at a glance, questions with their tallies, and sheets.
+//! The teacher's tools: assignments, the overview of a class's answers, questions with their tallies, and worksheets.
 
 mod assignments;
 mod overview;

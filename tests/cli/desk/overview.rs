@@ -23,7 +23,7 @@ fn solved(id: &str, hints: usize, minutes: u32) -> Answer {
     Answer { minutes: Some(minutes), ..answer }
 }
 
-/// What a student hands in after these lines.
+/// The answer that a student hands in after typing these lines.
 fn tried(id: &str, lines: &[&str]) -> Answer {
     let mut playground = Playground::new(1, 1);
     let mut attempt = Attempt::begin(challenge(id), &mut playground).expect("it begins");

@@ -107,7 +107,7 @@ proptest! {
     }
 }
 
-/// What the host sees of a question that so many have answered.
+/// The host's view of a question with this many answers.
 fn view(number: u32, answered: usize, tally: Option<[u32; 2]>) -> HostView {
     let person = Person { client: None, name: "Ada".into(), is_here: true, has_answered: true };
     let mut view = HostView { people: vec![person; answered], ..HostView::default() };

@@ -1,4 +1,4 @@
-//! Files for other programs, read back by independent libraries.
+//! Exports for other tools, read back by independent libraries.
 
 mod pictures;
 
@@ -146,8 +146,9 @@ fn each_key_has_a_history_as_jepsen_stores_it() {
     );
 }
 
-/// Whether one register explains a history, by Jepsen's rules: it begins with `:not-found`, what is `:ok` has taken effect
-/// between its beginning and its end, what has failed has not, and what is `:info` may still do so.
+/// Whether a history is linearizable as one register, by Jepsen's rules: the register begins as `:not-found`, an `:ok`
+/// operation takes effect between its invocation and its completion, a failed one never does, and an `:info` one may at
+/// any later time.
 fn is_register(history: &[Line<'_>]) -> bool {
     /// An operation, from its beginning to its end; the value that it read or was given.
     struct Call<'a> {
@@ -218,7 +219,7 @@ fn a_history_without_an_order_is_found_in_its_file() {
 
 type Clock = BTreeMap<String, u64>;
 
-/// The later of each host's counts.
+/// The element-wise maximum of two vector clocks.
 fn merged(one: &Clock, other: &Clock) -> Clock {
     let mut merged = one.clone();
     for (host, count) in other {

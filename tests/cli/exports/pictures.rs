@@ -1,4 +1,4 @@
-//! Pictures, films and storyboards, as other programs read them.
+//! Pictures, films and storyboards, as other tools read them.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +20,7 @@ fn words(node: Node<'_, '_>) -> String {
     texts.collect::<Vec<_>>().join("|")
 }
 
-/// Nothing of a picture lies outside of it, and its colours are known to every program.
+/// Asserts that everything lies within the picture, and that all colors are plain hex values, which every viewer knows.
 fn judge(svg: Node<'_, '_>) {
     let number = |node: Node<'_, '_>, name| -> f64 {
         node.attribute(name).map_or(0.0, |value| value.parse().expect(name))
@@ -32,7 +32,7 @@ fn judge(svg: Node<'_, '_>) {
             let value = node.attribute(name).unwrap_or("none");
             assert!(colour.is_match(value), "{name} is {value}");
         }
-        // What moves is placed by its group.
+        // Skip nested elements: their group positions them.
         let is_placed = node.parent().is_some_and(|parent| parent == svg);
         if is_placed && ["rect", "text"].contains(&node.tag_name().name()) {
             let (x, y) = (number(node, "x"), number(node, "y"));
@@ -233,7 +233,7 @@ fn a_storyboard_shows_each_key_instant_with_its_sentences() {
     has("repair", "All links are restored", "|term ");
     has("fault", " is killed", "|Down|");
     has("repair", " starts again ", "|term ");
-    // A leader's empty entry is no request, and what is read changes nothing.
+    // A leader's no-op entry is not a request, and reads change nothing.
     let commits = figures.iter().zip(&kinds).filter(|(_, kind)| *kind == "commit");
     let request = Regex::new("`(set|cas|delete) ").unwrap();
     let requests = commits.map(|(figure, _)| request.is_match(&words(*figure)));

@@ -1,4 +1,4 @@
-//! The clients' operations: an order of them, or the contradiction.
+//! The view of the clients' operations: their linearization, or the contradiction.
 
 use driver::states::Run;
 use driver::{Outcome, Page, Window};

@@ -236,7 +236,7 @@ async fn opened_message(page: &Page) -> WebDriverResult<String> {
     .await
 }
 
-/// How the link with its own settings is drawn.
+/// The drawn state of the link that has its own settings.
 async fn way(page: &Page) -> WebDriverResult<String> {
     let ask = "return document.querySelector('.link-way')?.dataset.state ?? ''";
     Ok(page.script(ask).await?.as_str().unwrap_or_default().to_owned())

@@ -33,7 +33,7 @@ async fn the_page_finds_and_shrinks_the_run_that_breaks_without_a_rule_and_links
             page.sees("Without election-restriction, the search runs random clusters").await?;
             page.fill("From seed", "1410").await?;
             let found = page.finds(WITHIN).await?.expect("a find");
-            // Which worker is first is chance, but the seed's run is the same everywhere.
+            // Any worker may win, but a seed's run is the same everywhere.
             assert!((1_410..21_410).contains(&found.seed), "{found}");
             assert_eq!(found.property, "leader-completeness");
             assert_eq!(Some(found.before), size_without(Rule::ElectionRestriction, found.seed));
@@ -58,7 +58,7 @@ async fn the_page_finds_and_shrinks_the_run_that_breaks_without_a_rule_and_links
         .await
 }
 
-/// The page's workers search like the native program, which `tests/library/swarm.rs` tests without each rule. `cargo xtask bench`
+/// The page's workers search like the CLI, which `tests/library/swarm.rs` tests without each rule. `cargo xtask bench`
 /// does the same in the page.
 #[tokio::test]
 async fn what_is_found_without_a_rule_is_small_and_stops_where_it_breaks() -> Outcome {
@@ -110,7 +110,7 @@ async fn a_search_is_stopped_at_any_time_while_the_cluster_plays_on() -> Outcome
         .await
 }
 
-/// Switches a rule, starts a search and watches the find, all by Tab, Enter, Space and letters.
+/// Switches a rule, starts a search and watches the finding, all by Tab, Enter, Space and letters.
 #[tokio::test]
 async fn the_laboratory_needs_no_mouse() -> Outcome {
     Window::LAPTOP
@@ -140,7 +140,7 @@ async fn the_laboratory_needs_no_mouse() -> Outcome {
             page.tab_to("checkbox", "membership nodes are added and removed").await?;
             page.press(" ").await?;
             page.sees("Faults: 12 of 16 kinds").await?;
-            // The kinds of faults that were added later.
+            // The kinds of faults that are off by default.
             page.sees("Three kinds are off by default: disk, ask and demote.").await?;
             for newer in [
                 "disk a disk is full or fails, and its node stops",

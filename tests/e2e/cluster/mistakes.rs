@@ -1,4 +1,4 @@
-//! Wrong input is answered where it was made, in words, and changes nothing.
+//! Invalid input gets an error message where it was entered, and changes nothing.
 
 use driver::{Outcome, Page, Site, Window};
 use thirtyfour::Key;
@@ -10,7 +10,7 @@ async fn a_request_beyond_the_limits_is_not_sent() -> Outcome {
     Window::LAPTOP
         .visit(&format!("{}?seed=42&paused", site.url()), async |page| {
             let before = everything(page).await?;
-            // Beside so long a text it takes seconds to find something by its name.
+            // Find the button first: with the long text on the page, a lookup by name takes seconds.
             let set = page.find("button", "Set").await?;
             page.fill("Key", "").await?;
             page.click("button", "Set").await?;

@@ -4,7 +4,7 @@ use driver::{Outcome, Page, Window};
 use serde_json::json;
 use thirtyfour::error::WebDriverResult;
 
-/// Waits, requests, and names that stand for servers.
+/// A script with waits, requests, and names such as `leader`.
 const SCRIPT: &str = "timeout n1\nwait leader\nset color blue\nexpect answer ok\nkill leader\n\
                       wait leader for at most 5s\nrestart all\nexpect n1 follows";
 

@@ -1,4 +1,4 @@
-//! The teacher's desk: an assignment with a lock, an attempt that is handed in, what most got wrong, and a sheet.
+//! The teacher's tools: a locked assignment, a handed-in attempt, the most common mistakes, and a worksheet.
 
 use driver::code::native_verdict;
 use driver::states::{built, class_table, link_of};

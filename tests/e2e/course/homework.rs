@@ -129,7 +129,8 @@ async fn a_challenge_is_built_given_out_solved_handed_in_and_graded() -> Outcome
     Ok(())
 }
 
-/// A table as a form of a school has it: two hundred persons, of whom some sent half of a link, another one, or nothing.
+/// A table as a school's online form exports it: two hundred people, of whom some sent half a link, a wrong one, or
+/// nothing.
 fn table() -> String {
     let link = |entry: &Entry| {
         let challenge = Rc::new(Challenge::parse(entry.text).expect("a challenge"));
@@ -207,7 +208,7 @@ async fn the_files_of_a_class_are_dropped_on_the_page() -> Outcome {
         .await
 }
 
-/// What `kvorum grade` says of an answer.
+/// The grade that `kvorum grade` gives an answer.
 fn grade(link: &str) -> Value {
     grades(link).remove(0)
 }

@@ -112,7 +112,7 @@ async fn a_newcomer_takes_a_lesson_by_keyboard_and_answers() -> Outcome {
                 page.find("button", "Play").await?;
                 page.is_focused("button", "Next").await?;
                 if answered == 1 && wanted.choices.is_some() {
-                    // What happened is a click away, and leads to its instant and back.
+                    // “What happened” lists the events, and leads to their instants and back.
                     page.click("button", "What happened").await?;
                     page.shows("group", "What happened since the question", "n1").await?;
                     page.press(Key::Escape + "").await?;
@@ -128,7 +128,7 @@ async fn a_newcomer_takes_a_lesson_by_keyboard_and_answers() -> Outcome {
             page.press(Key::Enter + "").await?;
             page.shows("region", "Guide", "Who leads?").await?;
 
-            // What is done is known after a reload. The lesson goes on, and once it was left it is taken up at the same step.
+            // Progress survives a reload. The lesson continues, and after leaving it resumes at the same step.
             page.find("button", "Play").await?;
             page.press(Key::PageDown + "").await?;
             page.shows("region", "Guide", "Step 2 of").await?;
@@ -145,7 +145,7 @@ async fn a_newcomer_takes_a_lesson_by_keyboard_and_answers() -> Outcome {
         .await
 }
 
-/// A frame in another page leads to the whole page with the lesson as far as it is.
+/// The link out of an embedded frame opens the whole page at the lesson's current step.
 #[tokio::test]
 async fn out_of_a_frame_a_lesson_goes_on_at_its_present_step() -> Outcome {
     Window::LAPTOP
@@ -170,7 +170,7 @@ async fn a_challenge_is_solved_with_a_hint_and_kept() -> Outcome {
             let challenge = ("region", "Challenge");
             page.shows(challenge.0, challenge.1, "Another node is elected").await?;
             page.shows(challenge.0, challenge.1, "0 of 4 actions").await?;
-            // What is forbidden is disabled and says why; by a key it is refused with a sentence.
+            // A forbidden action's button is disabled and says why; its key is refused with a message.
             can_kill(page, false).await?;
             let why = page.script("return document.querySelector('.card .not-permitted').title");
             let why = why.await?.to_string();
@@ -195,7 +195,7 @@ async fn a_challenge_is_solved_with_a_hint_and_kept() -> Outcome {
         .await
 }
 
-/// By the browser's own ways, at a question and with half a solution.
+/// Reloads and goes back in the browser, at a question and with half a solution.
 #[tokio::test]
 async fn a_reload_and_the_way_back_lead_to_the_same_step_and_to_the_same_attempt() -> Outcome {
     Window::LAPTOP
@@ -217,7 +217,7 @@ async fn a_reload_and_the_way_back_lead_to_the_same_step_and_to_the_same_attempt
             page.shows("region", "Guide", asked).await?;
             page.press(Key::Escape + "").await?;
             page.is_gone("region", "Guide").await?;
-            // The rule that the lesson has switched is as before, and somebody is elected.
+            // Leaving restores the rule that the lesson switched, so a leader is elected.
             page.click("button", "Play").await?;
             page.leader(&[]).await?;
 
@@ -288,7 +288,7 @@ async fn a_new_user_does_the_four_acts_of_the_tour_and_is_not_asked_again() -> O
             page.click("button", "Next").await?;
             act(4).await?;
             page.shows("region", "Guide", ACTS[3].ask).await?;
-            // For whoever has no pointer.
+            // The partition also works without a pointer.
             let leader = page.leader(&[]).await?;
             page.click("button", &format!("Cut off n{leader}")).await?;
             page.shows("list", "The cluster now", "Partition").await?;

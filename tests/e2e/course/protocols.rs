@@ -90,7 +90,7 @@ async fn a_lesson_waits_for_the_engine_and_another_one_can_overtake_it() -> Outc
             page.press(Key::Escape + "").await?;
             page.shows("region", "Guide", "Who leads?").await?;
 
-            // In a browser, steps of programs are slow enough to divide the way to a step into many pieces.
+            // In a browser, programs are slow enough that skipping to a step takes many slices.
             page.go("?lesson=paxos&step=9&speed=2000").await?;
             page.shows("region", "Guide", "Step 9 of").await?;
 

@@ -1,4 +1,4 @@
-//! *Build it*: a student takes stages, and a teacher grades the programs.
+//! *Build it*: a student does exercises, and a teacher grades the programs.
 
 use std::path::Path;
 

@@ -14,7 +14,7 @@ use crate::course::homework::choose_file;
 use crate::looks::axe::Axe;
 use crate::runs::exports::{KEEP, saved};
 
-/// What the host's page begins with.
+/// The query with which the host's page opens.
 const RUN: &str = "?seed=42&speed=200&mode=watch";
 
 /// The hub as `cargo xtask class` starts it.
@@ -39,9 +39,9 @@ impl Class {
     }
 }
 
-/// The network of one participant: it can fail.
+/// A proxy for one participant's network, which the test can cut.
 struct Network {
-    /// Where the hub listens, and where this does.
+    /// The addresses of the hub and of this proxy.
     addresses: [String; 2],
     works: Cell<Option<JoinHandle<()>>>,
 }
@@ -62,7 +62,7 @@ impl Network {
     async fn fail(&self) {
         if let Some(works) = self.works.take() {
             works.abort();
-            // Its end is what is awaited.
+            // Only the task's end matters, not its result.
             let _ = works.await;
         }
     }
@@ -80,7 +80,7 @@ impl Drop for Network {
     }
 }
 
-/// Passes all connections on. They end with this.
+/// Forwards all connections to the hub. They close when this task ends.
 async fn pass_on(listener: TcpListener, hub: String) {
     let mut connections = JoinSet::new();
     while let Ok((mut one, _)) = listener.accept().await {
@@ -128,7 +128,7 @@ async fn a_class_follows_asks_and_answers() -> Outcome {
         .await
 }
 
-/// What the host does is seen; whoever takes a copy goes on alone, and comes back.
+/// Participants see the host's actions; one takes a copy, continues alone, and comes back.
 async fn followed(host: &Page, anna: &Page, ben: &Page, leader: u32) -> WebDriverResult<()> {
     host.command("kill n3").await?;
     for page in [anna, ben] {
@@ -149,7 +149,7 @@ async fn followed(host: &Page, anna: &Page, ben: &Page, leader: u32) -> WebDrive
     ben.shows("group", "n3", "Down").await
 }
 
-/// A participant's request is one of the host's cluster, by the participant's name.
+/// A participant's request reaches the host's cluster under the participant's name.
 async fn asked(host: &Page, anna: &Page, ben: &Page) -> WebDriverResult<()> {
     anna.click("button", "Your name…").await?;
     anna.fill("Your name, as the class sees it", "Anna").await?;

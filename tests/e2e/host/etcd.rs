@@ -7,18 +7,18 @@ use std::{env, fs};
 use driver::{Hub, Outcome, Page, Window, files};
 use serde_json::Value;
 
-/// The members' data; it goes with the test.
+/// The members' data folder, which is removed on drop.
 struct Data(PathBuf);
 
 impl Drop for Data {
     fn drop(&mut self) {
-        // What is left is in the folder for such things.
+        // Any leftovers are in a temporary folder.
         let _ = fs::remove_dir_all(&self.0);
     }
 }
 
 impl Data {
-    /// What etcd's own client reads from a member.
+    /// Reads a key from a member with `etcdctl`.
     fn read_by_etcdctl(&self, node: &str, key: &str) -> String {
         let kept = fs::read_to_string(self.0.join("cluster.json")).expect("the addresses");
         let kept: Value = serde_json::from_str(&kept).expect("they are JSON");
@@ -89,7 +89,7 @@ async fn drops_a_message(page: &Page) -> Outcome {
         if page.script("return !document.querySelector('.opened :is(.menu, .fault-card)')").await? == Value::Bool(true) {
             page.press("m").await?;
         }
-        // The youngest: it is held before it arrives.
+        // Take the newest message, so that it is held before it arrives.
         page.script("[...document.querySelectorAll('.message-list .menu-item:has(small)')].at(-1)?.click()").await?;
         let drop = "[...document.querySelectorAll('.fault-card button')].find(it => it.textContent === 'Drop')";
         let found = page.script(&format!("const it = {drop}; it?.click(); return !!it")).await?;
@@ -100,11 +100,11 @@ async fn drops_a_message(page: &Page) -> Outcome {
     Ok(())
 }
 
-/// A line between the cards cuts the network, and a button mends it.
+/// A line between the cards cuts the network, and a button heals it.
 async fn cuts_by_hand(page: &Page, leader: u32) -> Outcome {
     let others: Vec<u32> = (1..=3).filter(|node| *node != leader).collect();
     let (own, other) = (page.middle(leader).await?, page.between(others[0], others[1]).await?);
-    // Across the way from the leader to the others, and short enough to begin on the stage whoever leads.
+    // The line crosses between the leader and the others, and is short enough to begin on the stage for any leader.
     let middle = (own.0.midpoint(other.0), own.1.midpoint(other.1));
     let (dx, dy) = (other.0 - own.0, other.1 - own.1);
     let end = |by: f64| (middle.0 - dy * by, middle.1 + dx * by);

@@ -1,4 +1,4 @@
-//! The part of the program that comes later: what stands in its place on a slow link, and where it does not arrive.
+//! The lazily loaded part of the page: its placeholders on a slow link, and the behavior if it never arrives.
 
 use driver::{Held, Outcome, Page, Site, Window};
 use thirtyfour::Key;
@@ -6,11 +6,11 @@ use thirtyfour::error::WebDriverResult;
 
 const ON_ITS_WAY: &str = "this part of the page is loading";
 
-/// What is said where a step back or the like waits.
+/// The notice while an action, such as a step back, waits for that part.
 const AWAITED: &str = "this is still loading";
 
-/// A first visit: an address that asks for nothing of its own, in a browser that remembers nothing. (A page that is left
-/// remembers its run, so it is forgotten elsewhere.)
+/// A first visit: no special query, and empty storage. A page saves its run when it is left, so storage is cleared from
+/// a blank page.
 async fn first_visit(page: &Page, site: &Site) -> WebDriverResult<()> {
     page.load(&site.blank()).await?;
     let forget = "const [done] = arguments;
@@ -34,7 +34,7 @@ async fn plays(page: &Page) -> WebDriverResult<()> {
         .await
 }
 
-/// The names of the files with the later styles.
+/// The names of the lazily loaded style sheets.
 async fn later_styles(page: &Page) -> WebDriverResult<Vec<String>> {
     let later = names(page, "[...document.querySelectorAll('link[href^=\"./later-\"]')]").await?;
     assert!(!later.is_empty(), "the page names later styles");
@@ -51,7 +51,7 @@ async fn names(page: &Page, files: &str) -> WebDriverResult<Vec<String>> {
     Ok(serde_json::from_value(names)?)
 }
 
-/// What is opened with the mouse or a key, and what shows that it is there.
+/// How each part is opened, and the role and name of the element that proves it.
 const PARTS: [(Opens, (&str, &str)); 8] = [
     (Opens::Button("Lessons"), ("dialog", "Lessons and challenges")),
     (Opens::Key("?"), ("dialog", "Keys and legend")),
@@ -168,7 +168,7 @@ async fn the_first_styles_stay_until_each_of_the_later_files_has_arrived() -> Ou
         .await
 }
 
-/// The beginning of the program can call what comes later, but then everything stands still until that is there.
+/// The first module can call into the lazily loaded one, but the page then blocks until that has arrived.
 #[tokio::test]
 async fn a_first_visit_never_waits_for_a_function() -> Outcome {
     let site = Site::open_holding("kvorum-later", Held::Missing).await;
@@ -199,7 +199,7 @@ async fn a_first_visit_never_waits_for_a_function() -> Outcome {
         .await
 }
 
-/// Whatever was done before the rest is there: in the order in which it was done, and kept.
+/// Actions from before the rest has loaded are applied in order, and saved.
 #[tokio::test]
 async fn what_is_done_before_the_rest_is_there_keeps_its_order_and_is_kept() -> Outcome {
     let site = Site::open_holding("kvorum-later", Held::Back).await;
@@ -208,7 +208,7 @@ async fn what_is_done_before_the_rest_is_there_keeps_its_order_and_is_kept() -> 
             first_visit(page, &site).await?;
             page.press(" ").await?;
             page.find("button", "Play").await?;
-            // Stepping back waits, so what comes after it does.
+            // Stepping back waits for the rest, so the keys after it wait too.
             for key in [".", ",", "1"] {
                 page.press(key).await?;
             }

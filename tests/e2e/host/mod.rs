@@ -1,4 +1,4 @@
-//! Where the page comes from, and the hub behind it.
+//! Serving and loading the page, and the hub behind it.
 
 mod class;
 mod etcd;

@@ -79,7 +79,7 @@ async fn writes(page: &Page, city: &str) -> Outcome {
     Ok(page.until(&format!("a successful write of {city}"), succeeds).await?)
 }
 
-/// It gossips, n2 prints something else, and a write ends it.
+/// A program that gossips, prints unrelated output on n2, and exits on a write.
 const GOSSIP: &str = r#"
 import json, sys
 for line in sys.stdin:

@@ -1,4 +1,4 @@
-//! The release as the browser keeps it: without any network, and when the host gets the next version.
+//! The release in the browser's cache: without any network, and when the host gets the next version.
 
 use std::fs;
 use std::net::TcpListener;
@@ -20,7 +20,7 @@ use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 use tokio::sync::oneshot;
 
-/// A first visit lasts 20 seconds before the browser keeps anything. Nobody waits for them here.
+/// The page waits 20 seconds on a first visit before it caches anything. This script skips the wait.
 const SOON: &str = "const wait = window.setTimeout;
     window.setTimeout = (work, ms, ...given) => wait(work, ms === 20_000 ? 0 : ms, ...given);";
 const WINDOW: Window = Window { script: SOON, ..Window::FIRST };
@@ -28,11 +28,11 @@ const WINDOW: Window = Window { script: SOON, ..Window::FIRST };
 const FOLDER: &str = "/a/folder/";
 const NOTICE: &str = "A new version of Kvorum is available.";
 
-/// What the names of the next build's second part have and this one's don't.
+/// The mark in the file names of the next build's lazily loaded part.
 const NEXT: &str = "f00df00d";
 
-/// A host that can get the next build, in which the second part of the program has another name, and that can be gone:
-/// then its port is closed, and so is every connection.
+/// A web host that can switch to the next build, whose lazily loaded part has another name. Stopping it closes its port
+/// and every connection.
 struct Host {
     url: String,
     has_next: Arc<AtomicBool>,
@@ -66,7 +66,7 @@ impl Host {
         self.has_next.store(true, Ordering::Relaxed);
     }
 
-    /// It is gone when this returns.
+    /// Stops the host, and waits until it is gone.
     fn end(self) {
         self.end.send(()).expect("it serves until now");
         self.thread.join().expect("it ends");
@@ -112,7 +112,7 @@ fn build_of(page: &str) -> &str {
     after.and_then(|after| after.split('"').next()).expect("a release names its build")
 }
 
-/// Waits until the browser keeps all of the release.
+/// Waits until the browser has cached the whole release.
 async fn is_kept(page: &Page) -> WebDriverResult<()> {
     page.until("a release that is kept", async || {
         let is_kept = page.script("return !!navigator.serviceWorker.controller").await?;
@@ -121,9 +121,9 @@ async fn is_kept(page: &Page) -> WebDriverResult<()> {
     .await
 }
 
-/// The browser looks for the next version now, as it does by itself from time to time, and has all of it.
+/// Triggers the browser's periodic check for an update, and waits until the next version is cached.
 async fn looks_for_the_next_version(page: &Page) -> WebDriverResult<()> {
-    // A busy browser may take longer than a script may last, so none waits for it.
+    // Poll: a busy browser may take longer than the driver allows for one script.
     let look = "return navigator.serviceWorker.getRegistration().then(it => {
         if (!it.installing && !it.waiting) it.update().catch(() => {});
         return !!it.waiting;
@@ -135,7 +135,7 @@ async fn looks_for_the_next_version(page: &Page) -> WebDriverResult<()> {
 /// Whether the page is of the next build.
 async fn is_next(page: &Page) -> bool {
     let build = "return document.querySelector('meta[name=kvorum-build]').content";
-    // While a page is loaded, it can't answer.
+    // A page can't answer while it is loading.
     let build = page.script(build).await.unwrap_or_default();
     build.as_str().is_some_and(|build| build.starts_with(NEXT))
 }
@@ -218,7 +218,7 @@ async fn an_update_that_arrives_while_a_lesson_runs_waits_and_loses_nothing() ->
 #[tokio::test]
 async fn a_tab_of_the_earlier_version_goes_on_after_another_has_taken_the_next() -> Outcome {
     let host = Host::start();
-    // While a page plays, the browser puts off what has time, up to a minute.
+    // Paused, because a browser defers idle work by up to a minute while the page plays.
     let url = format!("{}?paused", host.url);
     WINDOW
         .visit(&url, async move |page| {
@@ -248,7 +248,7 @@ async fn a_tab_of_the_earlier_version_goes_on_after_another_has_taken_the_next()
         .await
 }
 
-/// What is kept is as if it was not there.
+/// A damaged cache is ignored.
 #[tokio::test]
 async fn a_damaged_copy_costs_nothing_while_there_is_a_network() -> Outcome {
     let host = Host::start();

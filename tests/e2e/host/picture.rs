@@ -1,4 +1,4 @@
-//! The picture that a release begins with: it is there before the program, which takes over without a jump.
+//! The first picture of a release: it appears before the module has loaded, which then takes over without a jump.
 
 use std::iter::repeat_with;
 use std::process::Command;
@@ -122,7 +122,7 @@ async fn what_begins_otherwise_has_no_picture() -> Outcome {
         .await
 }
 
-/// The script that draws the picture has the places of five cards from code of its own.
+/// The picture's JavaScript has its own copy of the layout of five cards.
 #[tokio::test]
 async fn five_cards_are_where_the_layout_puts_them() -> Outcome {
     let mut number = 7_u32;
@@ -157,12 +157,12 @@ async fn five_cards_are_where_the_layout_puts_them() -> Outcome {
         .await
 }
 
-/// In hundredths of a pixel: the answer was written and read as text.
+/// Rounds to hundredths of a pixel, since the values went through text.
 fn rounded(value: f64) -> i64 {
     (value * 100.0).round() as i64
 }
 
-/// The places in an answer of the script, in the order of the page; `null` where it has none.
+/// The boxes in the JavaScript's result, in page order; `null` if it has none.
 fn boxes_of(found: &Value) -> Value {
     let list = |name: &str| found[name].as_array().cloned();
     let boxes = || Some([vec![found["centre"].clone()], list("clients")?, list("cards")?].concat());

@@ -1,4 +1,4 @@
-//! A release as people get it: the archives, and what the page says of itself.
+//! A release as people get it: the archives, and the version that the page shows.
 
 use std::env;
 use std::fs;
@@ -27,12 +27,12 @@ impl Folder {
 
 impl Drop for Folder {
     fn drop(&mut self) {
-        // What is left lies among temporary files.
+        // Any leftovers are in a temporary folder.
         let _ = fs::remove_dir_all(&self.0);
     }
 }
 
-/// Runs a command to its end. What it says of a failure is part of the test's.
+/// Runs a command to its end. If it fails, the test fails with its error output.
 fn done(command: &mut Command) -> Output {
     let output = command.output().expect("it starts");
     let said = String::from_utf8_lossy(&output.stderr);
@@ -40,7 +40,7 @@ fn done(command: &mut Command) -> Output {
     output
 }
 
-/// Packs the page and the program that are built already, so that nothing is compiled beside the other tests.
+/// Packs the page and the binary that are built already, so that nothing is compiled beside the other tests.
 fn pack(programs: &Path, target: Option<&str>, into: &Path) {
     let cargo = env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let mut command = Command::new(cargo);
@@ -50,7 +50,7 @@ fn pack(programs: &Path, target: Option<&str>, into: &Path) {
     done(command.arg("--into").arg(into).env("SOURCE_DATE_EPOCH", "1797733200"));
 }
 
-/// What a participant's page says and hears where it has no WebSocket.
+/// Exchanges messages by HTTP polling, as a participant's page does without a WebSocket.
 fn poll(class: &str, messages: &[FromParticipant]) -> Vec<ToParticipant> {
     let mut body = Vec::new();
     messages.iter().for_each(|message| add(&mut body, &write(message)));

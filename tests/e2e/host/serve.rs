@@ -1,5 +1,5 @@
-//! `cargo xtask serve` and `trunk serve` as a developer uses them: real processes, the real program `curl`, and a browser beside
-//! them. They get the profile of the release page, which is compiled already.
+//! `cargo xtask serve` and `trunk serve` as a developer uses them: real processes, the real `curl`, and a browser. They
+//! use the profile of the release page, which is compiled already.
 
 use std::env;
 use std::fs;

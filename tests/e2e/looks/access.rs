@@ -1,5 +1,5 @@
-//! What people need who see, move or point otherwise: less motion, larger letters, other colors, larger targets. Axe
-//! judges the known states (`states.rs`).
+//! Accessibility: reduced motion, larger text, forced colors, larger targets. Axe checks the known states in
+//! `states.rs`.
 
 use driver::{Outcome, Page, Window};
 use serde_json::{Value, json};

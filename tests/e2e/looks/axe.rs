@@ -1,4 +1,4 @@
-//! axe-core, which finds what keeps people with disabilities from using a page.
+//! Runs axe-core, which finds accessibility problems.
 //!
 //! `KVORUM_AXE` is the path of its script. WebDriver injects it past the page's security policy.
 
@@ -8,8 +8,8 @@ use driver::{Outcome, Page, Scheme};
 use serde_json::json;
 use thirtyfour::error::WebDriverResult;
 
-/// The functions `faults` and `contrast` for a part of the page: the parts of WCAG 2.2 up to AA, and best practices beyond
-/// it. Contrast is all that a dark page can have wrong if the same is right in light colors.
+/// The JavaScript functions `faults` and `contrast`, which check a part of the page against WCAG 2.2 AA and best
+/// practices. If the light theme passes, the dark one can only fail on contrast.
 pub(super) const FAULTS: &str = "
     const CONTRAST = ['color-contrast', 'link-in-text-block'];
     const LEVELS = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice'];
@@ -30,7 +30,7 @@ impl Axe {
         Self(fs::read_to_string(file).expect("axe-core's script can be read"))
     }
 
-    /// Brings it into the page, if it is not there yet.
+    /// Injects axe into the page, unless it is there already.
     pub(super) async fn enter(&self, page: &Page) -> WebDriverResult<()> {
         if page.script("return typeof window.axe").await? == "undefined" {
             page.driver().execute(self.0.as_str(), Vec::new()).await?;
@@ -64,7 +64,7 @@ pub(super) async fn wear(page: &Page, scheme: Scheme) -> WebDriverResult<()> {
     page.driver().execute(script, vec![json!(theme)]).await.map(drop)
 }
 
-/// The light scheme of the system again, and no choice.
+/// Restores the system's light scheme, and clears the user's choice.
 pub(super) async fn undress(page: &Page) -> WebDriverResult<()> {
     page.script("document.documentElement.dataset.theme = 'auto'").await?;
     page.media(Scheme::Light, true).await

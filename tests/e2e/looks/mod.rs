@@ -7,5 +7,5 @@ mod screens;
 mod sizes;
 mod states;
 
-/// Tells all that is wrong with the layout.
+/// JavaScript that lists all layout problems.
 pub(crate) const MEASURE: &str = include_str!("measure.js");

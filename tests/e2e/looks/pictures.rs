@@ -47,19 +47,19 @@ const KEPT: [(&str, Shown, Scheme, &[Size]); 11] = [
 /// The page has settled when it looks the same after this many frames.
 const STILL_FRAMES: u32 = 30;
 
-/// Whether the pictures are taken again instead.
+/// Whether the new pictures replace the stored ones instead of being compared.
 pub(super) fn are_accepted() -> bool {
     env::var_os("KVORUM_ACCEPT").is_some()
 }
 
-/// Compares the states of a run, on which the page was opened, with their pictures. Tells what looks different.
+/// Compares the states of the open run with their pictures. Returns a report of the differences.
 pub(super) async fn compare(page: &Page, run: Run) -> Result<String, Failure> {
     let kept = KEPT.into_iter().filter(|(name, ..)| state(name).run == run);
     let mut changed = Vec::new();
     for (place, (name, shown, scheme, sizes)) in kept.enumerate() {
         page.resize(LAPTOP.0, LAPTOP.1).await?;
         if place > 0 {
-            // Another tab would stay.
+            // Switch back to the events tab; the previous state's tab would stay open.
             page.press("e").await?;
         }
         state(name).show(page, shown).await?;

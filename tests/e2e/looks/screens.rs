@@ -13,7 +13,7 @@ pub(super) struct Screen {
 const LAPTOP: Size = (1280, 720);
 const LARGE: Size = (1440, 900);
 const PHONE: Size = (390, 844);
-/// A window of 1280 by 720 pixels in which everything is twice as large.
+/// A window of 1280 by 720 pixels at 200 % zoom.
 const TWICE: Size = (640, 360);
 
 /// The panels beside the stage are sheets on the small ones.
@@ -33,7 +33,7 @@ pub(super) const WIDE: [Screen; 10] = [
     Screen { name: "large play", size: LARGE, shown: Play },
     Screen { name: "study", size: LAPTOP, shown: Study },
     LARGE_WITH_ALL,
-    // On a smaller screen whoever wants them has less of the rest.
+    // On a smaller screen, large letters would crowd out other parts.
     Screen { name: "large letters", size: LARGE, shown: Large },
     Screen { name: "projector", size: LAPTOP, shown: Projector },
     Screen { name: "large projector", size: LARGE, shown: Projector },
@@ -50,7 +50,7 @@ pub(super) const FRAMES: [Screen; 2] = [
     },
 ];
 
-/// Those on which everything is seen: some runs are judged there alone.
+/// The screens that show all panels. Some runs are checked only on these.
 pub(super) const WITH_ALL: [Screen; 2] = [LARGE_WITH_ALL, PHONE_WITH_ALL];
 pub(super) const LARGE_WITH_ALL: Screen = Screen { name: "large study", size: LARGE, shown: Study };
 const PHONE_WITH_ALL: Screen = Screen { name: "phone, study", size: PHONE, shown: Study };
@@ -60,7 +60,7 @@ impl Screen {
         self.size.0 < 900
     }
 
-    /// The part of the window's height that the stage has at least.
+    /// The stage's minimum share of the window's height.
     pub(super) fn least(&self) -> f64 {
         if self.size == PHONE { 0.25 } else { 0.4 }
     }
@@ -72,7 +72,7 @@ impl Screen {
         }
     }
 
-    /// The states of a run that can be on it.
+    /// The states of a run that are possible on this screen.
     pub(super) fn states(&self, run: Run) -> Vec<&'static State> {
         let is_left_out = |state: &State| {
             LEFT_OUT.iter().any(|(on, states, _)| on(self) && states.contains(&state.name))
@@ -81,7 +81,7 @@ impl Screen {
     }
 }
 
-/// What is on the panels.
+/// The states that show the content of a tab.
 const TABS: [&str; 11] = [
     "inspector",
     "verdicts",
@@ -98,7 +98,7 @@ const TABS: [&str; 11] = [
 
 type Case = (fn(&Screen) -> bool, &'static [&'static str], &'static str);
 
-/// The pairs that can't be, each with the reason.
+/// The impossible pairs of screen and state, each with the reason.
 const LEFT_OUT: [Case; 10] = [
     (
         |screen| matches!(screen.shown, Watch | Play),

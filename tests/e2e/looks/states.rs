@@ -1,5 +1,5 @@
-//! Every way to show the page with everything that can be open on it, in one visit to each run: nothing overlaps or is cut
-//! off, the stage keeps its room, everybody can read it, and it looks as it did.
+//! Checks every state of the page on every screen, in one visit per run: nothing overlaps or is cut off, the stage
+//! keeps its room, axe finds nothing, and the screenshots match.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use super::axe::{Axe, FAULTS, undress, wear};
 use super::screens::{FRAMES, LARGE_WITH_ALL, SMALL, Screen, WIDE, WITH_ALL};
 use super::{MEASURE, pictures};
 
-/// The part of the page that a state adds. Where nothing is open that is all of it.
+/// Finds the part of the page that a state adds, or the whole page if nothing is open.
 const PART: &str = "const part = shown => shown.matches('.card, .chip-broken') ? document
     : shown.closest('dialog, [popover], .menu, .fault-card, .controls, .request, .tabs, .guide, .workbench, main') ?? document;";
 
@@ -65,7 +65,7 @@ async fn known_states_look_right_in_clusters_of_any_size() -> Outcome {
 
 /// Opens the page on these runs, and judges all that can be open on these screens, and in frames if wanted.
 async fn look_at(runs: &[Run], screens: &[&[Screen]], in_frames: bool) -> Outcome {
-    /// For a slow machine.
+    /// Generous, for a slow machine.
     const LONGEST: Duration = Duration::from_secs(240);
     let axe = Axe::new();
     Window::LAPTOP
@@ -94,12 +94,12 @@ async fn look_at(runs: &[Run], screens: &[&[Screen]], in_frames: bool) -> Outcom
         .await
 }
 
-/// Pictures are compared in one visit of several.
+/// Whether this visit is the one that compares the pictures.
 fn is_with_all(screens: &[Screen]) -> bool {
     screens.iter().any(|screen| screen.name == LARGE_WITH_ALL.name)
 }
 
-/// All that is wrong on this screen, a line for each state.
+/// The problems on this screen, a line for each state.
 async fn look(page: &Page, run: Run, screen: &Screen) -> WebDriverResult<String> {
     page.resize(screen.size.0, screen.size.1).await?;
     let states = screen.states(run);
@@ -124,7 +124,8 @@ async fn look(page: &Page, run: Run, screen: &Screen) -> WebDriverResult<String>
     Ok(wrong)
 }
 
-/// Whether axe judges a state on this screen: each once, and what looks different on others.
+/// Whether axe checks this state on this screen: every state on one screen, and on others only those that look
+/// different there.
 fn is_read(screen: &Screen, state: &State) -> bool {
     const NOTHING: [&str; 10] = [
         "nothing",
@@ -153,13 +154,13 @@ async fn told(
     states: &[&State],
     function: &str,
 ) -> WebDriverResult<String> {
-    /// So few that a slow machine is done with them before the driver gives a script up.
+    /// Few enough that a slow machine finishes before the driver's script timeout.
     const AT_ONCE: usize = 10;
     let mut wrong = String::new();
     for states in states.chunks(AT_ONCE) {
         for (name, faults) in judge(page, screen.shown, states, function).await? {
             let (width, height) = screen.size;
-            // Writing to a text never fails.
+            // Writing to a `String` never fails.
             let _ = writeln!(wrong, "\n{} ({width}x{height}) with {name}:", screen.name);
             faults.iter().for_each(|fault| wrong += &format!("    {fault}\n"));
         }

@@ -231,7 +231,7 @@ async fn hiding_or_closing_something_does_not_lose_a_focus_elsewhere() -> Outcom
         .await
 }
 
-/// Whatever makes what has the focus vanish or refuse it: the stage has it then, and a key goes on working.
+/// If the focused element vanishes or refuses the focus, the stage gets it, so that keys keep working.
 #[tokio::test]
 async fn the_stage_has_the_focus_of_what_vanishes() -> Outcome {
     Window::LAPTOP
@@ -250,7 +250,7 @@ async fn the_stage_has_the_focus_of_what_vanishes() -> Outcome {
                 page.is_focused("main", "Stage").await?;
             }
 
-            // A dialog whose opener closed with its opening.
+            // A dialog whose opening button has disappeared meanwhile.
             page.go("?seed=42&paused").await?;
             page.click("button", "Share…").await?;
             page.click("button", "Show QR code").await?;
@@ -263,7 +263,7 @@ async fn the_stage_has_the_focus_of_what_vanishes() -> Outcome {
             page.press(Key::Escape + "").await?;
             page.is_focused("button", "Share…").await?;
 
-            // Whoever points at nothing wants the focus nowhere.
+            // If the user has cleared the focus, the page doesn't move it anywhere.
             page.script("document.activeElement.blur()").await?;
             page.script("document.querySelector('.transport').remove()").await?;
             page.until("no focus", async || {
@@ -386,7 +386,7 @@ async fn the_space_bar_plays_and_pauses_wherever_the_focus_is() -> Outcome {
         .await
 }
 
-/// After something was closed, and wherever a panel is hidden: the next key does what it says.
+/// Keys keep their meaning after something was closed, and while a panel is hidden.
 #[tokio::test]
 async fn the_next_key_does_what_it_says() -> Outcome {
     Window::LAPTOP
@@ -410,7 +410,7 @@ async fn the_next_key_does_what_it_says() -> Outcome {
             page.press(Key::Escape + "").await?;
             page.is_gone("dialog", "Keys and legend").await?;
 
-            // An open list goes further than its first choice.
+            // The arrow keys move beyond the first choice of an open list.
             page.script("document.querySelector('.other-views').focus()").await?;
             for key in [Key::Down, Key::Down, Key::Down, Key::Enter] {
                 page.press(key + "").await?;
@@ -424,7 +424,7 @@ async fn the_next_key_does_what_it_says() -> Outcome {
             page.find("region", "Nothing is compared").await?;
             page.press("v").await?;
 
-            // A refusal is closed, or goes with the next thing that is done.
+            // A refusal's notice is closed by Escape, or by the next action.
             for key in [Key::Escape + "", " ".into()] {
                 page.press("[").await?;
                 page.sees("There was no election before this instant.").await?;

@@ -1,4 +1,4 @@
-//! How much of the page is shown, what a first visit is invited to, and where an address leads.
+//! The modes, the suggested actions of a first visit, and where an address leads.
 
 use driver::stories::shared;
 use driver::{Outcome, Window};
@@ -23,13 +23,13 @@ async fn a_first_visit_watches_and_each_mode_is_one_key_away_and_remembered() ->
             page.is_gone(CAPTION.0, CAPTION.1).await?;
             page.press("q").await?;
             page.find("button", "Details").await?;
-            // A key for what a mode does not show leads to the mode that does.
+            // The key of a hidden panel switches to a mode that shows it.
             page.press("j").await?;
             page.find("tab", "Verdicts").await?;
             page.click("radio", "Play").await?;
             page.is_gone("tab", "Events").await?;
 
-            // The browser remembers the choice; an address says otherwise.
+            // The browser remembers the mode, unless the address names one.
             let asked =
                 "window.history.replaceState(null, '', location.pathname + '?seed=42&speed=50')";
             page.script(asked).await?;
@@ -149,7 +149,7 @@ async fn words_are_explained_in_the_inspector_and_the_verdicts() -> Outcome {
             page.click("button", "voted_for").await?;
             page.sees("The candidate that got this node's one vote").await?;
             page.press(Key::Escape + "j").await?;
-            // Once, and not in each of the properties that have the word.
+            // The term is a button only once, although several properties use it.
             page.click("button", "leader").await?;
             page.sees("The one node that accepts writes").await?;
             Ok(())

@@ -1,11 +1,11 @@
-//! The settings: they hold at once and at the next visit, whatever else is done with the page.
+//! Settings apply at once and last until the next visit, whatever else happens on the page.
 
 use driver::{Outcome, Page, Window};
 use serde_json::json;
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
-/// Opens the dialog and chooses that.
+/// Opens the settings and picks this choice.
 async fn choose(page: &Page, choice: &str) -> WebDriverResult<()> {
     page.press("S").await?;
     page.click("radio", choice).await?;
@@ -78,7 +78,7 @@ async fn a_key_can_be_chosen_and_the_usual_ones_switched_off() -> Outcome {
             page.is_gone("dialog", "Settings").await?;
             page.reload().await?;
             page.find("group", "n1").await?;
-            // The first does nothing any more, and would have opened another dialog.
+            // The default key `r` is disabled; it would open another dialog.
             page.press("r").await?;
             page.press("G").await?;
             page.find("dialog", "Share this run").await?;
@@ -92,7 +92,7 @@ async fn a_key_can_be_chosen_and_the_usual_ones_switched_off() -> Outcome {
 async fn heartbeats_and_a_new_leader_can_be_heard() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused&speed=1000", async |page| {
-            // What the page plays, by its pitch.
+            // Records the pitch of each sound that the page plays.
             page.script(
                 "window.heard = new Set();
                 const start = OscillatorNode.prototype.start;

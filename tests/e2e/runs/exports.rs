@@ -1,11 +1,11 @@
-//! "Save as…" in the dialog of the runs: what the browser is given to save is what other programs read.
+//! “Save as…” in the dialog of the runs: the downloaded files are readable by other tools.
 
 use clojure_reader::edn;
 use driver::{Outcome, Page, Window};
 use roxmltree::{Document, ParsingOptions};
 use thirtyfour::error::WebDriverResult;
 
-/// Keeps the text of each file that the page offers, and the address of a picture.
+/// Captures the text of each download, and the address of a picture.
 pub(crate) const KEEP: &str = "
     const make = URL.createObjectURL;
     URL.createObjectURL = blob => {

@@ -43,7 +43,7 @@ async fn an_action_just_before_leaving_the_page_is_kept() -> Outcome {
         .await
 }
 
-/// The tab's own memory is lost with the tab.
+/// The backup in session storage is lost with the tab.
 #[tokio::test]
 async fn an_action_just_before_the_tab_is_closed_is_among_the_runs() -> Outcome {
     Window::LAPTOP
@@ -123,7 +123,7 @@ async fn two_tabs_with_the_same_run_keep_it_apart() -> Outcome {
             page.press_on(1, "Kill").await?;
             are_kept(page, &[(42, 1)]).await?;
             let first = page.driver().window().await?;
-            // A copy of this tab, with its memory.
+            // A duplicate of this tab, with its session storage.
             page.script("window.open(location.href)").await?;
             let second = page.driver().windows().await?;
             let second = second.into_iter().find(|tab| *tab != first).expect("another tab");
@@ -148,7 +148,7 @@ async fn two_tabs_with_the_same_run_keep_it_apart() -> Outcome {
         .await
 }
 
-/// As when the storage of a busy machine answers late.
+/// Simulates storage that answers late, as on a busy machine.
 #[tokio::test]
 async fn what_is_done_before_the_run_of_the_tab_is_back_is_done_to_it() -> Outcome {
     const LATE: &str =
@@ -172,8 +172,8 @@ async fn what_is_done_before_the_run_of_the_tab_is_back_is_done_to_it() -> Outco
         .await
 }
 
-/// The entries of version 0.1.0, and how its tab remembered its run: without a line, and the query right behind the id. Both
-/// branches of that run play differently now.
+/// Uses the storage entries of version 0.1.0, whose tab remembered its run without a `line` and with the query right
+/// behind the id. Both branches of that run replay differently in this version.
 #[tokio::test]
 async fn a_tab_that_was_open_during_an_update_shows_its_run() -> Outcome {
     let runs = include_str!("../../recorded/0.1.0/stored-runs.json");
@@ -237,7 +237,7 @@ async fn what_cannot_be_read_can_be_deleted() -> Outcome {
                 page.is_gone("button", &format!("Delete entry {key}")).await?;
             }
             page.find("button", "Open 5 nodes, seed 42").await?;
-            // The run that is shown is stored too, in which nothing was done.
+            // The shown run is stored too, although it has no actions.
             page.until("two stored runs", async || {
                 let left = stored(page, "").await?;
                 Ok((left.as_array().map(Vec::len) == Some(2)).then_some(()))

@@ -1,4 +1,4 @@
-//! Runs: their past, their branches, and what is kept and shared of them.
+//! Runs: time travel, branches, saving and sharing.
 
 pub(crate) mod exports;
 pub(crate) mod famous;

@@ -1,4 +1,4 @@
-//! What is said of a run where it is shared, and the frame for another page.
+//! The title and note of a shared run, and embedding in another page.
 
 use driver::{Outcome, Page, Window};
 use serde_json::json;
@@ -47,7 +47,7 @@ async fn a_link_has_a_title_a_note_and_where_to_start() -> Outcome {
             page.shows("timer", "Cluster time", "0.000 s").await?;
             page.shows("list", "The cluster now", "The past").await?;
             page.click("button", "OK: close this message").await?;
-            // It is the run's: a reload has it, and so has the next link.
+            // The title belongs to the run, so it survives a reload and is in the next link.
             page.reload().await?;
             page.until("the window's name", async || {
                 Ok((page.driver().title().await? == "Who leads now? · Kvorum").then_some(()))

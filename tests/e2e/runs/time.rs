@@ -56,7 +56,7 @@ const CLEARED: &str = "
     const frames = left => new Promise(requestAnimationFrame).then(() => left ? frames(left - 1) : cleared.all - before);
     return frames(20);";
 
-/// How much cluster time passes in 300 ms, as a part of the real time.
+/// Measures the ratio of cluster time to real time over 300 ms.
 const PACE: &str = "
     const clock = () => [parseFloat(document.getElementById('clock').innerText) * 1000, performance.now()];
     const [cluster, real] = clock();
@@ -79,7 +79,7 @@ async fn time_passes_at_the_chosen_speed_and_a_page_on_which_nothing_moves_draws
                 Ok(page.script(CLEARED).await?.as_u64().filter(|count| *count > 10))
             })
             .await?;
-            // A browser that is held up lets less time pass, and none lets more.
+            // A stalled browser can only lower the pace, so retry on a low value and fail on a high one.
             page.until("real time", async || {
                 let pace = page.script(PACE).await?.as_f64().unwrap_or_default();
                 assert!(pace < 2.0, "{pace} times as fast as life");
@@ -95,7 +95,8 @@ async fn time_passes_at_the_chosen_speed_and_a_page_on_which_nothing_moves_draws
         .await
 }
 
-/// Tells the page that each of its frames comes late. From the tenth on, notes which details change in frames, and which between.
+/// Makes every frame appear late to the page. From the tenth on, records which details change within frames, and which
+/// between.
 const LATE_FRAMES: &str = "
     const ask = requestAnimationFrame, seen = window.seen = { within: new Set(), between: new Set() };
     let time = performance.now(), frames = 0;

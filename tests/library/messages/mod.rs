@@ -1,4 +1,5 @@
-//! What is made of the messages of foreign programs, and what a page shows and offers for each kind of real system.
+//! How the messages of foreign programs are interpreted, and which features the page offers for each kind of real
+//! system.
 
 mod model;
 mod names;
@@ -12,7 +13,7 @@ use kvorum::playground::ViewSource;
 use kvorum::time::Time;
 use serde_json::Value;
 
-/// Does what the hub does: it understands messages, and writes the trace.
+/// Interprets messages and writes the trace, as the hub does.
 struct Watcher {
     interpreter: Interpreter,
     events: Vec<TraceEvent>,
@@ -39,7 +40,7 @@ impl Watcher {
         self.tell(What::Done { action: action.to_string() });
     }
 
-    /// Returns the number of the message, and what it says.
+    /// Returns the message's id and its interpretation.
     fn sends(&mut self, from: u32, to: u32, body: &Value) -> (u64, RaftMessage) {
         let (id, message) = (self.events.len() as u64, self.interpreter.understand(from, to, body));
         let mail = Mail { id, from, to, arrives_at: Time::ZERO, message: message.clone() };
@@ -47,7 +48,8 @@ impl Watcher {
         (id, message)
     }
 
-    /// Sends and delivers messages, each a line such as `1 2 {"type": "x"}`. Returns what the last one says.
+    /// Sends and delivers messages, each a line such as `1 2 {"type": "x"}`. Returns the interpretation of the last
+    /// one.
     fn hears(&mut self, lines: &str) -> RaftMessage {
         let mut last = RaftMessage::default();
         for line in lines.trim().lines() {

@@ -1,4 +1,4 @@
-//! A small Raft with the habits of people's programs, on a network that loses, doubles and reorders.
+//! A small Raft with the quirks of users' programs, on a network that loses, duplicates and reorders messages.
 
 use std::collections::BTreeSet;
 
@@ -36,7 +36,7 @@ pub(crate) struct Message {
     pub(crate) msg_id: u64,
     pub(crate) term: u64,
     pub(crate) request: Request,
-    /// In the answer to the request: yes or no, the node's term before the request, and after it.
+    /// Set in a response: whether the request was granted, and the node's term before and after it.
     pub(crate) answer: Option<(bool, u64, u64)>,
 }
 
@@ -70,7 +70,7 @@ pub(crate) struct World {
     style: &'static Style,
     mistake: Option<Mistake>,
     rng: Rng,
-    /// By their numbers.
+    /// Indexed by node number.
     pub(crate) nodes: Vec<Node>,
     flights: Vec<(u64, Message)>,
     pub(crate) watcher: Watcher,

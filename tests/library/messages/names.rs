@@ -1,4 +1,4 @@
-//! Single messages: what is understood, what is left alone, and the mapping file.
+//! Single messages: which are recognized, which are ignored, and the mapping file.
 
 use kvorum::observed::{Dialect, Kind};
 use kvorum::playground::ViewSource;
@@ -9,7 +9,7 @@ use crate::messages::{Watcher, broken};
 
 const STANDS: &str = r#"1 2 {"type": "request_vote", "term": 3, "msg_id": 7, "last_log_index": 0}"#;
 
-/// Messages after `STANDS`, and the kind, the term and the refusal in the last one.
+/// Messages that follow `STANDS`, and the expected kind, term and refusal of the last one.
 const READINGS: [(&str, Kind, u64, bool); 24] = [
     (r#"1 3 {"type": "raft.RequestVote", "Term": "3"}"#, Kind::Vote, 3, false),
     (r#"1 3 {"type": "vote-request", "current_term": 3.0}"#, Kind::Vote, 3, false),
@@ -29,14 +29,14 @@ const READINGS: [(&str, Kind, u64, bool); 24] = [
     (r#"1 2 {"type": "append", "term": 3, "prev": {"index": 4, "term": 1}}"#, Kind::App, 3, false),
     (r#"1 2 {"type": "install_snapshot", "term": 3}"#, Kind::Snap, 3, false),
     (r#"2 1 {"type": "append_entries_nack", "term": 4}"#, Kind::AppResp, 4, true),
-    // The place of its entries is unknown.
+    // The index of its entries is unknown.
     (
         r#"1 2 {"type": "append_entries", "term": 3, "at": 5, "entries": [1]}"#,
         Kind::Heartbeat,
         3,
         false,
     ),
-    // It has not stood for this term: in other protocols all nodes send heartbeats.
+    // The sender was no candidate in this term; in other protocols, all nodes send heartbeats.
     (r#"2 1 {"type": "heartbeat", "term": 3}"#, Kind::Other, 0, false),
     (r#"2 1 {"type": "vote", "term": 3}"#, Kind::Other, 0, false),
     (r#"2 1 {"type": "vote_request", "transaction": 3}"#, Kind::Other, 0, false),

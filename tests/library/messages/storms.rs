@@ -1,4 +1,4 @@
-//! A correct Raft is never accused, however it writes its messages, and a mistake is found in every style.
+//! A correct Raft never gets a violation, however it formats its messages, and a mistake is found in every style.
 
 use kvorum::playground::ViewSource;
 
@@ -6,7 +6,7 @@ use crate::messages::model::{Mistake, World};
 use crate::messages::styles::STYLES;
 use crate::messages::{broken, told};
 
-/// The storms for each style; `STORMS=500` searches for longer.
+/// The number of trials for each style; `STORMS=500` searches for longer.
 fn seeds() -> u64 {
     std::env::var("STORMS").ok().and_then(|count| count.parse().ok()).unwrap_or(4)
 }

@@ -10,7 +10,7 @@ pub(crate) struct Style {
     pub(crate) name: &'static str,
     /// RequestVote, its answer, AppendEntries, its answer.
     types: [&'static str; 4],
-    /// Changes a whole message that has the paper's names.
+    /// Converts a message from the paper's field names to this style.
     finish: fn(Map<String, Value>) -> Value,
     mapping: &'static str,
     /// The program's index of the first entry, and what it writes for none.
@@ -18,7 +18,7 @@ pub(crate) struct Style {
     none: Option<i64>,
     /// Whether answers only name their request, instead of an index.
     has_ids: bool,
-    /// Whether an answer has the term from before the request.
+    /// Whether a response carries the term that the node had before the request.
     answers_with_old_term: bool,
     numbers_entries: bool,
     pub(crate) has_dummy: bool,
@@ -143,7 +143,7 @@ impl Style {
 
     fn entry(&self, index: usize, (term, value): Entry, sender: u32) -> Value {
         let op = value.map(|value| json!({ "type": "write", "key": 1, "value": value }));
-        // What a node notes beside the command differs from node to node.
+        // The metadata beside the command differs from node to node.
         let mut entry = json!({ "term": term, "op": op, "client": sender });
         if self.numbers_entries {
             entry["index"] = self.index(index);

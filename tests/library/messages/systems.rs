@@ -1,4 +1,4 @@
-//! What each kind of system can do, and that nothing is said of it that was not seen.
+//! The capabilities of each kind of system, and that Kvorum claims nothing that it has not observed.
 
 use kvorum::observed::trace::{Fate, Health, Status, System, Told};
 use kvorum::observed::{Dialect, What};
@@ -9,7 +9,7 @@ use kvorum::time::Time;
 
 use crate::messages::{Watcher, broken, told};
 
-/// Lines, and the systems that can do them: etcd, a program, endpoints that are read, and those that are written.
+/// Script lines, and the systems that support them: etcd (e), a program (p), read-only (r) or writable (w) endpoints.
 const ABLE: [(&str, &str); 8] = [
     ("get a; wait leader; expect leader n1", "eprw"),
     ("set a 1; as c2 cas a 1 2", "ep w"),

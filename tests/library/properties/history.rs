@@ -108,7 +108,7 @@ fn has_order(calls: &[Call], left: &BTreeSet<usize>, held: &Option<Value>) -> bo
     })
 }
 
-/// The place of the first answer without an order.
+/// The index of the first answer that makes the history non-linearizable.
 fn judged(judge: &mut Linearizability, events: &[CallEvent]) -> Option<usize> {
     events.iter().position(|event| match event {
         CallEvent::Began { id, operation, .. } => {
@@ -169,7 +169,7 @@ proptest! {
             });
             let CallEvent::Ended { id: last, .. } = &after[last] else { panic!("an answer is the last") };
             let last = (calls[last.0 as usize].to, last.0 as usize);
-            // All others may have had any answer, and so may those that were still pending.
+            // The conflict must remain if all other operations, and those that were still pending, may have any answer.
             let end = calls.iter().map(|call| call.to).max().unwrap();
             let mut others_free = calls.clone();
             for (id, call) in others_free.iter_mut().enumerate() {

@@ -61,7 +61,7 @@ fn line_of_several() -> impl Strategy<Value = String> {
     (verb, nodes).prop_map(|(verb, nodes)| format!("{verb} {nodes}"))
 }
 
-/// What a command does, once the names in it stand for servers.
+/// The actions of a command, with its names resolved to nodes.
 fn actions_of(command: Command, cluster: &Cluster) -> Vec<Action> {
     match command {
         Command::Act { action, .. } | Command::At { action, .. } => vec![action],
@@ -132,8 +132,8 @@ proptest! {
         }
     }
 
-    /// Whatever is refused, the cluster is as it was; and what is not refused was done as if its
-    /// actions had been typed one after the other.
+    /// A refused line leaves the cluster unchanged. An accepted line acts as if its actions had been typed one after
+    /// the other.
     #[test]
     fn of_several_things_all_are_done_or_none(lines in prop::collection::vec(line_of_several(), 1..4)) {
         let mut runner = Runner::default();

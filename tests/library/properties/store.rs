@@ -160,7 +160,7 @@ proptest! {
         prop_assert_eq!(restored.snapshot(true), store.snapshot(true));
     }
 
-    /// What was forgotten has no influence on the digest.
+    /// Forgotten data doesn't affect the digest.
     #[test]
     fn stores_of_the_same_state_have_the_same_digest(requests in requests()) {
         let mut store = Store::new();

@@ -1,4 +1,4 @@
-//! What clients rely on: the paper's section 8, the thesis's 6.2 and 6.3.
+//! Guarantees for clients: the paper's section 8, the thesis's 6.2 and 6.3.
 
 use kvorum::raft::{Data, Input, NodeId, ReadAnswer, ReadId, ReadMode, Refusal, Settings};
 use kvorum::store::{

@@ -1,4 +1,4 @@
-//! What is on disk and what may be lost: Figure 2's persistent state, the thesis's 3.8 and 10.2.1.
+//! Persistent and volatile state: Figure 2, and the thesis's 3.8 and 10.2.1.
 
 use kvorum::raft::{Appended, Effects, Input, Message, Note, Role, Term};
 
@@ -148,7 +148,7 @@ fn a_candidate_counts_its_vote_only_when_that_is_on_disk() {
     assert_eq!((server.node.tally(), server.node.awaits_disk()), (Some((1, 2)), false));
 }
 
-/// A note tells how far the log is on disk whenever that has changed, and only then.
+/// A note reports the durable index whenever it changes, and only then.
 #[test]
 fn progress_of_the_disk_is_noted_once() {
     let mut server = Server::new(2, 3, 2, &[]);

@@ -152,7 +152,7 @@ fn a_higher_term_is_adopted_from_any_message() {
         leader.elect();
         candidate.stand();
         for server in [&mut leader, &mut candidate] {
-            // So late that a leader without responses is not protected any more.
+            // Late enough that leader stickiness no longer protects a leader without responses.
             let effects = server.at(200).receive(2, 9, of_kind(kind));
             // A server that receives TimeoutNow goes on to the next term at once.
             let expected = if kind == MessageKind::TimeoutNow { 10 } else { 9 };

@@ -69,7 +69,6 @@ impl Server {
         server
     }
 
-    /// Switches a rule off.
     pub(crate) fn without(&mut self, rule: Rule) -> &mut Self {
         let mut settings = *self.node.settings();
         settings.rules.set(rule, false);
@@ -175,7 +174,7 @@ impl Server {
         self.sync()
     }
 
-    /// As many of the others as form a majority with it.
+    /// Just enough other servers to form a majority with this one.
     fn supporters(&self) -> Vec<u32> {
         let voters = self.node.config().voters();
         let others = voters.iter().filter(|id| **id != self.node.id()).map(|id| id.0);

@@ -138,7 +138,7 @@ fn a_leader_that_is_named_itself_keeps_the_leadership() {
     assert_eq!(server.node.lease_end(), None, "3 was asked to stand already, and may do it");
 }
 
-/// Thesis 3.10: what waited for a transfer continues also when the leader keeps the leadership.
+/// Thesis 3.10: work that waited for a transfer also continues if the leader keeps the leadership.
 #[test]
 fn what_waits_for_a_transfer_goes_on_when_it_ends() {
     let mut server = Server::leader(3);

@@ -1,25 +1,25 @@
-//! The host of a script's nodes: their messages, disks and state machines, each moved on by a line of the script.
+//! Hosts a script's nodes. Their messages, disks and state machines advance only by the script's commands.
 //!
 //! | command | what it does |
 //! |---|---|
 //! | `cluster 3` | starts n1 to n3, which know each other |
 //! | `start n4` | starts a node with an empty disk, which knows nobody |
 //! | `rule prevote off`    | switches a rule for all nodes |
-//! | `after 50` | lets so many milliseconds pass |
-//! | `tick n1` | tells it that the time has come which it asked for, if it has |
-//! | `timeout n1` | makes a node's election timer run out now, and tells it |
+//! | `after 50` | advances the time by this many milliseconds |
+//! | `tick n1` | ticks the node if its deadline has come |
+//! | `timeout n1` | expires the node's election timer and ticks it |
 //! | `deliver n1 n2` | the oldest message from n1 to n2 arrives; `all` for all of that link |
 //! | `drop n1 n2` | loses the oldest message from n1 to n2; `all` for all of that link |
-//! | `disk n1` | its disk is done with all that it was given |
+//! | `disk n1` | completes all pending writes of its disk |
 //! | `settle` | delivers all messages and finishes all writes, until there is nothing left |
-//! | `isolate n3`, `join n3` | loses all that is sent to or by the node from now on, and no more |
+//! | `isolate n3`, `join n3` | starts and stops dropping all messages to and from the node |
 //! | `restart n1` | its process ends, and starts again with what the disk has |
 //! | `propose n1 a` | a client's command |
 //! | `read n1 1` | a read named 1; also `lease` and `leader` |
 //! | `change n1 add n4` | also `learn`, `remove`, `demote`, and `members n1 n2 n4` |
-//! | `transfer n1 n2` | n1 is to hand over to n2 |
-//! | `snapshot n1` | its state machine is kept in the place of the log; `keep=1` keeps an entry before it |
-//! | `state n1` | how it is |
+//! | `transfer n1 n2` | asks n1 to transfer its leadership to n2 |
+//! | `snapshot n1` | replaces the log with a snapshot; `keep=1` keeps an entry before it |
+//! | `state n1` | prints the node's state |
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::error::Error;
@@ -37,7 +37,7 @@ use super::text;
 
 type Outcome<T = ()> = Result<T, Box<dyn Error>>;
 
-/// A node and what its machine has.
+/// A node with its disk and its state machine.
 struct Machine {
     node: Node,
     initial: Config,
@@ -57,7 +57,7 @@ pub(crate) struct Host {
     machines: BTreeMap<NodeId, Machine>,
     mail: VecDeque<Envelope>,
     isolated: BTreeSet<NodeId>,
-    /// What the command has led to so far.
+    /// The output of the current command so far.
     lines: Vec<String>,
 }
 
@@ -241,7 +241,7 @@ impl Host {
         self.step(envelope.to, Input::Receive(envelope))
     }
 
-    /// The disk makes all writes that it was given, and says so of each.
+    /// Completes all pending writes, and reports each to the node.
     fn finish_writes(&mut self, id: NodeId) -> Outcome {
         while let Some(write) = self.machine(id)?.writes.pop_front() {
             let ticket: Ticket = write.ticket;
@@ -267,7 +267,7 @@ impl Host {
         Err("the nodes do not come to rest".into())
     }
 
-    /// A step of a node, and all that it asks for.
+    /// Steps a node, and carries out its effects.
     fn step(&mut self, id: NodeId, input: Input) -> Outcome {
         let now = self.now;
         let machine = self.machine(id)?;
@@ -305,7 +305,7 @@ impl Host {
         Ok(())
     }
 
-    /// What became of a client's command, a change or a transfer.
+    /// Prints the outcome of a proposal, a membership change or a transfer.
     fn answer(&mut self, id: NodeId, effects: &Effects) {
         let refused = |why| format!("refused: {}", text::refusal(why));
         if let Some(proposed) = effects.proposed {
@@ -332,7 +332,7 @@ impl Host {
         }
     }
 
-    /// Gives the state machine what is committed.
+    /// Applies the committed entries to the state machine.
     fn apply(&mut self, id: NodeId) -> Outcome {
         loop {
             let machine = self.machine(id)?;
@@ -359,7 +359,7 @@ impl Host {
     }
 }
 
-/// A message with its way and its sender's term.
+/// Formats a message with its sender, its receiver and its term.
 fn line(envelope: &Envelope) -> String {
     let Envelope { from, to, term, message } = envelope;
     format!("{from} -> {to} term={term} {}", text::message(message))

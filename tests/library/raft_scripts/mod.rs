@@ -1,8 +1,8 @@
 //! Golden scripts of the protocol alone, in the manner of toyDB: a few nodes, and nothing of the cluster around them.
 //!
-//! A script drives the nodes by hand, and below each line stands all that follows from it: what a node tells and
-//! why, what it writes, sends and holds back, and how it is afterwards. `host.rs` lists the commands, `text.rs`
-//! says how messages and states are written.
+//! A script drives the nodes by hand. Below each command is its output: the node's notes and their reasons, its writes,
+//! the messages that it sends or holds back, and its new state. `host.rs` lists the commands, and `text.rs` formats
+//! messages and states.
 //!
 //! `UPDATE_EXPECT=1 cargo test --test library raft_scripts` writes the answers again; read the difference before you commit
 //! it.
@@ -15,7 +15,7 @@ use std::path::Path;
 
 use expect_test::expect_file;
 
-/// Runs the script and compares it with what its lines answered before.
+/// Runs the script and compares its output with the recorded one.
 fn passes(name: &str) {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/raft_scripts");
     let path = folder.join(name).with_extension("txt");

@@ -14,7 +14,7 @@ fn index(index: Option<Index>) -> String {
     index.map_or("none".into(), |index| index.to_string())
 }
 
-/// What an entry carries: `noop`, a command, or the members of a configuration.
+/// `noop`, a command, or the members of a configuration.
 pub(crate) fn payload(payload: &Payload) -> String {
     match payload {
         Payload::Noop => "noop".into(),
@@ -34,7 +34,7 @@ pub(crate) fn entries(first: Index, entries: &[Entry]) -> String {
     words.join(" ")
 }
 
-/// What a message says beyond its kind.
+/// A message's kind and fields.
 pub(crate) fn message(message: &Message) -> String {
     let kind = message.kind();
     match message {
@@ -80,7 +80,6 @@ fn appended(result: Appended) -> String {
     }
 }
 
-/// What is to be brought to disk.
 pub(crate) fn write(write: &Write) -> String {
     let voted_for = write.voted_for.map_or("none".into(), |id| id.to_string());
     let mut line = format!("#{} term={} vote={voted_for}", write.ticket.0, write.current_term);
@@ -93,7 +92,6 @@ pub(crate) fn write(write: &Write) -> String {
     line
 }
 
-/// What became of a read.
 pub(crate) fn read(answer: ReadAnswer) -> String {
     match answer {
         ReadAnswer::Ready { id, read_index } => {
@@ -106,7 +104,6 @@ pub(crate) fn read(answer: ReadAnswer) -> String {
     }
 }
 
-/// How a change was taken on.
 pub(crate) fn accepted(accepted: Accepted) -> String {
     match accepted {
         Accepted::Proposed(at) => format!("proposed at {}", position(Some(at))),
@@ -114,7 +111,6 @@ pub(crate) fn accepted(accepted: Accepted) -> String {
     }
 }
 
-/// Why something was not taken.
 pub(crate) fn refusal(refusal: Refusal) -> String {
     match refusal {
         Refusal::NotLeader { leader: Some(leader) } => format!("{leader} leads"),
@@ -127,7 +123,7 @@ pub(crate) fn refusal(refusal: Refusal) -> String {
     }
 }
 
-/// How a node is: its term and role, its vote, its log, and what it knows of others.
+/// A node's term, role, vote and log, and its knowledge of the other nodes.
 pub(crate) fn state(node: &Node) -> String {
     let role = match node.role() {
         Role::Follower { leader: Some(leader) } => format!("follows {leader}"),

@@ -1,4 +1,4 @@
-//! Logs and traces of other systems: what is read from them, and that a healthy cluster is never accused.
+//! Reading the logs and traces of other systems. A healthy cluster must never get a violation.
 
 mod etcd;
 mod hashicorp;
@@ -67,7 +67,7 @@ impl Read {
         self.told.iter().filter_map(election).collect()
     }
 
-    /// The place of the first sentence with these words.
+    /// The index of the first sentence with these words.
     #[track_caller]
     fn place(&self, words: &str) -> usize {
         let place = self.told.iter().position(|sentence| sentence.contains(words));

@@ -1,4 +1,4 @@
-//! Tables of patterns: that of MIT's course, and those that people write.
+//! Pattern tables: the one for MIT's course, and those that users write.
 
 use kvorum::observed::What;
 use kvorum::observed::readers::{LogFile, Options, Patterns, Refused, import_dropped};

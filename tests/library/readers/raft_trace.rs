@@ -1,4 +1,4 @@
-//! The trace of etcd's raft library, in lines that are written here.
+//! The trace format of etcd's raft library, tested with hand-written lines.
 
 use std::fs;
 
@@ -7,14 +7,14 @@ use serde_json::{Value, json};
 
 use super::read;
 
-/// A line of a node: its name for the step, then role, term, commit index and last index.
+/// A trace line: the node, the event's name, then role, term, commit index and last index.
 fn line(node: u32, name: &str, (role, term, commit, log): (&str, u64, u64, u64)) -> Value {
     let state = json!({ "term": term, "vote": "0", "commit": commit });
     let (nid, role, conf) = (node.to_string(), format!("State{role}"), json!([["1", "2"], []]));
     json!({ "event": { "name": name, "nid": nid, "state": state, "role": role, "log": log, "conf": conf } })
 }
 
-/// The same with a message: from, to, and the index and term of an entry.
+/// Adds a message to a line: sender, receiver, index and term of an entry, and the number of entries.
 fn with(mut line: Value, kind: &str, [from, to, index, log_term, entries]: [u64; 5]) -> Value {
     let [term, commit] = ["term", "commit"].map(|key| line["event"]["state"][key].clone());
     line["event"]["msg"] = json!({

@@ -1,4 +1,4 @@
-//! What can be done with a trace: *Why?*, exports and links.
+//! Features of a trace: *Why?*, exports and links.
 
 mod shared;
 mod why;
@@ -15,7 +15,7 @@ fn ended(text: &str) -> Observation {
     Observation::of_file(text).expect("a trace").at_end()
 }
 
-/// A trace of three nodes that is written in a test. Each event comes a millisecond after the one before.
+/// Builds a trace of three nodes. Each event comes a millisecond after the one before.
 struct Story {
     text: String,
     events: u64,

@@ -1,4 +1,4 @@
-//! Traces as links, as files for other programs, and as pictures.
+//! Traces as links, as exports for other tools, and as pictures.
 
 use kvorum::drawing::picture::{Chosen, Picture};
 use kvorum::observed::trace::{self, TraceEvent, What};
@@ -81,7 +81,7 @@ fn each_message_that_arrives_was_sent_and_brings_the_clock_of_its_sender() {
         assert!(clock(event, sender) >= clock(sent.expect("it was sent"), sender), "{event:?}");
         received += 1;
     }
-    // Two requests were answered; of the third nothing was seen to arrive.
+    // Two requests were answered; the trace has no arrival for the third.
     assert_eq!(received, PARTITIONED.matches("\"arrived\"").count() + 4);
 }
 

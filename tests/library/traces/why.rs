@@ -245,7 +245,7 @@ fn an_endless_chain_is_cut_off() {
     assert!(lines.last().is_some_and(|line| line.contains("n1 becomes leader of term 1999")));
 }
 
-/// Nothing of a vote was seen at first, so that no property of votes was judged then.
+/// The trace begins without any vote, so the properties about votes can't be checked at first.
 #[test]
 fn a_property_that_breaks_later_is_listed_from_the_beginning() {
     let mut story = Story::new();
@@ -255,7 +255,7 @@ fn a_property_that_breaks_later_is_listed_from_the_beginning() {
     assert_eq!(listed, [("election-safety", false), ("one-vote", false)]);
 }
 
-/// Logs tell states, and hardly any messages.
+/// Logs report states, and hardly any messages.
 #[test]
 fn reports_of_nodes_explain_each_other() {
     let mut story = Story::new();

@@ -9,7 +9,6 @@ use kvorum::time::Time;
 
 use super::{Command, Machine, Outbox};
 
-/// A server.
 pub(super) struct Server {
     node: Node,
     effects: Effects,

@@ -10,7 +10,6 @@ use slog::{Discard, Logger, o};
 
 use super::{Command, Machine, Outbox};
 
-/// A server.
 pub(super) struct Server {
     node: RawNode<MemStorage>,
     machine: Machine,

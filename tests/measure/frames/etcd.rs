@@ -9,8 +9,8 @@ use serde_json::Value;
 use thirtyfour::error::WebDriverResult;
 use tokio::time::sleep;
 
-/// Notes for each message that the hub tells of when it was sent and when the frame after that was drawn, by the clock that
-/// both share.
+/// For each message that the hub reports, records when it was sent and when the next frame was drawn, by the shared
+/// wall clock.
 const WATCH: &str = "(() => {
     const [times, Own, now] = [[], WebSocket, () => performance.timeOrigin + performance.now()];
     let began = 0;
@@ -47,7 +47,7 @@ pub(crate) async fn wire_to_stage() -> Result<f64, Box<dyn Error + Send + Sync>>
         })
         .await?;
     drop(hub);
-    // What is left is in the folder for such things.
+    // Any leftovers are in a temporary folder.
     let _ = std::fs::remove_dir_all(data);
     Ok(p95)
 }

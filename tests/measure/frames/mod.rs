@@ -22,7 +22,7 @@ use watch::{Frames, watch};
 /// The duration of one measurement.
 const LONG: Duration = Duration::from_secs(6);
 
-/// The time after which effects of the start are over.
+/// The warm-up before a measurement.
 const SETTLE: Duration = Duration::from_secs(1);
 
 /// The number of commits before a measurement, so that the cluster has some history.
@@ -131,8 +131,8 @@ const STARTING: &str = "starting";
 /// The name of the case in which the page searches while it plays.
 const SEARCHING: &str = "searching";
 
-/// The frames of five nodes with a workload while workers run a search without finds, and the runs
-/// per second of each worker.
+/// The frames of five nodes with a workload while workers run a search that finds nothing, and the runs per second of
+/// each worker.
 async fn search(page: &Page) -> WebDriverResult<(Frames, f64)> {
     let case = &CASES[0];
     watch(page).await?;

@@ -9,7 +9,7 @@ use tokio::time::sleep;
 /// How many times slower the processor is than that of this machine.
 const SLOWER: u32 = 6;
 
-/// Mostly long enough that a leader is elected, the rest of the program arrives, and the run is saved.
+/// Usually long enough to elect a leader, load the rest of the page, and save the run.
 const LONG: Duration = Duration::from_secs(14);
 
 /// Notes the instants of frames, and the tasks that take longer than 50 ms, from when cluster time starts (`assets/picture.js`).
@@ -50,7 +50,7 @@ pub(crate) async fn report() -> Result<Map<String, Value>, Box<dyn std::error::E
             );
             let p95 = frames.get(frames.len() * 95 / 100).copied().unwrap_or(f64::NAN);
             report.insert("phone_frame_ms_p95".to_owned(), (p95.round()).into());
-            // A browser reports none that is shorter.
+            // Browsers report only tasks of at least 50 ms.
             let longest = tasks.iter().copied().fold(50.0, f64::max);
             report.insert("phone_longest_task_ms".to_owned(), longest.into());
             Ok(())

@@ -1,5 +1,5 @@
-//! Measurements for the bench: the monkey's longest task, and whether memory levels off when the
-//! same is repeated.
+//! Measurements for the bench: the monkey's longest task, and whether memory levels off when the same actions are
+//! repeated.
 
 use std::error::Error;
 
@@ -56,7 +56,7 @@ async fn logs() -> Result<u32, Box<dyn Error + Send + Sync>> {
             hands.perform(&Step::Line("clients 5 keys 5 writes 50% every 20ms".to_owned())).await?;
             hands.perform(&click("button", "Play")).await?;
             hands.perform(&Step::Wait(2_000)).await?;
-            // What came before the logs were shown does not count.
+            // Discard the tasks from before the logs were shown.
             while hands.look().await?.is_none() {}
             hands.perform(&click("radio", "Logs")).await?;
             hands.perform(&Step::Wait(6_000)).await?;
@@ -67,7 +67,7 @@ async fn logs() -> Result<u32, Box<dyn Error + Send + Sync>> {
     Ok(longest)
 }
 
-/// Megabytes of the page's scripts and its program after each round.
+/// The memory of the page's JavaScript and its module after each round, in megabytes.
 async fn repeat() -> Result<Vec<f64>, Box<dyn Error + Send + Sync>> {
     let (site, mut sizes) = (Site::open().await, Vec::new());
     Window::FIRST

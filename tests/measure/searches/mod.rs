@@ -1,5 +1,5 @@
-//! What the search in the release page finds without each rule, with two workers and the form's
-//! defaults, and how long that takes.
+//! Measures the findings and the duration of the release page's search without each rule, with two workers and the
+//! form's defaults.
 //!
 //! `cargo xtask bench` runs it and reads the JSON line it prints; it is not a test.
 //! `KVORUM_RULE=no-op,prevote` searches without those only; `KVORUM_RULE=programs` measures only the mode *Code*.
@@ -13,7 +13,7 @@ use driver::{Outcome, Page, Window};
 use kvorum::raft::Rule;
 use serde_json::{Map, Value};
 
-/// How long a search may say nothing new.
+/// The timeout for a search whose status doesn't change.
 const SILENCE: Duration = Duration::from_secs(2 * 60);
 
 /// Makes the page start as many workers as on two cores.

@@ -1,4 +1,5 @@
-//! A stage of *Build it* in the mode *Code*: the student's work on it, and its test. `view.rs` shows it around the editor.
+//! An exercise of *Build it* in the mode *Code*: the student's work and its test. `view.rs` renders it around the
+//! editor.
 
 mod view;
 
@@ -19,15 +20,15 @@ pub enum Step {
     /// Begins the test, or stops it.
     Test,
     Heard(Report),
-    /// Plays the storm that even a solution fails.
+    /// Plays the trial that even the solution fails.
     Epilogue,
     Hint,
-    /// Asks whether the solution is really wanted, or no longer.
+    /// Opens or closes the confirmation before the solution is shown.
     Doubt(bool),
     Solution,
     /// Goes back from the solution to the student's own program.
     Own,
-    /// Goes back to the gaps, or undoes that.
+    /// Resets the program to the starter code, or undoes the reset.
     Reset,
     HandIn,
 }
@@ -37,23 +38,23 @@ pub(super) struct Building {
     /// How many hints were taken.
     hints: usize,
     is_in_doubt: bool,
-    /// The numbers of the stages that are passed.
+    /// The numbers of the passed exercises.
     passed: Vec<usize>,
-    /// The worker that tests the program, and how many storms it has played.
+    /// The worker that tests the program, and how many trials it has played.
     test: Option<(Hand, u64)>,
     /// The verdict on the program in the editor.
     verdict: Option<Verdict>,
-    /// Whether the epilogue was played after it.
+    /// Whether the epilogue was played after this verdict.
     has_seen_loss: bool,
     /// The program of a student who has passed, while the editor shows the solution to compare with.
     own: Option<String>,
-    /// The program that was reset, until the gaps are changed.
+    /// The program before a reset, kept for undo until the starter code is edited.
     before_reset: Option<String>,
     stopwatch: Stopwatch,
 }
 
 impl Building {
-    /// Takes up the work on a stage. Returns its program, too.
+    /// Starts or resumes an exercise. Also returns the text for the editor.
     pub(super) fn begin(stage: &'static Stage, props: &Props) -> (Self, String) {
         let kept = page::kept(&memory(stage)).and_then(|kept| {
             let (hints, text) = kept.split_once('\n')?;
@@ -77,7 +78,7 @@ impl Building {
         (building, text)
     }
 
-    /// The editor has another text. Returns whether the browser keeps it.
+    /// Handles an edit. Returns whether the browser saved the text.
     pub(super) fn edit(&mut self, text: &str, props: &Props) -> bool {
         (self.test, self.verdict, self.has_seen_loss) = (None, None, false);
         self.own.take_if(|_| text != self.stage.solution());
@@ -86,7 +87,7 @@ impl Building {
         self.keep(text)
     }
 
-    /// Returns a text for the editor, if the step brings one.
+    /// Returns new text for the editor, if the message replaces the program.
     pub(super) fn update(
         &mut self,
         step: Step,
@@ -124,7 +125,7 @@ impl Building {
             }
             Step::Solution => {
                 self.is_in_doubt = false;
-                // Whoever has passed only compares.
+                // After a pass, viewing the solution is only a comparison and isn't recorded as help.
                 if self.is_passed() {
                     self.own = Some(text.to_string()).filter(|own| *own != self.stage.solution());
                 } else {
@@ -164,10 +165,10 @@ impl Building {
         (self.test, self.verdict) = (None, Some(verdict));
     }
 
-    /// Makes this the program that “Hand in a solution” offers for the stage.
+    /// Makes this the program that “Hand in a solution” offers for the exercise.
     fn keep_answer(&self, trial: &Trial, props: &Props) -> Answer {
         let (progress, id) = (props.progress.get(), self.stage.slug());
-        // After a pass, the solution can be shown without a mark, but not handed in without one.
+        // After a pass, viewing the solution isn't recorded, but handing it in unchanged is.
         let is_ours = self.is_passed() && trial.source.text() == self.stage.solution();
         let (watched, minutes) =
             (progress.watched.contains(&id) || is_ours, Some(progress.minutes(&id)));
@@ -185,7 +186,7 @@ impl Building {
         self.passed.contains(&self.stage.number)
     }
 
-    /// Another assignment can be opened at any time.
+    /// Not cached, since the student can open another assignment at any time.
     fn is_locked(&self) -> bool {
         is_locked(&self.stage.slug(), self.is_passed())
     }
@@ -203,15 +204,15 @@ impl Building {
     }
 }
 
-/// The name under which the browser keeps the hints that were taken, and the program.
+/// The local storage key of an exercise's hint count and program.
 fn memory(stage: &Stage) -> String {
     format!("kvorum-{}", stage.id)
 }
 
-/// Opens the storm of a failure.
+/// Opens the run of the failed trial.
 fn show(failed: &Failed, props: &Props) {
     if let Some(storm) = failed.storm() {
-        // How it ends is told when it does.
+        // The session reports the outcome when the run has opened.
         let _ = props.session.apply(Input::Open(Box::new(storm.into())));
     }
 }

@@ -1,4 +1,4 @@
-//! What a stage shows around the editor: its task above, its buttons and its verdict below.
+//! Renders an exercise around the editor: its task above, its buttons and its verdict below.
 
 use kvorum::check::WrongStep;
 use kvorum::course::{Clue, Failed, STAGES, STORMS, Stage};
@@ -14,7 +14,7 @@ use crate::state::ask::Ask;
 use crate::widgets::text::marked_text::text_with_marks;
 
 impl Building {
-    /// The choice of the stage, and what can be done with its program.
+    /// The exercise selector, and the buttons to leave, reset and save.
     pub(in crate::code) fn bar(
         &self,
         text: &str,
@@ -44,7 +44,7 @@ impl Building {
         }
     }
 
-    /// What is missing, where the gaps are, what the test does, and the hints that were taken.
+    /// The task: the problem, the test, links to the gaps, and the hints taken so far.
     pub(in crate::code) fn task(&self, text: &str, on_line: &Callback<u32>) -> Html {
         let Stage { missing, storms, difficulty, minutes, hints, .. } = self.stage;
         let gaps = gaps(text).map(|line| html! { <>{ " " }{ line_button(line, on_line) }</> });
@@ -92,7 +92,7 @@ impl Building {
         }
     }
 
-    /// What the report says while nothing is wrong.
+    /// The report's text while nothing is wrong.
     pub(in crate::code) fn advice(&self) -> String {
         let next = if self.is_passed() {
             "You have passed this stage."
@@ -141,7 +141,7 @@ impl Building {
         Some(Told { is_fault: false, title, body })
     }
 
-    /// What probably led to the failure of the program in the editor.
+    /// The likely cause of the failed test.
     pub(in crate::code) fn clue(&self) -> Option<&Clue> {
         self.verdict.as_ref()?.failed.as_ref()?.clue.as_ref()
     }
@@ -156,7 +156,7 @@ impl Building {
         }
     }
 
-    /// What to remember, and the way to the next stage.
+    /// The takeaway, and a button to the next exercise.
     fn onward(&self, on_ask: &Callback<Ask>) -> Html {
         let next = self.stage.next().map(|next| {
             html! { <button type="button" class="button primary" onclick={on_ask.reform(move |_| Ask::Build(next.id))}>{ format!("Next: {}", next.title) }</button> }

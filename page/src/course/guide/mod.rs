@@ -1,9 +1,8 @@
 //! The guide of a visitor, which is a lesson, a challenge or the tour of the page.
 //!
-//! Lessons and challenges play on the session's playground ([`kvorum::course`]); the tour only points at parts of
-//! the page, by an attribute that the styles know. All are left at any step, and in none is anything on
-//! the page locked. `shown.rs` says what the bar is to show, `noting.rs` notes what is done, and `tour.rs` walks
-//! through the tour.
+//! Lessons and challenges play on the session's playground ([`kvorum::course`]). The tour only highlights parts of the
+//! page, through an attribute that the CSS matches. The visitor can leave any of them at any step, and none locks
+//! anything on the page.
 
 mod noting;
 mod place;
@@ -27,23 +26,23 @@ use crate::state::keys::Focus;
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 
-/// The guide of a page.
+/// Runs the active lesson, challenge or tour, and records the visitor's progress.
 pub struct Guide {
     session: Session,
     progress: KeptProgress,
     solutions: KeptSolutions,
     tour: Option<TourProgress>,
-    /// Whether the lesson was taken to its end, and the visitor went on from there.
+    /// Whether the visitor has moved past the lesson's last step, to its summary.
     is_after: bool,
     /// Whether the address asked for a speed; otherwise lessons begin at the automatic one.
     keeps_speed: bool,
-    /// What was seen at the last look.
+    /// The bar's content as of the last update.
     shown: Option<Shown>,
-    /// Where this tab was before it was loaded, until that is taken up or something else begins.
+    /// This tab's position before the reload, until it is resumed or something else begins.
     left: Option<Place>,
-    /// As it is remembered for the next time.
+    /// The position that was last written to session storage.
     remembered: Option<Place>,
-    /// Measures the work on the challenge that is on.
+    /// Measures the time spent on the active challenge.
     stopwatch: Cell<Stopwatch>,
 }
 
@@ -68,13 +67,13 @@ impl Guide {
         }
     }
 
-    /// Whether a lesson or a challenge was on in this tab before it was reloaded, and is yet to continue.
+    /// Whether a lesson or a challenge from before the reload is yet to be resumed.
     pub fn resumes(&self) -> bool {
         self.left.is_some()
     }
 
-    /// Begins what was on in this tab before it was reloaded, or else what the address names. A challenge goes on once its
-    /// run is back.
+    /// Resumes the lesson or challenge from before the reload, or else begins the one that the address names. A
+    /// challenge resumes only once its run is restored.
     pub fn begin_what_is_due(&mut self) {
         let left = self.left.as_ref().and_then(|left| Some((Entry::named(&left.id)?, left.number)));
         match left {
@@ -86,14 +85,14 @@ impl Guide {
         }
     }
 
-    /// Goes on with the challenge that was on in this tab, if its run is back by now. Returns whether it does.
+    /// Resumes this tab's challenge if its run has been restored. Returns whether it did.
     pub fn take_up_challenge(&mut self) -> bool {
         let left = self.left.as_ref().filter(|_| !self.session.expects_run());
         let entry = left.and_then(|left| Entry::named(&left.id));
         entry.is_some_and(|entry| entry.is_challenge() && self.begin(entry.id, 1))
     }
 
-    /// Begins what the address names, as in `?lesson=split-vote&step=3`, at that step, or `?challenge=quiet-election`.
+    /// Begins the lesson or challenge in the address, as in `?lesson=split-vote&step=3` or `?challenge=quiet-election`.
     #[inline(never)]
     pub fn begin_what_the_address_names(&mut self) {
         match Entry::asked_for(page::parameter) {
@@ -105,7 +104,7 @@ impl Guide {
         }
     }
 
-    /// Does what is asked. Whether another run has begun with it.
+    /// Handles a request of the user. Returns whether it began another run.
     pub fn obey(&mut self, ask: &Ask) -> bool {
         match ask {
             Ask::Tour => return self.begin_tour(),
@@ -140,26 +139,25 @@ impl Guide {
                 self.session.with_challenge(|attempt, playground| attempt.begin_again(playground));
             }
             Ask::ShowSolution => self.show_solution(),
-            // The dialog for it makes the answer.
+            // The hand-in dialog handles this.
             Ask::HandIn => {}
-            // The editor has the stages and the search, and a dialog the comparison.
+            // The editor handles exercises and the search; the comparison has its own dialog.
             Ask::Build(_) | Ask::StopBuilding | Ask::Refute(_) | Ask::CompareProtocols => {}
         }
         false
     }
 
-    /// Whether a lesson or a challenge is on.
+    /// Whether a lesson or a challenge is active.
     pub fn has_lesson(&self) -> bool {
         use Shown::{AfterLesson, Challenge, Lesson};
         matches!(self.shown, Some(Lesson(_) | AfterLesson(..) | Challenge(..)))
     }
 
-    /// What is done of the course.
     pub fn progress(&self) -> &KeptProgress {
         &self.progress
     }
 
-    /// What can be handed in.
+    /// The solutions that can be handed in.
     pub fn solutions(&self) -> &KeptSolutions {
         &self.solutions
     }
@@ -182,7 +180,7 @@ impl Guide {
         let step = left.map_or(step, |left| left.number);
         let id = lesson.heading.id.to_string();
         if !self.session.begin_lesson(lesson) {
-            // It comes again as a file, which has no step.
+            // The lesson will be offered again as a file, which carries no step, so remember the step here.
             self.left = Some(Place { id, number: step });
             return false;
         }
@@ -226,7 +224,7 @@ impl Guide {
 
     fn next_step(&mut self) {
         if self.is_after {
-            // Only a button leads on from there.
+            // The summary can only be left by a button.
             return;
         }
         if self.session.caption().is_some_and(|caption| is_over(&caption)) {
@@ -256,7 +254,7 @@ impl Guide {
         }
     }
 
-    /// Looks how far it has come, and notes what is done.
+    /// Updates the bar's content from the session, and records progress.
     pub fn look(&mut self) {
         if let Some(TourProgress::On(tour)) = &mut self.tour {
             tour.look(&self.session.view());
@@ -272,20 +270,20 @@ impl Guide {
             Place::remember(place.as_ref());
             self.remembered = place;
         }
-        // Next is not there while something is asked.
+        // A question replaces the “Next” button, so move the focus to the answers.
         let asks = |shown: Option<&Shown>| matches!(shown, Some(Shown::Lesson(it)) if it.asks());
         if asks(self.shown.as_ref()) && !asks(before.as_ref()) && page::has(".guide :focus") {
             page::focus_soon(".answers");
         }
     }
 
-    /// What the bar is to show, if anything.
+    /// The bar's content, if any.
     pub fn shown(&self) -> Option<&Shown> {
         self.shown.as_ref()
     }
 }
 
-/// What a key asks of a lesson or the tour, wherever the focus is.
+/// Maps a key to a request to the lesson or the tour, even if the focus is outside the bar.
 pub fn key(key: &str, focus: Focus) -> Option<Ask> {
     match (key, focus) {
         (_, Focus::Text) => None,
@@ -296,7 +294,7 @@ pub fn key(key: &str, focus: Focus) -> Option<Ask> {
     }
 }
 
-/// Which answer a key gives to a question.
+/// Maps the keys 1 to 9 to the answers of a question.
 pub fn answer_key(key: &str, focus: Focus) -> Option<Ask> {
     let number = key.parse::<usize>().ok().filter(|number| (1..=9).contains(number))?;
     (focus != Focus::Text).then_some(Ask::Answer(Some(number - 1)))

@@ -1,4 +1,4 @@
-//! Looking at the lesson or the challenge that is on: what is done of it is noted.
+//! Records the visitor's progress in the active lesson or challenge.
 
 use kvorum::course::{Answer, Caption, ChallengeView, Stopwatch};
 
@@ -12,7 +12,7 @@ impl Guide {
         lesson.or_else(|| Some(self.challenge(self.session.challenge()?, before)))
     }
 
-    /// Notes at which step the lesson is, if it is another one than before.
+    /// Records the lesson's step if it has changed.
     fn lesson(&self, caption: Caption, before: Option<&Shown>) -> Shown {
         let place = |caption: &Caption| (caption.id.clone(), caption.number, is_over(caption));
         let here = place(&caption);
@@ -38,7 +38,7 @@ impl Guide {
         )
     }
 
-    /// Notes the solution of the challenge, if there was none before.
+    /// Records the time spent on the challenge, and its solution when it becomes solved.
     #[inline(never)]
     fn challenge(&self, view: ChallengeView, before: Option<&Shown>) -> Shown {
         let id = view.challenge.id();

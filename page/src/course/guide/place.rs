@@ -1,15 +1,14 @@
-//! Where this tab is in a lesson or a challenge, so that a reload, *Back* and *Forward* lead there again.
+//! This tab's position in a lesson or a challenge, so that a reload, *Back* and *Forward* return to it.
 
 use crate::browser::page;
 use crate::course::guide::Shown;
 
 const MEMORY: &str = "kvorum-guide";
 
-/// Where it is.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Place {
     pub(super) id: String,
-    /// The step of a lesson; of a challenge how many hints were taken.
+    /// The step of a lesson, or the number of hints taken in a challenge.
     pub(super) number: usize,
 }
 
@@ -23,7 +22,7 @@ impl Place {
         Some(Self { id: id.to_string(), number })
     }
 
-    /// That of this tab before it was loaded. Another query asks for something else.
+    /// This tab's position before the reload. `None` if the address's query has changed since.
     pub(super) fn recall() -> Option<Self> {
         let kept = page::recall(MEMORY)?;
         let mut words = kept.splitn(3, ' ');
@@ -32,7 +31,7 @@ impl Place {
             .then_some(Self { id: id.to_string(), number: number.parse().ok()? })
     }
 
-    /// Remembers it, or that there is none.
+    /// Saves the position in session storage, or clears it.
     pub(super) fn remember(place: Option<&Self>) {
         match place {
             Some(Self { id, number }) => {

@@ -6,13 +6,12 @@ use kvorum::course::{
 use kvorum::format::sentences::{Piece, pieces};
 use kvorum::playground::NodeId;
 
-/// What is shown in the bar.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Shown {
     Offer,
     Tour(Tour),
     Lesson(Caption),
-    /// A lesson at its end: what to remember, and where to go from there.
+    /// A finished lesson, with its takeaways and links onward.
     AfterLesson(Caption, Onward),
     Challenge(ChallengeView, Option<Best>, Onward),
 }
@@ -28,7 +27,7 @@ pub struct Onward {
 
 /// A lesson or a challenge of the course, as an address names it.
 pub struct Guided {
-    /// The name of the parameter.
+    /// The name of the query parameter.
     pub kind: &'static str,
     pub id: Slug,
     /// The present step of a lesson.
@@ -36,7 +35,7 @@ pub struct Guided {
 }
 
 impl Shown {
-    /// As the styles know it.
+    /// The value of `data-kind`, which the CSS matches.
     pub fn kind(&self) -> &'static str {
         match self {
             Self::Offer | Self::Tour(_) => "tour",
@@ -46,7 +45,7 @@ impl Shown {
         }
     }
 
-    /// What is on, if an address can name it.
+    /// The active lesson or challenge, if it is part of the course so that an address can name it.
     pub fn guided(&self) -> Option<Guided> {
         let guided = match self {
             Self::Offer | Self::Tour(_) => return None,
@@ -61,8 +60,8 @@ impl Shown {
     }
 }
 
-/// The next lesson of the course, and a challenge: one of the same chapter that is not solved yet, or else the next one
-/// that is not.
+/// The next lesson and an unsolved challenge of the same chapter. After a challenge, any unsolved challenge is the
+/// fallback.
 pub(super) fn onward_from(id: &Slug, progress: &Progress) -> Onward {
     let here = Entry::named(id.as_str());
     let place = LESSONS.iter().position(|lesson| lesson.id == id.as_str());
@@ -82,7 +81,7 @@ pub(super) fn onward_from(id: &Slug, progress: &Progress) -> Onward {
     }
 }
 
-/// Which act of the tour it is, as the styles know it.
+/// The number of the tour's step, which the CSS matches to highlight a part of the page.
 pub fn act(shown: Option<&Shown>) -> Option<String> {
     match shown {
         // Once the user has chosen something there is nothing to point at.

@@ -7,7 +7,6 @@ use kvorum::playground::{Action, Input};
 use crate::browser::page;
 use crate::course::guide::Guide;
 
-/// The tour, as far as it has come.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum TourProgress {
     /// The visitor is here for the first time and is offered the tour.
@@ -16,12 +15,12 @@ pub(super) enum TourProgress {
 }
 
 impl Guide {
-    /// Begins the tour, in a cluster that has no leader yet. Whether another run has begun with it.
+    /// Begins the tour in a cluster that has no leader yet. Returns whether that took a new run.
     pub(super) fn begin_tour(&mut self) -> bool {
         self.session.leave_activity();
         let is_late = self.session.view().summary.leader.is_some();
         if is_late {
-            // Neither input is refused. The run before is kept.
+            // Neither input is ever refused. The previous run stays saved.
             let _ =
                 self.session.apply_quietly(Input::Restart { nodes: 5, seed: page::draw_seed() });
         }
@@ -31,20 +30,19 @@ impl Guide {
         is_late
     }
 
-    /// Starts the servers that are down: with all of them, a cut leaves one side with a majority.
+    /// Restarts the nodes that are down, so that a partition leaves one side with a majority.
     fn restart_all(&mut self) {
         let view = self.session.view();
         let down = view.nodes.iter().filter(|node| node.status == Status::Down);
         let restarts: Vec<Action> = down.map(|node| Action::Restart(node.id)).collect();
         if !restarts.is_empty() {
-            // Whoever is down can be started.
+            // Restarting a node that is down is never refused.
             let _ = self.session.apply_quietly(Input::Together(restarts));
             let _ = self.session.apply_quietly(Input::Play);
         }
     }
 
-    /// To the next act or to the one before. After the last act the first lesson begins. Whether another run has
-    /// begun with it.
+    /// Goes one step forward or back. The first lesson follows the last step. Returns whether another run has begun.
     pub(super) fn walk(&mut self, tour: TourProgress, forth: bool) -> bool {
         let TourProgress::On(tour) = tour else { return false };
         let view = self.session.view();

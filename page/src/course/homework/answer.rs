@@ -13,17 +13,17 @@ use crate::state::session::Session;
 use crate::widgets::dialog::use_dialog;
 use crate::widgets::link::Link;
 
-/// The name under which the browser keeps what the student was called last.
+/// The local storage key of the student's name.
 const NAME: &str = "kvorum-name";
 
-/// The name under which the browser keeps the digest of the program that has passed a stage last.
+/// The local storage key for the digest of the last program that passed this exercise.
 fn memory_of_pass(trial: &Trial) -> String {
     format!("kvorum-passed-{}", trial.stage.id)
 }
 
-/// Notes that a program has passed, so that its author learns of it before they hand in another one.
+/// Records that a program has passed, so that the dialog can warn before another version is handed in.
 pub fn note_pass(trial: &Trial) {
-    // Where nothing is kept, the dialog advises to test the program.
+    // If storage fails, the dialog says that this version has not passed yet.
     page::keep(&memory_of_pass(trial), &trial.source.digest().to_string());
 }
 
@@ -39,7 +39,7 @@ pub struct Props {
 #[component]
 pub fn HandIn(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
-    // With the titles of their challenges; first what was solved last.
+    // Each answer with the title of its challenge, the most recently solved first.
     let answers = use_state(Vec::<(String, Answer)>::new);
     let chosen = use_state_eq(|| 0);
     let name = use_state_eq(|| page::kept(NAME).unwrap_or_default());
@@ -61,7 +61,7 @@ pub fn HandIn(props: &Props) -> Html {
     let on_name = {
         let name = name.setter();
         Callback::from(move |new: String| {
-            // Where nothing is kept, it is typed again.
+            // If storage fails, the student types the name again next time.
             page::keep(NAME, &new);
             name.set(new);
         })
@@ -99,7 +99,7 @@ pub fn HandIn(props: &Props) -> Html {
     }
 }
 
-/// The attempt at the challenge that is on, if it has not succeeded yet.
+/// The attempt at the active challenge, if it has not succeeded yet.
 fn unsolved(session: &Session, progress: &KeptProgress) -> Option<Answer> {
     let answer = session.with_challenge(|attempt, playground| attempt.unsolved_answer(playground));
     let answer = answer.flatten()?;

@@ -24,7 +24,7 @@ pub struct Props {
 #[component]
 pub fn Given(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
-    // Nothing is read while it is closed.
+    // Don't parse the link while the dialog is closed.
     let assignment = props.is_open.then(|| Assignment::parse(&props.link).ok()).flatten();
     let title = assignment.as_ref().map(|assignment| assignment.title.clone());
     let title = title.filter(|title| !title.is_empty()).unwrap_or("My assignment".to_string());
@@ -138,7 +138,7 @@ fn row(place: usize, item: Item, on_begin: &Callback<Ask>) -> Html {
     }
 }
 
-/// Whether a part is done, and how far it is in words.
+/// Whether a part is done, and its progress as text.
 fn state(file: &CourseFile, progress: &Progress) -> (bool, String) {
     let id = &file.heading().id;
     match file {

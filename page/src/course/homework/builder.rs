@@ -1,6 +1,6 @@
-//! A teacher makes a challenge from the cluster that is shown: where it begins, what to reach, and how.
+//! The dialog in which a teacher makes a challenge from the shown cluster: its start, its goal and its solution.
 //!
-//! The dialog is closed while the solution is played. What was typed stays, also over a reload.
+//! The teacher closes the dialog to play the solution. The draft survives that, and a reload.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -35,17 +35,17 @@ pub struct Props {
 #[derive(Default)]
 pub(super) struct Form {
     pub(super) draft: Draft,
-    /// What was so at the instant that was chosen as the goal.
+    /// The facts that held at the instant that was chosen as the goal.
     pub(super) facts: Vec<Fact>,
     /// An expectation that is being typed.
     pub(super) claim: String,
     pub(super) problem: Option<String>,
-    /// The draft that was there before another one was begun.
+    /// The previous draft, so that “Begin another one” can be undone.
     emptied: Option<Draft>,
     outcome: Outcome,
 }
 
-/// What came of the last check. Every change makes it old.
+/// The result of the last check. Every change resets it.
 #[derive(Default)]
 enum Outcome {
     #[default]
@@ -55,17 +55,17 @@ enum Outcome {
     Finished(Rc<Challenge>),
 }
 
-/// A change of the form, which is shown at once.
+/// Applies a change to the form, and renders it.
 pub(super) type Change = Callback<Box<dyn FnOnce(&mut Form)>>;
 
-/// A callback for a field: what is typed goes into a part of the form.
+/// Makes a callback that writes a field's text into one part of the draft.
 fn into(change: &Change, part: fn(&mut Draft) -> &mut String) -> Callback<String> {
     change.reform(move |text: String| -> Box<dyn FnOnce(&mut Form)> {
         Box::new(move |form| *part(&mut form.draft) = text)
     })
 }
 
-/// The form, which this browser keeps, and the callback that changes it.
+/// Returns the form, whose draft is saved in the browser, and the callback that changes it.
 #[hook]
 fn use_form(session: &Session, is_open: bool) -> (Rc<RefCell<Form>>, Change) {
     let (form, render) = (use_mut_ref(Form::default), use_force_update());
@@ -105,7 +105,7 @@ pub fn Builder(props: &Props) -> Html {
         Callback::from(move |_| {
             change.emit(Box::new(|form| form.outcome = Outcome::UnderWay));
             let (form, change) = (Rc::clone(&form), change.clone());
-            // The words are shown before the work begins.
+            // Deferred, so that the browser paints “Checking…” first.
             let work = move || {
                 let finished = form.borrow().draft.finish();
                 let outcome = finished.map_or_else(
@@ -132,7 +132,7 @@ pub fn Builder(props: &Props) -> Html {
     }
 }
 
-/// Empties the form, or brings back what stood in it.
+/// The button that empties the form, or undoes that.
 fn begin_anew(form: &Form, change: &Change) -> Html {
     let is_empty = form.draft == Draft::default();
     let before = form.emptied.clone().filter(|_| is_empty);
@@ -203,7 +203,7 @@ fn goal(props: &Props, form: &Form, change: &Change) -> Html {
     }
 }
 
-/// Takes over what is so now, and what was done since the start.
+/// Takes the current facts as candidate goals, and the actions since the start as the solution.
 fn take_goal(session: &Session, form: &mut Form) {
     let playground = session.look();
     let lines = form.draft.start.as_ref().and_then(|start| start.lines_to(&playground));

@@ -19,10 +19,10 @@ use crate::state::session::Session;
 use crate::state::session::trials::{self, Known, Unfinished};
 use crate::widgets::text::marked_text::text_with_marks;
 
-/// The number of events that are played at once, so that the page stays quick.
+/// The number of events to replay before yielding, so that the page stays responsive.
 const EVENTS: u32 = 500;
 
-/// After so many answers the rows are shown that there are.
+/// The table is updated after this many answers.
 const SHOW_EVERY: usize = 10;
 
 #[derive(Properties)]
@@ -41,7 +41,7 @@ impl PartialEq for Props {
 }
 
 impl Props {
-    /// Opens the run of an answer, if it has one; for a program that failed, the storm that shows why.
+    /// Opens the run of an answer, if it has one; for a program that failed, the trial that shows why.
     pub(super) fn watch(&self, place: usize, row: &Row) -> Option<Callback<yew::MouseEvent>> {
         let answer = self.collected.answers.get(place)?.answer.as_ref().ok()?;
         Some(watch(
@@ -52,9 +52,8 @@ impl Props {
     }
 }
 
-/// How far the answers of a class are graded.
 enum Graded {
-    /// So many of so many programs have had their storms.
+    /// The number of programs that were tested so far, and the total.
     Storms(usize, usize),
     NoEngine,
     Rows(Vec<Row>),
@@ -81,7 +80,7 @@ fn use_grades(props: &Props, assignment: Option<Assignment>) -> (Option<Rc<Grade
         spawn_local(async move { grade(&collected, judge, &session, &known, &tell).await });
         move || is_wanted.set(false)
     });
-    // Rows refer to answers by their places, so those of other answers must not be shown.
+    // Rows refer to answers by index, so rows of an earlier set of answers must not be shown.
     let own = graded.as_ref().filter(|(of, _)| *of == class).map(|(_, graded)| Rc::clone(graded));
     (own, Callback::from(move |()| tries.set(*tries + 1)))
 }
@@ -165,7 +164,7 @@ fn line(props: &Props, place: usize, row: &Row) -> Html {
     }
 }
 
-/// Grades in pieces. `tell` gets what there is to show, and returns whether the grades are still wanted.
+/// Grades in slices. `tell` receives the progress, and returns `false` to cancel.
 async fn grade(
     collected: &Collected,
     mut judge: Judge,

@@ -1,4 +1,4 @@
-//! The teacher's desk: what a class got wrong most, and a row for each student.
+//! The teacher's overview: the tasks that a class got wrong most often, and a row for each student.
 
 use kvorum::counts::counted;
 use kvorum::course::{Assignment, Hurdle, Mark, Overview, Row, Student, Task};

@@ -12,7 +12,7 @@ use crate::course::homework::parts::{field, file_name, head, home, home_field, o
 use crate::widgets::dialog::use_dialog;
 use crate::widgets::link::Link;
 
-/// The longest file of a lesson or a challenge, in bytes.
+/// The size limit for the file of a lesson or a challenge.
 const LONGEST: usize = 65_536;
 
 #[derive(Properties, PartialEq)]
@@ -83,7 +83,7 @@ pub fn Give(props: &Props) -> Html {
     }
 }
 
-/// A teacher's own file.
+/// Parses a teacher's own file as a part of the assignment.
 fn own(text: String) -> Result<Part, String> {
     match CourseFile::parse(&text) {
         Ok(_) => Ok(Part::Own(text)),
@@ -127,7 +127,7 @@ fn choices(
     }
 }
 
-/// Those that came from files, each with a button that takes it out.
+/// The parts that came from files, each with a button that removes it.
 fn own_parts(parts: &UseStateHandle<Vec<Part>>) -> Html {
     let row = |(place, part): (usize, &Part)| {
         let Part::Own(text) = part else { return None };

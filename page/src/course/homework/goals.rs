@@ -1,4 +1,4 @@
-//! The goal of a challenge that is being made: parts that are ticked or typed, each with its own words.
+//! The goal in the challenge builder: its parts are ticked or typed, each with its own description.
 
 use kvorum::course::{DraftGoal, Fact, When};
 use kvorum::format::sentences::sentence;
@@ -17,7 +17,7 @@ const WHEN: [(When, &str); 3] = [
     (When::Never, "Never since the start"),
 ];
 
-/// What is so at the chosen instant, to be ticked.
+/// A checkbox for each fact that holds at the chosen instant.
 pub(super) fn offered(form: &Form, change: &Change) -> Html {
     if form.facts.is_empty() {
         return html! { <div hidden=true /> };
@@ -107,7 +107,7 @@ pub(super) fn typed_goal(session: &Session, form: &Form, change: &Change) -> Htm
     }
 }
 
-/// The parts of the goal, each with its words and when it must hold.
+/// The parts of the goal, each with its description and when it must hold.
 pub(super) fn goals(form: &Form, change: &Change) -> Html {
     let row = |(place, goal): (usize, &DraftGoal)| {
         let number = place + 1;

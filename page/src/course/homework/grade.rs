@@ -1,4 +1,4 @@
-//! An answer that was handed in: played again in pieces, graded, and shown.
+//! The dialog that grades an answer by replaying its run in slices.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -20,7 +20,7 @@ use crate::state::notice::{Notice, Offer};
 use crate::state::session::Session;
 use crate::widgets::dialog::use_dialog;
 
-/// The number of events that are played at once, so that the page stays quick.
+/// The number of events to replay before yielding, so that the page stays responsive.
 const EVENTS: u32 = 500;
 
 #[derive(Properties, PartialEq)]
@@ -31,16 +31,16 @@ pub struct Props {
     pub link: String,
     /// The answers of a class, where those were opened instead.
     pub collected: Option<Shared<Collected>>,
-    /// Another link was put in.
+    /// Called when another link is pasted.
     pub on_link: Callback<String>,
-    /// Files were chosen.
+    /// Called when files are chosen.
     pub on_files: Callback<Vec<web_sys::File>>,
-    /// The class is taken off the desk.
+    /// Removes the class's answers from the dialog.
     pub on_clear: Callback<()>,
     pub on_close: Callback<()>,
 }
 
-/// What several parts of the page look at. It is another one where it is held elsewhere.
+/// An `Rc` that is compared by pointer, so that comparing props stays cheap.
 #[derive(Clone)]
 pub struct Shared<T>(pub Rc<T>);
 
@@ -50,7 +50,7 @@ impl<T> PartialEq for Shared<T> {
     }
 }
 
-/// How far it is.
+/// The state of grading a single answer.
 enum Judgement {
     None,
     UnderWay,
@@ -69,7 +69,7 @@ pub fn GradeAnswer(props: &Props) -> Html {
             if !link.is_empty() {
                 set.set(Judgement::UnderWay);
                 let (link, is_wanted) = (link.clone(), Rc::clone(&is_wanted));
-                // The dialog is shown first.
+                // Deferred, so that the dialog appears first.
                 Timeout::new(0, move || begin(&link, set, is_wanted)).forget();
             }
             move || is_wanted.set(false)
@@ -127,7 +127,7 @@ fn refused(why: &BadHomework) -> Judgement {
     Judgement::Refused(sentence(&why.to_string()))
 }
 
-/// Plays a piece, and goes on in a later turn unless another answer was opened meanwhile.
+/// Replays one slice and schedules the next, unless another answer was opened meanwhile.
 fn go_on(
     answer: Answer,
     challenge: Rc<Challenge>,
@@ -176,7 +176,7 @@ fn told(answer: &Answer, challenge: &Challenge, grade: &Grade) -> Html {
     }
 }
 
-/// What was not reached.
+/// Describes the missed goals, or the exceeded limits.
 fn missed(challenge: &Challenge, grade: &Grade) -> String {
     let goals = challenge.goals.iter().zip(&grade.goals);
     let missed: Vec<&str> =
@@ -203,7 +203,7 @@ pub(super) fn watch(
         if !archive.programs().is_empty() {
             return session.open_shared(archive);
         }
-        // How it ends is told when it does.
+        // The session reports the outcome when the run has opened.
         if session.apply(Input::Open(Box::new(archive))).is_ok() {
             let words = "The run that was handed in, at its end.";
             let notice = Notice::news(words).offering(Offer::FromTheStart);

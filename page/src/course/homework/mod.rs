@@ -1,6 +1,6 @@
-//! Homework: what a teacher gives out, what a student hands in, and a challenge of one's own.
+//! Homework: giving out assignments, handing in and grading answers, and building challenges.
 //!
-//! Each is a dialog. Assignments and answers are links, and open wherever a link in the address does.
+//! Each has a dialog. Assignments and answers are links, which open like any other link in the address.
 
 pub mod answer;
 pub mod assignment;
@@ -41,16 +41,16 @@ use crate::state::keys::Shortcut;
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 
-/// The name under which the browser keeps the link of the assignment that was opened last.
+/// The local storage key for the link of the assignment that was opened last.
 const MEMORY: &str = "kvorum-assignment";
 
 /// Whether the student's assignment locks the solution of a task. The lock opens once the task is solved.
 pub fn is_locked(task: &Slug, is_solved: bool) -> bool {
     thread_local! {
-        /// The last result: a bar asks at each rendering, and reading an assignment reads all its parts.
+        /// Caches the last result: the bar asks on every render, and parsing an assignment parses all its parts.
         static KNOWN: RefCell<Option<(Vec<String>, Slug, bool)>> = const { RefCell::new(None) };
     }
-    // The address has the link even where the browser keeps nothing.
+    // The address has the link even if the browser has no storage.
     let links: Vec<String> = page::homework_link().into_iter().chain(page::kept(MEMORY)).collect();
     let known = KNOWN.take().filter(|known| (&known.0, &known.1) == (&links, task));
     let read = || links.iter().find_map(|link| Assignment::parse(link).ok());
@@ -59,7 +59,7 @@ pub fn is_locked(task: &Slug, is_solved: bool) -> bool {
     locks && !is_solved
 }
 
-/// What *Grade answers* shows.
+/// The answers that the dialog *Grade answers* shows.
 #[derive(Default)]
 struct Received {
     /// The link of a single answer; empty if there is none.
@@ -73,13 +73,13 @@ enum Arrival {
     Clear,
 }
 
-/// Answers come in one by one, so a class on the desk stays there and takes the later ones.
+/// Answers may arrive one by one, so later ones are added to the class that is already open.
 impl Reducible for Received {
     type Action = Arrival;
 
     fn reduce(self: Rc<Self>, arrival: Arrival) -> Rc<Self> {
         let known = self.class.as_ref().map(|Shared(class)| Collected::clone(class));
-        // The answer to a stage is graded as a class of one: that is where workers play programs.
+        // Only the grading of a class runs programs in workers, so an exercise's answer is graded as a class of one.
         let is_program = |link: &str| Answer::parse(link).is_ok_and(|it| it.stage().is_some());
         let class = match arrival {
             Arrival::Clear => return Rc::default(),
@@ -106,16 +106,15 @@ pub struct Props {
     pub session: Session,
     /// The dialog that is open.
     pub open: Option<Homework>,
-    /// Opens another one.
+    /// Opens another dialog.
     pub on_key: Callback<Shortcut>,
     pub progress: KeptProgress,
     pub solutions: KeptSolutions,
     pub on_ask: Callback<Ask>,
-    /// This dialog has closed itself.
+    /// Called when a dialog has closed itself.
     pub on_closed: Callback<Homework>,
 }
 
-/// All dialogs of homework.
 #[component]
 pub fn HomeworkDialogs(props: &Props) -> Html {
     let assignment = use_state_eq(|| page::kept(MEMORY).unwrap_or_default());
@@ -130,7 +129,7 @@ pub fn HomeworkDialogs(props: &Props) -> Html {
             }
             match Assignment::parse(&link) {
                 Ok(_) => {
-                    // Where nothing is kept, the link in the address opens it again.
+                    // If storage fails, the link in the address still reopens the assignment.
                     page::keep(MEMORY, &link);
                     assignment.set(link);
                     on_key.emit(Shortcut::Homework(Homework::Assignment));

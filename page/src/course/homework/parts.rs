@@ -52,7 +52,7 @@ pub(super) fn open_files(label: &'static str, on_files: Callback<Vec<web_sys::Fi
     }
 }
 
-/// Words as a part of a file's name: `Week 1` is `week-1`.
+/// Builds a file name from a title: `Week 1` becomes `week-1`.
 pub(super) fn file_name(kind: &str, words: &str, ending: &str) -> String {
     let plain = |letter: char| if letter.is_alphanumeric() { letter } else { ' ' };
     let words: String = words.to_lowercase().chars().take(60).map(plain).collect();
@@ -60,7 +60,7 @@ pub(super) fn file_name(kind: &str, words: &str, ending: &str) -> String {
     format!("{}.{ending}", parts.collect::<Vec<_>>().join("-"))
 }
 
-/// A box to tick, with its words.
+/// A labelled checkbox.
 pub(super) fn tick(words: &str, is_on: bool, on_ticked: Callback<bool>) -> Html {
     let onchange = on_ticked.reform(|event: yew::Event| {
         event.target_dyn_into::<HtmlInputElement>().is_some_and(|input| input.checked())
@@ -70,7 +70,7 @@ pub(super) fn tick(words: &str, is_on: bool, on_ticked: Callback<bool>) -> Html 
     }
 }
 
-/// A choice of one of several, by its place.
+/// A labelled `<select>` that reports the index of the chosen option.
 pub(super) fn choice(
     label: &str,
     words: &[&str],
@@ -90,11 +90,11 @@ pub(super) fn choice(
     }
 }
 
-/// Where this browser keeps the address at which students find the page.
+/// The local storage key of the address at which students find the page.
 const HOME: &str = "kvorum-home";
 
-/// The address that links of homework lead to. A page that a program on this machine serves is there only while that
-/// runs, so the teacher can name another one.
+/// The base address of homework links. A page that the CLI serves disappears when the CLI exits, so the teacher can set
+/// another address.
 pub(super) fn home() -> String {
     let typed = page::kept(HOME).filter(|_| page::behind() != Behind::Nothing);
     let typed = typed.filter(|address| !address.is_empty());
@@ -104,14 +104,14 @@ pub(super) fn home() -> String {
     })
 }
 
-/// The field for another address, where this page is not there for long.
+/// The field for that address. Hidden unless the CLI serves this page.
 pub(super) fn home_field(on_typed: &Callback<String>) -> Html {
     if page::behind() == Behind::Nothing {
         return html! { <div hidden=true /> };
     }
     let on_typed = on_typed.reform(|address: String| {
         let address = address.trim().to_string();
-        // Where the browser keeps nothing, the link leads to this page.
+        // If storage fails, the link leads to this page.
         let _ = page::keep(HOME, &address);
         address
     });

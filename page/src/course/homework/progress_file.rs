@@ -1,4 +1,4 @@
-//! Progress as a file, and its end.
+//! The dialog that saves, loads and resets the visitor's progress.
 
 use kvorum::counts::counted;
 use kvorum::course::{Progress, Solutions};
@@ -10,10 +10,8 @@ use crate::course::homework::parts::{head, open_file};
 use crate::course::kept::{KeptProgress, KeptSolutions};
 use crate::widgets::dialog::use_dialog;
 
-/// The name of the file.
 const FILE: &str = "kvorum-progress.json";
 
-/// The longest file that is read, in bytes.
 const LONGEST: usize = 300_000;
 
 #[derive(Properties, PartialEq)]
@@ -86,7 +84,7 @@ pub fn ProgressFile(props: &Props) -> Html {
     }
 }
 
-/// Adds the progress of a file to what is known, and says what came of it.
+/// Merges a file's progress into the current one. Returns a message for the user.
 fn take_over(progress: &KeptProgress, text: &str) -> String {
     let Some(other) = Progress::parse(text.trim()) else {
         return "This file contains no progress, or it is damaged or from another version. Your progress is \

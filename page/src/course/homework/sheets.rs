@@ -1,4 +1,4 @@
-//! A teacher saves the sheet of a lesson, to print it.
+//! The dialog that saves a lesson as a printable worksheet.
 
 use kvorum::course::{Entry, LESSONS, Lesson, Sheet};
 use kvorum::drawing::sheet::{Reader, sheet};
@@ -12,7 +12,7 @@ use crate::course::homework::parts::{choice, file_name, head, open_file};
 use crate::state::session::Session;
 use crate::widgets::dialog::use_dialog;
 
-/// The longest file of a lesson, in bytes.
+/// The size limit for the file of a lesson.
 const LONGEST: usize = 65_536;
 
 #[derive(Properties, PartialEq)]
@@ -82,7 +82,7 @@ pub(super) fn Sheets(props: &Props) -> Html {
     }
 }
 
-/// Offers the sheet as a file, and says what came of it.
+/// Downloads the worksheet. Returns a message for the user.
 fn save(lesson: &Lesson, reader: Reader) -> String {
     let kind = if reader == Reader::Teacher { "sheet-with-key" } else { "sheet" };
     let file = file_name(kind, lesson.heading.id.as_str(), "html");

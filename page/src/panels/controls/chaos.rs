@@ -1,4 +1,4 @@
-//! The chaos dial: faults that come by themselves, drawn from the run's seed; and the way back.
+//! The chaos slider, which injects random faults from the run's seed, and the button that restores everything.
 
 use kvorum::playground::{Action, Input};
 use yew::prelude::{Callback, Html, Properties, component, html};
@@ -13,7 +13,7 @@ pub struct Props {
     pub session: Session,
     /// Parts per million, 0 while it is off.
     pub level: u32,
-    /// Whether anything in the world is broken or slow.
+    /// Whether any fault is active.
     pub is_broken: bool,
     pub on_messages: Callback<()>,
 }

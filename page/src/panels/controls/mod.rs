@@ -1,7 +1,6 @@
 //! The left panel: the cluster's size, its network, its timing, its background clients.
 //!
-//! Every change is an action like any other. What the cluster refuses is said beside the control that
-//! asked for it.
+//! Every change is an action like any other. If the cluster refuses one, the reason appears beside the control.
 
 pub mod chaos;
 pub mod partition;
@@ -30,7 +29,7 @@ pub struct Props {
     pub leader: Option<NodeId>,
     pub sides: Vec<Vec<NodeId>>,
     pub is_cut: bool,
-    /// Whether anything in the world is broken or slow.
+    /// Whether any fault is active.
     pub is_broken: bool,
     pub on_messages: Callback<()>,
     pub is_open: bool,
@@ -81,7 +80,7 @@ pub fn Controls(props: &Props) -> Html {
     }
 }
 
-/// Explains why a cluster that is only asked has no controls.
+/// Explains why a cluster that is seen only through its API has no controls.
 fn limits(session: &Session) -> Html {
     let is_asked =
         session.is_live() && session.observed().is_some_and(|it| it.system.is_endpoints());

@@ -14,14 +14,14 @@ pub struct Props {
     pub session: Session,
     pub nodes: Vec<NodeId>,
     pub leader: Option<NodeId>,
-    /// Those of the partition that is in force.
+    /// The sides of the current partition.
     pub sides: Vec<Vec<NodeId>>,
     pub is_cut: bool,
 }
 
 #[component]
 pub fn Partition(props: &Props) -> Html {
-    // None until somebody chooses: then the first side that is in force, or the smaller half.
+    // `None` until the user chooses. The default is the first side of the current partition, or the smaller half.
     let chosen = use_state_eq(|| None::<SortedSet<NodeId>>);
     {
         let chosen = chosen.setter();
@@ -89,7 +89,7 @@ pub fn Partition(props: &Props) -> Html {
     }
 }
 
-/// Side A and the others. Where one is empty there is one group, which the cluster refuses.
+/// Side A and the other nodes. If either is empty, the result is a single group, which the cluster refuses.
 fn groups(side: &SortedSet<NodeId>, nodes: &[NodeId]) -> Vec<Vec<NodeId>> {
     let (a, b): (Vec<NodeId>, Vec<NodeId>) = nodes.iter().partition(|node| side.contains(node));
     [a, b].into_iter().filter(|group| !group.is_empty()).collect()

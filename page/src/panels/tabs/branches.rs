@@ -1,4 +1,4 @@
-//! The branches of the run: the tree in which they left each other, and two of them compared.
+//! The branches of the run: their tree, and a comparison of two of them.
 
 use kvorum::counts::grouped;
 use kvorum::format::clock::clock_text;
@@ -21,7 +21,7 @@ pub struct Props {
     pub comparison: Option<ComparisonView>,
     /// The instant that is shown.
     pub now: Time,
-    /// Grows when the branches may have gone further.
+    /// Increases when the branches may have advanced, to trigger a render.
     pub feed: u64,
     pub on_view_mode: Callback<ViewMode>,
 }
@@ -29,7 +29,7 @@ pub struct Props {
 #[component]
 pub fn Branches(props: &Props) -> Html {
     let problem = use_state(|| None::<String>);
-    // The branch that the user is asked about, before it is deleted.
+    // The branch whose deletion awaits confirmation.
     let doomed = use_state(|| None::<usize>);
     let apply = {
         let (session, problem) = (props.session.clone(), problem.setter());
@@ -51,7 +51,7 @@ pub fn Branches(props: &Props) -> Html {
     }
 }
 
-/// The rows of the tree, and what they need.
+/// The context for rendering the rows of the tree.
 struct Rows<'a> {
     props: &'a Props,
     ends: &'a [Time],
@@ -60,7 +60,7 @@ struct Rows<'a> {
 }
 
 impl Rows<'_> {
-    /// The branches that left this one, each with those that left it.
+    /// The branches that fork from this one, recursively.
     fn tree(&self, from: Option<usize>) -> Html {
         let leaves = |(_, branch): &(usize, &BranchView)| {
             !branch.is_gone && branch.left.map(|(from, _)| from) == from
@@ -86,7 +86,7 @@ impl Rows<'_> {
         let actions = if branch.actions == 1 { "action" } else { "actions" };
         let end = self.ends.get(place).copied().unwrap_or_default();
         let about = format!("{left} to {}, {} {actions}", clock_text(end), branch.actions);
-        // Each of its actions is there, at its time.
+        // Even a branch that plays differently still has all its actions, at their times.
         let differs = branch.differs_from.map(|event| {
             format!("plays differently than when it was recorded, from event {} on", grouped(event))
         });
@@ -132,7 +132,7 @@ impl Rows<'_> {
         }
     }
 
-    /// A deleted branch does not come back.
+    /// The confirmation before a branch is deleted, which can't be undone.
     fn last_question(&self, place: usize, name: &str) -> Html {
         let on_delete = {
             let (apply, asked) = (self.apply.clone(), self.doomed.setter());
@@ -161,7 +161,7 @@ struct NameProps {
     on_name: Callback<String>,
 }
 
-/// The name of a branch. What is typed stays while the cluster runs, and the page is rendered again and again.
+/// The field for a branch's name. It has its own state, so that typed text survives the renders of a running cluster.
 #[component]
 fn BranchName(props: &NameProps) -> Html {
     let typed = use_state(|| None::<String>);

@@ -1,7 +1,6 @@
 //! The console: everything that can be clicked can be typed here.
 //!
-//! The core understands and answers; this has only the line's history and its completion, and takes a script that is
-//! pasted.
+//! The core parses and answers the commands. This component adds history and completion, and runs pasted scripts.
 
 use kvorum::playground::Input;
 use kvorum::playground::view::{ConsoleKind, ConsoleLine};
@@ -16,7 +15,7 @@ use crate::state::session::Session;
 #[derive(Properties, PartialEq)]
 pub struct Props {
     pub session: Session,
-    /// Grows when there may be new lines.
+    /// Increases when there may be new lines, to trigger a render.
     pub lines: u64,
 }
 
@@ -25,7 +24,7 @@ pub struct Props {
 struct Line {
     text: String,
     history: Vec<String>,
-    /// How far back in the history it is.
+    /// The position in the history, counted back from the newest line.
     back: usize,
     hints: Vec<String>,
 }
@@ -102,7 +101,7 @@ fn row(line: &ConsoleLine) -> Html {
     html! { <li key={line.id.to_string()} data-kind={kind}>{ &line.text }</li> }
 }
 
-/// The history outlives a change of tabs: it is what the console shows.
+/// Rebuilds the history from the console's output, so that it survives a change of tabs.
 fn typed_before(session: &Session) -> Vec<String> {
     let playground = session.shown();
     let typed = playground.console(0).filter(|line| line.kind == ConsoleKind::Input);
@@ -119,14 +118,14 @@ fn submit(session: &Session, line: &UseStateHandle<Line>) {
 
 /// Runs a line or a script, and leaves `rest` in the field.
 fn run(session: &Session, line: &UseStateHandle<Line>, text: &str, rest: String) {
-    // A mistake is answered in the console itself.
+    // The console's output shows any error.
     let _ = session.apply(Input::Console(text.to_string()));
     let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
     let history = line.history.iter().cloned().chain(lines.map(str::to_string)).collect();
     line.set(Line { text: rest, history, ..Line::default() });
 }
 
-/// What is pasted, if it has several lines: a field of one line would join them.
+/// The pasted text, if it has several lines: the input field would join them.
 fn pasted_script(event: &yew::Event) -> Option<String> {
     let carried = event.dyn_ref::<ClipboardEvent>()?.clipboard_data()?;
     carried.get_data("text/plain").ok().filter(|text| text.trim().contains('\n'))
@@ -140,7 +139,7 @@ fn on_key(session: &Session, line: &UseStateHandle<Line>, event: &KeyboardEvent)
             line.set(Line { hints: Vec::new(), ..(**line).clone() });
             return;
         }
-        // Without a word to complete, Tab goes on to the next control as everywhere.
+        // With nothing to complete, Tab moves the focus as usual.
         "Tab" if !event.shift_key() && !line.text.is_empty() => {
             let (text, hints) = complete(&line.text, session.shown().completions(&line.text));
             if text != line.text || !hints.is_empty() {
@@ -156,7 +155,7 @@ fn on_key(session: &Session, line: &UseStateHandle<Line>, event: &KeyboardEvent)
     line.set(Line { text, back, hints: Vec::new(), ..(**line).clone() });
 }
 
-/// The line with its last word completed as far as all candidates agree, and what is left to choose.
+/// Completes the last word to the candidates' common prefix. Also returns the candidates if several remain.
 pub fn complete(line: &str, candidates: Vec<String>) -> (String, Vec<String>) {
     let word = line.rfind(char::is_whitespace).map_or(line, |space| &line[space + 1..]);
     let head = &line[..line.len() - word.len()];

@@ -1,6 +1,6 @@
 //! The event log: one plain sentence for each event, the newest first. A click on its time goes to that instant.
 //!
-//! Tab stops at the list once. Inside of it the arrow keys move from time to time.
+//! The list is a single tab stop. Inside it, the arrow keys move between events.
 //!
 //! The page holds only the newest events. While time passes it holds only as many as can be seen, unless the user
 //! scrolls or has the focus in the list. The app updates the list a few times a second, so that a fast run costs no
@@ -25,13 +25,13 @@ use crate::widgets::text::marked_text::text_with_marks;
 #[derive(Properties, PartialEq)]
 pub struct Props {
     pub session: Session,
-    /// Grows when there are new sentences to show.
+    /// Increases when there are new events, to trigger a render.
     pub feed: u64,
 }
 
 const SHOWN: usize = 160;
 
-/// The least height of a row, in pixels.
+/// The minimum height of a row, in pixels.
 const ROW: usize = 24;
 
 const TOPICS: [(Topic, &str); 7] = [
@@ -81,7 +81,7 @@ pub fn Events(props: &Props) -> Html {
         <div class="events">
             { search_field(search.setter(), result) }
             { filter(topics, &left_out, &details) }
-            // The list is not a live region: the announcer says what matters.
+            // The list is not a live region: the announcer reads out the important events.
             <div class="event-list" ref={list} role="log" aria-live="off" aria-label="Events, newest first" tabindex="0" onkeydown={walk}
                 onscroll={on_read.reform(|_| ())} onfocusin={on_read.reform(|_| ())} onfocusout={on_read.reform(|_| ())}
                 title="Arrow keys move through the events, Enter goes to one">
@@ -95,7 +95,7 @@ pub fn Events(props: &Props) -> Html {
     }
 }
 
-/// The text where no event is listed: only the latest events are ever listed.
+/// The text for an empty list. It says “latest” because older events are never listed.
 fn nothing_listed(has_any: bool, search: &str) -> &'static str {
     match search {
         _ if !has_any => "Nothing has happened yet.",
@@ -119,7 +119,7 @@ fn search_field(search: UseStateSetter<String>, result: Option<String>) -> Html 
     }
 }
 
-/// Which topics are shown, and whether details are.
+/// The checkboxes for topics and details.
 fn filter(
     topics: &[(Topic, &'static str)],
     left_out: &UseStateHandle<Vec<Topic>>,
@@ -175,7 +175,7 @@ fn filter_words(all: usize, left_out: &[Topic], details: bool) -> String {
     format!("{topics}, {}", if details { "with details" } else { "without details" })
 }
 
-/// How many were found; nothing where nothing is sought.
+/// The number of matches, or `None` without a search.
 fn result_words(search: &str, count: usize) -> Option<String> {
     let most = if count == SHOWN { "at least " } else { "" };
     (!search.is_empty()).then(|| format!("{most}{count} found"))
@@ -186,7 +186,7 @@ fn row(session: &Session, (slot, sentence): (usize, &Sentence), search: &str) ->
     let onclick = {
         let session = session.clone();
         Callback::from(move |_| {
-            // The rows are others afterwards; the list stays, and keeps the focus.
+            // Seeking replaces the rows, so move the focus to the list, which stays.
             page::focus(".event-list");
             go_to(&session, Input::Seek(at));
         })
@@ -201,7 +201,7 @@ fn row(session: &Session, (slot, sentence): (usize, &Sentence), search: &str) ->
     }
 }
 
-/// Up and down along the times.
+/// Moves the focus between the rows' time buttons with the arrow keys, Home and End.
 fn walk(event: KeyboardEvent) {
     let target = event.target_dyn_into::<Element>();
     let row = target.as_ref().and_then(|target| target.closest("li").ok().flatten());
@@ -219,7 +219,7 @@ fn walk(event: KeyboardEvent) {
     event.stop_propagation();
     let time = next.and_then(|row| row.query_selector("button").ok().flatten());
     if let Some(time) = time.and_then(|time| time.dyn_into::<HtmlElement>().ok()) {
-        // A row that has just gone keeps the focus where it is.
+        // If the row has just been removed, the focus stays where it is.
         let _ = time.focus();
     }
 }

@@ -27,9 +27,9 @@ pub struct Props {
     pub nodes: Vec<Rc<NodeView>>,
     pub selected: Option<NodeId>,
     pub on_select: Callback<NodeId>,
-    /// What was asked last, with its answer.
+    /// The last “Why?” question, with its answer.
     pub reason: Option<Rc<Explanation>>,
-    /// After how many events the instant is that is shown.
+    /// The number of events up to the shown instant.
     pub events: u64,
 }
 
@@ -69,7 +69,7 @@ pub fn Inspector(props: &Props) -> Html {
     }
 }
 
-/// The answer to what was asked of this node last.
+/// The answer to the last “Why?” question, if it is about this node.
 fn reason(props: &Props, node: NodeId) -> Html {
     match props.reason.as_ref().filter(|reason| reason.question.node() == Some(node.0)) {
         Some(reason) => html! {
@@ -79,7 +79,7 @@ fn reason(props: &Props, node: NodeId) -> Html {
     }
 }
 
-/// A fact of which one can ask why it is so.
+/// A fact with a “Why?” button.
 fn reasoned(session: &Session, question: Question, (name, value, note): Fact, what: &str) -> Html {
     html! {
         <div key={name}><dt>{ name_with_word(name) }</dt><dd>{ value }{ why(session, question, what) }<small>{ note }</small></dd></div>
@@ -94,7 +94,7 @@ fn fact(name: &'static str, value: String, note: &'static str) -> Html {
 
 fn facts(session: &Session, node: &NodeView) -> Html {
     let id = node.id.0;
-    // Of a cluster that is only observed not everything was seen.
+    // The state of an observed cluster is only partly known.
     let real = node.process.as_deref();
     let is_observed = real.is_some();
     let nobody =
@@ -161,7 +161,7 @@ fn facts(session: &Session, node: &NodeView) -> Html {
     html! { <dl class="facts">{ for facts }</dl> }
 }
 
-/// What is not always there to tell.
+/// The facts that apply only to some nodes or at some times.
 fn rare_facts(node: &NodeView) -> Vec<Html> {
     let mut facts = Vec::new();
     for (name, value) in node.process.iter().flat_map(|it| [("Name", &it.name), ("URL", &it.url)]) {
@@ -203,7 +203,7 @@ fn or_none(index: u64) -> String {
 }
 
 fn followers(node: &NodeView) -> Html {
-    // A program has these numbers in its memory, which a real process does not show.
+    // A program keeps these numbers in its own memory, which a real process doesn't expose.
     let is_program = node.program.is_some() || node.process.as_ref().is_some_and(|it| !it.reports);
     if node.followers.is_empty() || is_program {
         return html! { <div hidden=true /> };
@@ -244,7 +244,7 @@ fn log(session: &Session, node: &NodeView) -> Html {
             <caption>{ if left_out > 0 && !node.log.is_empty() { format!("Log: the last {} of {} entries", node.log.len(), node.log_len) } else { "Log".to_string() } }</caption>
             <thead><tr><th scope="col">{ "Entry" }</th><th scope="col">{ "Term" }</th><th scope="col">{ "What it does" }</th></tr></thead>
             <tbody>
-                // A list of its own: keys count for nothing in a list where others have none.
+                // A separate list, because Yew ignores keys in a list where some items have none.
                 { node.log.iter().rev().map(row).collect::<Html>() }
                 if node.log.is_empty() {
                     <tr key="none"><td colspan="3">{ if node.process.is_some() { empty_log_words(node) } else { "no entries yet" } }</td></tr>

@@ -1,4 +1,4 @@
-//! The machine under a node: its disk, its clock and its processor, to be changed.
+//! The controls for a node's machine: its disk, its clock and its processor.
 
 use kvorum::format::durations::millis;
 use kvorum::playground::view::NodeView;
@@ -19,7 +19,7 @@ const TAKES: [u64; 9] = [0, 1, 2, 5, 10, 20, 50, 100, 200];
 /// Per cent of the true rate.
 const RATES: [u64; 15] = [50, 70, 80, 90, 95, 98, 99, 100, 101, 102, 105, 110, 120, 150, 200];
 
-/// How slow and how wrong it is, to be changed.
+/// The controls for the disk's state and latency, the clock's rate and the processor's speed.
 pub fn sliders(session: &Session, node: &NodeView) -> Html {
     let (id, name) = (node.id, node.id.to_string());
     let on_fsync = act(session, move |fsync| Some(Action::Disk { node: id, fsync }));
@@ -45,7 +45,7 @@ pub fn sliders(session: &Session, node: &NodeView) -> Html {
     }
 }
 
-/// Does what a slider asks for. The user is told what is refused.
+/// Applies a slider's action, and shows a notice if it is refused.
 fn act<T: 'static>(session: &Session, make: impl Fn(T) -> Option<Action> + 'static) -> Callback<T> {
     let session = session.clone();
     Callback::from(move |value| {
@@ -55,7 +55,7 @@ fn act<T: 'static>(session: &Session, make: impl Fn(T) -> Option<Action> + 'stat
     })
 }
 
-/// How its disk treats writes, to be changed.
+/// The selector for how the node's disk treats writes.
 fn disk_choice(session: &Session, node: &NodeView) -> Html {
     let id = node.id;
     let onchange = {

@@ -46,14 +46,14 @@ pub struct Props {
     pub selected: Option<NodeId>,
     pub on_select: Callback<NodeId>,
     pub on_view_mode: Callback<ViewMode>,
-    /// Grows when there are new sentences to show.
+    /// Increases when there are new events, to trigger a render.
     pub feed: u64,
-    /// Grows when the console may have new lines.
+    /// Increases when the console may have new lines, to trigger a render.
     pub lines: u64,
     pub is_open: bool,
-    /// What was asked last, with its answer.
+    /// The last “Why?” question, with its answer.
     pub reason: Option<Rc<Explanation>>,
-    /// After how many events the instant is that is shown, for an answer.
+    /// The number of events up to the shown instant, to mark the current step of that answer.
     pub events: u64,
     pub branches: Vec<BranchView>,
     pub comparison: Option<ComparisonView>,

@@ -12,10 +12,9 @@ use yew::prelude::{Html, html};
 use crate::panels::tabs::reason::why;
 use crate::state::session::Session;
 
-/// The most rows of a table.
 const ROWS: usize = 100;
 
-/// The most characters of a name, and of a value.
+/// The maximum number of characters shown of a name and of a value.
 const NAME: usize = 40;
 const VALUE: usize = 300;
 

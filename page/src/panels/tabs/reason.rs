@@ -17,7 +17,7 @@ use crate::state::playback::go_to;
 use crate::state::session::Session;
 use crate::widgets::text::marked_text::text_with_marks;
 
-/// The buttons that ask, while one of them has the focus.
+/// Matches a “Why?” button that has the focus.
 const ASKING: &str = ".why:focus, .verdict-asks button:focus";
 
 #[derive(Properties, PartialEq)]
@@ -25,7 +25,7 @@ pub struct Props {
     pub session: Session,
     pub pointer: Pointer,
     pub explanation: Rc<Explanation>,
-    /// After how many events the instant is that is shown.
+    /// The number of events up to the shown instant.
     pub events: u64,
 }
 
@@ -57,7 +57,7 @@ pub fn Reason(props: &Props) -> Html {
     let steps = answer.as_ref().map(|steps| shown(steps, *details)).unwrap_or_default();
     let has_details =
         answer.as_ref().is_ok_and(|steps| steps.iter().any(|step| step.kind.is_detail()));
-    // Nothing is recorded of a message that was never sent. The answer for a trace has the faults.
+    // A message that was never sent leaves no record, so add a caveat. A trace needs none: its answer lists the faults.
     let has_silence = props.session.observed().is_none()
         && answer.as_ref().is_ok_and(|steps| {
             steps.iter().any(|step| matches!(step.kind, CauseKind::Timer | CauseKind::Broken))
@@ -75,7 +75,8 @@ pub fn Reason(props: &Props) -> Html {
     }
 }
 
-/// How many there are before the last, which is what was asked for. Writes are left out of the list at first.
+/// Counts the steps before the last one, which is the event in question. Disk writes are counted separately, since the
+/// list hides them by default.
 fn counted(steps: &[CauseView]) -> String {
     let before = &steps[..steps.len().saturating_sub(1)];
     let writes = before.iter().filter(|step| step.kind.is_detail()).count();
@@ -95,7 +96,7 @@ fn counted(steps: &[CauseView]) -> String {
     }
 }
 
-/// A step with the number that is shown, and the numbers of those that it comes of.
+/// A step with its displayed number, and the numbers of its causes.
 struct Row<'a> {
     number: usize,
     step: &'a CauseView,
@@ -105,7 +106,7 @@ struct Row<'a> {
 /// The steps that are shown. A step that is left out is replaced by its causes.
 fn shown(steps: &[CauseView], details: bool) -> Vec<Row<'_>> {
     let mut rows: Vec<Row<'_>> = Vec::new();
-    // For each step: its own number, or those that it hands on.
+    // For each step: its own number or, if it is hidden, the numbers of its causes.
     let mut numbers: Vec<Vec<usize>> = Vec::new();
     for step in steps {
         let causes = step.causes.iter().filter_map(|cause| numbers.get(*cause));

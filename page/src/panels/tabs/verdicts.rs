@@ -27,19 +27,18 @@ use crate::widgets::text::word::text_with_new_words;
 pub struct Props {
     pub session: Session,
     pub pointer: Pointer,
-    /// Grows when there is something new.
+    /// Increases when there are new events, to trigger a render.
     pub feed: u64,
-    /// What was asked last, with its answer.
+    /// The last “Why?” question, with its answer.
     pub reason: Option<Rc<Explanation>>,
-    /// After how many events the instant is that is shown, for an answer.
+    /// The number of events up to the shown instant, to mark the current step of that answer.
     pub events: u64,
     pub on_view_mode: Callback<ViewMode>,
 }
 
-/// The property that the view of the clients draws.
+/// The property that the clients view visualizes.
 const ORDERED: &str = "linearizability";
 
-/// The state of a property.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Standing {
     Broken,
@@ -69,11 +68,11 @@ pub fn Verdicts(props: &Props) -> Html {
     let run = playground.run_id();
     drop(playground);
     {
-        // The facts that contradict each other are looked for at once: nobody has to ask.
+        // Search for the contradicting facts at once, without waiting for a click.
         let session = props.session.clone();
         use_effect_with((missing, run), move |(missing, _)| {
             if let Some(property) = *missing {
-                // Where another instant is still being played up to, it is asked again then.
+                // A refusal during a seek is harmless: the question is asked again afterwards.
                 let _ = session.apply_quietly(Input::Why(Question::Broken(property)));
             }
         });
@@ -135,7 +134,7 @@ fn property(
     opened: Option<&'static str>,
     on_open: &Callback<&'static str>,
     turning: Option<&TurningPoint>,
-    // The words that are explained further up.
+    // The glossary terms that were already explained further up.
     known: &mut Vec<&'static str>,
 ) -> Html {
     let Judged { verdict, standing, found } = one;
@@ -158,7 +157,7 @@ fn property(
     }
 }
 
-/// What happened, and the facts that contradict each other.
+/// Describes the violation, and the facts that contradict each other.
 fn broken(props: &Props, one: &Judged, found: Option<&Contradiction>) -> Html {
     let happened = match (&one.verdict.broken, found) {
         (Some((at, how)), _) => {
@@ -256,7 +255,7 @@ fn turn(props: &Props, turning: Option<&TurningPoint>) -> Html {
     }
 }
 
-/// What led to it, if that was asked for and is known.
+/// The events that led to the violation, if the user has asked and the answer is ready.
 fn reason(props: &Props, opened: Option<&'static str>) -> Html {
     let is_it = |reason: &&Rc<Explanation>| {
         opened.is_some_and(|property| reason.question == Question::Broken(property))
