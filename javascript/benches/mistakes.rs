@@ -50,7 +50,7 @@ fn row(mistake: &Mistake) -> Option<String> {
     ))
 }
 
-/// The result of some work and its seconds: processor time on Linux, and elapsed time elsewhere.
+/// Runs `work` and measures its seconds: CPU time on Linux, and elapsed time elsewhere.
 fn timed<T>(work: impl FnOnce() -> T) -> (T, f64) {
     let nanos = || {
         let numbers = std::fs::read_to_string("/proc/thread-self/schedstat").ok()?;

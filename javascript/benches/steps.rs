@@ -50,7 +50,7 @@ fn steps(entries: usize) -> Vec<ProgramStep> {
     steps
 }
 
-/// The mean time of a step. Each one goes on from the memory that the last one of its node has left.
+/// The mean time of a step. Each step continues from the memory that its node's previous step left.
 fn micros(steps: &[ProgramStep]) -> f64 {
     let mut memories: ByNode<Plain> = ByNode::new();
     #[expect(clippy::disallowed_methods, reason = "it measures")]

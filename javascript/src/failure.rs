@@ -1,4 +1,4 @@
-//! What went wrong, in words for people who learn.
+//! Turns errors into messages that a student can understand.
 
 use boa_engine::error::{EngineError, RuntimeLimitError};
 use boa_engine::{Context as Engine, JsError};
@@ -9,7 +9,7 @@ use crate::node;
 use crate::reading::Mark;
 use crate::realm::{DEEPEST_CALL, MOST_ROUNDS};
 
-/// What a step had too much of.
+/// The resource limit that a step has exceeded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Limit {
     Rounds,
@@ -63,23 +63,23 @@ pub(crate) fn at(place: Option<(u32, u32)>, why: impl Into<std::sync::Arc<str>>)
     Failure { place, why: why.into() }
 }
 
-/// The program's text gives nothing that could run.
+/// The program's source does not evaluate to an object.
 pub(crate) fn no_object() -> Failure {
     at(None, "the program must end with an object in parentheses: ({ start(node) { … } })")
 }
 
-/// The engine itself can't begin.
+/// The engine failed to initialize.
 pub(crate) fn unready(error: &JsError) -> Failure {
     at(None, format!("the program can't be run: {error}"))
 }
 
-/// A memory that is no plain data, with the place where the program names the field.
+/// The memory is not plain data. Points to where the program assigns the offending field.
 pub(crate) fn memory(refused: &Refused, text: &str) -> Failure {
     let place = refused.field().and_then(|field| assignment(text, field));
     at(place, refused.sentence("this"))
 }
 
-/// Where a field gets its value: `this.name =` or `name:`.
+/// The position of a field's first assignment: `this.name =` or `name:`.
 fn assignment(text: &str, field: &str) -> Option<(u32, u32)> {
     let is_word = |letter: char| letter.is_alphanumeric() || "_$".contains(letter);
     let place = text.match_indices(field).find(|(start, _)| {
@@ -93,7 +93,7 @@ fn assignment(text: &str, field: &str) -> Option<(u32, u32)> {
     place.map(|(start, _)| position(text, start))
 }
 
-/// The line and the column of a place in a text, from 1.
+/// The line and column of a byte offset, counted from 1.
 pub(crate) fn position(text: &str, start: usize) -> (u32, u32) {
     let before = &text[..start];
     let line = before.matches('\n').count();
@@ -102,7 +102,7 @@ pub(crate) fn position(text: &str, start: usize) -> (u32, u32) {
     (from_one(line), from_one(column))
 }
 
-/// An error of a running program.
+/// Explains a runtime error.
 pub(crate) fn explain(
     error: &JsError,
     text: &str,
@@ -114,7 +114,7 @@ pub(crate) fn explain(
         None => place(error).or_else(|| node::place(engine)),
     };
     if let Some(limit) = Limit::of(error, engine) {
-        // The engine has no place for a call of the setter that measures texts.
+        // The engine reports no position for a call of the setter that measures strings.
         let place = place.filter(|_| limit != Limit::Text || mark.is_some());
         return at(place, limit_words(limit));
     }
@@ -132,7 +132,7 @@ pub(crate) fn explain(
     at(place, thrown(error, engine))
 }
 
-/// What a program has thrown itself.
+/// Describes a value that the program has thrown itself.
 fn thrown(error: &JsError, engine: &mut Engine) -> String {
     if let Ok(native) = error.try_native(engine) {
         let message = native.message().trim();
@@ -151,7 +151,7 @@ fn thrown(error: &JsError, engine: &mut Engine) -> String {
     }
 }
 
-/// The innermost place of an error in the program's own text. Only the error's own text tells it.
+/// The innermost position of an error in the program's source. Boa exposes it only in the formatted error.
 fn place(error: &JsError) -> Option<(u32, u32)> {
     let text = error.to_string();
     let own = text.lines().filter(|line| line.starts_with("    at "));
@@ -161,7 +161,7 @@ fn place(error: &JsError) -> Option<(u32, u32)> {
     })
 }
 
-/// Where a name is used first from a place on.
+/// The first use of `name` at or after a position.
 fn named(text: &str, (line, column): (u32, u32), name: &str) -> (u32, u32) {
     let before = usize::try_from(line).unwrap_or(1).saturating_sub(1);
     let begin: usize = text.split_inclusive('\n').take(before).map(str::len).sum();
@@ -174,7 +174,7 @@ fn named(text: &str, (line, column): (u32, u32), name: &str) -> (u32, u32) {
     found.map_or((line, column), |at| position(text, at))
 }
 
-/// The expressions before and after a place.
+/// The expressions before and after a position.
 struct Around {
     before: String,
     after: String,
@@ -193,7 +193,7 @@ fn around(text: &str, place: Option<(u32, u32)>) -> Around {
     Around { before, after: after.iter().take_while(is_part).collect() }
 }
 
-/// The engine's message in other words, where students meet it.
+/// Rewords the engine's messages that students see most often.
 fn words(message: &str, around: &Around) -> String {
     let quoted = |start: &str, end: &str| message.strip_prefix(start)?.strip_suffix(end);
     if message.contains("not iterable") && !around.before.is_empty() {
@@ -239,7 +239,7 @@ fn words(message: &str, around: &Around) -> String {
     message.to_owned()
 }
 
-/// A name that a program doesn't have. Some are known elsewhere.
+/// The message for an undefined name. Suggests a replacement for globals known from browsers or Node.js.
 fn unknown(name: &str) -> String {
     let instead = match name {
         "Date" | "performance" => "the node's clock is `node.now`",

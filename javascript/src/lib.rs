@@ -1,17 +1,17 @@
 //! Runs the programs of nodes, written in JavaScript, natively and in WebAssembly alike.
 //!
-//! [`JavaScript`] is the [`Engine`] that `simulation::program` asks for. `docs/programs.md` has the rules as people who write
-//! programs see them.
+//! [`JavaScript`] implements the [`Engine`] of `simulation::program`. `docs/programs.md` has the rules for authors of
+//! programs.
 //!
 //! # Design
 //!
-//! `boa_engine` runs the text. A *machine* (`machine.rs`) is one of its contexts, with the program in it and all else taken
-//! away that could differ from machine to machine or remember something (`realm`). What a node remembers is read out of the
-//! context after each step (`memory`). A machine keeps the objects of that memory, because making them anew for each step
-//! takes most of the time; both ways give the same results.
+//! `boa_engine` runs the source. A *machine* (`machine.rs`) is a Boa context with the program loaded, stripped of
+//! everything that is nondeterministic or could hold state (`realm`). After each step, the node's state, its *memory*,
+//! is read out of the context (`memory`). A machine caches the objects of that memory, because recreating them would
+//! take most of a step's time. The results are the same with and without the cache.
 //!
-//! An error is decided by a new machine that has seen nothing before (`program.rs`). So a failure, too, depends on
-//! nothing but the source, the memory, the context and the event.
+//! A failed step is repeated on a fresh machine, whose result counts (`program.rs`). So a failure, too, depends only on
+//! the source, the memory, the context and the event.
 
 mod failure;
 mod machine;
@@ -33,12 +33,12 @@ use crate::program::Program;
 #[derive(Clone, Copy, Debug)]
 pub struct JavaScript;
 
-/// How many programs a thread keeps ready: those of a mixed cluster, and some that are compared.
+/// How many programs a thread caches: those of a mixed cluster, and a few that are being compared.
 const READY: usize = 4;
 
 thread_local! {
-    /// The programs of this thread, the last one used at the end. They stay when the thread ends: the engine's own memory may
-    /// be gone by then.
+    /// This thread's programs, the most recently used last. They are leaked when the thread ends, because the engine's
+    /// heap may already be gone by then.
     static PROGRAMS: ManuallyDrop<RefCell<Vec<Program>>> =
         const { ManuallyDrop::new(RefCell::new(Vec::new())) };
 }
@@ -69,7 +69,7 @@ impl Engine for JavaScript {
     }
 }
 
-/// Does something with the program of a source, which is read if it is new.
+/// Calls `work` with the cached program of a source, parsing it first if it is new.
 fn with<T>(source: &Source, work: impl FnOnce(&mut Program) -> T) -> T {
     PROGRAMS.with(|programs| {
         let mut programs = programs.borrow_mut();

@@ -1,4 +1,4 @@
-//! A machine: a context of the engine with a program in it.
+//! A machine: a Boa context with a program loaded.
 
 use std::rc::Rc;
 
@@ -13,26 +13,26 @@ use crate::reading::{Mark, Outline, Traced};
 use crate::realm::{self, freeze};
 use crate::walk;
 
-/// How many memories a machine keeps ready: more than a cluster has nodes.
+/// How many memories a machine caches: more than a cluster has nodes.
 const KEPT: usize = 32;
 
-/// The functions that the world calls.
+/// The names of a program's event handlers.
 const EVENTS: [&str; 4] = ["start", "timer", "receive", "request"];
 
-/// What the world asks for.
+/// The input of one step.
 pub(crate) struct Step<'a> {
     pub(crate) memory: Option<&'a Plain>,
     pub(crate) context: &'a Context,
     pub(crate) event: &'a Event,
 }
 
-/// How much a machine may do.
+/// The execution limits of a machine.
 #[derive(Clone, Copy)]
 pub(crate) struct Budget {
-    /// The instructions of its whole life, and of one step together with the program's text.
+    /// The instructions for the machine's whole life, and for one step plus the program's top-level code.
     pub(crate) machine: usize,
     pub(crate) step: usize,
-    /// The rounds of the loops in one function call.
+    /// The loop iterations per function call.
     pub(crate) rounds: u64,
 }
 
@@ -40,24 +40,24 @@ pub(crate) struct Machine {
     engine: Engine,
     text: Rc<str>,
     keeps_lists: bool,
-    /// What the notes of a traced program mean.
+    /// The source positions of the probes in an instrumented program.
     marks: Rc<[Mark]>,
-    /// The last error, as the engine tells it.
+    /// The engine's own message for the last error.
     problem: String,
-    /// What a program is given as `node`.
+    /// The `node` object that is passed to the handlers.
     node: JsValue,
     kinds: Rc<Kinds>,
     first: Plain,
-    /// The memories that the last steps have left, the newest at the end.
+    /// The memories that recent steps have left, the newest last.
     kept: Vec<Kept>,
-    /// The most instructions of a step.
+    /// The maximum number of instructions per step.
     most: usize,
-    /// The limit that has stopped the engine in the middle of something.
+    /// The limit that has interrupted the engine, if any.
     stopped: Option<Limit>,
 }
 
 impl Machine {
-    /// Runs the text, which makes the program's object.
+    /// Evaluates the source, which creates the program's object.
     pub(crate) fn new(
         outline: &Outline,
         traced: Option<Traced>,
@@ -115,7 +115,7 @@ impl Machine {
         if self.stopped.is_some() { 0 } else { self.engine.instructions_remaining() }
     }
 
-    /// The limit that has stopped it after a lot of work.
+    /// The limit that stopped the machine, unless it was the recursion limit, which is cheap to reach.
     pub(crate) fn endless(&self) -> Option<Limit> {
         self.stopped.filter(|limit| *limit != Limit::Depth)
     }
@@ -124,12 +124,12 @@ impl Machine {
         &self.problem
     }
 
-    /// What a node remembers before its first step.
+    /// A node's memory before its first step.
     pub(crate) fn first_memory(&self) -> Plain {
         self.first.clone()
     }
 
-    /// What the last step asked for, which has failed.
+    /// Takes the effects of the last step, even if it failed.
     pub(crate) fn take_effects(&mut self) -> Vec<Effect> {
         self.engine.remove_data::<Now>().map(|now| now.effects).unwrap_or_default()
     }
@@ -138,7 +138,7 @@ impl Machine {
         self.run_and(step, |_, _| ())
     }
 
-    /// Runs a step, and shows its memory to `begin` first.
+    /// Runs a step, and first passes its memory object to `begin`.
     fn run_and(
         &mut self,
         step: &Step,
@@ -157,7 +157,8 @@ impl Machine {
         let left = self.engine.instructions_remaining();
         let result = handler.call(&kept.object.clone().into(), &given, &mut self.engine);
         let result = result.map_err(|error| self.explain(&error));
-        // Where such a step stops depends on what the machine had left. Only a traced machine, which is always new, names it.
+        // Where an overlong step stops depends on the machine's remaining budget. So only an instrumented machine,
+        // which is always fresh, reports the position.
         if self.marks.is_empty() && left - self.engine.instructions_remaining() >= self.most {
             self.stopped = Some(Limit::Long);
             return Err(failure::limit(Limit::Long));
@@ -177,13 +178,13 @@ impl Machine {
         Ok(Stepped { memory, effects: self.take_effects(), failed: None })
     }
 
-    /// Runs a step of a traced program for its way alone.
+    /// Runs a step of an instrumented program, and returns only its trace.
     pub(crate) fn follow(&mut self, step: &Step) -> Option<Way> {
         self.run_and(step, walk::begin).ok()?;
         walk::end(&mut self.engine)
     }
 
-    /// The name of the program's function for an event, and what it is given.
+    /// The name and the arguments of the handler for an event.
     fn call(&mut self, step: &Step) -> JsResult<(&'static str, Vec<JsValue>)> {
         let engine = &mut self.engine;
         let mut now =
@@ -220,7 +221,7 @@ impl Machine {
         Ok(handler.as_callable())
     }
 
-    /// The memory as an object: the one that the last step has left, or a new one.
+    /// The memory as an object: the cached one from the previous step, or a new one.
     fn memory(&mut self, plain: Plain) -> JsResult<Kept> {
         match self.kept.iter().rposition(|kept| kept.is_of(&plain)) {
             Some(place) => Ok(self.kept.remove(place)),
@@ -239,7 +240,7 @@ impl Machine {
     }
 }
 
-/// Takes the functions of the object that the text has made into the program, and leaves its data.
+/// Moves the functions and accessors from `object` to `program`, so that only data remains in `object`.
 fn separate(object: &JsObject, program: &JsObject, engine: &mut Engine) -> JsResult<()> {
     for key in object.own_property_keys(engine)? {
         let Some(property) = object.borrow().properties().get(&key) else { continue };

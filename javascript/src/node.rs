@@ -1,4 +1,4 @@
-//! What a program is given as `node`: the functions behind it, which note what a program asks for.
+//! The native functions behind a program's `node` object. They record the effects of a step.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -21,29 +21,29 @@ use crate::memory::{Kinds, Largest, read_value, text_of, write};
 use crate::realm::spend;
 use crate::walk;
 
-/// The most that a program can ask for in one step.
+/// The maximum number of effects in one step.
 const MOST_EFFECTS: usize = 10_000;
 
-/// The longest sentence of `node.log`, in characters.
+/// The maximum length of a `node.log` line or a timer's name, in characters.
 const LONGEST_SENTENCE: usize = 1_000;
 
-/// The longest time of a timer in milliseconds, some thirty years: a clock can still calculate with it.
+/// The maximum delay of a timer in milliseconds: about thirty years, which can't overflow a clock.
 const LONGEST_TIMER: f64 = 1e12;
 
-/// What a step knows and has asked for.
+/// The inputs of the running step, and the effects that it has recorded.
 pub(crate) struct Now {
     id: NodeId,
     peers: Vec<NodeId>,
     time: Time,
     rng: Rng,
-    /// Made when the step first asks for them.
+    /// Created on first use.
     peer_names: Option<JsValue>,
-    /// The step is too long once the machine has only so many instructions left.
+    /// The step has exceeded its budget once the machine has only this many instructions left.
     end: usize,
-    /// What the disk has; only where the node starts.
+    /// The contents of the disk; only set in `start`.
     pub(crate) saved: Option<JsValue>,
     pub(crate) effects: Vec<Effect>,
-    /// The elements and letters that functions of JavaScript have gone through.
+    /// The work that built-in functions have done in this step, in elements and characters.
     pub(crate) work: usize,
     /// The addresses of the maps in which an entry may have been replaced or deleted.
     pub(crate) rewritten: BTreeSet<usize>,
@@ -80,7 +80,7 @@ pub(crate) fn operation(wanted: &Wanted) -> Plain {
     }
 }
 
-/// A whole number. Those above 2^53 don't occur.
+/// Converts an integer. Values above 2^53 don't occur.
 #[expect(clippy::cast_precision_loss, reason = "as JavaScript does it")]
 pub(crate) fn number(whole: u64) -> JsValue {
     i32::try_from(whole).map_or_else(|_| JsValue::new(whole as f64), JsValue::new)
@@ -88,7 +88,7 @@ pub(crate) fn number(whole: u64) -> JsValue {
 
 type Native = fn(&JsValue, &[JsValue], &mut Engine) -> JsResult<JsValue>;
 
-/// The functions that `realm/prelude.js` makes `node` of.
+/// The functions from which `realm/prelude.js` builds `node`.
 pub(crate) const FUNCTIONS: [(&str, Native); 13] = [
     ("id", |_, _, engine| {
         let id = now(engine)?.id;
@@ -103,7 +103,7 @@ pub(crate) const FUNCTIONS: [(&str, Native); 13] = [
         })
     }),
     ("random", |_, _, engine| {
-        /// Each multiple of 2^-53 below 1 is as likely.
+        /// Each multiple of 2^-53 below 1 is equally likely.
         const STEPS: u64 = 1 << 53;
         let drawn = now(engine)?.rng.range(0..=STEPS - 1);
         #[expect(clippy::cast_precision_loss, reason = "they have 53 bits")]
@@ -129,7 +129,7 @@ pub(crate) const FUNCTIONS: [(&str, Native); 13] = [
     }),
 ];
 
-/// The functions in an object.
+/// An object that holds all of `FUNCTIONS`.
 pub(crate) fn functions(engine: &mut Engine) -> JsResult<JsObject> {
     let object = JsObject::with_object_proto(engine.intrinsics());
     for (name, native) in FUNCTIONS {
@@ -221,7 +221,7 @@ fn log(_: &JsValue, given: &[JsValue], engine: &mut Engine) -> JsResult<JsValue>
     ask(Does::Log(sentence.into()), engine)
 }
 
-/// Notes what the program asks for, with its line.
+/// Records an effect with its source line.
 fn ask(does: Does, engine: &mut Engine) -> JsResult<JsValue> {
     let line = place(engine).map_or(1, |(line, _)| line);
     let left = engine.instructions_remaining();
@@ -238,7 +238,7 @@ fn ask(does: Does, engine: &mut Engine) -> JsResult<JsValue> {
     Ok(JsValue::undefined())
 }
 
-/// The innermost place in the text of the program that is running.
+/// The current position in the innermost stack frame that belongs to the program's source.
 pub(crate) fn place(engine: &Engine) -> Option<(u32, u32)> {
     engine.stack_trace().find_map(|frame| {
         let place = frame.position();
@@ -308,7 +308,7 @@ fn node_id(value: &JsValue, engine: &mut Engine) -> JsResult<NodeId> {
     })
 }
 
-/// An error with a sentence of ours.
+/// A `TypeError` with this message.
 fn wrong(why: impl Into<std::borrow::Cow<'static, str>>) -> JsError {
     JsNativeError::typ().with_message(why).into()
 }

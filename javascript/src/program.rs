@@ -7,22 +7,23 @@ use crate::machine::{Budget, Machine, Step};
 use crate::reading::{self, Outline, restore, trace};
 use crate::realm::MOST_ROUNDS;
 
-/// The most instructions of one step and of the text around the object together: some hundredths of a second.
+/// The maximum number of instructions for one step plus the top-level code: a few hundredths of a second.
 const STEP: usize = 2_000_000;
 
-/// For the machine that runs step after step. The engine can only count down, so a step that never ends uses up what is left.
+/// For the machine that is reused across steps. The engine can only count down, so an endless step uses up all that is
+/// left.
 const LASTING: Budget = Budget { machine: 3 * STEP, step: STEP, rounds: MOST_ROUNDS };
 
-/// The same for a program that is new or has just failed: its next step is more likely to have no end.
+/// A smaller budget for a program that is new or has just failed, whose next step is more likely to be endless.
 const WARY: Budget = Budget { machine: STEP + STEP / 4, ..LASTING };
 
 /// For a machine that runs one step.
 const SINGLE: Budget = Budget { machine: STEP, ..LASTING };
 
-/// For a step that notes its way, which takes instructions of its own.
+/// For an instrumented step, whose probes cost extra instructions.
 const TRACED: Budget = Budget { step: LASTING.machine, ..LASTING };
 
-/// For a step that is known to have no end: enough to see where it is stuck.
+/// For a step that is known to be endless: just enough to see where it is stuck.
 const GLANCE: Budget = Budget { machine: STEP / 8, step: STEP / 8, rounds: MOST_ROUNDS / 20 };
 
 /// The most lines of `node.log` that a failed step reports.
@@ -60,27 +61,27 @@ impl Program {
             Ok(stepped) => return stepped,
             Err(failure) => failure,
         };
-        // A step without an end has none in any machine, and is too expensive to repeat.
+        // An endless step is endless on every machine, and too expensive to repeat.
         match self.machine.take_if(|machine| machine.endless().is_some()) {
             Some(machine) => self.failed(&step, failure, machine),
             None => self.step_anew(&step),
         }
     }
 
-    /// Runs a step once more, and notes its way. It is empty where that can't be done.
+    /// Repeats a step with instrumentation and returns its trace, which is empty if that fails.
     pub(crate) fn follow(&self, memory: Option<&Plain>, context: &Context, event: &Event) -> Way {
         let machine = self.traced(TRACED);
         machine.and_then(|mut it| it.follow(&Step { memory, context, event })).unwrap_or_default()
     }
 
-    /// A machine that notes where it is.
+    /// A fresh machine with the instrumented program.
     fn traced(&self, budget: Budget) -> Option<Machine> {
         let outline = self.outline.as_ref().ok()?;
         Machine::new(outline, Some(trace(&outline.text)?), budget).ok()
     }
 
-    /// The step in a machine of its own, whose result counts. It also runs what only failed because the machine before it
-    /// had kept objects that the program may not change.
+    /// Repeats a failed step on a fresh machine, whose result counts. It succeeds if the failure was caused only by the
+    /// frozen objects in the previous machine's cache.
     fn step_anew(&mut self, step: &Step) -> Stepped {
         let mut machine = match self.machine(SINGLE) {
             Ok(machine) => machine,
@@ -116,7 +117,7 @@ impl Program {
         Stepped { memory, effects, failed: Some(failure) }
     }
 
-    /// The machine, which has enough left for a step.
+    /// A machine with enough budget left for one step.
     fn ready(&mut self) -> Result<&mut Machine, Failure> {
         let machine = match self.machine.take() {
             Some(machine) if machine.left() >= STEP => machine,
@@ -126,7 +127,7 @@ impl Program {
         Ok(self.machine.insert(machine))
     }
 
-    /// A failure with its place, if the same step fails in the same way while it notes its way.
+    /// Adds the exact position to a failure, if the instrumented step fails in the same way.
     fn placed(&self, step: &Step, failure: &Failure, failed: &Machine) -> Option<Failure> {
         let is_slow = matches!(failed.endless(), Some(Limit::Long | Limit::Rounds));
         let mut machine = self.traced(if is_slow { GLANCE } else { TRACED })?;

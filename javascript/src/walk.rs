@@ -1,33 +1,33 @@
-//! The way of a step: in which lines it changes what people see of a node, and in which it asks for something.
+//! Traces a step: which lines change the node's Raft state, and which lines cause effects.
 //!
-//! The program runs with a text that notes each statement (`reading/tracing.rs`). Whatever has changed between two notes was
-//! changed by the statement of the first one.
+//! The program runs with a probe before each statement (`reading/tracing.rs`). A change between two probes is
+//! attributed to the statement of the first.
 
 use boa_engine::vm::SourcePath;
 use boa_engine::{Context as Engine, JsObject, JsValue, js_string};
 use simulation::program::Way;
 
-/// The fields of a memory that have a meaning for judges: the names of the paper.
+/// The fields of a memory that the judges understand, named as in the paper.
 const FIELDS: [&str; 5] = ["state", "currentTerm", "votedFor", "commitIndex", "log"];
 
-/// A step that is followed.
+/// The state of tracing one step.
 pub(crate) struct Walk {
     memory: JsObject,
-    /// Each of the fields, with its elements if it is a list.
+    /// The last seen value of each of `FIELDS`, with its elements if it is a list.
     seen: Vec<Vec<JsValue>>,
-    /// The lines of the last note.
+    /// The call stack at the last probe, as line numbers.
     at: Vec<u32>,
     way: Way,
 }
 
-/// Begins to follow a step with this memory.
+/// Starts tracing a step with this memory.
 pub(crate) fn begin(memory: &JsObject, engine: &mut Engine) {
     let seen = FIELDS.iter().map(|name| look(memory, name)).collect();
     let (at, way) = (Vec::new(), Way::default());
     engine.insert_data(Walk { memory: memory.clone(), seen, at, way });
 }
 
-/// The program has come to this line.
+/// Called by the probe in this line.
 pub(crate) fn pass(line: u32, engine: &mut Engine) {
     let Some(mut walk) = engine.remove_data::<Walk>() else { return };
     let mut lines = lines(engine);
@@ -40,7 +40,7 @@ pub(crate) fn pass(line: u32, engine: &mut Engine) {
     engine.insert_data(*walk);
 }
 
-/// The program has asked for something.
+/// Records the call stack of an effect.
 pub(crate) fn asked(engine: &mut Engine) {
     if engine.get_data::<Walk>().is_none() {
         return;
@@ -51,7 +51,7 @@ pub(crate) fn asked(engine: &mut Engine) {
     }
 }
 
-/// The step has ended.
+/// Ends tracing, and returns the trace.
 pub(crate) fn end(engine: &mut Engine) -> Option<Way> {
     let mut walk = engine.remove_data::<Walk>()?;
     walk.look_around();
@@ -59,7 +59,7 @@ pub(crate) fn end(engine: &mut Engine) -> Option<Way> {
 }
 
 impl Walk {
-    /// Notes what has changed since the last note.
+    /// Records the fields that have changed since the last probe.
     fn look_around(&mut self) {
         for (name, seen) in FIELDS.iter().zip(&mut self.seen) {
             let is = look(&self.memory, name);
@@ -74,7 +74,7 @@ impl Walk {
     }
 }
 
-/// A field, and the elements that it has.
+/// A field's value, followed by its elements.
 fn look(memory: &JsObject, name: &str) -> Vec<JsValue> {
     let field = memory.borrow().properties().get(&js_string!(name).into());
     let Some(value) = field.and_then(|field| field.value().cloned()) else { return Vec::new() };
@@ -87,7 +87,7 @@ fn look(memory: &JsObject, name: &str) -> Vec<JsValue> {
     all
 }
 
-/// The lines of the program that are running, from the inside out.
+/// The program's call stack as line numbers, innermost first.
 fn lines(engine: &Engine) -> Vec<u32> {
     let own = engine.stack_trace().filter_map(|frame| {
         let place = frame.position();

@@ -1,11 +1,11 @@
-//! Memories that stay objects of JavaScript from one step to the next.
+//! Caches a node's memory as JavaScript objects from one step to the next.
 //!
 //! # Design
 //!
-//! Making thousands of objects for each step would take longer than the step. So the objects stay, and only what was read
-//! from them goes out. A long list, such as a log, isn't even read again: its elements are frozen, so the same element has
-//! the same data. Nor are the first entries of a long map that are plain values and the same as before. A program that changes
-//! a frozen element fails, and the step is run again with objects that are made anew
+//! Creating thousands of objects for each step would take longer than the step. So the objects stay in the context, and
+//! only the data read from them is returned. A long list, such as a log, isn't even read again: its elements are
+//! frozen, so an identical element has the same data. The leading entries of a long map are skipped too, if they are
+//! unchanged primitives. A program that changes a frozen element fails, and the step is repeated with fresh objects
 //! (`program.rs`).
 
 use std::mem;
@@ -22,7 +22,7 @@ use super::{Kinds, Largest, Refused};
 use crate::node::Now;
 use crate::realm::freeze;
 
-/// A memory as an object.
+/// A memory, both as a JavaScript object and as plain data.
 pub(crate) struct Kept {
     pub(crate) object: JsObject,
     pub(crate) plain: Plain,
@@ -36,7 +36,7 @@ impl Kept {
         Ok(Self { object, plain, lists: Lists::default() })
     }
 
-    /// Whether it is this memory, or a copy that shares its parts.
+    /// Whether `plain` is this very memory, compared by pointer.
     pub(crate) fn is_of(&self, plain: &Plain) -> bool {
         match (&self.plain, plain) {
             (Plain::Record(own), Plain::Record(other)) => Arc::ptr_eq(own, other),
@@ -44,12 +44,12 @@ impl Kept {
         }
     }
 
-    /// Lends the long lists to a step: what it saves and sends are often the same ones.
+    /// Makes the cached lists available during a step, which often saves or sends these same lists.
     pub(crate) fn lend_lists(&mut self, engine: &mut Engine) {
         engine.insert_data(mem::take(&mut self.lists));
     }
 
-    /// Reads what a step has left. The result is whether the object can be kept for the next one.
+    /// Reads the memory after a step. Returns whether the object can be reused for the next step.
     pub(crate) fn read(
         &mut self,
         kinds: &Kinds,
@@ -75,20 +75,20 @@ pub(super) struct Lists {
     read_maps: Vec<Map>,
 }
 
-/// A long map when it was last read.
+/// A long map as it was last read.
 #[derive(Default)]
 struct Map {
     object: Option<JsObject>,
     entries: Vec<(JsValue, JsValue)>,
-    /// Whether a key or a value is an object, which can change inside.
+    /// Whether a key or a value is an object, whose contents can change.
     has_objects: bool,
-    /// What each entry counts for.
+    /// The size of each entry, for the size limit.
     sizes: Vec<usize>,
     plain: Arc<[(Plain, Plain)]>,
 }
 
 impl Map {
-    /// How many entries begin it as they did, and have nothing in them that could have changed.
+    /// The number of leading entries that are certain to be unchanged.
     fn same(&self, object: &JsObject, map: &OrderedMap<JsValue>, engine: &Engine) -> usize {
         let has_only_grown =
             engine.get_data::<Now>().is_some_and(|now| !now.rewritten.contains(&address(object)));
@@ -103,14 +103,14 @@ impl Map {
     }
 }
 
-/// A long list when it was last read.
+/// A long list as it was last read.
 #[derive(Default)]
 struct List {
     elements: Vec<Element>,
-    /// What each element counts for.
+    /// The size of each element, for the size limit.
     sizes: Vec<usize>,
     plain: Arc<[Plain]>,
-    /// How deep it is in the memory.
+    /// The list's nesting depth in the memory.
     depth: usize,
 }
 
@@ -134,7 +134,7 @@ impl Element {
 }
 
 impl List {
-    /// Where a slice of it with these items could begin: mostly at its start, or near its end.
+    /// Where `items` could begin as a slice of this list: usually at the start, or near the end.
     fn start_of(&self, items: &[JsValue]) -> Option<usize> {
         let first = items.first()?;
         let is_first = |element: &Element| element.is(first);
@@ -145,14 +145,14 @@ impl List {
         }
     }
 
-    /// How many of these it has from a place on.
+    /// How many leading `items` match this list, starting at index `from`.
     fn same(&self, from: usize, items: &[JsValue]) -> usize {
         self.elements[from..].iter().zip(items).take_while(|(old, new)| old.is(new)).count()
     }
 }
 
 impl Lists {
-    /// From how many elements on a list is long: below, freezing costs more than it saves.
+    /// The length from which a list counts as long. Below it, freezing costs more than it saves.
     const LONG: usize = 32;
 
     fn begin(&mut self, keeps: bool) {
@@ -163,7 +163,8 @@ impl Lists {
         self.keeps = keeps;
     }
 
-    /// The place of the next long list, and what was there the last time. A list comes before those in it.
+    /// Reserves the slot of the next long list, and returns it with that list's previous state. A list comes before the
+    /// lists nested in it.
     fn next(&mut self) -> (usize, List) {
         self.read.push(List::default());
         (self.read.len() - 1, self.last.pop().unwrap_or_default())
@@ -173,7 +174,7 @@ impl Lists {
         self.keeps && Self::is_worth_keeping(items)
     }
 
-    /// Long lists are, and short logs too: their entries hardly ever change.
+    /// True for long lists, and for Raft logs of any length, whose entries hardly ever change.
     pub(super) fn is_worth_keeping(items: &[JsValue]) -> bool {
         let is_entry =
             |item: JsObject| item.borrow().properties().contains_key(&js_string!("term").into());
@@ -185,7 +186,8 @@ impl Lists {
         length >= Self::LONG
     }
 
-    /// The list of the memory with most of these, and where they are. What is deeper now could go too deep.
+    /// The cached list that matches the most leading `items`, and the matching range. Skips lists that were read at a
+    /// smaller depth, since they could exceed the depth limit here.
     fn like(&self, items: &[JsValue], depth: usize) -> Option<(&List, Range<usize>)> {
         let known = self.read.iter().filter(|list| depth <= list.depth);
         let found = known.filter_map(|list| {
@@ -197,7 +199,7 @@ impl Lists {
 }
 
 impl Reader<'_> {
-    /// Reads a long list: only what has come since the last time.
+    /// Reads a long list, skipping the prefix that is unchanged since the last read.
     pub(super) fn long_list(&mut self, items: &[JsValue]) -> Result<Plain, Refused> {
         let (place, last) = self.lists.as_mut().map(|lists| lists.next()).unwrap_or_default();
         let same = last.same(0, items);
@@ -213,7 +215,7 @@ impl Reader<'_> {
                 sizes.push(self.size - before);
                 elements.push(Element::of(item));
             }
-            // It was read, so it has an end and is no error.
+            // Can't fail: the items were just read, so they are finite plain data.
             let _ = freeze(items[same..].iter().cloned(), self.engine);
             plain = read.into();
         }
@@ -225,7 +227,7 @@ impl Reader<'_> {
         Ok(Plain::List(plain))
     }
 
-    /// Reads a long map: only what comes after the entries that are the same as the last time.
+    /// Reads a long map, skipping the entries that are unchanged since the last read.
     pub(super) fn long_map(
         &mut self,
         object: &JsObject,
@@ -256,7 +258,7 @@ impl Reader<'_> {
         Ok(Plain::Map(plain))
     }
 
-    /// Reads a long list that a step saves or sends: only what is not in the memory.
+    /// Reads a long list that a step saves or sends, reusing the elements that are cached with the memory.
     pub(super) fn lent_list(&mut self, items: &[JsValue]) -> Result<Plain, Refused> {
         let Some(lists) = self.engine.remove_data::<Lists>() else {
             return self.new_list(items, &[]);
@@ -276,7 +278,7 @@ impl Reader<'_> {
         read
     }
 
-    /// A list of which the first elements are known.
+    /// Reads a list whose first elements are already known.
     fn new_list(&mut self, items: &[JsValue], known: &[Plain]) -> Result<Plain, Refused> {
         let mut read = Vec::with_capacity(items.len());
         read.extend_from_slice(known);

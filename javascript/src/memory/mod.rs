@@ -1,7 +1,7 @@
-//! Plain data of the world as objects of JavaScript, and back.
+//! Converts between the simulation's plain data and JavaScript objects.
 //!
-//! A value of JavaScript can be more than plain data: it can be in two places at once, know where it comes from, or have
-//! functions. Such values are refused, or read as what they will be in the next step: plain data, each place with its own.
+//! A JavaScript value can be more than plain data: it can be referenced twice, have a prototype, or contain functions.
+//! Such values are either refused, or read as the next step will see them: as plain data without shared references.
 
 mod kept;
 mod read;
@@ -18,7 +18,7 @@ pub(crate) use self::write::write;
 
 use self::read::Reader;
 
-/// What plain objects, lists, maps and sets inherit from, which is how they are known.
+/// The prototypes by which plain objects, arrays, maps and sets are recognized.
 pub(crate) struct Kinds {
     pub(crate) object: JsObject,
     pub(crate) list: JsObject,
@@ -41,12 +41,12 @@ impl Kinds {
     }
 }
 
-/// How much data there may be, counted about as JSON would write it.
+/// A size limit for data, measured roughly as JSON bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Largest {
-    /// A message, or what is said about a step.
+    /// A message, or an argument of `node.log`.
     Message,
-    /// What a node remembers, or its disk has.
+    /// A node's memory, or the contents of its disk.
     Memory,
 }
 
@@ -68,7 +68,7 @@ pub(crate) fn read(
     read_value(&object.clone().into(), kinds, Largest::Memory, engine).0
 }
 
-/// Reads a value, and leaves it as it is. Also returns its size, as far as it was read.
+/// Reads a value without changing it. Also returns its size, as far as it was read.
 pub(crate) fn read_value(
     value: &JsValue,
     kinds: &Kinds,
@@ -80,10 +80,7 @@ pub(crate) fn read_value(
     (read, reader.size.min(largest.bytes()))
 }
 
-/// A text of JavaScript as everybody writes texts.
-///
-/// # Errors
-/// It has half of a letter, which only JavaScript can hold.
+/// Converts a JavaScript string to UTF-8. Fails if it contains an unpaired surrogate.
 pub(crate) fn text_of(text: &JsString) -> Result<std::sync::Arc<str>, &'static str> {
     text.to_std_string().map(Into::into).map_err(|_| "a text has half of a letter in it")
 }

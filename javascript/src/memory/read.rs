@@ -1,4 +1,4 @@
-//! Values of JavaScript as plain data.
+//! Reads JavaScript values into plain data.
 
 use std::sync::Arc;
 
@@ -13,17 +13,17 @@ use super::kept::Lists;
 use super::refused::Why;
 use super::{Kinds, Largest, Refused};
 
-/// How deep data can go.
+/// The maximum nesting depth of data.
 const DEEPEST: usize = 100;
 
-/// What a list or an object counts for without its contents. It takes far more memory and time than its brackets in JSON.
+/// The size charged for an empty list or object. It costs far more memory and time than its two brackets in JSON.
 const OBJECT: usize = 64;
 
 type Read<T = Plain> = Result<T, Refused>;
 
 type Field = (Arc<str>, Plain);
 
-/// Reads one value, with all that is in it. What is the same as before is shared with it.
+/// Reads one value recursively. Parts that equal the previous value share its allocations.
 pub(super) struct Reader<'a> {
     pub(super) engine: &'a mut Engine,
     kinds: &'a Kinds,
@@ -31,11 +31,11 @@ pub(super) struct Reader<'a> {
     pub(super) depth: usize,
     /// About as many bytes as JSON would take.
     pub(super) size: usize,
-    /// What the value was when it was last read, if it will be kept.
+    /// The cached lists from the previous read; `None` unless the value is a memory that will be cached.
     pub(super) lists: Option<&'a mut Lists>,
-    /// Where the objects are that can be changed.
+    /// The addresses of the objects seen so far, to detect shared references.
     met: Vec<usize>,
-    /// Whether some object would be another one if the value were made anew.
+    /// Whether some object would behave differently if the value were rebuilt from plain data.
     is_special: bool,
 }
 
@@ -45,7 +45,7 @@ impl<'a> Reader<'a> {
         Self { engine, kinds, largest, depth: 0, size: 0, lists: None, met, is_special }
     }
 
-    /// Whether the value behaves as one that is made anew from what was read.
+    /// Whether the value behaves exactly like one that is rebuilt from the data that was read.
     pub(super) fn was_plain(mut self) -> bool {
         self.met.sort_unstable();
         !self.is_special && self.met.windows(2).all(|pair| pair[0] != pair[1])
@@ -58,7 +58,7 @@ impl<'a> Reader<'a> {
             JsVariant::Undefined => return Err(Why::Undefined.into()),
             JsVariant::Boolean(is) => Plain::Bool(is),
             JsVariant::Integer32(whole) => Plain::Number(f64::from(whole)),
-            // There are many, which differ between machines.
+            // Normalize NaN: its bit pattern differs between platforms.
             JsVariant::Float64(number) if number.is_nan() => Plain::Number(f64::NAN),
             JsVariant::Float64(number) => Plain::Number(number),
             JsVariant::String(text) => {
@@ -118,9 +118,9 @@ impl<'a> Reader<'a> {
         Err(Why::Is(if object.is_callable() { "a function" } else { "no plain data" }).into())
     }
 
-    /// Notes an object, so that one in two places is found.
+    /// Records an object's address, to detect shared references.
     fn meet(&mut self, object: &JsObject) {
-        // What can't be changed is a constant of the program, or was part of a list before.
+        // A frozen object is a constant of the program, or was an element of a cached list.
         self.is_special |= !object.is_extensible(self.engine).unwrap_or_default();
         self.met.push(address(object));
     }
@@ -171,7 +171,7 @@ impl<'a> Reader<'a> {
         }))
     }
 
-    /// Removes a field without a value, as JSON does. It reads the same as none.
+    /// Deletes an `undefined` field, as JSON does. Reading a missing field gives the same value.
     fn forget(&mut self, object: &JsObject, key: PropertyKey) {
         if self.lists.is_some() && object.delete_property_or_throw(key, self.engine).is_err() {
             self.is_special = true;
@@ -282,7 +282,6 @@ impl<'a> Reader<'a> {
         }))
     }
 
-    /// An entry of a map.
     pub(super) fn entry(
         &mut self,
         key: &JsValue,
@@ -315,7 +314,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// The length that a list says it has.
+/// The value of a list's `length` property.
 fn length(list: &PropertyMap) -> usize {
     let length = list.get(&js_string!("length").into());
     let length = length.and_then(|length| length.value().and_then(JsValue::as_number));
@@ -323,7 +322,7 @@ fn length(list: &PropertyMap) -> usize {
     length.and_then(|length| usize::try_from(length).ok()).unwrap_or_default()
 }
 
-/// Where an object is. Two have the same address only if they are the same.
+/// An object's address, which serves as its identity.
 pub(crate) fn address(object: &JsObject) -> usize {
     let place: *const _ = object.as_ref();
     place.cast::<()>() as usize
@@ -336,7 +335,7 @@ fn text_in(plain: &Plain) -> Option<&Arc<str>> {
     }
 }
 
-/// A text, shared with the one before if it is the same.
+/// Converts a string, reusing the allocation of `before` if it is equal.
 fn share(text: &JsString, before: Option<&Arc<str>>) -> Read<Arc<str>> {
     if let Some(latin) = text.as_str().as_latin1()
         && latin.is_ascii()
@@ -364,7 +363,7 @@ fn are_same(old: &[Plain], new: &[Plain]) -> bool {
     old.len() == new.len() && old.iter().zip(new).all(|(old, new)| is_same(old, new))
 }
 
-/// Whether they are equal, without a look inside: equal parts are shared by now.
+/// Shallow equality. That is enough, because equal parts already share their allocations.
 fn is_same(old: &Plain, new: &Plain) -> bool {
     match (old, new) {
         (Plain::Text(old), Plain::Text(new)) => Arc::ptr_eq(old, new),

@@ -1,23 +1,23 @@
-//! Why a value is no plain data.
+//! The error for a value that is not plain data.
 
 use std::fmt::Write as _;
 
 use super::Largest;
 
-/// How many parts of a way are told: one that leads into itself is as long as it can be.
+/// How many segments of a path are shown. The path into a cycle is as long as the depth limit.
 const LONGEST_WAY: usize = 6;
 
 /// A value that can't be part of a node's memory or of a message.
 #[derive(Debug)]
 pub(crate) struct Refused {
     why: Why,
-    /// The way to it, from the inside: `.op`, `[3]`, `.log`.
+    /// The path to the value, innermost first: `.op`, `[3]`, `.log`.
     way: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Why {
-    /// What it is, with its article.
+    /// The kind of value, with its article.
     Is(&'static str),
     Undefined,
     Gap,
@@ -28,18 +28,18 @@ pub(crate) enum Why {
 }
 
 impl Refused {
-    /// The first part of the way: the name of a field.
+    /// The name of the outermost field of the path.
     pub(crate) fn field(&self) -> Option<&str> {
         self.way.last().and_then(|part| part.strip_prefix('.'))
     }
 
-    /// It is inside of this.
+    /// Adds an enclosing segment to the path.
     pub(super) fn within(mut self, part: String) -> Self {
         self.way.push(part);
         self
     }
 
-    /// What the value is: `a function`.
+    /// The kind of value, such as `a function`.
     pub(crate) fn kind(&self) -> &'static str {
         match self.why {
             Why::Is(kind) if self.way.is_empty() => kind,
@@ -66,7 +66,7 @@ impl Refused {
             Why::HalfLetter => "has half of a letter in it: letters such as 😀 count as two",
             Why::Large(largest) => {
                 let millions = largest.bytes() / 1_000_000;
-                // Writing to a text can't fail.
+                // Writing to a `String` can't fail.
                 let _ = write!(sentence, "is larger than {millions} MB");
                 return sentence;
             }

@@ -1,4 +1,4 @@
-//! Plain data as objects of JavaScript.
+//! Builds JavaScript values from plain data.
 
 use boa_engine::builtins::object::OrdinaryObject;
 use boa_engine::object::builtins::{JsArray, JsMap, JsSet};
@@ -33,7 +33,7 @@ fn write_all(items: &[Plain], engine: &mut Engine) -> JsResult<Vec<JsValue>> {
     items.iter().map(|item| write(item, engine)).collect()
 }
 
-/// Makes an object with the fields of a record, which inherits from another.
+/// Makes an object with the fields of a record, and with `parent` as its prototype.
 pub(super) fn write_fields(
     record: &Plain,
     parent: JsObject,
@@ -53,7 +53,7 @@ pub(super) fn write_fields(
     Ok(object)
 }
 
-/// The engine is faster with whole numbers of its own.
+/// Uses the engine's integer representation where possible, which is faster.
 fn write_number(number: f64) -> JsValue {
     #[expect(clippy::cast_possible_truncation, reason = "compared below")]
     let whole = number as i32;

@@ -1,10 +1,10 @@
-//! Lets the realm see each text that a program joins, so that `s += s` can't fill the computer's memory.
+//! Instruments string concatenation, so that `s += s` can't exhaust the computer's memory.
 //!
 //! # Design
 //!
-//! The engine has no limit for `+`. So the program runs with ` $joined=` in front of each expression that may join texts. An
-//! assignment has the value of its right side, and `$joined` is a setter that measures it (`realm/guards.rs`). All lines stay
-//! where they are; [`restore`] corrects the column and the sentence of a failure.
+//! The engine has no limit for `+`. So the program runs with ` $joined=` in front of each expression that may
+//! concatenate strings. An assignment has the value of its right side, and `$joined` is a setter that measures it
+//! (`realm/guards.rs`). Line numbers don't change; [`restore`] corrects the column and the message of a failure.
 
 use std::ops::ControlFlow;
 
@@ -24,15 +24,15 @@ use super::tracing::{index, insert, start};
 pub(crate) const JOINED: &str = "$joined";
 const PREFIX: &str = " $joined=";
 
-/// The text of a program with the assignments.
+/// The program's source with the assignments inserted.
 pub(super) fn measured(text: &str, script: &Script) -> String {
     let mut joins = Joins::default();
-    // It never breaks.
+    // This visitor never breaks.
     let _ = script.visit_with(&mut joins);
     insert(text, joins.added)
 }
 
-/// A failure of the measured text, as one of the text that was written.
+/// Maps a failure in the instrumented source back to the original source.
 pub(crate) fn restore(failure: &Failure, measured: &str) -> Failure {
     let place = failure.place.map(|(line, column)| {
         let text = measured.lines().nth(index(line)).unwrap_or_default();
@@ -82,7 +82,8 @@ fn operands(expression: &Expression) -> Vec<&Expression> {
     }
 }
 
-/// Whether its value can be a text that it has joined. `index + 1` is left alone: it is frequent, and doubles nothing.
+/// Whether the expression may concatenate strings. `index + 1` is left alone: it is frequent, and can't double a
+/// string.
 fn joins(expression: &Expression) -> bool {
     let is_number = |part: &Expression| matches!(part, Expression::Literal(it) if matches!(it.kind(), LiteralKind::Int(_)));
     match expression {

@@ -1,8 +1,8 @@
-//! What the text of a program says before anything of it runs.
+//! Static analysis and instrumentation of a program's source, before any of it runs.
 //!
-//! A program is one object in parentheses. Before and after it there can be constants and functions, but nothing that could
-//! remember something from one step to the next, or run before a node does (`outside.rs`). Some parts of JavaScript are left
-//! out everywhere (`rules.rs`).
+//! A program is one object in parentheses. Constants and functions may surround it, but nothing that could keep state
+//! between steps, or run before a node starts (`outside.rs`). Some features of JavaScript are forbidden everywhere
+//! (`rules.rs`).
 
 mod joining;
 mod outside;
@@ -34,17 +34,18 @@ use self::outside::Outside;
 use self::rules::Rules;
 use crate::failure::at;
 
-/// The longest text, in bytes.
+/// The maximum size of a source, in bytes.
 const LONGEST: usize = 200_000;
 
-/// What the text of a program has.
+/// The result of analyzing a program's source.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Outline {
-    /// The text that runs (`joining.rs`).
+    /// The instrumented source that actually runs (`joining.rs`).
     pub(crate) text: Rc<str>,
     /// The names of its constants.
     pub(crate) constants: Vec<String>,
-    /// Whether the long lists of a memory may be frozen between two steps. Only a program that catches errors could tell.
+    /// Whether the long lists of a memory may be frozen between two steps. Only a program that catches errors could
+    /// notice.
     pub(crate) keeps_lists: bool,
     /// A mistake that keeps a new program from starting. Recorded runs with it still play.
     pub(crate) flaw: Option<Failure>,
@@ -55,16 +56,13 @@ pub(crate) struct Outline {
 type Place = (u32, u32);
 
 impl Outline {
-    /// Whether a place only says in which function it is.
+    /// Whether a position is missing or only points to the start of a function.
     pub(crate) fn is_vague(&self, place: Option<Place>) -> bool {
         place.is_none_or(|place| self.functions.contains(&place))
     }
 }
 
-/// Reads a program.
-///
-/// # Errors
-/// It can't be run, for this reason.
+/// Parses, checks and instruments a program.
 pub(crate) fn read(text: &str) -> Result<Outline, Failure> {
     if text.len() > LONGEST {
         return Err(at(None, "the program is longer than 200 KB"));
@@ -80,13 +78,13 @@ pub(crate) fn read(text: &str) -> Result<Outline, Failure> {
     }
     let constants = outside(&script, &interner)?;
     let measured = joining::measured(text, &script);
-    // The engine's places are not always right. The meaning of a program must never depend on them.
+    // The engine's positions are not always right. Use the instrumented source only if it parses to the same program.
     let written = script.to_interned_string(&interner);
     let same = parse(&measured, &mut interner).ok().filter(|script| {
         script.to_interned_string(&interner).replace(&format!("{JOINED} = "), "") == written
     });
     let text = same.map_or(text, |script| {
-        // Functions may have moved to the right.
+        // The insertions may have shifted the columns of functions.
         rules = Rules::default();
         let _ = rules.check(&script);
         &measured
@@ -106,7 +104,7 @@ fn parse(text: &str, interner: &mut Interner) -> Result<Script, Error> {
     parser.parse_script(&Scope::new_global(), interner)
 }
 
-/// Checks what surrounds the object. The result is the names of the constants.
+/// Checks the top-level statements. Returns the names of the constants.
 fn outside(script: &Script, interner: &Interner) -> Result<Vec<String>, Failure> {
     let mut outside = Outside::new(interner);
     let (mut constants, mut objects) = (Vec::new(), 0);

@@ -1,5 +1,5 @@
-//! What stands outside of functions: it runs once for many nodes and steps, so it may run nothing of the program's own, and
-//! make nothing that remembers.
+//! Checks the code outside of functions. It runs once for many nodes and steps, so it may neither call the program's
+//! own functions nor create anything stateful.
 
 use std::ops::ControlFlow;
 
@@ -22,10 +22,10 @@ type Checked = ControlFlow<Failure>;
 
 const RUNS: &str = "nothing of a program runs before its node starts: call this in `start`, or write the result here";
 
-/// Goes through everything that is in no function.
+/// Visits all code that is outside of functions.
 pub(super) struct Outside<'a> {
     interner: &'a Interner,
-    /// Whether it is in the program's object, whose functions nothing calls yet.
+    /// Whether the visitor is inside the program's object, whose functions nothing calls yet.
     in_program: bool,
 }
 
@@ -44,7 +44,7 @@ impl<'a> Outside<'a> {
         object.visit_with(self)
     }
 
-    /// Whether a function of JavaScript is called that calls none of the program.
+    /// Whether `function` is a built-in that can't call back into the program.
     fn is_harmless(&self, function: &Expression) -> bool {
         let name = |sym| self.interner.resolve_expect(sym).to_string();
         match function {
@@ -107,7 +107,7 @@ impl<'ast> Visitor<'ast> for Outside<'_> {
             }
             PropertyName::Literal(name) => {
                 let text = self.interner.resolve_expect(name.sym()).to_string();
-                // JavaScript would call them by itself.
+                // JavaScript would call these implicitly.
                 if ["toJSON", "toString", "valueOf"].contains(&&*text) {
                     return refuse(
                         name.span(),

@@ -1,4 +1,4 @@
-//! What no program can use.
+//! Rejects the features of JavaScript that programs may not use.
 
 use std::ops::ControlFlow;
 
@@ -28,10 +28,10 @@ const ASYNC: &str =
 const CLASS: &str = "write the program as one object, ({ start(node) { … } }), and its data as plain objects, without a class";
 const POWER: &str = "write Math.pow(a, b): a ** b can differ from machine to machine";
 
-/// Goes through all of a program.
+/// Visits the whole program.
 #[derive(Default)]
 pub(super) struct Rules {
-    /// Whether it catches errors.
+    /// Whether the program contains a `try` statement.
     pub(super) catches: bool,
     /// Where the functions begin.
     pub(super) functions: Vec<Place>,

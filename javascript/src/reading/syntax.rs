@@ -1,4 +1,4 @@
-//! Syntax errors in words, and the mistakes behind them that students make most.
+//! Explains syntax errors, and recognizes the most common mistakes behind them.
 
 use boa_engine::interner::Interner;
 use boa_engine::parser::Error;
@@ -8,10 +8,9 @@ use simulation::program::Failure;
 use super::{Place, parse, place};
 use crate::failure::{at, position};
 
-/// How deep brackets can go: the parser needs the machine's stack for each.
+/// The maximum nesting depth of brackets: the parser recurses for each level.
 const DEEPEST: usize = 100;
 
-/// Why a text is no JavaScript.
 pub(super) fn explain(text: &str, error: &Error) -> Failure {
     if let Some(failure) = exported(text).or_else(|| bare_object(text)) {
         return failure;
@@ -48,7 +47,7 @@ pub(super) fn explain(text: &str, error: &Error) -> Failure {
     at(at_place, why)
 }
 
-/// What closes the parenthesis or the list that is open at a place.
+/// The closing `)` or `]` of the innermost bracket that is open at a position.
 fn unclosed(text: &str, (line, column): Place) -> Option<&'static str> {
     let mut lines = text.split_inclusive('\n');
     let mut before: String = lines.by_ref().take(line.saturating_sub(1) as usize).collect();
@@ -65,7 +64,7 @@ fn quote(token: &str) -> String {
     format!("`{}`", token.trim_matches('\''))
 }
 
-/// `export default { … }`: the object is all there is.
+/// Detects `import` and `export`, as in `export default { … }`.
 fn exported(text: &str) -> Option<Failure> {
     let start =
         text.lines().position(|line| line.starts_with("export ") || line.starts_with("import "))?;
@@ -83,12 +82,12 @@ fn bare_object(text: &str) -> Option<Failure> {
     Some(at(Some(position(text, start)), "the object needs parentheses around it: ({ … })"))
 }
 
-/// Where brackets go too deep.
+/// The position at which brackets exceed the depth limit.
 pub(super) fn too_deep(text: &str) -> Option<Place> {
     brackets(text).get(DEEPEST).map(|(_, start)| position(text, *start))
 }
 
-/// The brackets that are open at the end of a text, or where it goes too deep.
+/// The brackets that are open at the end of the text, or where it exceeds the depth limit.
 fn brackets(text: &str) -> Vec<(char, usize)> {
     let mut open = Vec::new();
     let mut rest = text.char_indices().peekable();

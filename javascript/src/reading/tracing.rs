@@ -1,9 +1,9 @@
-//! Finds the place of an error for which the engine only knows the function.
+//! Instruments a program to find the position of an error for which the engine reports only the function.
 //!
 //! # Design
 //!
-//! The engine notes no places for some of what it does, such as to look up a method. But a step that fails does so again. So
-//! it runs once more, with a text that notes its way: `$at(17), this.votes.add(1)`. The last note leads to the place.
+//! The engine records no position for some operations, such as method lookup. But a failing step is deterministic, so
+//! it is repeated with probes in the source: `$at(17), this.votes.add(1)`. The last probe that ran gives the position.
 
 use std::ops::ControlFlow;
 
@@ -21,10 +21,10 @@ use boa_engine::interner::Interner;
 
 use super::{Place, parse, place};
 
-/// The function that notes where a program is. Programs can't have a name like it by accident.
+/// The name of the probe function, chosen so that no program uses it by accident.
 pub(crate) const NOTE: &str = "$at";
 
-/// A text that notes where it is, and what the notes mean.
+/// An instrumented source, and the position of each of its probes.
 pub(crate) struct Traced {
     pub(crate) text: String,
     pub(crate) marks: Vec<Mark>,
@@ -33,23 +33,23 @@ pub(crate) struct Traced {
 #[derive(Clone, Debug)]
 pub(crate) struct Mark {
     pub(crate) place: Place,
-    /// The text of what may be undefined there.
+    /// The source of the expression that may be undefined there.
     pub(crate) object: String,
 }
 
-/// Adds the notes to the text of a program.
+/// Adds the probes to a program's source.
 pub(crate) fn trace(text: &str) -> Option<Traced> {
     let script = parse(text, &mut Interner::default()).ok()?;
     let lines = text.split('\n').map(|line| line.chars().collect()).collect();
     let mut tracer = Tracer { lines, marks: Vec::new(), added: Vec::new(), statement: None };
-    // It never breaks.
+    // This visitor never breaks.
     let _ = script.visit_with(&mut tracer);
     Some(Traced { text: insert(text, tracer.added), marks: tracer.marks })
 }
 
-/// Inserts texts at their places.
+/// Inserts snippets at their positions.
 pub(super) fn insert(text: &str, mut added: Vec<(Place, String)>) -> String {
-    // What begins at the same place begins with the outermost, which was found first.
+    // The sort is stable: at the same position, the outermost snippet was found first and stays first.
     added.sort_by_key(|(place, _)| *place);
     let mut traced = String::with_capacity(2 * text.len());
     let mut added = added.into_iter().peekable();
@@ -68,14 +68,14 @@ pub(super) fn insert(text: &str, mut added: Vec<(Place, String)>) -> String {
 struct Tracer {
     lines: Vec<Vec<char>>,
     marks: Vec<Mark>,
-    /// What comes where.
+    /// The snippets to insert, with their positions.
     added: Vec<(Place, String)>,
-    /// Where the statement begins that has a note of its own.
+    /// The start of the current statement, which already has a probe.
     statement: Option<Place>,
 }
 
 impl Tracer {
-    /// Notes an expression: `($at(17), …)`. It has the value that it had.
+    /// Wraps an expression in a probe without changing its value: `($at(17), …)`.
     fn wrap(&mut self, expression: &Expression, object: &Expression) {
         let (begin, end) = (start(expression), self.end(expression));
         if self.statement == Some(begin) {
@@ -104,7 +104,7 @@ impl Tracer {
         (line, bracket.map_or(column, |(bracket, _)| bracket + 1))
     }
 
-    /// A part of the text, if it is in one line.
+    /// The source between two positions; empty if they are on different lines.
     fn text(&self, begin: Place, end: Place) -> String {
         let line = self.lines.get(index(begin.0)).filter(|_| begin.0 == end.0);
         let part = line.and_then(|line| line.get(index(begin.1)..index(end.1)));
@@ -112,7 +112,7 @@ impl Tracer {
     }
 }
 
-/// Lines and columns begin with 1.
+/// Converts a line or column, which counts from 1, to an index.
 pub(super) fn index(from_one: u32) -> usize {
     usize::try_from(from_one).unwrap_or(usize::MAX).saturating_sub(1)
 }
@@ -161,7 +161,7 @@ impl<'ast> Visitor<'ast> for Tracer {
         node.visit_with(self)
     }
 
-    /// `this.a = this.b()` is noted once more when the other function has returned, before the assignment.
+    /// In `this.a = this.b()`, adds another probe between the call's return and the assignment.
     fn visit_assign(&mut self, node: &'ast Assign) -> Next {
         if !matches!(node.rhs(), Expression::Call(_)) {
             return node.visit_with(self);
@@ -178,7 +178,7 @@ impl<'ast> Visitor<'ast> for Tracer {
         next
     }
 
-    /// `new a.b()` is no call of `a.b`.
+    /// `new a.b()` is not a call of `a.b`.
     fn visit_new(&mut self, node: &'ast New) -> Next {
         node.arguments().iter().try_for_each(|given| self.visit_expression(given))
     }
@@ -223,7 +223,7 @@ impl<'ast> Visitor<'ast> for Tracer {
     }
 }
 
-/// What a call looks for its function in.
+/// The receiver of a method call, or else the called expression.
 fn object(call: &Call) -> &Expression {
     match call.function() {
         Expression::PropertyAccess(PropertyAccess::Simple(access)) => access.target(),

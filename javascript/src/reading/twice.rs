@@ -1,4 +1,4 @@
-//! Names that are declared twice in one block. JavaScript refuses that, but the engine lets it pass in methods.
+//! Detects names that are declared twice in one block. JavaScript forbids that, but Boa accepts it in methods.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;

@@ -1,4 +1,4 @@
-//! Values that can't be changed any more.
+//! Deep freezing of JavaScript values.
 
 use boa_engine::builtins::map::ordered_map::OrderedMap;
 use boa_engine::builtins::set::ordered_set::OrderedSet;
@@ -6,9 +6,6 @@ use boa_engine::object::IntegrityLevel;
 use boa_engine::{Context as Engine, JsObject, JsResult, JsValue};
 
 /// Freezes objects, with all that they refer to or inherit from.
-///
-/// # Errors
-/// An object doesn't let itself be frozen.
 pub(crate) fn freeze(
     values: impl IntoIterator<Item = JsValue>,
     engine: &mut Engine,

@@ -1,6 +1,7 @@
-//! Functions of JavaScript whose work has no bound of its own: on lists and texts, however long they are.
+//! Limits the work of built-in functions on lists and strings, which is otherwise unbounded.
 //!
-//! The engine counts what a program does, and not what such a function does for it. So each one first says how much that is.
+//! The engine counts the program's instructions, but not the work inside a built-in. So each built-in is wrapped in a
+//! guard that first charges its estimated cost.
 
 use boa_engine::builtins::map::ordered_map::OrderedMap;
 use boa_engine::object::{FunctionObjectBuilder, IndexPropertyValues};
@@ -16,28 +17,28 @@ use crate::memory::{Largest, address};
 use crate::node::Now;
 use crate::reading::JOINED;
 
-/// The most letters that such functions can go through in one step.
+/// The maximum number of characters that built-ins may process in one step.
 const MOST_WORK: usize = 20_000_000;
 
-/// An element of a list counts for this many letters, and this many letters that are only copied count for one.
+/// A list element costs as much as this many characters. Characters that are only copied cost this many times less.
 const ELEMENT: usize = 16;
 
-/// What each call of such a function counts for.
+/// The fixed cost of each call of a guarded built-in.
 const CALL: usize = 50;
 
-/// How deep a text of JSON can go.
+/// The maximum nesting depth of JSON.
 const DEEPEST_TEXT: usize = 100;
 
-/// What happens before a function does its work.
+/// The check that runs before a built-in.
 #[derive(Clone, Copy)]
 enum Guard {
-    /// The work is counted: this much, by what the function is given.
+    /// Charges the cost, computed from `this` and the arguments.
     Work(fn(&JsValue, &[JsValue]) -> usize),
-    /// A map or a set must not be frozen, which JavaScript itself does not ask.
+    /// Refuses to change a frozen map or set, which JavaScript itself allows.
     Change,
 }
 
-/// Puts the guards in the places of the functions.
+/// Replaces the built-ins with guarded versions.
 pub(super) fn put(engine: &mut Engine) -> JsResult<()> {
     let constructors = engine.intrinsics().constructors();
     let (lists, texts) = (constructors.array().prototype(), constructors.string().prototype());
@@ -96,7 +97,7 @@ pub(super) fn put(engine: &mut Engine) -> JsResult<()> {
     guard(&json, js_string!("parse").into(), Guard::Work(parsed), engine)
 }
 
-/// Adds the setter that sees each joined text (`reading/joining.rs`).
+/// Adds the setter that measures each concatenated string (`reading/joining.rs`).
 pub(super) fn measure_joins(engine: &mut Engine) -> JsResult<()> {
     let measure = NativeFunction::from_fn_ptr(|_, given, engine| {
         if let Some(text) = given.get_or_undefined(0).as_string()
@@ -111,7 +112,7 @@ pub(super) fn measure_joins(engine: &mut Engine) -> JsResult<()> {
     engine.global_object().define_property_or_throw(js_string!(JOINED), setter, engine).map(drop)
 }
 
-/// Gives a function a guard, which says how much it does.
+/// Wraps one built-in in a guard.
 fn guard(object: &JsObject, key: PropertyKey, guard: Guard, engine: &mut Engine) -> JsResult<()> {
     let Some(original) = object.get(key.clone(), engine)?.as_callable() else { return Ok(()) };
     let guarded =
@@ -131,7 +132,7 @@ fn guard(object: &JsObject, key: PropertyKey, guard: Guard, engine: &mut Engine)
     replace(object, key, function.into(), engine)
 }
 
-/// Changes a map or a set, and notes a map that has not simply grown.
+/// Changes a map or a set, and records a map that has not simply grown.
 fn change(
     original: &JsObject,
     this: &JsValue,
@@ -153,9 +154,9 @@ fn change(
     result
 }
 
-/// Notes the work of a function, and refuses what is too much.
+/// Charges work to the current step, and fails if the step exceeds its limit.
 pub(crate) fn spend(work: usize, engine: &mut Engine) -> JsResult<()> {
-    // There is none while the text of the program runs.
+    // There is no current step while the top-level code runs.
     let before = engine.get_data::<Now>().map_or(0, |now| now.work);
     let work = before.saturating_add(CALL).saturating_add(work);
     if work > MOST_WORK {
@@ -168,7 +169,7 @@ pub(crate) fn spend(work: usize, engine: &mut Engine) -> JsResult<()> {
     Ok(())
 }
 
-/// As much as there are letters and elements.
+/// The total length of `this` and the arguments.
 fn all(this: &JsValue, given: &[JsValue]) -> usize {
     given.iter().map(length).fold(length(this), usize::saturating_add)
 }
@@ -178,7 +179,7 @@ fn iterated(this: &JsValue, _: &[JsValue]) -> usize {
     length(this).saturating_mul(8)
 }
 
-/// A list as a text: its own texts, and what stands between them.
+/// The cost of `join`: the list's strings plus the separators.
 fn joined(this: &JsValue, given: &[JsValue]) -> usize {
     let between = length(given.get_or_undefined(0)).max(1);
     let mut letters = length(this).saturating_mul(between);
@@ -192,7 +193,7 @@ fn joined(this: &JsValue, given: &[JsValue]) -> usize {
     letters
 }
 
-/// The engine counts each time as a round of a loop, and would tell it so.
+/// The engine counts each repetition as a loop iteration, and would misreport too many as an endless loop.
 fn repeated(this: &JsValue, given: &[JsValue]) -> usize {
     let times = number(given, 0);
     let is_a_loop = times as u64 > super::MOST_ROUNDS;
@@ -203,7 +204,7 @@ fn replaced(this: &JsValue, given: &[JsValue]) -> usize {
     (length(this) + 1).saturating_mul(1 + length(given.get_or_undefined(1)))
 }
 
-/// A text of JSON; too much if it goes too deep.
+/// The cost of `JSON.parse`; `usize::MAX` if the text is nested too deeply.
 fn parsed(_: &JsValue, given: &[JsValue]) -> usize {
     let Some(text) = given.get_or_undefined(0).as_string() else { return 0 };
     let (mut depth, mut deepest) = (0_usize, 0);
@@ -218,7 +219,7 @@ fn parsed(_: &JsValue, given: &[JsValue]) -> usize {
     if deepest > DEEPEST_TEXT { usize::MAX } else { text.len() }
 }
 
-/// The parts of an object, each as often as it is somewhere in it; too many if it goes too deep.
+/// The deep size of a value, counting shared parts each time; `usize::MAX` if it is nested too deeply.
 fn parts(value: &JsValue) -> usize {
     fn add(value: &JsValue, depth: usize, found: &mut usize) {
         *found = found.saturating_add(ELEMENT + if value.is_string() { length(value) } else { 0 });
@@ -243,7 +244,7 @@ fn parts(value: &JsValue) -> usize {
     found
 }
 
-/// The letters of a text, or as many as the elements of a list count for.
+/// The cost of a string or list by its length.
 fn length(value: &JsValue) -> usize {
     if let Some(text) = value.as_string() {
         return text.len();
@@ -263,7 +264,7 @@ fn number(given: &[JsValue], place: usize) -> usize {
     reason = "what is too large stays large"
 )]
 fn whole(value: &JsValue) -> usize {
-    // Small enough to calculate with in 32 bits, as WebAssembly does.
+    // Capped, so that arithmetic also works with the 32 bits of WebAssembly.
     (value.as_number().unwrap_or_default() as usize).min(MOST_WORK)
 }
 

@@ -1,4 +1,4 @@
-//! The functions of `Math` whose last digit the platform may round as it likes. These give the same everywhere.
+//! Deterministic replacements for the functions of `Math` whose last digit can differ between platforms.
 
 use boa_engine::{
     Context as Engine, JsArgs, JsObject, JsResult, JsValue, NativeFunction, js_string,
@@ -30,7 +30,7 @@ const OF_ONE: [(&str, OfOne); 18] = [
 
 const OF_TWO: [(&str, OfTwo); 3] = [("atan2", libm::atan2), ("hypot", libm::hypot), ("pow", power)];
 
-/// The functions in an object.
+/// An object that holds all the replacements.
 pub(super) fn functions(engine: &mut Engine) -> JsResult<JsObject> {
     let object = JsObject::with_object_proto(engine.intrinsics());
     for (name, function) in OF_ONE {
@@ -51,7 +51,7 @@ pub(super) fn functions(engine: &mut Engine) -> JsResult<JsObject> {
     Ok(object)
 }
 
-/// As JavaScript defines it: 1 to the power of infinity is no number.
+/// Follows JavaScript, where 1 to the power of infinity is NaN.
 fn power(base: f64, exponent: f64) -> f64 {
     if exponent.is_nan() || (exponent.is_infinite() && base.abs().to_bits() == 1.0_f64.to_bits()) {
         f64::NAN

@@ -1,7 +1,7 @@
-//! The world of a program: JavaScript without what differs between machines, remembers something, or has no end.
+//! The sandbox of a program: JavaScript without anything that is nondeterministic, stateful or unbounded.
 //!
-//! Most of it happens in `prelude.js`. What a program finds is frozen before its first step, its own functions and constants
-//! included (`freeze.rs`).
+//! `prelude.js` does most of the work. Everything that a program can reach is frozen before its first step, including
+//! its own functions and constants (`freeze.rs`).
 
 mod freeze;
 mod guards;
@@ -27,14 +27,14 @@ use crate::node;
 use crate::reading::{Mark, NOTE, Outline};
 use crate::walk;
 
-/// How often the loops of one function call can go around.
+/// The maximum number of loop iterations in one function call.
 pub(crate) const MOST_ROUNDS: u64 = 100_000;
 
-/// How deep functions can call each other. Each level also takes from the stack of the machine.
+/// The maximum call depth. Each level also uses the native stack.
 pub(crate) const DEEPEST_CALL: usize = 200;
 
-/// Makes a context in which so many instructions and rounds of a loop can run, and what programs get as `node`. All of it has to be frozen when
-/// the program's text has run.
+/// Creates a context with these limits on instructions and loop iterations, and the `node` object for programs. The
+/// caller must freeze the globals after the program's top-level code has run.
 pub(crate) fn new(instructions: usize, rounds: u64) -> JsResult<(Engine, JsValue)> {
     let mut engine = Engine::builder()
         .instructions_remaining(instructions)
@@ -61,10 +61,10 @@ pub(crate) fn new(instructions: usize, rounds: u64) -> JsResult<(Engine, JsValue
     Ok((engine, node))
 }
 
-/// The last note of a program that is traced.
+/// The last probe that an instrumented program has passed.
 struct Note(usize);
 
-/// Gives a program the function that notes where it is. It returns its second argument, which was calculated before.
+/// Registers the probe function. It returns its second argument, which is evaluated before the probe.
 pub(crate) fn take_notes(engine: &mut Engine) -> JsResult<()> {
     let note = NativeFunction::from_fn_ptr(|_, given, engine| {
         let note = given.get_or_undefined(0).to_u32(engine)? as usize;
@@ -82,7 +82,7 @@ pub(crate) fn last_note(engine: &Engine) -> Option<usize> {
     engine.get_data::<Note>().map(|note| note.0)
 }
 
-/// Runs the text of a program. The result is its last expression.
+/// Evaluates a program's source. Returns the value of its last expression.
 pub(crate) fn run(engine: &mut Engine, text: &str) -> JsResult<JsValue> {
     engine.eval(Source::from_bytes(text))
 }
@@ -93,7 +93,7 @@ pub(crate) fn constants(engine: &mut Engine, outline: &Outline) -> JsResult<JsVa
     engine.eval(Source::from_bytes(&format!("[{names}]")))
 }
 
-/// A text stays a text: there is no `eval`, and no `new Function("…")`.
+/// Forbids `eval` and `new Function("…")`.
 struct NoCodeInTexts;
 
 impl HostHooks for NoCodeInTexts {
@@ -110,7 +110,7 @@ impl HostHooks for NoCodeInTexts {
     }
 }
 
-/// Gives an object a function in the place of another one of the same name.
+/// Replaces a method of an object.
 fn replace(
     object: &JsObject,
     name: PropertyKey,

@@ -1,4 +1,4 @@
-//! `docs/programs.md`: its program does what the page says of it.
+//! The example program in `docs/programs.md` behaves as the document says.
 
 #![allow(clippy::unwrap_used, reason = "a test that fails says where")]
 
@@ -26,7 +26,7 @@ fn the_first_program_passes_its_script_and_storms() {
     runner.run_script(block("kvorum")).unwrap();
     let first = [Action::Program { nodes: Vec::new(), source: program }];
     let search = Search { wanted: Some(Property::Linearizability), ..Search::default() };
-    // Gusts, and long storms.
+    // Short bursts of faults, and long trials.
     for seed in (0..30).chain(100..111) {
         let (report, _) = search.record_after(seed, &first);
         assert_eq!((report.finding, report.wrong_step), (None, None), "seed {seed}");

@@ -1,4 +1,4 @@
-//! What programs ask of the world, with their lines.
+//! The effects of programs, with their source lines.
 
 use expect_test::expect;
 use simulation::program::{Event, Plain, Wanted};

@@ -1,4 +1,4 @@
-//! A step gives the same, whatever the engine has run before.
+//! A step gives the same result, regardless of what the engine has run and cached before.
 
 use std::collections::VecDeque;
 use std::thread;
@@ -12,7 +12,7 @@ use simulation::time::Time;
 
 use super::{START, context, copied, timer};
 
-/// Five nodes and what is on its way, delivered in any order. It returns how many steps it has compared.
+/// Five nodes and their pending events, which are delivered in random order.
 struct Net {
     source: Source,
     memories: Vec<Option<Plain>>,
@@ -24,7 +24,7 @@ struct Net {
 impl Net {
     fn new(seed: u64) -> Self {
         let source = Source::new(include_str!("../../../../programs/raft.js"));
-        // Long enough to be kept.
+        // A log that is long enough to be cached.
         let entry = Plain::record([
             ("term", Plain::Number(1.0)),
             ("id", Plain::Number(0.0)),
@@ -36,7 +36,7 @@ impl Net {
         Self { source, memories: vec![None; 5], events, rng: Rng::new(seed, 1), now: 0 }
     }
 
-    /// Lets one node handle one event. The result is what went in and what came out.
+    /// Lets one node handle one event. Returns the step's inputs and its result.
     fn step(&mut self) -> (Context, Event, Option<Plain>, Stepped) {
         if self.events.is_empty() {
             self.events.push_back((0, timer("election")));
@@ -112,7 +112,7 @@ fn a_thread_that_has_run_nothing_gives_the_same() {
     assert!(again.join().unwrap());
 }
 
-/// Programs that could tell objects that were kept from new ones.
+/// Programs that might distinguish cached objects from new ones.
 #[test]
 fn no_program_can_tell_what_was_kept() {
     const FILL: &str = "this.log = Array.from({ length: 40 }).map((_, at) => ({ at }));";

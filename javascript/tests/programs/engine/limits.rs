@@ -1,10 +1,10 @@
-//! Programs without an end, and too much of everything.
+//! Programs that never end, or exceed other limits.
 
 use expect_test::expect;
 
 use super::{START, play, timer};
 
-/// What programs can do without an end, or far too much of.
+/// Function bodies that never end or do far too much.
 const BODIES: [&str; 28] = [
     "while (true) { }",
     "for (;;) { }",

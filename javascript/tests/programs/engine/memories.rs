@@ -48,7 +48,7 @@ proptest! {
         let first = JavaScript.step(&source, None, &context(), &start);
         prop_assert_eq!(first.failed, None);
         prop_assert_eq!(first.memory.get("data"), Some(&data));
-        // From the objects that were kept, and from new ones.
+        // Once from the cached objects, and once from new ones.
         for memory in [first.memory.clone(), copied(&first.memory)] {
             let second = JavaScript.step(&source, Some(&memory), &context(), &timer("t"));
             prop_assert_eq!(second.failed, None);

@@ -1,4 +1,4 @@
-//! Mistakes that people make, and how they are told.
+//! Common mistakes, and their error messages.
 
 use expect_test::expect;
 use javascript::JavaScript;
@@ -140,7 +140,7 @@ fn nothing_outside_of_the_memory_changes() {
     "#]].assert_eq(&told);
 }
 
-/// What happens to programs that do this when they start.
+/// The outcome of running each body in `start`.
 fn run(bodies: &[&str]) -> String {
     let told = bodies.iter().map(|body| {
         let text = format!("function help() {{\n  this.term = 1;\n}}\n({{\n  start(node) {{\n    {body};\n  }}\n}})");

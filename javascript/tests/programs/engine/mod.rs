@@ -1,4 +1,4 @@
-//! Programs in JavaScript: what they ask for, what they remember, and how their mistakes are told.
+//! Programs in JavaScript: their effects, their memory, and their error messages.
 
 #![allow(clippy::unwrap_used, reason = "a test that fails says where")]
 
@@ -16,7 +16,7 @@ use simulation::raft::NodeId;
 use simulation::store::{Command, Key, Value};
 use simulation::time::Time;
 
-/// What n1 of three nodes knows.
+/// The context of n1 in a cluster of three.
 fn context() -> Context {
     let peers = vec![NodeId(2), NodeId(3)];
     Context { id: NodeId(1), peers, now: Time::from_micros(1_500_000), seed: 1 }
@@ -38,7 +38,7 @@ fn first(text: &str, event: &Event) -> Stepped {
     JavaScript.step(&Source::new(text), None, &context(), event)
 }
 
-/// What the steps of a node ask for, and what it remembers at the end. It stops where the program fails.
+/// Runs a node through these events, and describes its effects and final memory. Stops at the first failure.
 fn play(text: &str, events: &[Event]) -> String {
     let source = Source::new(text);
     let (mut told, mut memory) = (String::new(), None);
@@ -77,7 +77,7 @@ fn told_of(failure: &Failure) -> String {
     }
 }
 
-/// A copy that shares nothing with it.
+/// A deep copy that shares no allocations.
 fn copied(plain: &Plain) -> Plain {
     let all = |items: &[Plain]| items.iter().map(copied).collect();
     match plain {

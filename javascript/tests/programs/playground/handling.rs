@@ -31,7 +31,7 @@ fn shuffled(rng: &mut Rng) -> Vec<Input> {
     inputs
 }
 
-/// Everything that is shown of the instant.
+/// Everything that the page shows of the current instant.
 fn shown(playground: &Playground) -> String {
     let view = playground.view();
     let cluster = (

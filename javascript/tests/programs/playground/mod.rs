@@ -15,7 +15,7 @@ use kvorum::program::{Source, install};
 
 const RAFT: &str = include_str!("../../../../programs/raft.js");
 
-/// No Raft: `n1` answers, and sends copies to the others.
+/// Not Raft: `n1` answers, and sends copies to the others.
 const COPIES: &str = r#"({
   store: {},
   copies: 0,
@@ -54,7 +54,7 @@ fn votes_twice() -> String {
     RAFT.replace(begin, &format!("{begin} this.votedFor = null;"))
 }
 
-/// Three nodes, of which these run a program; no nodes means all.
+/// Three nodes, of which `nodes` run the program; an empty list means all.
 fn running_on(nodes: &[u32], program: &str) -> Playground {
     install(&JavaScript);
     let mut playground = Playground::new(3, 1);
@@ -78,7 +78,7 @@ fn types(playground: &mut Playground, script: &str) {
     }
 }
 
-/// Follows an input, and finishes the job or the wait that it starts.
+/// Applies an input, and finishes the job or the wait that it starts.
 fn go(playground: &mut Playground, input: Input) -> Result<(), Problem> {
     playground.apply(input)?;
     while playground.progress().is_some() || playground.script_progress().is_some() {

@@ -1,4 +1,4 @@
-//! The views show what a program has, and leave out the rest.
+//! The views show the state that a program has, and omit the rest.
 
 use expect_test::expect;
 use kvorum::drawing::picture::{Chosen, Picture};

@@ -9,11 +9,11 @@ pub(crate) struct Mistake {
     pub(crate) name: String,
     /// The program with the mistake.
     pub(crate) program: String,
-    /// The seed of a short storm that breaks a property.
+    /// The seed of a short trial that breaks a property.
     pub(crate) seed: u64,
-    /// How the line begins that is named, or the line that called it.
+    /// The start of the line that the report must blame, or of its caller.
     line: String,
-    /// A part of the sentence about it.
+    /// A part of the expected report.
     said: String,
 }
 

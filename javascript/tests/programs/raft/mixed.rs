@@ -32,7 +32,7 @@ fn a_program_can_not_join_later() {
     assert!(refused.contains("only before the first election"), "{refused}");
 }
 
-/// The storms 26 and 30 ask a node for a change of the members.
+/// The trials with seeds 26 and 30 request a membership change.
 #[test]
 fn storms_break_nothing() {
     let choices: [&[u32]; 3] = [&[1], &[2, 3], &[1, 4, 5]];
@@ -42,7 +42,7 @@ fn storms_break_nothing() {
     }
 }
 
-/// Our nodes assert what Raft guarantees. Beside a wrong program, the judges must speak instead.
+/// Our nodes assert Raft's guarantees. Next to a faulty program they must not panic; the judges report it instead.
 #[test]
 fn our_nodes_survive_wrong_programs() {
     let mut broken = 0;

@@ -1,5 +1,5 @@
-//! `programs/raft.js` in the simulated world, with every judge: random faults break nothing of it, and show each mistake
-//! that is put into it.
+//! `programs/raft.js` in the simulated world, with every judge: it survives random faults, and they expose each mistake
+//! that is injected into it.
 
 #![allow(clippy::unwrap_used, reason = "a test that fails says where")]
 
@@ -25,7 +25,7 @@ use self::mistakes::{Mistake, RAFT};
 
 const GAPS: &str = include_str!("../../../../programs/raft-gaps.js");
 
-/// The storm of a seed over a program.
+/// Runs the trial of a seed on a program.
 fn storm(program: &str, seed: u64) -> Report {
     storm_on(Vec::new(), program, seed)
 }

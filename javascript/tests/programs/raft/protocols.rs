@@ -1,5 +1,5 @@
-//! The protocols beside Raft: they are stores, storms break only what they must, and the page's search finds each
-//! classic failure. `STORMS=3000` plays more storms.
+//! The protocols other than Raft: each works as a store, trials break only the expected properties, and the page's
+//! search finds each classic failure. `STORMS=3000` runs more trials.
 
 use std::cell::Cell;
 
@@ -58,7 +58,7 @@ fn no_storm_gets_a_wrong_answer_from_those_that_wait() {
     }
 }
 
-/// Storms write no pairs and send no `cas`, so this has clients of its own.
+/// Trials write no pairs and send no `cas`, so this test has its own clients.
 #[test]
 fn no_fault_tears_a_pair_or_repeats_a_request() {
     let is_broken = |name: &str, seed: u64| {
@@ -87,7 +87,7 @@ fn no_fault_tears_a_pair_or_repeats_a_request() {
     assert!((0..6).any(|seed| is_broken("two-phase-commit-without-waiting", seed)));
 }
 
-/// The counterexamples that the first of the page's workers find, if it has so many.
+/// The counterexamples that the page's first workers find, if the search is split among `workers` workers.
 fn finds(name: &str, workers: u64) -> Vec<Bookmark> {
     let weakness = Protocol::named(name).unwrap().weakness.as_ref().unwrap();
     let find = |first| {

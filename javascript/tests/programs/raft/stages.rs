@@ -1,6 +1,7 @@
-//! The stages of *Build it*: gaps fail, solutions pass, and the mistakes of `programs/stages/mistakes.json` are named.
+//! The exercises of *Build it*: starter code fails, solutions pass, and the mistakes of `programs/stages/mistakes.json`
+//! are named.
 //!
-//! `STORMS=10000 cargo test --test programs stages::solutions` plays more storms.
+//! `STORMS=10000 cargo test --test programs stages::solutions` runs more trials.
 
 use javascript::JavaScript;
 use kvorum::course::{Failed, STAGES, STORMS, Stage, Trial, Verdict};
@@ -10,7 +11,7 @@ use serde_json::Value;
 
 use crate::raft::mistakes::RAFT;
 
-/// The first storms of a stage are enough for what fails, and keep these tests short.
+/// The first few trials are enough to expose a failing program, and keep these tests short.
 const FEW: u64 = 24;
 
 fn trial(stage: &'static Stage, program: &str) -> Trial {
@@ -22,7 +23,7 @@ fn play(stage: &'static Stage, program: &str, storms: u64) -> Verdict {
     trial(stage, program).play(storms, &|_| true)
 }
 
-/// The storm of a failure, as the page opens it.
+/// The failed trial, as the page opens it.
 fn opened(failed: &Failed) -> Playground {
     let mut playground = Playground::new(1, 0);
     playground.apply(Input::Open(Box::new(failed.storm().unwrap().into()))).unwrap();
@@ -124,7 +125,7 @@ fn the_smallest_storm_opens_at_the_mistake() {
     assert_eq!(format!("line {}: {} {}", step.lines[0].0, step.node, step.what), small.to_string());
 }
 
-/// Without its last crash, the storm of this mistake would be a partition, which breaks the solution, too.
+/// Without its last crash, this mistake's trial would be a partition, which breaks the solution, too.
 #[test]
 fn a_shrunk_storm_stays_within_its_stage() {
     let stage = &STAGES[1];
