@@ -1,4 +1,4 @@
-//! What pages and the hub say to each other: refused with a reason, or the same after being written and read again.
+//! Messages between pages and the hub are either refused with a reason, or survive a round trip.
 #![no_main]
 
 use std::fmt::Debug;
@@ -12,7 +12,7 @@ use serde::de::DeserializeOwned;
 
 const MOST: usize = 1_000_000;
 
-/// The message in these bytes, if there is one.
+/// Decodes a message, if the bytes hold one, and checks its round trip.
 fn read_again<T: Message + DeserializeOwned + PartialEq + Debug>(bytes: &[u8]) -> Option<T> {
     let message = read::<T>(bytes, MOST).ok()?;
     assert_eq!(read(&write(&message), MOST).as_ref(), Ok(&message));
@@ -21,13 +21,13 @@ fn read_again<T: Message + DeserializeOwned + PartialEq + Debug>(bytes: &[u8]) -
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     if let Some(FromPage::Shows(news)) = read_again(bytes) {
-        // A run that can't be read is refused, by the hub and by whoever follows.
+        // Neither the hub nor a follower may panic on a malformed run.
         let mut kept: Archive = Playground::new(3, 1).archive();
         let _ = news.note_in(&mut kept);
         let _ = news.for_mirror(&Playground::new(3, 1));
     }
     if let Some(FromHub::Ask { request, .. }) = read_again(bytes) {
-        // Whatever it asks for, it is understood or refused.
+        // Any request is either parsed or refused.
         let _ = kvorum::script::Curl::from_request(&request.path, &request.parameters);
     }
     if let Some(FromParticipant::Request(line)) = read_again(bytes)

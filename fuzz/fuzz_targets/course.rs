@@ -1,4 +1,4 @@
-//! Lessons, challenges, homework and progress: refused with a reason, or the same after being written and read again.
+//! Lessons, challenges, homework and progress are either refused with a reason, or survive a round trip.
 #![no_main]
 
 use kvorum::course::{Answer, Assignment, CourseFile, Part, Progress};

@@ -1,4 +1,4 @@
-//! Bytes of a log entry: not a request, or one that a store executes.
+//! The bytes of a log entry either fail to decode, or form a request that a store can execute.
 #![no_main]
 
 use kvorum::store::{Request, Store};

@@ -1,5 +1,5 @@
-//! Any line and any script gets a result, and the text of an action parses to the same action. What completion offers
-//! can stand there, and a name that stands for servers is gone once the line is run.
+//! The parser never panics, and the text of an action parses to the same action. Every completion is valid at its
+//! position, and resolving a command leaves no symbolic node name in it.
 #![no_main]
 
 use kvorum::cluster::{Action, Cluster, ClusterConfig};

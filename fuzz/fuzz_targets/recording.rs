@@ -1,5 +1,4 @@
-//! Recordings, archives and links: refused with a reason, or the same after being written and read
-//! again.
+//! Recordings, archives and links are either refused with a reason, or survive a round trip.
 #![no_main]
 
 use kvorum::playground::{Archive, Bookmark, Recording};

@@ -1,5 +1,5 @@
-//! Bytes of a snapshot: refused with a reason, or a store. The checksum is fixed up, so that the
-//! code behind it is reached.
+//! A snapshot is either refused with a reason, or restores a store. The checksum is fixed up, so that the fuzzer gets
+//! past that check.
 #![no_main]
 
 use kvorum::digest::Digest;

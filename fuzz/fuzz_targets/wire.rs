@@ -1,4 +1,4 @@
-//! Bytes between members of a real cluster, and traces of one: cut into the same bytes, and refused or shown.
+//! Splitting an etcd stream into frames preserves its bytes, and a trace is either refused or can be shown.
 #![no_main]
 
 use hub::etcd::{Frame, Frames, Stream};

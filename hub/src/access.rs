@@ -1,6 +1,5 @@
-//! Decides whose requests are answered: programs on this machine, participants of a class, and pages that this hub
-//! served. A page of another site is refused, whether it asks by its own name or by a name that it lets lead here (DNS
-//! rebinding).
+//! Access control: answers local clients, participants of a class, and pages that this hub served. Pages of other sites
+//! are refused, also when they make their own host name resolve to this machine (DNS rebinding).
 
 use std::net::IpAddr;
 
@@ -12,18 +11,18 @@ use axum::response::{IntoResponse, Response};
 use crate::terminal;
 use crate::told::Peer;
 
-/// Where the request was sent before Trunk's proxy passed it on, which replaces `Host`.
+/// The original `Host` header, which Trunk's proxy replaces.
 const FORWARDED_HOST: &str = "x-forwarded-host";
 
-/// From where the hub can be asked.
+/// Where requests may come from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Access {
     ThisMachine,
-    /// From the network that it listens on, too, but for what terminals ask: whoever takes part has a name and limits.
+    /// Also from the network, except for the terminal routes: participants have names and limits, terminals don't.
     Network,
 }
 
-/// Passes a request on, or refuses it.
+/// Middleware that refuses foreign requests with status 403.
 pub(crate) async fn check(
     State(access): State<Access>,
     ConnectInfo(Peer(from)): ConnectInfo<Peer>,
@@ -62,7 +61,7 @@ fn refusal(access: Access, headers: &HeaderMap) -> Option<&'static str> {
 }
 
 impl Access {
-    /// Whether a host, with or without a port, is one that nobody else can let lead here.
+    /// Whether `host`, with or without a port, is safe from DNS rebinding: `localhost` or an allowed IP address.
     fn knows(self, host: &str) -> bool {
         let without_port = host.rsplit_once(':').filter(|(_, port)| port.parse::<u16>().is_ok());
         let name = without_port.map_or(host, |(name, _)| name);

@@ -1,22 +1,22 @@
-//! Where a class is found, as addresses and as a QR code in a terminal.
+//! The URLs of a class, as text and as a QR code for the terminal.
 
 use std::net::{IpAddr, SocketAddr};
 
 use qrcodegen::{QrCode, QrCodeEcc};
 
-/// The addresses at which others find a server that listens there. There is none where the machine has no network.
+/// The URLs at which other machines reach a server that listens on `listens`. Empty without a network.
 pub fn of_network(listens: SocketAddr) -> Vec<String> {
     if !listens.ip().is_unspecified() {
         return vec![format!("http://{listens}/")];
     }
-    // Without a list of them nobody else finds it, which is told.
+    // If the interfaces can't be listed, the result is empty, which the caller reports.
     let interfaces = if_addrs::get_if_addrs().unwrap_or_default();
     let addresses = interfaces.iter().filter(|interface| !interface.is_loopback());
     let addresses = addresses.map(if_addrs::Interface::ip).filter(IpAddr::is_ipv4);
     addresses.map(|address| format!("http://{address}:{}/", listens.port())).collect()
 }
 
-/// The address for the host, on this machine.
+/// The local URL for the class's host, with the token.
 pub fn of_host(listens: SocketAddr, token: &str) -> String {
     let port = listens.port();
     let host = if listens.ip().is_unspecified() {
@@ -28,7 +28,7 @@ pub fn of_host(listens: SocketAddr, token: &str) -> String {
     format!("http://{host}/#host={token}")
 }
 
-/// A QR code, two rows of it in a line, dark on light whatever the terminal's colours are.
+/// A QR code with two rows per line of text, dark on light regardless of the terminal's colors.
 pub fn code(address: &str) -> Option<String> {
     const BORDER: i32 = 2;
     let code = QrCode::encode_text(address, QrCodeEcc::Low).ok()?;

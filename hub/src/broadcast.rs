@@ -5,17 +5,17 @@ use std::sync::Arc;
 
 use kvorum::class::{ClassView, News, Position, ToParticipant};
 
-/// What all participants are told, as it is now.
+/// The current state that all participants receive.
 #[derive(Debug, Default)]
 pub(crate) struct Broadcast {
     /// Counts the runs and branches that were shown.
     runs: u64,
-    /// The text of the one that is shown, as it was first told.
+    /// The current run's text, as it was first sent.
     text: String,
     /// The lines that were added since.
     added: String,
     position: Option<Position>,
-    /// What the host looks at, once it has said so.
+    /// The host's encoded view, once the host has sent one.
     look: Option<Arc<[u8]>>,
     class: Arc<ClassView>,
     has_ended: bool,
@@ -24,7 +24,7 @@ pub(crate) struct Broadcast {
 impl Broadcast {
     pub(crate) fn show(&mut self, news: News) {
         if self.has_ended {
-            // What the host does after the class is seen by nobody.
+            // Participants must not see what the host does after the class.
             return;
         }
         if let Some(run) = news.run {
@@ -42,7 +42,7 @@ impl Broadcast {
         self.look = Some(look.into());
     }
 
-    /// Returns whether that is new.
+    /// Sets the state of the class. Returns whether it changed.
     pub(crate) fn class(&mut self, class: ClassView) -> bool {
         let is_new = *self.class != class;
         if is_new {
@@ -56,18 +56,18 @@ impl Broadcast {
     }
 }
 
-/// What a participant was told.
+/// How much of the broadcast one participant has received.
 #[derive(Debug, Default)]
 pub(crate) struct Told {
     runs: u64,
-    /// The length of the lines, in bytes.
+    /// How many bytes of the added lines were sent.
     added: usize,
     position: Option<Position>,
     look: Option<Arc<[u8]>>,
     class: Option<Arc<ClassView>>,
 }
 
-/// Whether this was not told yet. It is, from now on.
+/// Records `now` as sent. Returns whether it had not been sent before.
 fn is_new<T: ?Sized>(now: &Arc<T>, told: &mut Option<Arc<T>>) -> bool {
     let is_known = told.as_ref().is_some_and(|told| Arc::ptr_eq(told, now));
     *told = Some(Arc::clone(now));
@@ -75,7 +75,7 @@ fn is_new<T: ?Sized>(now: &Arc<T>, told: &mut Option<Arc<T>>) -> bool {
 }
 
 impl Told {
-    /// What is new for this participant.
+    /// Returns the messages that this participant still lacks, and marks them as sent.
     pub(crate) fn news(&mut self, now: &Broadcast) -> Vec<ToParticipant> {
         let mut news = Vec::new();
         let is_other = self.runs != now.runs;

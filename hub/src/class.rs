@@ -9,33 +9,32 @@ use kvorum::class::{
 use kvorum::playground::ClientId;
 use kvorum::script::CurlAnswer;
 
-/// The state of a class.
 #[derive(Debug)]
 pub(crate) struct Class {
     /// The addresses of the class for participants.
     addresses: Vec<String>,
     people: Vec<Member>,
     may_ask: MayAsk,
-    /// The question, and whether everybody sees how it was answered.
+    /// The current question, and whether its answers are revealed.
     question: Option<(ClassQuestion, bool)>,
     /// The number of the last question.
     last_question: u32,
     is_over: bool,
     has_host: bool,
-    /// How many requests of terminals there were.
+    /// Counts terminal requests, to rotate through the free client numbers.
     terminals: u32,
 }
 
-/// A participant, also while it is away.
+/// A participant, connected or not.
 #[derive(Debug)]
 struct Member {
     id: String,
     name: String,
     client: Option<u32>,
-    /// The number of its connections: the one before may end after the next has begun.
+    /// Open connections. An old one may close after its replacement has opened.
     connections: u32,
     asked_at: Option<Instant>,
-    /// What it answered to the question that is put.
+    /// The choice for the current question.
     answer: Option<u8>,
 }
 
@@ -53,22 +52,20 @@ impl Class {
         }
     }
 
-    /// The host's page is there, or not any more.
+    /// Records whether the host's page is connected.
     pub(crate) fn set_host(&mut self, has_host: bool) {
         self.has_host = has_host;
     }
 
-    /// Somebody comes, or comes back, who had this client before. Returns the number of its client.
-    ///
-    /// # Errors
-    /// That nobody else can take part.
+    /// Adds or reconnects a participant, and returns its client number: `had`, if that is free. Fails if the class is
+    /// full.
     pub(crate) fn join(&mut self, id: &str, had: Option<u32>) -> Result<Option<u32>, &'static str> {
         if let Some(member) = self.people.iter_mut().find(|member| member.id == id) {
             member.connections += 1;
             return Ok(member.client);
         }
         if self.people.len() >= LIMITS.participants {
-            // Whoever has gone makes room.
+            // Evict a disconnected participant.
             let gone = self.people.iter().position(|member| member.connections == 0);
             self.people.remove(gone.ok_or("this class is full")?);
         }
@@ -87,7 +84,7 @@ impl Class {
         Ok(client)
     }
 
-    /// A connection of somebody has ended.
+    /// Records that one of a participant's connections has closed.
     pub(crate) fn leave(&mut self, id: &str) {
         if let Some(member) = self.member(id) {
             member.connections = member.connections.saturating_sub(1);
@@ -104,10 +101,8 @@ impl Class {
         self.people.iter_mut().find(|member| member.id == id)
     }
 
-    /// Looks whether somebody may send this request now, and notes whose it is.
-    ///
-    /// # Errors
-    /// The answer for somebody who may not.
+    /// Checks that a participant may send this request now, and attributes it to the participant's client. The error is
+    /// the response to send instead.
     pub(crate) fn permit(&mut self, id: &str, request: Asked) -> Result<Asked, CurlAnswer> {
         let may_ask = self.may_ask;
         let refuse = |why: &str| Err(CurlAnswer { status: 403, body: why.to_string() });
@@ -135,9 +130,9 @@ impl Class {
         Ok(request)
     }
 
-    /// A request of a terminal gets a client that belongs to nobody, so that it carries nobody's name.
+    /// Gives a terminal's request an unassigned client number, so that it is not shown under a participant's name.
     pub(crate) fn of_terminal(&mut self, request: Asked) -> Asked {
-        /// So many terminals can ask at once.
+        /// The number of terminals that can have a request open at once.
         const TERMINALS: u32 = 20;
         let is_taken = |number: &u32| self.people.iter().any(|it| it.client == Some(*number));
         let free = (1..=ClientId::MOST_NAMED).rev().filter(|number| !is_taken(number));
@@ -152,7 +147,7 @@ impl Class {
         }
     }
 
-    /// Notes somebody's answer, in place of an earlier one. It comes too late once the answers are revealed.
+    /// Records or replaces a participant's answer. Ignored once the answers are revealed.
     pub(crate) fn answer(&mut self, id: &str, question: u32, choice: u8) {
         let is_put = self.question.as_ref().is_some_and(|(put, is_revealed)| {
             put.number == question && !is_revealed && usize::from(choice) < put.choices.len()
@@ -162,12 +157,12 @@ impl Class {
         }
     }
 
-    /// Does what the host asks.
+    /// Applies a command of the host.
     pub(crate) fn obey(&mut self, command: Command) {
         match command {
             Command::MayAsk(may_ask) => self.may_ask = may_ask,
             Command::Put { text, choices, is_of_lesson } => {
-                // Written by a page, and so read as if anybody had.
+                // Input from a page is untrusted: validate it again.
                 let put = Command::put(&text, &choices, is_of_lesson);
                 let Some(Command::Put { text, choices, .. }) = put else { return };
                 self.last_question += 1;
@@ -202,18 +197,19 @@ impl Class {
         self.is_over
     }
 
-    /// Whether a lesson asks what will happen. Until the answers are shown, nothing may: everybody would see it.
+    /// Whether a lesson's prediction question is open. The cluster must pause meanwhile, or it would give the answer
+    /// away.
     pub(crate) fn has_open_question(&self) -> bool {
         let question = self.question.as_ref();
         question.is_some_and(|(put, is_revealed)| put.is_of_lesson && !is_revealed)
     }
 
-    /// Whether anybody is there.
+    /// Whether any participant is connected.
     pub(crate) fn has_people(&self) -> bool {
         self.people.iter().any(|member| member.connections > 0)
     }
 
-    /// As everybody sees it.
+    /// The class as participants see it.
     pub(crate) fn view(&self) -> ClassView {
         let tally = |question: &ClassQuestion| {
             let count = |choice| {
@@ -226,7 +222,7 @@ impl Class {
         };
         let question = self.question.as_ref().map(|(question, is_revealed)| ClassQuestion {
             tally: is_revealed.then(|| tally(question)),
-            // What came true would tell the answer.
+            // The actual outcome would give the answer away.
             right: question.right.filter(|_| *is_revealed),
             because: question.because.clone().filter(|_| *is_revealed),
             ..question.clone()
@@ -240,7 +236,7 @@ impl Class {
         }
     }
 
-    /// As its host sees it.
+    /// The class as its host sees it.
     pub(crate) fn host_view(&self) -> HostView {
         let person = |member: &Member| Person {
             client: member.client,
@@ -276,7 +272,7 @@ mod tests {
         ClientRequest::parse("set city Oslo").unwrap().into()
     }
 
-    /// As a page of version 2 asks.
+    /// A request in the form that pages of version 2 send.
     fn of_terminal(path: &str) -> Asked {
         let path = path.to_string();
         StoreRequest { path, parameters: Vec::new(), client: Some(77) }.into()

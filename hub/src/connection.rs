@@ -1,4 +1,4 @@
-//! A connection of a page: a WebSocket, or polls where a network lets none through.
+//! A connection to a page: a WebSocket, or HTTP polling where the network blocks WebSockets.
 
 use std::borrow::Cow;
 use std::time::Duration;
@@ -9,14 +9,14 @@ use tokio::time::{Interval, interval, timeout};
 
 use crate::polls::Polls;
 
-/// How often a page is asked for a sign of life, and how long one may take. A browser answers for a hidden page, too.
+/// The ping interval and, below, the silence after which a page counts as gone. Browsers answer for hidden pages too.
 const PING_EVERY: Duration = Duration::from_secs(5);
 const SILENCE: Duration = Duration::from_secs(20);
 
 pub(crate) struct Connection {
     line: Line,
     pings: Interval,
-    /// How long nothing has come.
+    /// Time since anything was received.
     silent: Duration,
 }
 
@@ -30,8 +30,7 @@ impl Connection {
         Self { line, pings: interval(PING_EVERY), silent: Duration::ZERO }
     }
 
-    /// The next message. `None` where the connection has ended or was silent for too long. Nothing is lost where the
-    /// future is dropped.
+    /// The next message, or `None` if the connection has closed or timed out. Cancel-safe.
     pub(crate) async fn receive(&mut self) -> Option<Bytes> {
         loop {
             let received = tokio::select! {
@@ -52,7 +51,7 @@ impl Connection {
         }
     }
 
-    /// Sends a message. `None` where the page does not take it in time.
+    /// Sends a message. Returns `None` if the page does not accept it in time.
     pub(crate) async fn send<T: kvorum::class::Message>(&mut self, message: &T) -> Option<()> {
         let bytes = kvorum::class::write(message);
         match &mut self.line {
@@ -61,13 +60,13 @@ impl Connection {
         }
     }
 
-    /// Ends the connection with the reason, which the page tells its user.
+    /// Closes the connection with a reason that the page shows to its user.
     pub(crate) async fn refuse(self, why: &str) {
         match self.line {
             Line::Socket(mut socket) => {
                 let reason: Cow<str> = why.to_string().into();
                 let frame = CloseFrame { code: close_code::POLICY, reason: reason.as_ref().into() };
-                // It ends in any case.
+                // The connection closes even if this fails.
                 let _ = in_time(&mut socket, Message::Close(Some(frame))).await;
             }
             Line::Polls(polls) => polls.refuse(why),
@@ -76,13 +75,13 @@ impl Connection {
 }
 
 impl Line {
-    /// What comes next: empty for a mere sign of life.
+    /// The next message; empty for a keepalive.
     async fn receive(&mut self) -> Option<Bytes> {
         match self {
             Self::Socket(socket) => match socket.recv().await? {
                 Ok(Message::Binary(bytes)) => Some(bytes),
                 Ok(Message::Ping(_) | Message::Pong(_)) => Some(Bytes::new()),
-                // No page says anything else: read as a message, it is refused as damaged.
+                // Pages never send text. This byte fails to parse, so the page is refused.
                 Ok(Message::Text(_)) => Some(Bytes::from_static(&[0])),
                 Ok(Message::Close(_)) | Err(_) => None,
             },
@@ -90,7 +89,7 @@ impl Line {
         }
     }
 
-    /// Asks for a sign of life. Whoever polls gives them unasked.
+    /// Sends a ping. Polling needs none: each poll is a keepalive.
     async fn ping(&mut self) -> Option<()> {
         match self {
             Self::Socket(socket) => in_time(socket, Message::Ping(Bytes::new())).await,

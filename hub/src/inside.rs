@@ -1,5 +1,5 @@
-//! The page that the program contains: a zip archive, as `cargo xtask release` packs it. Its files are compressed already, and
-//! are sent as they are.
+//! The page that is embedded in the binary, as the zip archive that `cargo xtask release` packs. Its files are served
+//! without being compressed again.
 
 use std::collections::BTreeMap;
 use std::io::{Cursor, Read};
@@ -15,12 +15,11 @@ use axum::routing::any;
 use flate2::read::GzDecoder;
 use zip::{CompressionMethod, ZipArchive};
 
-/// The files by their names, each as gzip writes it.
+/// The gzipped files by name.
 pub(crate) struct Inside(BTreeMap<String, Bytes>);
 
 impl Inside {
-    /// # Errors
-    /// That this is no archive of a page.
+    /// Fails if the archive is damaged.
     pub(crate) fn read(archive: &[u8]) -> Result<Self> {
         const DAMAGED: &str = "The page in this program is damaged: install the program again.";
         let mut archive = ZipArchive::new(Cursor::new(archive)).context(DAMAGED)?;
@@ -28,7 +27,7 @@ impl Inside {
         for place in 0..archive.len() {
             let mut file = archive.by_index_raw(place).context(DAMAGED)?;
             ensure!(file.compression() == CompressionMethod::Deflated, DAMAGED);
-            // The two formats differ only in what is around the compressed bytes.
+            // Zip and gzip both wrap a deflate stream; only header and trailer differ.
             let mut packed = vec![0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff];
             file.read_to_end(&mut packed).context(DAMAGED)?;
             packed.extend(file.crc32().to_le_bytes());
@@ -38,7 +37,6 @@ impl Inside {
         Ok(Self(files))
     }
 
-    /// The text of a file.
     pub(crate) fn text(&self, name: &str) -> Result<String> {
         let packed = self.0.get(name).with_context(|| format!("There is no {name}."))?;
         String::from_utf8(unpacked(packed)?).with_context(|| format!("{name} is no text."))

@@ -1,12 +1,11 @@
-//! The hub: a small native server that holds one live run, for terminals, for pages, and for a class. And [`program`], all
-//! that people can do with Kvorum from a terminal.
+//! The hub: a small native server that shares one live run with terminals, pages and a class. [`program`] is the CLI.
 //!
-//! A separate thread plays the run, or leaves that to a page ([`live_run`]). The server's tasks reach this thread
-//! through a channel: [`terminal`] answers HTTP requests, [`pages`] talks to pages that can play the run, and
-//! [`participants`] to those that follow it. [`kvorum::class`] defines and explains the messages. Nothing is written to
-//! disk.
+//! A separate thread plays the run, or hands it to a page ([`live_run`]). The server's tasks reach this thread through
+//! a channel: [`terminal`] answers HTTP requests, [`pages`] talks to pages that can play the run, and [`participants`]
+//! to those that follow it. [`kvorum::class`] defines and explains the messages. Nothing is written to disk.
 //!
-//! Instead of the live run, the hub can serve a real cluster ([`live`]): processes of [`etcd`] or of any program ([`nodes`]).
+//! Instead of the live run, the hub can serve a real cluster ([`live`]): processes of [`etcd`] or of any program
+//! ([`nodes`]).
 
 mod access;
 pub mod addresses;
@@ -58,29 +57,28 @@ pub use crate::site::Site;
 pub use crate::token::Token;
 use crate::told::{Peer, Told};
 
-/// The most connections of pages at once: some more than participants, who may come back before they were missed.
+/// Above the participant limit, since a participant may reconnect before its old connection times out.
 const CONNECTIONS: usize = LIMITS.participants + 50;
 
-/// Whom the live run is for.
+/// The clients that the live run is served to.
 pub enum Audience {
-    /// Terminals, and the page that somebody else serves on this machine.
+    /// Local terminals, and a local page that another server delivers.
     Terminals,
-    /// Terminals and this page, on this machine.
+    /// Local terminals, and this page for local browsers.
     Own(Site),
     /// Everybody who can reach this machine.
     Class(ClassOptions),
 }
 
-/// A class that is to be served.
 pub struct ClassOptions {
     pub site: Site,
-    /// What the host's page has to know.
+    /// The secret that identifies the host's page.
     pub token: Token,
     /// The addresses of the class for participants.
     pub addresses: Vec<String>,
 }
 
-/// What all handlers share.
+/// The state that all handlers share.
 #[derive(Clone)]
 struct Hub {
     live_run: Handle,
@@ -88,10 +86,7 @@ struct Hub {
     connections: Arc<Semaphore>,
 }
 
-/// Serves for ever. The live run begins with a new cluster. Without a class any page of this machine can play it.
-///
-/// # Errors
-/// That the thread of the live run can't be started, or that the server breaks off.
+/// Serves a live run forever, starting with a new cluster. Without a class, any local page can play the run.
 pub async fn serve(listener: TcpListener, audience: Audience) -> Result<()> {
     let (access, site, class) = match audience {
         Audience::Terminals => (Access::ThisMachine, Router::new(), None),
@@ -120,10 +115,7 @@ pub async fn serve(listener: TcpListener, audience: Audience) -> Result<()> {
     axum::serve(Told(listener), service).await.context("The hub's server stopped with an error.")
 }
 
-/// Serves a page that shows a real etcd cluster, for ever.
-///
-/// # Errors
-/// That the server breaks off.
+/// Serves a page that shows a real etcd cluster, forever.
 #[deprecated = "use `serve_live`"]
 pub async fn serve_etcd(
     listener: TcpListener,
@@ -133,10 +125,7 @@ pub async fn serve_etcd(
     serve_live(listener, site, cluster).await
 }
 
-/// Serves a page that shows a real cluster, for ever.
-///
-/// # Errors
-/// That the server breaks off.
+/// Serves a page that shows a real cluster, forever.
 pub async fn serve_live(listener: TcpListener, site: Site, cluster: Arc<dyn Live>) -> Result<()> {
     let terminals = terminal::PATHS.into_iter();
     let router = terminals
@@ -150,23 +139,23 @@ pub async fn serve_live(listener: TcpListener, site: Site, cluster: Arc<dyn Live
     axum::serve(Told(listener), service).await.context("The hub's server stopped with an error.")
 }
 
-/// A page connects that shows a real cluster.
+/// Accepts the WebSocket of a page that shows a real cluster.
 async fn watch(State(cluster): State<Arc<dyn Live>>, upgrade: WebSocketUpgrade) -> Response {
     upgrade
         .on_upgrade(|socket| live::talk(cluster, Connection::new(Line::Socket(Box::new(socket)))))
 }
 
-/// Whom a page wants to be.
+/// The role that a page requests in its URL.
 #[derive(Clone, Copy, Deserialize)]
 #[serde(rename_all = "lowercase")]
 enum Whom {
-    /// One that can play the live run.
+    /// A page that can play the live run.
     Page,
     /// A participant of the class.
     Class,
 }
 
-/// A page connects.
+/// Accepts a page's WebSocket.
 async fn connect(
     State(hub): State<Hub>,
     Path(whom): Path<Whom>,
@@ -187,7 +176,7 @@ struct Poll {
     id: String,
 }
 
-/// A page asks what is new, where it has no WebSocket.
+/// Answers a poll from a page that has no WebSocket.
 async fn poll(
     State(hub): State<Hub>,
     Path(whom): Path<Whom>,
@@ -204,7 +193,7 @@ async fn poll(
 }
 
 impl Hub {
-    /// Talks to a page until one side ends it.
+    /// Serves a page's connection until either side closes it.
     async fn talk(self, whom: Whom, connection: Connection) {
         let Ok(_place) = self.connections.try_acquire() else {
             return connection.refuse("too many pages are connected").await;

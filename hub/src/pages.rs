@@ -9,7 +9,7 @@ use crate::live_run::Handle;
 /// How many messages may wait for a page.
 const QUEUE: usize = 256;
 
-/// Talks to a page until one side ends it.
+/// Serves a page's connection until either side closes it.
 pub(crate) async fn talk(live_run: Handle, mut connection: Connection) {
     let Some(page) = live_run.join().await else { return };
     let (to, mut from_hub) = mpsc::channel(QUEUE);

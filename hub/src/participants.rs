@@ -17,17 +17,17 @@ use crate::live_run::{Handle, ParticipantId};
 /// How many requests of a participant may wait for an answer.
 const WAITING: usize = 8;
 
-/// The greatest length of the id that a page draws.
+/// The length limit of the random id that a page chooses.
 const ID_BYTES: usize = 64;
 
-/// How many messages came in the present second.
+/// Counts the messages in the current second.
 struct Pace {
     since: Instant,
     count: u32,
 }
 
 impl Pace {
-    /// Notes a message. Returns whether there were too many.
+    /// Counts a message. Returns whether the rate limit is exceeded.
     fn exceeds(&mut self) -> bool {
         if self.since.elapsed() >= Duration::from_secs(1) {
             *self = Self { since: Instant::now(), count: 0 };
@@ -37,7 +37,7 @@ impl Pace {
     }
 }
 
-/// Talks to a participant until one side ends it.
+/// Serves a participant's connection until either side closes it.
 pub(crate) async fn talk(live_run: Handle, connection: Connection) {
     let (to, answers) = mpsc::channel(WAITING);
     let pace = Pace { since: Instant::now(), count: 0 };
@@ -50,10 +50,10 @@ pub(crate) async fn talk(live_run: Handle, connection: Connection) {
 
 struct Participant {
     live_run: Handle,
-    /// Once it has joined.
+    /// `None` until the participant has joined.
     id: Option<ParticipantId>,
     pace: Pace,
-    /// What it is told beside what all are told. Its capacity bounds the requests that wait.
+    /// Messages for this participant alone. The capacity bounds its open requests.
     to: mpsc::Sender<ToParticipant>,
 }
 
@@ -63,7 +63,7 @@ impl Participant {
         broadcast.mark_changed();
         loop {
             tokio::select! {
-                // It is welcomed before it is told anything else.
+                // The welcome must precede the first broadcast.
                 biased;
                 Some(message) = own.recv() => {
                     if connection.send(&message).await.is_none() {
@@ -92,10 +92,7 @@ impl Participant {
         }
     }
 
-    /// Does what a message asks.
-    ///
-    /// # Errors
-    /// Why the connection ends.
+    /// Handles a message. The error is the reason for disconnecting the participant.
     async fn hear(&mut self, bytes: &[u8]) -> Result<(), String> {
         if self.pace.exceeds() {
             return Err(format!("more than {} messages in a second", LIMITS.participant_messages));
@@ -125,9 +122,9 @@ impl Participant {
         }
     }
 
-    /// Passes a request on, and the answer back; at once where the line was none.
+    /// Forwards a request and queues its answer. An invalid request is answered at once.
     fn ask(&self, id: ParticipantId, request: Result<Asked, NoRequest>) {
-        // There is room for the answer, or nothing is asked.
+        // Drop the request if the queue has no room for its answer.
         let Ok(room) = self.to.clone().try_reserve_owned() else { return };
         let live_run = self.live_run.clone();
         tokio::spawn(async move {
@@ -139,10 +136,7 @@ impl Participant {
         });
     }
 
-    /// Takes part, or changes its name.
-    ///
-    /// # Errors
-    /// That the class is full, or that there is none.
+    /// Joins the class, or renames a participant that has joined. Fails if the class is full or there is none.
     async fn join(
         &mut self,
         id: ParticipantId,
@@ -158,7 +152,7 @@ impl Participant {
         let client = joined.await.ok_or("there is no class here")??;
         self.id = Some(id);
         if let Some(client) = client {
-            // Nothing else waits for a new participant.
+            // Can't fail: a new participant's queue is empty.
             let _ = self.to.try_send(ToParticipant::Welcome { client });
         }
         Ok(())

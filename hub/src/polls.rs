@@ -1,8 +1,8 @@
 //! Connections over plain HTTP, for pages whose network blocks WebSockets.
 //!
-//! The page draws an id of at most 64 bytes, and sends `POST /hub/page/poll?id=ID` or `POST /hub/class/poll?id=ID`
-//! again and again. The body holds the page's messages, the answer those of the hub. Each message follows its length:
-//! four bytes, least significant first. Both the body and the answer may be empty. Status 410 means that the connection
+//! The page picks a random id of at most 64 bytes, and repeatedly sends `POST /hub/page/poll?id=ID` or `POST
+//! /hub/class/poll?id=ID`. The request body holds the page's messages, the response those of the hub; both may be
+//! empty. Each message is prefixed with its length as four little-endian bytes. Status 410 means that the connection
 //! has ended, and gives the reason.
 
 use std::collections::BTreeMap;
@@ -16,13 +16,13 @@ use kvorum::class;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::time::timeout;
 
-/// How long a poll waits for something to answer.
+/// How long a poll waits for a message from the hub.
 const WAIT: Duration = Duration::from_millis(250);
 
-/// How many messages may wait on the way.
+/// How many messages may be queued in each direction.
 const QUEUE: usize = 64;
 
-/// The hub's end of such a connection.
+/// The hub's end of a polling connection.
 pub(crate) struct Polls {
     from_page: Receiver<Bytes>,
     to_page: Sender<Vec<u8>>,
@@ -43,7 +43,7 @@ impl Polls {
     }
 }
 
-/// The page's end: what its polls find.
+/// The page's end of a polling connection, used by the handler of its polls.
 #[derive(Clone)]
 struct PageEnd {
     to_hub: Sender<Bytes>,
@@ -51,7 +51,7 @@ struct PageEnd {
     refusal: Arc<Mutex<String>>,
 }
 
-/// All such connections, by the ids that the pages have drawn.
+/// All polling connections, by the pages' ids.
 #[derive(Clone, Default)]
 pub(crate) struct PollingPages(Arc<Mutex<BTreeMap<String, PageEnd>>>);
 
@@ -60,7 +60,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl PollingPages {
-    /// Answers a poll. The first one of an id begins a connection, which `begin` is given.
+    /// Answers a poll. The first poll with an id opens a connection and passes it to `begin`.
     pub(crate) async fn answer(
         &self,
         id: String,
@@ -71,7 +71,7 @@ impl PollingPages {
         let Some(messages) = class::split(&body) else {
             return (StatusCode::BAD_REQUEST, "the messages are damaged").into_response();
         };
-        // An empty one is a sign of life.
+        // The extra empty message is a keepalive.
         for message in messages.into_iter().chain([&[][..]]) {
             if end.to_hub.send(Bytes::copy_from_slice(message)).await.is_err() {
                 break;

@@ -1,4 +1,4 @@
-//! Temporary folders for the data of clusters that nobody needs afterwards.
+//! Temporary data folders for clusters.
 
 use std::env;
 use std::fs::{self, File};
@@ -8,13 +8,13 @@ use anyhow::{Context, Result, anyhow};
 
 use crate::platform;
 
-/// How the names of such folders begin.
+/// The prefix of the folders' names.
 const NAME: &str = "kvorum-cluster-";
 
-/// The file in them that is locked while they are used.
+/// The file that is locked while its folder is in use.
 const LOCK: &str = "lock";
 
-/// A folder that is removed when this is dropped. If the program is interrupted, the next one removes it.
+/// A folder that is removed on drop. If the process is interrupted, a later one removes it.
 #[derive(Debug)]
 pub struct Scratch {
     folder: PathBuf,
@@ -22,25 +22,24 @@ pub struct Scratch {
 }
 
 impl Scratch {
-    /// # Errors
-    /// That the system's folder for temporary files can't be written.
+    /// Creates a folder in the system's temporary folder.
     pub fn new() -> Result<Self> {
         Self::below(&env::temp_dir())
     }
 
-    /// The same in memory, where the system has a folder for that: `fsync` takes no time there.
+    /// Creates a folder in `/dev/shm` if possible, where `fsync` takes no time.
     pub(crate) fn in_memory() -> Result<Self> {
         Self::below(Path::new("/dev/shm")).or_else(|_| Self::new())
     }
 
-    /// The same in this folder.
+    /// Creates a folder in `parent`.
     pub(crate) fn below(parent: &Path) -> Result<Self> {
         forget_interrupted(parent);
         let number = getrandom::u64().map_err(|why| anyhow!("{why}"))?;
         let folder = parent.join(format!("{NAME}{number:016x}"));
         let hold = || {
             platform::create_private_folder(&folder)?;
-            // Others must never find the file unlocked.
+            // Lock, then rename: another process would delete the folder if it found the file unlocked.
             let unfinished = folder.join("unfinished");
             let lock = File::create(&unfinished)?;
             lock.lock()?;
@@ -57,18 +56,18 @@ impl Scratch {
 
 impl Drop for Scratch {
     fn drop(&mut self) {
-        // Otherwise the next program removes it.
+        // If this fails, a later process removes the folder.
         let _ = fs::remove_dir_all(&self.folder);
     }
 }
 
-/// Removes what interrupted programs have left: with etcd, hundreds of megabytes.
+/// Removes the folders that interrupted processes have left: with etcd, hundreds of megabytes.
 fn forget_interrupted(parent: &Path) {
     let entries = fs::read_dir(parent).into_iter().flatten().filter_map(Result::ok);
     for entry in entries.filter(|it| it.file_name().to_string_lossy().starts_with(NAME)) {
         let lock = File::open(entry.path().join(LOCK));
         if lock.is_ok_and(|lock| lock.try_lock().is_ok()) {
-            // Another user's stay.
+            // Fails for another user's folders, which stay.
             let _ = fs::remove_dir_all(entry.path());
         }
     }

@@ -1,4 +1,4 @@
-//! The files of the release page. The page is told what is behind it.
+//! Serves the files of the release page, and tells the page which backend it has.
 
 use std::fs;
 use std::path::Path;
@@ -16,10 +16,10 @@ use tower_http::services::ServeDir;
 
 use crate::inside::Inside;
 
-/// As `index.html` has it, and as it is served.
+/// The marker in `index.html`. When the page is served, the backend's name replaces `none`.
 const NO_HUB: &str = r#"name="kvorum-hub" content="none""#;
 
-/// What is behind the page.
+/// The kind of server behind the page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Behind {
     /// One live run, for this machine.
@@ -45,8 +45,7 @@ pub struct Site {
 }
 
 impl Site {
-    /// # Errors
-    /// That there is no page in the folder.
+    /// Fails if the folder contains no Kvorum page.
     pub fn of_folder(folder: &Path) -> Result<Self> {
         let index = fs::read_to_string(folder.join("index.html"))
             .with_context(|| format!("{} contains no page", folder.display()))?;
@@ -54,10 +53,7 @@ impl Site {
         Self::new(index, others).with_context(|| folder.display().to_string())
     }
 
-    /// The page that a program contains, as a zip archive.
-    ///
-    /// # Errors
-    /// That this is no archive of a page.
+    /// The page that is embedded in the binary, from its zip archive.
     pub fn inside(archive: &[u8]) -> Result<Self> {
         let inside = Inside::read(archive)?;
         Self::new(inside.text("index.html")?, inside.into_router())
@@ -68,7 +64,7 @@ impl Site {
         Ok(Self { index, others })
     }
 
-    /// Serves the files, compressed. The page is told what is behind it.
+    /// A router that serves the files compressed, with the backend's name in `index.html`.
     pub(crate) fn before(self, behind: Behind) -> Router {
         let index = self.index.replace(NO_HUB, &NO_HUB.replace("none", behind.name()));
         let index = get(move || async move { Html(index) });
@@ -77,7 +73,7 @@ impl Site {
     }
 }
 
-/// Says how long a browser can use a file without asking again.
+/// Middleware that sets `Cache-Control`.
 async fn say_how_long(request: Request, next: Next) -> Response {
     let is_for_ever = is_named_by_content(request.uri().path());
     let mut response = next.run(request).await;
@@ -87,7 +83,7 @@ async fn say_how_long(request: Request, next: Next) -> Response {
     response
 }
 
-/// Whether another content would have another name, as in `base-7e5ace33c22f0de5.css`.
+/// Whether the name contains a content hash, as in `base-7e5ace33c22f0de5.css`.
 fn is_named_by_content(path: &str) -> bool {
     /// Trunk writes no leading zeros.
     const FEWEST_DIGITS: usize = 12;
@@ -128,7 +124,7 @@ mod tests {
         }
     }
 
-    /// The answer to a browser that takes gzip, and its text.
+    /// Fetches a file with `way` as `Accept-Encoding`. Returns the headers and the decoded text.
     async fn ask(address: SocketAddr, name: &str, way: &str) -> (HeaderMap, String) {
         let client = reqwest::Client::builder().no_proxy().build().unwrap();
         let request = client.get(format!("http://{address}/{name}")).header(ACCEPT_ENCODING, way);

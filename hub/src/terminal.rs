@@ -1,5 +1,5 @@
-//! Requests of terminals over HTTP, in the format of the original store: parameters in the query, or in the body as a
-//! form of either kind or as JSON.
+//! HTTP requests from terminals, in the format of the original store. Parameters are in the query, or in the body as
+//! JSON or as a URL-encoded or multipart form.
 
 use std::fmt;
 
@@ -15,7 +15,7 @@ use serde_json::value::RawValue;
 
 use crate::Hub;
 
-/// What a terminal can ask for.
+/// The routes for terminals.
 pub(crate) const PATHS: [&str; 8] =
     ["/set", "/get", "/keys", "/cluster", "/set/", "/get/", "/keys/", "/cluster/"];
 
@@ -26,7 +26,7 @@ pub(crate) async fn answer(State(hub): State<Hub>, request: Request) -> Response
     })
 }
 
-/// The original ended each answer with a new line.
+/// Builds the HTTP response. As in the original store, it ends with a newline.
 pub(crate) fn respond(CurlAnswer { status, body }: CurlAnswer) -> Response {
     let is_json = status == 200;
     let status = StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
@@ -41,8 +41,7 @@ pub(crate) fn respond(CurlAnswer { status, body }: CurlAnswer) -> Response {
     response
 }
 
-/// # Errors
-/// The answer to a request that can't be read.
+/// Parses a request. The error is the response to send instead.
 pub(crate) async fn read(request: Request) -> Result<StoreRequest, CurlAnswer> {
     if !matches!(*request.method(), Method::GET | Method::HEAD | Method::POST) {
         let body = format!("{} is not supported: use GET or POST", request.method());
@@ -76,7 +75,7 @@ pub(crate) async fn read(request: Request) -> Result<StoreRequest, CurlAnswer> {
     Ok(StoreRequest { path, parameters, client: None })
 }
 
-/// Says in a sentence what is wrong where an answer has nothing but its status.
+/// Middleware that adds an explanation to error responses with an empty body.
 pub(crate) async fn say_why(mut response: Response) -> Response {
     let is_empty = response.body().size_hint().exact() == Some(0);
     let why = match response.status() {
@@ -94,7 +93,6 @@ pub(crate) async fn say_why(mut response: Response) -> Response {
     response
 }
 
-/// Why a body is not understood.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum BadBody {
     Json { line: usize, column: usize },
@@ -120,10 +118,7 @@ impl fmt::Display for BadBody {
     }
 }
 
-/// The parameters in a body. What it begins with tells JSON from a form: people forget the header.
-///
-/// # Errors
-/// What is wrong with the JSON.
+/// Parses the parameters in a body. The first character distinguishes JSON from a form, since users forget the header.
 fn of_body(body: &Bytes) -> Result<Vec<(String, String)>, BadBody> {
     let (text, _) = decode(body);
     if !text.trim_start().starts_with(['{', '[']) {
@@ -135,7 +130,7 @@ fn of_body(body: &Bytes) -> Result<Vec<(String, String)>, BadBody> {
         serde_json::from_str::<&RawValue>(&text).map_err(damaged)?;
         return Err(BadBody::NoObject);
     }
-    // A number is a text here, as it was typed: `1.10` and `1.1` are two versions.
+    // Keep numbers as they were typed: `1.10` and `1.1` are different versions.
     let Pairs(object) = serde_json::from_str(&text).map_err(damaged)?;
     let pair = |(name, value): (String, &RawValue)| match value.get().as_bytes() {
         [b'"', ..] => Ok((name, serde_json::from_str(value.get()).map_err(damaged)?)),
@@ -145,7 +140,7 @@ fn of_body(body: &Bytes) -> Result<Vec<(String, String)>, BadBody> {
     object.into_iter().map(pair).collect()
 }
 
-/// The members of an object in their order, also those that are there twice: a query with such is refused, too.
+/// The members of a JSON object in order, including duplicates, so that these are refused as in a query.
 struct Pairs<'a>(Vec<(String, &'a RawValue)>);
 
 impl<'de> Deserialize<'de> for Pairs<'de> {
@@ -170,10 +165,7 @@ impl<'de> Deserialize<'de> for Pairs<'de> {
     }
 }
 
-/// The parameters of a form in parts, as `curl -F` sends it.
-///
-/// # Errors
-/// That it can't be read.
+/// Parses a multipart form, as `curl -F` sends it.
 async fn of_parts(request: Request) -> Result<Vec<(String, String)>, BadBody> {
     let mut parts = Multipart::from_request(request, &()).await.map_err(|_| BadBody::NoParts)?;
     let mut parameters = Vec::new();

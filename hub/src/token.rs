@@ -6,15 +6,12 @@ use std::fmt::Write;
 use anyhow::{Result, anyhow};
 use subtle::ConstantTimeEq;
 
-/// 128 random bits, as 32 digits. It has no `Debug` and no `Display`, so that it gets into no log by accident.
+/// 128 random bits, as 32 hex digits. Without `Debug` and `Display`, so that it can't be logged by accident.
 #[derive(Clone)]
 pub struct Token(String);
 
 impl Token {
-    /// Draws a new one.
-    ///
-    /// # Errors
-    /// That this machine has no random numbers.
+    /// Generates a token from the OS's random source.
     pub fn draw() -> Result<Self> {
         let mut bits = [0; 16];
         getrandom::fill(&mut bits).map_err(|error| {
@@ -27,12 +24,12 @@ impl Token {
         Ok(Self(digits))
     }
 
-    /// The digits, for the host's address alone.
+    /// The secret digits. Use them only for the host's URL.
     pub fn digits(&self) -> &str {
         &self.0
     }
 
-    /// Whether these are its digits. How long that takes tells nothing of them.
+    /// Compares in constant time.
     pub(crate) fn is(&self, digits: &str) -> bool {
         self.0.as_bytes().ct_eq(digits.as_bytes()).into()
     }

@@ -1,5 +1,5 @@
-//! A listener whose connections say in a sentence why a request can't be read. The server underneath refuses such a request
-//! before anybody here sees it, with a status and nothing else.
+//! A listener that adds an explanation to the empty responses with which hyper refuses malformed requests. Those never
+//! reach a handler or middleware, so the response is patched on the socket.
 
 use std::io;
 use std::net::SocketAddr;
@@ -11,7 +11,7 @@ use axum::serve::{IncomingStream, Listener};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::{TcpListener, TcpStream};
 
-/// The refusals, by the beginning of their answers.
+/// The explanations, by the start of the response.
 const REFUSALS: [(&[u8], &str); 3] = [
     (b"HTTP/1.1 400 ", "this request can't be read\n"),
     (
@@ -29,7 +29,7 @@ impl Listener for Told {
 
     async fn accept(&mut self) -> (Connection, SocketAddr) {
         let (stream, from) = Listener::accept(&mut self.0).await;
-        // Otherwise small messages wait for each other, for up to 40 ms. The connection works without it.
+        // Otherwise Nagle's algorithm delays small messages by up to 40 ms. A failure is harmless.
         let _ = stream.set_nodelay(true);
         (Connection { stream, words: Vec::new() }, from)
     }
@@ -39,7 +39,7 @@ impl Listener for Told {
     }
 }
 
-/// From where a request comes.
+/// The client's address.
 #[derive(Clone, Copy)]
 pub(crate) struct Peer(pub(crate) SocketAddr);
 
@@ -51,7 +51,7 @@ impl Connected<IncomingStream<'_, Told>> for Peer {
 
 pub(crate) struct Connection {
     stream: TcpStream,
-    /// What is still to be written of a refusal.
+    /// The unwritten rest of a patched response.
     words: Vec<u8>,
 }
 
@@ -68,7 +68,7 @@ impl Connection {
     }
 }
 
-/// An answer that has nothing but its status, with a sentence; `None` for any other.
+/// Adds the explanation to a refusal with an empty body; `None` for any other response.
 fn with_words(answer: &[u8]) -> Option<Vec<u8>> {
     const NOTHING: &str = "content-length: 0\r\n";
     let (_, words) = REFUSALS.iter().find(|(status, _)| answer.starts_with(status))?;
@@ -101,7 +101,7 @@ impl AsyncWrite for Connection {
             return Pin::new(&mut self.stream).poll_write(context, bytes);
         };
         self.words = words;
-        // It is written when the connection is flushed or ends.
+        // The patched response is written on flush or shutdown.
         Poll::Ready(Ok(bytes.len()))
     }
 

@@ -47,7 +47,7 @@ pub(crate) enum Body {
         asker: Asker,
         command: Command,
     },
-    /// The leader's answer to it.
+    /// The leader's answer to a forwarded request.
     Relay {
         asker: Asker,
         result: Value,

@@ -1,4 +1,4 @@
-//! The program by its earlier name, for `cargo run --bin headless`.
+//! The CLI under its alias `headless`, for `cargo run --bin headless`.
 
 use std::process::ExitCode;
 

@@ -1,4 +1,4 @@
-//! Does what the script language can say to a real cluster.
+//! Performs script actions on a real etcd cluster.
 
 use anyhow::{Context, Result, bail};
 use kvorum::observed::check_action;
@@ -10,14 +10,11 @@ use tokio::time::{Instant, sleep};
 use super::api::{Failed, number};
 use super::cluster::Cluster;
 
-/// How often something is asked again that etcd can't do yet.
+/// The delay before retrying a request that etcd can't serve yet.
 const AGAIN: std::time::Duration = std::time::Duration::from_millis(500);
 
 impl Cluster {
-    /// Does it. Returns the answer if it is a client's request.
-    ///
-    /// # Errors
-    /// Why it can't be done.
+    /// Performs an action. Returns the answer if it is a client's request.
     pub(super) async fn perform(&self, action: &Action) -> Result<Option<Told>> {
         check_action(action)?;
         match action {
@@ -56,7 +53,7 @@ impl Cluster {
         self.known(node).map(drop)
     }
 
-    /// The number of a member that there is.
+    /// The member's number. Fails if there is no such member.
     fn known(&self, node: NodeId) -> Result<u32> {
         self.addresses.of_node(node.0).with_context(|| format!("there is no node {node}"))?;
         Ok(node.0)
@@ -68,7 +65,7 @@ impl Cluster {
             bail!("{node} is already running");
         }
         if !self.processes.has_data(number) {
-            // The others count on what it had. One that was added later would even begin a cluster of its own.
+            // The others rely on its lost data. A member that was added later would even start its own cluster.
             bail!("the disk of {node} is empty: remove {node}, and add a new node in its place");
         }
         let ports = self.addresses.of_node(number).context("it was removed")?;
@@ -84,7 +81,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Takes a new member in, or gives a learner its vote.
+    /// Adds a member, or promotes a learner.
     async fn add(&self, node: NodeId, is_learner: bool) -> Result<()> {
         let number = node.0;
         if self.addresses.of_node(number).is_some() {
@@ -113,13 +110,13 @@ impl Cluster {
             return Ok(());
         }
         let said = self.processes.last_words(number);
-        // As a member that never runs it would only make majorities harder to reach.
+        // A member that never runs would only make majorities harder to reach.
         self.remove(node).await.with_context(|| format!("{node} could not start: {said}"))?;
         bail!("{node} could not start, and was removed again: {said}")
     }
 
-    /// Waits until each member that runs has heard of a new one. A new member compares its list of members with that of
-    /// the first that answers, and ends if they differ.
+    /// Waits until every running member lists the new one. A new member compares its member list with that of the first
+    /// peer that answers, and exits if they differ.
     async fn is_known_to_all(&self, new: u32) {
         let patience = self.options.pace.patience();
         let until = Instant::now() + patience;
@@ -137,7 +134,7 @@ impl Cluster {
         }
     }
 
-    /// Waits until a new member has said something of itself, or has ended.
+    /// Waits until a new member reports its status or exits. Returns whether it runs.
     async fn has_begun(&self, node: u32) -> bool {
         let until = Instant::now() + self.options.pace.patience();
         let Some(ports) = self.addresses.of_node(node) else { return false };
@@ -156,7 +153,7 @@ impl Cluster {
         let id = self.id_of(number).await?;
         self.ask_leader("cluster/member/remove", &json!({ "ID": id.to_string() })).await?;
         if self.processes.runs(number) {
-            // It ends by itself, too, once it has heard of it.
+            // It may already have exited, on learning of its removal.
             let _ = self.processes.kill(number).await;
         }
         self.processes.wipe(number)?;
@@ -180,7 +177,7 @@ impl Cluster {
             .with_context(|| format!("n{node} is not a member of the cluster"))
     }
 
-    /// A member in a list of etcd.
+    /// Finds a node in etcd's member list.
     fn member<'a>(&self, list: &'a Value, node: u32) -> Option<&'a Value> {
         let mut members = list.get("members").and_then(Value::as_array).into_iter().flatten();
         members.find(|member| {
@@ -190,7 +187,7 @@ impl Cluster {
         })
     }
 
-    /// Asks the leader, and again while it can't do it yet: after each change etcd wants to see its members well.
+    /// Sends a request to the leader, with retries: etcd refuses a membership change until all members are healthy.
     async fn ask_leader(&self, path: &str, question: &Value) -> Result<Value> {
         let patience = self.options.pace.patience();
         let until = Instant::now() + patience * 2;
@@ -214,7 +211,7 @@ impl Cluster {
     }
 }
 
-/// Whether the same can be done a little later.
+/// Whether a refusal is temporary.
 fn is_early(why: &str) -> bool {
     ["unhealthy", "not enough started", "in sync with leader", "not leader"]
         .iter()

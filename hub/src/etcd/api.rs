@@ -1,4 +1,4 @@
-//! Asks members as any client of etcd does: JSON over HTTP.
+//! A client for etcd's JSON API over HTTP.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -18,15 +18,14 @@ use tokio::time::timeout;
 
 use super::credentials::Credentials;
 
-/// The longest answer that is read, in bytes.
+/// The size limit of a response, in bytes.
 const MOST: usize = 16 * 1024 * 1024;
 
-/// Why there is no answer, or not the wanted one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Failed {
-    /// Nothing came in time: it may have happened or not.
+    /// Timed out: the request may or may not have taken effect.
     Unanswered,
-    /// The connection failed for this reason, perhaps after the question had arrived.
+    /// The connection failed, perhaps after the request had arrived.
     Broken(String),
     /// Etcd refuses, with its reason.
     Refused(String),
@@ -44,26 +43,21 @@ impl fmt::Display for Failed {
 
 impl std::error::Error for Failed {}
 
-/// A client of etcd.
 pub(super) struct Api {
     http: Client<HttpsConnector<HttpConnector>, Body>,
     /// Name and password.
     login: Option<(String, String)>,
-    /// What etcd gave for them.
+    /// The auth token from the last login.
     token: Mutex<Option<String>>,
 }
 
 impl Api {
-    /// For members that ask for no proof.
-    ///
-    /// # Errors
-    /// As [`Self::new`].
+    /// A client without TLS or login.
     pub(super) fn plain() -> anyhow::Result<Self> {
         Self::new(&Credentials::default())
     }
 
-    /// # Errors
-    /// What is wrong with the credentials.
+    /// Fails if the credentials are invalid.
     pub(super) fn new(credentials: &Credentials) -> anyhow::Result<Self> {
         let mut plain = HttpConnector::new();
         plain.set_nodelay(true);
@@ -78,10 +72,7 @@ impl Api {
         self.token.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Asks the member that listens to clients at this address.
-    ///
-    /// # Errors
-    /// That it does not answer in time, or refuses.
+    /// Sends a request to the member with this client URL, and logs in if etcd demands it.
     pub(super) async fn ask(
         &self,
         url: &str,
@@ -92,7 +83,7 @@ impl Api {
         let answer = async {
             let token = self.token().clone();
             let answer = self.post(url, path, question, token).await;
-            // Logging in needs a majority, and a token expires: so only when etcd asks for it.
+            // Log in only on demand: logging in needs a majority, and tokens expire.
             let wants_login = matches!(&answer, Err(Failed::Refused(why)) if lacks_right(why));
             let Some((name, password)) = self.login.as_ref().filter(|_| wants_login) else {
                 return answer;
@@ -137,12 +128,12 @@ impl Api {
     }
 }
 
-/// Whether etcd has refused because of the user, before it did anything.
+/// Whether etcd refused for lack of authentication or permission, so that the request had no effect.
 pub(super) fn lacks_right(why: &str) -> bool {
     ["permission denied", "user name is empty", "auth"].iter().any(|words| why.contains(words))
 }
 
-/// The innermost cause says most: `Connection refused`.
+/// Keeps only the root cause, such as `Connection refused`, which is the most useful part.
 fn broken(error: impl std::error::Error + Send + Sync + 'static) -> Failed {
     Failed::Broken(anyhow::Error::new(error).root_cause().to_string())
 }
@@ -150,7 +141,7 @@ fn broken(error: impl std::error::Error + Send + Sync + 'static) -> Failed {
 fn refusal(answer: &Value) -> Failed {
     let why =
         answer.get("error").or(answer.get("message")).and_then(Value::as_str).unwrap_or_default();
-    // These say that nobody knows what became of it.
+    // After these errors, the outcome is unknown.
     let is_open =
         ["timed out", "no leader", "leader changed", "unavailable", "deadline", "canceled"]
             .iter()
@@ -162,7 +153,7 @@ fn refusal(answer: &Value) -> Failed {
     }
 }
 
-/// A member's answer to `maintenance/status`. `ids` has the numbers of the members, by etcd's ids.
+/// Parses a response to `maintenance/status`. `ids` maps etcd's member ids to node numbers.
 pub(super) fn status(node: u32, answer: &Value, ids: &BTreeMap<u64, u32>) -> Status {
     Status {
         node,
@@ -173,18 +164,18 @@ pub(super) fn status(node: u32, answer: &Value, ids: &BTreeMap<u64, u32>) -> Sta
     }
 }
 
-/// A text as etcd wants it in JSON.
+/// Base64, as etcd's JSON API expects for keys and values.
 pub(super) fn encoded(text: &str) -> String {
     Base64::encode_string(text.as_bytes())
 }
 
-/// A text as etcd gives it.
+/// Decodes the Base64 field `name`.
 pub(super) fn decoded(value: &Value, name: &str) -> Option<String> {
     let bytes = Base64::decode_vec(value.get(name)?.as_str()?).ok()?;
     Some(String::from_utf8_lossy(&bytes).into_owned())
 }
 
-/// A number as etcd gives it: 64 bits as a text. One that is 0 is left out.
+/// Reads the numeric field `name`. Etcd writes 64-bit numbers as strings, and omits zeros.
 pub(super) fn number(value: &Value, name: &str) -> u64 {
     let found = value.get(name);
     let text = found.and_then(Value::as_str).and_then(|text| text.parse().ok());

@@ -1,4 +1,4 @@
-//! The cluster as a whole: started with its data, watched, and ended.
+//! Starts, watches and stops a local etcd cluster.
 
 use std::fs::{self, File};
 use std::net::Ipv4Addr;
@@ -22,12 +22,12 @@ use super::proxy::{Gate, Http, http, serve};
 use crate::live::network::Network;
 use crate::live::{Journal, Live, Requests, span};
 
-/// How fast a cluster lives.
+/// The timing of a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Pace {
-    /// Ten times as slow as etcd is by default, with messages that take a while: so that it can be followed by eye.
+    /// Ten times slower than etcd's default, with delayed messages, so that a viewer can follow.
     Slow,
-    /// As etcd is by default.
+    /// Etcd's default timing.
     Fast,
 }
 
@@ -46,7 +46,7 @@ impl Pace {
         }
     }
 
-    /// How long each message is kept on its way.
+    /// The delay added to each message.
     pub const fn latency(self) -> Duration {
         match self {
             Self::Slow => Duration::from_millis(400),
@@ -54,7 +54,7 @@ impl Pace {
         }
     }
 
-    /// How long a client waits for an answer: as long as an election may take, and then some.
+    /// The client timeout: somewhat longer than an election may take.
     pub(super) const fn patience(self) -> Duration {
         match self {
             Self::Slow => Duration::from_secs(15),
@@ -62,33 +62,29 @@ impl Pace {
         }
     }
 
-    /// So few that a snapshot can be seen.
+    /// Low enough that users get to see a snapshot.
     pub(super) const fn entries_for_a_snapshot(self) -> u32 {
         100
     }
 }
 
-/// What a cluster is started with.
 #[derive(Clone, Debug)]
 pub struct Options {
     pub program: Program,
-    /// Where its data lies, or will lie.
+    /// The data folder.
     pub data: PathBuf,
-    /// The number of members, where there is no data yet.
+    /// The number of members, unless the data folder already holds a cluster.
     pub members: u32,
     pub pace: Pace,
-    /// How long each message is kept on its way.
+    /// The delay added to each message.
     pub latency: Duration,
-    /// Let the members talk to each other past this program, which sees nothing then: to measure what it costs.
+    /// Bypass the proxy, to measure its overhead. No messages are observed then.
     pub is_direct: bool,
-    /// Forget the data that is there.
+    /// Delete existing data first.
     pub is_new: bool,
 }
 
-/// Keeps the folder for this program, as long as the file is open.
-///
-/// # Errors
-/// That another program has it.
+/// Locks the data folder for as long as the returned file is open. Fails if another process holds the lock.
 fn lock(folder: &Path) -> Result<File> {
     let file = File::create(folder.join(LOCK))
         .with_context(|| format!("{} can't be written.", folder.display()))?;
@@ -108,17 +104,14 @@ pub struct Cluster {
     pub(super) api: Api,
     http: Http,
     pub(super) requests: Requests,
-    /// What goes on for as long as the cluster does.
+    /// Background tasks that live as long as the cluster.
     tasks: Mutex<JoinSet<()>>,
-    /// Keeps others away from the data.
+    /// The lock on the data folder.
     lock: Mutex<Option<File>>,
 }
 
 impl Cluster {
-    /// Starts the members' processes, with their data if they have some. They end with this program.
-    ///
-    /// # Errors
-    /// What keeps one from being started.
+    /// Starts the members' processes, with their existing data if any. They exit when this process does.
     pub async fn start(options: Options) -> Result<Arc<Self>> {
         let folder = options.data.clone();
         if !(1..=9).contains(&options.members) {
@@ -175,7 +168,7 @@ impl Cluster {
             if is_new || self.processes.has_data(node) {
                 self.start_member(node, ports, false)?;
             } else {
-                // Its disk was wiped before the cluster ended: alone it would begin another one.
+                // Its disk was wiped in an earlier run. If started, it would found a cluster of its own.
                 self.journal.tell(What::Started { node });
                 self.journal.did(&Action::Wipe(NodeId(node)));
             }
@@ -183,7 +176,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Listens where the others believe a member to be.
+    /// Starts a member's proxy, on the port that its peers connect to.
     pub(super) async fn open_gate(&self, node: u32, ports: Ports) -> Result<()> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, ports.gate)).await.with_context(|| {
             format!(
@@ -202,7 +195,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Starts a member for the first time in this run; `joins`: a cluster that is there without it.
+    /// Starts a member for the first time in this run. With `joins`, it joins an existing cluster.
     pub(super) fn start_member(&self, node: u32, ports: Ports, joins: bool) -> Result<()> {
         self.start_process(node, ports, joins)?;
         self.journal.tell(What::Started { node });
@@ -223,13 +216,13 @@ impl Cluster {
         self.tasks.lock().unwrap_or_else(PoisonError::into_inner).spawn(task);
     }
 
-    /// Ends all processes, and whatever else goes on.
+    /// Stops all processes and background tasks.
     pub async fn end(&self) {
         let mut tasks =
             std::mem::take(&mut *self.tasks.lock().unwrap_or_else(PoisonError::into_inner));
         tasks.shutdown().await;
         for node in self.addresses.all().into_keys().filter(|node| self.processes.runs(*node)) {
-            // It may end by itself meanwhile.
+            // It may have exited in the meantime.
             let _ = self.processes.kill(node).await;
         }
         self.lock.lock().unwrap_or_else(PoisonError::into_inner).take();

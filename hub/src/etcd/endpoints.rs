@@ -22,10 +22,9 @@ use super::api::{Api, Failed, lacks_right, number, status};
 use super::credentials::Credentials;
 use crate::live::{Journal, Live, Requests, unanswered};
 
-/// How often each endpoint is asked.
+/// How often each endpoint is polled.
 const EVERY: Duration = Duration::from_millis(500);
 
-/// How long an answer may take.
 const PATIENCE: Duration = Duration::from_secs(5);
 
 /// The endpoints of one cluster.
@@ -39,12 +38,12 @@ pub struct Endpoints {
     watchers: Mutex<JoinSet<()>>,
 }
 
-/// What the journal knows.
+/// The membership that was last written to the journal.
 #[derive(Default)]
 struct Known {
-    /// The numbers of the members, by etcd's ids. A number is never used again.
+    /// Maps etcd's member ids to node numbers. Numbers are never reused.
     numbers: BTreeMap<u64, u32>,
-    /// Without those that were removed.
+    /// The current members.
     members: BTreeMap<u32, Member>,
 }
 
@@ -52,7 +51,7 @@ struct Known {
 struct Member {
     health: Health,
     status: Option<Status>,
-    /// The user's address at which it has answered last.
+    /// The user-supplied address at which the member last answered.
     endpoint: Option<String>,
 }
 
@@ -60,10 +59,8 @@ struct Member {
 type Answers = (Value, Option<Value>);
 
 impl Endpoints {
-    /// Begins to watch. An address is a URL, or a host with or without a port.
-    ///
-    /// # Errors
-    /// That no endpoint answers, or that they belong to different clusters.
+    /// Starts watching. An address is a URL, or a host with or without a port. Fails if no endpoint answers, or if they
+    /// belong to different clusters.
     pub async fn connect(
         addresses: &[String],
         credentials: &Credentials,
@@ -162,7 +159,7 @@ impl Endpoints {
         }
     }
 
-    /// `answering` has the endpoints that have just answered, by the ids of their members.
+    /// Updates the membership from etcd's `list`. `answering` maps member ids to the endpoints that have just answered.
     fn take_members(&self, list: &Value, answering: &BTreeMap<u64, &str>) {
         let mut listed: Vec<_> = list["members"].as_array().into_iter().flatten().collect();
         let text = |value: &Value| value.as_str().unwrap_or_default().to_string();
@@ -194,7 +191,7 @@ impl Endpoints {
         }
     }
 
-    /// Where a member can be asked now.
+    /// The member's endpoint, if it is reachable.
     fn endpoint(&self, node: NodeId) -> Option<String> {
         let known = lock(&self.known);
         known.members.get(&node.0).filter(|it| it.health.problem.is_none())?.endpoint.clone()
@@ -249,7 +246,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Asks one endpoint again and again, so that a silent one delays no other.
+/// Polls one endpoint. Each has its own task, so that a silent one delays no other.
 async fn watch(cluster: Weak<Endpoints>, url: String) {
     loop {
         sleep(EVERY).await;
@@ -264,7 +261,7 @@ async fn look(api: &Api, url: &str) -> Result<Answers, Failed> {
     Ok((said, list.ok()))
 }
 
-/// The addresses as URLs, each once.
+/// Normalizes the addresses to URLs, without duplicates.
 fn urls(addresses: &[String], has_authority: bool) -> Result<Vec<String>> {
     let mut urls = Vec::new();
     for address in addresses.iter().flat_map(|it| it.split([',', ' '])).filter(|it| !it.is_empty())

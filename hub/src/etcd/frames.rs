@@ -1,8 +1,8 @@
-//! The frames of the two kinds of streams between members, cut out of the bytes as they come.
+//! Incrementally splits the two kinds of streams between etcd members into frames.
 //!
-//! A `message` stream has whole messages with their lengths. A `msgapp` stream has appends alone, and leaves out of most what
-//! follows from the one before (`msgappv2` in etcd's source): so whoever reads it has to count along, and a frame that is
-//! left out makes the next one wrong. [`Frame::whole`] is the same append without anything left out.
+//! A `message` stream carries whole, length-prefixed messages. A `msgapp` stream (`msgappv2` in etcd's source) carries
+//! only appends, and most of them omit the fields that follow from the previous one. So its reader keeps state, and
+//! dropping a frame corrupts the next. [`Frame::whole`] encodes an append with all its fields.
 
 use axum::body::Bytes;
 use kvorum::observed::RaftMessage;
@@ -10,17 +10,16 @@ use prost::Message as _;
 
 use super::raftpb::{APP, Entry, Message};
 
-/// The longest frame that is read. Etcd itself refuses longer ones.
+/// The size limit of a frame, in bytes. Etcd itself refuses longer ones.
 const MOST: u64 = 512 * 1024 * 1024;
 
-/// The kinds of streams.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stream {
     Message,
     Append,
 }
 
-/// A piece of a stream: exactly its bytes, and the message in them.
+/// One frame: its exact bytes, and the decoded message.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Frame {
     pub bytes: Bytes,
@@ -29,36 +28,35 @@ pub struct Frame {
 
 #[derive(Clone, Debug, PartialEq)]
 enum Content {
-    /// A sign of life.
+    /// A keepalive.
     Alive,
     Message(Box<Message>),
-    /// What could not be decoded, and all after it.
+    /// Bytes that could not be decoded, and everything after them.
     Undecoded,
 }
 
-/// Cuts a stream into frames, each as soon as all of it has come. What can't be decoded is a frame too, with all that has
-/// come by then.
+/// Yields each frame of a stream as soon as it is complete. After a decoding error, all buffered bytes form one
+/// undecoded frame.
 #[derive(Debug)]
 pub struct Frames {
     stream: Stream,
     waiting: Vec<u8>,
-    /// Of an append stream: the term, and the index of the last entry.
+    /// The state of an append stream: the term, and the index of the last entry.
     term: u64,
     index: u64,
     is_lost: bool,
 }
 
-/// Reads numbers and parts from the front of what has come.
+/// A cursor over the buffered bytes.
 struct Reader<'a> {
     bytes: &'a [u8],
     at: usize,
 }
 
-/// Why there is no frame.
 enum No {
-    /// More has to come.
+    /// The frame is incomplete.
     More,
-    /// These are no frames.
+    /// The bytes are malformed.
     Sense,
 }
 
@@ -74,7 +72,7 @@ impl<'a> Reader<'a> {
         Ok(u64::from_be_bytes(bytes))
     }
 
-    /// A part with its length before it.
+    /// Reads a length-prefixed part.
     fn part(&mut self) -> Result<&'a [u8], No> {
         let length = self.number()?;
         if length > MOST {
@@ -89,7 +87,7 @@ impl Frames {
         Self { stream, waiting: Vec::new(), term: 0, index: 0, is_lost: false }
     }
 
-    /// Takes what has come.
+    /// Buffers received bytes.
     pub fn add(&mut self, bytes: &[u8]) {
         self.waiting.extend_from_slice(bytes);
     }
@@ -160,7 +158,7 @@ fn decode(bytes: &[u8]) -> Result<Message, No> {
 }
 
 impl Frame {
-    /// What its message says; `None` for a sign of life, and for what can't be decoded.
+    /// The frame's message; `None` for keepalives and undecoded frames.
     pub fn message(&self) -> Option<RaftMessage> {
         match &self.content {
             Content::Message(message) => Some(message.told()),
@@ -168,7 +166,7 @@ impl Frame {
         }
     }
 
-    /// Whether it is a mere sign of life, which changes nothing for what comes after it.
+    /// Whether this is a keepalive, which does not affect later frames.
     pub fn is_alive(&self) -> bool {
         self.content == Content::Alive
     }
@@ -177,8 +175,8 @@ impl Frame {
         self.content == Content::Undecoded
     }
 
-    /// The same append with all that it says, for a reader who has not had the one before. `from` and `to` are the members'
-    /// ids. Anything else stays as it is.
+    /// Encodes an abbreviated append in full, for a receiver that missed the previous frame. `from` and `to` are etcd's
+    /// member ids. Other frames are returned unchanged.
     pub fn whole(&self, from: u64, to: u64) -> Bytes {
         match &self.content {
             Content::Message(message) if self.bytes.first() == Some(&1) => {
@@ -191,13 +189,13 @@ impl Frame {
     }
 }
 
-/// The message of a request that carries one.
+/// Decodes the body of a request that carries a single message.
 pub(super) fn single(body: &[u8]) -> Option<RaftMessage> {
     Message::decode(body).ok().map(|message| message.told())
 }
 
 impl Frames {
-    /// What has come and is not part of a frame that was returned.
+    /// The buffered bytes after the last returned frame.
     pub(super) fn rest(self) -> Bytes {
         self.waiting.into()
     }
@@ -214,7 +212,7 @@ mod tests {
     const APPEND: &[u8] = include_bytes!("../../tests/etcd/wire/append.bin");
     const MESSAGE: &[u8] = include_bytes!("../../tests/etcd/wire/message.bin");
 
-    /// Cuts bytes that come in pieces of chance length.
+    /// Feeds the bytes to a decoder in chunks of random length.
     fn frames(stream: Stream, bytes: &[u8], seed: u64) -> Vec<Frame> {
         let (mut rng, mut rest) = (Rng::new(seed, 0), bytes);
         let (mut cutter, mut frames) = (Frames::new(stream), Vec::new());
@@ -235,7 +233,7 @@ mod tests {
         assert!(appends.iter().all(|message| message.kind == Kind::App && message.term > 0));
         let entries = appends.iter().flat_map(|message| &message.entries);
         assert!(entries.clone().any(|entry| entry.what == "set color blue"));
-        // Each says where its entries belong, whether or not that stood in it.
+        // Every append has its index, also those that were abbreviated on the wire.
         for message in &appends {
             assert!(message.entries.first().is_none_or(|entry| entry.index == message.index + 1));
         }

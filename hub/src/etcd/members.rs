@@ -1,5 +1,4 @@
-//! Where the members are found. Etcd keeps the addresses of its members with their data, so that they stay as they were when
-//! the cluster is started again.
+//! The members' ports. Etcd stores peer addresses with its data, so a restarted cluster must get the same ports.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -15,11 +14,11 @@ use serde::{Deserialize, Serialize};
 /// The ports of a member, all on this machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Ports {
-    /// Where the others believe it to be: ours.
+    /// The port of our proxy, which is advertised to the peers.
     pub(super) gate: u16,
-    /// Where it listens to the others.
+    /// The member's own port for peers.
     pub(super) peer: u16,
-    /// Where it listens to clients.
+    /// The member's port for clients.
     pub(super) client: u16,
 }
 
@@ -50,10 +49,8 @@ const FILE: &str = "cluster.json";
 pub(super) const LOCK: &str = "lock";
 
 impl Addresses {
-    /// Those of the cluster whose data lies in a folder, or of a new one with this number of members.
-    ///
-    /// # Errors
-    /// That the folder has something else, or can't be written.
+    /// Loads the addresses from a data folder, or allocates them for a new cluster of `members`. Fails if the folder
+    /// holds unrelated files or can't be written.
     pub(super) fn of(folder: &Path, members: u32) -> Result<Self> {
         let file = folder.join(FILE);
         let is_new = "Use `--new` to start a new cluster.";
@@ -73,10 +70,7 @@ impl Addresses {
         Ok(addresses)
     }
 
-    /// Removes the members' data, and nothing else.
-    ///
-    /// # Errors
-    /// That the folder has something of others and nothing of a cluster, or that it can't be removed.
+    /// Deletes the members' data, and nothing else. Fails if the folder holds unrelated files and no cluster.
     pub(super) fn forget(folder: &Path) -> Result<()> {
         if !folder.join(FILE).exists() && has_others(folder) {
             return Err(not_own(folder));
@@ -117,17 +111,14 @@ impl Addresses {
         Some(self.of_node(node)?.peer)
     }
 
-    /// The member that the others know by this port: ours, or its own where they talk past this program.
+    /// The member that advertises this port: its proxy's, or its own if the proxy is bypassed.
     pub(super) fn at_gate(&self, port: u16) -> Option<u32> {
         let kept = self.lock();
         let mut members = kept.members.iter();
         members.find(|(_, ports)| [ports.gate, ports.peer].contains(&port)).map(|(node, _)| *node)
     }
 
-    /// Finds ports for another member.
-    ///
-    /// # Errors
-    /// That there are none, or that they can't be kept.
+    /// Allocates and saves ports for a new member.
     pub(super) fn add(&self, node: u32) -> Result<Ports> {
         let ports = free_ports()?;
         self.lock().members.insert(node, ports);
@@ -135,15 +126,13 @@ impl Addresses {
         Ok(ports)
     }
 
-    /// # Errors
-    /// That it can't be written down.
     pub(super) fn remove(&self, node: u32) -> Result<()> {
         self.lock().members.remove(&node);
         self.write()
     }
 }
 
-/// Whether there is anything but the lock.
+/// Whether the folder contains anything but the lock file.
 fn has_others(folder: &Path) -> bool {
     let entries = fs::read_dir(folder).into_iter().flatten().filter_map(Result::ok);
     entries.into_iter().any(|entry| entry.file_name() != LOCK)
@@ -156,20 +145,19 @@ fn not_own(folder: &Path) -> anyhow::Error {
     )
 }
 
-/// Where to look for ports. Systems take those of outgoing connections from above (Linux from 32768, others from 49152): such
-/// a connection could have a member's port just when that member starts, or starts again.
+/// Below the ephemeral ports (from 32768 on Linux, from 49152 elsewhere), because an outgoing connection could take
+/// such a port just before its member starts or restarts.
 const PORTS: Range<u16> = 16_384..32_768;
 
-/// Three ports that nobody uses now, and that no outgoing connection gets.
 fn free_ports() -> Result<Ports> {
     Ok(Ports { gate: free_port()?, peer: free_port()?, client: free_port()? })
 }
 
-/// No two calls get the same one: a member listens only a while after it has got its port.
+/// Successive calls return different ports, since a member binds its port only some time after the allocation.
 fn free_port() -> Result<u16> {
     static TRIED: AtomicU32 = AtomicU32::new(0);
     let count = u32::from(PORTS.end - PORTS.start);
-    // Programs that run beside each other begin at places that lie apart.
+    // Concurrent processes start at different offsets.
     let begin = std::process::id().wrapping_mul(97);
     let next = || begin.wrapping_add(TRIED.fetch_add(1, Ordering::Relaxed)) % count;
     let ports = (0..count).map(|_| PORTS.start + u16::try_from(next()).unwrap_or_default());
@@ -191,7 +179,7 @@ mod tests {
         });
         let all = all.collect::<Vec<_>>();
         assert_eq!(all.iter().collect::<BTreeSet<_>>().len(), all.len());
-        // An outgoing connection: the system chooses where it begins.
+        // The OS picks the source port of an outgoing connection.
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
         let begins = std::net::TcpStream::connect(listener.local_addr().unwrap()).unwrap();
         let begins = begins.local_addr().unwrap().port();

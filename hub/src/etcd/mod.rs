@@ -1,9 +1,9 @@
 //! A real etcd cluster: its processes, and the wire between them.
 //!
-//! Every member is told addresses of ours for the others, so that all that members say to each other passes through here
-//! ([`proxy`]). The messages are decoded ([`frames`], [`raftpb`]), kept on their way for as long as the network says, and
-//! written down in the journal (both in [`live`](crate::live)). [`processes`] has the members' processes, [`api`] asks them as
-//! any client of etcd does, and [`actions`] does what the script language can say.
+//! Members advertise the addresses of our [`proxy`], so all their traffic passes through this process. Messages are
+//! decoded ([`frames`], [`raftpb`]), delayed by the network, and recorded in the journal (both in
+//! [`live`](crate::live)). [`processes`] supervises the members, [`api`] is a client of etcd, and [`actions`] performs
+//! script actions.
 //!
 //! A cluster that somebody else runs is seen through the API alone ([`Endpoints`]).
 
@@ -31,10 +31,8 @@ pub use endpoints::Endpoints;
 pub use frames::{Frame, Frames, Stream};
 pub use program::Program;
 
-/// The commands of a script, each with its line.
-///
-/// # Errors
-/// The first line that can't be read, or that etcd can't do.
+/// Parses a script into commands with their line numbers. Fails at the first line that is invalid or that etcd does not
+/// support.
 pub fn read_script(text: &str) -> anyhow::Result<Vec<(usize, Command)>> {
     crate::live::read_script(text, System::Etcd)
 }

@@ -1,4 +1,5 @@
-//! The members' processes. None outlives this program: the system ends them with the thread that started them.
+//! The members' processes. On Linux, the kernel kills them when the thread that started them ends, so none outlives
+//! this process.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -17,11 +18,10 @@ use super::program::Program;
 use crate::live::Journal;
 use crate::platform::{self, Signal};
 
-/// A process that runs.
 struct Running {
     pid: u32,
     is_paused: bool,
-    /// Tells its watcher to end it, and gets an answer when it has ended.
+    /// Asks the supervising task to kill the process. The task replies once the process has exited.
     end: mpsc::Sender<oneshot::Sender<()>>,
 }
 
@@ -38,7 +38,7 @@ pub(super) struct Processes {
 pub(super) struct Others {
     /// `n1=http://127.0.0.1:1234,...`, with itself.
     pub(super) initial_cluster: String,
-    /// Whether the cluster is there already.
+    /// Whether the member joins an existing cluster.
     pub(super) exists: bool,
 }
 
@@ -56,10 +56,7 @@ impl Processes {
         lock(&self.running)
     }
 
-    /// Starts a member's process.
-    ///
-    /// # Errors
-    /// That the system refuses.
+    /// Starts a member's process, and a task that supervises it.
     pub(super) fn start(&self, node: u32, ports: Ports, others: &Others) -> Result<()> {
         let log = self.log(node);
         let written =
@@ -88,7 +85,7 @@ impl Processes {
                 Some(answer) = ends.recv() => {
                     kill(&mut child).await;
                     lock(&running).remove(&node);
-                    // Whoever has asked may be gone.
+                    // The caller may have stopped waiting.
                     let _ = answer.send(());
                 }
             }
@@ -99,7 +96,7 @@ impl Processes {
     fn command(&self, node: u32, ports: Ports, others: &Others) -> Command {
         let url = |port: u16| format!("http://127.0.0.1:{port}");
         let mut command = match cfg!(target_os = "linux") {
-            // It ends with this program, however that ends.
+            // Make the kernel kill etcd when this process exits, for whatever reason.
             true => {
                 let mut command = Command::new("setpriv");
                 command.args(["--pdeathsig", "KILL"]).arg(&self.program.file);
@@ -126,29 +123,23 @@ impl Processes {
         ];
         command.arg("--data-dir").arg(self.data(node));
         command.args(arguments.map(|(name, value)| format!("--{name}={value}")));
-        // It refuses other processors without this word, and runs on them with it.
+        // Etcd refuses to start on some architectures without this variable, though it works there.
         command.env("ETCD_UNSUPPORTED_ARCH", std::env::consts::ARCH.replace("aarch64", "arm64"));
         command
     }
 
-    /// Ends a process at once.
-    ///
-    /// # Errors
-    /// That it does not run.
+    /// Kills a member's process and waits for its exit. Fails if it is not running.
     pub(super) async fn kill(&self, node: u32) -> Result<()> {
         let end = self.lock().get(&node).map(|running| running.end.clone());
         let end = end.with_context(|| format!("n{node} is already down"))?;
         let (answer, ended) = oneshot::channel();
         end.send(answer).await.ok().with_context(|| format!("n{node} has just stopped"))?;
-        // Its watcher answers, or has ended with it.
+        // The supervising task replies, or has ended because the process exited.
         let _ = ended.await;
         Ok(())
     }
 
-    /// Lets a process stand still, or go on.
-    ///
-    /// # Errors
-    /// That it does not run, or does so already.
+    /// Pauses or resumes a process. Fails if it is down or already in that state.
     pub(super) fn pause(&self, node: u32, is_paused: bool) -> Result<()> {
         let mut running = self.lock();
         let Some(process) = running.get_mut(&node) else { bail!("n{node} is down") };
@@ -171,10 +162,7 @@ impl Processes {
         self.lock().get(&node).is_some_and(|running| running.is_paused)
     }
 
-    /// Empties a member's disk.
-    ///
-    /// # Errors
-    /// That the system refuses.
+    /// Deletes a member's data.
     pub(super) fn wipe(&self, node: u32) -> Result<()> {
         let folder = self.data(node);
         if folder.exists() {
@@ -189,7 +177,7 @@ impl Processes {
         self.data(node).exists()
     }
 
-    /// Why a member's process could not go on, if it said so.
+    /// The fatal error in a member's log; empty if there is none.
     pub(super) fn last_words(&self, node: u32) -> String {
         last_words(&self.log(node))
     }
@@ -204,7 +192,7 @@ impl Processes {
 }
 
 async fn kill(child: &mut Child) {
-    // It has ended, or ends now.
+    // An error means that it has already exited.
     let _ = child.kill().await;
 }
 
@@ -212,7 +200,7 @@ fn lock(running: &Mutex<BTreeMap<u32, Running>>) -> MutexGuard<'_, BTreeMap<u32,
     running.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Why it could not go on, if it said so: etcd writes each line as JSON, with `msg` and `error`.
+/// The last fatal error in a log. Etcd writes each line as JSON, with `msg` and `error`.
 fn last_words(log: &Path) -> String {
     let text = fs::read_to_string(log).unwrap_or_default();
     let reason = |line: &str| {

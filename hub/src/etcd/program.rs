@@ -1,23 +1,19 @@
-//! The program `etcd`: which one it is, and whether this hub knows how to talk to it.
+//! The `etcd` executable, and the check of its version.
 
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
 use tokio::process::Command;
 
-/// An etcd that can be started.
 #[derive(Clone, Debug)]
 pub struct Program {
     pub(super) file: PathBuf,
-    /// `3.5.1`.
+    /// For example `3.5.1`.
     pub(super) version: String,
 }
 
 impl Program {
-    /// Asks a program for its version.
-    ///
-    /// # Errors
-    /// That there is none, that it is no etcd, or that it is older than 3.4.
+    /// Runs `file --version`. Fails unless it is etcd 3.4 or later.
     pub async fn at(file: &Path) -> Result<Self> {
         let output = Command::new(file).arg("--version").output().await.with_context(|| {
             format!(

@@ -1,8 +1,8 @@
-//! Between the members: each request of one to another comes here, and is passed on with what it carries.
+//! The proxy between etcd members: it sees, delays and drops their messages.
 //!
-//! Bytes are passed on as they came. The one exception is the append after one that was dropped, which is sent whole, since
-//! its reader could not count along (see [`frames`](super::frames)). A link that is cut lets no message through: its
-//! connections end, as they do where a network fails.
+//! Bytes are forwarded unchanged, except for the append after a dropped one, which is encoded in full because the
+//! receiver's state is out of date (see [`frames`](super::frames)). Cutting a link closes its connections, as a real
+//! network failure does.
 
 use std::collections::VecDeque;
 use std::convert::Infallible;
@@ -36,29 +36,29 @@ pub(super) fn http() -> Http {
     Client::builder(TokioExecutor::new()).build(connector)
 }
 
-/// How many frames may wait on their way in one stream: then its sender waits, as for a slow network.
+/// The limit of frames in flight per stream. Beyond it the sender blocks, as on a slow network.
 const QUEUE: usize = 512;
 
-/// How soon a receiver is tried again that takes nothing.
+/// The delay before retrying a receiver whose buffer is full.
 const AGAIN: Duration = Duration::from_millis(20);
 
-/// The longest single message, in bytes; longer ones have a way of their own.
+/// The size limit of a single message, in bytes. Snapshots have their own route.
 const MOST: usize = 64 * 1024 * 1024;
 
-/// In front of one member.
+/// The proxy in front of one member.
 #[derive(Clone)]
 pub(super) struct Gate {
-    /// The member that is asked here.
+    /// The member behind this proxy.
     pub(super) node: u32,
     pub(super) network: Arc<Network>,
     pub(super) addresses: Arc<Addresses>,
     pub(super) http: Http,
 }
 
-/// Serves for ever.
+/// Serves until the task is aborted.
 pub(super) async fn serve(listener: TcpListener, gate: Gate) {
     let router = Router::new().fallback(pass).with_state(gate);
-    // It ends with the hub alone.
+    // `axum::serve` never returns.
     let _ = axum::serve(listener, router).await;
 }
 
@@ -83,7 +83,7 @@ fn cut() -> Response {
 }
 
 impl Gate {
-    /// The member that asks, by the address that it says it has.
+    /// The calling member, identified by the peer URL that it advertises.
     fn caller(&self, headers: &HeaderMap) -> Option<u32> {
         let urls = headers.get("x-peerurls")?.to_str().ok()?;
         let port =
@@ -91,7 +91,7 @@ impl Gate {
         self.addresses.at_gate(port)
     }
 
-    /// Passes a request on, and its answer back.
+    /// Forwards a request to the member, and returns its response.
     async fn forward(&self, mut request: Request) -> Response {
         let Some(port) = self.addresses.peer_port(self.node) else { return cut() };
         let path = request.uri().path_and_query().map_or("/", |path| path.as_str());
@@ -104,7 +104,7 @@ impl Gate {
         }
     }
 
-    /// One message in a request of its own.
+    /// Proxies a request that carries a single message.
     async fn single(&self, request: Request, link: Link) -> Response {
         let (parts, body) = request.into_parts();
         let Ok(body) = to_bytes(body, MOST).await else { return cut() };
@@ -123,13 +123,13 @@ impl Gate {
             }
             fate => {
                 self.network.ends(id, fate);
-                // A network that loses a message tells nobody.
+                // Report success: a network does not tell the sender about a lost message.
                 if fate == Fate::Dropped { StatusCode::NO_CONTENT.into_response() } else { cut() }
             }
         }
     }
 
-    /// A snapshot: its message, and then the whole store.
+    /// Proxies a snapshot: one message, followed by the whole store.
     async fn snapshot(&self, request: Request, link: Link) -> Response {
         let (parts, body) = request.into_parts();
         let (mut body, mut frames) = (body.into_data_stream(), Frames::new(Stream::Message));
@@ -160,7 +160,7 @@ impl Gate {
         response
     }
 
-    /// Waits until a message is there, or will never be.
+    /// Waits until a message is due, dropped or cut off.
     async fn arrives(&self, id: u64, link: Link) -> Fate {
         let mut changes = self.network.changes();
         loop {
@@ -177,7 +177,7 @@ impl Gate {
         }
     }
 
-    /// A long answer that is a stream of messages, from the member that is asked to the one that asks.
+    /// Proxies a streaming response. Its messages flow from the called member to the caller.
     async fn stream(&self, request: Request, link: Link, stream: Stream) -> Response {
         if self.network.is_cut(link) {
             return cut();
@@ -203,7 +203,7 @@ impl Gate {
     }
 }
 
-/// The ids of the member that is asked and of the one that asks, as they stand in the request of a stream.
+/// Etcd's ids of the called member and of the caller, from the headers of a stream request.
 fn ids(request: &Request) -> (u64, u64) {
     let header = |name: &str| {
         let text = request.headers().get(name)?.to_str().ok()?;
@@ -218,14 +218,14 @@ fn stream_of(
     stream::unfold(from, |mut from| async { Some((from.recv().await?, from)) })
 }
 
-/// Carries the frames of one stream.
+/// Relays the frames of one stream.
 struct Carrier {
     network: Arc<Network>,
     link: Link,
     /// The ids of the sender and of the receiver.
     ids: (u64, u64),
     frames: Frames,
-    /// What is on its way, each with its number if it is a message.
+    /// The frames in flight, each with its id if it is a message.
     waiting: VecDeque<(Option<u64>, Frame)>,
     to: Sender<Result<Bytes, Infallible>>,
     /// Whether the frame before the next one was dropped.
@@ -263,7 +263,7 @@ impl Carrier {
                 self.network.undecoded(self.link);
             }
             if frame.is_alive() && self.to.try_send(Ok(frame.bytes.clone())).is_ok() {
-                // The connection lives on while a message is held on it.
+                // Keepalives overtake delayed messages, so that the connection does not time out.
                 continue;
             }
             let id = frame.message().map(|message| self.network.send(self.link, message));
@@ -271,7 +271,7 @@ impl Carrier {
         }
     }
 
-    /// Passes on what is due, in its order. Returns when to look again.
+    /// Forwards the frames that are due, in order. Returns when to check again.
     fn pass_on(&mut self) -> Option<Instant> {
         while let Some((id, frame)) = self.waiting.front() {
             let verdict = id.map_or(Verdict::Goes, |id| self.network.verdict(id));
@@ -287,7 +287,7 @@ impl Carrier {
                     };
                     match self.to.try_reserve() {
                         Ok(place) => {
-                            // It is written down before anybody can answer it.
+                            // Record the arrival first, so that it precedes any reply in the trace.
                             id.iter().for_each(|id| self.network.ends(*id, Fate::Arrived));
                             place.send(Ok(bytes));
                             self.has_gap &= !has_gap;
@@ -306,7 +306,7 @@ impl Carrier {
         None
     }
 
-    /// The connection ends, and what was on its way with it. What was let through before still arrives.
+    /// Closes the stream. Frames in flight are lost; those already forwarded still arrive.
     fn breaks_off(self) {
         for id in self.waiting.iter().filter_map(|(id, _)| *id) {
             self.network.ends(id, Fate::Cut);
@@ -330,7 +330,7 @@ mod tests {
         (listener, port)
     }
 
-    /// A member that answers with a recorded stream, and another that asks for it.
+    /// A fake member answers with a recorded stream, which a peer requests through the proxy.
     #[tokio::test]
     async fn what_is_let_through_arrives_byte_for_byte() {
         const BYTES: &[u8] = include_bytes!("../../tests/etcd/wire/append.bin");

@@ -1,5 +1,5 @@
-//! The messages between members, as etcd's `raftpb` and `etcdserverpb` have them: the fields that are shown, by their
-//! numbers. What else a message has is passed on unread.
+//! The protobuf messages of etcd's `raftpb` and `etcdserverpb`, reduced to the fields that Kvorum shows. Other fields
+//! are forwarded without being decoded.
 
 use kvorum::observed::{self, Kind, RaftMessage};
 use kvorum::playground::{Command, Key, Value};
@@ -11,7 +11,7 @@ pub(super) struct Message {
     pub(super) kind: i32,
     #[prost(uint64, tag = "2")]
     pub(super) to: u64,
-    /// 0 for the connection's own sign of life.
+    /// 0 in a keepalive.
     #[prost(uint64, tag = "3")]
     pub(super) from: u64,
     #[prost(uint64, tag = "4")]
@@ -60,17 +60,17 @@ struct Metadata {
     term: u64,
 }
 
-/// A change of the members, in an entry of its own kind.
+/// A membership change, which has its own entry type.
 #[derive(Clone, Copy, PartialEq, prost::Message)]
 struct ConfChange {
     #[prost(int32, tag = "2")]
     kind: i32,
 }
 
-/// What an entry asks of the store.
+/// The store request in a normal entry.
 #[derive(Clone, PartialEq, prost::Message)]
 struct Request {
-    /// Of the older store, in which members keep their names and the cluster its version.
+    /// For the v2 store, which holds the members' names and the cluster version.
     #[prost(message, optional, tag = "2")]
     v2: Option<RequestV2>,
     #[prost(message, optional, tag = "4")]
@@ -125,14 +125,14 @@ struct Compare {
     key: Vec<u8>,
 }
 
-/// A part whose presence alone is told.
+/// A field of which only the presence matters.
 #[derive(Clone, Copy, PartialEq, prost::Message)]
 struct Nothing {}
 
-/// The number of an append.
+/// The message type of an append (`MsgApp`).
 pub(super) const APP: i32 = 3;
 
-/// Of a candidate whom the leader has asked to stand.
+/// The context of a vote request during a leadership transfer.
 const TRANSFER: &[u8] = b"CampaignTransfer";
 
 /// The kinds of messages, by their numbers from 2 on.
@@ -157,7 +157,7 @@ const KINDS: [Kind; 17] = [
 ];
 
 impl Message {
-    /// What is shown of it.
+    /// Converts to the trace's form of a message.
     pub(super) fn told(&self) -> RaftMessage {
         let kind = usize::try_from(self.kind - 2).ok().and_then(|kind| KINDS.get(kind));
         let metadata = self.snapshot.as_ref().and_then(|snapshot| snapshot.metadata);
@@ -200,7 +200,7 @@ fn change(data: &[u8]) -> String {
     .to_string()
 }
 
-/// A command as the script language writes it, where that has it.
+/// Describes an entry's command, in the script language if possible.
 fn command(data: &[u8]) -> String {
     let Ok(request) = Request::decode(data) else { return "not decoded".to_string() };
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();

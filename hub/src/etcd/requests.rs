@@ -1,4 +1,4 @@
-//! Clients' requests: each asks one member, and its way is written down.
+//! Translates client operations to etcd's API, and records them in the journal.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use super::cluster::Cluster;
 use crate::live::unanswered;
 
 impl Cluster {
-    /// Sends a client's request to a member, or to the one that leads, and waits for the answer.
+    /// Sends a client's request to `via` or to the leader, and waits for the answer.
     pub(super) async fn request(
         &self,
         client: ClientId,
@@ -28,7 +28,7 @@ impl Cluster {
         self.requests.follow(client, operation, via, to, answer).await
     }
 
-    /// Whom a client asks that has no wish: the leader, or any member that runs.
+    /// The default target of a request: the leader, or any running member.
     fn whom(&self) -> u32 {
         let leader = self.journal.look(|cluster| cluster.leader()).map(|node| node.0);
         let is_up = |node: &u32| self.processes.runs(*node) && !self.processes.is_paused(*node);
@@ -38,10 +38,7 @@ impl Cluster {
 }
 
 impl Api {
-    /// Asks a member, by its number and address, for a client's operation.
-    ///
-    /// # Errors
-    /// That it does not answer in time, or refuses.
+    /// Performs a client's operation on the member with this number and URL.
     pub(super) async fn operate(
         &self,
         (node, url): (u32, &str),
@@ -51,14 +48,14 @@ impl Api {
         let (path, question) = question(operation).ok_or(Failed::Unanswered)?;
         match self.ask(url, path, &question, patience).await {
             Ok(answer) => Ok(told(operation, &answer)),
-            // It serves stale reads alone.
+            // A learner serves only stale reads.
             Err(Failed::Refused(why)) if why.contains("for learner") => Ok(Told::NoVote { node }),
             Err(failed) => Err(failed),
         }
     }
 }
 
-/// What etcd is asked for an operation.
+/// The API path and request body for an operation.
 fn question(operation: &Operation) -> Option<(&'static str, Value)> {
     Some(match operation {
         Operation::Write(Command::Set { key, value }) => {

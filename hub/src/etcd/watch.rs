@@ -1,4 +1,4 @@
-//! Asks the members what they say of themselves, again and again, and writes down what is new.
+//! Polls the members' status and stores, and records changes in the journal.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,10 +14,10 @@ use super::api::{decoded, number, status};
 use super::cluster::Cluster;
 use super::members::Ports;
 
-/// How often each member is asked.
+/// How often each member is polled.
 const EVERY: Duration = Duration::from_millis(250);
 
-/// How long one may take: one that stands still does not answer.
+/// Short, because a paused member never answers.
 const PATIENCE: Duration = Duration::from_millis(1_000);
 
 /// How many keys of a store are shown.
@@ -28,12 +28,12 @@ const KEYS: u32 = 100;
 struct Told {
     statuses: BTreeMap<u32, Status>,
     stores: BTreeMap<u32, What>,
-    /// The numbers of the members, by etcd's ids.
+    /// Maps etcd's member ids to node numbers.
     ids: BTreeMap<u64, u32>,
 }
 
 impl Cluster {
-    /// Watches for ever.
+    /// Polls until the task is aborted.
     pub(super) async fn watch(self: Arc<Self>) {
         let mut told = Told::default();
         loop {
@@ -56,7 +56,7 @@ impl Cluster {
         let Ok(answer) = ask("maintenance/status", json!({})).await else { return };
         let leader = number(&answer, "leader");
         let is_strange = leader != 0 && !told.ids.contains_key(&leader);
-        // Without a majority nobody confirms who belongs to the cluster, and this one says what it knows.
+        // The list is read locally, because a linearizable read fails without a majority.
         let leads = self.journal.look(|cluster| cluster.leader()) == Some(NodeId(node));
         if (is_strange || leads)
             && let Ok(members) = ask("cluster/member/list", json!({ "linearizable": false })).await
@@ -79,13 +79,13 @@ impl Cluster {
         }
     }
 
-    /// What a member's own store has.
+    /// Reads a member's local store.
     async fn store_of(&self, node: u32, ports: Ports) -> Option<What> {
         // From the first key (a zero byte) on, without an end.
         let all =
             json!({ "key": "AA==", "range_end": "AA==", "limit": KEYS, "serializable": true });
         let answer = self.api.ask(&ports.url(), "kv/range", &all, PATIENCE).await.ok()?;
-        // A learner does not tell it.
+        // Learners refuse this request.
         let hash = self.api.ask(&ports.url(), "maintenance/hash", &json!({}), PATIENCE).await;
         let pairs = answer.get("kvs").and_then(Value::as_array).into_iter().flatten();
         let pair =

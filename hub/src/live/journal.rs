@@ -8,7 +8,7 @@ use kvorum::playground::{Action, Duration, Time};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-/// How much of the trace is kept for pages that come late, in bytes.
+/// The size limit of the trace that is kept for pages that connect later, in bytes.
 const KEPT: usize = 48 * 1024 * 1024;
 
 /// The trace so far. Writing never waits for a reader.
@@ -23,14 +23,14 @@ pub struct Journal {
 #[derive(Default)]
 struct Written {
     text: String,
-    /// How many bytes were forgotten before it.
+    /// The offset of `text` in the whole trace, after old events were discarded.
     forgotten: usize,
-    /// The cluster as the trace tells it.
+    /// The cluster's state according to the trace.
     cluster: observed::Cluster,
 }
 
 impl Journal {
-    /// Begins the trace of this cluster now.
+    /// Starts a trace, with now as time zero.
     pub(crate) fn new(about: About) -> Self {
         let (version, _) = watch::channel(0);
         let journal = Self {
@@ -62,7 +62,7 @@ impl Journal {
         Time::ZERO + span(instant.saturating_duration_since(self.began))
     }
 
-    /// Writes an event down, as of now.
+    /// Records an event at the current time.
     pub fn tell(&self, what: What) {
         {
             let mut written = self.lock();
@@ -77,18 +77,18 @@ impl Journal {
         self.version.send_modify(|version| *version += 1);
     }
 
-    /// Writes down that an action was carried out.
+    /// Records that an action was performed.
     pub fn did(&self, action: &Action) {
         self.tell(What::Done { action: action.to_string() });
     }
 
-    /// Looks at the cluster as it is known now.
+    /// Calls `look` with the cluster's observed state.
     pub fn look<T>(&self, look: impl FnOnce(&observed::Cluster) -> T) -> T {
         look(&self.lock().cluster)
     }
 
-    /// The lines after so many bytes, and how many there are then. Whoever is so far behind that some were forgotten gets
-    /// the trace again.
+    /// The trace from offset `bytes` on, and the offset of its end. A reader whose offset was discarded gets all that
+    /// is kept.
     pub fn after(&self, bytes: usize) -> (String, usize) {
         let written = self.lock();
         let from = bytes.saturating_sub(written.forgotten);
@@ -96,13 +96,13 @@ impl Journal {
         (text, written.forgotten + written.text.len())
     }
 
-    /// Tells that something was written since.
+    /// Subscribes to notifications of new events.
     pub fn listen(&self) -> watch::Receiver<u64> {
         self.version.subscribe()
     }
 }
 
-/// A real duration, as a trace has it.
+/// Converts a real duration to the trace's type.
 pub(crate) fn span(real: std::time::Duration) -> Duration {
     Duration::from_micros(u64::try_from(real.as_micros()).unwrap_or(u64::MAX))
 }
@@ -118,7 +118,7 @@ fn now_ms() -> u64 {
 }
 
 impl Written {
-    /// Forgets the earlier half, and says at the beginning how the cluster was when it ended.
+    /// Replaces the older half of the trace with events that summarize the cluster's state at the cut.
     fn forget_half(&mut self) {
         let middle = self.text.len() / 2;
         let Some(end) = self.text.as_bytes()[middle..].iter().position(|byte| *byte == b'\n')
@@ -130,7 +130,7 @@ impl Written {
             .lines()
             .next()
             .and_then(|line| trace::read(line).ok()?.first().map(|event| event.at));
-        // As it was in the middle, not as it is now: what is kept is told after it.
+        // Summarize the state at the cut, not the current one, because the kept events are applied on top.
         let mut cluster = observed::Cluster::default();
         for event in self.text.lines().filter_map(|line| trace::read(line).ok()).flatten() {
             cluster.apply(&event);

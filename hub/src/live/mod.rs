@@ -1,8 +1,8 @@
-//! What all real clusters have in common: those of [etcd](crate::etcd), and those of [any program](crate::nodes).
+//! The common parts of real clusters, of [etcd](crate::etcd) and of [any program](crate::nodes).
 //!
-//! Such a cluster is [`Live`]: it writes what happens into its [`Journal`], and carries out actions. Pages, terminals
-//! (`pages.rs`) and scripts (`script.rs`) need nothing else. A cluster whose messages pass through this program keeps them in
-//! a [`Network`](network::Network).
+//! Such a cluster implements [`Live`]: it records events in its [`Journal`], and performs actions. Pages, terminals
+//! (`pages.rs`) and scripts (`script.rs`) need nothing else. If its messages pass through this process, a
+//! [`Network`](network::Network) delays and drops them.
 
 mod journal;
 pub(crate) mod network;
@@ -25,12 +25,12 @@ pub use script::{read_script, run_script};
 
 /// A cluster that runs in real time.
 pub trait Live: Send + Sync + 'static {
-    /// What was seen so far.
+    /// The record of everything observed so far.
     fn journal(&self) -> &Arc<Journal>;
 
-    /// Carries out an action, or says why it can't. For a client's request it waits for the answer, and returns it.
+    /// Performs an action. For a client's request, waits for the answer and returns it.
     fn act<'a>(&'a self, action: &'a Action) -> BoxFuture<'a, Result<Option<Told>>>;
 
-    /// Ends the processes that this program has started, and stops watching.
+    /// Stops the processes that Kvorum started, and stops watching.
     fn end(&self) -> BoxFuture<'_, ()>;
 }

@@ -1,4 +1,4 @@
-//! The links between members: which are cut, how long a message takes, and what somebody does to one on its way.
+//! The network between real nodes: cut links, latency, and faults on single messages in flight.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -14,16 +14,15 @@ use tokio::time::Instant;
 
 use super::journal::Journal;
 
-/// One way from a member to another, by their numbers.
+/// A directed link: the numbers of sender and receiver.
 pub(crate) type Link = (u32, u32);
 
-/// All links.
 pub(crate) struct Network {
     journal: Arc<Journal>,
-    /// How long a message is kept on its way.
+    /// The delay added to each message.
     latency: Duration,
     state: Mutex<State>,
-    /// Grows when something has changed for messages on their way.
+    /// Wakes the tasks that hold messages when a link or a message's schedule changes.
     changes: watch::Sender<u64>,
 }
 
@@ -35,16 +34,16 @@ struct State {
 }
 
 struct Flight {
-    /// When it may go on.
+    /// When the message may be delivered.
     due: Instant,
     is_dropped: bool,
 }
 
-/// What becomes of a message that is first in its stream.
+/// The decision about the message at the head of a stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Verdict {
     Goes,
-    /// Not before then.
+    /// Hold it until this instant.
     Waits(Instant),
     Dropped,
 }
@@ -59,7 +58,7 @@ impl Network {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A message has left its sender. Returns its number.
+    /// Records that a message was sent, and returns its id.
     pub(crate) fn send(&self, link: Link, message: RaftMessage) -> u64 {
         let (id, due) = self.launch();
         let ((from, to), arrives_at) = (link, self.journal.time_of(due));
@@ -82,12 +81,10 @@ impl Network {
         (id, due)
     }
 
-    /// What becomes of a message now.
     pub(crate) fn verdict(&self, id: u64) -> Verdict {
         self.verdict_at(id, Instant::now())
     }
 
-    /// What becomes of a message at this instant.
     pub(crate) fn verdict_at(&self, id: u64, now: Instant) -> Verdict {
         match self.lock().flights.get(&id) {
             Some(flight) if flight.is_dropped => Verdict::Dropped,
@@ -96,7 +93,7 @@ impl Network {
         }
     }
 
-    /// A message has come to its end.
+    /// Records a message's fate, and removes it from those in flight.
     pub(crate) fn ends(&self, id: u64, fate: Fate) {
         if self.lock().flights.remove(&id).is_some() {
             self.journal.tell(What::Over { id, fate });
@@ -111,10 +108,8 @@ impl Network {
         self.lock().cuts.contains(&link)
     }
 
-    /// Partitions the cluster, heals it, or cuts or restores one link.
-    ///
-    /// # Errors
-    /// That the action names a node that does not exist, or a partition with one side.
+    /// Partitions the cluster, heals it, or cuts or restores one link. Fails for an unknown node, or a partition with
+    /// only one group.
     pub(crate) fn change_links(&self, action: &Action) -> Result<()> {
         let named: Vec<NodeId> = match action {
             Action::Partition(groups) => groups.concat(),
@@ -137,10 +132,8 @@ impl Network {
         Ok(())
     }
 
-    /// Drops, delays or delivers a message, and returns its number. The caller makes the [copy](Self::copy) for a duplicate.
-    ///
-    /// # Errors
-    /// That no such message is in flight.
+    /// Drops, delays or delivers a message, and returns its id. The caller makes the [copy](Self::copy) for a
+    /// duplicate. Fails if no such message is in flight.
     pub(crate) fn handle(&self, which: Which, handling: Handling) -> Result<u64> {
         let id = match which {
             Which::Numbered(id) => Some(id.0),

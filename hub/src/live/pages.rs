@@ -20,18 +20,18 @@ use super::script::Script;
 use crate::connection::Connection;
 use crate::terminal;
 
-/// What is new is told after so long, so that a busy wire makes few messages.
+/// New events are batched for this long, so that a busy cluster causes few messages.
 const GATHER: Duration = Duration::from_millis(10);
 
-/// How much of a trace goes into one message, in bytes.
+/// The limit of trace text per message, in bytes.
 const MOST: usize = 4 * 1024 * 1024;
 
-/// Talks to a page until one side ends it.
+/// Serves a page's connection until either side closes it.
 pub(crate) async fn talk(cluster: Arc<dyn Live>, mut connection: Connection) {
     let (to, mut answers) = unbounded_channel();
     let mut news = cluster.journal().listen();
     let mut read = 0;
-    // The first lines are there already.
+    // Send the existing trace at once.
     news.mark_changed();
     loop {
         tokio::select! {
@@ -61,7 +61,7 @@ pub(crate) async fn talk(cluster: Arc<dyn Live>, mut connection: Connection) {
     }
 }
 
-/// A text in parts of whole lines.
+/// Splits a text at line ends into parts that fit into a message.
 fn parts(text: &str) -> impl Iterator<Item = &str> {
     let mut rest = text;
     std::iter::from_fn(move || {
@@ -80,7 +80,7 @@ fn parts(text: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// Does what a page asks. That nobody hears the answer any more is no problem.
+/// Runs a page's command. The page may have disconnected; ignore send errors.
 async fn obey(cluster: Arc<dyn Live>, asked: FromPage, to: UnboundedSender<FromObserver>) {
     match asked {
         FromPage::Do(text) => {
@@ -103,7 +103,7 @@ async fn obey(cluster: Arc<dyn Live>, asked: FromPage, to: UnboundedSender<FromO
     }
 }
 
-/// Answers a terminal in the words of the original store.
+/// Answers a terminal's HTTP request in the format of the original store.
 pub(crate) async fn answer(State(cluster): State<Arc<dyn Live>>, request: Request) -> Response {
     let system = cluster.journal().system();
     terminal::respond(match terminal::read(request).await {
@@ -125,7 +125,7 @@ pub(crate) async fn answer(State(cluster): State<Arc<dyn Live>>, request: Reques
                     match cluster.act(&action).await {
                         Ok(Some(told)) => class::outside_answer(Some(&Answer::from(&told))),
                         Ok(None) => CurlAnswer::unavailable("there is no answer".to_string()),
-                        // Asking again would not help.
+                        // Not 503: a retry would not help.
                         Err(error) if error.is::<Unable>() && system != System::Etcd => {
                             CurlAnswer { status: 403, ..CurlAnswer::unavailable(error.to_string()) }
                         }

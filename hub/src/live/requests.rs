@@ -1,4 +1,4 @@
-//! Clients' requests: each goes to one node, and its way is written down.
+//! Records each client request and its answer in the journal, and delays both by the network's latency.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -14,7 +14,7 @@ use super::Journal;
 /// The requests to one cluster.
 pub(crate) struct Requests {
     journal: Arc<Journal>,
-    /// How long a request travels, and its answer.
+    /// The delay of a request, and again of its answer.
     latency: Duration,
     count: AtomicU64,
 }
@@ -24,7 +24,8 @@ impl Requests {
         Self { journal, latency, count: AtomicU64::new(0) }
     }
 
-    /// Lets a request travel to the node `to`, waits for `answer`, which asks that node, and lets the answer travel back.
+    /// Records and delays a request to the node `to`, awaits `answer`, which performs it, then records and delays the
+    /// reply.
     pub(crate) async fn follow(
         &self,
         client: ClientId,
@@ -48,7 +49,7 @@ impl Requests {
     }
 }
 
-/// What a client knows that got no answer.
+/// The outcome of an operation that got no answer.
 pub(crate) fn unanswered(operation: &Operation) -> Told {
     if matches!(operation, Operation::Read { .. }) { Told::Unread } else { Told::Unknown }
 }

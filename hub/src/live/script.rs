@@ -14,13 +14,13 @@ use tokio::time::{Instant, timeout_at};
 
 use super::{Journal, Live};
 
-/// How long an expectation may take to be met: what is seen comes a little after what is so.
+/// How long an expectation may take to be met: observations lag behind the real cluster.
 const PATIENCE: Duration = Duration::from_secs(15);
 
-/// Where a line goes that is printed.
+/// A sink for output lines.
 pub(super) type Print = Arc<dyn Fn(String) + Send + Sync>;
 
-/// A script that runs.
+/// Executes script commands on a real cluster.
 #[derive(Clone)]
 pub(super) struct Script {
     cluster: Arc<dyn Live>,
@@ -28,10 +28,8 @@ pub(super) struct Script {
     print: Print,
 }
 
-/// The commands of a script, each with its line.
-///
-/// # Errors
-/// The first line that can't be read, or that this kind of system can't do.
+/// Parses a script into commands with their line numbers. Fails at the first line that is invalid or that `system` does
+/// not support.
 pub fn read_script(text: &str, system: System) -> Result<Vec<(usize, Command)>> {
     let commands = parse_script(text).map_err(|mistake| anyhow!("{mistake}"))?;
     for (line, command) in &commands {
@@ -54,10 +52,7 @@ impl Script {
         Self { cluster, answers: Arc::default(), print }
     }
 
-    /// Runs a text from a console.
-    ///
-    /// # Errors
-    /// What is wrong with a line, or could not be done.
+    /// Runs console input, up to the first line that fails.
     pub(super) async fn run(&self, text: &str) -> Result<()> {
         let commands = read_script(text, self.cluster.journal().system())?;
         let has_lines = commands.len() > 1;
@@ -75,7 +70,7 @@ impl Script {
         match command {
             Command::Act { action, background: true } => {
                 let (script, action) = (self.clone(), action.clone());
-                // Whoever waits for it asks for its answer.
+                // The result is dropped; a later command can check the client's answer.
                 tokio::spawn(async move { script.act(&action).await });
             }
             Command::Act { action, .. } => self.act(action).await?,
@@ -150,10 +145,7 @@ impl Script {
         self.answers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Waits until something is so.
-    ///
-    /// # Errors
-    /// What is instead when the time is over.
+    /// Waits until `condition` holds. The error describes the state that was observed when the wait timed out.
     async fn wait(&self, condition: &Condition, limit: Duration) -> Result<()> {
         let until = Instant::now() + limit;
         let mut news = self.cluster.journal().listen();
@@ -169,7 +161,7 @@ impl Script {
     }
 }
 
-/// Tells what happens as sentences, as `kvorum run` does for a simulated cluster.
+/// Prints events as sentences, as `kvorum run` does for a simulated cluster.
 struct Story {
     cluster: observed::Cluster,
     read: usize,
@@ -188,11 +180,10 @@ impl Story {
     }
 }
 
-/// Runs a whole script on a cluster of its own, and tells what happens.
+/// Runs a whole script on a fresh cluster, and prints the events.
 ///
-/// # Errors
-/// The first line that can't be read, can't be done, or is not as expected; or a property that is broken, unless the script
-/// expects that.
+/// Fails at the first line that is invalid, can't be performed, or has an unmet expectation. Also fails if a property
+/// is broken, unless the script expects a violation.
 pub async fn run_script(cluster: Arc<impl Live>, text: &str) -> Result<()> {
     let commands = read_script(text, cluster.journal().system())?;
     let mut story = Story { cluster: observed::Cluster::default(), read: 0 };

@@ -1,4 +1,4 @@
-//! What the rest of the hub has of the live run: a handle, which tells its thread what to do.
+//! The handle through which the server's tasks send messages to the live run's thread.
 
 use std::sync::mpsc::Sender;
 
@@ -17,12 +17,12 @@ pub(crate) struct PageId(pub(super) u64);
 /// A page's queue.
 pub(crate) type ToPage = mpsc::Sender<FromHub>;
 
-/// The id that a participant's page has drawn.
+/// The random id that a participant's page chose.
 pub(crate) type ParticipantId = String;
 
-/// What the thread of the live run is told.
+/// A message to the live run's thread.
 pub(super) enum Message {
-    /// A terminal asks something, or a participant.
+    /// A request from a terminal or a participant.
     Ask {
         request: Asked,
         by: Option<ParticipantId>,
@@ -39,7 +39,7 @@ pub(super) enum Message {
     Left {
         page: PageId,
     },
-    /// Does something with the class, if there is one.
+    /// Runs a closure on the class, if there is one.
     Class(Box<dyn FnOnce(&mut Class) + Send>),
 }
 
@@ -51,8 +51,8 @@ pub(crate) struct Handle {
 }
 
 impl Handle {
-    /// Asks whoever plays the live run, for a terminal or for a participant. The answer comes in time, whatever becomes of
-    /// the request.
+    /// Sends a terminal's or participant's request to the player of the live run. Always answers, if need be with a
+    /// timeout.
     pub(crate) async fn ask(&self, request: Asked, by: Option<ParticipantId>) -> CurlAnswer {
         let (answer, answered) = oneshot::channel();
         self.tell(Message::Ask { request, by, answer });
@@ -68,7 +68,7 @@ impl Handle {
         }
     }
 
-    /// A page has connected. `None` where the thread has ended.
+    /// Registers a page's connection. Returns `None` if the thread has ended.
     pub(crate) async fn join(&self) -> Option<PageId> {
         let (page, drawn) = oneshot::channel();
         self.tell(Message::Join { page });
@@ -83,24 +83,24 @@ impl Handle {
         self.tell(Message::Left { page });
     }
 
-    /// Does something with the class, and returns what comes of it; `None` where there is none.
+    /// Runs `act` on the class and returns its result; `None` if there is no class.
     pub(crate) async fn with_class<T: Send + 'static>(
         &self,
         act: impl FnOnce(&mut Class) -> T + Send + 'static,
     ) -> Option<T> {
         let (done, result) = oneshot::channel();
-        // Whoever has gone by now needs no result.
+        // The caller may have stopped waiting.
         self.tell(Message::Class(Box::new(move |class| drop(done.send(act(class))))));
         result.await.ok()
     }
 
-    /// What a class is told, as it changes.
+    /// Subscribes to the class's broadcast.
     pub(crate) fn broadcast(&self) -> watch::Receiver<Broadcast> {
         self.broadcast.clone()
     }
 
     fn tell(&self, message: Message) {
-        // Where the thread has ended, what is in the message is dropped, and whoever waits for it sees that.
+        // If the thread has ended, the message's reply channel is dropped, which wakes the caller.
         let _ = self.messages.send(message);
     }
 }

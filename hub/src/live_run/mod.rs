@@ -1,8 +1,8 @@
-//! The live run, on a thread of its own: the hub plays it at life's pace, or a page does.
+//! The live run, on its own thread. Either the hub plays it in real time, or a page does.
 //!
-//! A page that takes it over, its *host*, gets it at its instant, and says from then on what it shows. When the page
-//! goes, the hub goes on from there. The page or the hub, whichever plays the run, answers terminals and participants,
-//! and all followers see what it shows.
+//! A page that takes the run over, its *host*, gets it at the current instant and from then on reports what it shows.
+//! When the host disconnects, the hub continues from there. The current player answers terminals and participants, and
+//! all followers see what it shows.
 //!
 //! A run is handed over as the text of its archive, with its position.
 #![expect(clippy::disallowed_methods, reason = "the live run is played in real time")]
@@ -29,14 +29,14 @@ use crate::platform;
 use crate::token::Token;
 use handle::Message;
 
-/// The real time between two pieces of the time of the hub's cluster.
+/// How often the hub advances its cluster.
 const TICK: Duration = Duration::from_millis(20);
 
-/// The real time between two things that a class is told.
+/// How often the class gets an update.
 const TELL: Duration = Duration::from_millis(100);
 
-/// How long the hub's cluster goes on after something was asked, or after its host has gone. Then it rests: a run that
-/// nobody watches would only take the next page longer to open.
+/// How long the hub keeps playing after the last request, or after the host left. Then it pauses: a run that nobody
+/// watches would only take longer for the next page to open.
 const AWAKE: Duration = Duration::from_secs(10);
 
 /// As fast as real time.
@@ -47,10 +47,7 @@ const NODES: u32 = 5;
 const SEED: u64 = 1;
 
 impl Handle {
-    /// Begins a live run with a new cluster. The page that plays the run of a class needs the token.
-    ///
-    /// # Errors
-    /// That no more threads can be started.
+    /// Starts the live run's thread, with a new cluster. With a class, only a page that has the token may play the run.
     pub(crate) fn start(class: Option<(Class, Token)>) -> Result<Self> {
         let (messages, receiver) = channel();
         let (telling, broadcast) = watch::channel(Broadcast::default());
@@ -62,10 +59,10 @@ impl Handle {
     }
 }
 
-/// Somebody who waits for an answer.
+/// A request that waits for its answer.
 struct Waiting {
     answer: oneshot::Sender<CurlAnswer>,
-    /// The page that was asked, and what. The hub asks its own cluster where there is none.
+    /// The page that the request was forwarded to, and the request. `None` if the hub's own cluster handles it.
     passed_on: Option<(PageId, Asked)>,
 }
 
@@ -78,7 +75,7 @@ impl Waiting {
 /// The player of the run: the hub or a page.
 enum Player {
     Hub(Box<Playground>),
-    /// The run is the one that it showed last.
+    /// `run` is the run that the page last reported.
     Page {
         page: PageId,
         to: ToPage,
@@ -89,19 +86,19 @@ enum Player {
 struct LiveRun {
     player: Player,
     class: Option<(Class, Token)>,
-    /// Whether the host does not know yet how the class is now.
+    /// Whether the class has changed since the host was last updated.
     is_class_new: bool,
     broadcast: watch::Sender<Broadcast>,
-    /// Tells the class what the hub plays, and when it did last.
+    /// Produces the class's updates while the hub plays. `told_at` is the time of the last update.
     teller: Teller,
     told_at: Instant,
     /// Until when the hub's own cluster plays.
     awake_until: Instant,
-    /// Where a browser keeps the run, if one does.
+    /// Where a browser has saved the run, if one has.
     kept_as: Option<KeptAs>,
     /// The speed that the last host had chosen.
     speed: Speed,
-    /// Whether a terminal has asked something, or a page has played it.
+    /// Whether a terminal has sent a request, or a page has played the run.
     is_used: bool,
     /// The position at which the last host left the run, until a terminal changes it.
     left_at: Option<Position>,
@@ -113,7 +110,7 @@ struct LiveRun {
 impl LiveRun {
     fn new(class: Option<(Class, Token)>, broadcast: watch::Sender<Broadcast>) -> Self {
         let mut playground = Playground::new(NODES, SEED);
-        // A speed is never refused.
+        // Setting the speed can't fail.
         let _ = playground.apply(Input::Speed(REAL_SPEED));
         Self {
             player: Player::Hub(Box::new(playground)),
@@ -133,7 +130,7 @@ impl LiveRun {
         }
     }
 
-    /// Plays until nobody can tell it anything any more.
+    /// Plays until all handles are dropped.
     fn play(mut self, messages: &Receiver<Message>) {
         let mut last = Instant::now();
         loop {
@@ -163,7 +160,7 @@ impl LiveRun {
                 self.is_class_new = true;
                 match class.permit(&participant, request) {
                     Ok(request) => self.ask(request, answer),
-                    // Whoever has gone by now needs no answer.
+                    // The requester may have disconnected.
                     Err(refused) => drop(answer.send(refused)),
                 }
             }
@@ -174,7 +171,7 @@ impl LiveRun {
             }
             Message::Join { page } => {
                 self.last_page += 1;
-                // A page that is gone by now has nothing to say.
+                // The page may have disconnected.
                 let _ = page.send(PageId(self.last_page));
             }
             Message::Said { page, message, to } => self.hear_page(page, message, to),
@@ -201,15 +198,15 @@ impl LiveRun {
         if Instant::now() > self.awake_until && !has_people {
             return;
         }
-        // What broke a property stops the cluster on a page, where somebody sees it. Here it goes on.
+        // A broken property pauses the run, so that a viewer can look at it. The hub just plays on.
         let _ = playground.apply(Input::Play);
-        // At the limits of a run time stands still, and whoever asks is told so.
+        // At a run's limits time stops, and requests are answered with that reason.
         let _ = playground.apply(Input::Advance(real));
         let answers = playground.take_outside_answers();
         self.pass_answers_on(answers);
     }
 
-    /// Tells the class what is new of what the hub plays, and everybody how the class is now.
+    /// Broadcasts the progress of the hub's run, and any change of the class.
     fn tell_class(&mut self) {
         let Some((class, _)) = &self.class else { return };
         if self.told_at.elapsed() < TELL {
@@ -228,7 +225,7 @@ impl LiveRun {
                 self.broadcast.send_modify(Broadcast::end);
             }
             let knows = |to: &ToPage| to.try_send(FromHub::Class(class.host_view())).is_ok();
-            // A host whose queue is full is told later.
+            // If the host's queue is full, try again next time.
             self.is_class_new = matches!(&self.player, Player::Page { to, .. } if !knows(to));
         }
     }
@@ -241,7 +238,7 @@ impl LiveRun {
 
     fn answer(&mut self, ticket: u64, answer: CurlAnswer) {
         if let Some(waiting) = self.waiting.remove(&ticket) {
-            // Whoever does not wait any more needs no answer.
+            // The requester may have stopped waiting.
             let _ = waiting.answer.send(answer);
         }
     }
@@ -261,12 +258,12 @@ impl LiveRun {
                 self.waiting.insert(ticket, Waiting { answer, passed_on });
                 return;
             }
-            // It does not listen any more.
+            // The host's queue is closed or full: take the run back.
             self.go_on_alone();
         }
         if self.has_open_question() {
             let body = "the lesson has asked a question, and the cluster waits for the host";
-            // Whoever does not wait any more needs no answer.
+            // The requester may have stopped waiting.
             return drop(answer.send(CurlAnswer::unavailable(body.to_string())));
         }
         let Player::Hub(playground) = &mut self.player else { return };
@@ -288,12 +285,13 @@ impl LiveRun {
         }
     }
 
-    /// Takes out who waits for this page's answer.
+    /// Removes and returns the request with this ticket, if it was forwarded to `page`.
     fn take_asked(&mut self, page: PageId, ticket: u64) -> Option<Waiting> {
         self.waiting.get(&ticket)?.is_passed_to(page).then(|| self.waiting.remove(&ticket))?
     }
 
-    /// What a page was asked it may answer also when it has left the run. The rest is the host's to say.
+    /// Handles a page's message. A former host may still answer its open requests; only the current host may change the
+    /// run or the class.
     fn hear_page(&mut self, page: PageId, message: FromPage, to: ToPage) {
         match message {
             FromPage::Offer { brings, token } => {
@@ -301,7 +299,7 @@ impl LiveRun {
                 if is_host {
                     self.offered(page, brings, to);
                 } else {
-                    // Whoever does not have the token takes part. A page that is gone by now does not.
+                    // A page without the token becomes a participant. It may have disconnected.
                     let _ = to.try_send(FromHub::Hosted);
                 }
             }
@@ -334,7 +332,7 @@ impl LiveRun {
         }
     }
 
-    /// What is new of what the host shows, if this page is the host.
+    /// Applies an update of the run, if this page is the host.
     fn shows(&mut self, page: PageId, news: News) {
         let has_class = self.class.is_some();
         let Some(run) = self.run_of(page) else { return };
@@ -348,14 +346,14 @@ impl LiveRun {
         }
     }
 
-    /// A page can play the run. The first one does.
+    /// Handles a page's offer to play the run. The first page to offer becomes the host.
     fn offered(&mut self, page: PageId, brings: Brings, to: ToPage) {
         let Player::Hub(playground) = &mut self.player else {
-            // A page that is gone by now does not play it.
+            // The page may have disconnected.
             let _ = to.try_send(FromHub::Hosted);
             return;
         };
-        // No request is lost on the way.
+        // Finish open requests, so that the handover loses none.
         let _ = playground.finish_outside_requests();
         let (answers, mut run) = (playground.take_outside_answers(), playground.archive());
         (run.speed, run.playing) = (self.speed, true);
@@ -375,7 +373,7 @@ impl LiveRun {
         }
     }
 
-    /// The host has gone: the hub plays on from where it was.
+    /// Takes the run back from the host, and continues at the host's last position.
     fn go_on_alone(&mut self) {
         let mut playground = Playground::new(NODES, SEED);
         if let Player::Page { run, .. } = &self.player {
@@ -387,14 +385,14 @@ impl LiveRun {
         if let Some((class, _)) = &mut self.class {
             class.set_host(false);
             self.is_class_new = true;
-            // Nobody looks anywhere.
+            // Clear the host's view.
             self.broadcast.send_modify(|now| now.look(Vec::new()));
         }
         self.teller.begin_anew();
         self.awake_until = Instant::now() + AWAKE;
     }
 
-    /// A page is gone, and can't answer what it was asked.
+    /// Fails the open requests of a page that has disconnected.
     fn end_requests_to(&mut self, page: PageId) {
         let lost = self.waiting.iter().filter(|(_, waiting)| waiting.is_passed_to(page));
         for ticket in lost.map(|(ticket, _)| *ticket).collect::<Vec<_>>() {
@@ -405,7 +403,7 @@ impl LiveRun {
     }
 }
 
-/// Opens a run and goes to the end of what was played of it.
+/// Opens a run and seeks to its end.
 fn open(playground: &mut Playground, run: Archive) {
     for input in [Input::Open(Box::new(run)), Input::SeekEnd] {
         let mut result = playground.apply(input);

@@ -1,4 +1,4 @@
-//! Does what the script language can say to a cluster of processes.
+//! Performs script actions on a cluster of processes.
 
 use std::fs;
 
@@ -45,7 +45,7 @@ impl Cluster {
         Ok(None)
     }
 
-    /// Whether its process is there, paused or not.
+    /// Whether the node's process exists, paused or not. Fails for an unknown node.
     fn runs(&self, node: NodeId) -> Result<bool> {
         ensure!((1..=self.options.nodes).contains(&node.0), "there is no node {node}");
         Ok(self.nodes().get(&node.0).is_some_and(Node::runs))

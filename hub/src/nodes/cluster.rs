@@ -1,4 +1,4 @@
-//! The cluster as a whole: started, asked, and ended.
+//! Starts and stops a cluster of processes, and sends it client requests.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -23,14 +23,13 @@ use crate::live::{Journal, Live, Requests, span};
 /// The largest cluster: as many nodes as Maelstrom's exercises use.
 pub const MOST_NODES: u32 = 25;
 
-/// What a cluster is started with.
 #[derive(Clone, Debug)]
 pub struct Options {
     pub program: Program,
     pub nodes: u32,
     /// The folder that contains the nodes' folders.
     pub data: PathBuf,
-    /// How long each message is kept on its way.
+    /// The delay added to each message.
     pub latency: Duration,
     /// How long a client waits for an answer.
     pub patience: Duration,
@@ -57,16 +56,14 @@ pub struct Cluster {
     pub(super) journal: Arc<Journal>,
     pub(super) post: Arc<Post>,
     pub(super) requests: Requests,
-    /// Those that were started and not killed.
+    /// The nodes that were started and not killed.
     nodes: Mutex<BTreeMap<u32, Node>>,
     courier: JoinHandle<()>,
 }
 
 impl Cluster {
-    /// Starts the processes, and waits until they have answered `init`. After a client's patience, one that has is enough.
-    ///
-    /// # Errors
-    /// That the program can't be started, or that no node answers.
+    /// Starts the processes, and waits until all have answered `init`; after the client timeout, one answer is enough.
+    /// Fails if the program can't be started or no node answers.
     pub async fn start(options: Options) -> Result<Arc<Self>> {
         let count = options.nodes;
         ensure!(
@@ -102,7 +99,7 @@ impl Cluster {
     }
 
     pub(super) fn start_node(&self, node: u32) -> Result<()> {
-        // First, since dropping a node closes its inbox.
+        // Drop the old node first, since that closes its inbox.
         self.nodes().remove(&node);
         let started = Node::start(node, &self.options, &self.journal, &self.post)?;
         self.nodes().insert(node, started);
@@ -130,7 +127,7 @@ impl Cluster {
         }
     }
 
-    /// The last lines about n1: the other nodes run the same program.
+    /// The last output of n1, for an error message. The other nodes run the same program.
     fn story_of_first(&self) -> String {
         let events = trace::read(&self.journal.trace()).unwrap_or_default();
         let lines = events.into_iter().filter_map(|event| match event.what {
@@ -151,8 +148,8 @@ impl Cluster {
         &self.options
     }
 
-    /// Sends any request of a client to a node, and returns the body of the answer; `None` if the node is down, or does not
-    /// answer in time. The journal does not get it.
+    /// Sends any client request to a node, and returns the body of the answer; `None` if the node is down or times out.
+    /// The request is not recorded in the journal.
     pub async fn call(&self, client: u32, node: u32, body: Value) -> Option<Value> {
         timeout(self.options.patience, self.post.call(client, node, body)?).await.ok()?.ok()
     }

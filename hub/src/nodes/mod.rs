@@ -1,9 +1,9 @@
 //! A cluster of any program that speaks Maelstrom's protocol: one JSON message a line, on stdin and stdout.
 //!
-//! The [`Program`] runs once for each node, as a [`process`] that never outlives this one. `node.rs` reads and writes the
-//! lines of one process, and [`protocol`] knows what they mean. `post.rs` carries each message to its receiver: another node,
-//! a client, or one of Maelstrom's [`services`]. `actions.rs` does what the script language can say. `docs/nodes.md` has
-//! the rules as the authors of programs see them.
+//! The [`Program`] runs once for each node, as a [`process`] that never outlives this one. `node.rs` reads and writes
+//! the lines of one process, and [`protocol`] interprets them. `post.rs` routes each message to its receiver: another
+//! node, a client, or one of Maelstrom's [`services`]. `actions.rs` performs script actions. `docs/nodes.md` has the
+//! rules for authors of programs.
 
 mod actions;
 mod cluster;

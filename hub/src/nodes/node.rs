@@ -1,4 +1,4 @@
-//! One life of a node: the lines that its process reads and prints, from its start to its end.
+//! One incarnation of a node: the input and output of its process, from start to exit.
 
 use std::process::ExitStatus;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -23,7 +23,7 @@ use crate::platform;
 /// The longest line that is read, in bytes.
 const LINE: usize = 4 * 1024 * 1024;
 
-/// How many lines and bytes are read from each pipe in a second.
+/// The rate limit of each pipe: lines and bytes per second.
 const RATE: (usize, usize) = (2_000, 2 * LINE);
 
 /// How many characters of a line on stderr are kept.
@@ -32,10 +32,10 @@ const PRINTED: usize = 1_000;
 /// How many problems of one process are reported.
 const PROBLEMS: usize = 5;
 
-/// How often a process is asked whether it has ended. Its pipes don't tell: a child may keep them open.
+/// How often to check whether a process has exited. Closed pipes are no reliable sign: a child may keep them open.
 const POLL: Duration = Duration::from_millis(25);
 
-/// A node whose process was started. Dropping it kills the process; what that has printed and was not read yet is lost.
+/// A node whose process was started. Dropping it kills the process, and discards its unread output.
 pub(super) struct Node {
     life: Arc<Life>,
     task: JoinHandle<()>,
@@ -52,12 +52,12 @@ struct Life {
 
 #[derive(Default)]
 struct State {
-    /// Until it ends.
+    /// `None` once the process has exited or was killed.
     process: Option<Process>,
     has_ended: bool,
     is_ready: bool,
     problems: usize,
-    /// The line on stderr that best explains an end.
+    /// The line on stderr that best explains an exit.
     last_words: String,
 }
 
@@ -93,7 +93,7 @@ impl Node {
         Ok(Self { life, task, is_paused: false })
     }
 
-    /// Whether its process has not ended, as far as the journal knows.
+    /// Whether the process is alive, as far as the journal knows.
     pub(super) fn runs(&self) -> bool {
         !self.life.lock().has_ended
     }
@@ -109,7 +109,7 @@ impl Node {
         Ok(())
     }
 
-    /// Reports that it does not follow the protocol.
+    /// Reports a protocol violation of this node.
     pub(super) fn complain(&self, sentence: String) {
         self.life.complain(sentence);
     }
@@ -128,7 +128,7 @@ impl Life {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Talks and listens to the process until it ends by itself, and reports that.
+    /// Drives the process's pipes until it exits on its own, and records the exit.
     async fn live(&self, talk: impl Future, (stdout, stderr): (ChildStdout, ChildStderr)) {
         let mut listening = std::pin::pin!(futures_util::future::maybe_done(async {
             tokio::join!(self.route(stdout), self.record(stderr))
@@ -142,7 +142,8 @@ impl Life {
             never = working => never,
         };
         self.post.close(self.node);
-        // Its children end with it. Then its last lines can be read, unless a child that has left the group keeps the pipes.
+        // Kill its children, so that the pipes close and the last lines can be read. The timeout covers a child that
+        // has left the process group.
         self.lock().process = None;
         let _ = timeout(Duration::from_secs(1), listening).await;
         let how = match (status.code(), platform::ending_signal(status)) {
@@ -187,7 +188,7 @@ impl Life {
         }
     }
 
-    /// Passes its messages on. A flood is slowed down and loses nothing: the process waits while its pipe is full.
+    /// Routes the messages on stdout. A flood is throttled without loss: the process blocks while its pipe is full.
     async fn route(&self, stdout: ChildStdout) {
         let (mut lines, mut has_flooded) = (Lines::new(stdout), false);
         while let Some(line) = lines.next().await {
@@ -214,7 +215,7 @@ impl Life {
         }
     }
 
-    /// Writes down what it prints to stderr. A flood is left out: logging must not slow a node down.
+    /// Records stderr in the journal. Excess lines are dropped, because logging must not slow a node down.
     async fn record(&self, stderr: ChildStderr) {
         let (mut lines, mut has_flooded) = (Lines::new(stderr), false);
         while let Some(line) = lines.next().await {
@@ -227,7 +228,7 @@ impl Life {
                 }
                 continue;
             }
-            // Colors take room, too.
+            // Leave room for color codes, which are stripped next.
             let line = &line[..line.floor_char_boundary(8 * PRINTED)];
             let line = shortened(&anstream::adapter::strip_str(line).to_string(), PRINTED);
             let line = line.trim_end().to_string();
@@ -260,7 +261,7 @@ impl Life {
     }
 }
 
-/// Writes the lines of an inbox to the process, as long as it takes them.
+/// Copies an inbox to the process's stdin, until a write fails.
 async fn feed(mut stdin: ChildStdin, mut inbox: Inbox) {
     while let Some((line, _share)) = inbox.recv().await {
         if stdin.write_all(line.as_bytes()).await.is_err() {
@@ -272,7 +273,7 @@ async fn feed(mut stdin: ChildStdin, mut inbox: Inbox) {
 /// The lines of a pipe, with bounded memory.
 struct Lines<R> {
     pipe: BufReader<R>,
-    /// Of the last line, from 1.
+    /// The number of the last line, from 1.
     number: u64,
     /// Whether the last line was longer than [`LINE`]. Its rest is skipped.
     is_cut: bool,
@@ -291,7 +292,7 @@ impl<R: AsyncRead + Unpin> Lines<R> {
     }
 
     async fn next(&mut self) -> Option<String> {
-        // Lines that are in the buffer already must not keep the other nodes waiting.
+        // Yield now and then, so that buffered lines don't starve the other nodes.
         coop::consume_budget().await;
         while self.is_cut {
             self.piece().await?;
@@ -307,7 +308,7 @@ impl<R: AsyncRead + Unpin> Lines<R> {
         Some(String::from_utf8_lossy(&line).into_owned())
     }
 
-    /// Up to the next end of a line, or [`LINE`] bytes.
+    /// Reads up to the next newline, but at most [`LINE`] bytes.
     async fn piece(&mut self) -> Option<Vec<u8>> {
         let mut bytes = Vec::new();
         let read = (&mut self.pipe).take(LINE as u64).read_until(b'\n', &mut bytes).await.ok()?;
@@ -315,7 +316,7 @@ impl<R: AsyncRead + Unpin> Lines<R> {
         (read > 0).then_some(bytes)
     }
 
-    /// The end of this second, if it has had more than its share.
+    /// The end of the current second, if the rate limit was exceeded in it.
     fn is_too_fast(&self) -> Option<Instant> {
         let (until, lines, bytes) = self.second;
         (lines > RATE.0 || bytes > RATE.1).then_some(until)

@@ -1,5 +1,5 @@
-//! Carries messages to their receivers. Those between nodes go through the network, where they are seen and can be
-//! stopped; clients and services are always reached.
+//! Routes messages to their receivers. Messages between nodes pass through the network, which records them and applies
+//! faults; clients and services are always reachable.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -27,11 +27,11 @@ type Waiting = (String, OwnedSemaphorePermit);
 /// The lines that wait for a process.
 pub(super) type Inbox = mpsc::UnboundedReceiver<Waiting>;
 
-/// The post of one cluster.
+/// The message router of one cluster.
 pub(super) struct Post {
     pub(super) network: Network,
     state: Mutex<State>,
-    /// Wakes the courier.
+    /// Wakes the delivery task.
     posted: Notify,
 }
 
@@ -39,11 +39,11 @@ struct State {
     interpreter: Interpreter,
     services: Services,
     inboxes: BTreeMap<u32, (mpsc::UnboundedSender<Waiting>, Arc<Semaphore>)>,
-    /// The messages in the network, by its numbers.
+    /// The messages in flight, by their ids in the network.
     letters: BTreeMap<u64, Letter>,
-    /// The clients that wait, by the `msg_id` of their requests.
+    /// The waiting clients, by the `msg_id` of their requests.
     callers: BTreeMap<u64, oneshot::Sender<Value>>,
-    /// The last number that a line or a request has got.
+    /// The last id given to a line or a request.
     count: u64,
     hold: Option<Hold>,
 }
@@ -52,7 +52,7 @@ struct State {
 pub(crate) struct Hold {
     pub(crate) applies: fn(&RaftMessage) -> bool,
     pub(crate) span: kvorum::playground::Duration,
-    /// The messages that it has delayed.
+    /// The ids of the delayed messages.
     pub(crate) held: Vec<u64>,
 }
 
@@ -97,7 +97,7 @@ impl Post {
         self.lock().inboxes.remove(&node);
     }
 
-    /// Sends a client's request to a node at once. Returns where the answer arrives, or `None` if the node is down.
+    /// Sends a client's request to a node without delay. Returns the answer's channel, or `None` if the node is down.
     pub(super) fn call(
         &self,
         client: u32,
@@ -116,10 +116,7 @@ impl Post {
         })
     }
 
-    /// Takes a message that a node has printed.
-    ///
-    /// # Errors
-    /// What is wrong with it, as [`Message::read`] says it.
+    /// Routes a message that a node has printed. The error has the same form as that of [`Message::read`].
     pub(super) fn send(&self, from: u32, message: Message) -> Result<(), String> {
         let Message { src, dest, to, body, written } = message;
         let mut state = self.lock();
@@ -162,7 +159,7 @@ impl Post {
         }
     }
 
-    /// Delivers messages for ever. One courier carries all of them, so that they arrive in their order.
+    /// Delivers messages forever. A single task handles all of them, so that they arrive in order.
     pub(super) async fn carry(self: Arc<Self>) {
         let mut changes = self.network.changes();
         loop {
@@ -175,7 +172,7 @@ impl Post {
         }
     }
 
-    /// Returns when the next message is due.
+    /// Delivers or discards the messages that are due. Returns when the next one is due.
     fn deliver_due(&self) -> Option<Instant> {
         let (mut state, now) = (self.lock(), Instant::now());
         let (mut over, mut next) = (Vec::new(), None::<Instant>);
@@ -202,7 +199,7 @@ impl State {
         self.count
     }
 
-    /// Returns whether the node is there and has room for the line.
+    /// Queues a line for a node. Returns false if the node is down or its inbox is full.
     fn deliver(&self, node: u32, line: String) -> bool {
         let Some((inbox, room)) = self.inboxes.get(&node) else { return false };
         let bytes = u32::try_from(line.len()).unwrap_or(u32::MAX);

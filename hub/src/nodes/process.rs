@@ -1,11 +1,11 @@
-//! A node's process with all its children. None of them outlives this program, however it ends.
+//! A node's process and its children. None of them outlives Kvorum, however Kvorum exits.
 //!
 //! # Design
 //!
-//! Each node is a process group, so that one signal kills or pauses its children too. A program that is killed can't clean up,
-//! so a *guard* does: a shell that reads the numbers of the groups from a pipe. The system closes that pipe when this program
-//! ends, and the guard kills the groups that are left. On Linux it also finds children that have left their group, by a
-//! variable that they have inherited.
+//! Each node is a process group, so that one signal kills or pauses its children too. Kvorum can't clean up when it is
+//! killed, so a *guard* does: a shell that reads the group ids from a pipe. The OS closes that pipe when Kvorum exits,
+//! and the guard kills the remaining groups. On Linux it also finds children that have left their group, by an
+//! inherited environment variable.
 
 use std::io::{self, Write};
 use std::path::Path;
@@ -20,7 +20,7 @@ use crate::platform::{self, Signal};
 /// The variable that names a node's own folder.
 pub const DATA: &str = "KVORUM_DATA";
 
-/// The variable by which the guard recognizes the processes of this program.
+/// The variable by which the guard recognizes descendants of this process.
 const MARK: &str = "KVORUM_RUN";
 
 /// The guard's script; `$0` is the variable with its value.
@@ -44,7 +44,7 @@ impl Guard {
         let mark = format!("{:016x}", getrandom::u64().map_err(|why| anyhow!("{why}"))?);
         let mut command = Command::new("/bin/sh");
         command.args(["-c", SCRIPT, &format!("{MARK}={mark}")]).env("PATH", "/usr/bin:/bin");
-        // Ctrl-C in the terminal must not reach it, and nobody waits for its output.
+        // The guard must not get the terminal's Ctrl-C, nor hold our output pipes open.
         platform::lead_new_group(&mut command)?;
         command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
         let mut shell = command.spawn().context("/bin/sh can't be started")?;
@@ -52,19 +52,18 @@ impl Guard {
     }
 
     fn tell(&mut self, sign: char, group: u32) {
-        // If somebody has killed the guard, a process still ends when it is dropped.
+        // Even if the guard was killed, dropping a process still kills it.
         let _ = self.pipe.write_all(format!("{sign} {group}\n").as_bytes());
     }
 }
 
-/// A process that runs. Dropping it kills it, with its children.
+/// A running process. Dropping it kills it and its children.
 #[derive(Debug)]
 pub struct Process {
     child: Child,
     group: u32,
 }
 
-/// The pipes of a process.
 #[derive(Debug)]
 pub struct Pipes {
     pub stdin: ChildStdin,
@@ -73,10 +72,7 @@ pub struct Pipes {
 }
 
 impl Process {
-    /// Starts the program for a node that keeps its data in `folder`.
-    ///
-    /// # Errors
-    /// Why it can't be started, and what to do.
+    /// Starts the program for a node that keeps its data in `folder`. The error suggests a fix.
     pub fn start(program: &Program, folder: &Path) -> Result<(Self, Pipes)> {
         let mut guard = GUARD.lock().unwrap_or_else(PoisonError::into_inner);
         let guard = match &mut *guard {
@@ -97,15 +93,12 @@ impl Process {
         Ok((Self { child, group }, Pipes { stdin, stdout, stderr }))
     }
 
-    /// Pauses or resumes it, with its children.
-    ///
-    /// # Errors
-    /// That the system refuses.
+    /// Pauses or resumes the process and its children.
     pub fn pause(&self, is_paused: bool) -> io::Result<()> {
         platform::signal_group(self.group, if is_paused { Signal::Pause } else { Signal::Resume })
     }
 
-    /// How it has ended by itself, if it has.
+    /// The exit status, if the process has exited.
     pub fn ended(&mut self) -> Option<ExitStatus> {
         self.child.try_wait().ok().flatten()
     }
@@ -113,7 +106,7 @@ impl Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
-        // All of them may have ended already, and the first may have left its group.
+        // The group may be gone already, and the process itself may have left it.
         let _ = platform::signal_group(self.group, Signal::Kill);
         let _ = self.child.kill();
         let _ = self.child.wait();

@@ -9,15 +9,13 @@ use anyhow::{Context, Result, anyhow, ensure};
 /// A program with its arguments.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Program {
-    /// At least one.
+    /// Never empty.
     words: Vec<String>,
 }
 
 impl Program {
-    /// A command as one text, which is divided as a shell does: `python3 "my raft.py"`. The name of a file is taken whole.
-    ///
-    /// # Errors
-    /// That it is empty, or has a quote without an end.
+    /// Splits a command as a shell does: `python3 "my raft.py"`. The name of an existing file is not split. Fails if
+    /// the command is empty or has an unclosed quote.
     pub fn parse(command: &str) -> Result<Self> {
         let words = match Path::new(command).is_file() {
             true => vec![command.to_string()],
@@ -27,10 +25,8 @@ impl Program {
         Self::of(words)
     }
 
-    /// A command that a shell has divided. A single word may still be a whole command.
-    ///
-    /// # Errors
-    /// As [`Self::parse`].
+    /// A command that the shell has already split. A single word goes through [`Self::parse`], since it may be a whole
+    /// command.
     pub fn new(words: &[String]) -> Result<Self> {
         match words {
             [command] => Self::parse(command),
@@ -57,7 +53,7 @@ impl Program {
         names.collect::<Vec<_>>().join(" ").chars().take(40).collect()
     }
 
-    /// Why the system did not start it, and what to do.
+    /// Explains why the program could not be started, and suggests a fix.
     pub(super) fn refused(&self, error: &io::Error) -> anyhow::Error {
         let (file, path) = (self.file(), Path::new(self.file()));
         let interpreter = match path.extension().and_then(|it| it.to_str()) {
@@ -85,7 +81,7 @@ impl Program {
     }
 }
 
-/// As it is typed into a shell.
+/// The command, quoted for a shell.
 impl fmt::Display for Program {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let typed = shlex::try_join(self.words.iter().map(String::as_str));

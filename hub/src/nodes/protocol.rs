@@ -17,7 +17,7 @@ pub const NOT_SUPPORTED: u64 = 10;
 pub const NO_SUCH_KEY: u64 = 20;
 pub const OTHER_VALUE: u64 = 22;
 
-/// The errors which promise that nothing has happened.
+/// Definite errors: the request had no effect.
 const DEFINITE: [(u64, &str); 9] = [
     (1, "node not found"),
     (NOT_SUPPORTED, "not supported"),
@@ -41,13 +41,13 @@ pub enum Address {
 /// A message that a node has printed.
 #[derive(Debug)]
 pub struct Message {
-    /// A node that passes a client's request on may leave the client's name here.
+    /// A node that forwards a client's request may keep the client's name here.
     pub src: String,
     pub dest: String,
     pub to: Address,
-    /// An object.
+    /// Always a JSON object.
     pub body: Value,
-    /// The body as it was written: the receiver gets the same order of fields, and the same digits.
+    /// The raw body, so that the receiver gets the same field order and the same digits.
     pub written: Box<RawValue>,
 }
 
@@ -59,10 +59,8 @@ struct Envelope {
 }
 
 impl Message {
-    /// Reads a line that the node `from` has printed, in a cluster of so many nodes.
-    ///
-    /// # Errors
-    /// What is wrong with it, as the rest of a sentence that begins with "line 3 of its output".
+    /// Parses a line that the node `from` has printed, in a cluster of `nodes` nodes. The error completes a sentence
+    /// that begins with "line 3 of its output".
     pub fn read(line: &str, from: u32, nodes: u32) -> Result<Self, String> {
         let shown = || shortened(line, 80);
         if !line.trim_start().starts_with('{') {
@@ -92,7 +90,7 @@ impl Message {
     }
 }
 
-/// A message as a node reads it, with the end of its line. As in Maelstrom, `id` numbers all messages.
+/// Formats a message as an input line, including the newline. As in Maelstrom, `id` numbers all messages.
 pub fn line(id: u64, src: &str, dest: &str, body: impl fmt::Display) -> String {
     format!("{{\"id\":{id},\"src\":{},\"dest\":{},\"body\":{body}}}\n", json!(src), json!(dest))
 }
@@ -103,7 +101,7 @@ pub fn init(node: u32, nodes: u32) -> Value {
     json!({ "type": "init", "node_id": format!("n{node}"), "node_ids": all })
 }
 
-/// The body of a client's request, without its `msg_id`; `None` for what Maelstrom does not have.
+/// The body of a client's request, without its `msg_id`; `None` if Maelstrom has no such operation.
 pub fn request(operation: &Operation) -> Option<Value> {
     Some(match operation {
         Operation::Read { key, .. } => json!({ "type": "read", "key": typed(key.as_str()) }),
@@ -118,7 +116,8 @@ pub fn request(operation: &Operation) -> Option<Value> {
     })
 }
 
-/// Maelstrom's keys and values are integers, and typed programs accept nothing else. JavaScript keeps 15 digits exactly.
+/// Sends integers as JSON numbers: Maelstrom's keys and values are integers, and statically typed programs accept
+/// nothing else. The limit of 15 digits keeps them exact in JavaScript.
 fn typed(text: &str) -> Value {
     match text.parse::<i64>() {
         Ok(number) if number.to_string() == text && text.len() <= 15 => json!(number),
@@ -126,10 +125,8 @@ fn typed(text: &str) -> Value {
     }
 }
 
-/// What the body of an answer tells the client.
-///
-/// # Errors
-/// That it does not answer this operation, as a sentence about the node.
+/// Parses the body of an answer to `operation`. If it does not fit the operation, the error is a sentence about the
+/// node.
 pub fn told(operation: &Operation, body: &Value) -> Result<Told, String> {
     let asked = match operation {
         Operation::Read { .. } => "read",
@@ -168,12 +165,12 @@ pub fn error_code(body: &Value) -> Option<u64> {
     body["code"].as_u64().filter(|_| body["type"] == "error")
 }
 
-/// Whether this is the body of an error which promises that nothing has happened.
+/// Whether this is the body of an error which guarantees that the request had no effect.
 pub fn is_definite_error(body: &Value) -> bool {
     DEFINITE.iter().any(|(code, _)| error_code(body) == Some(*code))
 }
 
-/// At most so many characters of a program's text, without those that would command a terminal.
+/// Truncates a program's text to `most` characters, and replaces control characters, which a terminal would interpret.
 pub fn shortened(text: &str, most: usize) -> String {
     let mut letters = text.chars().map(|letter| if letter.is_control() { ' ' } else { letter });
     let mut short: String = letters.by_ref().take(most).collect();

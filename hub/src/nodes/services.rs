@@ -9,7 +9,6 @@ use serde_json::{Value, json};
 
 use super::protocol::{NO_SUCH_KEY, NOT_SUPPORTED, OTHER_VALUE};
 
-/// A service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Service {
     LinKv,
@@ -33,7 +32,7 @@ impl Service {
 /// The state of all services.
 #[derive(Clone, Debug, Default)]
 pub struct Services {
-    /// By the store and the JSON of the key.
+    /// Keyed by the store and the key's JSON.
     values: BTreeMap<(Service, String), Value>,
     timestamp: u64,
 }

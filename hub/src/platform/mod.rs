@@ -15,8 +15,8 @@ pub(crate) use self::os::{
     parent_ended, run_main, set_nonblocking, signal_group, signal_process, wait_for_pipes,
 };
 
-/// The system only reserves these addresses until they are used. In a debug build, the parser of JavaScript needs more than
-/// 8 MB for the 100 levels of brackets that a program may have.
+/// In a debug build, the JavaScript parser needs more than 8 MB for the 100 levels of brackets that a program may have.
+/// Unused stack costs only address space.
 const STACK_BYTES: usize = 32 << 20;
 
 /// A builder for threads that may run JavaScript.

@@ -18,7 +18,7 @@ pub(crate) fn run_main(main: impl FnOnce() -> ExitCode + Send) -> ExitCode {
     main()
 }
 
-/// Waits until another process has become the parent, as happens when a parent ends.
+/// Waits until the parent process has exited, which changes the parent id.
 pub(crate) async fn parent_ended() {
     let parent = parent_id();
     while parent_id() == parent {
@@ -31,7 +31,7 @@ pub(crate) fn create_private_folder(folder: &Path) -> io::Result<()> {
     DirBuilder::new().mode(0o700).create(folder)
 }
 
-/// Whether a file with this stem would be a device instead.
+/// Whether the OS reserves this file stem for a device.
 pub(crate) fn is_device_name(_stem: &str) -> bool {
     false
 }

@@ -1,4 +1,4 @@
-//! The commands of the program, with the texts of their `--help`.
+//! The CLI's commands, with their `--help` texts.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -119,7 +119,7 @@ Etcd itself is the one on the PATH, or the program that the variable ETCD names.
     Completions { shell: Shell },
 }
 
-/// What needs no browser and no server.
+/// The commands that need neither a browser nor a server.
 #[derive(Subcommand)]
 enum Judging {
     /// Run scripts, and say what they expected in vain; or search for bugs of real processes with a storm
@@ -260,7 +260,7 @@ enum Judging {
 }
 
 impl Kvorum {
-    /// Reads the command line.
+    /// Parses the command line. The flags of `kvorum nodes` may follow the program's own arguments.
     pub(super) fn typed() -> Self {
         let mut words: Vec<_> = std::env::args_os().collect();
         if words.get(1).is_some_and(|word| word == "nodes")

@@ -38,7 +38,7 @@ pub(super) fn bench(json: bool) -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// Events per second of a busy cluster, each of them judged.
+/// Events per second of a busy cluster, with the judges checking each event.
 #[expect(clippy::disallowed_methods, reason = "a benchmark measures real time")]
 fn events_per_second() -> Result<f64, String> {
     const EVENTS: u64 = 2_000_000;
@@ -88,7 +88,7 @@ fn searches() -> u64 {
     Rule::TABLE.iter().map(|about| median(about.rule)).max().unwrap_or_default()
 }
 
-/// The events of both workers, which are equally fast and take every other seed.
+/// The total events of two equally fast workers that take alternate seeds, until the first counterexample.
 fn events_until_found(rule: Rule, first: u64) -> u64 {
     let search = Search { most_nodes: 5, aimed_at: vec![rule], ..Search::for_rule(rule) };
     let mut workers = [(first, 0), (first + 1, 0)];

@@ -13,7 +13,6 @@ use super::output::print;
 use super::replay::{Played, difference, open};
 use crate::platform;
 
-/// What a run is printed as.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Form {
     Text(Format),
@@ -23,7 +22,6 @@ pub(super) enum Form {
     Picture(Picture),
 }
 
-/// Reads the name of a form.
 pub(super) fn form(name: &str) -> Result<Form, String> {
     let format = Format::ALL.into_iter().find(|format| format.name() == name).map(Form::Text);
     let picture = Picture::ALL.into_iter().find(|picture| picture.name() == name);
@@ -34,7 +32,7 @@ pub(super) fn form(name: &str) -> Result<Form, String> {
     })
 }
 
-/// Plays the run and prints it, or writes it into a folder. Exits 2 if that can't be done.
+/// Plays the run and prints it, or writes it into a folder. Exits with 2 on failure.
 pub(super) fn export(form: Form, run: &str, end: bool, into: Option<&Path>) -> ExitCode {
     let text = open(run, end).and_then(|played| match played {
         Played::Run(playground) => {
@@ -65,7 +63,7 @@ pub(super) fn export(form: Form, run: &str, end: bool, into: Option<&Path>) -> E
     }
 }
 
-/// Writes the files of a text, and prints their names.
+/// Writes an export as one or more files, and prints their names.
 fn save(form: Form, text: &str, folder: &Path) -> io::Result<()> {
     let (files, extension) = match form {
         Form::Text(format) => (format.files(text), format.extension()),
@@ -77,7 +75,7 @@ fn save(form: Form, text: &str, folder: &Path) -> io::Result<()> {
         let plain = |c: char| if c.is_alphanumeric() || c == '-' { c } else { '_' };
         let name: String = part.chars().take(80).map(plain).collect();
         let name = if name.is_empty() { "run".to_string() } else { name };
-        // Two keys may differ only in what no file's name can have.
+        // Two keys may differ only in case, or in characters that a file name can't contain.
         let is_taken = files[..place].iter().any(|(other, _)| {
             other.chars().take(80).map(plain).collect::<String>().eq_ignore_ascii_case(&name)
         });
@@ -94,7 +92,7 @@ fn write(form: Form, source: &dyn Exportable) -> Result<String, String> {
     let title = source.title();
     match form {
         Form::Text(format) => {
-            // A terminal has no trouble with a long file.
+            // The page's size limit does not apply to the CLI.
             let export = source.export(format).at_most(usize::MAX);
             export.finish().map_err(|too_long| too_long.to_string())
         }

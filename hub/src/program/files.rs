@@ -1,4 +1,4 @@
-//! Reading the files that people name.
+//! Reads the files named on the command line.
 
 use std::fmt::Display;
 use std::fs;
@@ -7,7 +7,7 @@ use std::path::Path;
 use kvorum::program::{Source, engine};
 use kvorum::text::{Encoding, decode};
 
-/// The text of a file, however it was saved.
+/// Reads a text file, detecting its encoding.
 pub(super) fn read(file: &Path) -> Result<String, String> {
     let bytes = fs::read(file).map_err(|error| format!("can't be read: {error}"))?;
     let (text, encoding) = decode(&bytes);

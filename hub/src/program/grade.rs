@@ -20,7 +20,6 @@ use super::files;
 use super::output::{Progress, print};
 use crate::platform;
 
-/// How the table is printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Form {
     Words,
@@ -28,7 +27,7 @@ pub(super) enum Form {
     Json,
 }
 
-/// Grades all answers. Exits 0 if every one has passed, 1 if one has not, 2 if there is none.
+/// Grades all answers. Exits with 0 if all pass, 1 if any fails, and 2 if there are none.
 pub(super) fn grade(
     sources: &[String],
     own: &[PathBuf],
@@ -73,7 +72,7 @@ pub(super) fn grade(
     if rows.iter().all(|row| row.passed) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-/// Plays the storms of programs on all cores.
+/// Runs the trials of the submitted programs on all cores.
 #[expect(clippy::disallowed_methods, reason = "the clock only ends the wait for a slow program")]
 fn play(trials: &[Trial], progress: &Progress) -> Vec<(Trial, Verdict)> {
     let (waiting, done) = (Mutex::new(trials.iter().zip(1..)), Mutex::new(Vec::new()));
@@ -91,7 +90,7 @@ fn play(trials: &[Trial], progress: &Progress) -> Vec<(Trial, Verdict)> {
     let cores = thread::available_parallelism().map_or(1, usize::from);
     thread::scope(|scope| {
         for _ in 1..cores.min(trials.len()) {
-            // Without a helper, this thread does all the work.
+            // If no thread can be spawned, this one does all the work.
             let _ = platform::thread_builder().spawn_scoped(scope, work);
         }
         work();
@@ -99,7 +98,7 @@ fn play(trials: &[Trial], progress: &Progress) -> Vec<(Trial, Verdict)> {
     done.into_inner().unwrap_or_default()
 }
 
-/// The answers of all arguments: links, files, and folders with all that is below them.
+/// Collects answers from links, files and, recursively, folders.
 fn collect(sources: &[String]) -> Result<Collected, String> {
     let mut collected = Collected::default();
     for (number, source) in (1..).zip(sources) {
@@ -121,7 +120,7 @@ fn add(collected: &mut Collected, path: &Path) -> Result<(), String> {
         let inside: io::Result<Vec<PathBuf>> = inside.map(|entry| Ok(entry?.path())).collect();
         let mut inside = inside.map_err(failed)?;
         inside.sort();
-        // A link back to a folder above would never end.
+        // Skip symlinks to folders, which could form a cycle.
         inside.retain(|path| !(path.is_symlink() && path.is_dir()));
         return inside.iter().try_for_each(|path| add(collected, path));
     }
@@ -134,7 +133,7 @@ fn add(collected: &mut Collected, path: &Path) -> Result<(), String> {
     Ok(())
 }
 
-/// Who grades: by an assignment, or by the challenges that come with the answers and those of these files.
+/// Builds the grader from an assignment, or else from the answers' own challenges; both with the challenges in `own`.
 fn judge(own: &[PathBuf], assignment: Option<&str>) -> Result<Judge, String> {
     let own = own.iter().map(|file| challenge(file)).collect::<Result<Vec<_>, _>>()?;
     let Some(given) = assignment else { return Ok(Judge::new(own)) };
@@ -148,7 +147,7 @@ fn judge(own: &[PathBuf], assignment: Option<&str>) -> Result<Judge, String> {
     }
     let mut assignment = match text.contains(ASSIGNMENT_MARK) {
         true => Assignment::parse(&text).map_err(|why| failed(&why))?,
-        // A challenge as it was given out.
+        // The file is a single challenge.
         false => Assignment { parts: vec![Part::Own(text)], ..Assignment::default() },
     };
     assignment.parts.extend(own.iter().map(|challenge| Part::Own(challenge.text.clone())));
@@ -216,7 +215,7 @@ fn in_words(rows: &[Row]) -> String {
             number(row.lines),
         ]);
     }
-    // The results are long: they stand at the end of the line.
+    // The result is long, so it is printed after these columns.
     let order: &[usize] = match rows.iter().any(|row| row.stage.is_some()) {
         false => &[0, 1, 2, 4, 5, 6],
         true if rows.iter().all(|row| row.par.is_none()) => &[0, 1, 2, 7, 8, 9, 5],

@@ -1,4 +1,4 @@
-//! The arguments of the program under its earlier name `hub`, which the development commands start.
+//! The arguments of the CLI's alias `hub`, which the development commands start.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;

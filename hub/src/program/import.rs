@@ -14,7 +14,7 @@ use super::output::{print, say};
 use super::replay::Report;
 use super::{CAN_NOT, files};
 
-/// What is imported, and how.
+/// The arguments of `kvorum import`.
 #[derive(Args)]
 pub(super) struct Order {
     /// The logs or traces of one cluster: one file for each node, or files in which they are mixed
@@ -34,7 +34,7 @@ pub(super) struct Order {
     save: PathBuf,
 }
 
-/// Saves the trace, says how it was made, and exits by the judges' verdicts.
+/// Saves the trace and prints a summary. The exit status reflects the judges' verdicts.
 pub(super) fn import(order: &Order) -> ExitCode {
     match carry_out(order) {
         Ok(true) => ExitCode::SUCCESS,

@@ -1,7 +1,7 @@
-//! The program `kvorum`: everything that can be done from a terminal. [`arguments`] lists its commands.
+//! The `kvorum` CLI. [`arguments`] lists its commands.
 //!
-//! It also answers to its earlier names, `hub` and `headless`, with the arguments that they had. A link is enough for that,
-//! and the packages of this repository have a small program for each name.
+//! Under the aliases `hub` and `headless` it accepts other arguments. A symlink with that name is enough, and this
+//! repository also has a small binary for each alias.
 //!
 //! # Exit statuses
 //!
@@ -35,10 +35,10 @@ use self::arguments::{Headless, Kvorum};
 use crate::platform;
 use crate::ticks::Programs;
 
-/// What a command that can't be carried out exits with.
+/// The exit status of a command that could not be carried out.
 const CAN_NOT: u8 = 2;
 
-/// A name of the program. It decides which arguments the program understands.
+/// The name under which the binary runs. It selects the set of arguments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Name {
     Kvorum,
@@ -60,7 +60,7 @@ impl Name {
         }
     }
 
-    /// As it is typed before the commands that both programs have.
+    /// The name to print in suggested commands, for those that `kvorum` and `headless` share.
     const fn typed(self) -> &'static str {
         match self {
             Self::Headless => "headless",
@@ -69,8 +69,7 @@ impl Name {
     }
 }
 
-/// Carries out what the command line says. `inside` is the page that this program contains, as a zip archive; it is empty if
-/// there is none.
+/// Runs the CLI. `inside` is the embedded page as a zip archive; it is empty if the binary has none.
 pub fn main(name: Name, inside: &'static [u8]) -> ExitCode {
     install(&Programs);
     platform::run_main(|| match name {

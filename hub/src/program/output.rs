@@ -1,4 +1,4 @@
-//! Printing. Whoever reads only the beginning (`| head`) closes the pipe: then there is nobody to go on for.
+//! Terminal output. When the reader closes the pipe (`| head`), the process exits quietly.
 
 use std::fmt::{Arguments, Display};
 use std::io::{self, ErrorKind, IsTerminal, Write};
@@ -7,13 +7,13 @@ use std::process;
 use anstream::{AutoStream, ColorChoice};
 use clap::builder::styling::{AnsiColor, Style};
 
-/// Prints a line, as `println!` does, and ends the program where nobody reads it.
+/// Like `println!`, but exits instead of panicking when stdout is closed.
 macro_rules! say {
     ($($words:tt)*) => { $crate::program::output::print(format_args!("{}\n", format_args!($($words)*))) };
 }
 pub(super) use say;
 
-/// Prints a text.
+/// Like `print!`, but exits instead of panicking when stdout is closed.
 pub(super) fn print(text: Arguments<'_>) {
     match io::stdout().write_fmt(text) {
         Err(error) if error.kind() == ErrorKind::BrokenPipe => process::exit(0),
@@ -25,12 +25,12 @@ pub(super) fn print(text: Arguments<'_>) {
     }
 }
 
-/// A word that says that all is well, green on a terminal.
+/// A word of success, green on a terminal.
 pub(super) fn good(word: &str) -> impl Display {
     colored(word, AnsiColor::Green)
 }
 
-/// A word that says that something has failed, red on a terminal.
+/// A word of failure, red on a terminal.
 pub(super) fn bad(word: &str) -> impl Display {
     colored(word, AnsiColor::Red)
 }
@@ -42,7 +42,7 @@ fn colored(word: &str, color: AnsiColor) -> impl Display {
     format!("{style}{word}{style:#}")
 }
 
-/// A line that says how far long work is. It is written only on a terminal, and removed at the end.
+/// A progress line on stderr. It is shown only on a terminal, and erased when dropped.
 pub(super) struct Progress {
     is_shown: bool,
 }

@@ -22,13 +22,13 @@ use super::output::{print, say};
 use super::run::bookmark;
 use super::{files, wrong_step};
 
-/// A run or a trace, at the instant that was asked for.
+/// A run or a trace, played up to the requested instant.
 pub(super) enum Played {
     Run(Box<Playground>),
     Trace(Box<Observation>),
 }
 
-/// Plays the run or the trace, prints the result, and exits by the judges' verdicts.
+/// Plays the run or the trace, and prints the result. The exit status reflects the judges' verdicts.
 pub(super) fn replay(run: &str, end: bool, json: bool) -> ExitCode {
     let (words, object, is_sound) = match open(run, end) {
         Ok(Played::Run(playground)) => {
@@ -107,7 +107,8 @@ fn read(run: &str, text: &str) -> Result<Archive, String> {
     Ok(bookmark(&runner).into())
 }
 
-/// Plays a run up to where it was left, or to its end. One that plays differently now is played by its times.
+/// Plays a run up to its saved position, or to its end. If the replay diverges from the recording, the actions are
+/// performed at their recorded times.
 fn play(archive: Archive, end: bool) -> Result<Playground, String> {
     let mut playground = Playground::new(1, 0);
     let inputs = [Input::Open(Box::new(archive))].into_iter().chain(end.then_some(Input::SeekEnd));
@@ -166,7 +167,7 @@ fn object(playground: &Playground) -> Value {
     object
 }
 
-/// What is said of a run that plays differently than when it was made.
+/// A warning if the replay diverges from the recording.
 pub(super) fn difference(playground: &Playground) -> Option<String> {
     let event = grouped(playground.differs_from()?);
     Some(format!(

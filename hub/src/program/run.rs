@@ -18,19 +18,19 @@ use super::{CAN_NOT, wrong_step};
 use crate::nodes::Program;
 use crate::ticks;
 
-/// How scripts are told of.
+/// The options of `kvorum run` for a simulated cluster.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Order {
-    /// What the nodes run instead of Raft.
+    /// A JavaScript program that the nodes run instead of Raft.
     pub(super) program: Option<PathBuf>,
-    /// Or the command of their processes, and the file with its names.
+    /// Alternatively, the command that starts a node's process. `mapping` is the file with its dialect.
     pub(super) on: Option<String>,
     pub(super) mapping: Option<PathBuf>,
     pub(super) json: bool,
     pub(super) details: bool,
-    /// Print a link to where each has ended.
+    /// Print a link to the end of each run.
     pub(super) link: bool,
-    /// Write the run of the last one to this file.
+    /// Save the last script's run in this file.
     pub(super) save: Option<PathBuf>,
 }
 
@@ -104,7 +104,7 @@ fn run_all(files: &[PathBuf], order: &Order) -> Result<ExitCode, String> {
     })
 }
 
-/// Lets the processes of a command run in simulated time. The result stands for them in runs.
+/// Registers a command whose processes run in simulated time. Returns its placeholder for runs.
 pub(super) fn process(command: &str, mapping: Option<&Path>) -> Result<Source, String> {
     if ["etcd", "kvorum"].contains(&command) {
         return Err(format!(
@@ -126,13 +126,13 @@ fn end(runner: &Runner) -> Instant {
     Instant { events: runner.run().cluster().events(), at: runner.now() }
 }
 
-/// The run of a script, shown where it has ended.
+/// A bookmark at the end of a script's run.
 pub(super) fn bookmark(runner: &Runner) -> Bookmark {
     let digest = Some(runner.run().cluster().digest());
     Bookmark { digest, ..Bookmark::new(Recording::of(runner), end(runner)) }
 }
 
-/// If a property has broken: the first wrong step of a program.
+/// The program's first wrong step, if a property is broken.
 fn wrong_step(runner: &Runner) -> Option<WrongStep> {
     runner.run().violation().and_then(|_| runner.run().wrong_step())
 }

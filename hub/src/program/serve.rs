@@ -20,7 +20,7 @@ use crate::nodes::Program;
 use crate::scratch::Scratch;
 use crate::{Audience, ClassOptions, Site, Token, addresses, platform};
 
-/// What all of them are told.
+/// The options that all serving commands share.
 #[derive(Args)]
 pub(super) struct Options {
     /// Don't open a browser
@@ -34,7 +34,7 @@ pub(super) struct Options {
     pub(super) with_parent: bool,
 }
 
-/// Works until it is done, and says why if it can't be.
+/// Runs `work` on a new runtime, and prints its error, if any.
 pub(super) fn to_the_end(work: impl Future<Output = Result<ExitCode>>) -> ExitCode {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let done = runtime.context("This machine refuses to start the server.");
@@ -44,7 +44,7 @@ pub(super) fn to_the_end(work: impl Future<Output = Result<ExitCode>>) -> ExitCo
     })
 }
 
-/// Works until the parent process ends, if it is to end with that.
+/// Runs `work`. With `is_asked`, stops early when the parent process exits.
 pub(super) async fn with_parent(
     is_asked: bool,
     work: impl Future<Output = Result<ExitCode>>,
@@ -55,8 +55,8 @@ pub(super) async fn with_parent(
     }
 }
 
-/// The page that a command serves: the one that was named, the one in this program, the one beside it, or else the one that was
-/// built here.
+/// The page to serve: the first of the named folder, the embedded page, the folder `page` beside the binary, and
+/// `dist`.
 pub(super) fn site(named: Option<&Path>, inside: &[u8]) -> Result<Site> {
     match named {
         Some(folder) => Site::of_folder(folder)
@@ -76,7 +76,7 @@ pub(super) fn site(named: Option<&Path>, inside: &[u8]) -> Result<Site> {
     }
 }
 
-/// Takes a port. `another` is the command for another one.
+/// Binds to an address. `another` is the command that the error suggests instead.
 pub(super) async fn listen(address: SocketAddr, another: &str) -> Result<TcpListener> {
     TcpListener::bind(address).await.map_err(|error| match error.kind() {
         ErrorKind::AddrInUse => anyhow!(
@@ -87,7 +87,7 @@ pub(super) async fn listen(address: SocketAddr, another: &str) -> Result<TcpList
     })
 }
 
-/// A port for whoever can't have this one.
+/// A port to suggest when this one is taken.
 pub(super) const fn other_than(port: u16) -> u16 {
     if port == 8090 { 8080 } else { 8090 }
 }
@@ -97,7 +97,7 @@ fn open(address: &str, options: &Options) {
     if options.no_open {
         return;
     }
-    // Without a desktop, Linux would open a browser for text in this terminal.
+    // Without a desktop, Linux would open a text-mode browser in this terminal.
     let is_set = |name| env::var_os(name).is_some_and(|value| !value.is_empty());
     let has_desktop = !cfg!(target_os = "linux") || is_set("DISPLAY") || is_set("WAYLAND_DISPLAY");
     if !has_desktop || open::that_detached(address).is_err() {
@@ -105,7 +105,7 @@ fn open(address: &str, options: &Options) {
     }
 }
 
-/// `kvorum`: one's own cluster.
+/// `kvorum`: a simulated cluster for this machine.
 pub(super) async fn own(port: u16, options: &Options, inside: &'static [u8]) -> Result<ExitCode> {
     let site = site(options.page.as_deref(), inside)?;
     let another = format!("kvorum --port {}", other_than(port));
@@ -118,7 +118,7 @@ pub(super) async fn own(port: u16, options: &Options, inside: &'static [u8]) -> 
     crate::serve(listener, Audience::Own(site)).await.map(|()| ExitCode::SUCCESS)
 }
 
-/// `kvorum class`: everybody on one cluster.
+/// `kvorum class`: one cluster that a class shares.
 pub(super) async fn class(
     address: SocketAddr,
     options: &Options,
@@ -134,14 +134,14 @@ pub(super) async fn class(
     crate::serve(listener, Audience::Class(class)).await.map(|()| ExitCode::SUCCESS)
 }
 
-/// A class, after its addresses have been printed.
+/// Prints the class's addresses, and returns its options.
 pub(super) fn announced(listens: SocketAddr, site: Site, token: Token) -> ClassOptions {
     let addresses = addresses::of_network(listens);
     announce(listens, &token, &addresses);
     ClassOptions { site, token, addresses }
 }
 
-/// Says how a class is found, and how its host leads it.
+/// Prints the addresses for the host and for the participants.
 fn announce(listens: SocketAddr, token: &Token, addresses: &[String]) {
     println!("\nYour own page, which leads the class (keep this address to yourself):");
     println!("  {}", addresses::of_host(listens, token.digits()));
@@ -167,7 +167,7 @@ fn announce(listens: SocketAddr, token: &Token, addresses: &[String]) {
     }
 }
 
-/// Where the page of a real cluster is served. It is taken before the cluster starts, since it may be refused.
+/// The site and port for a real cluster's page. Set up before the cluster starts, since the port may be taken.
 struct Stage {
     site: Site,
     listener: TcpListener,

@@ -23,7 +23,7 @@ use super::output::{Progress, print, say};
 use super::{CAN_NOT, Name, files, run, wrong_step};
 use crate::{platform, ticks};
 
-/// What to do with findings.
+/// The flags that control how findings are reported.
 #[derive(Args, Clone, Copy)]
 pub(super) struct Order {
     /// Stop at the first finding
@@ -84,16 +84,16 @@ pub(super) struct Asked {
     faults: Vec<String>,
 }
 
-/// What is searched, and how.
+/// The parsed search.
 struct Plan {
     seeds: Range<u64>,
     search: Search,
-    /// What every run begins with: the program of its nodes.
+    /// The first actions of every run, which install the nodes' program.
     first: Vec<Action>,
 }
 
 impl Asked {
-    /// Parses the arguments; the error says what is wrong with them.
+    /// Validates the arguments.
     fn read(&self) -> Result<Plan, String> {
         let seeds = parse(&self.seeds).ok_or_else(|| {
             format!("`--seeds` takes a range such as 0..1000, not `{}`", self.seeds)
@@ -124,7 +124,7 @@ impl Asked {
         let mut faults: Vec<FaultKind> = kinds.map(named).collect::<Result<_, _>>()?;
         if faults.is_empty() {
             faults = Search::usual_faults(&switched);
-            // Those clients also delete, which Maelstrom's protocol can't say.
+            // The clients of `ask` also delete keys, which Maelstrom's protocol does not support.
             faults.retain(|kind| self.on.is_none() || *kind != FaultKind::Ask);
         }
         for name in self.faults.iter().filter_map(|name| name.strip_prefix("no-")) {
@@ -141,7 +141,7 @@ impl Asked {
         Ok(Plan { seeds, search, first: first.into_iter().collect() })
     }
 
-    /// The flags that name what the nodes run, unless that is Raft.
+    /// The flags that select the nodes' program; `None` for the built-in Raft.
     fn subject(&self) -> Option<String> {
         let flag = |name, file: &Path| format!("--{name} {}", quoted(&file.to_string_lossy()));
         let Some(on) = &self.on else { return Some(flag("program", self.program.as_ref()?)) };
@@ -183,8 +183,8 @@ fn unknown<'a>(what: &str, name: &str, known: impl Iterator<Item = &'a str>) -> 
 struct Found {
     total: Total,
     findings: Vec<Report>,
-    /// The first finding as small as it got, with its link unless processes run, if that was wanted; `None` inside if no
-    /// property breaks in it.
+    /// The first finding after shrinking, with its link (none for processes). `None` unless a flag requests it;
+    /// `Some(None)` if the finding breaks no property.
     small: Option<Option<(Option<String>, Shrunk)>>,
 }
 
@@ -214,7 +214,7 @@ pub(super) fn swarm(asked: &Asked, order: Order, name: Name) -> ExitCode {
     if found.findings.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-/// Searches and shrinks; the error says why that can't be done.
+/// Searches, shrinks and saves.
 fn search(asked: &Asked, order: Order, name: Name) -> Result<Found, String> {
     let plan = asked.read()?;
     let (total, findings) = run_all(&plan, order.is_about_one());
@@ -255,8 +255,8 @@ fn search(asked: &Asked, order: Order, name: Name) -> Result<Found, String> {
     Ok(Found { total, findings, small })
 }
 
-/// Whether a run of processes plays the same again: in new processes, in used ones, and in others. `ticks` compares their
-/// lines meanwhile, and has trouble if one differs.
+/// Whether a run of processes is reproducible: in fresh processes, in reused ones, and in fresh ones again. Meanwhile
+/// `ticks` compares their output, and reports any difference as a protocol error.
 fn is_repeated(plan: &Plan, report: &Report) -> bool {
     let events = || plan.search.record_after(report.seed, &plan.first).0.events;
     let (new, used) = (events(), events());
@@ -303,7 +303,7 @@ fn tell_all(found: &Found, replay: impl Fn(u64) -> String) {
         if let Some(finding) = report.finding {
             say!("{}\n  {finding}", replay(report.seed));
         }
-        // That of the smallest case follows below.
+        // If there is a shrunk case, its wrong step is printed below instead.
         if let Some(step) = report.wrong_step.as_ref().filter(|_| small.is_none()) {
             print(format_args!("{}", wrong_step::words(step)));
         }
@@ -322,14 +322,14 @@ fn tell_all(found: &Found, replay: impl Fn(u64) -> String) {
     }
 }
 
-/// Shrinks a finding, if that is wanted; `None` if it has no property that breaks in a replay.
+/// Shrinks a finding if `is_wanted`, or else only replays it. `None` if the replay breaks no property.
 fn shrink_first(plan: &Plan, report: &Report, is_wanted: bool) -> Option<Shrunk> {
     let Some(Finding::Broken(_, violation)) = report.finding else { return None };
     let (_, recording) = plan.search.record_after(report.seed, &plan.first);
     let effort = match (is_wanted, plan.first.is_empty()) {
         (false, _) => Effort(0),
         (true, true) => Effort::default(),
-        // A terminal has more time than the page.
+        // The CLI can afford more time than the page.
         (true, false) => Effort(5 * Effort::FOR_PROGRAMS.0),
     };
     let progress = Progress::begin();
@@ -370,8 +370,8 @@ fn tell(small: &Shrunk, order: Order, link: Option<&str>, asked: &Asked) {
     }
 }
 
-/// A recording as a script. The text of the program stays in its file: the script says how to run it there, and fails until
-/// the program is mended.
+/// Formats a recording as a script that fails until the program is fixed. Instead of the program's source, it contains
+/// a comment with the command that runs it.
 fn in_script(small: &Shrunk, asked: &Asked) -> String {
     let Some(subject) = asked.subject() else { return small.recording.to_string() };
     let mut small = small.clone();
@@ -380,7 +380,7 @@ fn in_script(small: &Shrunk, asked: &Asked) -> String {
     format!("{}# Play it with: kvorum run {subject}{time} FILE\n", small.script())
 }
 
-/// A text as one word of a shell.
+/// Quotes a text as one shell word.
 fn quoted(text: &str) -> String {
     let is_plain = |letter: char| letter.is_alphanumeric() || "/._-+,:@".contains(letter);
     if text.chars().all(is_plain) {
@@ -402,11 +402,11 @@ struct Total {
     lasted: Duration,
     done: u64,
     findings: Vec<Report>,
-    /// The first run in which a program did what Raft forbids, and nothing broke.
+    /// The first run in which a program took a step that Raft forbids without breaking a property.
     warning: Option<Report>,
     /// The run of the first seed.
     first: Option<Report>,
-    /// The seed at which processes have broken the protocol.
+    /// The seed at which a process violated the protocol.
     troubled: Option<u64>,
 }
 
@@ -462,7 +462,7 @@ impl Total {
             self.warning = Some(report);
         }
         let runs = seeds.end - seeds.start;
-        // A run of processes can take a second.
+        // Update after each of the first runs, since a run of processes can take a second.
         if self.done < 1_000 || self.done.is_multiple_of(50) || self.done == runs {
             let bar = usize::try_from(self.done * 30 / runs).unwrap_or_default();
             let runs = counted(runs, "run", "runs");

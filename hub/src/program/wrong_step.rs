@@ -3,8 +3,7 @@
 use kvorum::check::WrongStep;
 use serde_json::{Value, json};
 
-/// A sentence, and below it the lines of the program: the one that did it, and those that called it. Then the event
-/// and the node's memory.
+/// The step as text: a sentence, the offending line of the program and its callers, the event, and the node's memory.
 pub(super) fn words(step: &WrongStep) -> String {
     let mut text = format!("first wrong step, at {}: {step}\n", step.at);
     let width = lines(step).map(|(line, _)| line.to_string().len()).max().unwrap_or(0);
@@ -35,7 +34,7 @@ pub(super) fn object(step: &WrongStep) -> Value {
     })
 }
 
-/// The lines of the program. Those of a process are unknown.
+/// The source lines of the step. Empty for a process, whose source is unknown.
 fn lines(step: &WrongStep) -> impl Iterator<Item = &(u32, String)> {
     step.lines.iter().filter(|(_, code)| !code.is_empty())
 }

@@ -1,4 +1,4 @@
-//! The clients of a storm. Requests come at a steady rate, so a node that does not answer holds nobody else up.
+//! The clients of a storm. Requests are sent at a steady rate, so an unresponsive node does not block other clients.
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
@@ -16,7 +16,7 @@ use super::{Failure, Storm};
 /// The average number of requests in a beat.
 const RATE: u32 = 16;
 
-/// The stream of the seed that decides about requests.
+/// The random stream for requests.
 const STREAM: u64 = 1;
 
 /// A client's number, and the node that it asks.
@@ -30,7 +30,7 @@ pub(super) struct Asker {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Outcome {
     Answered,
-    /// An error promises that nothing has happened.
+    /// A definite error: the request had no effect.
     Refused,
     /// It may take effect at any time, or never.
     Unknown,
@@ -89,7 +89,7 @@ impl Storm {
         }
     }
 
-    /// Counts a request that has ended. `served` is its beginning, if it has succeeded and is no read.
+    /// Counts a finished request. `served` is its start time, if it succeeded and was not a read.
     pub(super) fn count(&self, outcome: Outcome, served: Option<Instant>) {
         let mut counts = self.counts.borrow_mut();
         match outcome {

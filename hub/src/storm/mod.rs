@@ -1,9 +1,10 @@
-//! A storm: clients and faults by chance on a real cluster, to find its bugs.
+//! A storm: clients under random faults on a real cluster, to find its bugs.
 //!
-//! Clients (`clients.rs`) send the requests of a [`Workload`] all the time. As soon as the cluster serves them, one fault
-//! after another comes and is restored (`faults/`). At the end the cluster must serve again, and final reads show whether it
-//! has lost data. The judges of the [`Journal`] watch Raft's properties and linearizability, and each other workload has a
-//! small judge of its own. The first violation ends the storm, and leaves the cluster as it is.
+//! Clients (`clients.rs`) continuously send the requests of a [`Workload`]. As soon as the cluster serves them, the
+//! nemesis injects and restores one fault after another (`faults/`). At the end the cluster must serve again, and final
+//! reads show whether it has lost data. The judges of the [`Journal`] check Raft's properties and linearizability, and
+//! each other workload has a small judge of its own. The first violation ends the storm, and leaves the cluster as it
+//! is.
 //!
 //! All times are multiples of a *beat*: a second, or longer for a slow cluster. A storm is one task, so its state is in cells.
 
@@ -64,10 +65,7 @@ impl Target {
     }
 }
 
-/// Plays a storm to its end, or to the first violation.
-///
-/// # Errors
-/// That the plan is not possible on this kind of cluster.
+/// Plays a storm to its end, or to the first violation. Fails if this kind of cluster does not support the plan.
 pub async fn play(target: Target, plan: &Plan) -> Result<Report> {
     plan.check(target.live.journal().system())?;
     let storm = Storm::new(target, plan.clone());
@@ -76,7 +74,7 @@ pub async fn play(target: Target, plan: &Plan) -> Result<Report> {
     let mut course = std::pin::pin!(course);
     loop {
         let _ = timeout(Duration::from_millis(50), &mut course).await;
-        // A crash explains the other failures that follow from it.
+        // Report a crash first: it explains the failures that follow from it.
         let end = storm.crash(&mut read).map(Err).or(end.take());
         if end.is_some() || storm.journal().look(|cluster| !cluster.broken().is_empty()) {
             storm.stop_holding();
@@ -92,7 +90,7 @@ struct Storm {
     beat: Duration,
     /// When the faults end.
     until: Cell<Instant>,
-    /// For the choices of the current fault.
+    /// Makes the random choices of the current scenario.
     rng: RefCell<Rng>,
     /// The node that gets half of all requests during the current fault.
     focus: Cell<Option<NodeId>>,
@@ -152,7 +150,7 @@ impl Storm {
     /// Waits until a request that begins from now on has succeeded.
     async fn serves(&self) {
         let since = Instant::now();
-        // The sender is part of the storm, so the channel is open.
+        // Can't fail: `self` holds the sender.
         let _ = self.served.subscribe().wait_for(|began| *began > since).await;
     }
 
@@ -161,7 +159,7 @@ impl Storm {
         self.patiently(&what, self.serves()).await
     }
 
-    /// Waits for a cluster without faults. `what` is the failure if that takes too long.
+    /// Awaits `work` on a cluster without faults. A timeout is a liveness failure, described by `what`.
     async fn patiently<T>(&self, what: &str, work: impl Future<Output = T>) -> Result<T, Failure> {
         let patience = self.beat * self.plan.patience;
         timeout(patience, work).await.map_err(|_| {
@@ -170,12 +168,12 @@ impl Storm {
         })
     }
 
-    /// The time between two attempts at a final read.
+    /// Sleeps between two attempts at a final read.
     async fn before_retry(&self) {
         sleep(self.beat / 10).await;
     }
 
-    /// A process that has ended by itself after so many bytes of the journal.
+    /// Looks for a process that exited on its own, in the journal from offset `read` on. Advances `read`.
     fn crash(&self, read: &mut usize) -> Option<Failure> {
         let text;
         (text, *read) = self.journal().after(*read);

@@ -8,12 +8,11 @@ use kvorum::script::{Command, Wait, parse_line};
 
 use super::{Fault, Faults, Workload};
 
-/// The settings of a storm.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// How long faults come.
+    /// The length of the fault phase.
     pub duration: Duration,
-    /// Decides the faults and their order. The timing of the processes is their own.
+    /// Determines the faults and their order, but not the timing of the processes.
     pub seed: u64,
     pub workload: Workload,
     pub faults: Faults,
@@ -26,7 +25,7 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// A storm on a new cluster, with the usual faults.
+    /// A storm on a new cluster, with the default faults.
     pub fn new(duration: Duration, seed: u64, workload: Workload) -> Self {
         let faults = Faults::default();
         Self {
@@ -52,10 +51,7 @@ impl Plan {
         self.faults.contains(fault, is_usual)
     }
 
-    /// Whether this kind of cluster can play it.
-    ///
-    /// # Errors
-    /// Why not.
+    /// Fails if this kind of cluster does not support the workload or a fault.
     pub fn check(&self, system: System) -> Result<()> {
         if system != System::Program {
             ensure!(self.workload == Workload::LinKv, "etcd has only the workload lin-kv.");
@@ -70,10 +66,7 @@ impl Plan {
     }
 }
 
-/// Reads a duration as scripts write it. A bare number means seconds.
-///
-/// # Errors
-/// A sentence with examples.
+/// Parses a duration in the syntax of scripts. A bare number means seconds.
 pub fn read_duration(text: &str) -> Result<Duration, String> {
     let unit = if text.ends_with(|last: char| last.is_ascii_digit()) { "s" } else { "" };
     match parse_line(&format!("wait {text}{unit}")) {

@@ -25,11 +25,11 @@ pub struct Report {
     pub counts: Counts,
     /// The properties that the journal's judges found violated.
     pub broken: Vec<&'static str>,
-    /// The properties that the storm itself has judged to the end, and that hold.
+    /// The properties that the storm itself checked completely, and that hold.
     pub holding: Vec<&'static str>,
     /// The violation that the storm itself has found.
     pub failure: Option<Failure>,
-    /// Sentences that help to understand the result.
+    /// Hints for interpreting the result.
     pub notes: Vec<String>,
 }
 

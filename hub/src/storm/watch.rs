@@ -8,14 +8,14 @@ use tokio::sync::watch;
 
 use crate::live::Journal;
 
-/// The events of a trace that may be of one kind, such as `sent`. Only their lines are parsed.
+/// Parses only those lines of a trace that may hold an event of this kind, such as `sent`.
 pub(super) fn events<'a>(text: &'a str, kind: &str) -> impl Iterator<Item = TraceEvent> + use<'a> {
     let word = format!("{{\"{kind}\":");
     let lines = text.lines().filter(move |line| line.contains(&word));
     lines.filter_map(|line| trace::read(line).ok()).flatten()
 }
 
-/// The messages that nodes send, from the creation of the watch on.
+/// Yields the messages that nodes send after its creation.
 pub(super) struct Watch<'a> {
     journal: &'a Journal,
     news: watch::Receiver<u64>,

@@ -1,7 +1,8 @@
-//! The world's clients as Maelstrom's.
+//! Translates the requests of simulated clients to Maelstrom's protocol, and the answers back.
 //!
-//! The world's clients ask again under the same number, and the network can double a request. A program for Maelstrom would
-//! execute each copy. So a write reaches a process only if all its earlier copies were refused for certain. Reads always do.
+//! Simulated clients retry with the same request id, and the network can duplicate a request. A Maelstrom program would
+//! execute each copy. So a write reaches a process only if all its earlier copies were definitely refused. Reads always
+//! do.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +18,7 @@ use crate::nodes::protocol::{request as question, told};
 /// The requests of one run.
 #[derive(Default)]
 pub(super) struct Clients {
-    /// What has reached a process; the first has the `msg_id` 1.
+    /// The requests that have reached a process; the first has the `msg_id` 1.
     attempts: Vec<Attempt>,
     /// The writes that may have happened.
     begun: BTreeSet<u64>,
@@ -30,9 +31,9 @@ struct Attempt {
     is_answered: bool,
 }
 
-/// What an answer says.
+/// The outcome that an answer reports.
 enum Said {
-    /// It was executed, and the key had this value before.
+    /// Executed; holds the key's previous value.
     Found(Option<Value>),
     Refused,
     Unknown,
@@ -61,8 +62,8 @@ impl Clients {
         Ok(Some((format!("c{request}"), body)))
     }
 
-    /// Handles an answer that is at the node `at`. If the client asked another node, `relay` is sent there. The error
-    /// follows "line 3 of its output".
+    /// Handles an answer at the node `at`. If the client asked another node, `relay` makes the message to that node.
+    /// The error completes a sentence that begins with "line 3 of its output".
     pub(super) fn answer(
         &mut self,
         at: NodeId,
@@ -102,7 +103,7 @@ fn said(operation: &Operation, body: &Json) -> Result<Said, String> {
         (Told::Written, Operation::Write(Command::Cas { old, .. })) => found(old.to_string()),
         (Told::Written | Told::Value(None) | Told::Mismatch(None), _) => Ok(Said::Found(None)),
         (Told::Value(Some(text)), _) => found(text),
-        // The world's clients learn from the value whether it was written.
+        // Simulated clients infer from the previous value whether the CAS succeeded.
         (Told::Differed, Operation::Write(Command::Cas { old, .. })) => {
             let value = &body["value"];
             let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);

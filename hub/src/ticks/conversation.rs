@@ -1,4 +1,4 @@
-//! A node's process, line by line. Real time matters here for one thing: to notice a program that hangs.
+//! Synchronous line I/O with a node's process. Real time is used only to detect a program that hangs.
 
 use std::io::{self, BufRead, ErrorKind, Read, Write};
 use std::mem::take;
@@ -11,21 +11,21 @@ use crate::nodes::Program;
 use crate::nodes::process::{Pipes, Process};
 use crate::platform;
 
-/// How long a step may take, and the first one, before which a program may have to be compiled.
+/// The timeout of a step. The first step gets longer, since the program may have to be compiled.
 const PATIENCE: Duration = Duration::from_secs(10);
 const FIRST_PATIENCE: Duration = Duration::from_secs(60);
 
-/// The most that a step writes to stdout.
+/// The limit of a step's output on stdout.
 const MOST_BYTES: usize = 5_000_000;
 
-/// How much of a step's stderr is kept: the end.
+/// Only this many of the last bytes of a step's stderr are kept.
 const KEPT_BYTES: usize = 64 * 1024;
 
 pub(super) struct Conversation {
     process: Process,
     pipes: Pipes,
     unsent: Vec<u8>,
-    /// What the step has written to stdout, and how much of it was taken as lines.
+    /// The step's output on stdout. The first `taken` bytes were already returned as lines.
     output: Vec<u8>,
     taken: usize,
     printed: Vec<u8>,
@@ -99,12 +99,12 @@ impl Conversation {
         match self.pipes.stdin.write(&self.unsent) {
             Ok(sent) => drop(self.unsent.drain(..sent)),
             Err(error) if error.kind() == ErrorKind::WouldBlock => {}
-            // Its stdout tells that it has ended.
+            // The process has exited; reading stdout will report that.
             Err(_) => self.unsent.clear(),
         }
     }
 
-    /// Reads what stderr has now. Whether it is still open.
+    /// Reads the available bytes from stderr. Returns whether it is still open.
     fn read_stderr(&mut self) -> bool {
         let read = self.pipes.stderr.read(&mut self.buffer);
         if let Ok(count) = read {
@@ -114,7 +114,7 @@ impl Conversation {
         !matches!(read, Ok(0))
     }
 
-    /// Waits for more on stdout. Meanwhile it serves the other pipes, so that the program never waits for us.
+    /// Waits for more output on stdout. Meanwhile it serves the other pipes, so that the process never blocks on them.
     fn receive(&mut self) -> Result<(), Stop> {
         let failed = |error: io::Error| Stop::Trouble(format!("its output can't be read: {error}"));
         let mut has_stderr = true;
@@ -132,7 +132,7 @@ impl Conversation {
                 self.send();
             }
         }
-        // A child of it can keep the pipes open.
+        // The process may have exited while a child keeps the pipes open.
         if self.process.ended().is_some() {
             return Err(self.ended());
         }
@@ -142,7 +142,7 @@ impl Conversation {
         )))
     }
 
-    /// Its stdout is closed, so it ends in a moment.
+    /// Waits briefly for the exit of a process that has closed stdout.
     fn ended(&mut self) -> Stop {
         let status = (0..2_000).find_map(|_| {
             sleep(Duration::from_millis(1));

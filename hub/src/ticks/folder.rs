@@ -1,5 +1,5 @@
-//! A node's folder. Its content is what the node saves: the world's disk gets a copy after each change, and decides which
-//! copy a restart finds.
+//! A node's data folder, which is its saved state. The simulated disk gets a copy after each change, and decides which
+//! copy survives a restart.
 
 use std::fs;
 use std::io;
@@ -10,11 +10,11 @@ use kvorum::program::Plain;
 
 use crate::scratch::Scratch;
 
-/// The most bytes in a folder. Each file counts as at least `SMALLEST`.
+/// The size limit of a folder. Each file counts as at least `SMALLEST` bytes.
 const MOST_BYTES: usize = 5_000_000;
 const SMALLEST: usize = 5_000;
 
-/// The paths in a folder, sorted, each with its bytes; a folder has none.
+/// The sorted paths in a folder, each with its content; `None` for a subfolder.
 type Files = Vec<(String, Option<Vec<u8>>)>;
 
 pub(super) struct Folder {
@@ -36,7 +36,7 @@ impl Folder {
         &self.path
     }
 
-    /// Replaces the content with what the disk has.
+    /// Replaces the content with the simulated disk's copy.
     pub(super) fn restore(&mut self, saved: Option<&Plain>) -> io::Result<()> {
         for entry in fs::read_dir(&self.path)? {
             let entry = entry?;
@@ -53,7 +53,7 @@ impl Folder {
         })
     }
 
-    /// The content, if it has changed. Times of files are too coarse to tell that.
+    /// The content, if it has changed. Modification times are too coarse to detect that.
     pub(super) fn change(&mut self) -> io::Result<Option<Plain>> {
         let (mut files, mut room) = (Files::new(), MOST_BYTES);
         read(&self.path, "", &mut files, &mut room)?;

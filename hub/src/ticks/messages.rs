@@ -1,5 +1,5 @@
-//! Maelstrom's messages in the simulated network. Each carries its JSON unchanged. One that looks like Raft also has the
-//! paper's names, by which the world's judges and storms know it.
+//! Wraps Maelstrom's messages for the simulated network. Each carries its JSON unchanged. A message that looks like
+//! Raft's also gets the paper's field names, which the judges and scenarios rely on.
 
 use kvorum::observed::{Kind, RaftMessage};
 use kvorum::program::Plain;
@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::nodes::protocol::Message;
 
-/// A message for the network. Without the sender's log, the judges must not compare entries with it.
+/// Wraps a message. Entries are exposed only with `shows_log`, since the judges compare them with the sender's log.
 pub(super) fn pack(from: NodeId, message: &Message, raft: &RaftMessage, shows_log: bool) -> Plain {
     let (term, agrees) = (("term", number(raft.term)), Plain::Bool(!raft.reject));
     let kind = ("type", Plain::text(raft.kind.name()));
@@ -37,13 +37,13 @@ pub(super) fn pack(from: NodeId, message: &Message, raft: &RaftMessage, shows_lo
         Kind::AppResp | Kind::HeartbeatResp => vec![kind, term, ("success", agrees)],
         _ => Vec::new(),
     };
-    // A node that passes a request on may keep the client as its sender.
+    // A node that forwards a request may keep the client as its sender.
     fields.extend((message.src != from.to_string()).then(|| ("src", Plain::text(&message.src))));
     fields.push(("body", Plain::text(message.written.get())));
     Plain::record(fields)
 }
 
-/// An answer for a client, on its way to the node that the client asked: only that one can answer in the world.
+/// Wraps an answer for relay to the node that the client asked: in the simulation, only that node can answer.
 pub(super) fn pack_answer(message: &Message) -> Plain {
     let (client, body) = (Plain::text(&message.dest), Plain::text(message.written.get()));
     Plain::record([("client", client), ("body", body)])

@@ -5,14 +5,14 @@
 //!
 //! # Design
 //!
-//! Only the command line names a program ([`name`]). A run contains a [`Source`] that stands for it and says nothing else, so
-//! no script, link or recording can start a process.
+//! Only the command line can name a program ([`name`]). A run contains only a placeholder [`Source`], so no script,
+//! link or recording can start a process.
 //!
-//! A node's memory is in its process; the world has only what the node reports. So a run can't go back to a copy of itself,
-//! and a thread plays one run at a time. Scripts, search and shrinking need no more: they play each run from its beginning.
-//! Each thread keeps its processes for the next run, if the program allows it.
+//! A node's memory is in its process; the world has only what the node reports. So a run can't be rewound to a
+//! keyframe, and a thread plays one run at a time. That is enough for scripts, search and shrinking, which play each
+//! run from its beginning. Each thread reuses its processes for the next run, if the program allows it.
 //!
-//! A process that ends is a finding of its run. Any other breach of the protocol is [`trouble`], which ends the command.
+//! A process that exits is a finding of its run. Any other protocol violation ([`trouble`]) aborts the command.
 
 mod clients;
 mod conversation;
@@ -43,10 +43,10 @@ use crate::nodes::Program;
 use crate::nodes::process::explains_better;
 use crate::nodes::protocol::shortened;
 
-/// How many of a process's last lines on stderr follow the sentence about its trouble.
+/// How many of a process's last lines on stderr a protocol error quotes.
 const QUOTED_LINES: usize = 20;
 
-/// What stands for the named program in a run.
+/// The placeholder for the registered program in a run.
 static SOURCE: LazyLock<Source> = LazyLock::new(|| Source::new("// a process"));
 
 static NAMED: OnceLock<Named> = OnceLock::new();
@@ -73,23 +73,23 @@ enum Stop {
     Trouble(String),
 }
 
-/// Names the program of this command, and returns what stands for it in runs.
+/// Registers the program for this invocation of the CLI, and returns its placeholder for runs.
 pub(crate) fn name(program: &Program, dialect: Dialect) -> Source {
     NAMED.get_or_init(|| Named { program: program.clone(), dialect });
     SOURCE.clone()
 }
 
-/// Why the program can't run in simulated time, if that has shown. All later steps fail at once.
+/// The first protocol error, if there was one. All later steps fail at once.
 pub(crate) fn trouble() -> Option<&'static str> {
     TROUBLE.get().map(|(_, text)| text.as_str())
 }
 
-/// Whether a run of this thread has caused the trouble.
+/// Whether the protocol error happened in a run of this thread.
 pub(crate) fn has_caused_trouble() -> bool {
     TROUBLE.get().is_some_and(|(thread, _)| *thread == thread::current().id())
 }
 
-/// Keeps the first trouble.
+/// Records a protocol error, unless there already is one.
 fn keep_trouble(text: String) {
     TROUBLE.get_or_init(|| (thread::current().id(), text));
 }
@@ -182,7 +182,7 @@ impl Cluster {
     }
 }
 
-/// The reason why a step has failed, with what it has printed. Trouble is kept for the command.
+/// Describes why a step failed, with the process's stderr. Records a protocol error, which aborts the command.
 fn explain(stop: Stop, node: NodeId, input: &str, printed: &[String]) -> String {
     let last = printed
         .iter()
@@ -201,7 +201,7 @@ fn explain(stop: Stop, node: NodeId, input: &str, printed: &[String]) -> String 
     }
 }
 
-/// The part of a line that a sentence quotes.
+/// Shortens a line for an error message.
 fn excerpt(line: &str) -> String {
     shortened(line, 200)
 }

@@ -24,11 +24,11 @@ const TICK: &str = "tick";
 /// The sender of `init` and `tick`, and the receiver of `done`.
 const KVORUM: &str = "c0";
 
-/// The most lines of stderr that a step keeps, which are the last, and the most letters of each.
+/// A step keeps only this many of its last lines on stderr. The next limit applies to each line.
 const MOST_PRINTED: usize = 100;
 const MOST_LETTERS: usize = 1_000;
 
-/// What the nodes of a run share.
+/// The state that all nodes of a run share.
 pub(super) struct Shared {
     pub(super) clients: Clients,
     pub(super) interpreter: Interpreter,
@@ -36,30 +36,30 @@ pub(super) struct Shared {
 }
 
 pub(super) struct Node {
-    /// It ends before its folder is removed.
+    /// Declared first, so that the process is killed before its folder is removed.
     process: Option<Conversation>,
     folder: Folder,
-    /// Whether the process takes another `init`.
+    /// Whether the process accepts another `init`.
     is_reusable: bool,
     life: Life,
 }
 
-/// What is known since the last `init`.
+/// A node's state since its last `init`.
 #[derive(Default)]
 struct Life {
     /// The digest of the folder at the start and of all input.
     input: Digest,
-    /// How many lines it has read, and written to stdout and to stderr.
+    /// The numbers of lines on stdin, stdout and stderr.
     read: u64,
     written: u32,
     printed: u32,
-    /// The time of its next tick, and how far `timeout` has put its clock forward, in milliseconds.
+    /// The time of the next tick, and how far `timeout` actions have advanced the node's clock, in milliseconds.
     due: Option<u64>,
     ahead: u64,
     has_asked_for_ticks: bool,
 }
 
-/// A step while it is taken.
+/// A step in progress.
 pub(super) struct Step<'a> {
     pub(super) context: &'a Context,
     pub(super) shared: &'a mut Shared,
@@ -81,7 +81,7 @@ impl Node {
         Ok(Self { process: None, folder, is_reusable: false, life: Life::default() })
     }
 
-    /// Handles an event. After an error, the effects end with what the process has printed.
+    /// Handles an event. On an error, the last effects hold the process's stderr.
     pub(super) fn handle(
         &mut self,
         program: &Program,
@@ -126,10 +126,10 @@ impl Node {
         self.life = Life { input: saved.map(Plain::digest).unwrap_or_default(), ..Life::default() };
         let mut init = protocol::init(step.context.id.0, step.nodes());
         init["msg_id"] = 1.into();
-        // Every language has integers of this size.
+        // 31 bits fit an integer in every language.
         init["seed"] = (step.context.seed >> 33).into();
         self.exchange(KVORUM, &init.to_string(), step).map_err(|stop| match stop {
-            // No storm is to blame for that.
+            // An exit at a start without saved data is not caused by a fault, so it is no finding.
             Stop::Ended(why) if saved.is_none() => Stop::Trouble(why),
             stop => stop,
         })
@@ -138,7 +138,8 @@ impl Node {
     fn tick(&mut self, step: &mut Step<'_>) -> Result<(), Stop> {
         let early = self.life.due.unwrap_or_default().saturating_sub(self.now(step.context));
         if early > 0 {
-            // The action `timeout`. The timer is set again, or the judges would blame the program for its impatience.
+            // The action `timeout` fired the timer early. Advance the node's clock and set the timer again, or the
+            // judges would blame the program for timing out too soon.
             self.life.ahead += early;
             step.effects.push(self.timer(step.context));
             return Ok(());
@@ -163,7 +164,7 @@ impl Node {
         })
     }
 
-    /// An effect of the last line.
+    /// An effect, attributed to the last line of output.
     fn effect(&self, does: Does) -> Effect {
         Effect { line: self.life.written, does }
     }
@@ -222,7 +223,8 @@ impl Node {
         }
     }
 
-    /// Takes a message, and returns whether it ends the step. The error follows "line 3 of its output".
+    /// Handles an output message, and returns whether it ends the step. The error completes a sentence that begins with
+    /// "line 3 of its output".
     fn take(&mut self, message: &Message, step: &mut Step<'_>) -> Result<bool, String> {
         let id = step.context.id;
         let does = match message.to {
@@ -244,7 +246,7 @@ impl Node {
         Ok(false)
     }
 
-    /// Takes a message to Kvorum, and returns whether it ends the step.
+    /// Handles a message to Kvorum, and returns whether it ends the step.
     fn take_own(&mut self, body: &Value, step: &mut Step<'_>) -> Result<bool, String> {
         match body["type"].as_str() {
             Some("init_ok") if body["ticks"] == true => {

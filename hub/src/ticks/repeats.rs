@@ -1,4 +1,4 @@
-//! Notices a program that is not deterministic: it gets the same input as in an earlier run, and writes something else.
+//! Detects nondeterminism: a program that gets the same input as in an earlier run, and writes different output.
 
 use std::collections::BTreeMap;
 
@@ -6,10 +6,10 @@ use kvorum::digest::Digest;
 
 use super::excerpt;
 
-/// How much output is remembered, in bytes. A storm writes about one megabyte.
+/// How much output is remembered, in bytes. A trial writes about one megabyte.
 const MOST_BYTES: usize = 8 << 20;
 
-/// The lines of each step, by the digest of all that its node had got until then.
+/// The output of each step, by the digest of all of the node's input so far.
 #[derive(Default)]
 pub(super) struct Repeats {
     lines: BTreeMap<Digest, Vec<(u32, String)>>,
@@ -17,7 +17,7 @@ pub(super) struct Repeats {
 }
 
 impl Repeats {
-    /// Compares a step with earlier ones. Its lines have their numbers.
+    /// Compares a step's numbered output lines with those of an earlier step with the same input.
     pub(super) fn check(&mut self, input: Digest, lines: Vec<(u32, String)>) -> Result<(), String> {
         let Some(earlier) = self.lines.get(&input) else {
             if self.bytes > MOST_BYTES {
@@ -27,7 +27,7 @@ impl Repeats {
             self.lines.insert(input, lines);
             return Ok(());
         };
-        // Both end with `done`, so neither is the beginning of the other.
+        // Both end with `done`, so neither is a prefix of the other.
         let Some(((_, then), (number, now))) =
             earlier.iter().zip(&lines).find(|(then, now)| then != now)
         else {

@@ -20,7 +20,8 @@ pub(super) struct Done {
 }
 
 impl Done {
-    /// The node's memory after the step, with the paper's names. The error follows "line 3 of its output".
+    /// The node's memory after the step, with the paper's field names. The error completes a sentence that begins with
+    /// "line 3 of its output".
     pub(super) fn memory(self, before: &Plain) -> Result<Plain, String> {
         let roles = ["follower", "candidate", "leader"];
         if self.state.as_deref().is_some_and(|state| !roles.contains(&state)) {

@@ -1,4 +1,4 @@
-//! A simulated run as a trace, which opens without the program.
+//! Converts a simulated run of processes to a trace, which the page can open without the program.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -42,7 +42,7 @@ pub(crate) fn trace(recording: &Recording, behavior: Behavior, end: Instant) -> 
 struct Tracer {
     run: Run,
     interpreter: Interpreter,
-    /// The messages between nodes that are on their way.
+    /// The messages in flight between nodes.
     flights: BTreeSet<MessageId>,
     /// The number of the last message that was seen.
     sent: u64,
@@ -60,7 +60,7 @@ impl Tracer {
         while self.run.cluster().events() < when.events && self.run.step().is_some() {
             self.look();
         }
-        // A program that is not deterministic can be at another time.
+        // With a nondeterministic program, the replay's times can differ from the recorded ones.
         let next = self.run.cluster_mut().next_time();
         self.run.cluster_mut().rest_until(next.map_or(when.at, |next| next.min(when.at)));
     }
@@ -80,7 +80,7 @@ impl Tracer {
         self.look();
     }
 
-    /// Writes what the last event or action has done.
+    /// Records the effects of the last event or action.
     fn look(&mut self) {
         let flights = self.run.cluster().network().flights();
         let mut now: BTreeMap<_, _> = flights.map(|flight| (flight.id, flight.clone())).collect();
@@ -96,7 +96,8 @@ impl Tracer {
         }
         facts.into_iter().filter_map(|fact| seen(fact.what)).for_each(|what| self.tell(what));
         new.into_values().for_each(|flight| self.sent(flight));
-        // The world also sees the memories of nodes, so its verdicts need not follow from the messages.
+        // Record violations explicitly: the simulation's judges also see the nodes' memories, so the messages alone may
+        // not show them.
         while let Some((_, violation)) = self.run.violations().get(self.violations).copied() {
             self.violations += 1;
             if let Some(step) = self.run.wrong_step().filter(|_| self.violations == 1) {
@@ -146,7 +147,7 @@ impl Tracer {
     }
 }
 
-/// How a message has ended, by the facts of its last event.
+/// The fate of a message, from the facts of the event that ended its flight.
 fn fate(facts: &[Fact]) -> Fate {
     let loss = facts.iter().find_map(|fact| match fact.what {
         Happened::Lost { loss, .. } => Some(loss),

@@ -26,7 +26,7 @@ async fn on(endpoints: &Arc<Endpoints>, text: &str) -> Result<(), String> {
     run_script(Arc::clone(endpoints), text).await.map_err(|why| format!("{why:#}"))
 }
 
-/// Waits until the latest word on a member is that it answers, or that it does not.
+/// Waits until the member's latest health report says reachable (`wanted`) or unreachable.
 async fn answers(endpoints: &Endpoints, node: u32, wanted: bool) {
     for _ in 0..600 {
         let events = trace::read(&endpoints.journal().trace()).expect("a trace");
@@ -62,7 +62,7 @@ async fn a_cluster_is_watched_and_only_written_with_permission() {
     on(&writing, script).await.unwrap();
     on(&reading, "get city\nexpect answer value Bern").await.unwrap();
 
-    // Others break it.
+    // Faults come from outside of the watching connection.
     run(&cluster, "kill n2").await.unwrap();
     answers(&reading, 2, false).await;
     on(&reading, "expect not leader n2\nwait leader").await.unwrap();
@@ -80,7 +80,7 @@ async fn a_cluster_is_watched_and_only_written_with_permission() {
     assert!(why.contains(&format!("{}: Connection refused", urls[1])), "{why}");
 }
 
-/// A process that ends with the test.
+/// An etcd process that is killed on drop.
 struct Member(Child);
 
 impl Drop for Member {

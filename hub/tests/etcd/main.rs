@@ -1,4 +1,4 @@
-//! Real etcd processes, with the hub between them: `$ETCD` names the program.
+//! Real etcd processes, with the proxy between them. `$ETCD` names the executable.
 
 mod endpoints;
 #[path = "../../../tests/incidents/mod.rs"]
@@ -15,7 +15,7 @@ use kvorum::observed::{Observation, Source, trace};
 use kvorum::playground::ViewSource;
 use kvorum::rng::Rng;
 
-/// A folder that goes with its test.
+/// A temporary folder that is removed on drop.
 struct Folder(PathBuf);
 
 impl Folder {
@@ -26,7 +26,7 @@ impl Folder {
 
 impl Drop for Folder {
     fn drop(&mut self) {
-        // What is left is in the folder for such things.
+        // Leftovers in the temporary folder are harmless.
         let _ = std::fs::remove_dir_all(&self.0);
     }
 }
@@ -45,7 +45,7 @@ async fn options(folder: &Folder, members: u32) -> Options {
     }
 }
 
-/// Every script for both engines, on the real one; `tests/cli/scripts.rs` runs them on the other.
+/// Runs the common scripts on etcd; `tests/cli/scripts.rs` runs them on a simulated cluster.
 #[tokio::test]
 async fn the_common_scripts_pass() {
     let scripts = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/real");
@@ -60,7 +60,7 @@ async fn the_common_scripts_pass() {
         let done = run_script(Arc::clone(&cluster), &text).await;
         assert!(done.is_ok(), "{}: {:#}", file.display(), done.unwrap_err());
         cluster.end().await;
-        // What was seen can be told again, and says the same.
+        // The saved trace also replays without a violation.
         let mut told = Observation::new(Source::File);
         told.hear(trace::read(&cluster.trace()).unwrap());
         assert!(
@@ -80,13 +80,13 @@ fn the_incidents_pass() {
     );
 }
 
-/// A hundred messages are dropped or held, and links cut for a moment, while clients write. The one that leads goes on
-/// leading. Afterwards all members have the same store, by etcd's own hash, with every write that was answered.
+/// A hundred messages are dropped or delayed, and links are cut briefly, while clients write. The leader stays the
+/// same. Afterwards all members have the same store, by etcd's own hash, with every acknowledged write.
 #[tokio::test]
 async fn whatever_happens_to_messages_no_member_gets_out_of_step() {
     let folder = Folder::new("faults");
     let cluster = Cluster::start(Options {
-        // So that there are some on their way at any time.
+        // Keeps some messages in flight at all times.
         latency: Duration::from_millis(10),
         ..options(&folder, 3).await
     })
@@ -97,7 +97,8 @@ async fn whatever_happens_to_messages_no_member_gets_out_of_step() {
     let mut rng = Rng::new(seed, 0);
     let mut pick = |of: &[&str]| rng.pick(of).unwrap().to_string();
     run(&cluster, "wait leader\ntransfer n1\nwait until leader n1\nset k0 begun").await.unwrap();
-    // A drop needs a message on its way, and a busy machine has fewer. So the rounds go on until there were enough drops.
+    // A drop needs a message in flight, and a busy machine has fewer. So the rounds continue until there were enough
+    // drops.
     let has_enough_drops = || cluster.trace().matches("\"dropped\"").count() > 10;
     for round in (0..500).take_while(|round| *round < 100 || !has_enough_drops()) {
         let other = pick(&["n2", "n3"]);
@@ -113,12 +114,12 @@ async fn whatever_happens_to_messages_no_member_gets_out_of_step() {
         let written =
             format!("set k{} {round} via n1 &\nset shared {round} via n1 &\nwait 30ms", round % 10);
         run(&cluster, &written).await.unwrap();
-        // There may be no such message just then.
+        // No such message may be in flight.
         let _ = run(&cluster, &fault).await;
     }
     let end = "heal\nwait idle\nwait leader\nset last done\nexpect answer ok\nwait agree\nwait until value last done on all";
     run(&cluster, end).await.unwrap();
-    // What was answered is there: else no order explains what is read now.
+    // If an acknowledged write was lost, these reads are not linearizable.
     let reads: Vec<_> =
         (0..10).map(|key| format!("get k{key}")).chain(["get shared".to_string()]).collect();
     run(&cluster, &reads.join("\n")).await.unwrap();
@@ -143,7 +144,7 @@ async fn run(cluster: &Arc<Cluster>, text: &str) -> anyhow::Result<()> {
     run_script(Arc::clone(cluster), text).await
 }
 
-/// Started again, the members come up with their data; and a folder of something else is not touched.
+/// Restarted members keep their data, and a folder with unrelated files is not touched.
 #[tokio::test]
 async fn data_outlives_the_program() {
     let folder = Folder::new("again");
@@ -155,7 +156,7 @@ async fn data_outlives_the_program() {
     let again = || Cluster::start(Options { is_new: false, ..first.clone() });
     let cluster = again().await.unwrap();
     run(&cluster, "wait leader\nget city\nexpect answer value Oslo").await.unwrap();
-    // Another that wants the same addresses says so, and leaves nothing behind.
+    // A second cluster in the same folder is refused, and does no harm to the first.
     for is_new in [false, true] {
         let other = Cluster::start(Options { is_new, ..first.clone() }).await;
         let error = format!("{:#}", other.err().expect("the cluster runs"));
@@ -166,7 +167,7 @@ async fn data_outlives_the_program() {
     std::fs::write(folder.0.join("cluster.json"), "{}").unwrap();
     let error = format!("{:#}", again().await.err().expect("the folder is not its own"));
     assert!(error.contains("--new"), "{error}");
-    // What is not its own is never removed.
+    // Unrelated files are never removed.
     let notes = Folder::new("notes");
     std::fs::create_dir_all(&notes.0).unwrap();
     std::fs::write(notes.0.join("notes.txt"), "mine").unwrap();

@@ -1,5 +1,5 @@
-//! What the hub between the members costs a client: `cargo xtask bench` reads the line that this prints. No time decides
-//! whether it passes.
+//! Measures the latency that the proxy adds for a client. `cargo xtask bench` reads the printed line; the test has no
+//! time threshold.
 
 use std::fs;
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::{Folder, options, run};
 
-/// How many puts are measured of each cluster.
+/// How many puts are measured on each cluster.
 const PUTS: usize = 200;
 
 /// A cluster, and the address of its leader for clients.
@@ -27,7 +27,7 @@ impl Measured {
         let folder = Folder::new(name);
         let options = Options { is_direct, ..options(&folder, 3).await };
         let cluster = Cluster::start(options).await.expect("a cluster that starts");
-        // What is not seen on the wire the members say themselves.
+        // Without the proxy, the leader is still known from the members' status.
         run(&cluster, "wait leader\ntransfer n1\nwait until leader n1\nset begun yes")
             .await
             .expect("commands that a real cluster obeys");
@@ -59,7 +59,7 @@ async fn the_way_through_the_hub_is_measured_beside_the_direct_one() {
     let mut through = Measured::start("through", false).await;
     let mut direct = Measured::start("direct", true).await;
     sleep(Duration::from_millis(300)).await;
-    // In turns, so that whatever else the machine does slows both.
+    // Alternate, so that other load on the machine slows both equally.
     for _ in 0..PUTS {
         through.put(&client).await;
         direct.put(&client).await;

@@ -1,4 +1,4 @@
-//! A class: a host, participants who follow and ask, and others who try to disturb.
+//! A class: its host, participants who follow and send requests, and misbehaving clients.
 #![expect(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
 
 use std::net::SocketAddr;
@@ -25,14 +25,14 @@ async fn class() -> (SocketAddr, String) {
     let address = listener.local_addr().unwrap();
     let token = Token::draw().unwrap();
     let digits = token.digits().to_string();
-    // The repository has an `index.html` that will do.
+    // The repository's `index.html` is enough of a page.
     let site = Site::of_folder(&Path::new(env!("CARGO_MANIFEST_DIR")).join("..")).unwrap();
     let addresses = vec![format!("http://{address}/")];
     tokio::spawn(hub::serve(listener, Audience::Class(ClassOptions { site, token, addresses })));
     (address, digits)
 }
 
-/// Somebody who takes part, without a browser.
+/// A participant without a browser.
 pub(crate) struct Participant {
     pub(crate) socket: WebSocketStream<MaybeTlsStream<TcpStream>>,
     pub(crate) mirror: Playground,
@@ -109,7 +109,7 @@ impl Participant {
         }
     }
 
-    /// Hears until this is so.
+    /// Receives messages until the condition holds.
     pub(crate) async fn until(&mut self, is_so: impl Fn(&Self) -> bool) {
         while !is_so(self) {
             self.next().await.unwrap();
@@ -126,7 +126,7 @@ impl Participant {
 }
 
 impl Page {
-    /// Leads the class.
+    /// Connects as the class's host.
     pub(crate) async fn host(hub: SocketAddr, token: &str) -> Self {
         let mut page = Self::open(hub).await;
         page.say(FromPage::Offer { brings: Brings::Run, token: token.to_string() }).await;
@@ -135,7 +135,7 @@ impl Page {
         page
     }
 
-    /// The class as the host is told, once this is so of it.
+    /// Waits for a view of the class that meets the condition.
     async fn class(&mut self, is_so: impl Fn(&HostView) -> bool) -> HostView {
         loop {
             if let FromHub::Class(view) = self.hear().await
@@ -194,7 +194,7 @@ async fn the_class_goes_on_without_its_host_and_gives_the_run_back() {
     assert!(run.text.contains("as c1 set city Oslo"), "{}", run.text);
 }
 
-/// Otherwise everybody would see what comes true.
+/// Otherwise the running cluster would give the answer away.
 #[tokio::test]
 async fn while_a_lesson_asks_the_cluster_waits_for_its_host() {
     let (hub, token) = class().await;
@@ -325,7 +325,7 @@ async fn whoever_disturbs_is_sent_away_and_the_class_goes_on() {
     anna.until(|anna| anna.mirror.digest() == digest).await;
 }
 
-/// Asks as a page does whose network lets no WebSocket through.
+/// Polls like a page whose network blocks WebSockets.
 async fn poll(hub: SocketAddr, messages: &[FromParticipant]) -> (StatusCode, Vec<ToParticipant>) {
     let mut framed = Vec::new();
     messages.iter().for_each(|message| add(&mut framed, &write(message)));

@@ -1,5 +1,5 @@
-//! The server's flags and routes since version 0.2.0: all of them keep working. Nothing here is ever changed or taken away;
-//! `tests/cli/interface.rs` has those of the other commands.
+//! All of the server's flags and routes since version 0.2.0 must keep working: never change or remove an entry here.
+//! `tests/cli/interface.rs` covers the other commands.
 
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
@@ -16,18 +16,18 @@ const FLAGS: [&str; 3] = [
     "--etcd etcd --page dist --data target/etcd --members 3 --fast --latency 5 --new --run a.kvorum b.kvorum --save out",
 ];
 
-/// The program, which ends with the test.
+/// The hub's process, killed on drop.
 struct Program(Child);
 
 impl Drop for Program {
     fn drop(&mut self) {
-        // It may have ended by itself.
+        // It may already have exited.
         let _ = self.0.kill();
         let _ = self.0.wait();
     }
 }
 
-/// Whether all words of a command are understood. Help is printed once they are read, and nothing is done.
+/// Whether the arguments parse. The added `--help` keeps the command from running.
 fn is_understood(program: &str, words: &str) -> bool {
     let words = words.split_whitespace().chain(["--help"]);
     Command::new(program).args(words).output().expect("the program can be started").status.success()

@@ -1,5 +1,5 @@
-//! The real program under load: sixty participants for a while, and two hundred connections that disturb a class.
-//! `KVORUM_CLASS_SECONDS=300` makes it as long as in the benchmark, which takes the figures; nothing here depends on them.
+//! The hub's binary under load: sixty participants for a while, and two hundred hostile connections. The benchmark sets
+//! `KVORUM_CLASS_SECONDS=300` and reads the printed figures; the tests have no thresholds for them.
 #![expect(clippy::disallowed_methods, reason = "what is measured is real time")]
 #![expect(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
 
@@ -65,7 +65,7 @@ impl Program {
         Self { process, address, token }
     }
 
-    /// The time that it has worked so far.
+    /// The CPU time used so far.
     fn worked(&self) -> Duration {
         let stat = fs::read_to_string(format!("/proc/{}/stat", self.process.id())).unwrap();
         let fields = stat.rsplit_once(") ").unwrap().1.split(' ').skip(11).take(2);
@@ -74,7 +74,7 @@ impl Program {
         Duration::from_millis(10 * hundredths)
     }
 
-    /// The memory that it holds, in megabytes.
+    /// The resident memory, in megabytes.
     fn memory(&self) -> u64 {
         let status = fs::read_to_string(format!("/proc/{}/status", self.process.id())).unwrap();
         let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).unwrap();
@@ -84,16 +84,16 @@ impl Program {
 
 impl Drop for Program {
     fn drop(&mut self) {
-        // It may have ended by itself.
+        // It may already have exited.
         let _ = self.process.kill();
         let _ = self.process.wait();
     }
 }
 
-/// When the host told the instants that it showed, by microseconds of cluster time.
+/// The real time at which the host sent each position, by microseconds of cluster time.
 type Told = Rc<RefCell<BTreeMap<u64, Instant>>>;
 
-/// Plays as a host's page does, at life's pace.
+/// Plays like a host's page, in real time.
 async fn host(program: SocketAddr, token: String, told: Told, until: Instant) {
     let Page { mut socket, mut playground, .. } = Page::host(program, &token).await;
     let (mut teller, mut ticks) = (Teller::new(Extent::Run), interval(Duration::from_millis(10)));
@@ -132,10 +132,10 @@ async fn host(program: SocketAddr, token: String, told: Told, until: Instant) {
     }
 }
 
-/// How it went for a participant.
+/// The measurements of one participant.
 #[derive(Default)]
 struct Attended {
-    /// How late it showed what the host did.
+    /// The delays until it showed the host's updates.
     lags: Vec<Duration>,
     asked: usize,
     answered: usize,
@@ -219,10 +219,10 @@ async fn sixty_participants_follow_and_write() {
     assert!(asked > 0 && attended.iter().all(|it| !it.lags.is_empty()));
 }
 
-/// What disturbs, over a connection of its own, until the hub ends it.
+/// One hostile connection, which runs until the hub closes it.
 async fn disturb(program: SocketAddr, number: usize) {
     if number % 5 == 4 {
-        // It begins to ask, and says no more.
+        // Send half a request, then stall.
         let mut half = TcpStream::connect(program).await.unwrap();
         half.write_all(b"GET /hub/class HTTP/1.1\r\nHost: ").await.unwrap();
         tokio::time::sleep(Duration::from_secs(3)).await;

@@ -1,4 +1,4 @@
-//! The hub as terminals and pages meet it: over HTTP and WebSockets, in a server of its own for each test.
+//! Tests the hub over HTTP and WebSockets, as terminals and pages use it. Each test has its own server.
 
 mod class;
 mod interface;
@@ -66,7 +66,7 @@ async fn twenty_terminals_at_once_lose_nothing() {
         let (_, body) = get(hub, &format!("/get?key=t{terminal}")).await;
         assert_eq!(body, "{\"value\":\"4\"}\n", "terminal {terminal}");
     }
-    // The judges have watched all of it, linearizability among them.
+    // The judges, including linearizability, have checked all these requests.
     let (_, cluster) = get(hub, "/cluster").await;
     assert!(cluster.contains("\"broken\":[]"), "{cluster}");
 }
@@ -82,12 +82,12 @@ async fn a_page_takes_the_cluster_over_and_gives_it_back() {
     page.answer().await;
     assert_eq!(asking.await.unwrap().0, StatusCode::OK);
 
-    // A second page stays on its own.
+    // A second page does not get the run.
     let mut other = Page::open(hub).await;
     other.say(FromPage::Offer { brings: Brings::Run, token: String::new() }).await;
     assert_eq!(other.hear().await, FromHub::Hosted);
 
-    // What was done on the page is there when it has gone, without a word.
+    // The page's changes survive an abrupt disconnect.
     page.tell().await;
     let digest = page.playground.digest();
     drop(page);

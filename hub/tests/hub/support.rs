@@ -1,4 +1,4 @@
-//! What the tests share: a hub of their own, terminals, and pages that play as a browser's does.
+//! Test helpers: a fresh hub, terminal requests, and pages without a browser.
 #![expect(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
 
 use std::net::SocketAddr;
@@ -17,7 +17,7 @@ use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
 
-/// So long that only what never comes exceeds it.
+/// Generous, so that only a hang exceeds it.
 pub(crate) const DEADLINE: Duration = Duration::from_secs(60);
 
 /// A hub that ends with the test.
@@ -72,13 +72,13 @@ impl Page {
         }
     }
 
-    /// Offers to play, and opens what it is given.
+    /// Offers to play, and opens the run that the hub sends, if any.
     pub(crate) async fn offer(&mut self, brings: Brings) -> Option<LiveRun> {
         self.say(FromPage::Offer { brings, token: String::new() }).await;
         let run = loop {
             match self.hear().await {
                 FromHub::Host(run) => break run,
-                // It was asked before the hub heard that it had left.
+                // The hub forwarded this request before it learned that the page had left.
                 FromHub::Ask { ticket, .. } | FromHub::Request { ticket, .. } => {
                     self.say(FromPage::Declined { ticket }).await
                 }
@@ -104,7 +104,7 @@ impl Page {
                 FromHub::Request { ticket, line } => {
                     break (ticket, ClientRequest::parse(&line).unwrap().into());
                 }
-                // The host is told of its class whenever that changes.
+                // The host gets every change of its class.
                 FromHub::Class(_) => {}
                 FromHub::Host(_) | FromHub::Hosted => panic!("somebody asks"),
             }

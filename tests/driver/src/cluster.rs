@@ -1,4 +1,4 @@
-//! A cluster on the page: its leader, its cards, a request and its answer, a console line.
+//! Helpers for the cluster on the page: its leader, cards, requests and console.
 
 use serde_json::json;
 use thirtyfour::Key;
@@ -7,7 +7,7 @@ use thirtyfour::error::WebDriverResult;
 use crate::page::Page;
 
 impl Page {
-    /// The leader in the header, as soon as it is none of `not`.
+    /// Waits until the header shows a leader that is not in `not`, and returns it.
     pub async fn leader(&self, not: &[u32]) -> WebDriverResult<u32> {
         const OTHER: &str = "(text, not) => {
             const leader = Number(text.match(/Leader n(\\d+)/)?.[1]);

@@ -60,7 +60,7 @@ pub fn without_vote_rule() -> String {
     RAFT.split_inclusive('\n').filter(|line| !line.contains(VOTE_RULE)).collect()
 }
 
-/// Workers find a storm that breaks a changed program, and the browser plays it to the same digest as this process.
+/// Workers find a trial that breaks a changed program, and the browser plays it to the same digest as this process.
 pub async fn counterexample(page: &Page) -> Outcome {
     page.go("?seed=5&mode=code&paused").await?;
     page.paste_program(&without_vote_rule()).await?;

@@ -1,11 +1,11 @@
-//! Where the tests find programs and the page, and where they write.
+//! Where the tests find executables and the page, and where they write.
 
 use std::env;
 use std::ffi::OsString;
 use std::fs;
 use std::path::PathBuf;
 
-/// The program that this environment variable names.
+/// The executable that this environment variable names.
 pub fn program(variable: &str) -> OsString {
     env::var_os(variable).unwrap_or_else(|| panic!("set {variable}, or run `cargo xtask test`"))
 }
@@ -17,15 +17,15 @@ pub fn page() -> String {
     folder.display().to_string()
 }
 
-/// The folder in which cargo puts programs.
+/// The folder in which cargo puts binaries.
 pub fn programs() -> PathBuf {
     let tests = env::current_exe().expect("the path of these tests");
     tests.ancestors().nth(2).expect("cargo puts them two folders below").to_owned()
 }
 
-/// The path of a file that stays after the tests, to be looked at.
+/// The path of an output file that is kept for inspection after the tests.
 pub fn kept(name: &str) -> PathBuf {
-    // As `CARGO_TARGET_TMPDIR`, which only the tests themselves know.
+    // The same as `CARGO_TARGET_TMPDIR`, which is set only when compiling the tests themselves.
     let folder = programs().with_file_name("tmp");
     fs::create_dir_all(&folder).expect("a folder beside cargo's");
     folder.join(name)

@@ -1,4 +1,4 @@
-//! The laboratory's search, used like by a user.
+//! Drives the laboratory's search for counterexamples, as a user would.
 
 use std::fmt;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use crate::page::Page;
 
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// The page's text about a run that it has found and shrunk.
+/// The page's report on a counterexample that it has found and shrunk.
 #[derive(Debug)]
 pub struct Found {
     pub property: String,
@@ -29,7 +29,7 @@ pub struct Found {
 impl Page {
     /// Switches a rule in the laboratory, in a new cluster paused at its beginning.
     pub async fn without(&self, rule: Rule) -> WebDriverResult<()> {
-        // Another address is another run, so that no earlier find is continued.
+        // A different seed makes a different run, so that the page does not resume an earlier result.
         self.go(&format!("?seed={}&paused", rule as u32)).await?;
         self.view("Rules").await?;
         self.click("switch", rule.about().name).await?;
@@ -37,20 +37,20 @@ impl Page {
         self.shows("list", "The cluster now", &format!("{rule} {switched}")).await
     }
 
-    /// Presses Find, and reads the find ([`Page::searched`]).
+    /// Presses Find, and waits for the result ([`Page::searched`]).
     pub async fn finds(&self, silence: Duration) -> WebDriverResult<Option<Found>> {
         self.click("button", "Find").await?;
         self.found(silence).await
     }
 
-    /// Reads the find. `None` if the search ended without one.
+    /// Waits for the search's result. `None` if it found nothing.
     pub async fn found(&self, silence: Duration) -> WebDriverResult<Option<Found>> {
         let said = self.searched(&["; shrunk in ", "Nothing was found in"], silence).await?;
         Ok(Found::read(&said))
     }
 
-    /// The search's text once it contains one of these words. A search takes as long as the machine
-    /// needs, so that only a search that says nothing new for `silence` fails.
+    /// Waits until the search's text contains one of `words`, and returns it. The duration depends on the machine, so
+    /// this fails only if the text does not change for `silence`.
     pub async fn searched(&self, words: &[&str], silence: Duration) -> WebDriverResult<String> {
         let mut said = String::new();
         while !words.iter().any(|words| said.contains(words)) {

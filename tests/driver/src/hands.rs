@@ -1,4 +1,4 @@
-//! Actions of a user by mouse, touch and keyboard, and what a screen reader announces.
+//! User input by mouse, touch and keyboard, and queries of focus, text and position.
 
 use serde_json::{Value, json};
 use thirtyfour::error::WebDriverResult;
@@ -9,7 +9,7 @@ use crate::page::{Page, Sight};
 impl Page {
     /// Types into the field with this name, replacing its content.
     pub async fn fill(&self, name: &str, text: &str) -> WebDriverResult<()> {
-        // At once, as from a clipboard: letter by letter takes long while the page plays.
+        // Insert all at once, like a paste: typing letter by letter is slow while the page plays.
         const TYPE: &str = "(field, text) => {
             field.focus();
             field.select();
@@ -121,7 +121,7 @@ impl Page {
         self.driver().execute(ask, vec![element.to_json()?]).await?.convert()
     }
 
-    /// The centre of a node's card.
+    /// The center of a node's card.
     pub async fn middle(&self, node: u32) -> WebDriverResult<(f64, f64)> {
         let card = self.area("group", &format!("n{node}")).await?;
         Ok((card.x + card.width / 2.0, card.y + card.height / 2.0))
@@ -168,7 +168,7 @@ impl Page {
         self.driver().cdp().send_raw("Input.dispatchTouchEvent", event).await.map(drop)
     }
 
-    /// Taps the centre of an element once it does not move.
+    /// Taps the center of an element once nothing covers it.
     pub async fn tap(&self, role: &str, name: &str) -> WebDriverResult<()> {
         let element = self.find(role, name).await?;
         let place = self

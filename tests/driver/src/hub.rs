@@ -1,4 +1,4 @@
-//! The hub as a program of its own, as the chores start it; it ends with the test.
+//! The hub as a separate process, started as `cargo xtask` starts it, and killed on drop.
 
 use std::io::{BufRead, BufReader};
 use std::path::PathBuf;
@@ -12,8 +12,8 @@ use crate::files::programs;
 
 pub struct Hub(Child);
 
-/// The hub that cargo built beside these tests. To build it here would take minutes, in which the other tests share the
-/// machine with a compiler.
+/// The hub binary that cargo built beside these tests. Building it here would take minutes, and slow down the other
+/// tests.
 fn program() -> PathBuf {
     let program = programs().join("hub");
     assert!(program.exists(), "`cargo test --workspace --no-run` builds {}", program.display());
@@ -21,12 +21,12 @@ fn program() -> PathBuf {
 }
 
 impl Hub {
-    /// Starts it with these arguments, and waits until it has said so many addresses.
+    /// Starts the hub, and waits until it has printed `addresses` URLs.
     pub async fn start(arguments: &[&str], addresses: usize) -> (Self, Vec<String>) {
         Self::run(&mut Command::new(program()), arguments, addresses).await
     }
 
-    /// Starts one that may lie elsewhere, or have another name and commands.
+    /// Like `start`, for a binary with another path, name or subcommand.
     pub async fn run(
         program: &mut Command,
         arguments: &[&str],
@@ -45,7 +45,7 @@ impl Hub {
             .expect("the hub starts");
         let output = BufReader::new(process.stdout.take().expect("its output"));
         let (address, said) = channel();
-        // All that it prints is read, or it could print no more.
+        // Keep reading, or the hub would block on a full pipe.
         thread::spawn(move || {
             for line in output.lines().map_while(Result::ok) {
                 if let Some(start) = line.find("http://") {
@@ -60,7 +60,7 @@ impl Hub {
 
 impl Drop for Hub {
     fn drop(&mut self) {
-        // It may have ended by itself.
+        // It may already have exited.
         let _ = self.0.kill();
         let _ = self.0.wait();
     }

@@ -17,11 +17,11 @@ use crate::{chromium, engines, files};
 /// The result of a test's body: any error fails the test.
 pub type Outcome = Result<(), Box<dyn Error + Send + Sync>>;
 
-/// So long that only what never comes exceeds it, also on a busy machine; a working page answers at once.
+/// Generous, so that only a hang exceeds it, even on a busy machine.
 const DEADLINE: Duration = Duration::from_secs(90);
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// The way in which an engine's driver describes the page.
+/// How the roles and names of elements are obtained.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Sight {
     /// Chromium's accessibility tree.
@@ -37,8 +37,8 @@ pub struct Page {
     home: String,
 }
 
-/// An address that shows all of the page at a speed that stays, unless it says otherwise: most tests are about one part
-/// of it, and must not depend on what a first visit shows.
+/// Adds a default mode that shows the whole page, and a fixed speed, unless the URL sets them. Most tests must not
+/// depend on what a first visit shows.
 fn whole(url: &str) -> String {
     let (address, fragment) = url.split_once('#').map_or((url, None), |(a, b)| (a, Some(b)));
     let mut address = address.to_owned();
@@ -79,7 +79,7 @@ impl Page {
         self.is_started().await
     }
 
-    /// Loads exactly this address, and waits for nothing of it.
+    /// Loads exactly this address, without waiting for the app.
     pub async fn load(&self, url: &str) -> WebDriverResult<()> {
         match self.sight {
             Sight::Tree => chromium::load(self, url).await,
@@ -97,7 +97,7 @@ impl Page {
         .await
     }
 
-    /// Opens the page once more, as its address is now.
+    /// Reloads the page at its current address.
     pub async fn reload(&self) -> WebDriverResult<()> {
         match self.sight {
             Sight::Tree => chromium::reload(self).await?,
@@ -106,7 +106,7 @@ impl Page {
         self.is_started().await
     }
 
-    /// Waits until the program has replaced the loading line and the first picture.
+    /// Waits until the app has replaced the loading line and the first picture.
     async fn is_started(&self) -> WebDriverResult<()> {
         let what = "an end of the line that the page is being loaded";
         let started = "() => document.readyState !== 'loading' && !document.querySelector('#boot, [data-starting]')";
@@ -141,7 +141,7 @@ impl Page {
         }
     }
 
-    /// All that the console has said since the last call, where a driver tells it.
+    /// All console messages since the last call, if the driver provides them.
     async fn said(&self) -> WebDriverResult<Vec<String>> {
         match self.sight {
             Sight::Tree => self.console().await,
@@ -180,7 +180,7 @@ impl Page {
             .await
     }
 
-    /// Clicks the element with this role and name, as soon as it rests and nothing lies over it.
+    /// Clicks the element with this role and name, as soon as it is stationary and not covered.
     pub async fn click(&self, role: &str, name: &str) -> WebDriverResult<()> {
         if self.sight == Sight::Elements {
             return self.find(role, name).await?.click().await;
@@ -208,8 +208,8 @@ impl Page {
         WebElement::from_json(element, self.driver.handle().clone())
     }
 
-    /// Waits until this function answers for the text of the element with this role and name, in one line. `what` names
-    /// what is awaited in it.
+    /// Waits until the JavaScript `function` returns a value for the text of the element with this role and name,
+    /// joined into one line. `what` describes the condition, for the failure message.
     pub(crate) async fn reads(
         &self,
         role: &str,
@@ -223,7 +223,7 @@ impl Page {
         self.asks(&what, (role, name), &read, argument).await
     }
 
-    /// Waits until this function answers for the element with this role and name.
+    /// Waits until the JavaScript `function` returns a value for the element with this role and name.
     pub async fn asks(
         &self,
         what: &str,
@@ -266,11 +266,10 @@ impl Page {
         Ok(self.driver.execute(script, Vec::new()).await?.json().clone())
     }
 
-    /// Waits in the page until this function answers with anything but `false`, `null` or `undefined`. To poll from
-    /// outside would take longer: a page that plays lets each command of a driver wait.
+    /// Waits inside the page until `function` returns anything but `false`, `null` or `undefined`. Polling from outside
+    /// would be slower, since a playing page delays each driver command.
     ///
-    /// # Panics
-    /// If there is no answer before the deadline; `what` names what is awaited.
+    /// Panics at the deadline; `what` describes the condition.
     pub async fn awaits(
         &self,
         what: &str,
@@ -280,7 +279,8 @@ impl Page {
         self.until(what, async || self.glimpse(function, arguments).await).await
     }
 
-    /// The function's answer within a few seconds. A function that throws a text, and not an error, fails the test at once.
+    /// Polls `function` inside the page for a few seconds. If it throws a string instead of an error, the test fails at
+    /// once.
     async fn glimpse(&self, function: &str, arguments: &[Value]) -> WebDriverResult<Option<Value>> {
         let script = format!("{}\nconst ask = {function};\n{GLIMPSE}", include_str!("eyes.js"));
         let answer = self.driver.execute_async(script, arguments.to_vec()).await?;
@@ -295,11 +295,10 @@ impl Page {
         Ok(answer.get("answer").cloned())
     }
 
-    /// Polls until there is an answer. A condition that can't be evaluated yet is waited for like a false one: the page, a
-    /// frame or an element may still be on its way.
+    /// Polls until `ask` returns a value. A condition that can't be evaluated yet counts as false, since the page, a
+    /// frame or an element may still be loading.
     ///
-    /// # Panics
-    /// If there is none before the deadline; `what` names what is awaited.
+    /// Panics at the deadline; `what` describes the condition.
     pub async fn until<T>(
         &self,
         what: &str,
@@ -342,7 +341,7 @@ impl Page {
     }
 }
 
-/// Asks again and again, and the more seldom the longer an answer takes.
+/// The polling loop inside the page. The slower an attempt is, the longer it waits before the next.
 const GLIMPSE: &str = "const given = [...arguments], done = given.pop(), end = Date.now() + 3_000;
     let looks = 0;
     const look = async () => {
@@ -358,7 +357,7 @@ const GLIMPSE: &str = "const given = [...arguments], done = given.pop(), end = D
     };
     look();";
 
-/// Whether the same question may succeed later: its script has failed, or an element or the page has come or gone meanwhile.
+/// Whether a retry may succeed: the script has failed, or an element or the page has changed meanwhile.
 fn is_too_early(error: &WebDriverErrorInner) -> bool {
     use WebDriverErrorInner::{
         JavascriptError, NoSuchElement, ScriptTimeout, StaleElementReference, WebDriverTimeout,

@@ -1,11 +1,11 @@
-//! A process and all that it starts, which end with the tests.
+//! A child process that is stopped with all its descendants when the tests end.
 
 use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Child, ChildStdout, Command, Stdio};
 
-/// Waits until its input ends: when the process is dropped, and also when the tests end in any other way. Then it ends
-/// the process group, by force if that takes longer than five seconds, and removes a folder.
+/// A watchdog script that waits until its stdin closes: on drop, or when the tests exit in any other way. Then it
+/// terminates the process group, by force after five seconds, and removes a folder.
 const KEEPER: &str = r#"
     read -r _
     kill -s TERM -- "-$0"
@@ -22,12 +22,12 @@ pub(crate) struct Process {
 }
 
 impl Process {
-    /// Starts it without input.
+    /// Starts the process with no stdin.
     pub(crate) fn start(command: &mut Command) -> Self {
         Self::in_folder(command, Path::new(""))
     }
 
-    /// Starts it with a folder that is removed after its end.
+    /// Starts the process. `folder` is removed after it has exited.
     pub(crate) fn in_folder(command: &mut Command, folder: &Path) -> Self {
         let name = command.get_program().to_owned();
         let process = command.stdin(Stdio::null()).process_group(0).spawn();
@@ -35,7 +35,7 @@ impl Process {
             process.unwrap_or_else(|error| panic!("{} does not start: {error}", name.display()));
         let mut keeper = Command::new("sh");
         keeper.args(["-c", KEEPER, &process.id().to_string()]).arg(folder);
-        // In a group of its own, or the keyboard's interrupt would end it with the tests.
+        // In its own group, so that Ctrl-C does not kill the watchdog with the tests.
         keeper.process_group(0).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
         Self { process, keeper: keeper.spawn().expect("there is a shell") }
     }
@@ -44,14 +44,14 @@ impl Process {
         !matches!(self.process.try_wait(), Ok(None))
     }
 
-    /// Kills it, and leaves the rest of its group running.
+    /// Kills the process, and leaves the rest of its group running.
     pub(crate) fn kill(&mut self) {
-        // It may have ended by itself.
+        // It may already have exited.
         let _ = self.process.kill();
         let _ = self.process.wait();
     }
 
-    /// Its output, if that is piped.
+    /// Takes the process's stdout, which must be piped.
     pub(crate) fn output(&mut self) -> ChildStdout {
         self.process.stdout.take().expect("its output is piped, and was not taken before")
     }
@@ -60,7 +60,7 @@ impl Process {
 impl Drop for Process {
     fn drop(&mut self) {
         drop(self.keeper.stdin.take());
-        // The keeper would wait for a process that has ended as long as nobody asks how.
+        // Reap the process first: the watchdog would keep waiting for a zombie.
         let _ = self.process.wait();
         let _ = self.keeper.wait();
     }

@@ -1,4 +1,4 @@
-//! The layout's promises: nothing overflows, no card covers another, nothing is cut off.
+//! Layout checks: nothing overflows, no card covers another, nothing is cut off.
 
 use thirtyfour::ElementRect;
 use thirtyfour::error::WebDriverResult;
@@ -35,7 +35,8 @@ fn overlap(a: &ElementRect, b: &ElementRect) -> bool {
     a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height
 }
 
-/// The selects whose longest option needs more width than there is, and the row of tabs likewise, each with both widths.
+/// A script that lists the selects and the row of tabs if they are too narrow for their content, each with the needed
+/// and the actual width.
 pub const CUT_OFF: &str = "const cut = [];
     const tabs = document.querySelector('.tab-list');
     if (tabs.scrollWidth > tabs.clientWidth) cut.push(['tabs', tabs.scrollWidth, tabs.clientWidth]);

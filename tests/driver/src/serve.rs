@@ -17,10 +17,10 @@ pub const GET: &str = r#"curl "http://localhost:8080/get?key=myKey""#;
 pub const SUCCESS: &str = r#"{"status":"success"}"#;
 pub const VALUE: &str = r#"{"value":"myValue"}"#;
 
-/// A cold build on a busy machine takes less.
+/// Longer than a cold build on a busy machine.
 const BUILD: Duration = Duration::from_secs(1_200);
 
-/// The server with all that it starts; it ends when this is dropped.
+/// The server and its child processes, stopped on drop.
 pub struct Serve {
     process: Process,
     log: PathBuf,

@@ -22,14 +22,14 @@ use crate::files;
 const FOLDER: &str = "/any/sub/path";
 const BLANK: &str = "/blank";
 
-/// How a host treats the files that it holds.
+/// How the site treats requests for the selected files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Held {
-    /// They are sent at once.
+    /// Answers at once.
     Not,
-    /// They are on their way until the host lets them go.
+    /// Delays the answer until the mode changes.
     Back,
-    /// There are none.
+    /// Answers with status 404.
     Missing,
 }
 
@@ -51,7 +51,7 @@ impl Site {
         Self::serve(router().layer(middleware::from_fn_with_state(ending, withhold))).await
     }
 
-    /// A host that treats files in this way if their names contain this part.
+    /// A host that applies `held` to the files whose names contain `part`.
     pub async fn open_holding(part: &'static str, held: Held) -> Self {
         let held = Arc::new(Mutex::new(held));
         let state = (part, Arc::clone(&held));
@@ -61,7 +61,7 @@ impl Site {
         site
     }
 
-    /// Treats these files in another way from now on, also those that were asked for already.
+    /// Changes the mode for the selected files, including pending requests.
     pub fn hold(&self, held: Held) {
         *self.held.lock().expect("nobody panics with it") = held;
     }
@@ -91,8 +91,8 @@ impl Site {
     }
 }
 
-/// Listens on a port that no site of these tests has had. A browser may keep a connection to a site that has ended, and
-/// would ask the next one at its port through that, in vain.
+/// Listens on a port that no earlier site of these tests has used. A browser may keep a connection to a stopped site,
+/// and would try to reuse it for a new site on the same port.
 async fn fresh_listener() -> TcpListener {
     static HAD: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
     loop {
@@ -132,15 +132,15 @@ async fn hold(State((part, held)): State<Holding>, request: Request, next: Next)
             Held::Back => sleep(Duration::from_millis(20)).await,
         }
     }
-    // Whoever comes again has to wait again.
+    // No caching, so that the next visit has to wait too.
     ([(CACHE_CONTROL, "no-store")], next.run(request).await).into_response()
 }
 
 fn router() -> Router {
-    // With an icon of its own, so that the browser asks for none.
+    // An inline icon keeps the browser from requesting a favicon.
     let blank = "<!doctype html><title>Frame</title><link rel=\"icon\" href=\"data:,\">";
     let blank = get(move || async move { Html(blank) });
-    // Where a file lies beside its compressed copy, as for a measurement, that is sent.
+    // Serve a precompressed copy if there is one, as in the measurements.
     let files = ServeDir::new(files::page()).precompressed_br();
     Router::new().nest_service(FOLDER, files).route(BLANK, blank)
 }

@@ -1,4 +1,4 @@
-//! Stories that every engine plays: Chromium each in a browser of its own, the others all in one
+//! End-to-end stories for every browser engine. Chromium runs each in its own browser; the other engines run all in one
 //! (`tests/engines`).
 
 use std::time::Duration;
@@ -16,13 +16,13 @@ use crate::site::{Held, Site};
 /// Twice real time: fast enough to test, slow enough that every state is drawn.
 pub const FAST: &str = "?seed=42&speed=2000";
 
-/// A search takes as long as the machine needs.
+/// How long a search may show no progress.
 pub const WITHIN: Duration = Duration::from_secs(120);
 
-/// The files of the program. Its script can't be held back: WebKit's driver would wait for it.
+/// The suffix of the app's WebAssembly modules. Its script can't be held back: WebKit's driver would wait for it.
 pub const PROGRAM: &str = ".wasm";
 
-/// Clicks and keys on the first picture take effect in their order when the program arrives.
+/// Clicks and keys on the first picture take effect in order once the app has loaded.
 pub async fn early_input(page: &Page) -> Outcome {
     let site = Site::open_holding(PROGRAM, Held::Back).await;
     page.load(&site.url()).await?;
@@ -127,7 +127,7 @@ pub async fn rewind_and_fork(page: &Page) -> Outcome {
     Ok(())
 }
 
-/// The run of `rewind_and_fork` as this link opens it: the same, and it goes on.
+/// A link to the run of `rewind_and_fork` opens the same run, which can be continued.
 pub async fn same_run_from_link(page: &Page, (link, digest, time): (&str, &str, &str)) -> Outcome {
     page.shows("timer", "Cluster time", time).await?;
     assert_eq!(shared(page).await?, (link.to_string(), digest.to_string(), time.to_string()));
@@ -137,7 +137,7 @@ pub async fn same_run_from_link(page: &Page, (link, digest, time): (&str, &str, 
     Ok(())
 }
 
-/// The run that is stored is there after a reload, and among the runs after another one.
+/// A saved run is restored by a reload, and can be opened from the list of runs later.
 pub async fn reload_and_go_on(page: &Page) -> Outcome {
     let leader = page.leader(&[]).await?;
     page.set("color", "blue", leader).await?;
@@ -159,7 +159,7 @@ pub async fn reload_and_go_on(page: &Page) -> Outcome {
     let (_, digest, _) = shared(page).await?;
     is_kept(page, &digest).await?;
 
-    // Another address is another run; this one is stored under its name.
+    // Another address starts another run; the first stays saved under its name.
     page.go("?seed=9&paused").await?;
     page.shows("timer", "Cluster time", "0.000").await?;
     page.click("button", "Runs…").await?;
@@ -197,7 +197,7 @@ pub async fn lesson(page: &Page, script: &str) -> Outcome {
     Ok(())
 }
 
-/// The workers find what breaks without this rule, and make it small.
+/// The workers find and shrink a counterexample for a switched rule.
 pub async fn search_without(page: &Page, rule: Rule) -> Outcome {
     page.without(rule).await?;
     let found = page.finds(WITHIN).await?.expect("a find");
@@ -209,7 +209,7 @@ pub async fn search_without(page: &Page, rule: Rule) -> Outcome {
     Ok(())
 }
 
-/// Waits until the bar shows this step and its conditions are met. What it asks is not guessed.
+/// Waits until the guide shows this step and its conditions are met. Skips the step's question, if any.
 pub async fn step(page: &Page, number: usize, lesson: &Lesson) -> WebDriverResult<()> {
     let sentence = lesson.steps[number - 1].sentence.replace('`', "");
     page.shows("region", "Guide", &sentence).await?;
@@ -226,7 +226,7 @@ pub async fn choose(page: &Page, title: &str) -> WebDriverResult<()> {
     page.click("button", title).await
 }
 
-/// Plays a find faster than by default until this property breaks, where it pauses.
+/// Plays a counterexample at a higher speed until it pauses at the violation of this property.
 async fn watch(page: &Page, property: &str) -> WebDriverResult<()> {
     page.click("button", "Watch it").await?;
     page.press("+++++").await?;
@@ -238,14 +238,14 @@ async fn watch(page: &Page, property: &str) -> WebDriverResult<()> {
         if told.contains(&format!("A property is broken. {property}: ")) {
             return Ok(Some(()));
         }
-        // It also pauses at other breaks on the way.
+        // The run also pauses at other violations on the way.
         page.click_on(play).await?;
         Ok(None)
     })
     .await
 }
 
-/// The link, the digest and the time of what is shown.
+/// The link, the digest and the cluster time of the current instant.
 pub async fn shared(page: &Page) -> WebDriverResult<(String, String, String)> {
     page.click("button", "Share…").await?;
     let field = page.find("textbox", "Link").await?;

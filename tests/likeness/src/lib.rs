@@ -1,8 +1,7 @@
 //! Whether two pictures of the page look the same to a user.
 //!
-//! They are compared at half size and slightly blurred. So differences in the smoothing of edges,
-//! as between two versions of a browser, are ignored, while a changed colour, mark or position is
-//! found.
+//! They are compared at half size and slightly blurred. So differences in antialiasing, as between two versions of a
+//! browser, are ignored, while a changed color, mark or position is found.
 
 use color_quant::NeuQuant;
 use dify::diff::get_results;
@@ -14,31 +13,31 @@ use png::{ColorType, Compression, Encoder, EncodingError};
 /// The factor by which a stored picture is smaller than the screenshot.
 const SCALE: u32 = 2;
 
-/// A way to compare two pictures.
+/// The parameters of one comparison pass.
 struct Look {
     /// The blur, in pixels of a stored picture.
     blur: f32,
-    /// The threshold for two pixels to differ: at 0 all do, at 1 only black and white. Its square
-    /// is a fraction of the greatest colour distance in YIQ.
+    /// The threshold for two pixels to differ: at 0 all do, at 1 only black and white. Its square is a fraction of the
+    /// greatest color distance in YIQ.
     threshold: f32,
-    /// The fraction of pixels that may differ by chance, and because of the palette of 256 colours.
+    /// The fraction of pixels that may differ by chance, or because of the palette of 256 colors.
     chance: f64,
 }
 
-/// The first finds small but clear differences, such as a missing mark; the second large but faint
-/// ones, such as another colour.
+/// The first pass finds small but clear differences, such as a missing mark; the second finds large but faint ones,
+/// such as another color.
 const LOOKS: [Look; 2] = [
     Look { blur: 0.8, threshold: 0.06, chance: 0.000_15 },
     Look { blur: 2.0, threshold: 0.02, chance: 0.003 },
 ];
 
-/// The greatest distance of two colours.
+/// The greatest distance between two colors.
 const FARTHEST: f32 = 35_215.0;
 
 /// The difference of two pictures.
 #[derive(Debug)]
 pub struct Difference {
-    /// The number of pixels of the stored picture.
+    /// The number of differing pixels, at the stored size.
     pub pixels: i32,
     /// The same in percent of all pixels.
     pub percent: f64,
@@ -48,27 +47,18 @@ pub struct Difference {
     pub picture: RgbaImage,
 }
 
-/// A picture from a PNG file.
-///
-/// # Errors
-/// It can't be read.
+/// Decodes a PNG file.
 pub fn read(file: &[u8]) -> ImageResult<RgbaImage> {
     Ok(image::load_from_memory(file)?.into_rgba8())
 }
 
-/// The screenshot at the size of a stored picture.
-///
-/// # Errors
-/// It can't be read.
+/// Decodes a screenshot, and scales it to the size of a stored picture.
 pub fn shrink(screenshot: &[u8]) -> ImageResult<RgbaImage> {
     let image = read(screenshot)?;
     Ok(thumbnail(&image, image.width() / SCALE, image.height() / SCALE))
 }
 
-/// A picture as a small PNG file of 256 colours, which is enough for a page.
-///
-/// # Errors
-/// It has no pixels.
+/// Encodes a picture as a small PNG file of 256 colors, which is enough for a page. Fails if it is empty.
 pub fn pack(picture: &RgbaImage) -> Result<Vec<u8>, EncodingError> {
     let colors = NeuQuant::new(1, 256, picture.as_raw());
     let pixels: Vec<u8> = picture.pixels().map(|pixel| colors.index_of(&pixel.0) as u8).collect();
@@ -104,7 +94,7 @@ impl Look {
 
 /// The bounding box of the marks: left, top, right and bottom, in pixels of the page.
 fn area(picture: &RgbaImage) -> [u32; 4] {
-    // Unmarked pixels are grey.
+    // Unmarked pixels are gray.
     const MARK: Rgba<u8> = Rgba([255, 0, 0, 255]);
     let marked = picture.enumerate_pixels().filter(|(.., pixel)| **pixel == MARK);
     let area = marked.fold([u32::MAX, u32::MAX, 0, 0], |[left, top, right, bottom], (x, y, _)| {

@@ -16,12 +16,12 @@ use super::nodes::Setup;
 use crate::etcd::{Cluster, Credentials, Options, Pace, Program};
 use crate::program::storm;
 
-/// The cluster that is asked for.
+/// The etcd cluster that the command line requests.
 pub(crate) struct Order {
-    /// Etcd itself.
+    /// The etcd executable.
     pub(crate) program: PathBuf,
     pub(crate) data: PathBuf,
-    /// Their number in a new cluster.
+    /// The number of members of a new cluster.
     pub(crate) members: u32,
     pub(crate) manner: Manner,
 }
@@ -55,7 +55,7 @@ pub(crate) struct Existing {
 }
 
 impl Manner {
-    /// The same, with the delay that a storm needs.
+    /// Adds the latency that a storm needs, if messages would have none.
     pub(crate) fn for_storm(self, storm: &storm::Asked) -> Self {
         Self { latency: self.latency.or(storm.latency().filter(|_| self.fast)), ..self }
     }
@@ -83,7 +83,7 @@ impl Order {
     }
 }
 
-/// Starts the cluster, which will be shown at this port.
+/// Starts the cluster, and prints the address of its page.
 pub(crate) async fn started(order: &Order, listener: &TcpListener) -> Result<Arc<Cluster>> {
     let cluster = Cluster::start(order.options().await?).await?;
     println!("a real etcd cluster, at http://{}", listener.local_addr()?);
@@ -91,7 +91,7 @@ pub(crate) async fn started(order: &Order, listener: &TcpListener) -> Result<Arc
     Ok(cluster)
 }
 
-/// Runs each script on a new cluster, and says which have failed.
+/// Runs each script on a new cluster, and reports failures.
 pub(crate) async fn run_scripts(
     order: &Order,
     files: &[PathBuf],
@@ -113,7 +113,7 @@ pub(crate) async fn run(setup: &Setup, files: &[PathBuf], save: Save<'_>) -> Res
     run_scripts(&Order::new(setup, env::temp_dir())?, files, save).await
 }
 
-/// Etcd itself: `$ETCD`, or the one on the PATH.
+/// The etcd executable: `$ETCD`, or the one on the PATH.
 pub(crate) fn program() -> Result<PathBuf> {
     if let Some(etcd) = env::var_os("ETCD") {
         return Ok(etcd.into());
@@ -126,7 +126,7 @@ pub(crate) fn program() -> Result<PathBuf> {
     )
 }
 
-/// Where the data of a cluster stays for the next start: with the user's other data.
+/// The default data folder, which persists between starts.
 pub(crate) fn usual_data() -> Result<PathBuf> {
     let home = || env::home_dir().map(|home| home.join(".local/share"));
     let data = env::var_os("XDG_DATA_HOME").map(PathBuf::from).or_else(home);

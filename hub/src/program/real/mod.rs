@@ -23,12 +23,12 @@ use crate::scratch::Scratch;
 pub(crate) enum Save<'a> {
     Nowhere,
     File(&'a Path),
-    /// Each under the name of its script.
+    /// One file per script, named after it.
     Folder(&'a Path),
 }
 
-/// Runs each script on a new cluster, and says which have failed. `start` gets a new place for data below `folder`, and the
-/// number of nodes if the script names one.
+/// Runs each script on a new cluster, and reports failures. `start` gets a fresh data folder below `folder`, and the
+/// number of nodes if the script specifies it.
 pub(super) async fn run_scripts<L: Live>(
     files: &[PathBuf],
     save: Save<'_>,

@@ -37,7 +37,7 @@ pub(crate) struct Setup {
 }
 
 impl Setup {
-    /// Whether the user has given any of them.
+    /// Whether any of these flags was given.
     pub(crate) fn is_given(&self) -> bool {
         self.nodes.is_some() || self.latency.or(self.patience).is_some() || self.mapping.is_some()
     }
@@ -54,7 +54,7 @@ impl Setup {
     }
 }
 
-/// The names in the file of `--mapping`, or the usual ones.
+/// The dialect from the `--mapping` file, or the default one.
 pub(crate) fn dialect(mapping: Option<&Path>) -> Result<Dialect> {
     let Some(file) = mapping else { return Ok(Dialect::default()) };
     let dialect = read(file).and_then(|text| Dialect::read(&text));
@@ -70,7 +70,7 @@ pub(crate) async fn started(program: &Program, setup: &Setup, data: &Path) -> Re
     Ok(cluster)
 }
 
-/// Repeats in the terminal what goes wrong with processes, for ever.
+/// Prints the processes' protocol violations and exits to stderr, forever.
 pub(crate) async fn print_problems(journal: Arc<Journal>) {
     let mut read = 0;
     loop {
@@ -104,8 +104,8 @@ pub(crate) async fn run(
     run_scripts(files, save, System::Program, &std::env::temp_dir(), start).await
 }
 
-/// The words after `kvorum nodes`, with the flags of `command` first and those of the program after `--`. People write both
-/// kinds after the program: `kvorum nodes python3 -u raft.py --nodes 3`.
+/// Reorders the arguments after `kvorum nodes`: the flags of `command` first, then `--` and the program with its own.
+/// Users mix both kinds: `kvorum nodes python3 -u raft.py --nodes 3`.
 pub(crate) fn flags_first(command: &clap::Command, words: Vec<OsString>) -> Vec<OsString> {
     let (mut ours, mut theirs) = (Vec::new(), Vec::new());
     let mut words = words.into_iter();
@@ -121,7 +121,7 @@ pub(crate) fn flags_first(command: &clap::Command, words: Vec<OsString>) -> Vec<
                     ours.extend(words.next());
                 }
             }
-            // `--help`, or a mistake that clap names.
+            // `--help`, or an unknown flag for clap to report.
             None if theirs.is_empty() && text.starts_with('-') => ours.push(word),
             None => theirs.push(word),
         }

@@ -32,7 +32,7 @@ impl Asked {
         self.storm.is_some()
     }
 
-    /// The delay of messages in milliseconds that a storm needs, where they would have none.
+    /// The latency in milliseconds to use instead of none, if a storm is requested.
     pub(in crate::program) fn latency(&self) -> Option<u64> {
         self.storm.map(|_| LATENCY.as_millis() as u64)
     }

@@ -35,7 +35,7 @@ pub(super) async fn run(
     )?;
     let system = if engine == "etcd" { System::Etcd } else { System::Program };
     let order = Order::new(asked, system, false)?.context("No storm was asked for.")?;
-    // Before the storm, whose recording would be lost.
+    // Check the path now: a failure after the storm would lose the recording.
     if let Some(file) = save {
         let folder = file.parent().filter(|folder| *folder != Path::new(""));
         let is_possible = folder.is_none_or(Path::is_dir) && !file.is_dir();
@@ -62,7 +62,7 @@ pub(super) async fn run(
     order.tell(&report?, save)
 }
 
-/// Serves the page of a cluster, and plays the storm on it, if there is one. The cluster goes on afterwards.
+/// Serves a cluster's page and runs the storm, if any, concurrently. The cluster keeps running afterwards.
 pub(super) async fn beside(
     page: impl Future<Output = Result<ExitCode>>,
     order: Option<Order>,
@@ -70,7 +70,7 @@ pub(super) async fn beside(
 ) -> Result<ExitCode> {
     let storm = async {
         let Some(order) = order else { return Ok(()) };
-        // The page still has the recording.
+        // Not fatal: the page still has the recording.
         if let Err(why) = order.tell(&order.play(target).await?, None) {
             eprintln!("error: {why:#}");
         }
@@ -80,7 +80,7 @@ pub(super) async fn beside(
     tokio::try_join!(page, storm).map(|(status, ())| status)
 }
 
-/// A storm that can be played on its kind of cluster.
+/// A storm's plan, checked against the kind of cluster.
 pub(super) struct Order {
     plan: Plan,
     /// The command that repeats the seed.
@@ -88,14 +88,14 @@ pub(super) struct Order {
 }
 
 impl Order {
-    /// `None` if no storm is asked for.
+    /// `None` if no storm is requested.
     pub(super) fn new(asked: &Asked, system: System, has_old_data: bool) -> Result<Option<Self>> {
         let Some(plan) = asked.plan()? else { return Ok(None) };
         plan.check(system)?;
         let mut words: Vec<_> =
             env::args_os().map(|it| it.to_string_lossy().into_owned()).collect();
         if asked.seed.is_none() {
-            // After `--` it would go to the program.
+            // After `--`, the flag would go to the nodes' program.
             let end = words.iter().position(|word| word == "--").unwrap_or(words.len());
             words.splice(end..end, ["--seed".to_string(), plan.seed.to_string()]);
         }
@@ -131,7 +131,7 @@ impl Order {
         Ok(if has_passed { ExitCode::SUCCESS } else { ExitCode::FAILURE })
     }
 
-    /// A name that replaces no earlier recording: the same seed need not fail again.
+    /// An unused file name. Earlier recordings are kept, since the same seed may not fail again.
     fn new_file(&self) -> PathBuf {
         let seed = self.plan.seed;
         let later = (2..).map(|number| format!("storm-{seed}-{number}.trace"));

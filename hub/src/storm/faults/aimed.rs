@@ -33,7 +33,7 @@ impl Storm {
         }
         let (leader, term) = self.sends_entries(0).await?;
         self.act(Action::Pause(leader)).await?;
-        // Otherwise the news of the next term would be the first thing that it reads.
+        // Otherwise the leader would learn of the new term as soon as it resumes.
         if self.may(Fault::Partition) {
             self.act(self.apart(vec![leader])).await?;
         }
@@ -70,7 +70,7 @@ impl Storm {
         Some(())
     }
 
-    /// Whether it is a Raft that has a majority without its leader.
+    /// Whether the cluster runs Raft, and has a majority without its leader.
     pub(super) fn can_replace_its_leader(&self) -> bool {
         self.nodes.len() >= 3 && self.is_raft()
     }

@@ -1,4 +1,4 @@
-//! Scenarios that hit any protocol, at any moment.
+//! Scenarios that apply to any protocol, at random moments.
 
 use std::future::pending;
 
@@ -34,7 +34,7 @@ impl Storm {
         self.endure((self.nodes.len() > 1).then(|| self.apart(self.some_nodes()))).await
     }
 
-    /// Makes a node deaf or mute, or cuts a third of all links.
+    /// Cuts all links to a node, all links from a node, or a third of all links.
     pub(super) async fn cut_links(&self) -> Option<()> {
         let (node, kind) = (self.shuffled(None).pop()?, self.draw(0..=2));
         let all = self.nodes.iter().flat_map(|from| self.nodes.iter().map(move |to| (*from, *to)));
@@ -64,7 +64,7 @@ impl Storm {
         nodes
     }
 
-    /// Lets faults last for a while; every other time, messages are disturbed as well.
+    /// Applies faults and waits for a while. Half of the time, messages are disturbed as well.
     async fn endure(&self, faults: impl IntoIterator<Item = Action>) -> Option<()> {
         self.act_all(faults).await;
         let mut also: Vec<_> = OF_MESSAGES.into_iter().filter(|fault| self.may(*fault)).collect();

@@ -101,7 +101,8 @@ impl Storm {
         Some(())
     }
 
-    /// The messages of etcd are part of a connection: they can't overtake each other, and they end with a process.
+    /// Not possible with etcd: its messages share a connection, so they can't overtake each other and are lost with a
+    /// process.
     fn can_arrange_elections(&self, nodes: usize) -> bool {
         self.target.programs.is_some() && self.nodes.len() >= nodes && self.is_raft()
     }

@@ -1,4 +1,4 @@
-//! The steps that scenarios consist of. No wait lasts beyond the end of the faults.
+//! The nemesis's basic steps, from which scenarios are built. No wait lasts beyond the end of the fault phase.
 
 use std::ops::RangeInclusive;
 
@@ -10,11 +10,12 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 use super::Fault;
 use crate::storm::Storm;
 
-/// How many beats a scenario waits for its moment. Maelstrom's tutorial has election timeouts of up to 4 s.
+/// How many beats a scenario waits for its trigger. Maelstrom's tutorial has election timeouts of up to 4 s.
 const WAIT: u32 = 6;
 
 impl Storm {
-    /// Carries out an action. `None` if it can't be done now: a message has arrived, or the user was faster.
+    /// Performs an action. `None` if that is no longer possible, because the message has arrived or the user acted
+    /// first.
     pub(super) async fn act(&self, action: Action) -> Option<()> {
         self.target.live.act(&action).await.ok()?;
         if let Some(fault) = Fault::of(&action) {
@@ -30,7 +31,7 @@ impl Storm {
         *self.counts.borrow_mut().faults.entry(fault).or_default() += 1;
     }
 
-    /// Carries out actions at the same time.
+    /// Performs actions concurrently.
     pub(super) async fn act_all(&self, actions: impl IntoIterator<Item = Action>) {
         join_all(actions.into_iter().map(|action| self.act(action))).await;
     }
@@ -39,7 +40,7 @@ impl Storm {
         self.act(Action::Mail { which: Which::Numbered(MessageId(message)), handling }).await
     }
 
-    /// Heals all links, and lets all nodes run.
+    /// Heals all links, and resumes or restarts all nodes.
     pub(super) async fn restore(&self) {
         self.focus.set(None);
         let actions: Vec<_> = self.journal().look(|cluster| {
@@ -59,7 +60,7 @@ impl Storm {
         sleep_until(end.min(self.until.get())).await;
     }
 
-    /// Waits for a moment; `None` if it does not come.
+    /// Awaits `moment`; `None` on timeout.
     pub(super) async fn in_time<T>(&self, moment: impl Future<Output = T>) -> Option<T> {
         timeout_at((Instant::now() + self.beat * WAIT).min(self.until.get()), moment).await.ok()
     }

@@ -5,14 +5,13 @@ use std::str::FromStr;
 
 use kvorum::playground::{Action, Handling};
 
-/// A kind of fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Fault {
-    /// With a restart.
+    /// Followed by a restart.
     Kill,
     Pause,
     Partition,
-    /// Of a link, in one direction.
+    /// Cuts a link in one direction.
     Cut,
     Drop,
     Delay,
@@ -54,10 +53,10 @@ impl fmt::Display for Fault {
     }
 }
 
-/// A choice of faults: `kill,pause` for only these, `no-kill` for the usual ones without it, or `none`.
+/// A choice of faults: `kill,pause` for only these, `no-kill` for the defaults without it, or `none`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Faults {
-    /// `None` for the usual ones.
+    /// `None` for the defaults.
     only: Option<Vec<Fault>>,
     without: Vec<Fault>,
 }

@@ -1,6 +1,6 @@
-//! The faults of a storm, in rounds. A round plays each scenario once, in an order that the seed decides: first those that
-//! wait for a moment that matters (`aimed.rs`, `elections.rs`), then those that need no knowledge of the protocol (`blind.rs`).
-//! After each scenario everything is restored, and the cluster gets time to serve again.
+//! The nemesis of a storm. Each round plays every scenario once, in an order that the seed decides: first those that
+//! wait for a critical moment (`aimed.rs`, `elections.rs`), then those that need no knowledge of the protocol
+//! (`blind.rs`). After each scenario all faults are restored, and the cluster gets time to serve again.
 
 mod aimed;
 mod blind;
@@ -19,7 +19,7 @@ use super::Storm;
 /// The faults end when the trace has this size, so that the journal keeps all of it.
 pub(super) const MOST_BYTES: usize = 40 * 1024 * 1024;
 
-/// The faults that a scenario needs, and its course. The result is `None` if it has missed its moment.
+/// The faults that a scenario needs, and the function that plays it, which returns `None` if it missed its moment.
 type Scenario = (&'static [Fault], fn(&Storm) -> LocalBoxFuture<'_, Option<()>>);
 
 const AIMED: [Scenario; 7] = [
@@ -43,17 +43,17 @@ const BLIND: [Scenario; 8] = [
     (&[Wipe], |storm| Box::pin(storm.wipe_one())),
 ];
 
-/// The stream of the seed that decides about faults.
+/// The random stream for faults.
 const STREAM: u64 = 2;
 
 impl Storm {
-    /// Causes faults until their time is over. Nothing is broken afterwards.
+    /// Injects faults until the fault phase ends. All faults are restored on return.
     pub(super) async fn cause_faults(&self) {
         let mut rng = Rng::new(self.plan.seed, STREAM);
         while self.has_time() {
             let mut round = Vec::new();
             for scenarios in [&AIMED[..], &BLIND[..]] {
-                // Each has its own seed, so its choices don't depend on the course of the others.
+                // Each scenario has its own seed, so its choices don't depend on how the others went.
                 let mut seeded: Vec<_> =
                     scenarios.iter().map(|it| (rng.range(0..=u64::MAX), it)).collect();
                 seeded.sort_by_key(|(seed, _)| *seed);

@@ -1,4 +1,5 @@
-//! The workloads that have a judge of their own. Their requests are plain JSON, and the journal does not get them.
+//! The driver for workloads that have their own judge. Their requests are plain JSON, and are not recorded in the
+//! journal.
 
 use std::cell::RefCell;
 use std::fmt;
@@ -17,7 +18,7 @@ use crate::storm::{Failure, Storm};
 
 /// Makes the requests of a workload, and judges their answers.
 pub(in crate::storm) trait Judge {
-    /// The name of its verdict.
+    /// The name of the checked property.
     fn property(&self) -> &'static str;
 
     /// The request that each node gets after `init`.
@@ -30,7 +31,7 @@ pub(in crate::storm) trait Judge {
     /// Judges a successful answer.
     fn answered(&mut self, call: &Call) -> Result<(), Flaw>;
 
-    /// A request has certainly had no effect.
+    /// Called for a request that definitely had no effect.
     fn refused(&mut self, _request: &Value) {}
 
     /// The request that each node must answer at the end.
@@ -38,7 +39,7 @@ pub(in crate::storm) trait Judge {
         self.request(rng)
     }
 
-    /// Judges its answer. A node is asked again until it has converged, or its time is over.
+    /// Checks the answer to the final request. A node is asked again until it has converged or the time is up.
     fn has_converged(&self, _call: &Call) -> Result<(), Flaw> {
         Ok(())
     }
@@ -79,7 +80,7 @@ impl fmt::Display for Call {
 }
 
 impl Storm {
-    /// Tells a node that has just started what the workload needs it to know.
+    /// Sends the workload's setup request, if any, to a node that has just started.
     pub(in crate::storm) async fn greet(&self, node: NodeId) {
         let (Requests::Judged(judge), Some(cluster)) = (&self.requests, &self.target.programs)
         else {

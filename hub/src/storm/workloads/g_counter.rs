@@ -9,7 +9,7 @@ use super::calls::{Call, Flaw, Judge};
 #[derive(Default)]
 pub(super) struct Counter {
     acknowledged: u64,
-    /// With the additions whose results are unknown.
+    /// The acknowledged additions plus those whose outcome is unknown.
     possible: u64,
     /// The last acknowledged addition.
     last: Option<Box<Call>>,

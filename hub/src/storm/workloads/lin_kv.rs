@@ -18,7 +18,7 @@ use crate::storm::{Failure, Storm};
 
 const MOST_OPEN: u32 = 5;
 
-/// After so many requests the next key is used, so that the final reads check writes from all parts of the storm.
+/// The requests per key. Limited so that the final reads check writes from all parts of the storm.
 const MOST_USES: u32 = 24;
 
 /// How many of the latest written keys are read during the storm.
@@ -55,7 +55,7 @@ impl Keys {
         Self { first, used: Vec::new(), last_value: 0 }
     }
 
-    /// The places of the keys with an acknowledged write.
+    /// The indices of the keys with an acknowledged write.
     fn written(&self) -> impl DoubleEndedIterator<Item = usize> {
         (0..self.used.len()).filter(|place| self.used[*place].value.is_some())
     }

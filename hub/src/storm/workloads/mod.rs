@@ -44,7 +44,7 @@ impl Workload {
 
 /// The state of a workload.
 pub(super) enum Requests {
-    /// They go through the journal, whose judges see them.
+    /// For lin-kv, whose requests are recorded in the journal and checked by its judges.
     Store(RefCell<lin_kv::Keys>),
     Judged(Box<RefCell<dyn Judge>>),
 }

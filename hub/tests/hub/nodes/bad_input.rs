@@ -1,4 +1,4 @@
-//! Programs that do not follow the protocol: a sentence names node and line, and the others go on.
+//! Programs that violate the protocol: the error names node and line, and the other nodes keep running.
 
 use std::fs;
 use std::time::Duration;
@@ -10,7 +10,7 @@ use serde_json::json;
 
 use crate::nodes::support::{Nodes, options, small};
 
-/// n1 does this after `init`, and all nodes answer every request.
+/// A cluster whose nodes answer every request, and whose n1 runs `lines` after `init`.
 async fn first_node_does(lines: &str) -> Nodes {
     let lines = lines.replace('\n', "\n    ");
     let program =

@@ -66,7 +66,7 @@ async fn a_folder_survives_a_kill_and_not_a_wipe() {
     assert_eq!(ask(&nodes, "get a from n1").await, Told::Unread);
     nodes.run("restart n1").await;
     assert_eq!(ask(&nodes, "get a from n1").await, Told::Value(None));
-    // Nobody has expected that.
+    // The lost value breaks linearizability, which fails a script that does not expect it.
     let failed = hub::live::run_script(nodes.cluster.clone(), "wait 1ms").await.unwrap_err();
     assert!(failed.to_string().to_lowercase().contains("linearizab"), "{failed}");
 }
@@ -140,7 +140,7 @@ async fn messages_keep_their_order_and_are_lost_only_by_faults() {
     assert_eq!(nodes.printed(2), (0..300).map(|number| number.to_string()).collect::<Vec<_>>());
 }
 
-/// As in Maelstrom's own examples: the request goes on unchanged, and another node answers it.
+/// As in Maelstrom's own examples: the request is forwarded unchanged, and another node answers it.
 #[tokio::test]
 async fn a_request_can_be_passed_on_and_services_answer() {
     let nodes = Nodes::small(

@@ -10,7 +10,8 @@ use rustix::process::{Pid, Signal, kill_process_group};
 
 use crate::nodes::support::{Nodes, small, until};
 
-/// Starts a child, and another that leaves the process group; notes all three; and does not end with its input.
+/// Starts two children, one of which leaves the process group, and writes down all three pids. Does not exit when stdin
+/// closes.
 const PARENT: &str = r#"
 children = [subprocess.Popen(["sleep", "600"], start_new_session=leaves).pid for leaves in (False, True)]
 with open(os.path.dirname(sys.argv[0]) + "/pids", "a") as file: file.write("%d %d %d\n" % (os.getpid(), *children))
@@ -37,7 +38,7 @@ async fn everything_ends_with_the_command() {
         let folder = Scratch::new().unwrap();
         let script = folder.path().join("wait.kvorum");
         fs::write(&script, "cluster 2\npause n2\nwait 600s").unwrap();
-        // Tests that were started in the background would pass on that they ignore the first two signals.
+        // Tests started in the background ignore the first two signals, and the command would inherit that.
         let mut command = Command::new("env");
         command.args(["--default-signal", env!("CARGO_BIN_EXE_headless"), "run", "--on"]);
         command.arg(small(folder.path(), PARENT).to_string()).arg(script);

@@ -19,7 +19,7 @@ use crate::nodes::support::{Nodes, example, options, small};
 
 const HEADLESS: &str = env!("CARGO_BIN_EXE_headless");
 
-/// For a storm that a violation ends.
+/// The duration in seconds of a storm that a violation is expected to end early.
 const LONG: u64 = 300;
 
 fn plan(seconds: u64, workload: Workload, faults: &str) -> Plan {
@@ -38,10 +38,10 @@ async fn play(plan: &Plan, program: impl FnOnce(&Path) -> Program) -> Report {
     storm::play(nodes.cluster.clone().into(), plan).await.expect("a possible plan")
 }
 
-/// A storm that must pass and cause a fault. Every storm that is played here must pass: no failure is repeated.
+/// Plays a storm that must pass and inject at least one fault. A failed storm is never retried.
 ///
-/// A storm ends by the real clock, and its first fault may wait for a leader or a vote of the real processes. If a stalled
-/// machine has used up the time before that, the storm has tested nothing, and a longer one follows.
+/// A storm ends by the real clock, and its first fault may wait for a leader or a vote. If a stalled machine uses up
+/// the time before that, the storm has tested nothing, and a longer one follows.
 async fn pass(mut plan: Plan, program: &Program) -> Report {
     while plan.duration.as_secs() < LONG {
         let report = play(&plan, |_| program.clone()).await;

@@ -1,4 +1,4 @@
-//! Processes in simulated time, as people type the commands.
+//! Processes in simulated time, tested through the CLI.
 
 use std::fs;
 use std::process::{Command, Stdio};
@@ -51,7 +51,7 @@ impl Desk {
         command
     }
 
-    /// Runs a command that must end with this status, and returns what it has said.
+    /// Runs a command that must exit with this status, and returns its output.
     fn says(&self, words: &str, status: i32) -> String {
         let output = self.command(words).output().expect("it starts");
         let said =
@@ -73,7 +73,7 @@ impl Desk {
     }
 }
 
-/// The first program of the document.
+/// The first example program in `docs/ticks.md`.
 fn store() -> &'static str {
     let (_, rest) = DOCUMENT.split_once("```python\n").expect("an example");
     rest.split_once("```").expect("its end").0
@@ -160,7 +160,7 @@ fn a_commit_without_a_majority_is_found_and_shrunk() {
         "4..5 --most-nodes 3",
         "without the committed entry",
     );
-    // The run ends before a message shows it.
+    // The run ends before any message reveals the violation.
     assert!(desk.broken_in("found.trace").contains(&"leader-completeness"));
 }
 
@@ -204,7 +204,7 @@ sys.stdin.read()"#;
 
 const WRITES: &str = "cluster 1 seed 1\nset a 1\nexpect holds";
 
-/// The store of the document, which does this before it answers a write.
+/// The document's example store, changed to run `line` before it answers a write.
 fn before_a_write(line: &str) -> Desk {
     let answer = r#"answer = {"type": "write_ok"}"#;
     Desk::changed(store(), answer, &format!("{answer}; {line}"))

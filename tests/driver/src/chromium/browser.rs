@@ -19,8 +19,8 @@ use tokio::time::{sleep, timeout};
 use crate::files::program;
 use crate::process::Process;
 
-/// Without a screen, off the network, and with pictures that don't depend on the screen. The last flag gives it a mouse,
-/// which the machine may not have.
+/// Headless, offline, and with rendering that does not depend on the screen. The last flag emulates a mouse, which the
+/// machine may not have.
 const ARGUMENTS: [&str; 13] = [
     "--headless=new",
     "--no-sandbox",
@@ -38,7 +38,7 @@ const ARGUMENTS: [&str; 13] = [
     "--blink-settings=primaryHoverType=2,availableHoverTypes=2,primaryPointerType=4,availablePointerTypes=4",
 ];
 
-/// What its driver adds when it starts a browser itself.
+/// The flags that chromedriver adds when it starts a browser itself.
 const FOR_A_DRIVER: [&str; 14] = [
     "--allow-pre-commit-input",
     "--disable-background-timer-throttling",
@@ -56,18 +56,17 @@ const FOR_A_DRIVER: [&str; 14] = [
     "--use-mock-keychain",
 ];
 
-/// A start that takes longer never ends.
 const START: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// The browsers that no test uses now. They end with the test program.
+/// The pool of unused browsers. They exit with the test process.
 static IDLE: Mutex<Vec<Browser>> = Mutex::new(Vec::new());
 
 /// A browser with one tab. It ends when it is dropped.
 pub(crate) struct Browser {
-    /// Where it listens for its driver.
+    /// The browser's debugging address.
     address: String,
-    /// Where the driver listens.
+    /// The driver's URL.
     driver: String,
     _processes: [Process; 2],
 }
@@ -93,7 +92,7 @@ impl Browser {
         }
     }
 
-    /// One that no test uses now. There are as many as were needed at once.
+    /// Takes a browser from the pool, or starts one if the pool is empty.
     pub(crate) async fn borrow() -> Self {
         let idle = IDLE.lock().expect("nobody panics with it").pop();
         match idle {
@@ -102,16 +101,16 @@ impl Browser {
         }
     }
 
-    /// Leaves it to the next test.
+    /// Returns the browser to the pool.
     pub(crate) fn give_back(self) {
         IDLE.lock().expect("nobody panics with it").push(self);
     }
 
-    /// Another session with the browser. What is emulated in it ends with it.
+    /// Opens a new session. Emulation settings end with the session.
     pub(crate) async fn session(&self, notes_requests: bool) -> WebDriverResult<WebDriver> {
         let mut wanted = DesiredCapabilities::chrome();
         wanted.set_debugger_address(&self.address)?;
-        // Otherwise it would ask the page before and after each command whether it is being loaded.
+        // Otherwise the driver checks before and after each command whether the page is loading.
         wanted.set_page_load_strategy(PageLoadStrategy::None)?;
         wanted.set_logging_prefs("browser", LoggingPrefsLogLevel::All)?;
         if notes_requests {
@@ -121,7 +120,7 @@ impl Browser {
     }
 }
 
-/// Leaves a browser as it was in the beginning: one empty tab, and nothing kept of any page.
+/// Resets a browser to one empty tab, without stored data or permissions.
 pub(crate) async fn tidy(driver: &WebDriver) -> WebDriverResult<()> {
     let mut tabs = driver.windows().await?;
     let last = tabs.pop();
@@ -154,13 +153,13 @@ fn start(command: &mut Command, folder: &Path, log: &str) -> Process {
     Process::in_folder(command, folder)
 }
 
-/// Reads the number of a port from a file, as soon as it is there: behind these words.
+/// Waits until the file contains a port number after `words`, and returns it.
 async fn port_in(file: &Path, words: &str) -> String {
     let reading = async {
         loop {
             let text = fs::read_to_string(file).unwrap_or_default();
             let rest = text.split_once(words).map_or("", |(_, rest)| rest);
-            // Its last digit may still be missing if nothing follows.
+            // The number is complete only once another character follows it.
             if let Some((port, _)) = rest.split_once(|letter: char| !letter.is_ascii_digit()) {
                 return port.to_owned();
             }

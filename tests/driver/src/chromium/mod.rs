@@ -16,9 +16,9 @@ pub struct Window {
     pub width: u32,
     pub height: u32,
     pub scheme: Scheme,
-    /// Whether [`Page::requests`] has an answer.
+    /// Whether to record requests for [`Page::requests`].
     pub notes_requests: bool,
-    /// Whether it is the first and last one of a browser.
+    /// Whether the test gets a fresh browser that is not reused.
     pub is_first: bool,
     /// A script that runs in each page before those of the page itself.
     pub script: &'static str,
@@ -42,7 +42,7 @@ impl Window {
         script: "",
     };
     pub const PHONE: Self = Self { width: 390, height: 844, ..Self::LAPTOP };
-    /// A laptop with a browser of its own, for what depends on all that a browser has done before.
+    /// A laptop with its own browser, for tests that depend on a browser's caches and history.
     pub const FIRST: Self = Self { is_first: true, ..Self::LAPTOP };
 
     /// Serves the page on its own site, opens it with this query, and runs the test on it. At the
@@ -58,7 +58,7 @@ impl Window {
         .await
     }
 
-    /// The same, for a test that opens the page itself.
+    /// Like `open`, for a test that opens the page itself.
     pub async fn on_site<F>(self, test: F) -> Outcome
     where
         F: AsyncFnOnce(&Page) -> Outcome,
@@ -84,7 +84,7 @@ impl Window {
         .await
     }
 
-    /// Runs a test in a browser that is as good as new.
+    /// Runs a test in a clean browser.
     async fn lend<F>(self, url: &str, test: F) -> Outcome
     where
         F: AsyncFnOnce(&Page) -> Outcome,
@@ -107,7 +107,7 @@ impl Window {
                 Outcome::Ok(())
             })
             .await?;
-        // A test that fails never comes here, and its browser ends with it.
+        // A failed test returns early, so its browser is dropped instead of reused.
         if !self.is_first {
             browser.give_back();
         }

@@ -1,5 +1,5 @@
-//! What only Chromium's driver knows: the accessibility tree, as the browser describes it to a screen
-//! reader, its console, its requests, the viewport and the system's preferences.
+//! Features that only Chromium's driver has: the accessibility tree, the console, the log of requests, and emulation of
+//! the viewport and of system preferences.
 
 use serde_json::{Value, json};
 use thirtyfour::cdp::domains::emulation::{MediaFeature, SetEmulatedMedia};
@@ -17,7 +17,7 @@ impl Page {
         self.driver().cdp().emulation().set_device_metrics_override(width, height, 1.0, false).await
     }
 
-    /// Looks at another tab from now on.
+    /// Switches to another tab, and waits until it has loaded.
     pub async fn switch_to(&self, tab: WindowHandle) -> WebDriverResult<()> {
         self.driver().switch_to_window(tab).await?;
         let is_there = "() => document.readyState === 'complete' && !(opener && location.href === 'about:blank')";
@@ -25,7 +25,7 @@ impl Page {
         self.attend().await
     }
 
-    /// Goes back to the page before, which the browser may have kept as it was.
+    /// Navigates back; the browser may restore the page from its back/forward cache.
     pub async fn back(&self) -> WebDriverResult<()> {
         let cdp = self.driver().cdp();
         let history = cdp.send_raw("Page.getNavigationHistory", ()).await?;
@@ -33,7 +33,7 @@ impl Page {
         let entry = json!({ "entryId": history["entries"][before as usize]["id"] });
         self.script("window.isLeft = true").await?;
         cdp.send_raw("Page.navigateToHistoryEntry", entry).await?;
-        // On the way there is no page that could answer.
+        // Scripts fail during the navigation.
         self.until("the page before", async || {
             let is_there = self.script("return !window.isLeft").await;
             Ok(is_there.is_ok_and(|is_there| is_there == true).then_some(()))
@@ -42,12 +42,12 @@ impl Page {
         self.attend().await
     }
 
-    /// Makes this tab the one that has the keyboard, as if a user looked at it.
+    /// Gives this tab the keyboard focus, and enables its accessibility tree.
     pub(super) async fn attend(&self) -> WebDriverResult<()> {
         let cdp = self.driver().cdp();
         let attend = async || {
             cdp.send_raw("Emulation.setFocusEmulationEnabled", json!({ "enabled": true })).await?;
-            // Without a tree that is kept each question for a name would make one.
+            // Keep the tree alive, or each query for a name would build it again.
             cdp.send_raw("Accessibility.enable", ()).await?;
             cdp.send_raw("Accessibility.getRootAXNode", ()).await
         };
@@ -112,13 +112,14 @@ impl Page {
         .await
     }
 
-    /// All that the console has said since the last call.
+    /// All console messages since the last call.
     pub async fn console(&self) -> WebDriverResult<Vec<String>> {
         let entries = self.driver().browser_log().await?;
         Ok(entries.into_iter().map(|entry| entry.message).collect())
     }
 
-    /// The addresses that the page has requested since the last call, with any result: in a [`Window`] that notes them.
+    /// The URLs that the page has requested since the last call, successfully or not. Needs a [`Window`] with
+    /// `notes_requests`.
     pub async fn requests(&self) -> WebDriverResult<Vec<String>> {
         let mut addresses = Vec::new();
         for entry in self.driver().get_log("performance").await? {
@@ -159,7 +160,7 @@ pub(crate) async fn find_all(
     page.driver().execute(script, vec![json!(role), json!(name)]).await?.elements()
 }
 
-/// Clicks there. The driver's own click needs so many commands that it takes a second while the page plays.
+/// Clicks at a position. The driver's own click needs so many commands that it takes a second while the page plays.
 pub(crate) async fn click_at(page: &Page, place: (f64, f64)) -> WebDriverResult<()> {
     page.point_at(place).await?;
     page.mouse("mousePressed", place).await?;

@@ -25,7 +25,7 @@ pub(crate) use sight::{find_all, focused, prepare, stopped};
 const WIDTH: u32 = 1440;
 const HEIGHT: u32 = 820;
 
-/// An answer of a driver that takes longer never comes.
+/// The timeout of a driver's command, and of its start.
 const ANSWER: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(20);
 
@@ -35,7 +35,7 @@ pub enum Engine {
     WebKit,
 }
 
-/// A driver that runs, and what the browser that it starts needs. All of it ends when it is dropped.
+/// A running driver and, if its browser needs one, a virtual screen. Both stop on drop.
 pub struct Running {
     engine: Engine,
     port: u16,
@@ -47,7 +47,7 @@ impl Engine {
     /// Starts the engine's driver.
     pub async fn start(self) -> Running {
         let home = self.home();
-        // A home that nobody has lived in: a first visit, and nothing is left in the user's own.
+        // A fresh home folder makes this a first visit, and keeps the user's own folder clean.
         let _ = fs::remove_dir_all(&home);
         fs::create_dir_all(&home).expect("a folder for the browser");
         let screen = (self == Self::WebKit).then(screen);
@@ -67,7 +67,7 @@ impl Engine {
         running
     }
 
-    /// Its browser's own folder, where its driver's words stay to be read.
+    /// The browser's home folder. The driver's log stays there after the tests.
     fn home(self) -> PathBuf {
         files::kept(&format!("{self:?}"))
     }
@@ -78,7 +78,7 @@ impl Engine {
                 "moz:firefoxOptions": {
                     "binary": program("FIREFOX").to_string_lossy(),
                     "args": ["-headless"],
-                    // Nothing but the page, and the same by day and by night.
+                    // A fixed color scheme, regardless of the system's.
                     "prefs": { "layout.css.prefers-color-scheme.content-override": 1 },
                 },
             }),
@@ -135,12 +135,12 @@ fn firefox_driver(port: u16, home: &Path) -> Command {
 fn webkit_driver(port: u16) -> Command {
     let mut command = Command::new(program("WEBKITDRIVER"));
     command.arg(format!("--port={port}"));
-    // Its sandbox needs what a container doesn't give, and a screen in memory has no graphics card.
+    // The sandbox does not work in a container, and a virtual screen has no graphics card.
     command.env("WEBKIT_FORCE_SANDBOX", "0").env("WEBKIT_DISABLE_COMPOSITING_MODE", "1");
     command
 }
 
-/// A screen in memory and its number, which it chooses itself.
+/// Starts a virtual screen (Xvfb), and returns it with the display number that it chose.
 fn screen() -> (Process, String) {
     let mut command = Command::new(program("XVFB"));
     command.args(["-displayfd", "1", "-screen", "0", "1600x1200x24", "-nolisten", "tcp"]);

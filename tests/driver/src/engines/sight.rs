@@ -1,6 +1,5 @@
-//! How the page is seen without Chromium's accessibility tree: an element's role is the one that its
-//! engine computes, and its name is what ARIA and the words of the page give. WebKit's own answer to the name leaves out
-//! the text inside a button.
+//! Finds elements without Chromium's accessibility tree: the engine computes the role, and a script derives the name
+//! from ARIA attributes and text. WebKit's own computed name omits the text inside a button.
 
 use axum::http::Method;
 use serde_json::{Value, json};
@@ -21,7 +20,7 @@ impl FormatRequestData for ComputedRole {
     }
 }
 
-/// The names that an element may have, and whether a screen reader is told of it.
+/// JavaScript that computes an element's possible names, and whether it is exposed to screen readers.
 const NAMES: &str = "const plain = text => (text ?? '').replace(/\\s+/g, ' ').trim();
     const words = element => {
         const copy = element.cloneNode(true);
@@ -45,9 +44,8 @@ const NAMES: &str = "const plain = text => (text ?? '').replace(/\\s+/g, ' ').tr
         && (modal.contains(element) || !!element.closest('[popover]:popover-open'));
     const SPOKEN = 'main, section, article, ul, dialog, img, canvas, button, a, summary, h1, h2, h3, input, select, textarea, [role], [aria-label], [aria-labelledby]';";
 
-/// What is done to each page that has been opened: shadows are left out. Without a graphics card
-/// WebKit needs 50 ms for them in each frame. They take no room, and the looks at two sizes
-/// have them.
+/// Removes shadows from a newly opened page. Without a graphics card, WebKit needs 50 ms per frame for them. They don't
+/// affect the layout, and the screenshot tests cover them.
 pub(crate) async fn prepare(page: &Page) -> WebDriverResult<()> {
     let flat = "const sheet = new CSSStyleSheet();
         sheet.replaceSync('* { box-shadow: none !important }');
@@ -82,8 +80,7 @@ pub(crate) async fn focused(page: &Page) -> WebDriverResult<(String, String)> {
     Ok((role_of(page, &element).await?.unwrap_or_default(), name))
 }
 
-/// What the page says when its program has stopped. These engines' drivers tell nothing of the
-/// console.
+/// The page's crash message, if any. These engines' drivers give no access to the console.
 pub(crate) async fn stopped(page: &Page) -> WebDriverResult<Vec<String>> {
     let ask = "return [...document.querySelectorAll('#boot-failure')].map(it => it.textContent)";
     page.driver().execute(ask, Vec::new()).await?.convert()
@@ -94,7 +91,7 @@ async fn role_of(page: &Page, element: &WebElement) -> WebDriverResult<Option<St
     match page.driver().cmd(ComputedRole(element.element_id())).await {
         Ok(said) => said.value().map(Some),
         Err(error) if matches!(*error, WebDriverErrorInner::StaleElementReference(_)) => Ok(None),
-        // WebKit has other words for it where the element goes while it is asked.
+        // WebKit returns another error if the element disappears during the query.
         Err(error) => {
             let ask = "return arguments[0].isConnected && arguments[0].checkVisibility()";
             let is_there = page.driver().execute(ask, vec![element.to_json()?]).await;
@@ -104,8 +101,7 @@ async fn role_of(page: &Page, element: &WebElement) -> WebDriverResult<Option<St
     }
 }
 
-/// WebKit says "button" where ARIA says "combobox" for a list to choose from, and agrees on the
-/// rest.
+/// Compares roles. WebKit reports a `select` as "button" instead of "combobox".
 fn is_role(said: &str, wanted: &str) -> bool {
     said == wanted || (wanted == "combobox" && said == "button")
 }

@@ -1,4 +1,4 @@
-//! A monkey's hands: how each step is done, with the browser's own keys and pointer wherever there are any.
+//! Performs the monkey's steps, with real keyboard and pointer events wherever possible.
 
 use std::path::Path;
 use std::time::Duration;
@@ -21,7 +21,7 @@ pub struct Hands<'a> {
 }
 
 impl<'a> Hands<'a> {
-    /// Takes hold of a page, and opens it with this behind its address.
+    /// Prepares the tab, and opens the page with this query.
     pub async fn on(page: &'a Page, size: (u32, u32), query: &str) -> WebDriverResult<Self> {
         let hands = Self { page, size };
         hands.prepare().await?;
@@ -29,7 +29,7 @@ impl<'a> Hands<'a> {
         Ok(hands)
     }
 
-    /// What every tab needs once.
+    /// The setup that each tab needs once.
     async fn prepare(&self) -> WebDriverResult<()> {
         let cdp = self.page.driver().cdp();
         cdp.send_raw("Page.enable", json!({})).await?;
@@ -38,14 +38,14 @@ impl<'a> Hands<'a> {
         Ok(())
     }
 
-    /// The page once what was done is on the screen; `None` while it is being loaded.
+    /// The page's state once the last step is rendered; `None` while the page is loading.
     pub async fn look(&self) -> WebDriverResult<Option<Look>> {
         self.settle().await?;
         self.glance().await
     }
 
-    /// Whether something takes a while, once what was done just now is on the screen. A look tells this too, but what a
-    /// script gives stays in the page's memory as long as a driver is attached: 15 KB for each look.
+    /// Whether a long job is running, once the last step is rendered. `look` also reports this, but a script's result
+    /// stays in the page's memory while a driver is attached: 15 KB per call of `look`.
     pub async fn is_working(&self) -> WebDriverResult<bool> {
         self.settle().await?;
         let works = self.page.script("return window.monkey?.isWorking() ?? true").await?;
@@ -58,19 +58,19 @@ impl<'a> Hands<'a> {
         self.page.driver().execute_async(settle, Vec::new()).await.map(drop)
     }
 
-    /// The page as it is at this moment.
+    /// The page's state, without waiting for rendering.
     pub async fn glance(&self) -> WebDriverResult<Option<Look>> {
         let look = self.page.script("return window.monkey?.look() ?? null").await?;
         Ok(serde_json::from_value(look)?)
     }
 
-    /// Closes what is open over the page as a click beside it does.
+    /// Closes an open menu, like a click beside it.
     pub async fn close(&self) -> WebDriverResult<()> {
         let click = "document.querySelector('.menu-back')?.click()";
         self.page.script(click).await.map(drop)
     }
 
-    /// Does a step. Whether it could be done.
+    /// Performs a step. Returns whether that was possible.
     pub async fn perform(&mut self, step: &Step) -> WebDriverResult<bool> {
         match step {
             Step::Click { role, name, nth, part } => {
@@ -101,7 +101,7 @@ impl<'a> Hands<'a> {
             Step::Press(press) => {
                 self.press(*press).await?;
                 if *press == Press::Enter {
-                    // On a link it may open a tab: behind that nothing would be drawn, nor answered.
+                    // Enter on a link may open a tab, and a page in the background neither renders nor answers.
                     self.stay_alone().await?;
                 }
             }
@@ -113,7 +113,7 @@ impl<'a> Hands<'a> {
                 }
                 self.insert(line).await?;
                 self.press(Press::Enter).await?;
-                // A letter is a key of the page again.
+                // Move the focus out of the console, so that letters are shortcuts again.
                 let leave = "document.querySelector('[role=tab][aria-selected=true]')?.focus()";
                 self.page.script(leave).await?;
             }
@@ -207,14 +207,14 @@ impl<'a> Hands<'a> {
         self.page.press(key).await
     }
 
-    /// How many bytes the browser lets the page keep; `None` for as many as it likes.
+    /// Sets the page's storage quota; `None` removes the limit.
     async fn limit(&self, bytes: Option<u64>) -> WebDriverResult<()> {
         let origin = self.page.script("return location.origin").await?;
         let quota = json!({ "origin": origin, "quotaSize": bytes });
         self.page.driver().cdp().send_raw("Storage.overrideQuotaForOrigin", quota).await.map(drop)
     }
 
-    /// A second tab with the same address, for a while, and then only this one again.
+    /// Opens the same address in a second tab for a while, then closes that tab.
     async fn visit_in_another_tab(&self, millis: u64) -> WebDriverResult<()> {
         let driver = self.page.driver();
         let (here, address) = (driver.window().await?, driver.current_url().await?);
@@ -240,14 +240,14 @@ impl<'a> Hands<'a> {
         self.page.screenshot(file).await
     }
 
-    /// Closes what a link has opened beside the page.
+    /// Closes any other tabs that a link has opened.
     pub async fn stay_alone(&self) -> WebDriverResult<()> {
         let here = self.page.driver().window().await?;
         self.close_all_but(here).await
     }
 }
 
-/// Whether the browser says that nobody answered, and not that something is gone.
+/// Whether the error is a timeout, as opposed to a missing element.
 pub fn is_silence(error: &WebDriverErrorInner) -> bool {
     matches!(error, WebDriverErrorInner::ScriptTimeout(_) | WebDriverErrorInner::Timeout(_))
 }

@@ -1,4 +1,4 @@
-//! What a monkey types: lines of the script language, good and bad, words for fields, keys; and links that it was given.
+//! The monkey's random input: valid and invalid script lines, text for fields, keys and links.
 
 use std::sync::OnceLock;
 
@@ -6,17 +6,17 @@ use kvorum::playground::{Duration, Input, Playground, RealTime, Speed, Time};
 use kvorum::rng::Rng;
 use kvorum::script::GRAMMAR;
 
-/// Everything that has a key on the page (`page/src/state/keys/mod.rs`), and keys that have nothing.
+/// All of the page's shortcuts (`page/src/state/keys/mod.rs`), and some unbound keys.
 const KEYS: &str = " .,nu][zZ+-ahmk/ceijbsrvywdoCDxP123456789gRBf:plt?qQ0@";
 
 pub(crate) fn keys() -> Vec<char> {
     KEYS.chars().collect()
 }
 
-/// Clusters as large as a person watches.
+/// Realistic cluster sizes.
 const SIZES: [u64; 5] = [1, 3, 5, 7, 9];
 
-/// What a field may get.
+/// Texts for input fields.
 const WORDS: [&str; 14] = [
     "color",
     "blue",
@@ -69,7 +69,7 @@ pub(crate) fn act(rng: &mut Rng) -> String {
     vary(rng, act)
 }
 
-/// Other nodes and other numbers in a line. Its words stay.
+/// Randomizes the numbers in a line, including those of nodes.
 fn vary(rng: &mut Rng, line: &str) -> String {
     let mut varied = String::new();
     let mut digits = String::new();
@@ -94,7 +94,7 @@ fn vary(rng: &mut Rng, line: &str) -> String {
     varied.trim_end().to_owned()
 }
 
-/// A word is missing, doubled or wrong, or the line has no end.
+/// Corrupts a line: removes, doubles or replaces a word, or appends garbage.
 fn spoil(rng: &mut Rng, line: &str) -> String {
     let mut words: Vec<&str> = line.split(' ').collect();
     let at = rng.range(0..=words.len() as u64 - 1) as usize;
@@ -107,7 +107,7 @@ fn spoil(rng: &mut Rng, line: &str) -> String {
     words.join(" ")
 }
 
-/// Runs as somebody else would share them: a short one, one with faults, and long ones that take a while to open.
+/// Links to shared runs: a short one, one with faults, and long ones that take a while to open.
 pub(crate) fn links() -> Vec<String> {
     static LINKS: OnceLock<Vec<String>> = OnceLock::new();
     let made = || {
@@ -123,7 +123,7 @@ pub(crate) fn links() -> Vec<String> {
     LINKS.get_or_init(made).clone()
 }
 
-/// The fragment of a link to a run in which one line was typed at its beginning, after so many seconds.
+/// The link fragment of a run that starts with `line` and lasts `seconds`.
 fn run(nodes: u32, seed: u64, seconds: u64, line: &str) -> String {
     let mut playground = Playground::new(nodes, seed);
     for input in [Input::Console(line.to_owned()), Input::Speed(Speed::FASTEST), Input::Play] {
@@ -131,7 +131,7 @@ fn run(nodes: u32, seed: u64, seconds: u64, line: &str) -> String {
     }
     while playground.now() < Time::ZERO + Duration::from_secs(seconds) {
         playground.apply(Input::Advance(RealTime::from_millis(1))).expect("time passes");
-        // A property that breaks stops it.
+        // A broken property pauses the run.
         playground.apply(Input::Play).expect("it goes on");
     }
     playground.apply(Input::Speed(Speed::default())).expect("any speed");

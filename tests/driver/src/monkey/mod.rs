@@ -1,12 +1,11 @@
-//! A monkey in the page: it does what nobody would, the same for the same seed, and says what went wrong and how to
-//! see that again.
+//! Monkey testing: random input to the page, determined by a seed, with a report of what went wrong and how to
+//! reproduce it.
 //!
-//! It fails on an error of the page, on a program that has stopped, on a page that no longer answers, on a cluster that
-//! stands still without a word, and on a focus that is lost. What it does (`step.rs`, `lines.rs`) is drawn from its
-//! seed and from what the page offers at the moment, by name. Real time passes only now and then, so that the same seed
-//! comes by the same states as far as a browser can be made to.
+//! A finding is a page error, a crashed app, an unresponsive page, a cluster that stalls without explanation, or a lost
+//! focus. Steps (`step.rs`, `lines.rs`) are drawn from the seed and from the controls that the page currently offers,
+//! by name. The monkey rarely waits in real time, so that a seed visits the same states as far as a browser allows.
 //!
-//! `cargo xtask monkey` (`tests/measure/monkey`) lets it play for long, and again.
+//! `cargo xtask monkey` (`tests/measure/monkey`) runs long sessions, and replays them.
 
 pub mod hands;
 mod lines;
@@ -23,7 +22,7 @@ use crate::chromium::Window;
 use crate::files;
 use crate::site::Site;
 
-/// Plays on a site of its own.
+/// Runs the monkey on a site of its own.
 pub async fn let_loose(script: &Script) -> Result<Report, Box<dyn Error + Send + Sync>> {
     let site = Site::open().await;
     let mut played = None;

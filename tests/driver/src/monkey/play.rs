@@ -1,4 +1,4 @@
-//! One monkey's play, from the first step to the last or to the first finding, and what is told of it.
+//! One monkey session, up to its last step or first finding, and its report.
 
 use std::fmt;
 use std::fs;
@@ -14,20 +14,20 @@ use super::sight::{Control, Finding, Kind, Look};
 use super::step::{Drawer, Press, Step};
 use crate::page::Page;
 
-/// Where every play begins.
+/// The query with which every session starts.
 const BEGIN: &str = "?seed=42&paused";
 
-/// After so many steps the page must show that it lives.
+/// The number of steps between two checks that the page is alive.
 const EVERY: usize = 25;
 
-/// A page that does not answer for so long has stopped answering, on the slowest machine too.
+/// A page that is silent for this long has hung, even on the slowest machine.
 const SILENCE: Duration = Duration::from_secs(40);
 
-/// What takes a while may take so long, and time may need so long to be seen passing.
+/// How long a job may run before the monkey stops it, and how long the cluster's clock may stall.
 const PATIENCE: Duration = Duration::from_secs(40);
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// What is to be played.
+/// The source of the steps: a seed, or a recorded list.
 pub enum Script {
     Drawn { seed: u64, limit: Limit },
     Known(Vec<Done>),
@@ -36,18 +36,18 @@ pub enum Script {
 #[derive(Clone, Copy, Debug)]
 pub enum Limit {
     Steps(usize),
-    /// It goes on after what it finds.
+    /// With a time limit, the session continues after a finding.
     Time(Duration),
 }
 
-/// A step, and whether the next waited until it was on the screen.
+/// A step, and whether the monkey waited for rendering after it.
 pub type Done = (Step, bool);
 
-/// What was done and found.
+/// The steps and findings of a session.
 #[derive(Clone, Debug, Default)]
 pub struct Report {
     pub steps: Vec<Done>,
-    /// Each after so many steps.
+    /// Each finding, with the number of steps before it.
     pub findings: Vec<(usize, Finding)>,
     /// How many steps could not be done.
     pub missed: usize,
@@ -55,7 +55,7 @@ pub struct Report {
     pub longest: (u32, usize),
     /// How many tasks there were of more than 200 ms.
     pub over: usize,
-    /// After so many seconds: megabytes of scripts, of the program, and elements.
+    /// Samples of elapsed seconds, JavaScript heap (MB), WebAssembly memory (MB) and DOM elements.
     pub memory: Vec<(u64, f64, f64, u32)>,
 }
 
@@ -63,11 +63,11 @@ struct Play<'a> {
     hands: Hands<'a>,
     report: Report,
     before: Option<Look>,
-    /// Something was done since then that was not waited for.
+    /// Whether a step since `before` did not wait for rendering.
     was_hasty: bool,
     began: Instant,
     goes_on: bool,
-    /// Whether it tells of steps that could not be done.
+    /// Whether to print the steps that could not be performed.
     tells: bool,
 }
 
@@ -132,7 +132,7 @@ impl Play<'_> {
             Ok(Err(error)) if is_silence(&error) => {
                 return self.silence(&step).await;
             }
-            // What it was meant for has gone meanwhile.
+            // The step's target has disappeared.
             Ok(Err(_)) => false,
             Err(_) => return self.silence(&step).await,
         };
@@ -155,7 +155,7 @@ impl Play<'_> {
         self.anew().await
     }
 
-    /// Looks at the page after a step, and judges it.
+    /// Reads the page's state after a step, and checks it.
     async fn see(&mut self, after: Option<&Step>, waits: bool) -> WebDriverResult<()> {
         let look = if waits { self.hands.look().await } else { self.hands.glance().await };
         let look = match look {
@@ -168,7 +168,7 @@ impl Play<'_> {
                 self.find(Finding::new(Kind::Silent, format!("no answer after {after:?}"))).await;
                 return self.anew().await;
             }
-            // It is being loaded.
+            // The page is loading.
             Err(_) => {
                 self.before = None;
                 return Ok(());
@@ -183,7 +183,7 @@ impl Play<'_> {
             return self.anew().await;
         }
         if !waits {
-            // What is drawn next hangs on nothing that may be there a moment sooner or later.
+            // Keep `before`, so that the next step does not depend on the timing of rendering.
             self.was_hasty = true;
             return Ok(());
         }
@@ -197,7 +197,7 @@ impl Play<'_> {
         Ok(())
     }
 
-    /// Long tasks and memory.
+    /// Records long tasks and memory use.
     fn note(&mut self, look: &Look) {
         let steps = self.report.steps.len();
         for &long in &look.long {
@@ -218,13 +218,13 @@ impl Play<'_> {
             let steps = self.report.steps.len();
             eprintln!("after {steps} steps: {finding}");
             let picture = super::file(&format!("monkey-found-{}.png", self.report.findings.len()));
-            // A page that has stopped may have no picture either.
+            // The screenshot may fail if the page has crashed.
             let _ = self.hands.picture(&picture).await;
             self.report.findings.push((steps, finding));
         }
     }
 
-    /// The page from its beginning, for whoever goes on after a finding that ended it.
+    /// Restarts the page after a fatal finding, if the session continues.
     async fn anew(&mut self) -> WebDriverResult<()> {
         self.before = None;
         if self.goes_on {
@@ -234,7 +234,7 @@ impl Play<'_> {
         Ok(())
     }
 
-    /// Closes what is open, and lets time pass until it is seen to.
+    /// Checks that the page is alive: popups close, jobs finish, and cluster time advances.
     async fn lives(&mut self) -> WebDriverResult<()> {
         self.hands.stay_alone().await?;
         for _ in 0..6 {
@@ -245,7 +245,7 @@ impl Play<'_> {
             self.hands.perform(&Step::Press(Press::Escape)).await?;
             self.see(Some(&Step::Press(Press::Escape)), true).await?;
             let Some(now) = self.before.as_ref() else { return Ok(()) };
-            // A key goes to what has the focus.
+            // Escape reaches a popup only if the focus is inside it.
             if look.within && now.popups == look.popups {
                 let words = format!("Escape does not close {:?}", look.popups);
                 self.find(Finding::new(Kind::Stands, words)).await;
@@ -259,7 +259,7 @@ impl Play<'_> {
         self.time_passes().await
     }
 
-    /// What takes a while comes to its end.
+    /// Checks that a running job ends, pressing Stop if necessary.
     async fn waits_for_work(&mut self) -> WebDriverResult<()> {
         let began = Instant::now();
         while let Some(words) = self.before.as_ref().and_then(|look| look.working.clone()) {
@@ -276,7 +276,7 @@ impl Play<'_> {
         Ok(())
     }
 
-    /// Once it is asked to, unless the page says why not.
+    /// Checks that cluster time advances after Play, unless the page explains why it does not.
     async fn time_passes(&mut self) -> WebDriverResult<()> {
         let Some(stood) = self.before.as_ref().map(|look| look.clock.clone()) else {
             return Ok(());
@@ -306,9 +306,9 @@ impl Play<'_> {
         Ok(())
     }
 
-    /// Whether it is there and could be pressed.
+    /// Returns whether the button exists and could be pressed.
     async fn press_button(&mut self, name: &str) -> WebDriverResult<bool> {
-        // Where there is no room it is called as its hint is: `Play (Space)`.
+        // In a narrow layout, a button is named like its tooltip: `Play (Space)`.
         let is_it = |it: &&Control| it.role == "button" && it.name.split(" (").next() == Some(name);
         let Some(it) = self.before.as_ref().and_then(|look| look.usable.iter().find(is_it)) else {
             return Ok(false);
@@ -318,9 +318,9 @@ impl Play<'_> {
     }
 }
 
-/// What is wrong with where the focus is after a key.
+/// Describes the problem, if a key press has left the focus in the wrong place.
 fn lost(press: Press, before: &Look, now: &Look) -> Option<String> {
-    // At the page's ends they lead out of it.
+    // At either end of the page, Tab legitimately leaves it.
     let leads_out = matches!(press, Press::Tab | Press::BackTab);
     if now.lost && !before.lost && !leads_out {
         return Some(format!("{press:?} loses the focus, which was on {}", before.focus));
@@ -331,20 +331,20 @@ fn lost(press: Press, before: &Look, now: &Look) -> Option<String> {
     }
     let (closed, focus) = (&before.popups, &now.focus);
     if !before.within {
-        // What had the focus elsewhere keeps it, unless it has gone with what was closed.
+        // A focus outside of the popup must stay, unless its element disappeared with the popup.
         let stays = |it: &Control| format!("{} {}", it.role, it.name).starts_with(&before.focus);
         let is_moved = focus != &before.focus && now.usable.iter().any(stays);
         let (from, words) = (&before.focus, "and the focus leaves");
         return is_moved.then(|| format!("Escape closes {closed:?}, {words} {from} for {focus}"));
     }
-    // A click beside what is open, on what opens something else, leaves two places to come back to.
+    // If one popup was opened by a click beside another, the focus may return to either opener.
     let is_back = before.left.as_ref() == Some(focus);
     let opener = now.opener.as_ref().filter(|opener| !is_back && *opener != focus)?;
     Some(format!("Escape closes {closed:?}, and the focus goes to {focus}, not to {opener}"))
 }
 
 impl Report {
-    /// How to see again what was found.
+    /// The commands that reproduce the findings.
     pub fn again(&self, seed: u64) -> String {
         let steps = self.steps.len();
         let file = super::file(&format!("monkey-{seed}.steps"));
@@ -360,7 +360,7 @@ impl Report {
     }
 }
 
-/// A line for each step.
+/// One line of JSON per step.
 pub fn text(steps: &[Done]) -> String {
     let line = |done: &Done| serde_json::to_string(done).unwrap_or_default() + "\n";
     steps.iter().map(line).collect()

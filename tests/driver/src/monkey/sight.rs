@@ -1,57 +1,57 @@
-//! What a monkey sees of the page: what `inside.js` tells.
+//! The page's state as `inside.js` reports it to the monkey, and the monkey's findings.
 
 use serde::Deserialize;
 
 /// The page at one moment.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Look {
-    /// What went wrong since the look before.
+    /// The errors since the previous report.
     pub errors: Vec<String>,
-    /// What the page says when its program has stopped.
+    /// The crash message, if the app has crashed.
     pub stopped: Option<String>,
-    /// Tasks of more than 50 ms since the look before, in milliseconds.
+    /// The durations of tasks over 50 ms since the previous report, in milliseconds.
     pub long: Vec<u32>,
-    /// Megabytes of the page's scripts, and of its program.
+    /// The JavaScript heap and, below, the WebAssembly memory, in megabytes.
     pub heap: f64,
     pub wasm: f64,
     pub elements: u32,
-    /// What has the keyboard's focus.
+    /// The role and name of the focused element.
     pub focus: String,
-    /// Nothing of the page has it.
+    /// Whether no element has the focus.
     pub lost: bool,
-    /// What had it when the first of what is open was opened, if that could have it again.
+    /// The element that had the focus when the first popup opened, if it can still take it.
     pub opener: Option<String>,
-    /// What had it last outside of what is open.
+    /// The last focused element outside of the popups.
     pub left: Option<String>,
-    /// What is open over the page.
+    /// The open popups.
     pub popups: Vec<String>,
-    /// The focus is in one of them.
+    /// Whether the focus is inside a popup.
     pub within: bool,
     pub clock: String,
-    /// Time passes, as its button says.
+    /// Whether the run is playing, according to its button.
     pub plays: bool,
-    /// What takes a while, and how far it is.
+    /// The progress text of a running job.
     pub working: Option<String>,
-    /// All that is told as an alert.
+    /// The texts of all alerts.
     pub said: Vec<String>,
-    /// What the guide says.
+    /// The guide's text.
     pub guided: Option<String>,
-    /// All that can be used.
+    /// The usable controls.
     pub usable: Vec<Control>,
 }
 
-/// Something that can be used: what it is, what it is called, and which of those called so.
+/// A usable control. `nth` distinguishes controls with the same role and name.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Control {
     pub role: String,
     pub name: String,
     pub nth: u32,
-    /// Of a list.
+    /// The options, if this is a list.
     pub options: Option<Vec<String>>,
 }
 
 impl Control {
-    /// What it has in common with others that do the same to something else.
+    /// Role and name without their numbers, so that "Kill n1" and "Kill n2" are one kind.
     pub fn kind(&self) -> String {
         let plain: String =
             self.name.chars().map(|c| if c.is_ascii_digit() { '0' } else { c }).collect();
@@ -59,7 +59,7 @@ impl Control {
     }
 }
 
-/// What a monkey found.
+/// A problem that the monkey found.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
     pub kind: Kind,
@@ -70,13 +70,13 @@ pub struct Finding {
 pub enum Kind {
     /// An error of the page.
     Error,
-    /// The program has stopped.
+    /// The app has crashed.
     Stopped,
-    /// A script is not answered.
+    /// The page does not answer a script.
     Silent,
-    /// Nothing has the keyboard's focus, or something that should not.
+    /// The keyboard focus is lost or misplaced.
     Focus,
-    /// Time does not pass and nobody says why, or something stays open.
+    /// Time stalls without an explanation, a job never ends, or a popup stays open.
     Stands,
 }
 
@@ -85,7 +85,7 @@ impl Finding {
         Self { kind, words: words.into() }
     }
 
-    /// Whether it is the same fault, as far as words go.
+    /// Whether both are probably the same bug, judging by their text.
     pub fn is_like(&self, other: &Self) -> bool {
         let begin = |finding: &Self| {
             let plain = finding.words.chars().filter(|letter| !letter.is_ascii_digit());

@@ -1,5 +1,5 @@
-//! What a monkey does, one step at a time: drawn from a seed and from what the page offers, and written as a line of
-//! JSON that does the same again wherever it can still be done.
+//! The monkey's steps. Each is drawn from a seed and the page's current controls, and saved as a line of JSON for
+//! replay.
 
 use kvorum::rng::Rng;
 use serde::{Deserialize, Serialize};
@@ -7,59 +7,56 @@ use serde::{Deserialize, Serialize};
 use super::lines;
 use super::sight::{Control, Look};
 
-/// A step.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Step {
-    /// The pointer on a control, so far along its width, in hundredths.
+    /// Clicks a control, at `part` percent of its width.
     Click {
         role: String,
         name: String,
         nth: u32,
         part: u32,
     },
-    /// Another text in a field.
+    /// Replaces the text of a field.
     Fill {
         name: String,
         nth: u32,
         text: String,
     },
-    /// An option of a list.
+    /// Selects an option of a list.
     Choose {
         name: String,
         nth: u32,
         option: String,
     },
-    /// A key, as WebDriver writes it.
     Press(Press),
-    /// A line in the console.
+    /// Types a line into the console.
     Line(String),
-    /// The pointer from one place of the window to another, in hundredths of its size.
+    /// Drags the pointer between two points, in percent of the window's size.
     Drag {
         from: (u32, u32),
         to: (u32, u32),
     },
-    /// Another fragment in the address of the page that is open.
+    /// Changes the URL's fragment without a reload.
     Link(String),
-    /// The page again, with this behind its address.
+    /// Loads the page with this query.
     Go(String),
     Reload,
-    /// Something to the runs that are kept.
+    /// Tampers with the saved runs.
     Storage(String),
-    /// The browser lets the page keep so many bytes.
+    /// Sets the storage quota, in bytes.
     Quota(u64),
-    /// The same address in another tab, for so many milliseconds.
+    /// Opens the same address in another tab for this many milliseconds.
     OtherTab(u64),
     Resize(u32, u32),
     Scheme {
         dark: bool,
         still: bool,
     },
-    /// Nothing for so many milliseconds.
+    /// Waits for this many milliseconds.
     Wait(u64),
 }
 
-/// A key that is pressed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Press {
@@ -114,12 +111,12 @@ const QUERIES: [&str; 8] = [
     "?nodes=99&seed=x&speed=-1&paused",
 ];
 
-/// Draws steps. What is seldom done is done more often.
+/// Generates random steps, favoring rarely used controls.
 pub struct Drawer {
     rng: Rng,
     /// How often a control of each kind was used.
     used: std::collections::BTreeMap<String, u32>,
-    /// What follows a step that needs more.
+    /// The remaining steps of a sequence, in reverse order.
     next: Vec<Step>,
     links: Vec<String>,
 }
@@ -130,7 +127,7 @@ impl Drawer {
         Self { rng: Rng::new(seed, 1), used: Default::default(), next: Vec::new(), links }
     }
 
-    /// The next step on a page that looks like this, and whether the one after it waits until it is on the screen.
+    /// The next step for a page in this state, and whether to wait for rendering after it.
     pub fn draw(&mut self, look: &Look) -> (Step, bool) {
         let waits = self.below(100) >= 20;
         if let Some(step) = self.next.pop() {
@@ -158,7 +155,7 @@ impl Drawer {
         (step, waits)
     }
 
-    /// Something with one of the controls.
+    /// A step that uses a random control.
     fn control(&mut self, look: &Look) -> Step {
         let Some(control) = self.pick(look) else { return Step::Wait(50) };
         let Control { role, name, nth, options } = control;
@@ -172,7 +169,7 @@ impl Drawer {
         Step::Click { role, name, nth, part }
     }
 
-    /// A control: of a kind that was used least in half of the cases, of any kind else.
+    /// Picks a control: half of the time of a least used kind, otherwise of any kind.
     fn pick(&mut self, look: &Look) -> Option<Control> {
         let mut kinds: Vec<String> = look.usable.iter().map(Control::kind).collect();
         kinds.sort_unstable();
@@ -203,14 +200,14 @@ impl Drawer {
     fn seek(&mut self) -> Step {
         let part = self.below(101) as u32;
         if self.below(2) == 0 {
-            // Another before the first has come.
+            // Seek again before the first seek has finished.
             let again = self.below(101) as u32;
             self.next.push(timeline(again));
         }
         timeline(part)
     }
 
-    /// Several steps that one after the other lead somewhere: the first now, the others next.
+    /// Picks a sequence that reaches a deeper state. Returns its first step, and queues the rest.
     fn story(&mut self) -> Step {
         let letter = self.one(&["A", "B", "C", "D"]);
         let click = |name: &str| Step::Click {
@@ -226,9 +223,9 @@ impl Drawer {
         let soon = Step::Wait(self.below(600));
         let again = Step::Line(lines::act(&mut self.rng));
         let mut steps = match self.below(8) {
-            // On otherwise in the past, and compared.
+            // Fork in the past, and compare the branches.
             0 | 1 => vec![timeline(part), act, key('b'), compare],
-            // The same from the beginning on, where little has happened.
+            // Fork at the very beginning, where little has happened.
             2 | 3 => vec![
                 click("Play"),
                 soon,
@@ -239,9 +236,9 @@ impl Drawer {
                 key('b'),
                 compare,
             ],
-            // Beside each other.
+            // Show the branches side by side.
             4 => vec![timeline(part), act, key('b'), compare, key('y')],
-            // A run is opened, and something else is done meanwhile.
+            // Seek while a run is being opened.
             5 => vec![
                 Step::Link(self.link()),
                 timeline(part),
@@ -249,7 +246,7 @@ impl Drawer {
                 timeline(part / 2),
             ],
             6 => vec![Step::Link(self.link()), act, key('u'), timeline(part)],
-            // A run that was kept.
+            // Open a saved run.
             _ => vec![key('r'), click(&self.kept()), timeline(part)],
         };
         steps.reverse();
@@ -258,13 +255,13 @@ impl Drawer {
         first.unwrap_or(Step::Wait(0))
     }
 
-    /// What the button of a kept run is called that nobody has named.
+    /// The name of the button that opens a saved run with its default title.
     fn kept(&mut self) -> String {
         let (nodes, seed) = self.one(&[(5, 42), (3, 7), (9, 3), (1, 1), (7, 5)]);
         format!("Open {nodes} {}, seed {seed}", if nodes == 1 { "node" } else { "nodes" })
     }
 
-    /// A link: good, cut, altered or nonsense.
+    /// A link: valid, truncated, altered or nonsense.
     fn link(&mut self) -> String {
         let links = std::mem::take(&mut self.links);
         let link = self.rng.pick(&links).cloned().unwrap_or_default();

@@ -8,7 +8,7 @@ use thirtyfour::error::WebDriverResult;
 
 use crate::page::Page;
 
-/// The button that tests the program of a stage.
+/// The button that tests the program of an exercise.
 pub const TEST: &str = "Test in 200 storms";
 
 /// The link of an answer.
@@ -21,11 +21,8 @@ pub fn built(stage: &'static Stage, program: &str) -> Answer {
     Answer::for_stage(&Trial { stage, source: Source::new(program) })
 }
 
-/// A form's table with the answers of six students to a challenge and to stages 1 and 4. Three of its seven links pass. In
-/// stage 4, two programs vote twice; in stage 1, one answers nobody.
-///
-/// # Panics
-/// If the challenge has no solution.
+/// A form's CSV table with the answers of six students to a challenge and to exercises 1 and 4. Three of its seven
+/// links pass. In exercise 4, two programs vote twice; in exercise 1, one answers nobody.
 pub fn class_table() -> String {
     let text = Entry::named("quiet-election").expect("a challenge").text;
     let challenge = Rc::new(Challenge::parse(text).expect("it is sound"));
@@ -54,7 +51,7 @@ pub(super) async fn desk(page: &Page) -> WebDriverResult<()> {
     page.click("button", "Close").await
 }
 
-/// Stage 4 as it begins, with all its hints.
+/// Exercise 4 at its start, with all its hints shown.
 pub(super) async fn hints(page: &Page) -> WebDriverResult<()> {
     for left in (1..=3).rev() {
         page.click("button", &format!("Hint ({left} left)")).await?;
@@ -62,13 +59,13 @@ pub(super) async fn hints(page: &Page) -> WebDriverResult<()> {
     page.find("button", "No more hints").await.map(drop)
 }
 
-/// Stage 4 after a test of its gaps.
+/// Exercise 4 after testing the unfinished program.
 pub(super) async fn failed(page: &Page) -> WebDriverResult<()> {
     page.click("button", TEST).await?;
     page.reports("The first wrong step").await
 }
 
-/// Stage 2 after its solution has passed, and has lost a write.
+/// Exercise 2 after its solution has passed, and then lost a write in a partition.
 pub(super) async fn passed(page: &Page) -> WebDriverResult<()> {
     page.paste_program(&STAGES[1].solution()).await?;
     page.click("button", TEST).await?;

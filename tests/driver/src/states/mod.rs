@@ -1,7 +1,8 @@
-//! The known states of the page, in one table: for those who judge its layout, its accessibility and its looks
-//! (`tests/e2e/looks`), and for those who take pictures of it (`tests/measure/screenshots.rs`).
+//! A table of the page's known states, for the tests of layout, accessibility and appearance (`tests/e2e/looks`), and
+//! for screenshots (`tests/measure/screenshots.rs`).
 //!
-//! Each state belongs to a [`Run`]. The page is opened on that once, and then shows one state after the other.
+//! Each state belongs to a [`Run`]. The page is opened once for each of these, and then shows its states one after the
+//! other.
 
 mod course;
 mod runs;
@@ -14,15 +15,15 @@ use crate::page::Page;
 pub use course::{TEST, built, class_table, link_of};
 pub use runs::{Run, broken_link, broken_run};
 
-/// Something that the page can show of a run.
+/// A state of the page, such as an open dialog.
 #[derive(Clone, Copy, Debug)]
 pub struct State {
     /// The name of its pictures, with `-` for each space.
     pub name: &'static str,
     pub run: Run,
-    /// How it is opened, as `show.js` does it.
+    /// JavaScript that opens the state, using the helpers in `show.js`.
     go: &'static str,
-    /// A selector of what is seen then.
+    /// A selector that is visible in this state.
     shows: &'static str,
 }
 
@@ -34,7 +35,7 @@ const fn open(name: &'static str, go: &'static str, shows: &'static str) -> Stat
     of(Run::History, name, go, shows)
 }
 
-/// What a run looks like with nothing open.
+/// A state with nothing open.
 const fn plain(run: Run, name: &'static str, shows: &'static str) -> State {
     of(run, name, "", shows)
 }
@@ -61,7 +62,7 @@ pub const STATES: &[State] = &[
     plain(Run::Seven, "seven", ".card"),
     plain(Run::TwentyFive, "twentyfive", ".card"),
     plain(Run::FiftyOne, "fiftyone", ".card"),
-    // What is wrong.
+    // Violations.
     of(Run::Unordered, "unordered", "press('o')", ".clients"),
     plain(Run::Broken, "a broken property", ".chip-broken"),
     of(
@@ -123,7 +124,7 @@ pub const STATES: &[State] = &[
         "click('.guide-onward .primary')",
         ".protocols tr:last-child td:nth-last-child(2) .result",
     ),
-    // What a teacher has.
+    // The teacher's tools.
     of(Run::Desk, "the desk", "await teach('Grade answers')", ".desk-students"),
     of(
         Run::Desk,
@@ -197,7 +198,7 @@ pub const STATES: &[State] = &[
     ),
     open("the messages", "press('m')", ".message-list"),
     open("a message", "press('m'); await frames(2); click('.message-list button')", ".fault-card"),
-    // Dialogs. No two neighbors are the same one: how it was closed is told a moment later.
+    // Dialogs. Consecutive states never use the same dialog, because its close event arrives a moment later.
     open("help", "press('?')", "dialog[open] .keys"),
     open("share", "press('s')", ".share[open]"),
     open("runs", "press('r')", ".runs[open]"),
@@ -229,24 +230,21 @@ pub const STATES: &[State] = &[
     open("no spotlight", "press('l')", ".card"),
 ];
 
-/// A state by its name.
-///
-/// # Panics
-/// If there is none.
+/// The state with this name. Panics if there is none.
 pub fn state(name: &str) -> &'static State {
     STATES.iter().find(|state| state.name == name).unwrap_or_else(|| panic!("no state {name:?}"))
 }
 
-/// How much of the page is shown. In a frame of another page that can't be chosen.
+/// The page's display mode. It can't be chosen when the page is embedded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Shown {
     Watch,
     Play,
     Study,
-    /// The same with large letters.
+    /// `Study` with large letters.
     Large,
     Projector,
-    /// In a frame of another page, with these parts.
+    /// Embedded in another page, with these parts.
     Frame(&'static str),
 }
 
@@ -263,26 +261,26 @@ impl Shown {
 }
 
 impl State {
-    /// Brings a page that was opened on the state's run to this state, where it stays.
+    /// Brings a page that was opened on the state's run into this state, and leaves it there.
     pub async fn show(&self, page: &Page, shown: Shown) -> WebDriverResult<()> {
         let faults = sweep(page, Some(shown), &[self], "() => []", true).await?;
         assert!(faults.is_empty(), "{faults:?}");
         Ok(())
     }
 
-    /// The name of a picture of it.
+    /// The file name of this state's screenshot.
     pub fn picture(&self, size: Size, scheme: Scheme) -> String {
         picture(&self.name.replace(' ', "-"), size, scheme)
     }
 }
 
-/// The name of a picture.
+/// The file name of a screenshot.
 pub fn picture(name: &str, (width, height): Size, scheme: Scheme) -> String {
     format!("{name}-{width}x{height}-{}.png", format!("{scheme:?}").to_lowercase())
 }
 
-/// Shows these states of a run one after the other, and asks a function of the page about each, which gets what is
-/// seen: it answers with all that is wrong.
+/// Shows these states of a run one after the other, and calls the JavaScript `function` with the visible element of
+/// each. The function returns a list of problems.
 pub async fn judge(
     page: &Page,
     shown: Shown,
@@ -292,7 +290,7 @@ pub async fn judge(
     sweep(page, Some(shown), states, function, false).await
 }
 
-/// Without `shown` as much of the page is shown as before.
+/// Without `shown`, the display mode stays as it is.
 async fn sweep(
     page: &Page,
     shown: Option<Shown>,

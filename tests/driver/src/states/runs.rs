@@ -1,6 +1,6 @@
-//! What the states of the page belong to, and how a page comes there: as a user does it, or by a link.
+//! The runs that the page's states are based on, and how to reach each: by user input or by a link.
 //!
-//! Each run is reproducible: the seed is fixed, the page begins paused, and from there it goes on to certain events.
+//! Each run is reproducible: the seed is fixed, and the page starts paused and steps to specific events.
 
 use serde_json::json;
 use thirtyfour::Key;
@@ -12,7 +12,7 @@ use super::{Size, course, sweep};
 use crate::chromium::Scheme;
 use crate::page::Page;
 
-/// What a page can be opened on.
+/// A prepared run that the page can be opened on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Run {
     /// The beginning of a cluster.
@@ -25,8 +25,7 @@ pub enum Run {
     History,
     /// `History` a little later. The README shows it.
     Write,
-    /// The same with a pinned instant, a second branch that leaves the first a little before its end, and a node that
-    /// was chosen.
+    /// `History` with a pinned instant, a second branch that forks shortly before the end, and a selected node.
     Branches,
     /// The second of two branches, forked at an action of the first.
     Past,
@@ -42,7 +41,7 @@ pub enum Run {
     Unordered,
     /// A property that a switched rule has broken.
     Broken,
-    /// That, a partition, a lying disk, a dead node, and an instant of the past.
+    /// `Broken`, plus a partition, a lying disk, a dead node, and an instant in the past.
     All,
     /// Two branches from one seed, of which one breaks a property.
     Famous,
@@ -50,9 +49,9 @@ pub enum Run {
     Lesson,
     /// A question of a lesson.
     Question,
-    /// What came of the answer.
+    /// The outcome after a question was answered.
     Answered,
-    /// What to remember of a lesson.
+    /// The summary at the end of a lesson.
     After,
     /// A challenge with all its hints.
     Challenge,
@@ -61,11 +60,11 @@ pub enum Run {
     Disturbed,
     /// An act of the tour.
     Tour,
-    /// A stage of *Build it* with all its hints, after a test that it has failed, and after one that it has passed.
+    /// An exercise of *Build it*: with all its hints, and (below) after a failed and after a passed test.
     Hinted,
     Failed,
     Passed,
-    /// A question of the lesson on Paxos, and the end of that on two-phase commit.
+    /// A question of the lesson on Paxos, and (below) the end of the lesson on two-phase commit.
     Paxos,
     LastLesson,
     /// The answers of a class are on the teacher's desk.
@@ -82,7 +81,7 @@ impl Run {
         const LAPTOP: Size = (1440, 900);
         page.resize(LAPTOP.0, LAPTOP.1).await?;
         page.media(Scheme::Light, true).await?;
-        // Another address is another run, and no earlier one goes on.
+        // A distinct address keeps the page from resuming an earlier run.
         let name = format!("{self:?}").to_lowercase();
         page.go(&format!(
             "?seed=7&nodes={}&paused{}&state={name}{}",
@@ -93,11 +92,11 @@ impl Run {
         .await?;
         page.find("main", "Stage").await?;
         self.reach(page).await?;
-        // Out of the way.
+        // Move the pointer out of the way.
         page.point_at((0.0, 0.0)).await
     }
 
-    /// Opens it in a frame of another page, with these parts, by a link to it.
+    /// Opens the run from `link` as an embedded page with these parts.
     pub async fn open_in_frame(self, page: &Page, parts: &str, link: &str) -> WebDriverResult<()> {
         let fragment = link.split_once('#').map_or("", |(_, fragment)| fragment);
         let name = format!("{self:?}").to_lowercase();
@@ -116,7 +115,7 @@ impl Run {
         }
     }
 
-    /// Only the course plays, each step until its conditions are met.
+    /// Only the course's runs play by themselves, each step until its conditions are met.
     fn speed(self) -> &'static str {
         match self {
             Self::Lesson
@@ -131,7 +130,7 @@ impl Run {
         }
     }
 
-    /// The end of the address.
+    /// The run's extra query parameters, or its fragment.
     fn link(self) -> String {
         let run = match self {
             Self::Broken => broken_run(),
@@ -145,7 +144,7 @@ impl Run {
         format!("#{}", run.bookmark().to_fragment())
     }
 
-    /// Brings a page that was opened to this run.
+    /// Brings a freshly opened page to this run.
     async fn reach(self, page: &Page) -> WebDriverResult<()> {
         match self {
             Self::FiftyOne => return many(page).await,
@@ -194,7 +193,7 @@ impl Run {
         }
     }
 
-    /// Does what can be done in a frame too, as `show.js` does it.
+    /// Runs the part of the setup that also works in an embedded page, through `show.js`.
     async fn prepare(self, page: &Page) -> WebDriverResult<()> {
         let script = self.script();
         if script.is_empty() {
@@ -238,7 +237,7 @@ impl Run {
                 await line('transfer n2'); await pressNamed('Play');
                 await reached(() => named('Hand in…'));"
             }
-            // What is done by hand in between.
+            // A manual action interrupts the lesson.
             Self::Disturbed => {
                 "await take('Partition and heal'); await onward(() => isShown('.guide'), 1);
                 press('R'); await reached(() => isShown('.guide-trouble'));"
@@ -252,7 +251,7 @@ impl Run {
     }
 }
 
-/// Without the election restriction a server that lacks a committed entry is elected leader.
+/// A run in which, without the election restriction, a node that lacks a committed entry is elected leader.
 pub fn broken_run() -> Playground {
     let mut playground = Playground::new(3, 5);
     let apply = |playground: &mut Playground, input| playground.apply(input).expect("is done");
@@ -282,12 +281,12 @@ pub fn broken_run() -> Playground {
     playground
 }
 
-/// A link to that run.
+/// A link to [`broken_run`].
 pub fn broken_link() -> String {
     format!("?#{}", broken_run().bookmark().to_fragment())
 }
 
-/// Everything that the line at the top tells: a switched rule, what it has broken, a partition, and a lying disk.
+/// A run with every status that the header can show: a switched rule, a broken property, a partition, and a lying disk.
 fn all() -> Playground {
     let mut playground = broken_run();
     let lines = ["partition n1 | n2 n3", "disk n1 lies", "chaos 2%"];
@@ -321,7 +320,7 @@ async fn write(page: &Page, key: &str, value: &str) -> WebDriverResult<()> {
 
 /// Goes on to the next event of this kind.
 async fn next(page: &Page, kind: &str) -> WebDriverResult<()> {
-    /// What is chosen at first, and seen in the pictures.
+    /// The default choice, which is restored for the screenshots.
     const USUAL: &str = "election";
     let before = page.text("timer", "Cluster time").await?;
     page.choose("What to jump to", kind).await?;
@@ -383,7 +382,7 @@ async fn unordered(page: &Page, leader: u32) -> WebDriverResult<()> {
     step_until(page, ("list", "The cluster now"), &["linearizability"]).await
 }
 
-/// A write among so many entries that stepping from the beginning would take long.
+/// A write in a cluster so large that stepping to the first leader would take long.
 async fn many(page: &Page) -> WebDriverResult<()> {
     page.click("button", "Next election").await?;
     let leader = page.leader(&[]).await?;
@@ -429,7 +428,7 @@ async fn console(page: &Page) -> WebDriverResult<()> {
     page.press(Key::Tab + "").await
 }
 
-/// Schedules work for after the page has rendered. Timers would wait some milliseconds each.
+/// JavaScript that schedules work for after the page has rendered. Timers would wait some milliseconds each.
 const SOON: &str = "const { port1, port2 } = new MessageChannel();
     let work, since;
     // After 16 ms of rendering, Yew goes on in a timer.
