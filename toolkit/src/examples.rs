@@ -44,7 +44,6 @@ pub static EXAMPLES: [Example; 7] = [
 ];
 
 impl Example {
-    /// The name of its file.
     pub fn file(&self) -> String {
         format!("{}.js", self.name)
     }

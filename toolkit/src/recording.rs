@@ -50,8 +50,8 @@ pub struct Timed {
     pub action: Action,
 }
 
-/// The configuration of a run and its actions. With which [`Behavior`] it plays is said beside it, by what has it: a
-/// cluster, an archive, a link.
+/// The configuration of a run and its actions. Its [`Behavior`] is stored separately, by the cluster, archive or link
+/// that holds the recording.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Recording {
     pub cluster_config: ClusterConfig,
@@ -142,22 +142,13 @@ impl Recording {
         Self { cluster_config, actions: runner.done().iter().map(timed).collect() }
     }
 
-    /// Parses a recording's text.
-    ///
-    /// # Errors
-    ///
-    /// [`Unusable::NoRecording`] and [`Unusable::Version`] where the first line is not the one that is known
-    /// here. [`Unusable::Newer`] where it needs a newer version. [`Unusable::Mistake`] where a line can't be read.
-    /// [`Unusable::Line`] where a line does not belong there, or its time lies before that of an earlier one.
-    /// [`Unusable::TooLong`] where there are more bytes or actions than a recording may have.
+    /// Parses a recording's text. Fails on an unknown header or behavior, a syntax error, a line that is not allowed or
+    /// out of order, or too many bytes or actions.
     pub fn parse(text: &str) -> Result<Self, Unusable> {
         Self::parse_with_behavior(text).map(|(recording, _)| recording)
     }
 
-    /// The same, with the behavior that the text names.
-    ///
-    /// # Errors
-    /// Those of [`Recording::parse`].
+    /// Like [`Recording::parse`], but also returns the behavior that the text names.
     pub(crate) fn parse_with_behavior(text: &str) -> Result<(Self, Option<Behavior>), Unusable> {
         let first = text.lines().next().unwrap_or_default().trim();
         if first != VERSION {
@@ -178,10 +169,7 @@ impl Recording {
         Ok((Self { cluster_config, actions: timed(lines, &[])? }, behavior))
     }
 
-    /// Reads the actions of more lines, which go on where this recording ends.
-    ///
-    /// # Errors
-    /// Those of [`Recording::parse`] for these lines.
+    /// Parses lines that continue this recording, with the same checks as [`Recording::parse`].
     pub fn parse_more(&self, lines: &str) -> Result<Vec<Timed>, Unusable> {
         if lines.len() > LIMITS.bytes {
             return Err(Unusable::TooLong);
@@ -190,10 +178,8 @@ impl Recording {
     }
 }
 
-/// The actions of lines that go on where the `known` ones end.
-///
-/// # Errors
-/// [`Unusable::Line`] where a line does not belong there, [`Unusable::TooLong`] where there are too many.
+/// The actions of lines that continue the `known` ones. Fails if a line is not allowed or out of order, or there are
+/// too many.
 fn timed(
     lines: impl Iterator<Item = (usize, Command)>,
     known: &[Timed],
@@ -247,7 +233,7 @@ fn deviation(action: &Action) -> Option<String> {
 }
 
 impl Recording {
-    /// Writes its lines after the first one, which name the behavior.
+    /// Writes the lines after the header, with the behavior in the `cluster` line.
     pub(crate) fn write_lines(
         &self,
         f: &mut impl fmt::Write,

@@ -1,27 +1,25 @@
-//! Texts as people save them: in UTF-8, in UTF-16, or as older programs of Windows write them.
+//! Decodes text files: UTF-8, UTF-16, or the Windows-1252 of older Windows programs.
 //!
-//! Files, standard input and what a terminal sends are read here and nowhere else, so that the page and the terminal take
-//! the same texts.
+//! Files, standard input and terminal input are all decoded here, so that the page and the CLI accept the same texts.
 
 use std::borrow::Cow;
 
-/// How a text was written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Encoding {
     Utf8,
     Utf16,
-    /// Windows-1252, which is assumed for what is nothing else: letters may be wrong if it was yet another one.
+    /// Windows-1252, the fallback. Letters may be wrong if the text has another legacy encoding.
     Windows,
 }
 
-/// The characters of Windows-1252 from 0x80 to 0x9f; those that it leaves out are the control characters there.
+/// The characters of Windows-1252 from 0x80 to 0x9f. Unassigned bytes map to the control characters with the same code.
 const WINDOWS: [char; 32] = [
     '€', '\u{81}', '‚', 'ƒ', '„', '…', '†', '‡', 'ˆ', '‰', 'Š', '‹', 'Œ', '\u{8d}', 'Ž', '\u{8f}',
     '\u{90}', '‘', '’', '“', '”', '•', '–', '—', '˜', '™', 'š', '›', 'œ', '\u{9d}', 'ž', 'Ÿ',
 ];
 
-/// The text that these bytes are, without a byte order mark, and how it was written. Lines end as they did, but for those of
-/// old Macs, which some spreadsheets still write: nothing else knows them.
+/// Decodes bytes, drops a byte order mark, and returns the encoding. Line endings are kept, except that the lone CRs of
+/// old Macs, which some spreadsheets still write, become LFs: no other code handles them.
 pub fn decode(bytes: &[u8]) -> (Cow<'_, str>, Encoding) {
     match decode_letters(bytes) {
         (text, encoding) if text.contains('\r') && !text.contains('\n') => {
@@ -36,7 +34,7 @@ fn decode_letters(bytes: &[u8]) -> (Cow<'_, str>, Encoding) {
         [0xef, 0xbb, 0xbf, rest @ ..] => return decode_unmarked(rest),
         [0xff, 0xfe, rest @ ..] => (utf16(rest, u16::from_le_bytes), Encoding::Utf16),
         [0xfe, 0xff, rest @ ..] => (utf16(rest, u16::from_be_bytes), Encoding::Utf16),
-        // Without a mark, a text in UTF-16 begins with a letter of ASCII and a zero, or the other way round.
+        // Without a byte order mark, UTF-16 is recognized by ASCII letters that alternate with zeros.
         [1..=255, 0, 1..=255, 0, ..] => (utf16(bytes, u16::from_le_bytes), Encoding::Utf16),
         [0, 1..=255, 0, 1..=255, ..] => (utf16(bytes, u16::from_be_bytes), Encoding::Utf16),
         _ => return decode_unmarked(bytes),

@@ -9,17 +9,14 @@ use crate::script::CurlAnswer;
 /// A request to the live run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Asked {
-    /// As a terminal writes it. Pages of version 2 use this for participants, too.
+    /// An HTTP request from a terminal. Pages of version 2 use this for participants, too.
     Store(StoreRequest),
     /// As a line of the script language.
     Client(ClientRequest),
 }
 
 impl Asked {
-    /// The same request, sent by the client of a participant.
-    ///
-    /// # Errors
-    /// The answer where participants may not send it.
+    /// The same request, sent by a participant's client. Fails with a 403 answer if participants may not send it.
     pub fn sent_by(self, client: u32) -> Result<Self, CurlAnswer> {
         let refuse = |body: String| CurlAnswer { status: 403, body };
         match self {
@@ -44,7 +41,7 @@ impl Asked {
         }
     }
 
-    /// The message that passes it on to the page that plays.
+    /// The message that forwards the request to the host's page.
     pub fn to_host(&self, ticket: u64) -> FromHub {
         match self.clone() {
             Self::Store(request) => FromHub::Ask { ticket, request },

@@ -2,7 +2,7 @@
 
 /// Adds a message to a body.
 pub fn add(body: &mut Vec<u8>, message: &[u8]) {
-    // No message is as long as that.
+    // Messages are far shorter than `u32::MAX` bytes.
     body.extend(u32::try_from(message.len()).unwrap_or(u32::MAX).to_le_bytes());
     body.extend(message);
 }

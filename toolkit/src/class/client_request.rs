@@ -8,7 +8,7 @@ use crate::cluster::{Action, Operation};
 use crate::playground::{ClientId, Input, NodeId, Playground, Ticket};
 use crate::script::{Command, CurlAnswer, Mistake, parse_line};
 
-/// The longest line: what fits into the message of a participant, and the name of its client.
+/// The longest line: the limit of a participant's message, plus room for the client's name.
 const MOST_BYTES: usize = LIMITS.participant_message_bytes + 16;
 
 /// A client's request about a key. Its `Display` is the line that [`ClientRequest::parse`] reads: `cas city Oslo Rome`.
@@ -25,7 +25,7 @@ pub struct ClientRequest {
 pub enum NoRequest {
     TooLong,
     SeveralLines,
-    /// The parser can't read it.
+    /// The line does not parse.
     Mistake(Mistake),
     /// It is another command.
     Other,
@@ -58,10 +58,7 @@ impl ClientRequest {
         is_about_key.then(|| Self { client: ClientId::YOU, operation: operation.clone(), via })
     }
 
-    /// Reads a line.
-    ///
-    /// # Errors
-    /// That it is too long, which is checked before it is read; a mistake; or that it is another command.
+    /// Parses a line. Fails if it is too long (checked before parsing), has a syntax error, or is another command.
     pub fn parse(line: &str) -> Result<Self, NoRequest> {
         if line.len() > MOST_BYTES {
             return Err(NoRequest::TooLong);
@@ -78,10 +75,7 @@ impl ClientRequest {
         }
     }
 
-    /// The same request, sent by the client of a participant.
-    ///
-    /// # Errors
-    /// That the line names a client.
+    /// The same request, sent by a participant's client. Fails if the line already names a client.
     pub fn sent_by(self, client: ClientId) -> Result<Self, NoRequest> {
         match self.client {
             ClientId::YOU => Ok(Self { client, ..self }),
@@ -116,7 +110,7 @@ mod tests {
     fn ask(playground: &mut Playground, line: &str) -> (u16, String) {
         let client = ClientId::named(1).unwrap();
         let request = ClientRequest::parse(line).unwrap().sent_by(client).unwrap();
-        // It reaches the page that plays as a line, too.
+        // The host's page receives it as a line, too.
         let request = ClientRequest::parse(&request.to_string()).unwrap();
         let at_once = request.ask(Ticket(1), playground);
         let answer = at_once.unwrap_or_else(|| {

@@ -1,6 +1,6 @@
-//! The sentences of a lesson for a class, which watches somebody else take it.
+//! Rewrites a lesson's sentences from "you" to "we", for a class that watches its host take the lesson.
 
-/// After these words it is done to somebody.
+/// After these words, "you" is an object and becomes "us".
 const TO_WHOM: [&str; 4] = ["answers", "redirects", "tells", "to"];
 
 /// `You write city = Rome` is `We write city = Rome`.
@@ -13,7 +13,7 @@ pub fn for_all(sentence: &str) -> String {
             "You" => "We",
             "Your" => "Our",
             "your" => "our",
-            // A node says this to another.
+            // One node says this to another: "would you ...".
             "you" if before == "would" => "you",
             "you" if TO_WHOM.contains(&before) => "us",
             "you" => "we",

@@ -19,12 +19,12 @@ pub fn question_of(caption: &Caption) -> Option<ClassQuestion> {
     })
 }
 
-/// Puts each question of the lesson that is on to the class. Once the host has answered it, time goes on and shows the
-/// answer: so the answers of the class are revealed then.
+/// Puts each question of the current lesson to the class. Once the host has answered, the run continues and shows the
+/// outcome, so the class's answers are revealed at that point.
 #[derive(Debug, Default)]
 pub struct LessonQuestions {
     put: Option<Put>,
-    /// Whether a lesson was on at the last look.
+    /// Whether a lesson was running at the last call.
     had_lesson: Option<bool>,
 }
 
@@ -36,9 +36,9 @@ struct Put {
 }
 
 impl LessonQuestions {
-    /// What the class is to be told, now that the lesson is at this step, or that none is on. `known` is the question that
-    /// the class has. A lesson that begins takes a question of the host's own away; and one that ended with the host's page
-    /// leaves none.
+    /// The commands that bring the class up to date with the lesson's step (`None` if no lesson runs). `known` is the
+    /// class's current question. Starting a lesson withdraws the host's own question. A lesson's question is also
+    /// withdrawn if the lesson ended because the host's page was closed.
     pub fn commands(
         &mut self,
         caption: Option<&Caption>,
@@ -80,7 +80,7 @@ impl LessonQuestions {
                 let reveal = is_answered.then_some(Command::Reveal);
                 reveal.into_iter().chain(right).collect()
             }
-            // One that was answered before the class was there is none for it.
+            // Don't put a question that the host answered before the class saw it.
             (put, Some(now)) if now.is_answered => {
                 let withdraw = put.as_ref().map(|_| Command::Withdraw);
                 self.put = None;

@@ -2,7 +2,7 @@
 
 use crate::time::RealTime;
 
-/// What pages, terminals and the hub may ask of each other.
+/// Limits on the traffic between pages, terminals and the hub.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
     /// The length of a terminal's request, in bytes: its path, its query and its body together.

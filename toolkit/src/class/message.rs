@@ -65,19 +65,19 @@ impl Message for ToParticipant {}
 impl Message for trace::FromPage {}
 impl Message for trace::FromObserver {}
 
-/// What a page says.
+/// A message from a page to the hub.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FromPage {
     /// The page can play the live run. The hub answers with [`FromHub::Host`] or [`FromHub::Hosted`]. The token proves
     /// that the page may lead the class; it is empty if there is no class.
     Offer { brings: Brings, token: String },
-    /// What has changed in the run that the host shows.
+    /// Changes in the run that the host shows.
     Shows(News),
     /// The entry in which the host's browser saves the run, if it does.
     KeptAs(Option<KeptAs>),
-    /// What the host looks at, for the pages that follow. The hub passes it on without reading it.
+    /// The host's current view, for the pages that follow it. The hub forwards it without reading it.
     Look(Vec<u8>),
-    /// What the host asks of its class.
+    /// A command from the host for its class.
     Class(Command),
     /// How a terminal's request ended.
     Answer { ticket: u64, status: u16, body: String },
@@ -87,7 +87,7 @@ pub enum FromPage {
     Leave,
 }
 
-/// What a page has when it offers to play.
+/// The run that a page has when it offers to host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Brings {
     /// No run worth keeping.
@@ -101,7 +101,7 @@ pub enum Brings {
     Left(Position),
 }
 
-/// What the hub says.
+/// A message from the hub to a page that can host.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FromHub {
     /// The page is now the host: of this run or, without one, of the run that it shows.
@@ -163,7 +163,7 @@ impl Position {
         }
     }
 
-    /// Notes the position in the run that it belongs to.
+    /// Stores the position in the archive of its run.
     pub fn note_in(&self, archive: &mut Archive) {
         let shown = Instant { events: self.events, at: Time::from_micros(self.at) };
         (archive.speed, archive.playing) = (Speed::new(self.speed), self.playing);
@@ -187,15 +187,15 @@ impl FromPage {
 /// Why a message can't be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unreadable {
-    /// It is longer than any.
+    /// It exceeds the size limit.
     TooLong,
-    /// It is of this version.
+    /// It has this unsupported version.
     Version(u16),
     /// Some of it is missing, or was changed.
     Damaged,
 }
 
-/// Short enough to be the reason of a WebSocket's end, which has 123 bytes.
+/// Short enough for the reason in a WebSocket close frame, which is limited to 123 bytes.
 impl fmt::Display for Unreadable {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -213,16 +213,12 @@ impl std::error::Error for Unreadable {}
 
 /// Writes a message.
 pub fn write<T: Message>(message: &T) -> Vec<u8> {
-    // A message has no type that postcard can't write.
+    // Can't fail: postcard supports all types in messages.
     let content = postcard::to_allocvec(message).unwrap_or_default();
     [&message.since().to_le_bytes()[..], &content].concat()
 }
 
-/// Reads a message of at most `most` bytes.
-///
-/// # Errors
-/// [`Unreadable::TooLong`] before anything is read; [`Unreadable::Version`] where it is of another version;
-/// [`Unreadable::Damaged`] where it is not exactly one message.
+/// Reads exactly one message of at most `most` bytes. The length is checked before anything is parsed.
 pub fn read<T: DeserializeOwned>(bytes: &[u8], most: usize) -> Result<T, Unreadable> {
     if bytes.len() > most {
         return Err(Unreadable::TooLong);
@@ -274,7 +270,7 @@ mod tests {
         let FromHub::Ask { request, .. } = ask() else { panic!("it asks") };
         let (ask, asked) = (FromParticipant::Ask(request), [&[2, 0, 1], get].concat());
         assert_eq!((read(&asked, 100), write(&ask)), (Ok(ask), asked));
-        // An id is written as the number that it was.
+        // A `NodeId` is encoded like a plain number.
         let names = vec![NodeId(3), NodeId(300)];
         assert_eq!(postcard::to_allocvec(&names), postcard::to_allocvec(&[3_u32, 300].to_vec()));
         assert_eq!(serde_json::to_string(&names).unwrap(), "[3,300]");

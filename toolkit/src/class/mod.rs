@@ -2,7 +2,7 @@
 //! module does no I/O. The server is in the package `hub`, the page's side in `page/src/class`.
 //!
 //! The hub holds one *live run*. A page that plays it is its *host*. Without a host, the hub plays the run itself. The
-//! player answers [requests](Asked) to the cluster and reports [news](News) of the run.
+//! player answers requests to the cluster ([`Asked`]) and reports changes of the run ([`News`]).
 //!
 //! A *class* is a live run with participants. They follow the host's page, send requests to its cluster, and answer its
 //! questions.

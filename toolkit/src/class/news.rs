@@ -9,7 +9,7 @@ use crate::playground::{
 };
 use crate::time::Time;
 
-/// What is new since the last news.
+/// The changes since the last update.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct News {
     /// The text of an [`Archive`], if the host now shows another run or another branch.
@@ -20,10 +20,7 @@ pub struct News {
 }
 
 impl News {
-    /// Notes it in a run that is kept, and not played.
-    ///
-    /// # Errors
-    /// That the run or the lines can't be read.
+    /// Applies the changes to an archive, without playing the run. Fails if the run or the lines don't parse.
     pub fn note_in(&self, archive: &mut Archive) -> Result<(), Unusable> {
         if let Some(text) = &self.run {
             *archive = Archive::parse(text)?;
@@ -36,18 +33,16 @@ impl News {
         Ok(())
     }
 
-    /// What a playground is told that mirrors the run.
-    ///
-    /// # Errors
-    /// That the run or the lines can't be read.
+    /// The inputs that apply the changes to a playground that mirrors the run. Fails if the run or the lines don't
+    /// parse.
     pub fn for_mirror(&self, mirror: &Playground) -> Result<Vec<Input>, Unusable> {
         let mut told = Vec::new();
         if let Some(text) = &self.run {
             let Archive { behavior, mut branches, current, .. } = Archive::parse(text)?;
-            // An archive names one of its branches.
+            // `current` is a valid index in every parsed archive.
             let mut recording = branches.swap_remove(current).recording;
             recording.actions.extend(recording.parse_more(&self.lines)?);
-            // The player names every behavior but the first.
+            // The sender omits the behavior only if it is the first.
             told.push(Mirror::Run(recording, behavior.unwrap_or(Behavior::FIRST)));
         } else if !self.lines.is_empty() {
             told.push(Mirror::Actions(mirror.recording().parse_more(&self.lines)?));
@@ -64,23 +59,23 @@ impl News {
     }
 }
 
-/// How much of a run is told.
+/// How much of a run is sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Extent {
-    /// All its branches, so that somebody can go on with it.
+    /// All branches, so that the receiver can take over the run.
     Run,
     /// The branch that is shown.
     Branch,
 }
 
-/// Tells what is new of what a playground shows.
+/// Tracks a playground, and produces an update for each change.
 #[derive(Debug)]
 pub struct Teller {
     extent: Extent,
     told: Option<Told>,
 }
 
-/// What was told last.
+/// The state at the last update.
 #[derive(Debug)]
 struct Told {
     run: RunId,
@@ -96,12 +91,12 @@ impl Teller {
         Self { extent, told: None }
     }
 
-    /// Says everything the next time, since somebody new listens.
+    /// Makes the next update contain everything, for a new listener.
     pub fn begin_anew(&mut self) {
         self.told = None;
     }
 
-    /// What is new since the last call; `None` where nothing is, or while another run is being opened.
+    /// The changes since the last call; `None` if there are none, or while another run is being opened.
     pub fn news(&mut self, playground: &Playground) -> Option<News> {
         if playground.opening_id().is_some() {
             return None;

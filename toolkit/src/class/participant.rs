@@ -7,7 +7,7 @@ use super::news::News;
 use super::state::ClassView;
 use super::store_request::StoreRequest;
 
-/// What a participant says.
+/// A message from a participant to the hub.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FromParticipant {
     /// The participant joins, or changes its name. The page chooses the id at random and uses it again when it
@@ -22,16 +22,16 @@ pub enum FromParticipant {
     Request(String),
 }
 
-/// What a participant is told.
+/// A message from the hub to a participant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ToParticipant {
     /// The participant has joined. It sends requests as the client with this number; `None` if all numbers are taken.
     Welcome {
         client: Option<u32>,
     },
-    /// What has changed in the run that the host shows.
+    /// Changes in the run that the host shows.
     Shows(News),
-    /// What the host looks at, exactly as the host's page sent it.
+    /// The host's current view, exactly as the host's page sent it.
     Look(Vec<u8>),
     Class(ClassView),
     /// The answer to its last request, as over HTTP.

@@ -7,8 +7,8 @@
 //! Because: Three of five are a majority.
 //! ```
 //!
-//! The reader also takes what editors and other quiz programs make of this: numbered questions, letters or other bullets
-//! before the answers, `ANSWER: B` below them, and empty lines anywhere or nowhere.
+//! The parser also accepts the variants that editors and other quiz programs produce: numbered questions, letters or
+//! other bullets before the answers, `ANSWER: B` below them, and empty lines anywhere or nowhere.
 
 use std::fmt;
 
@@ -19,7 +19,7 @@ use crate::playground::tidy;
 /// The greatest length of the text, in characters.
 pub const LONGEST_QUESTIONS: usize = 20_000;
 
-/// What may begin an answer, and whether it marks the right one. A star has rules of its own.
+/// The bullets that can begin an answer, and whether each marks it as right. A star has its own rules.
 const BULLETS: [(&str, bool); 14] = [
     ("- ", false),
     ("+ ", false),
@@ -38,7 +38,7 @@ const BULLETS: [(&str, bool); 14] = [
     ("✔", true),
 ];
 
-/// What may end the right answer.
+/// Suffixes that mark the right answer.
 const ENDINGS: [&str; 5] = [" *", "✓", "✔", "(right)", "(correct)"];
 
 /// A question that is ready to be asked.
@@ -70,13 +70,13 @@ impl fmt::Display for BadQuestions {
 
 impl std::error::Error for BadQuestions {}
 
-/// A question as it is written.
+/// A parsed question, before validation.
 #[derive(Default)]
 struct Written {
     line: usize,
     text: String,
     choices: Vec<WrittenChoice>,
-    /// What follows `Answer:`.
+    /// The text after `Answer:`.
     answer: Option<String>,
     because: Option<String>,
 }
@@ -89,11 +89,8 @@ struct WrittenChoice {
 }
 
 impl Prepared {
-    /// Reads all questions of a text.
-    ///
-    /// # Errors
-    ///
-    /// The first question that can't be asked as it is written, or that the text is no plain text.
+    /// Reads all questions of a text. Fails at the first invalid question, or if the text is too long or not plain
+    /// text.
     pub fn read_all(text: &str) -> Result<Vec<Self>, BadQuestions> {
         let whole = |why: String| Err(BadQuestions { line: None, why });
         if text.contains('\0') || ["{\\rtf", "%PDF"].iter().any(|mark| text.starts_with(mark)) {
@@ -109,7 +106,7 @@ impl Prepared {
         written(text)?.into_iter().map(finish).collect()
     }
 
-    /// What asks it. The hub tells nobody the right answer before the host shows all answers.
+    /// The commands that put this question. The hub keeps the right answer secret until the host reveals the answers.
     pub fn commands(&self) -> Vec<Command> {
         let because = self.because.clone();
         let right = self.right.map(|choice| Command::Right { choice, because });
@@ -158,13 +155,13 @@ fn written(text: &str) -> Result<Vec<Written>, BadQuestions> {
     Ok(questions)
 }
 
-/// Whether a line goes on with the one above: an editor has wrapped it, or it is indented.
+/// Whether a line continues the one above: an editor has wrapped it, or it is indented.
 fn is_continued(whole: &str, line: &str) -> bool {
     let is_numbered = unnumbered(line) != line;
     !is_numbered && (whole.starts_with(char::is_whitespace) || line.starts_with(char::is_lowercase))
 }
 
-/// What follows one of these words and a colon.
+/// The text after one of these words and a colon.
 fn labeled(line: &str, words: &[&str]) -> Option<String> {
     let (word, rest) = line.split_once(':')?;
     words.contains(&&*word.trim().to_lowercase()).then(|| rest.trim().to_string())
@@ -177,7 +174,7 @@ fn unnumbered(line: &str) -> &str {
     text.filter(|_| rest != line).unwrap_or(line)
 }
 
-/// The place that the letter at the beginning names, as in `b) `, `B. ` and `(b) `, and the rest.
+/// Parses a leading letter, as in `b) `, `B. ` and `(b) `. Returns its position in the alphabet, and the rest.
 fn lettered(line: &str) -> Option<(usize, &str)> {
     let mut letters = line.strip_prefix('(').unwrap_or(line).chars();
     let letter = letters.next()?.to_ascii_lowercase();
@@ -188,7 +185,7 @@ fn lettered(line: &str) -> Option<(usize, &str)> {
     Some((place, rest.strip_prefix(')').or_else(after_point)?))
 }
 
-/// The answer that a line is, if it begins like one.
+/// Parses a line as an answer, if it begins like one.
 fn choice(line: &str) -> Option<WrittenChoice> {
     let (mut rest, mut choice) = (line, WrittenChoice::default());
     let mut has_letter = false;

@@ -1,4 +1,4 @@
-//! What a class is: who takes part, what they may do, and what they were asked.
+//! The state of a class: its participants, their permissions, and the current question.
 
 use serde::{Deserialize, Serialize};
 
@@ -16,7 +16,7 @@ pub enum MayAsk {
 }
 
 impl MayAsk {
-    /// How long a participant rests between two requests where it may ask slowly, in seconds.
+    /// The minimum time between a participant's requests under [`MayAsk::Slowly`].
     pub const REST_SECS: u64 = 10;
 }
 
@@ -38,7 +38,7 @@ pub struct ClassQuestion {
 }
 
 impl ClassQuestion {
-    /// Whether it asks the same as another one, and nobody has seen how it was answered.
+    /// Whether it equals another question, and its answers have not been revealed.
     pub fn is_same(&self, other: &Self) -> bool {
         let asks = |it: &Self| (it.text.clone(), it.choices.clone(), it.is_of_lesson);
         asks(self) == asks(other) && self.tally.is_none()
@@ -80,14 +80,14 @@ pub struct HostView {
 }
 
 impl HostView {
-    /// How many are there, and how many of them have answered the question.
+    /// How many participants are connected, and how many of those have answered the question.
     pub fn counts(&self) -> (usize, usize) {
         let here = || self.people.iter().filter(|person| person.is_here);
         (here().count(), here().filter(|person| person.has_answered).count())
     }
 }
 
-/// What the host asks of its class.
+/// A command from the host for its class.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Command {
     MayAsk(MayAsk),
@@ -111,7 +111,8 @@ pub enum Command {
 }
 
 impl Command {
-    /// A question, if it has a text and at least two answers to choose from. What is longer than a question may be is cut.
+    /// The command that puts a question; `None` without a text or two choices. Texts and choices beyond the limits are
+    /// cut off.
     pub fn put(text: &str, choices: &[String], is_of_lesson: bool) -> Option<Self> {
         let tidy = |text: &str| tidy(text, LIMITS.question_letters);
         let choices: Vec<_> =

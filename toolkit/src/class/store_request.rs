@@ -1,5 +1,5 @@
-//! What a terminal asks: the original store's `set` and `get`, and what stands beside them. Whoever plays the live run
-//! answers, the hub or a page, by the same function.
+//! HTTP requests from terminals: the original store's `set` and `get`, and the other endpoints. The hub and the host's
+//! page answer them with the same function, whichever plays the live run.
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -68,7 +68,7 @@ impl StoreRequest {
     }
 }
 
-/// The answer for a terminal where a request from outside has ended.
+/// The HTTP answer for a finished request from outside.
 pub fn outside_answer(answer: Option<&Answer>) -> CurlAnswer {
     let gone = || {
         let body = "the page went to another instant before an answer came: in the run it now shows, the request was \
@@ -85,7 +85,7 @@ pub fn outside_answer(answer: Option<&Answer>) -> CurlAnswer {
     }
 }
 
-/// `{"keys":["color"]}`: what the server has that has executed most.
+/// `{"keys":["color"]}`: the keys of the node that has applied the most entries.
 fn keys(playground: &Playground) -> CurlAnswer {
     success(&json!({ "keys": playground.keys() }))
 }
@@ -104,12 +104,12 @@ fn cluster(playground: &Playground) -> CurlAnswer {
     state(view.summary.leader, view.nodes.iter().map(node), broken)
 }
 
-/// The same of a real cluster, as far as it was seen.
+/// The answer to `/cluster` for a real cluster, from its observed state.
 pub fn observed_state(cluster: &observed::Cluster) -> CurlAnswer {
     state(cluster.leader(), cluster.states(), cluster.broken())
 }
 
-/// Who leads, the state of each server, and the properties that are broken.
+/// The answer to `/cluster`: the leader, the state of each node, and the broken properties.
 fn state(
     leader: Option<NodeId>,
     nodes: impl Iterator<Item = (NodeId, String, u64)>,

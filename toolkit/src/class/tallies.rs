@@ -18,16 +18,16 @@ pub struct Tallies(Vec<Tally>);
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Tally {
-    /// Tells one class from another: each numbers its questions from 1.
+    /// Identifies the class, since each numbers its questions from 1.
     class: u64,
     /// The day and the time, as people read them.
     asked: String,
-    /// As it was last seen. It has counts only if the host has shown the answers.
+    /// The question's last seen state. It has counts only if the host has revealed the answers.
     question: ClassQuestion,
     answered: usize,
 }
 
-/// As it is written.
+/// The stored form.
 #[derive(Serialize, Deserialize)]
 struct Kept {
     kvorum_tallies: u32,
@@ -35,7 +35,7 @@ struct Kept {
 }
 
 impl Tallies {
-    /// Notes how far a class has answered its present question, once somebody has. `now` is the day and the time.
+    /// Records the answers to a class's current question, once there are any. `now` is the date and time.
     pub fn note(&mut self, class: u64, view: &HostView, now: &str) {
         let Some(question) = view.class.question.clone() else { return };
         let answered = view.people.iter().filter(|person| person.has_answered).count();
@@ -74,7 +74,7 @@ impl Tallies {
         as_csv(records, None)
     }
 
-    /// The text that is kept.
+    /// Serializes the tallies for the browser's storage.
     pub fn to_text(&self) -> String {
         let kept = Kept { kvorum_tallies: VERSION, tallies: self.0.clone() };
         serde_json::to_string(&kept).unwrap_or_default()

@@ -1,11 +1,10 @@
-//! Time to the right, as the diagrams of the page have it (`page/src/canvas/axis.rs`).
+//! The horizontal time axis, as in the page's diagrams (`page/src/canvas/axis.rs`).
 
 use super::svg::{Svg, Type};
 use crate::format::clock::clock_text;
 use crate::geometry::axis::Axis;
 
-/// Draws instants at regular distances with their times below, and the instant that is shown. `heights`: from where to
-/// where their lines go.
+/// Draws labeled grid lines from `top` to `bottom`, and a line at the shown instant.
 pub(super) fn draw_axis(svg: &mut Svg, axis: &Axis, (top, bottom): (f64, f64)) {
     let (line, faint, ink) =
         (svg.colors.get("line"), svg.colors.get("ink-faint"), svg.colors.get("ink"));

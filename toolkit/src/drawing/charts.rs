@@ -13,14 +13,14 @@ use crate::playground::view::Parts;
 
 const LEFT: f64 = 90.0;
 const RIGHT: f64 = 20.0;
-/// Of each chart: its name above it, and its lines.
+/// The heights of a chart's title and of its plot area.
 const NAME: f64 = 34.0;
 const LINES: f64 = 130.0;
 
-/// A path of a chart: where it goes, and its attributes.
+/// An SVG path's data and attributes.
 type Drawn = (String, String);
 
-/// Draws what of a branch is in the span.
+/// Draws the charts for one span of a branch.
 pub(super) fn charts(charts: &Charts, parts: Parts, span: Span, title: &str) -> String {
     let (has_commits, has_elections) = (charts.has_commits(parts), charts.has_elections(parts));
     let height = f64::from(1 + u8::from(has_commits) + u8::from(has_elections)) * (NAME + LINES);

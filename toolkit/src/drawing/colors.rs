@@ -1,14 +1,14 @@
-//! The colours and the typefaces of the styles, for what is drawn without a browser. Only the style sheets name
-//! them: they are read from there.
+//! Colors and fonts for drawing without a browser. They are read from the style sheets, which are their only
+//! definition.
 
 use std::collections::BTreeMap;
 
 use crate::geometry::signs::Color;
 
-/// How many colours terms take turns with.
+/// The number of colors that terms cycle through.
 pub const TERM_HUES: u64 = 8;
 
-/// The colour of a term, as the styles count them; term 0 has none.
+/// The index of a term's color in the style sheets; term 0 has none.
 pub fn hue(term: u64) -> String {
     if term == 0 { "none".to_string() } else { ((term - 1) % TERM_HUES).to_string() }
 }
@@ -36,7 +36,7 @@ impl Colors {
         self.variable(value).unwrap_or(value)
     }
 
-    /// A color of a sign, on a thing whose `own` color is this one.
+    /// Resolves a sign's color. `own` is the color of the sign's owner.
     pub(super) fn of<'a>(&self, color: Color, own: &'a str) -> &'a str {
         self.variable(color.css()).unwrap_or(own)
     }
@@ -47,7 +47,7 @@ impl Colors {
         Some(self.get(name))
     }
 
-    /// The colour of a term.
+    /// The color of a term.
     pub fn term(&self, term: u64) -> &'static str {
         self.get(&format!("term-{}", hue(term)))
     }

@@ -5,10 +5,10 @@ use super::svg::{Svg, Type, cut};
 use crate::playground::view::NodeDifference;
 
 const ROW: f64 = 24.0;
-/// Where the columns begin.
+/// The left edges of the columns.
 const COLUMNS: [f64; 3] = [20.0, 240.0, 680.0];
 
-/// `heads`: what the two columns of values are.
+/// `heads` are the headings of the two value columns.
 pub(super) fn differences(nodes: &[NodeDifference], heads: [&str; 2], title: &str) -> String {
     let rows: usize = nodes.iter().map(|node| node.rows.len() + 2).sum();
     let rows = f64::from(u32::try_from(rows.max(2)).unwrap_or(u32::MAX));

@@ -1,11 +1,11 @@
-//! An entry of a log: full where it is committed, hollow on a disk, dashed in memory alone.
+//! Draws a log entry: filled if committed, hollow if on disk, dashed if only in memory.
 
 use super::svg::{Svg, Type};
 use crate::geometry::layout::Rect;
 use crate::geometry::message_path::Point;
 use crate::playground::view::{EntryView, Safety};
 
-/// Draws it with its upper left corner there, and the line below what is committed. `gap`: the room to the next one.
+/// Draws an entry from its upper left corner, underlined if it is committed. `gap` is the distance to the next entry.
 pub(super) fn draw_entry(
     svg: &mut Svg,
     (x, top): Point,

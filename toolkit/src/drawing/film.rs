@@ -11,7 +11,7 @@ use crate::playground::view::Frame;
 pub const SIZE: (u16, u16) = (800, 600);
 const CAPTION: f64 = 52.0;
 
-/// Draws a frame: the stage, and below it the time and what happened last.
+/// Draws a frame: the stage, and below it the time and the latest event.
 pub fn frame(Frame { at, sentence, view, motion }: &Frame) -> String {
     let (width, height) = (f64::from(SIZE.0), f64::from(SIZE.1));
     let mut svg = Svg::new((width, height), "");
@@ -32,7 +32,7 @@ fn two_lines(sentence: &str, most: usize) -> [&str; 2] {
     [&sentence[..space], sentence[space..].trim_start()]
 }
 
-/// An animated GIF. Each frame holds only what differs from the one before.
+/// An animated GIF. Each frame holds only the pixels that changed.
 pub struct Animation {
     encoder: Encoder<Vec<u8>>,
     /// The pixels of the last frame.
@@ -42,28 +42,20 @@ pub struct Animation {
 }
 
 impl Animation {
-    /// An animation with the size of [`SIZE`], which begins again when it is over.
-    ///
-    /// # Errors
-    ///
-    /// Those of the encoder.
+    /// A looping animation of size [`SIZE`].
     pub fn new(delay: u16) -> Result<Self, EncodingError> {
         let mut encoder = Encoder::new(Vec::new(), SIZE.0, SIZE.1, &[])?;
         encoder.set_repeat(Repeat::Infinite)?;
         Ok(Self { encoder, before: Vec::new(), delay })
     }
 
-    /// Adds a frame: red, green, blue and opacity of each pixel, row by row. The last one is shown longer.
-    ///
-    /// # Errors
-    ///
-    /// Those of the encoder.
+    /// Adds a frame of RGBA pixels, row by row. The last frame is shown longer.
     ///
     /// # Panics
     ///
-    /// There are not as many pixels as [`SIZE`] has.
+    /// If the number of pixels does not match [`SIZE`].
     pub fn add(&mut self, pixels: Vec<u8>, is_last: bool) -> Result<(), EncodingError> {
-        /// How well colours are chosen, from 1 to 30, which is the quickest.
+        /// The speed of color quantization, from 1 (best) to 30 (fastest).
         const QUICK: i32 = 30;
 
         let width = usize::from(SIZE.0);
@@ -75,7 +67,7 @@ impl Animation {
                 let place = (y * width + x) * 4;
                 let pixel = &pixels[place..place + 4];
                 let is_same = self.before.get(place..place + 4) == Some(pixel);
-                // One without any opacity shows what was there.
+                // A transparent pixel shows the previous frame.
                 changed.extend_from_slice(if is_same { &[0; 4] } else { pixel });
             }
         }
@@ -90,11 +82,7 @@ impl Animation {
         self.encoder.write_frame(&frame)
     }
 
-    /// The file.
-    ///
-    /// # Errors
-    ///
-    /// Those of the encoder.
+    /// Returns the GIF file.
     pub fn finish(self) -> Result<Vec<u8>, EncodingError> {
         self.encoder.into_inner()
     }
@@ -109,7 +97,7 @@ struct Area {
 }
 
 impl Area {
-    /// What holds all pixels that differ: everything where there was nothing before, and one pixel where none does.
+    /// The bounding box of the changed pixels: everything for the first frame, and one pixel if nothing changed.
     fn of_change(pixels: &[u8], before: &[u8]) -> Self {
         let row = usize::from(SIZE.0) * 4;
         let rows = pixels.chunks(row).zip(before.chunks(row));

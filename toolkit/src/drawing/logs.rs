@@ -17,7 +17,7 @@ pub(super) fn logs(view: &View, title: &str) -> String {
     let (ink, faint, line) =
         (svg.colors.get("ink"), svg.colors.get("ink-faint"), svg.colors.get("line"));
     let last = view.nodes.iter().map(|node| node.log_len).max().unwrap_or_default().max(1);
-    // Some thirty columns.
+    // About thirty columns.
     let most = ((WIDTH - LEFT - 20.0) / COLUMN) as u64;
     let first = (last + 1).saturating_sub(most).max(1);
     let x = |index: u64| LEFT + COLUMN * (index - first) as f64;

@@ -1,5 +1,5 @@
-//! Pictures that leave the page, as SVG: each view, a storyboard of a run, and the frames of a film. They are made from the
-//! same data and by the same geometry as the page, in the light colours of the styles, and need nothing but themselves.
+//! Exported pictures, as self-contained SVG: each view, a storyboard of a run, and the frames of a film. They use the
+//! same data and geometry as the page, and the colors of the light theme.
 
 mod axis;
 mod charts;

@@ -1,5 +1,5 @@
-//! The clients' operations as bars, with a line through them in an order that they could have had: what the page draws
-//! on its canvas (`page/src/views/clients.rs`), as SVG.
+//! The clients' operations as bars, with a line through them in a valid linearization order. This is the SVG version of
+//! the page's canvas (`page/src/views/clients.rs`).
 
 use super::WIDTH;
 use super::axis::draw_axis;
@@ -87,7 +87,7 @@ fn draw_order<'a>(svg: &mut Svg, chart: &Chart, top: f64, order: impl Iterator<I
     }
 }
 
-/// What it did: on its bar, or behind it where there is room.
+/// Draws the operation's label on its bar, or after it if there is room.
 fn draw_label(
     svg: &mut Svg,
     chart: &Chart,

@@ -11,7 +11,7 @@ use crate::playground::view::{LinkView, Status, View};
 use crate::raft::NodeId;
 use crate::sorted::SortedSet;
 
-/// The colour of the ground under a side, as the styles count them.
+/// The background color of a side, as in the style sheets.
 pub(super) fn side_color(svg: &Svg, number: usize) -> &'static str {
     svg.colors.get(match side_letter(number) {
         'A' => "side-a",

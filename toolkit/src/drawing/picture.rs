@@ -26,12 +26,12 @@ pub enum Picture {
     States,
 }
 
-/// What the user has chosen to see in the views.
+/// The user's settings for the views.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Chosen {
     /// How much time the space-time diagram shows.
     pub spacetime: Duration,
-    /// How much time the clients' operations are shown of; `None` for all.
+    /// How much time the clients' operations cover; `None` for all.
     pub operations: Option<Duration>,
     /// The visible part of the charts; `None` for the whole branch.
     pub charts: Option<Span>,
@@ -87,11 +87,8 @@ impl Picture {
         matches!(self, Self::Branches | Self::States)
     }
 
-    /// Draws it as SVG, as of the instant that is shown. `title`: what the run or the trace is called.
-    ///
-    /// # Errors
-    ///
-    /// What there must be first, as a sentence.
+    /// Draws the view as SVG, at the shown instant. `title` is the name of the run or trace. The error is a sentence
+    /// that says what is missing.
     pub fn draw(
         self,
         source: &dyn Exportable,

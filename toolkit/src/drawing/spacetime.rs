@@ -1,4 +1,4 @@
-//! The space-time diagram: what the page draws on its canvas (`page/src/views/spacetime.rs`), as SVG.
+//! The space-time diagram: the SVG version of the page's canvas (`page/src/views/spacetime.rs`).
 
 use super::axis::{draw_axis, within};
 use super::svg::{Svg, Type};
@@ -41,7 +41,7 @@ pub(super) fn spacetime(diagram: &Spacetime, span: Duration, title: &str) -> Str
     svg.finish()
 }
 
-/// The line of a server, which tells its term and whether it leads.
+/// Draws a node's line, which shows its term and whether it leads.
 fn draw_line(svg: &mut Svg, chart: &Chart, diagram: &Spacetime, node: NodeId) {
     let Some(y) = chart.y(MessageEnd::Node(node)) else { return };
     let mut state = diagram.lines.iter().find(|(of, _)| *of == node).map(|(_, state)| *state);
@@ -79,7 +79,7 @@ fn draw_stretch(svg: &mut Svg, axis: &Axis, state: Option<LineState>, line: [f64
     svg.line((x1, y1), (x2, y2), &style);
 }
 
-/// A message: pale where it says only that all is well, dashed where it was lost.
+/// Draws a message: pale for heartbeats and acknowledgments, dashed if it was lost.
 fn draw_trace(svg: &mut Svg, chart: &Chart, trace: &MessageTrace) {
     let Some(line) = chart.line(trace) else { return };
     let Some([x1, y1, x2, y2]) = within(&chart.axis, line) else { return };

@@ -1,4 +1,4 @@
-//! The stage as an SVG picture: the cards of the nodes, what is between them, and what they agree on.
+//! The stage as an SVG picture: the nodes' cards, links and messages, and the committed data.
 
 use std::f64::consts::TAU;
 
@@ -56,7 +56,7 @@ fn draw_tag(svg: &mut Svg, (x, y): (f64, f64), words: &str, (ground, ink): (&str
     svg.text((place.x, y + 4.0), style, ink, words);
 }
 
-/// What is committed, as the page shows it in the middle.
+/// Draws the committed data in the center, as on the page.
 fn draw_centre(svg: &mut Svg, view: &View, layout: &Layout) {
     let (place, rows) = (&layout.centre, layout.centre_rows);
     if rows == 0 || layout.nodes.is_empty() || !view.summary.parts.has(Part::Store) {
@@ -125,7 +125,7 @@ impl Card<'_> {
             }
             _ => ("surface", "line-strong", ""),
         };
-        // The ways between cards in rows lead across others.
+        // In rows, message paths cross other cards, so cards are translucent.
         let opacity = if self.in_rows { " fill-opacity=\"0.72\"" } else { "" };
         let paint =
             format!("fill=\"{}\" stroke=\"{}\" {style}{opacity}", color(ground), color(border));
@@ -141,7 +141,7 @@ impl Card<'_> {
         }
     }
 
-    /// The colour of the words for the role.
+    /// The color of the role's label.
     fn role_color(&self, svg: &Svg) -> &'static str {
         svg.colors.get(match (self.node.status, self.node.role) {
             (Status::Down, _) => "fault",
@@ -153,7 +153,7 @@ impl Card<'_> {
         })
     }
 
-    /// The sign of its role, in the ring of its election timer, which is so wide.
+    /// Draws the role's sign inside the ring of the election timer.
     fn draw_badge(&self, svg: &mut Svg, (left, top): Point, width: f64) {
         let Self { node, timer, .. } = self;
         let is_leader = node.role == Some(RoleView::Leader) && node.status == Status::Running;
@@ -178,7 +178,7 @@ impl Card<'_> {
         svg.sign(signs::role(node.status, node.role), middle, scale, (own, ""));
     }
 
-    /// The term, on its colour, with its right end at this point.
+    /// Draws the term on its color, with its right end at this point.
     fn draw_term(&self, svg: &mut Svg, (right, top): (f64, f64), words: &str, style: Type) {
         if !self.node.has(Part::Term) {
             return;
@@ -256,7 +256,7 @@ impl Card<'_> {
         }
     }
 
-    /// Why its program has failed, or else the fields for its card: as many lines as fit from this point down.
+    /// Draws why the node's program failed, or else its card fields: as many lines as fit below this point.
     fn draw_program(&self, svg: &mut Svg, (left, mut y): Point) {
         let Self { node, place, .. } = self;
         let card = node.program.iter().flat_map(|program| &program.card);

@@ -11,7 +11,7 @@ use crate::playground::view::{KeyInstant, MarkKind, Storyboard};
 /// The size of each picture in pixels: two beside each other fill a page across.
 const SIZE: (f64, f64) = (760.0, 560.0);
 
-/// The file. `title` is what the run is called.
+/// Renders the storyboard as an HTML file. `title` is the name of the run.
 pub fn storyboard(title: &str, storyboard: &Storyboard) -> String {
     let Storyboard { instants, left_out } = storyboard;
     let colors = Colors::light();
@@ -56,7 +56,7 @@ figcaption p {{ margin: 4px 0; }}
 </html>
 ",
         title = escaped(title),
-        // In a style sheet a quote is a quote.
+        // Not escaped: a style sheet needs literal quotes.
         sans = colors.get("sans"),
         ink = colors.get("ink"),
         line = colors.get("line"),

@@ -1,4 +1,4 @@
-//! Writes SVG: with attributes alone, since few programs but browsers know variables and style sheets.
+//! Writes SVG with attributes only, since few viewers other than browsers support CSS variables and style sheets.
 
 use std::fmt::Display;
 
@@ -15,14 +15,14 @@ pub(super) struct Svg {
     pub(super) colors: Colors,
 }
 
-/// How a text is set.
+/// The font and alignment of a text.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Type {
     /// In pixels.
     pub(super) size: f64,
     pub(super) is_bold: bool,
     pub(super) is_mono: bool,
-    /// `start`, `middle` or `end`: where its point is.
+    /// The `text-anchor`: `start`, `middle` or `end`.
     pub(super) anchor: &'static str,
 }
 
@@ -103,7 +103,7 @@ impl Svg {
         );
     }
 
-    /// A sign with its middle there, and what is written on it. `own`: the color of the thing that has the sign.
+    /// Draws a sign and its label, centered at this point. `own` is the color of the sign's owner.
     pub(super) fn sign(
         &mut self,
         sign: Sign,
@@ -145,7 +145,7 @@ impl Svg {
     }
 }
 
-/// A text as markup has it. Characters that XML lacks are left out.
+/// Escapes a text for XML and HTML. Characters that XML forbids are dropped.
 pub fn escaped(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for c in text.chars() {
@@ -162,7 +162,7 @@ pub fn escaped(text: &str) -> String {
     escaped
 }
 
-/// As much of a text as has room.
+/// Truncates a text to fit into `room` pixels.
 pub(super) fn cut(text: &str, style: Type, room: f64) -> String {
     // A card or a stage is a few hundred letters wide at most.
     let most = (room / style.letter()).clamp(1.0, 1_000.0) as usize;

@@ -1,8 +1,9 @@
-//! How the parameters of an address ask the page to begin. Lessons and challenges are the course's: `Entry::asked_for`.
+//! The URL parameters that set up the page's first cluster. The course reads those for lessons and challenges
+//! (`Entry::asked_for`).
 
 use crate::playground::Speed;
 
-/// The most nodes that the page founds a cluster with.
+/// The largest cluster that the page can start.
 pub const MOST_NODES: u32 = 51;
 
 /// The value of a parameter of a query such as `?seed=42&paused`.
@@ -12,7 +13,7 @@ pub fn parameter(query: &str, name: &str) -> Option<String> {
     parameters.find(|(key, _)| key == name).map(|(_, value)| value.into_owned())
 }
 
-/// How the page was asked to begin, by the address.
+/// The start options from the URL.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Beginning {
     pub nodes: u32,

@@ -1,4 +1,4 @@
-//! Instants as they are written.
+//! Formats instants.
 
 use crate::playground::{Duration, Time};
 

@@ -1,6 +1,6 @@
-//! Fractions of whole numbers as they are written.
+//! Formats fractions of integers.
 
-/// `0.03`, `12.5`, `120`: of thousandths.
+/// Formats thousandths: `0.03`, `12.5`, `120`.
 pub fn decimal(thousandths: u64) -> String {
     let hundredths = (thousandths + 5) / 10;
     let (whole, rest) = (hundredths / 100, hundredths % 100);
@@ -11,7 +11,7 @@ pub fn decimal(thousandths: u64) -> String {
     format!("{whole}.{}", decimals.trim_end_matches('0'))
 }
 
-/// A part as the styles take it.
+/// Formats a fraction as a CSS percentage.
 pub fn percent(part: u64, of: u64) -> String {
     format!("{}.{}%", part * 100 / of, part * 1_000 / of % 10)
 }

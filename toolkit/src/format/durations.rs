@@ -1,4 +1,4 @@
-//! How long something takes, as it is written.
+//! Formats durations.
 
 use crate::playground::Duration;
 
@@ -32,7 +32,7 @@ fn number_of_millis(span: Duration) -> String {
     if rest == 0 { whole.to_string() } else { format!("{whole}.{rest}") }
 }
 
-/// `10 µs`, `100 ms`, `1 s`: of a power of ten.
+/// Formats a power of ten: `10 µs`, `100 ms`, `1 s`.
 pub fn round_span(span: Duration) -> String {
     match span.as_micros() {
         micros @ 0..1_000 => format!("{micros} µs"),

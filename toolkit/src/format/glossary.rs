@@ -6,7 +6,7 @@ use std::ops::Range;
 /// A word, and what it means.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// As it is written in a sentence, in small letters.
+    /// As written in a sentence, in lowercase.
     pub word: &'static str,
     /// Its other forms.
     pub forms: &'static [&'static str],
@@ -145,12 +145,11 @@ pub const GLOSSARY: [Entry; 36] = [
 pub const RAFT_ONLY: [&str; 8] =
     ["commit", "election timeout", "follower", "heartbeat", "leader", "learner", "Raft", "store"];
 
-/// The entry of this word.
 pub fn entry_of(word: &str) -> Option<&'static Entry> {
     GLOSSARY.iter().find(|entry| entry.word == word)
 }
 
-/// Where a text has a word of the glossary first, in whatever form, each word once: its bytes, and the entry.
+/// The first occurrence of each glossary word in a text, in any of its forms: the byte range, and the entry.
 pub fn words_in(text: &str) -> Vec<(Range<usize>, &'static Entry)> {
     let lower = text.to_ascii_lowercase();
     let first = |entry: &'static Entry| {

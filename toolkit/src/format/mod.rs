@@ -1,5 +1,5 @@
-//! Texts of numbers, times and states, and how an address asks the page to begin. Knows no browser: it is built and
-//! tested natively too.
+//! Formats numbers, times and states, and parses the page's URL parameters. Uses no browser, so it is built and tested
+//! natively too.
 
 pub mod address;
 pub mod clock;

@@ -1,8 +1,8 @@
-//! Sentences: a problem as one, what stands out in one, and what is found in one.
+//! Formats sentences: capitalizing, shortening, highlighting and searching.
 
 use std::ops::Range;
 
-/// A problem as a sentence: with a capital and a full stop.
+/// Turns an error message into a sentence, with a capital and a period.
 pub fn sentence(text: &str) -> String {
     let mut letters = text.chars();
     let Some(first) = letters.next() else {
@@ -15,7 +15,7 @@ pub fn sentence(text: &str) -> String {
     format!("{first}{}{end}", letters.as_str())
 }
 
-/// A sentence in pieces: names of nodes and code stand out.
+/// A piece of a sentence. Node names and code are highlighted.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Piece<'a> {
     Plain(&'a str),
@@ -23,7 +23,7 @@ pub enum Piece<'a> {
     Code(&'a str),
 }
 
-/// The sentence with the beginning of each long command or value: it stands where there is no room for more.
+/// Truncates long commands and values (in backticks), for places with little room.
 pub fn brief(text: &str) -> String {
     const LONGEST: usize = 60;
     let part = |(number, part): (usize, &str)| match part.char_indices().nth(LONGEST) {
@@ -65,9 +65,9 @@ fn name_nodes<'a>(text: &'a str, pieces: &mut Vec<Piece<'a>>) {
     pieces.push(Piece::Plain(&text[plain..]));
 }
 
-/// Where a text has the words that are sought, which are in small letters.
+/// The byte ranges at which `sought`, which must be lowercase, occurs in a text.
 pub fn found(text: &str, sought: &str) -> Vec<Range<usize>> {
-    // Only the case of ASCII letters is ignored: so all places stay what they are.
+    // Lowercase only ASCII letters, so that byte offsets stay the same.
     let text = text.to_ascii_lowercase();
     text.match_indices(sought).map(|(at, part)| at..at + part.len()).collect()
 }

@@ -39,13 +39,13 @@ pub fn role_words(node: &NodeView) -> String {
     }
 }
 
-/// The node that it votes for, as cards show it beside the role: a candidate votes for itself.
+/// The vote that a card shows beside the role. A candidate's vote for itself is not shown.
 pub fn shown_vote(node: &NodeView) -> Option<NodeId> {
     let is_shown = node.role != Some(RoleView::Candidate) && node.status != Status::Paused;
     node.voted_for.filter(|_| is_shown)
 }
 
-/// How safe an entry is, as the styles know it.
+/// The name that the style sheets use for an entry's safety.
 pub fn safety_key(safety: Safety) -> &'static str {
     match safety {
         Safety::Committed => "committed",
@@ -96,7 +96,7 @@ pub fn committed_words(committed: Option<&Committed>) -> String {
         return "No node runs".to_string();
     };
     if *len == 0 && differing.is_empty() {
-        // Who lags behind an empty store lacks nothing that anybody wrote.
+        // A node that lags behind an empty store misses no data.
         return "Committed data".to_string();
     }
     let told = |nodes: &[NodeId], one: &str, many: &str| match nodes {
@@ -112,7 +112,7 @@ pub fn committed_words(committed: Option<&Committed>) -> String {
     )
 }
 
-/// What a node can't go on without, for its card.
+/// The reason why a node is blocked, for its card.
 pub fn blocked_words(on: &BlockedOn) -> String {
     match on {
         BlockedOn::Disk(Awaited::OwnVote | Awaited::Vote(_)) => "vote waits for disk".to_string(),

@@ -1,4 +1,4 @@
-//! Time to the right: how it lies in the diagrams that move with the clock.
+//! The horizontal time axis of the diagrams that scroll with the clock.
 
 use crate::playground::{Duration, Time};
 
@@ -19,19 +19,19 @@ pub const SPANS: [Duration; 13] = [
     Duration::from_secs(200),
 ];
 
-/// The span that comes next, closer or wider, if there is one.
+/// The next span when zooming in or out, if there is one.
 pub fn zoomed(span: Duration, closer: bool) -> Option<Duration> {
     let mut spans = SPANS.iter().copied();
     if closer { spans.rfind(|other| *other < span) } else { spans.find(|other| *other > span) }
 }
 
-/// How time lies in a diagram: what is shown at the right is now.
+/// Maps time to x coordinates. The right edge is `now`.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Axis {
-    /// How much time is shown, and the instant that is shown.
+    /// The visible span of time, which ends at `now`.
     pub span: Duration,
     pub now: Time,
-    /// From where to where, in pixels.
+    /// The edges, in pixels.
     pub left: f64,
     pub right: f64,
 }
@@ -42,13 +42,13 @@ impl Axis {
         self.now - self.span
     }
 
-    /// Where an instant is; one that comes before all that is shown is left of it.
+    /// The x coordinate of an instant. Instants before the visible span are left of `left`.
     pub fn x(&self, at: Time) -> f64 {
         let since = at.as_micros() as f64 - self.from().as_micros() as f64;
         self.left + since / self.span.as_micros() as f64 * (self.right - self.left)
     }
 
-    /// The instant there; none is after now.
+    /// The instant at `x`, clamped to the visible span.
     pub fn time(&self, x: f64) -> Time {
         let part = ((x - self.left) / (self.right - self.left)).clamp(0.0, 1.0);
         let since = Duration::from_micros((part * self.span.as_micros() as f64) as u64);

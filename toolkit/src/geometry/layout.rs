@@ -10,7 +10,7 @@
 use crate::raft::NodeId;
 use crate::sorted::SortedMap;
 
-/// A rectangle by its centre.
+/// A rectangle, positioned by its center.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Rect {
     pub x: f64,
@@ -40,7 +40,7 @@ impl Density {
     }
 }
 
-/// The places of a stage.
+/// The positions of everything on the stage.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Layout {
     pub width: f64,
@@ -50,7 +50,7 @@ pub struct Layout {
     pub centre: Rect,
     /// How many entries of the store fit into the middle.
     pub centre_rows: usize,
-    /// Whether the cards are in rows. The ways between them lead across others, so what moves is drawn on top.
+    /// Whether the cards are in rows. Paths then cross other cards, so messages are drawn on top.
     pub in_rows: bool,
     pub you: Rect,
     pub clients: Rect,
@@ -61,7 +61,7 @@ const YOU: (f64, f64) = (64.0, 48.0);
 const CENTRE_HEAD: f64 = 42.0;
 const CENTRE_ROW: f64 = 22.0;
 
-/// A size of cards: width, height, the least gap between two of them.
+/// A card size: width, height, minimum gap between cards, and density.
 type Size = (f64, f64, f64, Density);
 
 /// Card sizes to try, the best first. Large ones must leave room for the links between them.
@@ -147,14 +147,14 @@ impl Layout {
         };
         let curves = [2.0, 2.6, 3.6, 6.0].map(Curve::new);
         let attempt = |size, strict| Self::attempt((width, height), nodes, size, strict, &curves);
-        // On a ring few ways lead across a card. Where it is too small, as on a phone, many nodes stand in rows.
+        // Prefer a ring, where few paths cross a card. If the stage is too small, as on a phone, use rows.
         let readable = |size: &&Size| size.0 > 50.0;
         sizes()
             .filter(readable)
             .find_map(|size| attempt(*size, true))
             .or_else(|| sizes().find_map(|size| Self::grid(width, height, nodes, *size, (2, true))))
             .or_else(|| {
-                // The cards come before the entries that they agree on.
+                // Give up rows of the committed data to make room for the cards.
                 let less = [2, 1, 0].into_iter();
                 less.flat_map(|rows| sizes().map(move |size| (size, rows)))
                     .find_map(|(size, rows)| Self::grid(width, height, nodes, *size, (rows, false)))
@@ -163,7 +163,6 @@ impl Layout {
             .unwrap_or_default()
     }
 
-    /// The rectangle of a node.
     pub fn node(&self, node: NodeId) -> Option<&Rect> {
         self.nodes.get(&node)
     }
@@ -212,8 +211,8 @@ impl Layout {
         })
     }
 
-    /// Rows of cards, with so many entries that they agree on and the clients below them: the clients at its sides,
-    /// or, on a narrow stage that is `high` enough, below it.
+    /// Rows of cards above `centre_rows` rows of committed data. The clients go beside the data or, on a narrow stage
+    /// that is `high` enough, below it.
     fn grid(
         width: f64,
         height: f64,
@@ -222,7 +221,7 @@ impl Layout {
         (centre_rows, high): (u8, bool),
     ) -> Option<Self> {
         const CENTRE: f64 = 148.0;
-        // The clients beside it need as much.
+        // At least as high as the clients beside it.
         let centre_height = (CENTRE_HEAD + f64::from(centre_rows) * CENTRE_ROW).max(YOU.1);
         let below = centre_height + 20.0;
         let pitch = (card_width + gap, card_height + gap);
@@ -284,7 +283,7 @@ impl Layout {
         })
     }
 
-    /// Two places that nothing else is near: the first in the middle of the lower edge if possible.
+    /// Two free positions, the first in the middle of the lower edge if possible.
     fn free_places(width: f64, height: f64, size: (f64, f64), taken: &[Rect]) -> Option<[Rect; 2]> {
         let spots = [
             (0.5, 1.0),
@@ -331,11 +330,11 @@ struct CardRing {
     height: f64,
     card: (f64, f64),
     gap: f64,
-    /// Spaced by what a card takes across and down, not by plain length.
+    /// Whether distances along the ring are measured in card widths and heights instead of pixels.
     by_card: bool,
 }
 
-/// Half a ring: half a circle that is drawn towards a rectangle as its power grows. Both halves are alike.
+/// Half of the ring, which is symmetric: a superellipse that approaches a rectangle as `power` grows.
 struct Curve {
     power: f64,
     samples: Vec<Sample>,
@@ -344,7 +343,7 @@ struct Curve {
 struct Sample {
     sin: f64,
     cos: f64,
-    /// Both without their signs, to the power of the curve.
+    /// `|sin|` and `|cos|` raised to the curve's power.
     across: f64,
     down: f64,
 }
@@ -371,7 +370,7 @@ impl CardRing {
         (across.max(1.0), down.max(1.0))
     }
 
-    /// Whether so many cards can have their gaps at all: together they are no larger than the stage.
+    /// A quick test by area: whether `count` cards with their gaps could fit on the stage at all.
     fn may_hold(&self, count: usize) -> bool {
         let (radius, size) = (self.radius(), (self.card.0 + self.gap, self.card.1 + self.gap));
         let room = (2.0 * radius.0 + size.0) * (2.0 * radius.1 + size.1);
@@ -388,7 +387,7 @@ impl CardRing {
             let number_f = f64::from(u32::try_from(number).unwrap_or(u32::MAX));
             let around = (number_f + first) / count_f;
             // The left half mirrors the right one exactly.
-            // A little less, since a length is never exact: the same point is found on both sides of a quarter.
+            // Subtract a little against rounding errors, so that the same point is found on both sides of a quarter.
             let wanted = 2.0 * around.min(1.0 - around) * total - 1e-6;
             let (x, y, _) = points[points.partition_point(|point| point.2 < wanted)];
             let x = if around > 0.5 { -x } else { x };
@@ -398,7 +397,7 @@ impl CardRing {
         (0..count).map(place).collect()
     }
 
-    /// Points from the top to the bottom, as seen from the middle, and the length of the way to each.
+    /// Points from top to bottom, relative to the center, each with the arc length up to it.
     fn points(&self, curve: &Curve) -> Vec<(f64, f64, f64)> {
         let (radius, power) = (self.radius(), curve.power);
         let scale = (radius.0.powf(-power), radius.1.powf(-power));

@@ -24,7 +24,7 @@ pub struct MessagePath {
 impl MessagePath {
     const LANE: f64 = 5.0;
 
-    /// The way of a message; `None` where one of its ends is not on the stage.
+    /// The path of a message; `None` if one of its ends is not on the stage.
     pub fn of(message: &MessageView, layout: &Layout) -> Option<Self> {
         let (from, to) = (locate(message.from, layout)?, locate(message.to, layout)?);
         let (start, end) =
@@ -35,7 +35,7 @@ impl MessagePath {
         Some(Self { from: (start.0 + right, start.1 + down), to: (end.0 + right, end.1 + down) })
     }
 
-    /// The point at which this much of it is behind one, 0 to 1.
+    /// The point at `progress`, from 0 to 1.
     pub fn point(&self, progress: f64) -> Point {
         along(self.from, self.to, progress)
     }
@@ -49,7 +49,7 @@ fn locate(place: MessageEnd, layout: &Layout) -> Option<Rect> {
     }
 }
 
-/// The part of its path that a message has behind it. For users who want less motion each message is in the middle.
+/// How far along its path a message is drawn. With reduced motion, every message is in the middle.
 pub fn shown_progress(message: &MessageView, is_still: bool) -> f64 {
     if is_still { 0.5 } else { f64::from(message.progress) }
 }
@@ -64,7 +64,7 @@ pub fn sign_scale(layout: &Layout) -> f64 {
     }
 }
 
-/// The opacity of a message with this part of its path behind it: one that will be lost fades as it comes to the middle.
+/// The opacity of a message at `progress`. A message that will be lost fades toward the middle.
 pub fn opacity(message: &MessageView, progress: f64) -> f64 {
     if message.lost { (1.0 - (progress - 0.3).max(0.0) * 3.0).clamp(0.25, 1.0) } else { 1.0 }
 }
@@ -94,7 +94,7 @@ pub fn link(layout: &Layout, a: NodeId, b: NodeId) -> Option<(Point, Point)> {
     Some((from.edge_towards(to.x, to.y, 0.0), to.edge_towards(from.x, from.y, 0.0)))
 }
 
-/// Of these links the one whose line is nearest to a point, if it is within `reach` of it.
+/// The link whose line is nearest to a point, if it is within `reach`.
 pub fn link_at(
     links: impl Iterator<Item = (NodeId, NodeId)>,
     layout: &Layout,
@@ -114,8 +114,8 @@ pub fn pairs(layout: &Layout) -> impl Iterator<Item = (NodeId, NodeId)> + '_ {
     nodes().flat_map(move |a| nodes().filter(move |b| a < *b).map(move |b| (a, b)))
 }
 
-/// The links that are drawn, and so can be clicked. Up to nine nodes these are all; with more only those of the leader
-/// and the `odd` ones, that something is wrong with: three hundred lines say nothing.
+/// The links that are drawn, and so can be clicked: all of them for up to nine nodes. For more, only the leader's and
+/// the `odd` (faulty) ones, since hundreds of lines would be unreadable.
 pub fn lines(
     layout: &Layout,
     leader: Option<NodeId>,
@@ -142,7 +142,7 @@ pub fn link_signs(
     slow.into_iter().chain(lossy).map(move |(sign, part)| (sign, along(start, end, part)))
 }
 
-/// A bar across the way that is cut, in its half, with the part up to it, as the data of an SVG path.
+/// The SVG path data for a cut direction of a link: a line from `start` that ends at a crossbar before the middle.
 pub fn barrier(start: Point, end: Point) -> String {
     let at = (start.0 + (end.0 - start.0) * 0.4, start.1 + (end.1 - start.1) * 0.4);
     let length = far(start, end).max(1.0);
@@ -173,7 +173,6 @@ fn along(from: Point, to: Point, part: f64) -> Point {
     (from.0 + (to.0 - from.0) * part, from.1 + (to.1 - from.1) * part)
 }
 
-/// How far two points are from each other.
 pub fn far(a: Point, b: Point) -> f64 {
     (a.0 - b.0).hypot(a.1 - b.1)
 }

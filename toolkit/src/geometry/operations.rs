@@ -9,29 +9,29 @@ pub const RIGHT: f64 = 22.0;
 pub const TOP: f64 = 26.0;
 pub const BOTTOM: f64 = 26.0;
 
-/// The name of a key above its bars, a row of bars, and the room below the last.
+/// The heights of a key's title, of a row of bars, and of the gap below the last row.
 pub const TITLE: f64 = 26.0;
 pub const ROW: f64 = 28.0;
 pub const GAP: f64 = 12.0;
-/// A bar in its row.
+/// The height of a bar.
 pub const THICK: f64 = 20.0;
 
-/// The least time that has room for all that is known.
+/// The shortest span that shows all known operations.
 pub fn known_span(operations: &Operations, now: Time) -> Duration {
     let first = operations.keys.iter().flat_map(|of| &of.bars).map(|bar| bar.began).min();
-    // Time goes on, also where no client does anything.
+    // Measure up to now, even if the clients have been idle.
     let known = now.since(first.unwrap_or(now));
     let all = SPANS.iter().copied().find(|span| *span >= known).unwrap_or(SPANS[SPANS.len() - 1]);
     all.max(Duration::from_millis(200))
 }
 
-/// How high a picture of all of them is.
+/// The height of the whole diagram.
 pub fn height(operations: &Operations) -> f64 {
     let rows = |history: &KeyHistory| TITLE + history.rows as f64 * ROW + GAP;
     TOP + BOTTOM + operations.keys.iter().map(rows).sum::<f64>()
 }
 
-/// Where the bars lie.
+/// The positions of the bars.
 #[derive(Clone, Copy, Debug)]
 pub struct Chart {
     pub axis: Axis,
@@ -39,12 +39,12 @@ pub struct Chart {
 }
 
 impl Chart {
-    /// In a picture of this size, with so much time up to `now`.
+    /// A chart of this size that shows `span` up to `now`.
     pub fn new(span: Duration, now: Time, (width, height): (f64, f64)) -> Self {
         Self { axis: Axis { span, now, left: LEFT, right: width - RIGHT }, height }
     }
 
-    /// From where to where a bar goes, and its middle from top to bottom, below a key's upper edge.
+    /// A bar's left and right ends and its vertical center. `top` is the upper edge of its key.
     pub fn bar(&self, top: f64, bar: &Bar) -> (f64, f64, f64) {
         let left = self.axis.x(bar.began);
         let right = self.axis.x(bar.ended.unwrap_or(self.axis.now)).max(left + 4.0);
@@ -65,7 +65,7 @@ impl Chart {
     }
 }
 
-/// Where words of this width stand between two edges, so that the dot covers none of their letters.
+/// An x between `left` and `right` for a label of width `wide` that the dot does not cover.
 pub fn room_beside(dot: Option<f64>, (left, right): (f64, f64), wide: f64) -> Option<f64> {
     const DOT: f64 = 8.0;
     let is_free = |x: &f64| {
@@ -74,7 +74,7 @@ pub fn room_beside(dot: Option<f64>, (left, right): (f64, f64), wide: f64) -> Op
     [left, dot.map_or(left, |dot| dot + DOT)].into_iter().filter(|x| *x >= left).find(is_free)
 }
 
-/// As much of a text as a diagram has room for.
+/// Truncates a text to fit into a diagram.
 pub fn shortened(text: &str) -> String {
     const MOST: usize = 28;
     match text.char_indices().nth(MOST) {

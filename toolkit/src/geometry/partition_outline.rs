@@ -1,9 +1,8 @@
 //! The outline of a partition on the stage: which cards lie on which side of a line, the ground under
 //! each side, and the wall between two sides.
 //!
-//! Where the sides lie in each other's way no straight wall parts them; then each side but the largest
-//! is within a wall of its own, its cards joined by corridors. What the others say to each other
-//! crosses those.
+//! If no straight wall separates the sides, each side but the largest gets its own enclosing wall, with corridors
+//! between its cards. The other sides' messages cross those corridors.
 
 use crate::geometry::layout::{Layout, Rect};
 use crate::geometry::message_path::{Point, closest, far};
@@ -17,7 +16,7 @@ pub fn divide(layout: &Layout, from: Point, to: Point) -> [Vec<NodeId>; 2] {
     [left, right].map(|side| side.into_iter().map(|(node, _)| *node).collect())
 }
 
-/// A line through two points, as long as the stage is wide and high together in both directions.
+/// Extends the line through two points in both directions, by the stage's width plus height.
 pub fn extended(layout: &Layout, from: Point, to: Point) -> (Point, Point) {
     let length = far(from, to).max(1.0);
     let (dx, dy) = ((to.0 - from.0) / length, (to.1 - from.1) / length);
@@ -32,7 +31,7 @@ pub fn between(layout: &Layout, a: &[NodeId], b: &[NodeId]) -> Option<(Point, Po
     let (near, beyond) = (hull(layout, a), hull(layout, b));
     let (p, q) = gap(&near, &beyond)?;
     let middle = ((p.0 + q.0) / 2.0, (p.1 + q.1) / 2.0);
-    // Across the shortest way from one side to the other.
+    // Perpendicular to the shortest line between the sides.
     let ahead = (middle.0 - (q.1 - p.1), middle.1 + (q.0 - p.0));
     let signs = |shape: &[Point]| {
         let turns: Vec<f64> = shape.iter().map(|corner| turn(middle, ahead, *corner)).collect();
@@ -58,7 +57,7 @@ fn gap(a: &[Point], b: &[Point]) -> Option<(Point, Point)> {
     both.min_by(|one, other| far(one.0, one.1).total_cmp(&far(other.0, other.1)))
 }
 
-/// The cards between which ways lead that join all of a side, as short as can be (Prim's spanning tree).
+/// The pairs of cards to connect so that a side is joined by the shortest corridors (Prim's spanning tree).
 pub fn corridors(layout: &Layout, side: &[NodeId]) -> Vec<(Rect, Rect)> {
     let cards = side.iter().filter_map(|node| layout.node(*node));
     let mut lonely: Vec<Rect> = cards.copied().collect();
@@ -76,10 +75,10 @@ pub fn corridors(layout: &Layout, side: &[NodeId]) -> Vec<(Rect, Rect)> {
     ways
 }
 
-/// Cards of a side that are so near to each other stand in one hall: there is no room for walls between them.
+/// Cards of a side within this distance share one enclosure, since no walls fit between them.
 const HALL: f64 = 48.0;
 
-/// What lies within the wall of a side, in closed shapes that touch: its cards and the corridors between them.
+/// The area inside a side's wall, as closed shapes that touch: its cards and the corridors between them.
 pub fn enclosure(layout: &Layout, side: &[NodeId]) -> Vec<Vec<Point>> {
     let cards = side.iter().filter_map(|node| layout.node(*node));
     let cards = cards.map(|card| corners(card, 0.0).to_vec());
@@ -92,7 +91,7 @@ pub fn enclosure(layout: &Layout, side: &[NodeId]) -> Vec<Vec<Point>> {
     cards.chain(ways).collect()
 }
 
-/// The ground under the side with this number, and whether it lies under no other side's card.
+/// The background shape of side `number`, and whether it is clear of the other sides' cards.
 pub fn ground(layout: &Layout, sides: &[Vec<NodeId>], number: usize) -> (Vec<Point>, bool) {
     let shape = sides.get(number).map(|side| hull(layout, side)).unwrap_or_default();
     let others = sides.iter().enumerate().filter(|(other, _)| *other != number);
@@ -143,8 +142,7 @@ fn last_turn(outline: &[Point], point: Point) -> f64 {
     turn(*a, *b, point)
 }
 
-/// Positive where a way from one point over another turns right towards a third: the stage's second
-/// coordinate grows downwards.
+/// Positive if the path from `a` via `b` to `point` turns right. The stage's y axis points down.
 fn turn(a: Point, b: Point, point: Point) -> f64 {
     (b.0 - a.0) * (point.1 - a.1) - (b.1 - a.1) * (point.0 - a.0)
 }

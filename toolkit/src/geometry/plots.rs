@@ -5,21 +5,20 @@ use crate::geometry::span::Span;
 use crate::playground::Time;
 use crate::playground::history::charts::{Charts, Interval, Reign};
 
-/// How many units a chart is wide; it is stretched to the room that there is.
+/// A chart's width in its own units; it is stretched to the available space.
 pub const WIDTH: u64 = 2_000;
 
-/// Where the bands of the leaders begin, below the bars of the candidacies, and where they end, above
-/// what old leaders still believe.
+/// The top and bottom of the leaders' bands: below the bars of candidacies, and above the band of stale leaders.
 pub const BANDS: (u64, u64) = (34, 84);
 
-/// What a chart needs to be drawn: the time, and what there was.
+/// The data of the charts, and the span of time to draw.
 #[derive(Clone, Copy, Debug)]
 pub struct Plots<'a> {
     pub span: Span,
     pub charts: &'a Charts,
 }
 
-/// Where an instant is in a span that is `whole` units wide; before and after it, at its edges.
+/// The position of an instant in a span that is `whole` units wide, clamped to its edges.
 pub fn along(span: Span, at: Time, whole: u64) -> u64 {
     at.since(span.from).min(span.width).as_micros() * whole / span.width.as_micros().max(1)
 }
@@ -41,7 +40,7 @@ impl Plots<'_> {
         self.seen().map(|interval| (interval.from, interval.to, value(interval))).collect()
     }
 
-    /// A line that goes level through each interval.
+    /// A step line: horizontal within each interval.
     pub fn line(&self, steps: &[ChartStep], y: impl Fn(u64) -> u64) -> String {
         let (mut path, mut before) = (String::new(), None);
         for (from, to, value) in steps {
@@ -61,7 +60,7 @@ impl Plots<'_> {
         path
     }
 
-    /// Bars that are filled.
+    /// Filled bars, where the value `most` has the full `height`.
     pub fn bars(&self, steps: &[ChartStep], most: u64, height: u64) -> String {
         let mut path = String::new();
         for (from, to, value) in steps {

@@ -1,23 +1,23 @@
 //! Scales: round numbers, stops of a slider, decades of a chart.
 //!
-//! Whole numbers but for the place of a latency among the decades, which nothing hangs on but a line.
+//! Uses integers, except for the logarithmic position of a latency, which only affects a drawn line.
 
 use crate::format::durations::round_span;
 use crate::playground::{Duration, Time};
 
-/// How many units a chart is high; it is stretched to the room that there is.
+/// A chart's height in its own units; it is stretched to the available space.
 pub const HEIGHT: u64 = 100;
 
-/// A part of a chart: when it begins and ends, and how high it is there, if it is known.
+/// A segment of a chart: its start, its end, and its value if known.
 pub type ChartStep = (Time, Time, Option<u64>);
 
-/// The round number that all steps have room below, at least so much.
+/// The top of the scale: a round number that is at least every value and `least`.
 pub fn most(series: [&[ChartStep]; 2], least: u64) -> u64 {
     let greatest = series.iter().flat_map(|steps| steps.iter().filter_map(|(.., value)| *value));
     round_up(greatest.max().unwrap_or_default().max(least), 1)
 }
 
-/// The least round number that is not less than this one, nor than `unit`, a power of ten.
+/// The smallest round number that is at least `wanted` and at least `unit`, a power of ten.
 pub fn round_up(wanted: u64, mut unit: u64) -> u64 {
     const STEPS: [u64; 3] = [1, 2, 5];
     loop {
@@ -28,14 +28,14 @@ pub fn round_up(wanted: u64, mut unit: u64) -> u64 {
     }
 }
 
-/// The stop next to a value.
+/// The index of the stop that is nearest to a value.
 pub fn nearest(stops: &[u64], value: u64) -> usize {
     let distances = stops.iter().map(|stop| stop.abs_diff(value));
     distances.enumerate().min_by_key(|(_, distance)| *distance).map_or(0, |(position, _)| position)
 }
 
-/// A scale on which each decade takes as much room as the next: a commit takes a thousand times longer
-/// where its leader was cut off. Values are microseconds.
+/// A logarithmic scale, since a commit can take a thousand times longer when its leader is cut off. Values are
+/// microseconds.
 pub struct Decades {
     /// The exponents of the powers of ten at the bottom and at the top.
     from: u32,

@@ -1,8 +1,8 @@
-//! The signs of messages, roles and marks: one table of SVG paths. The page's canvases take them as `Path2D`, its
-//! elements and the exports as they are.
+//! The signs of messages, roles and marks: one table of SVG paths. The page's canvases wrap them in `Path2D`; its SVG
+//! elements and the exports use them directly.
 //!
-//! A path starts from the middle of its sign and is relative throughout, so `M30 40` in front of it moves it there.
-//! Lines have round ends and corners. A dot is a line that is as short as a line can be.
+//! A path starts at the center of its sign and uses only relative commands, so a prefix `M30 40` moves it there. Lines
+//! have round ends and corners. A dot is a line of minimal length.
 
 use std::borrow::Cow;
 
@@ -54,7 +54,7 @@ pub enum Color {
     Leader,
     Fault,
     Commit,
-    /// The color of the thing that has the sign: of a message its sender's term, of a card its role.
+    /// The color of the sign's owner: for a message that of its sender's term, for a card that of its role.
     Own,
 }
 
@@ -108,7 +108,8 @@ const BUBBLE: &str = "m-7-8h14q4 0 4 4v5q0 4-4 4h-7l-6 5 1-5h-2q-4 0-4-4v-5q0-4 
 /// An arrow that turns away.
 const TURN: &str = "m-5 2v-4h10m-3-3l3 3-3 3";
 
-/// The sign of a message and what is written on it: on entries their numbers, on a snapshot its last.
+/// The sign of a message and its label: the indexes of its entries, a snapshot's last index, or a program's message
+/// type.
 pub fn of(view: &MessageView) -> (Sign, &str) {
     let is_labelled = matches!(view.shape, Shape::Append | Shape::Snapshot | Shape::Message);
     (message(view.shape), if is_labelled { &view.label } else { "" })
@@ -158,11 +159,11 @@ pub const fn message(shape: Shape) -> Sign {
     }
 }
 
-/// The width of a badge: the sign of a role in a ring, which is the node's election timer and has this radius.
+/// The width of a badge: a role's sign inside a ring of radius `RING`, which shows the node's election timer.
 pub const BADGE: f64 = 36.0;
 pub const RING: f64 = 15.5;
 
-/// The sign of what a node is, 16 pixels wide at most.
+/// The sign of a node's role or status, at most 16 pixels wide.
 pub const fn role(status: Status, role: Option<RoleView>) -> Sign {
     match (status, role) {
         (Status::Down, _) | (_, None) => &[Line(LARGE_CROSS, Fault, 2.4)],
@@ -215,7 +216,7 @@ pub const EFFECT: Sign = &[Line(DOT, Surface, 11.0), Line(DOT, Commit, 8.0)];
 pub const MATCH_INDEX: Sign = &[Fill(SMALL_DIAMOND, Accent)];
 pub const NEXT_INDEX: Sign = &[Fill("m-5-3.5h10l-5 7z", Leader)];
 
-/// What is behind the sign of a link, so that the line does not cross it.
+/// The background of a link's sign, which hides the line behind it.
 const GAP: Part = Line(DOT, Ground, 18.0);
 
 /// A link that is cut in both directions.
@@ -229,7 +230,6 @@ pub const SLOW: Sign =
 pub const LOSSY: Sign =
     &[GAP, Line("m0-6.5c3 4 4.5 6 4.5 8.5a4.5 4.5 0 0 1-9 0c0-2.5 1.5-4.5 4.5-8.5z", Own, 1.75)];
 
-/// For how many letters a sign has room at most.
 const MOST_LETTERS: usize = 12;
 
 /// The path of a part that carries this label: `W` in the table is half of the label's width.

@@ -1,4 +1,4 @@
-//! The space-time diagram: one line for each server and one for all clients, one arrow for each message.
+//! The space-time diagram: one line for each node and one for all clients, one arrow for each message.
 
 use std::iter;
 
@@ -13,10 +13,10 @@ pub const RIGHT: f64 = 22.0;
 pub const TOP: f64 = 34.0;
 pub const BOTTOM: f64 = 26.0;
 
-/// How much time is shown until somebody chooses.
+/// The default span of time.
 pub const SHOWN: Duration = Duration::from_millis(200);
 
-/// Where things are in the diagram.
+/// The positions in the diagram.
 #[derive(Clone, Debug)]
 pub struct Chart {
     pub axis: Axis,
@@ -37,7 +37,7 @@ impl Chart {
         Self { axis, height, lanes }
     }
 
-    /// How far down the line of a sender or a receiver is.
+    /// The y coordinate of a sender's or receiver's line.
     pub fn y(&self, place: MessageEnd) -> Option<f64> {
         let wanted = match place {
             MessageEnd::Node(node) => Some(node),

@@ -10,15 +10,15 @@ pub struct Span {
     pub width: Duration,
 }
 
-/// The least time that is shown unless one zooms in, so that the beginning of a branch is not enlarged.
+/// The minimum span without zooming, so that the beginning of a branch is not magnified.
 const NARROWEST: Duration = Duration::from_secs(1);
 
-/// The least that the strip is zoomed in to.
+/// The span at maximum zoom.
 const LEAST_WIDTH: Duration = Duration::from_millis(20);
 
 impl Span {
-    /// All of a branch that goes to `end`, or as much as `width` says with `now` in it. It stands still
-    /// until now is near its edge.
+    /// The whole branch up to `end`, or a window of `width` that contains `now`. The window only moves when `now` nears
+    /// its edge.
     pub fn new(now: Time, end: Time, width: Option<Duration>) -> Self {
         let whole = extent(end.max(now).since(Time::ZERO)).max(NARROWEST);
         let Some(width) = width.filter(|width| *width < whole) else {
@@ -27,17 +27,16 @@ impl Span {
         Self { from: (now - width / 4).round_down(width / 2), width }
     }
 
-    /// Its end.
     pub fn to(self) -> Time {
         self.from + self.width
     }
 
-    /// Whether a branch that goes to `end` is not all shown.
+    /// Whether part of a branch that ends at `end` is outside the span.
     pub fn hides_some(self, end: Time) -> bool {
         self.from > Time::ZERO || self.to() < end.max(Time::ZERO + NARROWEST)
     }
 
-    /// The next round width, more or less; `None` for all there is.
+    /// The next round width when zooming in or out; `None` for the whole branch.
     pub fn zoomed(self, closer: bool, end: Time) -> Option<Duration> {
         if closer {
             return Some(round_below(self.width).max(LEAST_WIDTH));
@@ -56,7 +55,7 @@ fn round_below(width: Duration) -> Duration {
     [5, 2, 1].into_iter().map(|step| unit * step).find(|round| *round < width).unwrap_or(least)
 }
 
-/// How much time the strip has room for: the next round number.
+/// Adds a margin to a span, and rounds it up.
 fn extent(span: Duration) -> Duration {
     Duration::from_micros(round_up((span + span / 12).as_micros(), 10_000))
 }

@@ -19,7 +19,7 @@ impl fmt::Display for Unable {
 
 impl std::error::Error for Unable {}
 
-/// Actions that can't be done, by the first words of their lines, and why.
+/// Unsupported actions: the first words of their script lines, and the reason.
 type Refusals = &'static [(&'static str, &'static str)];
 
 /// For all processes that Kvorum has started.
@@ -33,7 +33,7 @@ const PROCESSES: Refusals = &[
     ("chaos", "for random faults on a real cluster, start it with `--storm`"),
 ];
 
-/// For etcd, whoever has started it.
+/// For every etcd, whether or not Kvorum started it.
 const ETCD: Refusals = &[
     ("rule", "a real etcd always follows all rules of Raft: none can be switched off"),
     ("snapshot", "etcd itself decides when to take a snapshot"),
@@ -97,7 +97,7 @@ impl System {
         rows.flat_map(|(words, why)| words.split(' ').map(move |word| (word, *why)))
     }
 
-    /// What a page may offer.
+    /// Tells the page which actions to disable.
     pub(super) fn permission(self) -> Permission {
         let why = match self {
             Self::Etcd => "a real etcd can't do this",
@@ -114,10 +114,7 @@ impl System {
         Permission::Impossible { words, why: why.to_string() }
     }
 
-    /// Whether this can be done.
-    ///
-    /// # Errors
-    /// Why not.
+    /// Fails with the reason if this system does not support the action.
     pub fn check_action(self, action: &Action) -> Result<(), Unable> {
         if let Action::Request { operation, .. } = action {
             return self.check_operation(operation);
@@ -154,7 +151,7 @@ impl System {
         }
     }
 
-    /// Whether it has this kind of read.
+    /// Whether the system supports this kind of read.
     pub fn reads(self, consistency: Consistency) -> bool {
         match consistency {
             Consistency::Linearizable => true,
@@ -163,10 +160,7 @@ impl System {
         }
     }
 
-    /// Whether a command of a script can be run.
-    ///
-    /// # Errors
-    /// Why not.
+    /// Fails with the reason if this system does not support the script command.
     pub fn check_command(self, command: &Command) -> Result<(), Unable> {
         match command {
             Command::Act { action, .. } => self.check_action(action),
@@ -230,18 +224,12 @@ const NUMBERS: Unable = Unable(
     "terms and indexes of a real cluster are not known in advance: expect a leader, a value or an answer",
 );
 
-/// Whether an etcd that Kvorum has started can do this.
-///
-/// # Errors
-/// Why not.
+/// [`System::check_action`] for an etcd that Kvorum has started.
 pub fn check_action(action: &Action) -> Result<(), Unable> {
     System::Etcd.check_action(action)
 }
 
-/// Whether a command of a script can be run on an etcd that Kvorum has started.
-///
-/// # Errors
-/// Why not.
+/// [`System::check_command`] for an etcd that Kvorum has started.
 pub fn check_command(command: &Command) -> Result<(), Unable> {
     System::Etcd.check_command(command)
 }

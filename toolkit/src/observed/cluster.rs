@@ -1,4 +1,4 @@
-//! A cluster as far as it was seen: what follows from the events of its trace, one after the other.
+//! The state of an observed cluster, deduced from its trace event by event.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,26 +15,25 @@ use crate::raft::{Agreement, Half, MessageKind, NodeId, Note, majority};
 use crate::script::{Command, parse_line};
 use crate::time::{Duration, Time};
 
-/// With this delay a message goes on that was held to be looked at.
+/// The delay that releases a message that was held for inspection.
 pub const LET_GO: Duration = Duration::from_micros(1);
 
-/// How long a message is held while somebody reads its card.
+/// How long a message is held while the user reads its card.
 pub const HELD: Duration = Duration::from_secs(60);
 
-/// The most messages in flight. A trace may never tell the end of a message.
+/// Limits the messages in flight, since a trace may never report that a message arrived or was lost.
 const FLIGHTS: usize = 5_000;
 
-/// What is known of a cluster at an instant.
+/// The known state of an observed cluster at one instant.
 #[derive(Clone, Debug, Default)]
 pub struct Cluster {
     pub(super) now: Time,
-    /// How many events of the trace were taken.
+    /// How many events of the trace were applied.
     pub(super) taken: usize,
     pub(super) about: About,
     pub(super) members: BTreeMap<NodeId, Member>,
     pub(super) voters: Vec<NodeId>,
     pub(super) learners: Vec<NodeId>,
-    /// The members that were removed.
     pub(super) removed: BTreeSet<NodeId>,
     pub(super) cuts: BTreeSet<(NodeId, NodeId)>,
     pub(super) flights: BTreeMap<u64, Flight>,
@@ -42,14 +41,14 @@ pub struct Cluster {
     pub(super) judges: Judges,
     /// Whether a node was seen in a role of Raft.
     pub(super) has_roles: bool,
-    /// What the last event told.
+    /// The facts that the last event produced.
     facts: Vec<Fact>,
-    /// The message that has ended with the last event, and how.
+    /// The message that arrived or was lost with the last event, and its fate.
     ended: Option<(Flight, Fate)>,
 }
 
 impl Cluster {
-    /// Takes the next event of the trace.
+    /// Applies the next event of the trace.
     pub fn apply(&mut self, event: &TraceEvent) {
         self.facts.clear();
         self.requests.calls.clear();
@@ -112,7 +111,7 @@ impl Cluster {
         self.judges.wiped
     }
 
-    /// How long messages are held that are listed: no leader loses its followers by it.
+    /// How long messages are held while they are listed: short enough that no leader loses its followers.
     pub fn glance(&self) -> Duration {
         match self.system() {
             // Later messages overtake them.
@@ -126,34 +125,33 @@ impl Cluster {
         self.now
     }
 
-    /// The last event.
+    /// The time and number of the last event.
     pub(super) fn when(&self) -> When {
         When { at: self.now, taken: self.taken }
     }
 
-    /// Who leads the highest term of all leaders that run.
+    /// The running leader with the highest term.
     pub fn leader(&self) -> Option<NodeId> {
         let running = self.members.iter().filter(|(_, it)| it.status == Process::Running);
         let leading = running.filter(|(_, it)| it.is_leader());
         leading.max_by_key(|(_, it)| it.term).map(|(node, _)| *node)
     }
 
-    /// All processes, with what they do.
+    /// All nodes with the status of their processes.
     pub fn servers(&self) -> impl Iterator<Item = (NodeId, Process)> + '_ {
         self.members.iter().map(|(node, member)| (*node, member.status))
     }
 
-    /// Whether the cluster goes on without this node.
+    /// Whether this node was removed from the membership.
     pub fn is_removed(&self, node: NodeId) -> bool {
         self.removed.contains(&node)
     }
 
-    /// Whether it belongs to the cluster without a vote.
     pub fn is_learner(&self, node: NodeId) -> bool {
         self.learners.contains(&node)
     }
 
-    /// The ways that are cut.
+    /// The directed links that are cut.
     pub fn cuts(&self) -> impl Iterator<Item = (NodeId, NodeId)> + '_ {
         self.cuts.iter().copied()
     }
@@ -174,7 +172,7 @@ impl Cluster {
         entries.map(|(key, _)| key.as_str()).collect()
     }
 
-    /// What each member is, in one word, and its term.
+    /// Each member with its role or process status in one word, and its term.
     pub fn states(&self) -> impl Iterator<Item = (NodeId, String, u64)> + '_ {
         self.members.iter().map(|(node, it)| {
             let state = match (it.status, it.role) {
@@ -185,7 +183,7 @@ impl Cluster {
         })
     }
 
-    /// The properties that what was seen contradicts.
+    /// The names of the properties that the observed events violate.
     pub fn broken(&self) -> Vec<&'static str> {
         let verdicts = self.verdicts().into_iter();
         verdicts
@@ -194,7 +192,7 @@ impl Cluster {
             .collect()
     }
 
-    /// What each member is, in words: `n1 leads`.
+    /// A short description of each member: `n1 leads`.
     pub fn words(&self) -> Vec<String> {
         let words = |(node, it): (&NodeId, &Member)| {
             let role = match (it.status, it.role) {
@@ -210,7 +208,7 @@ impl Cluster {
         self.members.iter().map(words).collect()
     }
 
-    /// What is said of a running member whose role is unknown.
+    /// Describes a running member whose role is unknown.
     pub(super) fn without_role(&self, member: &Member) -> &'static str {
         match self.system() {
             _ if member.is_silent() => "does not answer",
@@ -220,12 +218,12 @@ impl Cluster {
         }
     }
 
-    /// Who belongs to the cluster.
+    /// The current membership, as a trace event.
     pub fn members(&self) -> Seen {
         self.members_without(NodeId(0))
     }
 
-    /// Who belongs to the cluster once this node was removed.
+    /// The membership after removing this node, as a trace event.
     pub fn members_without(&self, node: NodeId) -> Seen {
         let others = |list: &[NodeId]| {
             list.iter().filter(|it| **it != node).map(|it| it.0).collect::<Vec<_>>()
@@ -266,12 +264,12 @@ impl Cluster {
         told
     }
 
-    /// What the last event told.
+    /// The facts that the last event produced.
     pub fn facts(&self) -> &[Fact] {
         &self.facts
     }
 
-    /// The beginnings and ends of clients' operations with the last event.
+    /// The client operations that began or ended with the last event.
     pub fn calls(&self) -> &[CallEvent] {
         &self.requests.calls
     }
@@ -288,12 +286,12 @@ impl Cluster {
         self.tell(What::Server(node, note));
     }
 
-    /// Tells what has changed in a node, where the reason was not seen.
+    /// Reports a change in a node whose reason was not observed.
     pub(super) fn shift(&mut self, node: NodeId, shift: Shift) {
         self.tell(What::Shifted(node, shift));
     }
 
-    /// So many of the voters agree.
+    /// Compares `agree` voters with the majority that is needed.
     pub(super) fn agreement(&self, agree: usize) -> Agreement {
         let (needed, of) = (majority(&self.voters), self.voters.len());
         Agreement { new: Half { agree, needed, of }, old: None }
@@ -320,7 +318,8 @@ impl Cluster {
         (self.voters, self.learners) = (voters, learners);
     }
 
-    /// Somebody took a message in hand. That it was dropped is told when it ends.
+    /// Records that the user delayed, delivered or otherwise handled a message. A drop is reported later, when the
+    /// flight ends.
     pub(super) fn handled(&mut self, id: u64, handling: Handling) {
         let Some(flight) = self.flights.get_mut(&id) else { return };
         if handling == Handling::Deliver {
@@ -387,7 +386,7 @@ impl Cluster {
         self.ended = Some((flight, fate));
     }
 
-    /// A client's message has come to its end.
+    /// Ends the flight of a request or an answer.
     pub(super) fn take_flight(&mut self, id: u64) {
         if let Some(flight) = self.flights.remove(&id) {
             self.ended = Some((flight, Fate::Arrived));
@@ -395,7 +394,7 @@ impl Cluster {
     }
 }
 
-/// The action that a line of the script language stands for.
+/// Parses a script line as an action.
 pub(super) fn action_of(line: &str) -> Option<Action> {
     match parse_line(line) {
         Ok(Some(Command::Act { action, .. })) => Some(action),

@@ -1,10 +1,12 @@
-//! Deduces the state of members from their messages: that of the sender, and after the arrival that of the receiver.
+//! Deduces the state of members from their messages: the sender's when a message is sent, the receiver's when it
+//! arrives.
 //!
-//! A sender has done what its message says: one that asks for votes is a candidate, one that sends entries leads. What
-//! a receiver does with a message is known from what it answers. Messages of a member can be seen in another order than
-//! they were sent, since it has several connections: one of an earlier term says nothing any more.
+//! A message reveals its sender's state: a node that asks for votes is a candidate, and one that sends entries is a
+//! leader. A receiver's reaction is known from its answer. A member has several connections, so its messages can be
+//! observed out of order; messages of an earlier term are ignored.
 //!
-//! Etcd's reasons are known. Of another system a sentence gives a reason only if it was seen, and else says what changed.
+//! For etcd, the reason for each change is known. For other systems, the event log gives a reason only if it was
+//! observed, and otherwise just reports the change.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -16,7 +18,6 @@ use crate::cluster::{Shift, Stance, Status};
 use crate::raft::{Index, NodeId, Note, Position, RefusedVote, StepDown, Term};
 
 impl Cluster {
-    /// A message was sent.
     pub(super) fn deduce_from_sent(&mut self, from: NodeId, to: NodeId, message: &RaftMessage) {
         let now = self.now;
         let member = self.members.entry(from).or_insert_with(|| Member::new(now));
@@ -30,7 +31,7 @@ impl Cluster {
             Kind::PreVote => self.asks_for_pre_votes(from, message),
             Kind::Vote => self.stands(from, message),
             Kind::VoteResp | Kind::PreVoteResp => self.answers_candidate(from, to, message),
-            // One that is in a later term answers a message of an old leader, and follows nobody by that.
+            // A node in a later term also answers a stale leader; that does not make it this leader's follower.
             Kind::AppResp | Kind::HeartbeatResp
                 if self.members.get(&to).is_some_and(|it| !self.is_answered(it, message)) => {}
             Kind::AppResp | Kind::HeartbeatResp => {
@@ -51,7 +52,7 @@ impl Cluster {
         }
     }
 
-    /// Whether an answer can be one to this member as the leader of the answer's term.
+    /// Whether `answer` can be addressed to this member as the leader of the answer's term.
     fn is_answered(&self, leader: &Member, answer: &RaftMessage) -> bool {
         match self.system().is_etcd() {
             true => leader.term >= answer.term,
@@ -59,7 +60,7 @@ impl Cluster {
         }
     }
 
-    /// The sender is in the term of its message. Returns whether the message still says something.
+    /// Moves the sender to its message's term. Returns false if the message is stale.
     fn enters_term(&mut self, node: NodeId, message: &RaftMessage) -> bool {
         let Some(term) = message.term_of_sender() else { return true };
         let Some(member) = self.members.get_mut(&node) else { return false };
@@ -101,9 +102,9 @@ impl Cluster {
         if matches!(member.role, Some(Role::Candidate | Role::Leader)) {
             return;
         }
-        // Without a pre-vote its timer ran out just now.
+        // Without a pre-vote, its election timer has just run out.
         let asked = member.asked_for == message.term;
-        // Its timer runs for that long at least, also when it starts another election.
+        // The timer runs for at least the election timeout, also between two elections.
         let waited = now.since(member.heard_at).max(shortest);
         let waited = Some(waited).filter(|_| !asked && !message.transfer);
         member.heard_at = now;
@@ -117,7 +118,7 @@ impl Cluster {
         }
     }
 
-    /// A vote, or a refusal.
+    /// Handles a granted or refused vote or pre-vote.
     fn answers_candidate(&mut self, node: NodeId, candidate: NodeId, message: &RaftMessage) {
         let Some(stands_with) = self.members.get(&candidate).map(|it| it.stands_with) else {
             return;
@@ -144,7 +145,7 @@ impl Cluster {
         let term = Term(message.term);
         match (is_pre, refused) {
             (true, _) if message.term == 0 => {}
-            // It answers a copy of the request.
+            // The answer to a duplicate request.
             (false, None) if member.voted_for == Some(candidate) => {}
             (false, None) => {
                 member.voted_for = Some(candidate);
@@ -165,12 +166,12 @@ impl Cluster {
                 self.note(node, Note::AnsweredPreVote { candidate, term, refused: Some(why) });
             }
             (false, Some(Some(why))) => self.note(node, Note::RefusedVote { candidate, term, why }),
-            // Why it refuses was not seen.
+            // The reason for the refusal is unknown.
             (_, Some(None)) => {}
         }
     }
 
-    /// Only the leader of a term sends this.
+    /// Marks the node as leader, after it sent a message that only leaders send.
     fn leads(&mut self, node: NodeId) {
         let now = self.now;
         let Some(member) = self.members.get_mut(&node) else { return };
@@ -213,7 +214,7 @@ impl Cluster {
                 if message.commit <= member.commit_index {
                     return;
                 }
-                // It executes at once what is committed.
+                // Assume that it applies committed entries at once.
                 (member.commit_index, member.last_applied) = (message.commit, message.commit);
                 let has_it = |voter: &&NodeId| {
                     **voter == leader || member.matched.get(voter) >= Some(&message.commit)
@@ -222,7 +223,7 @@ impl Cluster {
                 let of_term = member.log.get(message.commit).map(|entry| entry.term);
                 let own_term = of_term.map_or(is_etcd, |term| term == member.term);
                 let copies = self.agreement(agree);
-                // Whoever came late has not seen who has it.
+                // An observer that joined late has missed the acknowledgments.
                 let is_explained = copies.decides() && (is_etcd || own_term);
                 if let Some(last) = Index::new(message.commit).filter(|_| is_explained) {
                     self.note(leader, Note::Committed { last, copies, own_term, on_disk: is_etcd });
@@ -234,7 +235,7 @@ impl Cluster {
         }
     }
 
-    /// The leader has this entry.
+    /// Records an entry in the leader's log.
     fn leader_has(&mut self, leader: NodeId, entry: &Arc<Entry>) {
         let Some(member) = self.members.get_mut(&leader) else { return };
         let is_new = entry.index > member.log.last() && entry.term == member.term;
@@ -244,7 +245,7 @@ impl Cluster {
         self.is_appended(leader, position, &entry.what);
     }
 
-    /// It answers a leader.
+    /// Marks the node as a follower, after it answered a leader.
     fn follows(&mut self, node: NodeId, leader: NodeId) {
         let Some(member) = self.members.get_mut(&node) else { return };
         if member.role == Some(Role::Candidate) {
@@ -259,7 +260,7 @@ impl Cluster {
         }
     }
 
-    /// It refuses the entries after this index.
+    /// Handles a node's refusal of the entries after `index`.
     fn refuses_append(&mut self, node: NodeId, leader: NodeId, index: u64) {
         let entry = self.members.get(&leader).and_then(|it| it.log.get(index));
         let Some(prev) = entry.and_then(|entry| position((entry.term, entry.index))) else {
@@ -313,7 +314,7 @@ impl Cluster {
         }
     }
 
-    /// A message has arrived. A member that stands still has not seen it yet.
+    /// Updates the receiver of a message. For a paused member, the message only counts as waiting.
     pub(super) fn deduce_from_arrived(&mut self, from: NodeId, to: NodeId, message: &RaftMessage) {
         let (now, is_etcd) = (self.now, self.system().is_etcd());
         let Some(member) = self.members.get_mut(&to) else { return };
@@ -350,7 +351,7 @@ impl Cluster {
                     member.snapshot = message.index;
                 }
                 let last = message.index + message.entries.len() as u64;
-                // What a leader says of an entry counts for those that the follower is known to share.
+                // The leader's commit index only applies to entries that the follower is known to share.
                 let known = if kind == Kind::App { last } else { member.log.last() };
                 let commit = message.commit.min(known);
                 if commit > member.commit_index && (is_etcd || shares_log(member, message)) {
@@ -365,7 +366,8 @@ impl Cluster {
     }
 }
 
-/// Whether the message of a program tells something of its sender. The first after a start shows what it has saved.
+/// Whether a program's message reveals its sender's state. If the first message after a start has a lower term, the
+/// sender has lost its saved state, and is reset here.
 fn tells_of(sender: &mut Member, is_to_itself: bool, message: &RaftMessage) -> bool {
     if message.kind == Kind::Other || sender.status == Status::Down || is_to_itself {
         return false;

@@ -1,4 +1,4 @@
-//! Whether a real cluster is as a script expects it, as far as it was seen.
+//! Checks a script's expectations against the observed state of a real cluster.
 
 use super::cluster::Cluster;
 use super::member::{Member, Role};
@@ -7,10 +7,8 @@ use crate::raft::NodeId;
 use crate::script::{Condition, Expect, Scope, Standing, Unmet, check_answer, join, same};
 
 impl Cluster {
-    /// Whether something has come that a script waits for; `answer` is that of the last request.
-    ///
-    /// # Errors
-    /// Says what is instead.
+    /// Checks a condition that a script waits for; `answer` is the answer to the last request. The error describes the
+    /// actual state.
     pub fn check(&self, condition: &Condition, answer: Option<&Answer>) -> Result<(), Unmet> {
         match condition {
             Condition::Met(expect) => self.meets(expect, answer),
@@ -129,7 +127,7 @@ impl Cluster {
         }
     }
 
-    /// Whether these have the same in their stores, by etcd's own digest or, without any, all that run.
+    /// Checks that these nodes (if empty: all running nodes) have equal stores, by etcd's own digest.
     fn agree(&self, nodes: &[NodeId]) -> Result<(), Unmet> {
         for node in nodes {
             self.each(Scope::Node(*node), |_, _| Ok(()))?;

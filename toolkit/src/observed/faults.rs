@@ -1,4 +1,4 @@
-//! What happens to the processes and the links of an observed cluster.
+//! Applies starts, exits, output and faults to the processes and links of an observed cluster.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -30,7 +30,7 @@ impl Cluster {
         self.tell(What::Fault(Fault::Ended { node, said }));
     }
 
-    /// A process has printed a line, or does not follow the protocol.
+    /// Records a line that a process printed, or its violation of the protocol.
     pub(super) fn printed(&mut self, node: NodeId, line: &str, is_problem: bool) {
         let words: Arc<str> = excerpt(&line, LONGEST).into();
         if let Some(member) = self.members.get_mut(&node) {
@@ -39,13 +39,13 @@ impl Cluster {
         self.tell(What::Printed { node, words, is_problem });
     }
 
-    /// Tells something of a node among the faults. The sentence comes after its name and a colon.
+    /// Reports a remark about a node among the faults. The sentence follows the node's name and a colon.
     pub(super) fn remark(&mut self, node: NodeId, sentence: &str) {
         let words = excerpt(&sentence, LONGEST).into();
         self.tell(What::Printed { node, words, is_problem: true });
     }
 
-    /// An action was done.
+    /// Applies an action that was performed on the real cluster.
     pub(super) fn done(&mut self, action: &Action) {
         let fault = match action {
             Action::Kill(node)
@@ -100,7 +100,7 @@ impl Cluster {
             }
             Action::Restart(_) => {
                 member.begins(now);
-                // Raft does not save these.
+                // These are volatile state in Raft.
                 (member.commit_index, member.last_applied) = (0, 0);
                 Fault::Relaunched { node, has_saved: !std::mem::take(&mut member.is_wiped) }
             }

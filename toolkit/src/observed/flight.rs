@@ -15,7 +15,7 @@ pub(super) struct Flight {
     pub(super) to: MessageEnd,
     pub(super) sent_at: Time,
     pub(super) arrives_at: Time,
-    /// Somebody holds it back.
+    /// Whether the message is held back.
     pub(super) is_held: bool,
     pub(super) body: Body,
 }
@@ -57,7 +57,7 @@ impl Flight {
         }
     }
 
-    /// As it is drawn at this instant. One that is held waits half way.
+    /// The message as drawn at this instant. A held message waits halfway.
     pub(super) fn view(&self, now: Time) -> MessageView {
         let whole = self.arrives_at.since(self.sent_at).as_micros();
         let passed = now.since(self.sent_at).as_micros();

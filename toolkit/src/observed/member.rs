@@ -33,15 +33,15 @@ pub enum Role {
 #[derive(Clone, Debug)]
 pub(super) struct Member {
     pub(super) status: Status,
-    /// `None` until something was seen of it, and while its process is down.
+    /// `None` until a role was observed, and while the process is down.
     pub(super) role: Option<Role>,
     pub(super) term: u64,
-    /// In this term, where the vote was seen.
+    /// The vote in the current term, if it was observed.
     pub(super) voted_for: Option<NodeId>,
     pub(super) leader: Option<NodeId>,
     /// As a candidate: whose votes have arrived, its own among them.
     pub(super) votes: BTreeSet<NodeId>,
-    /// As a candidate: its last entry, term and index, as it says.
+    /// As a candidate: the term and index of its last entry, from its request.
     pub(super) stands_with: (u64, u64),
     /// The latest term for which it was seen to ask for pre-votes.
     pub(super) asked_for: u64,
@@ -50,13 +50,13 @@ pub(super) struct Member {
     pub(super) last_applied: u64,
     /// The last entry of the latest snapshot that it was sent.
     pub(super) snapshot: u64,
-    /// As a leader: how far each other's log is known to be the same.
+    /// As a leader: the known match index of each follower.
     pub(super) matched: BTreeMap<NodeId, u64>,
-    /// Since when it leads, if it does.
+    /// When it became leader.
     pub(super) leads_since: Time,
     /// When it heard from a leader last, or was started.
     pub(super) heard_at: Time,
-    /// The highest term that it was told of, and by whom.
+    /// The highest term in a message that it received, and the sender.
     pub(super) heard_of: Option<(u64, NodeId)>,
     /// Messages that came while it was paused.
     pub(super) waiting: usize,
@@ -78,7 +78,7 @@ pub(super) struct Member {
 pub(super) struct Stored {
     pub(super) entries: Vec<(String, String)>,
     pub(super) len: usize,
-    /// Empty until it was asked.
+    /// Empty until the member has reported its store.
     pub(super) digest: String,
 }
 
@@ -112,7 +112,7 @@ impl Member {
         }
     }
 
-    /// Its process has ended: what it had in memory is gone.
+    /// Marks the process as down, and clears its volatile state.
     pub(super) fn ends(&mut self) {
         self.status = Status::Down;
         (self.role, self.leader, self.waiting) = (None, None, 0);
@@ -120,7 +120,7 @@ impl Member {
         self.matched.clear();
     }
 
-    /// Its process was started.
+    /// Marks the process as started.
     pub(super) fn begins(&mut self, now: Time) {
         if self.status == Status::Down {
             self.problems.clear();
@@ -129,7 +129,7 @@ impl Member {
         (self.is_fresh, self.last_words) = (true, None);
     }
 
-    /// It has lost what it had on its disk.
+    /// Clears the persistent state, which the member has lost.
     pub(super) fn forgets(&mut self) {
         self.log.forget();
         (self.term, self.voted_for, self.commit_index) = (0, None, 0);
@@ -157,11 +157,11 @@ impl Member {
     }
 }
 
-/// A log as far as it was seen: the last entries, with gaps where they were not.
+/// The observed part of a log: the latest entries, with gaps for those that were not seen.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Log {
     entries: BTreeMap<u64, Arc<Entry>>,
-    /// The last entry that it is known to have, seen or not; 0 for none.
+    /// The index of the last entry known to exist, even if its content was not seen; 0 for none.
     last: u64,
 }
 
@@ -174,7 +174,7 @@ impl Log {
         self.entries.values()
     }
 
-    /// The last entries without a gap between them, `most` at most.
+    /// Up to `most` of the last entries, without gaps.
     pub(super) fn tail(&self, most: usize) -> impl Iterator<Item = &Arc<Entry>> {
         let last = self.entries.keys().next_back().copied().unwrap_or(0);
         let indexes = (0..=last).rev().take(most).take_while(|it| self.entries.contains_key(it));
@@ -190,12 +190,13 @@ impl Log {
         Some(self.get(self.last)?.term)
     }
 
-    /// It has entries up to here, whatever they are.
+    /// Records that the log has entries up to `index`, with unknown content.
     pub(super) fn reaches(&mut self, index: u64) {
         self.last = self.last.max(index);
     }
 
-    /// Adds an entry. One that is there with another term goes, and all after it. Returns the first and the last that went.
+    /// Adds an entry. An entry of another term at that index is deleted with all after it. Returns the first and last
+    /// deleted index.
     pub(super) fn put(&mut self, entry: &Arc<Entry>) -> Option<(u64, u64)> {
         let gone = match self.get(entry.index) {
             Some(known) if known.term == entry.term => return None,
@@ -215,13 +216,12 @@ impl Log {
         gone
     }
 
-    /// Removes all from this index on. Returns the last that it had.
+    /// Deletes the entries from `index` on. Returns the previous last index.
     pub(super) fn cut_from(&mut self, index: u64) -> u64 {
         self.entries.split_off(&index);
         std::mem::replace(&mut self.last, index.saturating_sub(1))
     }
 
-    /// Nothing is on its disk any more.
     pub(super) fn forget(&mut self) {
         *self = Self::default();
     }

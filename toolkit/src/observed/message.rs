@@ -1,10 +1,10 @@
-//! A message between members of a real cluster, with what it says: the fields of etcd's `raftpb.Message` that Raft has.
+//! A message between members of a real cluster. It has the fields of etcd's `raftpb.Message` that belong to Raft.
 
 use serde::{Deserialize, Serialize};
 
 use crate::playground::view::{Shape, label_of_type};
 
-/// What a message says. What it does not say is left out, also where it is written down.
+/// The content of a message. Unused fields have their default, and are not serialized.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RaftMessage {
@@ -53,7 +53,7 @@ impl Entry {
         Self { term, index, what: brief(what) }
     }
 
-    /// What it does, as the page says it.
+    /// The entry's text on the page.
     pub(super) fn words(&self) -> &str {
         if self.what == EMPTY { "no-op" } else { &self.what }
     }
@@ -62,7 +62,7 @@ impl Entry {
 /// The longest text of an entry, in characters.
 const LONG: usize = 120;
 
-/// A text as an entry has it.
+/// Truncates a text to the limit for entries.
 pub(super) fn brief(mut text: String) -> String {
     if let Some((cut, _)) = text.char_indices().nth(LONG) {
         text.truncate(cut);
@@ -70,7 +70,7 @@ pub(super) fn brief(mut text: String) -> String {
     text
 }
 
-/// How a trace calls the entry with which a leader opens its term.
+/// A trace's text for the no-op entry with which a leader opens its term.
 pub(super) const EMPTY: &str = "empty";
 
 /// The field with etcd's name of a message.
@@ -109,7 +109,7 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// The paper's name where it has one, and the field's where not.
+    /// The paper's name if there is one, else the customary name.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Prop => "proposal",
@@ -156,8 +156,8 @@ impl Kind {
 }
 
 impl RaftMessage {
-    /// The term that its sender is in, if the message tells it: one that asks for pre-votes names the term that it would
-    /// stand for, and what is passed on to a leader names none.
+    /// The sender's term, if the message reveals it. A pre-vote request has the term of the planned election, and
+    /// messages forwarded to a leader have none.
     pub fn term_of_sender(&self) -> Option<u64> {
         let term = match self.kind {
             Kind::PreVote => self.term.saturating_sub(1),
@@ -168,7 +168,7 @@ impl RaftMessage {
         Some(term).filter(|term| *term > 0)
     }
 
-    /// As it is drawn.
+    /// The shape in which the message is drawn.
     pub fn shape(&self) -> Shape {
         match self.kind {
             Kind::App if !self.entries.is_empty() => Shape::Append,
@@ -186,7 +186,7 @@ impl RaftMessage {
         }
     }
 
-    /// What stands beside it on the stage: `8` or `5-8` for entries.
+    /// The label beside the message on the stage: `8` or `5-8` for entries.
     pub fn label(&self) -> String {
         match (self.kind, self.entries.first(), self.entries.last()) {
             (Kind::PreVote | Kind::PreVoteResp, ..) => "pre".to_string(),
@@ -200,7 +200,7 @@ impl RaftMessage {
         }
     }
 
-    /// What it says, field by field, with the names of the paper.
+    /// The fields for display, with the paper's names.
     pub fn fields(&self) -> Vec<(&'static str, String)> {
         let mut fields = vec![(IN_ETCD, self.kind.name_in_etcd().to_string())];
         let mut number = |name, number: u64| {

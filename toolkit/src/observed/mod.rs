@@ -1,13 +1,13 @@
-//! A cluster that is not ours: a real etcd or any program, told in the types and the sentences that a page knows.
+//! Shows a real cluster (etcd or any program) with the same types and sentences as a simulated one.
 //!
-//! Whoever sees such a cluster writes down what it sees as a [`trace`]: one event a line. [`Cluster`] makes of it what is
-//! known at an instant (`deduction.rs` has what a message tells of its sender), and [`Observation`] keeps the past, so
-//! that a page can go back while the cluster goes on. What was not seen stays unknown. No browser, no network: the
-//! package `hub` watches the processes and their wire.
+//! An observer writes a [`trace`], one event per line. [`Cluster`] deduces the known state at an instant from it
+//! (`deduction.rs` does so for messages), and [`Observation`] keeps the history, so that a page can rewind while the
+//! cluster keeps running. State that was not observed stays unknown. This module needs no browser or network: the
+//! package `hub` watches the processes and their traffic.
 //!
-//! `dialect/` understands the messages of a program, and `ability.rs` says what can be done to each kind of system.
-//! `twin.rs` begins a simulated cluster beside a real one. `expect.rs` says whether things are as a script expects them, `judges/` whether what was seen breaks a property, and
-//! `readers/` makes traces of logs and of what other programs write.
+//! `dialect/` interprets a program's messages, and `ability.rs` lists the commands that each kind of system supports.
+//! `twin.rs` starts a simulated cluster beside a real one. `expect.rs` checks a script's expectations, `judges/` checks
+//! the properties, and `readers/` converts logs and other tools' output to traces.
 
 mod ability;
 mod causes;

@@ -19,16 +19,16 @@ use crate::playground::view::{
 use crate::raft::{Config, NodeId, majority};
 use crate::time::Time;
 
-/// The number of last entries of a log in a card's data.
+/// How many of a log's last entries a card gets.
 const LOG_TAIL: usize = 64;
 
 impl Cluster {
-    /// Everything that a page shows, except what moves and what belongs to the playback.
+    /// The whole view, except for animation and the playback state.
     pub(super) fn view(&self, now: Time) -> View {
         let pending = self.requests.pending.values().rev().map(|request| &request.trace);
         let traces = pending.chain(&self.requests.ended).take(8);
         let copies = |leader: NodeId, index| self.copies(leader, index);
-        // Only then are a request's entry and its copies seen.
+        // Otherwise a request's entry and its copies can't be observed.
         let sees_entries = self.speaks_raft() && !self.system().is_endpoints();
         View {
             summary: self.summary(),
@@ -82,7 +82,7 @@ impl Cluster {
     }
 
     fn summary(&self) -> Summary {
-        // The leader itself may be a member that is not asked.
+        // The leader may be a member whose endpoint is not polled.
         let named = self.members.values().filter(|it| it.leader.is_some()).max_by_key(|it| it.term);
         let named = named.and_then(|it| it.leader).filter(|_| self.system().is_endpoints());
         let leader = self.leader().or(named);
@@ -207,21 +207,21 @@ impl Cluster {
         let lagging = running().filter(|(_, it)| it.last_applied < most.last_applied);
         Some(Committed {
             lagging: lagging.map(|(node, _)| *node).collect(),
-            // A store is asked a moment after its index, so that a difference may be one of time.
+            // A store is read a moment after its index, so a difference may be due to timing.
             differing: Vec::new(),
             entries: most.store.entries.as_slice().into(),
             len: most.store.len,
         })
     }
 
-    /// How many members are known to have an entry.
+    /// How many members are known to have an entry, and how many are needed.
     fn copies(&self, leader: NodeId, index: u64) -> Option<(usize, usize)> {
         let member = self.members.get(&leader).filter(|it| it.is_leader())?;
         let others = member.matched.values().filter(|matched| **matched >= index).count();
         Some((1 + others, majority(&self.voters)))
     }
 
-    /// What a member's line in the space-time diagram shows.
+    /// The state of a member's line in the space-time diagram.
     pub(super) fn line(&self, node: NodeId) -> Option<LineState> {
         let member = self.members.get(&node)?;
         Some(LineState {

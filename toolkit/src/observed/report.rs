@@ -1,4 +1,4 @@
-//! What a node writes down about itself, in its log or in a trace.
+//! A node's report of its own state, from its log or a trace.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,7 +8,7 @@ use crate::cluster::{Shift, Stance};
 use crate::raft::{NodeId, Term};
 use crate::time::Time;
 
-/// A node's own record of its state. What it leaves out stays as it was.
+/// A node's own record of its state. Omitted fields are unchanged.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Report {
@@ -36,7 +36,7 @@ pub struct Report {
 }
 
 impl Cluster {
-    /// Takes a node at its word.
+    /// Applies a node's report, trusting it.
     pub(super) fn reported(&mut self, report: &Report) {
         let (node, now) = (NodeId(report.node), self.now);
         self.judges.reported(self.when(), report);
@@ -48,7 +48,7 @@ impl Cluster {
 }
 
 impl Member {
-    /// Returns the changes that are worth a sentence.
+    /// Applies a report. Returns the changes that belong in the event log.
     fn takes(&mut self, report: &Report, now: Time) -> [Option<Shift>; 3] {
         let (node, term) = (NodeId(report.node), report.term.unwrap_or(self.term));
         let was = self.role;

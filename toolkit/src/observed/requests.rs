@@ -1,4 +1,4 @@
-//! The clients' requests, with as much of their way as was seen.
+//! Tracks clients' requests along the observed part of their path.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -13,16 +13,15 @@ use crate::time::Time;
 /// How many ended requests are kept.
 const ENDED: usize = 8;
 
-/// A client's messages have numbers of their own: twice the request's, and one more for its answer.
+/// The base of the ids of clients' messages: a request has this plus twice its number, and its answer one more.
 pub(super) const OF_CLIENTS: u64 = 1 << 48;
 
-/// All requests.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Requests {
     pub(super) pending: BTreeMap<u64, Request>,
     /// The latest, the newest first.
     pub(super) ended: VecDeque<RequestTrace>,
-    /// Their beginnings and ends with the last event.
+    /// The requests that began or ended with the last event.
     pub(super) calls: Vec<CallEvent>,
 }
 
@@ -64,7 +63,7 @@ impl Cluster {
         self.hop(number, Hop::Sent { to, attempt: 1 });
     }
 
-    /// The node that was asked has answered: so it has had the request.
+    /// Records a node's reply, which implies that the request has arrived.
     pub(super) fn replied(&mut self, number: u64, arrives_at: Time) {
         self.take_flight(OF_CLIENTS + 2 * number);
         let Some(request) = self.requests.pending.get(&number) else { return };
@@ -104,12 +103,12 @@ impl Cluster {
         self.tell(What::Answered { id, client, operation, answer });
     }
 
-    /// Whether the answers can be put in an order. A cluster that Kvorum did not start has older data and other clients.
+    /// Whether linearizability can be checked. A cluster that Kvorum did not start has older data and other clients.
     fn sees_all_clients(&self) -> bool {
         !self.system().is_endpoints()
     }
 
-    /// The leader has an entry that says the same as a request: of several the oldest.
+    /// Assigns a leader's new entry to the oldest pending request with the same content.
     pub(super) fn is_appended(&mut self, leader: NodeId, position: Position, what: &str) {
         let is_meant = |request: &&mut Request| {
             let writes = matches!(request.trace.operation, Operation::Write(_));
@@ -121,7 +120,7 @@ impl Cluster {
         self.hop(number, Hop::Appended { by: leader, position });
     }
 
-    /// The leader knows that entries up to here are committed.
+    /// Marks the requests up to the leader's commit index as committed.
     pub(super) fn is_committed(&mut self, leader: NodeId, commit_index: u64) {
         let is_new = |request: &Request| {
             let position = request.position.filter(|it| it.index.get() <= commit_index)?;

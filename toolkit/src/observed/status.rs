@@ -1,4 +1,4 @@
-//! What members say of themselves when they are asked.
+//! Applies members' answers to status and health requests.
 
 use std::sync::Arc;
 
@@ -9,11 +9,10 @@ use crate::cluster::{Shift, Stance};
 use crate::raft::{NodeId, Note, StepDown, Term};
 use crate::time::Duration;
 
-/// How late an answer can be that a member gives of itself.
+/// The maximum age of a member's status answer.
 const LATE: Duration = Duration::from_millis(1_500);
 
 impl Cluster {
-    /// Takes the status that a member has reported.
     pub(super) fn told_status(&mut self, status: &Status) {
         let node = NodeId(status.node);
         if self.system().is_endpoints() {
@@ -23,7 +22,7 @@ impl Cluster {
         let leads = status.leader == Some(status.node);
         let Some(member) = self.members.get_mut(&node) else { return };
         if status.term < member.term {
-            // It was asked before what was seen since.
+            // The answer is older than messages that were observed since.
             return;
         }
         if status.term > member.term {
@@ -41,7 +40,7 @@ impl Cluster {
             // It may have been asked just before it was elected.
             if self.now.since(member.leads_since) > LATE {
                 (member.role, member.leader) = (Some(Role::Follower), status.leader.map(NodeId));
-                // The term that a member tells may be that of its log.
+                // The term that a member reports may be that of its log.
                 let heard = heard_of.filter(|(term, _)| *term > status.term);
                 let (term, why) = match heard {
                     Some((term, from)) => (Term(term), StepDown::HigherTerm { from }),
@@ -54,7 +53,7 @@ impl Cluster {
         }
     }
 
-    /// Takes the status of a member whose messages are not seen: its latest answer is all that is known.
+    /// Applies the status of a member whose messages are not observed: its latest answer is the only information.
     fn told_by_api(&mut self, node: NodeId, status: &Status) {
         let Some(member) = self.members.get_mut(&node) else { return };
         let leads = status.leader == Some(status.node);

@@ -1,4 +1,4 @@
-//! What is made of traces: two of real runs (etcd 3.5.1, kept in `tests/observed`), and small ones that a judge must reject.
+//! Tests with traces: two of real runs (etcd 3.5.1, kept in `tests/observed`), and small ones that a judge must reject.
 
 use super::trace::{self, About, Mail, Status, Told, TraceEvent, What};
 use super::{
@@ -23,7 +23,7 @@ fn told(observation: &Observation) -> Vec<String> {
     observation.lines(0).map(|line| line.sentence().text).collect()
 }
 
-/// Without what depends on how the instant was reached.
+/// The view without the clock, which depends on how the instant was reached.
 fn state(observation: &Observation) -> View {
     View { clock: Default::default(), ..observation.view() }
 }
@@ -141,7 +141,7 @@ fn sent(lines: &str) -> Vec<TraceEvent> {
     (1..).zip(lines.split(';')).map(message).collect()
 }
 
-/// They are sent in some other order, as over several connections, and sound logs stay sound.
+/// Messages are reordered, as over several connections, and valid logs are still accepted.
 #[test]
 fn late_messages_of_old_leaders_contradict_nothing() {
     let mut sound = sent(
@@ -260,7 +260,7 @@ fn time_that_was_paused_stays_so_when_the_connection_comes_back() {
     assert!(lose_and_find(&mut observation));
 }
 
-/// A stranger found it: a member told its commit index before it had answered the append.
+/// A member can report its commit index before it answers the append.
 #[test]
 fn a_log_is_not_forgotten_where_one_entry_was_not_seen() {
     let mut observation = whole(KILLED);
@@ -274,7 +274,7 @@ fn a_log_is_not_forgotten_where_one_entry_was_not_seen() {
     assert_eq!((after.log.len(), after.log_len), (before.log.len(), before.log_len + 1));
 }
 
-/// A stranger found it: a leader that hears from no majority steps down, and says so only when it is asked.
+/// A leader that hears from no majority steps down, which only its status shows.
 #[test]
 fn a_leader_that_says_it_leads_no_more_is_none() {
     let mut observation = whole(KILLED);
@@ -381,7 +381,7 @@ fn a_twin_has_the_members_of_the_real_cluster_in_their_states() {
     assert_eq!(*view.cuts, [(NodeId(1), NodeId(4))]);
 }
 
-/// Etcd 3.4 asks for no pre-votes, and of a late watcher's logs nothing is known.
+/// Etcd 3.4 asks for no pre-votes, and an observer that joins late knows nothing of the logs.
 #[test]
 fn reasons_are_told_where_they_were_seen() {
     let story = |lines: &str| {

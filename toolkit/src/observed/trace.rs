@@ -1,5 +1,5 @@
-//! What was seen of a cluster: one event a line, as JSON. Whoever watches writes it, a page reads it as it comes, and a
-//! file with it can be opened without the cluster.
+//! The trace format: one observed event per line, as JSON. An observer writes it, a page reads it as it arrives, and a
+//! saved trace can be opened without the cluster.
 
 use std::fmt;
 
@@ -13,10 +13,10 @@ use crate::raft::{NodeId, Refusal};
 use crate::store::{Outcome, Value};
 use crate::time::{Duration, Time};
 
-/// The longest trace that is read, in bytes: hours of a cluster that is followed by eye.
+/// The longest trace that is read, in bytes: hours of a cluster at a speed that people can follow.
 pub const MOST_BYTES: usize = 64 * 1024 * 1024;
 
-/// Something that was seen.
+/// An observed event with its time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TraceEvent {
     /// Microseconds since the cluster was started, or since it was seen first.
@@ -24,7 +24,7 @@ pub struct TraceEvent {
     pub what: What,
 }
 
-/// What was seen. Nodes are named by their numbers, 3 for `n3`.
+/// The content of a trace event. Nodes are named by their numbers, 3 for `n3`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum What {
@@ -70,10 +70,10 @@ pub enum What {
     Answered { request: u64, answer: Told },
 }
 
-/// What is observed.
+/// A description of the observed system.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct About {
-    /// `etcd 3.5.1`.
+    /// Its name and version: `etcd 3.5.1`.
     pub engine: String,
     /// When the trace began, in milliseconds since 1970; 0 if that is unknown.
     #[serde(default)]
@@ -89,7 +89,7 @@ pub struct About {
     pub has_old_data: bool,
 }
 
-/// The kind of system. It decides what can be seen, deduced and done.
+/// The kind of system. It determines what can be observed and deduced, and which commands work.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum System {
@@ -132,7 +132,7 @@ pub struct Health {
     pub errors: Vec<String>,
 }
 
-/// What a member says of itself.
+/// A member's answer to a status request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Status {
     pub node: u32,
@@ -152,16 +152,16 @@ pub struct Mail {
     pub message: RaftMessage,
 }
 
-/// How a message came to its end.
+/// Whether a message arrived, or how it was lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Fate {
     Arrived,
-    /// Somebody dropped it.
+    /// A `drop` action or a fault dropped it.
     Dropped,
     /// The link is cut, or its connection has ended.
     Cut,
-    /// Nobody was there to receive it.
+    /// The receiver was not running.
     Unreachable,
     /// A log mentions the message, but not whether it arrived.
     Unknown,
@@ -209,18 +209,18 @@ impl From<&Told> for Answer {
     }
 }
 
-/// What the hub says to a page that watches.
+/// A message from the hub to a page that shows a real cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FromObserver {
     /// The next lines of the trace. The first message contains all lines so far.
     Trace(String),
-    /// What a console prints: a text, and whether it is a problem.
+    /// Output for the console.
     Printed { text: String, is_problem: bool },
     /// Why the command of a control can't be carried out.
     Refused(String),
 }
 
-/// What a page says that watches.
+/// A message to the hub from a page that shows a real cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FromPage {
     /// The user used a control. The text is the command in the script language.
@@ -231,12 +231,12 @@ pub enum FromPage {
     Type(String),
 }
 
-/// Why a file is no trace.
+/// Why a trace can't be read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Unreadable {
     TooLong,
     Empty,
-    /// A line, from 1, and what is wrong with it.
+    /// A line number, from 1, and the error in that line.
     Line(usize, String),
 }
 
@@ -257,26 +257,23 @@ pub fn is_trace(text: &str) -> bool {
     is_own(text) || is_log(text)
 }
 
-/// Whether it is a trace of this program.
+/// Whether the text is in Kvorum's own trace format.
 pub(super) fn is_own(text: &str) -> bool {
     beginning(text)
         .any(|line| line.contains("\"begun\"") && serde_json::from_str::<TraceEvent>(line).is_ok())
 }
 
-/// The first lines that are objects. A log may begin with others.
+/// The first lines that look like JSON objects. Other output may precede them.
 fn beginning(text: &str) -> impl Iterator<Item = &str> {
     text.lines().map(str::trim).filter(|line| line.starts_with('{')).take(50)
 }
 
-/// Reads the lines of a trace, or of a part of one.
-///
-/// # Errors
-/// The first line that can't be read.
+/// Reads a trace, or a part of one. Fails at the first unreadable line.
 pub fn read(text: &str) -> Result<Vec<TraceEvent>, Unreadable> {
     if text.len() > MOST_BYTES {
         return Err(Unreadable::TooLong);
     }
-    // Something else may stand above it.
+    // Skip other output before the trace.
     let lines = (1..).zip(text.lines()).skip_while(|(_, line)| !line.trim_start().starts_with('{'));
     let lines = lines.filter(|(_, line)| !line.trim().is_empty());
     let read = |(number, line): (usize, &str)| {
@@ -285,9 +282,9 @@ pub fn read(text: &str) -> Result<Vec<TraceEvent>, Unreadable> {
     lines.map(read).collect()
 }
 
-/// Writes an event as a line, with its end.
+/// Serializes an event as a line, including the newline.
 pub fn write(event: &TraceEvent) -> String {
-    // Texts, numbers and lists alone: nothing that JSON lacks.
+    // Can't fail: events contain only strings, numbers and lists.
     let mut line = serde_json::to_string(event).unwrap_or_default();
     line.push('\n');
     line

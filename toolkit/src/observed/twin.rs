@@ -1,5 +1,5 @@
-//! A simulated cluster beside a real one: as large, as fast, with the same leader and the same data. Whatever is
-//! asked of one is asked of the other, and each finds its own way.
+//! A simulated twin of a real cluster, with the same size, speed, leader and data. Both get the same commands, and each
+//! reacts independently.
 
 use crate::cluster::Status;
 use crate::playground::view::View;
@@ -9,11 +9,12 @@ use crate::playground::{
 };
 use crate::time::Duration;
 
-/// The time in which it gets its leader and its data, at its own speed, and then its followers their new timers.
+/// Simulated time for the twin to get its leader and data; `THEN` is the time for its followers to get their new
+/// timers.
 const FIRST: Duration = Duration::from_secs(2);
 const THEN: Duration = Duration::from_secs(1);
 
-/// Begins it in a playground, after what is known of the real cluster.
+/// Starts the twin in a playground, from the known state of the real cluster.
 pub fn begin_twin(playground: &mut Playground, real: &View) {
     let nodes = real.nodes.iter().map(|node| node.id.0).max().unwrap_or(3);
     let mut does = |input| {
@@ -38,7 +39,7 @@ pub fn begin_twin(playground: &mut Playground, real: &View) {
         }
     }
     pass(playground, FIRST);
-    // Its followers wait longer before its leader speaks less often, or they would stand for election.
+    // Raise the election timeout before the heartbeat interval, or followers would start elections.
     let election = Timing { election: Some(real.network.election_timeout), ..Timing::default() };
     let _ = playground.apply(Input::Act(Action::Timing(election)));
     pass(playground, THEN);
@@ -64,7 +65,7 @@ pub fn begin_twin(playground: &mut Playground, real: &View) {
     }
 }
 
-/// Lets so much time pass at once.
+/// Fast-forwards the playground by `span`.
 fn pass(playground: &mut Playground, span: Duration) {
     let until = playground.now() + span;
     let _ = playground.apply(Input::Speed(Speed::new(10_000)));

@@ -1,4 +1,4 @@
-//! How clients were answered last. What a script expects of an answer is about the client that asked last.
+//! Remembers the clients' last answers. `expect answer` refers to the client that sent the latest request.
 
 use std::collections::BTreeMap;
 
@@ -19,12 +19,12 @@ impl Default for Answers {
 }
 
 impl Answers {
-    /// Something was done: where it is a request, its client is the one that asked last.
+    /// Records an action. If it is a request, its client becomes the last asker.
     pub fn did(&mut self, action: &Action) {
         self.asker = action.asker().unwrap_or(self.asker);
     }
 
-    /// A client's request has ended.
+    /// Records the answer to a client's request.
     pub fn ended(&mut self, client: ClientId, answer: &Answer) {
         if client.is_by_hand() {
             self.last.insert(client, answer.clone());

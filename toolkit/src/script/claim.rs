@@ -1,4 +1,4 @@
-//! An expectation as a lesson writes it: it may name the leader, whoever that is when it is asked.
+//! An expectation in a lesson. It may say `leader`, which is resolved each time it is checked.
 
 use std::fmt;
 
@@ -7,10 +7,9 @@ use super::{Command, Mistake, parse_line};
 use crate::check::Run;
 use crate::cluster::Answer;
 
-/// The command whose words a claim has.
 const EXPECT: &str = "expect ";
 
-/// What may or may not be so at an instant: the words that follow `expect` in a script.
+/// A statement that may be true or false at an instant: the words that follow `expect` in a script.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Claim {
     text: String,
@@ -18,11 +17,7 @@ pub struct Claim {
 }
 
 impl Claim {
-    /// Reads the words after `expect`.
-    ///
-    /// # Errors
-    ///
-    /// Names the column of the first word that does not belong there, counted from the beginning of `text`.
+    /// Parses the words after `expect`. An error's column is counted from the beginning of `text`.
     pub fn parse(text: &str) -> Result<Self, Mistake> {
         let moved = |mistake: Mistake| Mistake {
             column: mistake.column.saturating_sub(EXPECT.len()).max(1),
@@ -41,11 +36,7 @@ impl Claim {
         Ok(Self { text: text.to_string(), command })
     }
 
-    /// Looks whether it is so in a run; `answer` is that of the last request.
-    ///
-    /// # Errors
-    ///
-    /// Says how things are instead.
+    /// Checks the claim in a run; `answer` is the answer to the last request. The error describes the actual state.
     pub fn check(&self, run: &mut Run, answer: Option<&Answer>) -> Result<(), Unmet> {
         let resolved;
         let command = match &self.command {
@@ -58,7 +49,7 @@ impl Claim {
         };
         match command {
             Command::Expect(expect) => expect.check(run, answer),
-            // A line that begins with `expect` is nothing else.
+            // Unreachable: the line begins with `expect`.
             _ => Ok(()),
         }
     }

@@ -1,5 +1,5 @@
-//! Completion: the words with which a line can go on. The table of commands names them, and the parser refuses those
-//! that are not allowed there.
+//! Completes lines in the console. The table of commands supplies the candidates, and the parser filters out those that
+//! are invalid at that position.
 
 use super::grammar::GRAMMAR;
 use super::parse::{parse_line, requests};

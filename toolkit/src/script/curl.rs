@@ -9,16 +9,16 @@ use crate::cluster::{Answer, Consistency, Operation};
 use crate::raft::NodeId;
 use crate::store::{Command, Key, LimitError, Outcome, Value};
 
-/// A request in the original's words.
+/// A request in the original store's HTTP interface.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Curl {
-    /// What it asks, or the answer it gets at once since the request is bad.
+    /// The operation, or the immediate answer to a bad request.
     pub call: Result<Operation, CurlAnswer>,
     /// The node that is to be asked, if the request names one.
     pub via: Option<NodeId>,
 }
 
-/// What the original's server would have answered.
+/// An HTTP answer, as the original store's server would give it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CurlAnswer {
     /// The HTTP status.
@@ -42,8 +42,7 @@ impl Curl {
         Some(Self { via: request.via.or(via), ..request })
     }
 
-    /// Reads what a server is asked: the path without its first slash, and the parameters by name, as the query
-    /// or the body has them.
+    /// Parses an HTTP request: the path without its first slash, and the parameters from the query or the body.
     pub fn from_request(path: &str, parameters: &[(String, String)]) -> Self {
         match read(path, parameters) {
             Ok((operation, via)) => Self { call: Ok(operation), via },
@@ -57,8 +56,7 @@ fn node(name: &str) -> Option<NodeId> {
     name.strip_prefix('n').and_then(|digits| digits.parse().ok()).map(NodeId)
 }
 
-/// # Errors
-/// The answer to a bad request.
+/// Parses a request. The error is the HTTP answer to a bad one.
 fn read(
     path: &str,
     parameters: &[(String, String)],
@@ -98,8 +96,7 @@ fn read(
     Ok((Operation::Read { key, consistency }, asked("from")?))
 }
 
-/// # Errors
-/// The answer to a request with a parameter that is not known, or that is there twice.
+/// Fails with an HTTP answer if a parameter is unknown or occurs twice.
 fn check_names(parameters: &[(String, String)], known: &[&'static str]) -> Result<(), CurlAnswer> {
     for (place, (name, _)) in parameters.iter().enumerate() {
         if !known.contains(&name.as_str()) {
@@ -119,7 +116,7 @@ fn check_names(parameters: &[(String, String)], known: &[&'static str]) -> Resul
 }
 
 impl CurlAnswer {
-    /// The answer to a request that nobody can follow.
+    /// The answer to a malformed request.
     pub fn bad_request(body: String) -> Self {
         Self { status: 400, body }
     }
@@ -129,7 +126,7 @@ impl CurlAnswer {
         Self { status: 503, body }
     }
 
-    /// What the original would have answered where the cluster answers this.
+    /// Translates the cluster's answer to the original store's.
     pub fn from_answer(answer: &Answer) -> Self {
         let (status, body) = match answer {
             Answer::Outcome(Outcome::Written | Outcome::Deleted) => {

@@ -1,4 +1,4 @@
-//! Whether things are as a script expects them.
+//! Checks a script's expectations against a simulated run.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -10,7 +10,7 @@ use crate::program::Plain;
 use crate::raft::{Config, Entry, Index, Node, NodeId, Role, Term, count};
 use crate::store::Outcome;
 
-/// Why a cluster with programs can't be asked for something.
+/// The error for expectations about state that programs don't expose.
 pub(super) const NOT_SEEN: &str = "nodes run a program, whose store, members, leases and snapshots Kvorum can't see: \
     expect answers, memory, terms, votes, logs or properties instead";
 
@@ -51,7 +51,7 @@ pub(super) fn has_field(cluster: &Cluster, field: &str) -> Result<(), Unmet> {
     })
 }
 
-/// An expectation that is not met: how things are instead.
+/// A failed expectation, with a description of the actual state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unmet(pub String);
 
@@ -62,11 +62,8 @@ impl fmt::Display for Unmet {
 }
 
 impl Expect {
-    /// Looks at a run; `answer` is that of the last request.
-    ///
-    /// # Errors
-    ///
-    /// Says how things are where they are not as expected.
+    /// Checks the expectation in a run; `answer` is the answer to the last request. The error describes the actual
+    /// state.
     pub fn check(&self, run: &mut Run, answer: Option<&Answer>) -> Result<(), Unmet> {
         match self {
             Self::Holds | Self::Linearizable | Self::Violates(_) => {
@@ -96,7 +93,7 @@ impl Expect {
         }
     }
 
-    /// Checks that programs show what it is about.
+    /// Checks that the programs expose the state that this expectation needs.
     fn check_shown(&self, cluster: &Cluster) -> Result<(), Unmet> {
         match self {
             Self::Standing {
@@ -186,7 +183,7 @@ impl Expect {
                 each(cluster, *on, |server| check_memory(server, field, value))
             }
             Self::Agree(nodes) => check_agreement(cluster, nodes),
-            // `check` looks at the verdicts, the answer and what was counted.
+            // `check` handles these.
             Self::Holds
             | Self::Linearizable
             | Self::Violates(_)
@@ -196,7 +193,7 @@ impl Expect {
     }
 }
 
-/// A term: of every server in the scope or, without one, the highest of all that run.
+/// Checks the term of every node in the scope or, without a scope, the highest term of all running nodes.
 fn check_term(cluster: &Cluster, term: Term, on: Option<Scope>) -> Result<(), Unmet> {
     let Some(on) = on else {
         let running = cluster.servers().filter(|server| server.status() == Status::Running);
@@ -231,7 +228,7 @@ fn check_commit(cluster: &Cluster, index: Index, bound: Bound, on: Scope) -> Res
     })
 }
 
-/// Whether all are as far as `goal`; who lags is named, and how far it is.
+/// Checks that all nodes have reached `goal`. The error names each lagging node and its index.
 pub(super) fn each_lag(
     reached: impl Iterator<Item = (NodeId, u64)>,
     goal: u64,
@@ -277,7 +274,8 @@ fn check_standing(cluster: &Cluster, node: NodeId, wanted: Standing) -> Result<(
     Err(Unmet(format!("{node} {role}{paused}")))
 }
 
-/// The configuration that was last agreed on, or that of every server in the scope, and whose it is: ` of n1`.
+/// Checks the last committed configuration, or that of every node in the scope. `check` also gets the owner as a
+/// suffix: ` of n1`.
 fn each_config(
     cluster: &Cluster,
     on: Option<Scope>,
@@ -301,7 +299,7 @@ fn check_members(config: &Config, of: &str, members: &[NodeId]) -> Result<(), Un
     same(&format!("the members{of}"), join(members), held)
 }
 
-/// Whether these servers have the same in their stores or, without any, all that run.
+/// Checks that these nodes (if empty: all running nodes) have equal stores.
 fn check_agreement(cluster: &Cluster, nodes: &[NodeId]) -> Result<(), Unmet> {
     for node in nodes {
         running_server(cluster, *node)?;
@@ -344,7 +342,7 @@ fn running_server(cluster: &Cluster, node: NodeId) -> Result<&Server, Unmet> {
     }
 }
 
-/// Whether something is as wanted; `what` names it where it is not.
+/// Checks that `held` equals `wanted`; `what` names the value in the error.
 pub(crate) fn same<T: PartialEq + fmt::Display>(
     what: &str,
     wanted: T,

@@ -1,4 +1,4 @@
-//! The table of commands: what `help` prints, where completion takes its words from, and what reads each of them.
+//! The table of commands. It supplies the text of `help`, the words for completion, and each command's parser.
 
 use winnow::prelude::ModalResult;
 
@@ -13,14 +13,13 @@ use crate::cluster::{Action, Handling, Status};
 /// Reads the words after a command's name.
 type Read = fn(In<'_, '_>) -> ModalResult<Command>;
 
-/// A command: how people are told of it, and how it is read.
+/// A command: its documentation and its parser.
 #[derive(Clone, Copy, Debug)]
 pub struct Form {
-    /// How it is written: capitals stand for something, brackets for what may be left out.
+    /// Capitals are placeholders, and brackets mark optional parts.
     pub syntax: &'static str,
-    /// What it does.
     pub help: &'static str,
-    /// A line that is correct.
+    /// A valid line.
     pub example: &'static str,
     pub(super) read: Read,
 }
@@ -297,8 +296,7 @@ mod tests {
         assert_eq!(counted, format!("{} [at least|at most] NUMBER", names.join("|")));
     }
 
-    /// What is done by a command, if it does something. Only that is ever written down again, as the line that
-    /// does the same.
+    /// The command's action, if it has one. Only actions are printed back as lines.
     fn action(command: &Command) -> Option<&Action> {
         match command {
             Command::Act { action, .. } | Command::At { action, .. } => Some(action),

@@ -1,4 +1,4 @@
-//! An error in a line, and a suggestion: the nearest word that could have stood there.
+//! A syntax error in a line, with a suggestion: the most similar valid word.
 
 use std::fmt;
 
@@ -10,18 +10,18 @@ use super::parse::reads;
 const LONGEST_WORD: usize = 40;
 const LONGEST_LINE: usize = 200;
 
-/// What is wrong with a line.
+/// A syntax error in a line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mistake {
     /// From 1; 1 for a single line.
     pub line: usize,
     /// From 1, counted in characters.
     pub column: usize,
-    /// What was expected there.
+    /// A description of the expected input.
     pub expected: String,
     /// The text that was found there; empty at the end of the line.
     pub found: String,
-    /// What was probably meant: the line with another word in this place, or that word.
+    /// A suggestion: the corrected line, or just the corrected word.
     pub meant: Option<String>,
 }
 
@@ -74,8 +74,8 @@ fn words_in(description: &'static str) -> impl Iterator<Item = &'static str> {
     quoted.filter(|word| !word.contains(char::is_whitespace))
 }
 
-/// What was probably meant by a line that can't be read, where it says `found` at byte `at`. A whole line is one
-/// that can be read.
+/// Suggests a correction for a line that has the wrong word `found` at byte `at`. A whole line is only suggested if it
+/// parses.
 fn meant(line: &str, at: usize, found: &str, words: &[&'static str]) -> Option<String> {
     if line.chars().count() > LONGEST_LINE {
         return None;
@@ -90,7 +90,7 @@ fn meant(line: &str, at: usize, found: &str, words: &[&'static str]) -> Option<S
     lines.extend(near.map(with));
     lines.push(with(&found.to_lowercase()));
     lines.extend(is_number.then(|| with(&format!("n{found}"))));
-    // In quotes every letter and every space counts.
+    // Inside quotes, case and spaces matter.
     if !line.contains('"') {
         let plain = |text: String| text.split_whitespace().collect::<Vec<_>>().join(" ");
         lines.push(plain(line.replacen('=', " ", 1)));
@@ -103,13 +103,13 @@ fn meant(line: &str, at: usize, found: &str, words: &[&'static str]) -> Option<S
     lines.into_iter().find(|line| reads(line)).or(near.map(str::to_string))
 }
 
-/// The word that is written nearly like `found`, if one is: a third of its letters may be wrong, missing, too many
-/// or in another order, and one of a short word.
+/// The word most similar to `found`, if any is close: up to a third of its letters (at least one) may be wrong,
+/// missing, extra or swapped. Words of one or two letters may differ only in case.
 pub(crate) fn nearest(found: &str, words: &[&'static str]) -> Option<&'static str> {
     let small = found.to_lowercase();
     let far = |word: &str| strsim::osa_distance(&small, &word.to_lowercase());
     let is_near = |word: &&str| match word.len() {
-        // It is not allowed there a second time.
+        // Don't suggest the word itself, which was refused because it is repeated.
         _ if *word == found => false,
         0..=2 => far(word) == 0,
         length => far(word) <= (length / 3).max(1),

@@ -1,12 +1,12 @@
 //! One small language for the console, scenarios, lessons, tests and recordings.
 //!
-//! A line is a command; `#` starts a comment. `grammar.rs` is the table of all commands: each row is what `help` tells,
-//! and the function that reads the command. `parse.rs` cuts a line into words and finds its row. `complete.rs` offers
-//! the words that can follow. `names.rs` has the names that stand for servers until a line is run. `mistake.rs` tells
-//! what is wrong with a line. `runner.rs` executes whole scripts. `wait.rs` and `expect.rs` judge what a script waits
-//! for and expects; `claim.rs` has the expectations of lessons. `answers.rs` keeps what is expected of an
-//! answer. `trace.rs` writes every event down. `question.rs` lists what one can ask the reason of. `curl.rs` reads the
-//! HTTP interface of the original store.
+//! A line is a command; `#` starts a comment. `grammar.rs` is the table of all commands, with their help texts and
+//! parsers. `parse.rs` splits a line into words and finds its row. `complete.rs` offers the words that can follow.
+//! `names.rs` handles `leader` and `all`, which are resolved when a line runs. `mistake.rs` describes syntax errors.
+//! `runner.rs` executes whole scripts. `wait.rs` and `expect.rs` check a script's conditions and expectations;
+//! `claim.rs` has the expectations of lessons. `answers.rs` remembers answers for `expect answer`. `trace.rs` writes
+//! every event as JSON. `question.rs` lists the questions of `why`. `curl.rs` parses the HTTP interface of the original
+//! store.
 //!
 //! `kill n1 n2` becomes several actions. The `Display` of an action writes the line that does the same, so recordings
 //! are scripts.
@@ -50,32 +50,31 @@ use crate::time::Time;
 /// A line of the language.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Command {
-    /// A new cluster, with the behavior that it is to have; the newest if none is named.
+    /// Starts a new cluster with this behavior, or with the newest.
     Cluster(ClusterConfig, Option<Behavior>),
-    /// Something done to the cluster. A request is waited for unless `&` is at the end.
+    /// An action on the cluster. A script waits for a request unless the line ends with `&`.
     Act { action: Action, background: bool },
-    /// Several things done as one: all of them or, where one is refused, none.
+    /// Several actions, performed atomically: if one is refused, none is performed.
     Together(Vec<Action>),
-    /// Something done at a given time, over so many events since the beginning: a line of a recording. A
-    /// request is not waited for.
+    /// A line of a recording: an action at a given time and event count. Requests are not waited for.
     At { at: Time, events: Option<u64>, action: Action },
-    /// A request in the words of the original store's HTTP interface.
+    /// A request in the original store's HTTP interface.
     Curl(Curl),
     /// Lets time pass.
     Wait(Wait),
-    /// Says how things must be now.
+    /// Checks the current state.
     Expect(Expect),
     /// Commands that are done several times.
     Repeat(Repeat),
-    /// A command with a name that stands for nodes: which they are is seen when it is run.
+    /// A command with `leader` or `all`, which is resolved to nodes when it runs.
     Unresolved(Unresolved),
-    /// Asks what made something so.
+    /// Asks for the causes of a node's state.
     Why(Question),
     /// Lists the commands.
     Help,
 }
 
-/// Commands that are done one after the other, so many times.
+/// A sequence of commands that is executed `times` times.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Repeat {
     pub times: usize,
@@ -89,7 +88,7 @@ impl Repeat {
     }
 }
 
-/// How things must be.
+/// An assertion about the cluster's state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Expect {
     /// This node leads, in the highest term of all leaders.
@@ -140,17 +139,17 @@ pub enum Expect {
 /// The role of a node, or the state of its process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
-    /// It believes that it leads, whoever leads a higher term.
+    /// The node believes that it leads, even if another leads a higher term.
     Leads,
-    /// It follows, or learns.
+    /// The node is a follower or a learner.
     Follows,
-    /// It stands for election; one that asks for pre-votes does not yet.
+    /// The node has started an election; asking for pre-votes does not count.
     Candidate,
     /// Its process has ended.
     Down,
-    /// Its process stands still.
+    /// Its process is paused.
     Paused,
-    /// The cluster has agreed to go on without it.
+    /// Its removal from the cluster is committed.
     Removed,
 }
 
@@ -162,7 +161,7 @@ pub enum Bound {
     AtMost,
 }
 
-/// Where something must be so.
+/// The nodes that an expectation applies to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scope {
     Node(NodeId),
@@ -172,15 +171,15 @@ pub enum Scope {
 /// The answer that a script expects.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ExpectedAnswer {
-    /// It was done.
+    /// The write or change succeeded.
     Ok,
     /// There is no such key.
     NotFound,
     /// Compare and set found another value.
     Mismatch,
-    /// Nobody answered in time.
+    /// No answer came in time.
     None,
-    /// This was read.
+    /// A read returned this value.
     Value(Value),
 }
 

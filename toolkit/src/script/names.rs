@@ -1,8 +1,7 @@
-//! Names that stand for servers until a line is run: `leader` for one, `all` for several.
+//! The aliases `leader` (one node) and `all` (several), which are resolved when a line runs.
 //!
-//! A line with such a name is read twice. The first time it is only checked, since nobody can know which servers are
-//! meant. It is read again when it is run, with the servers in the places of the names: so what is done, and what a
-//! recording holds, has numbers alone.
+//! A line with an alias is parsed twice. The first pass only checks the syntax, since the nodes are not known yet. The
+//! second pass substitutes the nodes when the line runs, so actions and recordings contain only node numbers.
 
 use std::fmt;
 
@@ -14,32 +13,31 @@ use super::parse::words::{In, Reading, Words, expected, optional};
 use crate::cluster::{Cluster, Server, Status};
 use crate::raft::NodeId;
 
-/// How the names are replaced.
+/// How the parser resolves aliases.
 #[derive(Clone, Debug, Default)]
 pub(super) enum Names {
-    /// For servers that are not known yet.
+    /// The nodes are not known yet.
     #[default]
     Unknown,
-    /// The names are refused: a line of a recording has numbers.
+    /// Aliases are refused, as in the lines of a recording.
     Refused,
-    /// The servers at the instant at which the line is run.
+    /// The nodes at the instant when the line runs.
     Known { leader: Option<NodeId>, servers: Vec<(NodeId, Status)> },
 }
 
-/// A line with a name that stands for servers, as it is written.
+/// The text of a command that contains an alias.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unresolved(String);
 
-/// Why a name stands for no server at the moment.
+/// Why an alias matches no node at the moment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Nobody {
-    /// `leader`: no running server leads.
+    /// `leader`: no running node leads.
     Leads,
-    /// `all`: there is no server to which this command could be done.
+    /// `all`: this command applies to no node.
     Is(&'static str),
 }
 
-/// `there is no leader at the moment, so `leader` names no node`.
 impl fmt::Display for Nobody {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -54,21 +52,13 @@ impl Unresolved {
         Self(text.to_string())
     }
 
-    /// The command, with the servers for which its names stand now.
-    ///
-    /// # Errors
-    ///
-    /// The name that stands for nobody.
+    /// The command with its aliases resolved in this cluster. Fails if an alias matches no node.
     pub fn resolve(&self, cluster: &Cluster) -> Result<Command, Nobody> {
         let servers = cluster.servers().map(|server| (Server::id(server), server.status()));
         self.resolve_for(cluster.leader(), servers.collect())
     }
 
-    /// The same for any cluster: with who leads it, and what its servers do.
-    ///
-    /// # Errors
-    ///
-    /// The name that stands for nobody.
+    /// Like [`Self::resolve`] for any cluster, given its leader and the status of its nodes.
     pub fn resolve_for(
         &self,
         leader: Option<NodeId>,
@@ -77,15 +67,15 @@ impl Unresolved {
         let names = Names::Known { leader, servers };
         let state = Reading { names, ..Reading::default() };
         let mut input = Words { input: &self.0, state };
-        // The line was read before, so that nothing else can be wrong with it.
+        // The line has parsed before, so only an alias can fail.
         command(&mut input).map_err(|_| input.state.nobody.unwrap_or(Nobody::Leads))
     }
 }
 
-/// Any server, in the place of one that is not known yet: the line is only checked.
+/// Replaces an alias while a line's syntax is checked.
 const SOMEBODY: NodeId = NodeId(1);
 
-/// The server for which `leader` stands, if that is the next word.
+/// Resolves `leader`, if that is the next word.
 pub(super) fn leader(input: In<'_, '_>) -> Option<ModalResult<NodeId>> {
     let leader = match &input.state.names {
         Names::Refused => return None,
@@ -95,7 +85,7 @@ pub(super) fn leader(input: In<'_, '_>) -> Option<ModalResult<NodeId>> {
     optional(input, "leader").then(|| stand_in(input, leader, Nobody::Leads))
 }
 
-/// The servers for which `all` stands, if that is the next word: those to which the command can be done.
+/// Resolves `all`, if that is the next word, to the nodes that the command applies to.
 pub(super) fn all(
     input: In<'_, '_>,
     command: &'static str,

@@ -1,8 +1,7 @@
-//! Reading the language, with exact errors: the column and what was expected there.
+//! The parser of the script language. Errors give the column and what was expected there.
 //!
-//! `winnow` cuts a line into words. The first names a row of the table in `grammar.rs`, whose function reads the
-//! words that the command needs, one after the other. Those functions are in the folder `parse`, by what they
-//! are about.
+//! `winnow` splits a line into words. The first word selects a row of the table in `grammar.rs`, whose function parses
+//! the rest. Those functions are in the folder `parse`, grouped by subject.
 
 pub(super) mod expectation;
 pub(super) mod machines;
@@ -29,24 +28,20 @@ use words::{
     In, Reading, Words, at_end, bare, expected, one_of, optional, skip_space, take_rest, word,
 };
 
-/// Reads a line; `None` for one that says nothing.
-///
-/// # Errors
-///
-/// Names the column of the first word that does not belong there, and what was expected. The line counts as
-/// line 1.
+/// Parses a line; `None` for an empty line or a comment. An error names the column of the first wrong word and what was
+/// expected there; its line number is 1.
 pub fn parse_line(line: &str) -> Result<Option<Command>, Mistake> {
     let parsed = content.parse(words_of(line));
     parsed.map_err(|error| Mistake::at(line, error.offset(), error.inner()))
 }
 
-/// Reads a line that this program has written into a recording.
+/// Parses a line that Kvorum wrote into a recording.
 pub(crate) fn parse_recorded(line: &str) -> Option<Command> {
     let state = Reading { is_recorded: true, ..Reading::default() };
     content.parse(Words { input: line, state }).ok().flatten()
 }
 
-/// Whether a line says something that can be read.
+/// Whether a line parses as a command.
 pub(super) fn reads(line: &str) -> bool {
     content.parse(words_of(line)).is_ok_and(|command| command.is_some())
 }
@@ -55,11 +50,7 @@ fn words_of(line: &str) -> Words<'_> {
     Words { input: line, state: Reading::default() }
 }
 
-/// Reads a script: its commands, each with the number of its line.
-///
-/// # Errors
-///
-/// The mistake of the first line that can't be read, with its number.
+/// Parses a script into commands with their line numbers. Fails at the first line that does not parse.
 pub fn parse_script(text: &str) -> Result<Vec<(usize, Command)>, Mistake> {
     let mut commands = Vec::new();
     for (at, line) in text.lines().enumerate() {
@@ -70,14 +61,14 @@ pub fn parse_script(text: &str) -> Result<Vec<(usize, Command)>, Mistake> {
     Ok(commands)
 }
 
-/// What is copied from a console brings its prompt along, and what is copied from a list its mark.
+/// Prompts and bullets that come along when a line is copied from a console or a list.
 const PROMPTS: [&str; 8] = ["> ", "› ", "❯ ", "$ ", "% ", "kvorum> ", "- ", "• "];
 
 fn content(input: In<'_, '_>) -> ModalResult<Option<Command>> {
     skip_space(input);
     let prompt = PROMPTS.iter().find_map(|prompt| input.input.strip_prefix(prompt));
     input.input = prompt.unwrap_or(input.input);
-    // What is copied from a chat has backticks around it: a fence alone, perhaps with a language, says nothing.
+    // Text copied from a chat has backticks around it. A bare code fence, with or without a language, is an empty line.
     if let Some(inside) = input.input.strip_prefix('`') {
         let inside = inside.trim_end().trim_matches('`').trim();
         let is_fence = input.input.starts_with("```") && !inside.contains(char::is_whitespace);
@@ -112,7 +103,7 @@ pub(super) fn command(input: In<'_, '_>) -> ModalResult<Command> {
     Ok(if stands_in { Command::Unresolved(Unresolved::new(taken)) } else { command })
 }
 
-/// Something that has happened when its line is done.
+/// A command for an action that takes effect at once.
 fn act(action: Action) -> Command {
     Command::Act { action, background: false }
 }
@@ -125,12 +116,12 @@ fn act_all(mut actions: Vec<Action>) -> Command {
     }
 }
 
-/// Something that takes time: a script waits for it unless the line ends in `&`.
+/// A command for an action that takes time: a script waits for it unless the line ends in `&`.
 fn in_background(input: In<'_, '_>, action: Action) -> Command {
     Command::Act { action, background: optional(input, "&") }
 }
 
-/// What is expected after `behavior`. Only newer versions write other numbers.
+/// The expected input after `behavior`. Only newer versions write other numbers.
 pub(crate) const KNOWN_BEHAVIOR: &str =
     "a behavior that this version of Kvorum has (a newer one may have more: install it)";
 
@@ -158,10 +149,10 @@ pub(super) fn at(input: In<'_, '_>) -> ModalResult<Command> {
     let events = if counts { Some(number(input)?) } else { None };
     skip_space(input);
     let start = input.checkpoint();
-    // Lines of a recording are done as they are written, whoever leads by then.
+    // A recorded line must not depend on which node leads, so aliases are refused.
     let names = std::mem::replace(&mut input.state.names, Names::Refused);
     let is_recorded = std::mem::replace(&mut input.state.is_recorded, true);
-    // An `at` in an `at` would be no action, however deep it goes: it is not even looked at.
+    // A nested `at` is never an action. Reject it without recursing, however deep the nesting.
     if !input.starts_with("at ")
         && let Command::Act { action, background: false } = command(input)?
     {

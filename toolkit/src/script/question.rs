@@ -8,7 +8,7 @@ use winnow::stream::Stream;
 use super::parse::values::{index, key, node};
 use super::parse::words::{In, bare, expected, skip_space};
 
-/// Something whose reason can be asked for.
+/// A fact whose causes can be explained.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Question {
     /// Why the node is in its term.
@@ -25,12 +25,12 @@ pub enum Question {
     Key(u32, String),
     /// Why this field of its program's memory has its value.
     Field(u32, String),
-    /// That this property is broken.
+    /// Why this property is broken.
     Broken(&'static str),
 }
 
 impl Question {
-    /// The number of the server that it is about; `None` where it is about the whole cluster.
+    /// The number of the node in question; `None` for a question about the whole cluster.
     pub fn node(&self) -> Option<u32> {
         match self {
             Self::Term(node)

@@ -1,4 +1,4 @@
-//! Executes scripts: natively, as fast as it goes, telling the story as it happens.
+//! Executes scripts at full speed, and collects a transcript of the events.
 
 use std::fmt;
 
@@ -14,7 +14,7 @@ use crate::program::Source;
 use crate::raft::NodeId;
 use crate::time::Time;
 
-/// The longest value that the story prints whole.
+/// Longer sentences are truncated in the transcript.
 const LONG: usize = 200;
 
 /// Why a script stopped.
@@ -26,13 +26,13 @@ pub enum Failure {
     Refused { line: usize, refused: Refused },
     /// An expectation that is not met.
     Unmet { line: usize, unmet: Unmet },
-    /// The script waited in vain.
+    /// A wait timed out.
     Waited { line: usize, in_vain: InVain },
-    /// A name that stands for no server at the moment.
+    /// `leader` or `all` matches no node.
     Nobody { line: usize, nobody: Nobody },
-    /// The time or the number of events of an `at` line is not to be had: the line belongs to another run.
+    /// The run does not reach the time and event count of an `at` line, which must belong to another run.
     Diverged { line: usize },
-    /// A bad request in the original store's words.
+    /// A malformed `curl` request.
     BadRequest { line: usize, body: String },
 }
 
@@ -63,11 +63,11 @@ pub struct Runner {
     answers: Answers,
     story: Vec<String>,
     telling: Telling,
-    /// What the nodes of each cluster run instead of Raft.
+    /// The program that the nodes of each cluster run instead of Raft.
     program: Option<Source>,
 }
 
-/// Something that a script has done, and when: after so many events, and not before this time.
+/// An action that a script performed, with its event count and time.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Done {
     pub events: u64,
@@ -75,7 +75,7 @@ pub struct Done {
     pub action: Action,
 }
 
-/// How much of what happens is told.
+/// The level of detail of the transcript.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Telling {
     /// Sentences, without details.
@@ -94,7 +94,7 @@ impl Default for Runner {
 }
 
 impl Runner {
-    /// A runner on a cluster of five, that tells so much.
+    /// A runner with a cluster of five nodes.
     pub fn new(telling: Telling) -> Self {
         let run = Run::new(ClusterConfig { nodes: 5, seed: 1 });
         let (done, story) = (Vec::new(), Vec::new());
@@ -106,13 +106,8 @@ impl Runner {
         Self { program: Some(program), ..Self::new(telling) }
     }
 
-    /// Executes a whole script and stops at the first thing that is wrong. A line that can't be read
-    /// is found before anything is done.
-    ///
-    /// # Errors
-    ///
-    /// Names the first line that can't be read, is refused, is not as expected, or waits for what does not
-    /// come.
+    /// Executes a script. Stops at the first line that is refused, has a failed expectation, or times out. Syntax
+    /// errors are found before anything is executed.
     pub fn run_script(&mut self, text: &str) -> Result<(), Failure> {
         let commands = parse_script(text).map_err(Failure::Mistake)?;
         let lines: Vec<&str> = text.lines().collect();
@@ -131,12 +126,11 @@ impl Runner {
         Ok(())
     }
 
-    /// The run.
     pub fn run(&self) -> &Run {
         &self.run
     }
 
-    /// All that was done in the run.
+    /// All actions performed in the run.
     pub fn done(&self) -> &[Done] {
         &self.done
     }
@@ -146,12 +140,11 @@ impl Runner {
         self.answers.of_last_asker()
     }
 
-    /// The run alone.
     pub fn into_run(self) -> Run {
         self.run
     }
 
-    /// Takes what happened since it was last taken, one sentence a line.
+    /// Takes the transcript since the last call, one sentence per line.
     pub fn take_story(&mut self) -> Vec<String> {
         std::mem::take(&mut self.story)
     }
@@ -230,7 +223,7 @@ impl Runner {
         Ok(())
     }
 
-    /// Lets time pass up to `at`; over exactly so many events since the beginning, if they are given.
+    /// Advances the run to `at` and, if given, to exactly this event count.
     fn pass_to(&mut self, line: usize, at: Time, events: Option<u64>) -> Result<(), Failure> {
         let comes = |run: &mut Run| run.cluster_mut().next_time();
         let wants_more = |run: &Run| events.is_none_or(|events| run.cluster().events() < events);
@@ -268,7 +261,7 @@ impl Runner {
         stepped
     }
 
-    /// Tells what has happened since there were `sent` messages.
+    /// Adds the new facts to the transcript. `sent` is the number of messages sent before them.
     fn tell(&mut self, event: Option<Event>, sent: u64) {
         let details = self.telling != Telling::Summary;
         let has_programs = self.run.cluster().has_programs();
@@ -287,7 +280,7 @@ impl Runner {
         self.story.extend(facts.map(sentence));
     }
 
-    /// Text that is no part of what happened.
+    /// Adds output that is not an event to the transcript.
     fn print(&mut self, lines: impl IntoIterator<Item = String>) {
         let traces = self.telling == Telling::Events;
         let lines = lines.into_iter();
@@ -296,7 +289,7 @@ impl Runner {
     }
 
     fn wait_for_answer(&mut self, line: usize, id: RequestId) -> Result<Answer, Failure> {
-        // Background requests that end meanwhile are told in the story.
+        // Background requests that end meanwhile appear in the transcript.
         let end = self.run.cluster().now() + Wait::LIMIT;
         while self.run.cluster_mut().next_time().is_some_and(|next| next <= end) {
             self.step();
@@ -340,8 +333,8 @@ impl Runner {
         }
     }
 
-    /// Keeps the answers that have come; returns the one to this request, which is the last of them for its
-    /// client.
+    /// Records finished requests, and returns the answer to `awaited`. That one is recorded last, so it is its client's
+    /// last answer.
     fn keep_answers(&mut self, awaited: Option<RequestId>) -> Option<Answer> {
         let mut own = None;
         for request_trace in self.run.cluster_mut().take_finished() {
@@ -363,8 +356,7 @@ impl Runner {
     }
 }
 
-/// Lets a run go on for so many events, and takes no note of what happens but to judge it: what the
-/// benchmarks measure.
+/// Runs and judges `events` events without recording facts. The benchmarks measure this.
 pub fn spin(run: &mut Run, events: u64) {
     run.cluster_mut().be_quiet();
     for _ in 0..events {
@@ -374,7 +366,7 @@ pub fn spin(run: &mut Run, events: u64) {
     }
 }
 
-/// A sentence without the end of a value that is very long.
+/// Truncates a sentence that contains a very long value.
 fn shortened(mut sentence: String) -> String {
     if let Some((cut, _)) = sentence.char_indices().nth(LONG) {
         sentence.truncate(cut);

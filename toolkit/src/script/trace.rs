@@ -1,8 +1,8 @@
-//! A trace: every event of a run with what came in, what was sent and what was told, one JSON object a
-//! line, for other programs to read.
+//! A run's events for other programs to read, one JSON object per line: the input, the messages sent, and the event
+//! log's sentences.
 //!
-//! Deliberately lacks the servers' states: what an event led to is told in sentences and messages, and
-//! the digest tells two runs apart.
+//! The nodes' states are deliberately omitted: sentences and messages show an event's effects, and the digest
+//! distinguishes two runs.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use crate::cluster::{Cluster, Endpoint, FieldValue, Flight, Upcoming};
 
-/// What is written down of an event before it happens.
+/// The description of an event, captured before it is processed.
 #[derive(Serialize)]
 pub(super) struct Event {
     at_us: u64,
@@ -23,7 +23,6 @@ pub(super) struct Event {
     message: Option<Mail>,
 }
 
-/// A message.
 #[derive(Serialize)]
 struct Mail {
     id: u64,
@@ -38,7 +37,7 @@ struct Mail {
     fields: BTreeMap<&'static str, FieldValue>,
 }
 
-/// A line: an event, or something that was done, and what came of it.
+/// One line: an event or an action, and its effects.
 #[derive(Serialize)]
 struct Line<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -90,8 +89,8 @@ impl Mail {
     }
 }
 
-/// The line for an event that has happened, or for what was done where there is none: with the messages
-/// that were sent since there were `sent` of them, and what was told.
+/// The line for a processed event, or for an action if `event` is `None`. It lists the messages after the first `sent`,
+/// and the sentences `told`.
 pub(super) fn line(event: Option<Event>, cluster: &Cluster, sent: u64, told: &[String]) -> String {
     let network = cluster.network();
     let mut sends: Vec<Mail> =
@@ -99,11 +98,11 @@ pub(super) fn line(event: Option<Event>, cluster: &Cluster, sent: u64, told: &[S
     sends.sort_unstable_by_key(|mail| mail.id);
     let events = event.is_some().then(|| cluster.events());
     let line = Line { events, event, sends, told, digest: cluster.digest().to_string() };
-    // Numbers and texts only: nothing that JSON lacks.
+    // Can't fail: a line contains only numbers and strings.
     serde_json::to_string(&line).unwrap_or_default()
 }
 
-/// The line for a text that is no event: a command of the script, or what is printed.
+/// The line for a script's command or output.
 pub(super) fn note(kind: &'static str, text: &str) -> String {
     serde_json::to_string(&BTreeMap::from([(kind, text)])).unwrap_or_default()
 }

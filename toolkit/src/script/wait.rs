@@ -16,7 +16,7 @@ use crate::time::Duration;
 pub enum Wait {
     /// This much cluster time passes.
     For(Duration),
-    /// Until something has come, for [`Wait::LIMIT`] of cluster time unless it says `for at most`.
+    /// Waits until a condition is met, for at most [`Wait::LIMIT`] of cluster time unless `for at most` is given.
     Until { condition: Condition, at_most: Option<Duration> },
 }
 
@@ -24,7 +24,7 @@ impl Wait {
     /// How long a script waits for something before it fails, in cluster time.
     pub const LIMIT: Duration = Duration::from_secs(60);
 
-    /// Until something has come.
+    /// Waits for a condition, with the default limit.
     pub fn until(condition: Condition) -> Self {
         Self::Until { condition, at_most: None }
     }
@@ -46,16 +46,12 @@ pub enum Condition {
 }
 
 impl Condition {
-    /// Looks at a run; `answer` is that of the last request.
+    /// Whether the condition is met; `answer` is the answer to the last request.
     pub fn has_come(&self, run: &mut Run, answer: Option<&Answer>) -> bool {
         self.check(run, answer).is_ok()
     }
 
-    /// Checks whether the condition is met.
-    ///
-    /// # Errors
-    ///
-    /// [`Unmet`] describes the state that was found instead.
+    /// Checks the condition. The error describes the actual state.
     pub fn check(&self, run: &mut Run, answer: Option<&Answer>) -> Result<(), Unmet> {
         let cluster = run.cluster();
         if cluster.has_programs() && matches!(self, Self::Agree) {
@@ -99,7 +95,7 @@ fn check_commit(cluster: &Cluster, index: Index, on_all: bool) -> Result<(), Unm
     each_lag(reached(), index.get())
 }
 
-/// Whether all have applied all of the same log.
+/// Checks that all running members have applied the same whole log, and have equal stores.
 fn check_agreement(cluster: &Cluster) -> Result<(), Unmet> {
     let state = |node: &Node| (node.last_applied(), node.log().last());
     let mut states = nodes(cluster).map(state);
@@ -123,7 +119,7 @@ fn check_agreement(cluster: &Cluster) -> Result<(), Unmet> {
     Err(Unmet("the logs differ".to_string()))
 }
 
-/// What it waits for: `a leader`, `the commit of entry 3 on all`.
+/// Completes "wait for": `a leader`, `the commit of entry 3 on all nodes`.
 impl fmt::Display for Condition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -139,13 +135,13 @@ impl fmt::Display for Condition {
     }
 }
 
-/// A wait that ended without its event.
+/// A wait that timed out.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InVain {
     pub limit: Duration,
-    /// What was waited for, in words.
+    /// The awaited condition, in words.
     pub what: String,
-    /// What is instead.
+    /// The state that was observed when the wait timed out.
     pub instead: Option<Unmet>,
 }
 

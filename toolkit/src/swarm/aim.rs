@@ -1,9 +1,8 @@
-//! Faults that are aimed at what a rule guards.
+//! Faults that target the situation that a rule guards against.
 //!
-//! Some rules guard against a few steps in a row that plain chance rarely takes: a leader is cut off
-//! at the right instant, another is elected, and the first comes back. So an aimed run waits for each
-//! new leader, lets a short while pass, and strikes it in the way that the rule is about. What else a
-//! run has (its network, its clients, its clocks) is drawn as in any run.
+//! Some rules guard against a sequence that random faults rarely produce: a leader is cut off at the right instant,
+//! another is elected, and the first comes back. So an aimed run waits for each new leader, pauses briefly, and attacks
+//! it in the way that the rule is about. The rest of the run (network, clients, clocks) is drawn as usual.
 //!
 //! The search on the page and `kvorum swarm --aim-at RULE` aim about half of their runs. Without an aim, a seed
 //! gives the same run whatever this file contains.
@@ -20,24 +19,24 @@ use crate::time::Duration;
 /// The random stream of aimed runs.
 const STREAM: u64 = 7;
 
-/// How the leaders of a run are struck.
+/// How the leaders of a run are attacked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Aim {
-    /// The rule whose absence it is to show.
+    /// The rule whose absence the attack should expose.
     rule: Rule,
     strike: Strike,
-    /// The size of the cluster. Small ones are quicker to lead astray, and to play.
+    /// The size of the cluster. Small clusters fail sooner, and are faster to simulate.
     nodes: u32,
-    /// A leader is struck at most this long after its election.
+    /// A leader is attacked at most this long after its election.
     within: Duration,
 }
 
-/// What happens to a new leader, beside being parted from the others.
+/// The fault that hits a new leader, in addition to partitioning it from the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Strike {
-    /// Nothing else: it goes on alone, and comes back when the next leader is struck.
+    /// Nothing else: the leader is alone until the next leader is attacked.
     Part,
-    /// It keeps one other server at most, and is asked to remove one.
+    /// The leader keeps at most one other node, and is asked to remove one.
     Change,
     /// All others crash and start again at once.
     Reboot,
@@ -45,11 +44,11 @@ enum Strike {
     Rush,
     /// Its clock runs slow from now on, and all others run fast.
     Drift,
-    /// It is not parted: all crash and start again, and one of them, whose clock runs fast, hears nobody.
+    /// No partition: all nodes crash and restart, and one of them, with a fast clock, receives no messages.
     Deafen,
 }
 
-/// The rules that plain chance takes long to show.
+/// The rules whose absence random faults take long to expose.
 const AIMS: [Aim; 7] = [
     Aim {
         rule: Rule::CurrentTermCommit,
@@ -110,8 +109,8 @@ impl Strike {
 }
 
 impl Aim {
-    /// How the run of a seed is aimed, and the randomness for it. About half of the runs are not, so
-    /// that whatever plain chance finds is still found.
+    /// The aim for a seed's run, and its random stream. About half of the runs get none, so that the search still finds
+    /// what random faults find.
     pub(super) fn draw(search: &Search, seed: u64) -> Option<(Self, Rng)> {
         let mut rng = Rng::new(seed, STREAM);
         let is_possible = |aim: &&Self| {
@@ -133,19 +132,19 @@ impl Aim {
         self.strike.kinds()
     }
 
-    /// What a run needs from its beginning, beside what is drawn for every run.
+    /// The initial actions for this aim, in addition to those of every run.
     pub(super) fn beginning(&self, cluster: &Cluster, rng: &mut Rng) -> Vec<Action> {
         let timing = Timing::default();
         match self.rule {
             // Entries of earlier terms arrive before those of this one.
             Rule::CurrentTermCommit => vec![Action::Timing(Timing { batch: Some(1), ..timing })],
-            // What was promised before it was written is lost in a crash.
+            // Slow disks, so that a vote that is sent before it is saved gets lost in a crash.
             Rule::VoteOnDisk => {
                 let fsync = Duration::from_micros(rng.range(10_000..=60_000));
                 cluster.servers().map(|it| Action::Disk { node: it.id(), fsync }).collect()
             }
-            // A leader that is parted leads on for the longest election timeout, and the next may be
-            // elected after the shortest. Some clients go on reading where they always did.
+            // A partitioned leader keeps leading for the longest election timeout, while the next can be elected after
+            // the shortest. Some clients keep reading from the old leader.
             Rule::ReadConfirmation => {
                 let election = Some((Duration::from_millis(150), Duration::from_secs(1)));
                 let clients = Workload {
@@ -157,12 +156,12 @@ impl Aim {
                 };
                 vec![Action::Timing(Timing { election, ..timing }), Action::Clients(Some(clients))]
             }
-            // Timeouts are alike, so that whoever hears nobody is often first.
+            // Similar timeouts, so that the node that receives nothing often times out first.
             Rule::PreVote => {
                 let election = Some((Duration::from_millis(150), Duration::from_millis(180)));
                 vec![Action::Timing(Timing { election, ..timing }), Action::Clients(None)]
             }
-            // Elections are quick, so that the lease of the leader before may last longer.
+            // Fast elections, so that the previous leader's lease can outlast them.
             Rule::LeaseDrift => {
                 let (millis, never) = (Duration::from_millis, Some(Chance::NEVER));
                 let election = Some((millis(150), millis(170)));
@@ -176,10 +175,10 @@ impl Aim {
         }
     }
 
-    /// How long the faults last, and how long a new leader is waited for before everybody is brought back.
+    /// How long the faults last, and how long to wait for a new leader before restoring all nodes.
     ///
-    /// A cluster that is struck over and over commits nothing, and for longer than that would count as a lack of
-    /// liveness. Where liveness is the question, each leader has the time to commit, and nobody is brought back.
+    /// A cluster under repeated attack commits nothing, so longer faults would count as a liveness violation. When
+    /// liveness is the target, each leader has time to commit, and nodes are not restored.
     pub(super) fn spans(&self) -> (Duration, Duration) {
         match self.strike {
             Strike::Deafen => (Duration::from_secs(16), Duration::from_secs(9)),
@@ -196,7 +195,7 @@ impl Aim {
         Duration::from_micros(rng.range(0..=most))
     }
 
-    /// Strikes the leader. Whoever was struck before comes back with it.
+    /// Attacks the leader, and restores the nodes hit by the previous attack.
     pub(super) fn strike(&self, cluster: &Cluster, rng: &mut Rng) -> Vec<Action> {
         let Some(leader) = cluster.leader() else { return recovery(cluster) };
         let others: Vec<NodeId> =
@@ -234,7 +233,7 @@ impl Aim {
     }
 }
 
-/// Starts all servers again, and lets one hear nobody from now on.
+/// Restarts all nodes, and cuts all links to one of them.
 fn deafen(cluster: &Cluster, rng: &mut Rng) -> Vec<Action> {
     let all: Vec<NodeId> = cluster.servers().map(Server::id).collect();
     let Some(deaf) = rng.pick(&all).copied() else { return Vec::new() };
@@ -253,14 +252,14 @@ fn clock(node: NodeId, rate: u32) -> Action {
     Action::Clock { node, change }
 }
 
-/// Brings everybody back, where no leader is elected any more.
+/// Restores all nodes and links, for when no new leader is elected.
 pub(super) fn recovery(cluster: &Cluster) -> Vec<Action> {
     let mut actions = back(cluster);
     actions.push(Action::Heal);
     actions
 }
 
-/// Lets all processes run.
+/// Restarts or resumes every node that is not running.
 fn back(cluster: &Cluster) -> Vec<Action> {
     let back = |server: &Server| match server.status() {
         Status::Down => Some(Action::Restart(server.id())),

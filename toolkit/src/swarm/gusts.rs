@@ -1,8 +1,8 @@
-//! Gusts: short storms for programs that are no Raft.
+//! Bursts: short trials for programs that don't implement Raft.
 //!
-//! The clients of a long storm stay with a node that answers, and its aimed faults wait for elections. A protocol without
-//! terms fails in other ways: when different nodes are asked about one key at about the same time. So a gust has a few
-//! requests for one key, each to a node of its own choice, and a few faults between them.
+//! The clients of a long trial stay with a node that answers, and its aimed faults wait for elections. A protocol
+//! without terms fails in other ways: when different nodes get requests for one key at about the same time. So a burst
+//! has a few requests for one key, each to a random node, and a few faults between them.
 
 use super::{Finding, Search, World};
 use crate::cluster::{
@@ -14,23 +14,24 @@ use crate::rng::Rng;
 use crate::store::{ClientId, Command, Key, Value};
 use crate::time::Duration;
 
-/// The random stream of gusts.
+/// The random stream of bursts.
 const STREAM: u64 = 9;
 
-/// All seeds below this one are gusts, so that a search meets the short counterexamples first. Later, one in four is.
+/// All seeds below this are bursts, so that a search finds short counterexamples first. Of the later seeds, one in four
+/// is.
 const FIRST: u64 = 100;
 
-/// The most requests and faults of a gust. Those of the first seeds have fewer.
+/// The most requests and faults in a burst. The first seeds have fewer.
 const LONGEST: u64 = 24;
 
-/// The faults of a gust, as far as the search allows them.
+/// The faults of a burst, as far as the search allows them.
 const FAULTS: [FaultKind; 4] =
     [FaultKind::Partition, FaultKind::Cut, FaultKind::Kill, FaultKind::Pause];
 
 /// The node that clients ask first.
 const FAVORITE: NodeId = NodeId(1);
 
-/// Whether the storm of this seed is a gust: all nodes run a program that remembers something, but no term.
+/// Whether this seed's trial is a burst. That requires all nodes to run a program that has state, but no term.
 pub(super) fn is_due(cluster: &Cluster, seed: u64) -> bool {
     let has_no_terms = |server: &Server| match server.memory() {
         Some(memory @ Plain::Record(fields)) => {
@@ -42,7 +43,7 @@ pub(super) fn is_due(cluster: &Cluster, seed: u64) -> bool {
 }
 
 impl Search {
-    /// Plays a gust, and then reads its key.
+    /// Plays a burst, and then reads its key.
     pub(super) fn gust(&self, world: &mut World, seed: u64) -> Option<Finding> {
         let mut rng = Rng::new(seed, STREAM);
         let is_outage = rng.range(0..=3) == 0 && self.faults.contains(&FaultKind::Kill);
@@ -53,7 +54,7 @@ impl Search {
         found.or_else(|| self.read_back(world, 1))
     }
 
-    /// A node dies for good while it serves a write. The others are a majority, and have to go on.
+    /// A node dies for good while it serves a write. The others are a majority, and must make progress.
     fn outage(&self, world: &mut World, rng: &mut Rng) -> Option<Finding> {
         world.attempt(request(1, FAVORITE, true)?);
         let found = self.pass(&mut world.run, Duration::from_millis(rng.range(10..=100)), false);
@@ -69,7 +70,7 @@ impl Search {
         let mix = FaultMix { kinds, hunts: false };
         let nodes: Vec<NodeId> = world.run.cluster().servers().map(Server::id).collect();
         if self.faults.contains(&FaultKind::Cut) && rng.range(0..=1) == 0 {
-            // What it sends reaches only one other node.
+            // One node's messages reach only one other node.
             let (from, reached) = (*rng.pick(&[FAVORITE, *nodes.last()?])?, *rng.pick(&nodes)?);
             let others = nodes.iter().filter(|to| ![from, reached].contains(to));
             others.for_each(|to| world.attempt(Action::Cut { from, to: *to }));
@@ -100,7 +101,7 @@ impl Search {
     }
 }
 
-/// The request of a client of its own. Each write has another value.
+/// A request from a new client. Each write has a unique value.
 fn request(number: u64, via: NodeId, writes: bool) -> Option<Action> {
     let key = Key::new("k1").ok()?;
     let operation = match writes {

@@ -3,10 +3,10 @@
 //! Everything about a run follows from its seed: the size, the workload, the network, the kinds of
 //! faults and their times. A run has only some of the kinds, since one fault can hide what another
 //! would show (Groce et al., "Swarm Testing", 2012). In some runs every new leader is attacked.
-//! On request the faults of some runs are aimed at what a rule guards (`aim.rs`).
-//! After the faults follows a quiet period in which nearly everything is repaired: then a leader
-//! must be elected within a bounded time, and all stores must agree. `programs.rs` has what differs for programs,
-//! and `gusts.rs` the short storms for those that are no Raft.
+//! Optionally, the faults of some runs target a rule (`aim.rs`). The faults are followed by a quiet period in which
+//! nearly everything is repaired: a leader must then be elected within a bounded time, and all stores must agree.
+//! `programs.rs` has the differences for nodes that run programs, and `gusts.rs` the short trials for programs that
+//! don't implement Raft.
 
 mod aim;
 mod gusts;
@@ -32,20 +32,19 @@ use crate::time::{Duration, Time};
 /// The random stream of the swarm; the cluster uses others of the same seed.
 const STREAM: u64 = 3;
 
-/// The maximum number of servers at the beginning.
+/// The maximum number of nodes at the beginning.
 pub const MOST_NODES: u32 = 7;
 
 /// The duration of the faults.
 const TURBULENT: Duration = Duration::from_secs(8);
 
-/// After the repair a server may still stop for this long, because of an earlier failed fsync.
+/// After the repair a node may still stop for this long, because of an earlier failed fsync.
 const LAST_STOPS: Duration = Duration::from_millis(500);
 
 /// How long the repaired cluster has to elect a leader and to agree.
 const QUIET: Duration = Duration::from_secs(10);
 
-/// The shorter quiet period of a search that is not about liveness: consequences of the faults may
-/// end.
+/// The shorter quiet period of a search that is not about liveness: enough for the faults' consequences to play out.
 const SETTLING: Duration = Duration::from_secs(2);
 
 /// The parameters of a search.
@@ -55,16 +54,16 @@ pub struct Search {
     pub switched: Vec<Rule>,
     /// The property that is searched for; `None` for any.
     pub wanted: Option<Property>,
-    /// The maximum number of servers at the beginning, at least 3.
+    /// The maximum number of nodes at the beginning, at least 3.
     pub most_nodes: u32,
     /// The kinds of faults that may be injected.
     pub faults: Vec<FaultKind>,
-    /// The rules at which the faults of about half of the runs are aimed, as far as `faults` has their kinds.
+    /// The rules that about half of the runs target, if `faults` allows the necessary kinds.
     pub aimed_at: Vec<Rule>,
 }
 
 impl Default for Search {
-    /// All rules on, any property, 3 to 7 servers, all faults.
+    /// All rules on, any property, 3 to 7 nodes, all faults.
     fn default() -> Self {
         let faults = FaultKind::ALL.to_vec();
         let (switched, aimed_at) = (Vec::new(), Vec::new());
@@ -81,18 +80,18 @@ pub struct Report {
     pub lasted: Duration,
     /// The cluster's digest at the end.
     pub digest: Digest,
-    /// What is wrong with the run, if anything.
+    /// The failure that was found, if any.
     pub finding: Option<Finding>,
     /// Where nodes run a program: the first step that Raft forbids, or that broke a property.
     pub wrong_step: Option<WrongStep>,
 }
 
-/// What is wrong with a run.
+/// A failure found in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Finding {
     /// A property broke.
     Broken(Time, Violation),
-    /// After the repair the servers did not agree in time.
+    /// After the repair the nodes did not agree in time.
     Stuck,
 }
 
@@ -116,7 +115,7 @@ impl Search {
         Self { switched: vec![rule], wanted, faults, ..Self::default() }
     }
 
-    /// A search for whatever is wrong with a program: in about half of the runs, each new leader is attacked.
+    /// A search for any bug in a program. In about half of the runs, each new leader is attacked.
     pub fn for_programs() -> Self {
         let aimed_at = vec![Rule::CurrentTermCommit, Rule::VoteOnDisk, Rule::ReadConfirmation];
         Self { aimed_at, ..Self::default() }
@@ -214,7 +213,7 @@ impl Search {
         None
     }
 
-    /// Strikes one new leader after the other.
+    /// Attacks each new leader in turn.
     fn strikes(&self, world: &mut World, aim: &Aim, rng: &mut Rng) -> Option<Finding> {
         for action in aim.beginning(world.run.cluster(), rng) {
             world.attempt(action);
@@ -239,8 +238,7 @@ impl Search {
         None
     }
 
-    /// Repairs everything except a fault that a cluster must tolerate forever, and waits until all
-    /// servers agree.
+    /// Repairs everything except a fault that a cluster must tolerate forever, and waits until all nodes agree.
     fn quiet(
         &self,
         world: &mut World,
@@ -253,8 +251,7 @@ impl Search {
             self.cut_power(world, rng);
         }
         let deaf = scenario.repair(world, later, rng);
-        // A server that was paused or busy while its disk failed learns of that only now, and
-        // stops.
+        // A node that was paused or busy while its disk failed notices that only now, and stops.
         if let Some(found) = self.pass(&mut world.run, LAST_STOPS, false) {
             return Some(found);
         }
@@ -271,7 +268,7 @@ impl Search {
         if self.wanted.is_some() {
             return None;
         }
-        // A server that is far behind may need longer, as long as it makes progress.
+        // A node that is far behind may take longer, as long as it makes progress.
         while !agrees(world.run.cluster(), deaf) {
             let before = least_applied(world.run.cluster(), deaf);
             if let Some(found) = self.pass(&mut world.run, QUIET, false) {
@@ -336,7 +333,6 @@ impl World {
         }
     }
 
-    /// Restarts each server that is down.
     fn restart_all(&mut self) {
         let is_down = |server: &&Server| server.status() == Status::Down;
         let down: Vec<_> = self.run.cluster().servers().filter(is_down).map(Server::id).collect();
@@ -357,7 +353,7 @@ fn least_applied(cluster: &Cluster, deaf: Option<NodeId>) -> Option<Index> {
     nodes.map(Node::last_applied).min().flatten()
 }
 
-/// The servers that have to agree.
+/// The nodes that have to agree.
 fn voters(cluster: &Cluster, deaf: Option<NodeId>) -> impl Iterator<Item = &Server> {
     let members = cluster.members();
     cluster

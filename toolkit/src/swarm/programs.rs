@@ -1,5 +1,5 @@
-//! How a storm differs if nodes run a program. A program's step takes a hundred times as long as one of our Raft, and its
-//! store can't be seen. So the storm has fewer requests, and it ends as soon as a client has read every key.
+//! How a trial differs if nodes run a program. A program's step takes a hundred times as long as one of our Raft, and
+//! its store can't be inspected. So the trial has fewer requests, and ends as soon as a client has read every key.
 
 use super::{Finding, Search, World};
 use crate::cluster::{
@@ -20,13 +20,13 @@ const PACE: Duration = Duration::from_millis(40);
 /// How long the opening lasts: enough for one election.
 const OPENING: Duration = Duration::from_millis(60);
 
-/// How often a key is asked for. This takes longer than the judge of liveness waits.
+/// The most attempts to read a key. Together they take longer than the liveness judge waits.
 const READS: u32 = 4;
 
-/// Fits an action of a storm to a cluster with programs; `None` if it would have no effect.
+/// Adapts a trial's action to a cluster with programs; `None` if it would have no effect.
 pub(super) fn fitted(mut action: Action, cluster: &Cluster) -> Option<Action> {
     match &mut action {
-        // The storm's cluster may be smaller than the one that the nodes were chosen from.
+        // The trial's cluster may be smaller than the one that the nodes were chosen from.
         Action::Program { nodes, .. } => {
             let last = NodeId(cluster.cluster_config().nodes);
             nodes.iter_mut().for_each(|node| *node = last.min(*node));
@@ -45,8 +45,8 @@ pub(super) fn fitted(mut action: Action, cluster: &Cluster) -> Option<Action> {
 }
 
 impl Search {
-    /// Opens half of the storms with a contested election: two nodes time out together. Either each voter crashes right after
-    /// its vote, or most messages arrive twice. Mistakes about votes then show within a few events.
+    /// Opens half of the trials with a contested election: two nodes time out together. Either each voter crashes right
+    /// after its vote, or most messages arrive twice. Voting bugs then show within a few events.
     pub(super) fn contest(&self, world: &mut World, seed: u64) -> Option<Finding> {
         let mut rng = Rng::new(seed, STREAM);
         if rng.range(0..=1) == 0 || !self.faults.contains(&FaultKind::Timeout) {
@@ -77,7 +77,7 @@ impl Search {
         None
     }
 
-    /// Ends half of the storms with a power failure of all nodes, so that only their disks have the answered writes.
+    /// Ends half of the trials with a power failure of all nodes, so that acknowledged writes survive only on disk.
     pub(super) fn cut_power(&self, world: &mut World, rng: &mut Rng) {
         if rng.range(0..=1) == 0 && self.faults.contains(&FaultKind::Kill) {
             let nodes = 1..=world.run.cluster().cluster_config().nodes;

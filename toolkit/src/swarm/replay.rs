@@ -1,5 +1,5 @@
-//! Plays a run by the times of its actions, with any number of events between them: what the same
-//! actions do under another rule, size or seed.
+//! Replays actions by their times alone, ignoring event counts. This shows what the same actions do under another rule,
+//! size or seed.
 
 use crate::check::{Property, Run};
 use crate::cluster::{Action, ClusterConfig};
@@ -14,12 +14,11 @@ pub struct Replay {
 }
 
 impl Replay {
-    /// A new cluster.
     pub fn new(cluster_config: ClusterConfig) -> Self {
         Self { run: Run::about(cluster_config, None), actions: Vec::new() }
     }
 
-    /// A new cluster that is judged for the sake of this property ([`Run::about`]).
+    /// A new cluster whose judges focus on this property ([`Run::about`]).
     pub fn about(cluster_config: ClusterConfig, property: Property) -> Self {
         Self { run: Run::about(cluster_config, Some(property)), actions: Vec::new() }
     }

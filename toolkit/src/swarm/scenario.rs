@@ -10,7 +10,6 @@ use crate::raft::NodeId;
 use crate::rng::{Chance, Rng};
 use crate::time::Duration;
 
-/// The scenario of a run.
 pub(super) struct Scenario {
     pub(super) nodes: u32,
     pub(super) mix: FaultMix,
@@ -20,10 +19,10 @@ pub(super) struct Scenario {
     steady: Option<Duration>,
 }
 
-/// The random stream for kinds of faults that were added later.
+/// The random stream for the kinds in `FaultKind::LATER`, so that they don't change the other faults of a seed.
 const LATER_STREAM: u64 = 6;
 
-/// Faults of the kinds that were added later, drawn beside the others.
+/// Draws the faults of the kinds in `FaultKind::LATER`, independently of the others.
 pub(super) struct Later {
     kinds: Vec<FaultKind>,
     rng: Rng,
@@ -44,7 +43,7 @@ impl Later {
         self.kinds.contains(&FaultKind::Demote)
     }
 
-    /// Draws a fault at some of the calls.
+    /// Draws a fault in about one call of three.
     pub(super) fn draw(&mut self, cluster: &Cluster) -> Option<Action> {
         let kind = *self.rng.pick(&self.kinds)?;
         (self.rng.range(0..=2) == 0).then(|| later_fault(kind, cluster, &mut self.rng))?
@@ -60,7 +59,7 @@ impl Scenario {
         kinds.retain(|kind| search.faults.contains(kind));
         let hunts = rng.range(0..=2) == 0 && search.faults.contains(&FaultKind::Leader);
         let nodes = u32::try_from(rng.range(1..=7)).unwrap_or(5).max(3);
-        // In a cluster of even size two majorities may share only one server.
+        // In a cluster of even size two majorities may share only one node.
         let even = hunts && kinds.contains(&FaultKind::Membership) && rng.range(0..=1) == 0;
         let nodes = if even { 4 } else { nodes }.min(search.most_nodes.max(3));
         let pace = Duration::from_millis(if hunts { 120 } else { 50 << rng.range(0..=3) });
@@ -78,7 +77,7 @@ impl Scenario {
 
     /// The actions at the beginning: network, timing, snapshots, clients, clocks.
     pub(super) fn beginning(&self, cluster: &Cluster, rng: &mut Rng) -> Vec<Action> {
-        // In a fast network servers act closer to each other in time.
+        // In a fast network nodes act closer to each other in time.
         let slowest = if rng.range(0..=2) == 0 { 400 } else { 40_000 };
         let latency_min = Duration::from_micros(rng.range(100..=slowest / 4));
         let latency_max = latency_min + Duration::from_micros(rng.range(0..=slowest));
@@ -131,7 +130,7 @@ impl Scenario {
         }
     }
 
-    /// Repairs everything. In some runs a single server stays deaf: it sends, but receives nothing.
+    /// Repairs everything. In some runs a single node stays deaf: it sends, but receives nothing.
     pub(super) fn repair(&self, world: &mut World, later: &Later, rng: &mut Rng) -> Option<NodeId> {
         let millis = Duration::from_millis;
         let latency = self.steady.map_or((millis(1), millis(5)), |steady| (steady, steady));
@@ -172,7 +171,7 @@ impl Scenario {
     }
 }
 
-/// Whether the others form a majority of every configuration that is in force on any server.
+/// Whether the others form a majority of every configuration that is in force on any node.
 fn can_do_without(cluster: &Cluster, node: NodeId) -> bool {
     let configs = cluster.servers().filter_map(Server::node).map(|node| node.config());
     configs.flat_map(|config| config.halves()).all(|half| {

@@ -1,5 +1,5 @@
-//! Shrinks a run that breaks a property: to the fewest servers, then the fewest actions, then the
-//! shortest text and the fewest events.
+//! Shrinks a run that breaks a property: to the fewest nodes, then the fewest actions, then the shortest text and the
+//! fewest events.
 //!
 //! A run is a function of its configuration and its timed actions. So shrinking means to leave out
 //! actions, to simplify them or to move them earlier, and to test whether the property still breaks
@@ -18,7 +18,7 @@ use crate::raft::NodeId;
 use crate::recording::{Instant, Recording, Timed};
 use crate::time::{Duration, Time};
 
-/// The minimum number of servers of a shrunk run: fewer do not show what a majority is.
+/// The minimum number of nodes of a shrunk run: fewer don't show what a majority is.
 const FEWEST_NODES: u32 = 3;
 
 /// The number of other seeds that are tried for a smaller cluster, whose timers differ.
@@ -54,7 +54,7 @@ pub struct Size {
     pub events: u64,
 }
 
-/// A shrunk run and its break.
+/// A shrunk run and its violation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shrunk {
     pub recording: Recording,
@@ -77,7 +77,7 @@ impl Shrunk {
     pub fn script(&self) -> String {
         let last = self.recording.actions.last().map_or(Time::ZERO, |last| last.when.at);
         let text = self.recording.to_string();
-        // Without the line that says it is a recording: those have no expectations.
+        // Drop the header line: a recording can't contain expectations.
         let lines = text.split_once('\n').map_or("", |(_, lines)| lines);
         format!("{lines}wait {}\nexpect holds\n", self.shown.at.since(last))
     }
@@ -98,7 +98,7 @@ pub fn shrink(
     let case = Case::of(recording.cluster_config, &exact.actions);
     let bound = Bound { until: exact.shown.at + GRACE, events: exact.shown.events * 2 };
     let Ok(played) = case.play(property, bound) else {
-        // The break depends on an action between two events of one instant.
+        // The violation depends on an action between two events of one instant.
         return Some(exact.into_shrunk(recording.cluster_config, before, 1));
     };
     let mut search = Shrinking {
@@ -152,7 +152,7 @@ impl Played {
     }
 }
 
-/// What is minimized: servers, then actions, then the sum of events and characters.
+/// The value to minimize: nodes, then actions, then the sum of events and characters.
 type Cost = (u32, usize, u64);
 
 impl Case {
@@ -178,10 +178,7 @@ impl Case {
         })
     }
 
-    /// Plays it until the property breaks.
-    ///
-    /// # Errors
-    /// The number of events played without a break.
+    /// Plays the case until the property breaks. If it doesn't, the error is the number of events played.
     fn play(&self, property: Property, bound: Bound) -> Result<Played, u64> {
         let mut replay = Replay::about(self.cluster_config, property);
         let goes_on = |run: &Run| {
@@ -303,8 +300,8 @@ impl Shrinking<'_> {
         self.attempt(Case { cluster_config: self.case.cluster_config, actions })
     }
 
-    /// Leaves out many actions at once, then fewer, then single ones, the last ones first. Rule
-    /// switches and programs are what the run is about, and stay.
+    /// Removes many actions at once, then fewer, then single ones, the last ones first. Rule switches and programs are
+    /// the subject of the run, and stay.
     fn leave_out_actions(&mut self) {
         let mut size = self.case.actions.len().div_ceil(2);
         while size > 0 {
@@ -326,7 +323,7 @@ impl Shrinking<'_> {
         }
     }
 
-    /// Leaves out a server, with this seed and others.
+    /// Tries to remove a node, with this seed and others.
     fn leave_out_nodes(&mut self) {
         let mut node = self.case.cluster_config.nodes;
         while node > 0 && self.case.cluster_config.nodes > FEWEST_NODES {
@@ -347,7 +344,6 @@ impl Shrinking<'_> {
         }
     }
 
-    /// Simplifies single actions.
     fn simplify(&mut self) {
         let mut place = 0;
         while let Some((at, action)) = self.case.actions.get(place).cloned() {

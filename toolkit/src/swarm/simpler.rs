@@ -44,8 +44,7 @@ pub(super) fn simpler(action: &Action) -> Vec<Action> {
     }
 }
 
-/// The same action in a cluster without the server `gone`, where later servers are renumbered;
-/// `None` if it is about that server.
+/// The same action in a cluster without the node `gone`, with later nodes renumbered; `None` if it is about that node.
 pub(super) fn without(action: &Action, gone: NodeId) -> Option<Action> {
     let name = |node: &NodeId| match node.0.cmp(&gone.0) {
         std::cmp::Ordering::Less => Some(*node),
@@ -162,14 +161,14 @@ fn workloads(workload: Workload) -> Vec<Workload> {
     simpler
 }
 
-/// A span rounded down to multiples of `unit` microseconds; `None` if that is nothing or no change.
+/// A span rounded down to a multiple of `unit` microseconds; `None` if the result is zero or unchanged.
 fn rounder(span: Duration, unit: u64) -> Option<Duration> {
     let rest = span.as_micros() % unit;
     let round = span.as_micros() - rest;
     (rest > 0 && round > 0).then(|| Duration::from_micros(round))
 }
 
-/// The groups without this server; `None` if none is left.
+/// The groups without this node; `None` if none is left.
 fn fewer(groups: &[Vec<NodeId>], left: NodeId) -> Option<Vec<Vec<NodeId>>> {
     let without = |group: &Vec<NodeId>| -> Vec<NodeId> {
         group.iter().copied().filter(|node| *node != left).collect()

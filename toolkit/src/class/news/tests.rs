@@ -1,5 +1,5 @@
-//! Whatever a host does, whoever follows comes to its state. Each seed is one host and its class;
-//! `KVORUM_SEEDS=7..8` plays one again.
+//! Followers reach the host's state, whatever the host does. Each seed is one host and its class; `KVORUM_SEEDS=7..8`
+//! replays one.
 
 use std::env;
 
@@ -8,7 +8,7 @@ use crate::class::{ToParticipant, read, write};
 use crate::playground::{Archive, Input, Landmark, Playground, RealTime, Speed, Time};
 use crate::rng::Rng;
 
-/// What the host types.
+/// Console lines for the host.
 const LINES: [&str; 14] = [
     "set a 1",
     "as c3 get a",
@@ -43,7 +43,7 @@ fn draw(rng: &mut Rng) -> Input {
     }
 }
 
-/// Somebody who follows, over a connection of its own.
+/// A follower with its own connection.
 struct Participant {
     teller: Teller,
     mirror: Playground,
@@ -73,7 +73,7 @@ fn class(seed: u64) {
     let mut host = Playground::new(3, seed);
     host.apply(Input::Speed(Speed::new(1_000))).unwrap();
     let mut participants = vec![Participant::new(), Participant::new()];
-    // Kept as the hub does, which plays on when the host is gone.
+    // Keep an archive as the hub does, which continues the run when the host is gone.
     let (mut teller, mut kept) = (Teller::new(Extent::Run), host.archive());
     for _ in 0..80 {
         // Some are refused.

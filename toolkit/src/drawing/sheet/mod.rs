@@ -12,7 +12,7 @@ use crate::format::sentences::{Piece, pieces};
 /// The size of each picture in pixels. It fills half the width of a page.
 const SIZE: (f64, f64) = (700.0, 540.0);
 
-/// Who gets a sheet.
+/// The audience of a sheet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reader {
     /// The file contains no answer.
@@ -21,7 +21,7 @@ pub enum Reader {
     Teacher,
 }
 
-/// The file.
+/// Renders the sheet as an HTML file.
 pub fn sheet(sheet: &Sheet, reader: Reader) -> String {
     let title = escaped(&sheet.heading.title);
     let questions: String = (1..).zip(&sheet.questions).map(question).collect();
@@ -63,7 +63,7 @@ fn question((number, question): (usize, &SheetQuestion)) -> String {
     )
 }
 
-/// The words of the questions that the page would explain on a click.
+/// The glossary section: the words in the questions that the page would explain on a click.
 fn words(sheet: &Sheet) -> String {
     let texts = sheet.questions.iter().flat_map(|it| it.before.iter().chain([&it.text]));
     let text = texts.map(String::as_str).collect::<Vec<_>>().join(" ");

@@ -1,4 +1,4 @@
-//! How a sheet looks on a screen and on paper.
+//! The CSS of a sheet, for screen and print.
 
 pub(super) const STYLES: &str = r#"
 body { max-width: 186mm; margin: 24px auto; padding: 0 16px; font: 15px/1.4 system-ui, sans-serif; color: black; background: white; }

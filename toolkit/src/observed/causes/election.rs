@@ -20,7 +20,7 @@ pub(super) struct Elections {
     nodes: BTreeMap<NodeId, Notes>,
 }
 
-/// What is known of a node, each with its cause.
+/// The known election state of a node, each part with its cause.
 #[derive(Clone, Debug, Default)]
 struct Notes {
     term: Option<(u64, Why)>,
@@ -29,17 +29,17 @@ struct Notes {
     vote: Option<(u64, NodeId, Why)>,
     /// Its latest votes for itself, by term: a request can be answered after the candidate has moved on.
     candidacies: BTreeMap<u64, Why>,
-    /// The votes or pre-votes that it has got in its role.
+    /// The votes or pre-votes received in the current role.
     grants: BTreeMap<NodeId, Why>,
-    /// The highest term in a message that it has got: the term, the sender, and how that came into the term.
+    /// The highest term in a received message: the term, the sender, and why the sender is in that term.
     heard: Option<(u64, NodeId, Why)>,
-    /// The leader that it heard from last, and the number of the event in which that sent the message.
+    /// The last leader heard from, and the number of the event in which that leader sent the message.
     leader: Option<(NodeId, u64)>,
     /// A leader's request to start an election.
     urged: Option<Why>,
 }
 
-/// A node whose notes are brought up to date, and all that may explain it.
+/// Updates the notes of one node, with access to everything that may explain the change.
 struct Update<'a> {
     id: NodeId,
     member: &'a Member,
@@ -96,7 +96,7 @@ impl Elections {
         (*voted_in == term).then(|| why.clone())
     }
 
-    /// The same, if it was for this candidate.
+    /// Like `vote_in`, but only if the vote was for this candidate.
     fn vote_for(&self, node: NodeId, candidate: NodeId, term: u64) -> Option<Why> {
         if node == candidate {
             return self.nodes.get(&node)?.candidacies.get(&term).cloned();
@@ -104,7 +104,7 @@ impl Elections {
         self.vote_in(node, term).filter(|_| self.nodes[&node].has_voted(term, candidate))
     }
 
-    /// What made a node the leader, if it leads this term.
+    /// Why a node is the leader, if it leads this term.
     pub(super) fn leadership(&self, node: NodeId, term: u64) -> Option<Why> {
         let notes = self.nodes.get(&node).filter(|notes| notes.term() == Some(term))?;
         notes.role_as(Role::Leader)
@@ -177,7 +177,7 @@ impl Notes {
 }
 
 impl Update<'_> {
-    /// Takes what the event log says of the node, and then explains what is left.
+    /// Records the event log's facts about the node, then explains the remaining changes.
     fn finish(mut self) -> Notes {
         let (id, member, event) = (self.id, self.member, self.event);
         for note in event.notes(id) {
@@ -187,7 +187,7 @@ impl Update<'_> {
                 _ => {}
             }
         }
-        // A follower stays one from term to term.
+        // A follower's role is not new just because its term is.
         let is_new_term = self.notes.term() != Some(member.term);
         let is_new = |role: &Role| {
             Some(*role) != self.notes.role() || is_new_term && *role != Role::Follower
@@ -227,13 +227,13 @@ impl Update<'_> {
         self.notes.grants.clear();
     }
 
-    /// Who has told the node of this term, and how that one came into it.
+    /// The node from which this one learned of the term, and why that node is in the term.
     fn teller(&self, term: u64) -> Option<(NodeId, Why)> {
         let heard = self.notes.heard.as_ref().filter(|(heard, ..)| *heard == term);
         heard.map(|(_, from, why)| (*from, why.clone()))
     }
 
-    /// The same, or else the election with which the term began, if only one was seen.
+    /// The causes from `teller`, or else the election that began the term, if only one was seen.
     fn how_it_learned(&self, term: u64) -> Vec<Why> {
         if let Some((_, why)) = self.teller(term) {
             return vec![why];
@@ -260,7 +260,7 @@ impl Update<'_> {
                     [],
                 )
             }
-            // It has lost its term.
+            // The term went backward: the node has lost its state.
             (Some(known), _) if known > term => {
                 self.notes.heard = None;
                 let faults = [self.faults.stop(node), self.faults.restart(node)];
@@ -298,7 +298,7 @@ impl Update<'_> {
         self.takes(Role::Follower, why);
     }
 
-    /// It asks for votes or for pre-votes.
+    /// Records that the node asks for votes or pre-votes.
     fn stands(&mut self, note: &Note) {
         let id = self.id;
         let (kind, mut causes) = match note {
@@ -320,7 +320,7 @@ impl Update<'_> {
         self.is_candidate(self.event.tell_as(kind, told(id, note), causes));
     }
 
-    /// It starts an election, and its timer was not seen.
+    /// Records an election whose timeout was not observed.
     fn stands_unannounced(&mut self) {
         let mut causes = match self.notes.urged.take() {
             Some(urged) => vec![urged],
@@ -344,7 +344,7 @@ impl Update<'_> {
         self.takes(Role::Candidate, why);
     }
 
-    /// Adds its new role, in the words of the event log or else in these.
+    /// Adds the node's new role to the graph, worded as in the event log if possible, else with `role`.
     fn has_become(&self, role: &str, causes: impl IntoIterator<Item = Why>) -> Why {
         let is_it = |what: &What| {
             matches!(
@@ -360,7 +360,7 @@ impl Update<'_> {
         }
     }
 
-    /// The faults because of which it has not heard from its leader.
+    /// The faults that kept the node from hearing its leader.
     fn silence(&self) -> Vec<Why> {
         let Some((leader, since)) = self.notes.leader else { return Vec::new() };
         let faults = self.faults.silence(self.id, leader, since);
@@ -370,7 +370,7 @@ impl Update<'_> {
         faults
     }
 
-    /// How it came into this role, and the votes or pre-votes that it has got in it.
+    /// Why the node took this role, and the votes or pre-votes that it received in it.
     fn support(&self, role: Role, votes: &str) -> Vec<Why> {
         let (asked, grants) = (self.notes.role_as(role), &self.notes.grants);
         let mut causes: Vec<Why> = asked.into_iter().chain(grants.values().cloned()).collect();
@@ -380,7 +380,7 @@ impl Update<'_> {
         causes
     }
 
-    /// Its vote for another candidate in this term or a later one, and the restart in which it may have forgotten that.
+    /// The node's vote for another candidate in this or a later term, and the restart that may have erased that vote.
     fn forgotten_vote(&self, candidate: NodeId) -> Vec<Why> {
         let (id, term) = (self.id, self.member.term);
         let is_contrary =
@@ -428,7 +428,7 @@ impl Update<'_> {
         self.takes(Role::Leader, why);
     }
 
-    /// It is a follower, and has not stepped down.
+    /// Records that the node is a follower without having stepped down.
     fn follows(&mut self) {
         let leader = self.member.leader.and_then(|it| self.others.leadership(it, self.member.term));
         let restart = self.faults.restart(self.id).filter(|_| self.notes.role.is_none());

@@ -52,7 +52,7 @@ impl Faults {
         }
     }
 
-    /// A leader's message was dropped with this event.
+    /// Records that this event dropped a leader's message.
     pub(super) fn dropped(&mut self, event: &Event<'_>, from: NodeId, to: NodeId) {
         let mut facts = event.cluster.facts().iter();
         if let Some(lost) = facts.find(|fact| matches!(fact.what, What::Lost { .. })) {
@@ -68,7 +68,7 @@ impl Faults {
         self.restarts.get(&node).cloned()
     }
 
-    /// Why a node has not heard from its leader since the message that was sent in this event.
+    /// The faults that kept a node from hearing its leader since event number `since`.
     pub(super) fn silence(&self, node: NodeId, leader: NodeId, since: u64) -> Vec<Why> {
         let link = (leader, node);
         let own = self.restarts.get(&node).or(self.stops.get(&node));
@@ -77,7 +77,7 @@ impl Faults {
         passing.chain(self.cuts.get(&link)).cloned().collect()
     }
 
-    /// What has cut the links from and to a node.
+    /// The faults that cut the links from and to a node.
     pub(super) fn isolation(&self, node: NodeId) -> impl Iterator<Item = Why> + '_ {
         let own = self.cuts.iter().filter(move |((from, to), _)| *from == node || *to == node);
         own.map(|(_, why)| why.clone())

@@ -16,7 +16,7 @@ use crate::playground::view::CauseKind;
 use crate::raft::{Index, NodeId, Note};
 use crate::store::{Command, Key};
 
-/// So many entries, commit indexes and acknowledgments of a node are kept, the latest.
+/// How many of a node's latest entries, commit indexes and acknowledgments are kept.
 const KEPT: usize = 256;
 
 /// The notes of all nodes.
@@ -25,11 +25,11 @@ pub(super) struct Entries {
     nodes: BTreeMap<NodeId, Notes>,
 }
 
-/// What is known of a node's log, each with its cause.
+/// The known state of a node's log, each part with its cause.
 #[derive(Clone, Debug, Default)]
 struct Notes {
     entries: BTreeMap<u64, EntryNote>,
-    /// The commit indexes that it has had.
+    /// The node's commit indexes so far.
     commits: BTreeMap<u64, Why>,
     /// As a leader: its term, and up to which entries each follower has acknowledged its log.
     acknowledged: (u64, BTreeMap<NodeId, BTreeMap<u64, Why>>),
@@ -38,7 +38,7 @@ struct Notes {
 #[derive(Clone, Debug)]
 struct EntryNote {
     term: u64,
-    /// The write that it contains, if that is known.
+    /// The entry's write, if known.
     command: Option<Rc<Command>>,
     why: Why,
 }
@@ -122,7 +122,7 @@ impl Entries {
         Some(Rc::new(Happening { number, position, detail, kind: CauseKind::Server, causes }))
     }
 
-    /// A leader may learn from this message that a follower has more of its log.
+    /// Records the acknowledgment, if this message shows a leader that a follower has more of its log.
     fn acknowledges(&mut self, event: &Event<'_>, arrival: &Arrival<'_>) {
         let &Arrival { from, to: by, message, ref carried } = arrival;
         let leader = event.cluster.members.get(&by).filter(|it| it.is_leader());
@@ -166,7 +166,7 @@ impl Entries {
         new.iter().map(note).collect()
     }
 
-    /// A node has another commit index.
+    /// Records a node's new commit index.
     fn commits(
         &mut self,
         event: &Event<'_>,
@@ -195,7 +195,7 @@ impl Entries {
 }
 
 impl Notes {
-    /// Forgets what the node no longer has. Returns its entries that have no note yet, the oldest first.
+    /// Forgets entries and commits that the node no longer has. Returns its entries without a note, oldest first.
     fn lacks<'a>(&mut self, member: &'a Member) -> Vec<&'a Arc<Entry>> {
         let is_new = |entry: &&Arc<Entry>| {
             self.entries.get(&entry.index).is_none_or(|known| known.term != entry.term)
@@ -231,7 +231,7 @@ fn proposed(
     (index, EntryNote { term, command, why: event.tell(told(leader, note), [cause]) })
 }
 
-/// The note of an entry of which it was not seen how the node got it.
+/// The note for an entry whose arrival at the node was not observed.
 fn unexplained(event: &Event<'_>, node: NodeId, entry: &Entry) -> EntryNote {
     let Entry { index, term, .. } = *entry;
     let cause = unseen(format!("how {node} got entry {index}"));
@@ -239,7 +239,7 @@ fn unexplained(event: &Event<'_>, node: NodeId, entry: &Entry) -> EntryNote {
     EntryNote { term, command: command_in(entry), why }
 }
 
-/// The write that the text of an entry names.
+/// Parses the write from an entry's text.
 fn command_in(entry: &Entry) -> Option<Rc<Command>> {
     match action_of(&entry.what)? {
         Action::Request { operation: Operation::Write(command), .. } => Some(Rc::new(command)),

@@ -1,9 +1,9 @@
 //! *Why?* for a trace: the observed cause of everything that is known of a node.
 //!
-//! A trace can't be played again with more detail, so causes are noted while its events are taken, as the causal graph that
-//! explains runs (`playground/jobs/causality`). After each event, the notes of a node are compared with what was deduced
-//! of it (`election.rs`, `log.rs`); each difference becomes an event of the graph. A message carries the causes of its
-//! sender to its receiver. `requests.rs` follows the clients, and `faults.rs` has the faults that are in effect.
+//! A trace can't be replayed in more detail, so causes are recorded as its events are applied, in the same causal graph
+//! that explains simulated runs (`playground/jobs/causality`). After each event, a node's notes are compared with its
+//! deduced state (`election.rs`, `log.rs`); each difference becomes an event of the graph. A message carries its
+//! sender's causes to its receiver. `requests.rs` follows the clients, and `faults.rs` tracks the active faults.
 //!
 //! A cause that the trace lacks is noted as [`unseen`]. An answer names these in its last line.
 
@@ -32,10 +32,10 @@ use crate::raft::{NodeId, Note};
 use crate::recording::RunPosition;
 use crate::script::Question;
 
-/// The most messages in flight whose causes are kept. A trace need not say that a message has arrived.
+/// Limits the messages in flight whose causes are kept, since a trace need not report arrivals.
 const FLIGHTS: usize = 5_000;
 
-/// The causes of all that is known at an instant.
+/// The causes of the cluster's known state at one instant.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Causes {
     elections: Elections,
@@ -50,9 +50,9 @@ pub(super) struct Causes {
 struct Carried {
     /// The number of the event in which it was sent.
     sent: u64,
-    /// What brought its sender into its term.
+    /// Why the sender is in its term.
     term: Option<Why>,
-    /// The cause of what it says: a vote, an entry that is acknowledged, a commit index.
+    /// The cause of the message's content: a vote, an acknowledged entry, a commit index.
     main: Option<Why>,
     trail: requests::Trail,
 }
@@ -65,18 +65,18 @@ struct Arrival<'a> {
     carried: Carried,
 }
 
-/// The event that is being taken.
+/// The trace event being processed.
 struct Event<'a> {
     what: &'a Seen,
-    /// The cluster after it.
+    /// The cluster after the event.
     cluster: &'a Cluster,
     position: RunPosition,
-    /// The number of causal events that it has had so far.
+    /// How many events it has added to the causal graph so far.
     count: Cell<u64>,
 }
 
 impl Causes {
-    /// Takes the event that the cluster has just taken.
+    /// Processes the event that was just applied to `cluster`.
     pub(super) fn take(&mut self, event: &TraceEvent, cluster: &Cluster, position: RunPosition) {
         let event = &Event { what: &event.what, cluster, position, count: Cell::new(0) };
         let arrival = cluster.ended().and_then(|(flight, fate)| self.ended(event, flight, *fate));
@@ -112,7 +112,7 @@ impl Causes {
             .insert(mail.id, Carried { sent, term, main, trail: self.requests.trail(from) });
     }
 
-    /// A message has arrived, or is lost.
+    /// Handles a message that has arrived or was lost.
     fn ended<'a>(
         &mut self,
         event: &Event<'_>,
@@ -133,10 +133,7 @@ impl Causes {
         Some(arrival)
     }
 
-    /// The event that answers a question about a node.
-    ///
-    /// # Errors
-    /// A sentence that says why there is none.
+    /// The causal event that answers a question about a node, or a sentence that says why there is none.
     pub(super) fn answer(&self, question: &Question, cluster: &Cluster) -> Result<Why, String> {
         const NOTHING: &str = "There is nothing to explain.";
         let id = NodeId(question.node().ok_or(NOTHING)?);
@@ -178,7 +175,7 @@ impl Causes {
         found.ok_or_else(|| format!("The trace does not show {missing}."))
     }
 
-    /// The causes of a fact that a judge has seen with the last event, on this node.
+    /// The causes on this node of the violation that a judge found at the last event.
     pub(super) fn behind(&self, evidence: Evidence, node: Option<NodeId>) -> Vec<Why> {
         let Some(node) = node else { return self.requests.last_answer().into_iter().collect() };
         let causes = match evidence {
@@ -225,7 +222,7 @@ impl Event<'_> {
         self.tell(Detail::Observed { node: Some(node), words }, causes)
     }
 
-    /// Adds a fact about a node in the words of the event log, if that has it, and else as a state.
+    /// Adds a fact about a node, worded as in the event log if the log has it, else as `state`.
     fn tell_or_show(
         &self,
         node: NodeId,
@@ -240,7 +237,7 @@ impl Event<'_> {
         }
     }
 
-    /// What the event log says that a node did.
+    /// The node's notes that this event added to the event log.
     fn notes(&self, node: NodeId) -> impl Iterator<Item = &Note> {
         self.cluster.facts().iter().filter_map(move |fact| match &fact.what {
             What::Server(of, note) if *of == node => Some(note),
@@ -256,18 +253,17 @@ impl Event<'_> {
         }
     }
 
-    /// Whether so many nodes are a majority.
     fn is_majority(&self, nodes: usize) -> bool {
         self.cluster.agreement(nodes).decides()
     }
 }
 
-/// The note of a node, as an event of the graph.
+/// Wraps a node's note for the causal graph.
 fn told(node: NodeId, note: &Note) -> Detail {
     Detail::Told(What::Server(node, note.clone()))
 }
 
-/// Stands for a cause that the trace lacks. The words follow "The trace does not show".
+/// A placeholder for a cause that the trace lacks. `words` complete the sentence "The trace does not show".
 pub(super) fn unseen(words: String) -> Why {
     let (position, detail) = (RunPosition::default(), Detail::Unseen(words));
     Rc::new(Happening { number: 0, position, detail, kind: CauseKind::Server, causes: Vec::new() })

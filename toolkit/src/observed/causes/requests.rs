@@ -1,8 +1,8 @@
 //! The causes of the answers to clients.
 //!
-//! Some messages say nothing that can be judged: a request that is passed on, or a message of a protocol that is not Raft.
-//! Of those it is only known that they happened before an answer. Each node has a *trail*: the last such message that it
-//! has got, the last one that its sender had got before, and so on.
+//! Some messages have no content that can be judged: a forwarded request, or a message of a protocol other than Raft.
+//! We only know that they happened before an answer. So each node has a *trail*: the last such message that it
+//! received, the last one that the sender had received before that, and so on.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -19,14 +19,13 @@ use crate::playground::view::CauseKind;
 use crate::raft::NodeId;
 use crate::store::Command;
 
-/// The most messages of a trail.
 const TRAIL: usize = 6;
 
-/// The most requests without an answer that are followed, the latest.
+/// How many of the latest unanswered requests are tracked.
 const PENDING: usize = 1_000;
 
-/// The arrivals of messages, the oldest first, each with its sender. They have no causes yet, so that they keep no older
-/// ones alive.
+/// Message arrivals with their senders, oldest first. They are stored without causes, so that they don't keep older
+/// arrivals alive.
 pub(super) type Trail = Vec<(NodeId, Why)>;
 
 /// The requests without an answer, and the last answer.
@@ -148,11 +147,11 @@ impl Requests {
         Some((reached, command))
     }
 
-    /// The way of a request to a node, along the node's trail: the last event of it, and the senders.
+    /// Follows a request to a node along the node's trail. Returns the last event of the path, and the senders.
     fn way(&self, request: &Request, node: NodeId) -> (Why, Vec<NodeId>) {
         let trail = self.trails.get(&node).into_iter().flatten();
         let later = trail.filter(|(_, arrival)| arrival.number > request.sent.number);
-        // Only what the node that was asked has sent can come of the request.
+        // Only messages from the node that received the request can result from it.
         let later = later.skip_while(|(from, _)| *from != request.to);
         let (mut last, mut senders) = (request.sent.clone(), Vec::new());
         for (from, arrival) in later {
@@ -166,7 +165,7 @@ impl Requests {
 }
 
 impl Request {
-    /// What the logs have to do with the answer that this node gives.
+    /// The log entries and commits that explain this node's answer.
     fn in_log(&self, event: &Event<'_>, node: NodeId, entries: &Entries) -> Vec<Why> {
         let found = match (self.entry, &self.operation) {
             (Some((leader, index)), _) => Some(match entries.commit(leader, index) {

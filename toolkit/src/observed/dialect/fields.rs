@@ -5,28 +5,28 @@ use serde_json::{Map, Value};
 use super::Dialect;
 use super::names::{FIELDS, Field, plain};
 
-/// The most fields of an object that are read, and the most objects in a message.
+/// Limits the fields read from an object, and the objects read from a message.
 const MOST: usize = 32;
 
-/// The largest number that JSON has exactly in every language.
+/// The largest integer that JSON represents exactly in every language.
 const LARGEST: f64 = 9_007_199_254_740_991.0;
 
-/// An object under a name with one of these words has the term of an entry or of something else, not of the sender.
+/// In an object whose name contains one of these words, a term belongs to an entry or the like, not to the sender.
 const NOT_PAYLOADS: [&str; 7] = ["last", "prev", "entr", "log", "snap", "commit", "state"];
 
 type Object = Map<String, Value>;
 
-/// The fields of a message by their plain names.
+/// The fields of a message by their normalized names.
 pub(super) struct Fields<'a> {
     dialect: &'a Dialect,
-    /// Those of the payload first, then those of the objects around it.
+    /// The payload's fields first, then those of the enclosing objects.
     all: Vec<(String, &'a Value)>,
-    /// What may be its type, from the outside in.
+    /// Candidates for the message's type, outermost first.
     pub(super) types: Vec<String>,
 }
 
 impl<'a> Fields<'a> {
-    /// The fields of one object. Those of an object in it have both names: `prev.index` is `previndex`.
+    /// The fields of one object. Nested fields get joined names: `prev.index` becomes `previndex`.
     pub(super) fn of_object(object: &'a Object, dialect: &'a Dialect) -> Self {
         let mut all = Vec::new();
         for (name, value) in object.iter().take(MOST) {
@@ -40,13 +40,14 @@ impl<'a> Fields<'a> {
         fields
     }
 
-    /// The fields of a message. Its payload is the outermost object with a term or, without any, with a yes or a no.
+    /// The fields of a message. Its payload is the outermost object with a term or, failing that, with a granted or
+    /// success flag.
     pub(super) fn of_message(body: &'a Object, dialect: &'a Dialect) -> Self {
         let own = Self::of_object(body, dialect);
         if own.term().is_some() {
             return own;
         }
-        // Each with the fields of the objects around it.
+        // Each object is listed with its own fields and those of the enclosing objects.
         let mut found = vec![(body, own)];
         let mut next = 0;
         while let Some((object, outer)) = found.get(next) {
@@ -66,14 +67,14 @@ impl<'a> Fields<'a> {
         found.swap_remove(payload.unwrap_or(0)).1
     }
 
-    /// Adds the fields of the object that has this one under `name`, which may be the type.
+    /// Adds the fields of the enclosing object, which holds this one under `name`. That name may be the type.
     fn inside(mut self, outer: &Self, name: &str) -> Self {
         self.all.extend(outer.all.iter().cloned());
         self.types.splice(..0, outer.types.iter().cloned().chain([name.to_string()]));
         self
     }
 
-    /// The value under the most certain name of a field that `read` can read.
+    /// The field's value under its best-ranked name, among the values that `read` accepts.
     pub(super) fn find<T>(&self, field: Field, read: impl Fn(&'a Value) -> Option<T>) -> Option<T> {
         let named = self
             .all
@@ -95,7 +96,7 @@ impl<'a> Fields<'a> {
         self.find(field, |value| u64::try_from(whole(value)?).ok())
     }
 
-    /// An index as the program numbers them; -1 for `null` and for what is less.
+    /// An index in the program's numbering; -1 for `null` and all negative numbers.
     pub(super) fn index(&self, field: Field) -> Option<i64> {
         self.find(field, |value| Some(whole(value).or(value.is_null().then_some(-1))?.max(-1)))
     }
@@ -105,7 +106,7 @@ impl<'a> Fields<'a> {
         self.find(field, |value| value.as_bool().or_else(|| number(value)))
     }
 
-    /// Whether a field names another node than this, as `n3` does.
+    /// Whether the field names a node (as in `n3`) other than `node`.
     pub(super) fn names_other(&self, field: Field, node: u32) -> bool {
         let named =
             self.find(field, |value| value.as_str()?.strip_prefix('n')?.parse::<u32>().ok());
@@ -137,7 +138,7 @@ pub(super) fn whole(value: &Value) -> Option<i64> {
     (number.abs() <= LARGEST && number.fract() == 0.0).then_some(number as i64)
 }
 
-/// A text, or a number as a text.
+/// A string, or a number as a string.
 pub(super) fn word(value: &Value) -> Option<String> {
     match value {
         Value::String(text) => Some(text.chars().take(200).collect()),

@@ -11,10 +11,10 @@ use super::{Dialect, text};
 use crate::observed::message::{Kind, RaftMessage};
 use crate::playground::view::excerpt;
 
-/// The number of requests that are remembered, and of elections.
+/// How many requests and elections are remembered.
 const KEPT: usize = 10_000;
 
-/// The most entries of one message that are read: the last ones.
+/// Only this many entries at the end of a message are read.
 const ENTRIES: usize = 64;
 
 /// Understands the messages between the nodes of one cluster. It needs all of them, in the order in which they were sent.
@@ -27,11 +27,11 @@ pub struct Interpreter {
 /// A sender and a receiver.
 type Link = (u32, u32);
 
-/// What earlier messages have shown.
+/// State learned from earlier messages.
 #[derive(Debug, Default)]
 struct Memory {
     numbering: Numbering,
-    /// By their links and their `msg_id`.
+    /// Keyed by link and `msg_id`.
     requests: BTreeMap<(Link, String), Request>,
     /// The keys of `requests`, the oldest first.
     order: VecDeque<(Link, String)>,
@@ -42,9 +42,9 @@ struct Memory {
     /// Fields that the program has used. Where one is missing later, it is 0 or false: Go's `omitempty` does that.
     used: BTreeSet<Field>,
     has_pre_votes: bool,
-    /// Whether the answers to pre-votes say that they are.
+    /// Whether the program marks its answers to pre-votes as such.
     marks_pre_votes: bool,
-    /// Of several Raft groups, the first is understood.
+    /// If there are several Raft groups, only the first one seen is interpreted.
     group: Option<String>,
 }
 
@@ -52,7 +52,7 @@ struct Memory {
 struct Request {
     rpc: Rpc,
     term: u64,
-    /// The entry before its entries, and the last of them.
+    /// The index before the request's entries; `last` is the index of its last entry.
     prev: u64,
     last: u64,
     /// Whether an earlier request had the same `msg_id`, as after a restart.
@@ -65,7 +65,7 @@ impl Interpreter {
         Self { dialect, memory: Memory { numbering, ..Memory::default() } }
     }
 
-    /// What the body of a message says. Its kind is [`Kind::Other`] unless it is certainly a message of Raft.
+    /// Interprets a message body. The kind is [`Kind::Other`] unless the message certainly belongs to Raft.
     pub fn understand(&mut self, from: u32, to: u32, body: &Value) -> RaftMessage {
         let json = text::json(body);
         let Some(object) = body.as_object() else {
@@ -90,7 +90,7 @@ struct Reading<'a> {
 }
 
 impl Reading<'_> {
-    /// Whether it has a field that only such a request needs.
+    /// Whether the message has a field that only a request of this kind needs.
     fn asks(self, rpc: Rpc) -> bool {
         let own: &[Field] = match rpc {
             Rpc::Vote | Rpc::PreVote => &[Field::LastIndex, Field::LastTerm],
@@ -101,13 +101,13 @@ impl Reading<'_> {
         own.iter().any(|field| self.fields.has(*field))
     }
 
-    /// The yes or no in its fields, whatever it answers.
+    /// The message's granted, success or negated reject flag, for any kind of request.
     fn agrees(self) -> Option<bool> {
         let flag = |field| self.fields.flag(field);
         flag(Field::Granted).or(flag(Field::Success)).or(flag(Field::Reject).map(|no| !no))
     }
 
-    /// Whether it names a request. Programs with one struct for all messages write 0 for none.
+    /// Whether the message refers to a request. Programs with one struct for all messages write 0 for none.
     fn replies(self) -> bool {
         self.fields.find(Field::InReplyTo, word).is_some_and(|id| id != "0")
     }
@@ -151,7 +151,7 @@ impl Memory {
         term.is_some_and(|term| self.elections.contains(&(term, node)))
     }
 
-    /// The request that a message names.
+    /// The request that a message replies to.
     fn replied(&self, it: Reading) -> Option<Request> {
         let (from, to) = it.link;
         let id = it.fields.find(Field::InReplyTo, word)?;
@@ -223,7 +223,7 @@ impl Memory {
         }
     }
 
-    /// An AppendEntries. Where the place of its entries is not certain, it only shows who leads.
+    /// Reads an AppendEntries. If the indexes of its entries are uncertain, it counts as a heartbeat.
     fn append(&mut self, it: Reading, term: u64) -> RaftMessage {
         let fields = it.fields;
         let all = fields.find(Field::Entries, Value::as_array).map_or(&[][..], Vec::as_slice);
@@ -330,9 +330,9 @@ impl Memory {
         };
         let (kind, term) = match (is_marked || is_pre, agrees) {
             (true, true) => (Kind::PreVoteResp, latest.term),
-            // It may repeat the term of the request, which nobody is in yet.
+            // A refusal may repeat the request's term, which no node is in yet.
             (true, false) => (Kind::PreVoteResp, if term == latest.term { 0 } else { term }),
-            // A vote belongs to the term that it was asked for, whichever the answer names.
+            // A vote belongs to the request's term, whatever term the answer names.
             (false, true) if request.is_some() => (Kind::VoteResp, latest.term),
             (false, true) if it.replies() || !self.has_stood(candidate, Some(term)) => return None,
             (false, _) => (Kind::VoteResp, term),

@@ -1,7 +1,7 @@
 //! Understands the JSON messages of any program where they look like Raft; `docs/messages.md` has the rules.
 //!
-//! The judges believe what is understood here, and a correct program must never be accused. So a message that has two
-//! readings gets the one that claims less, or none: it is then only drawn with its type.
+//! The judges trust this interpretation, and a correct program must never be accused. So an ambiguous message gets the
+//! interpretation that claims less, or none: it is then only drawn with its type.
 //!
 //! `names.rs` has the usual names, and this file those of a mapping file. `fields.rs` finds the fields in a message,
 //! `numbering.rs` learns how the program numbers its log, and `text.rs` writes messages and entries for people.
@@ -33,10 +33,7 @@ pub struct Dialect {
 const EXAMPLE: &str = r#"{"types": {"RequestVote": "elect"}, "fields": {"term": "epoch"}}"#;
 
 impl Dialect {
-    /// Reads a mapping file.
-    ///
-    /// # Errors
-    /// What is wrong with it, as a part of a sentence.
+    /// Reads a mapping file. The error is a clause for use in a sentence.
     pub fn read(text: &str) -> Result<Self, String> {
         let file: Value = serde_json::from_str(text.trim_start_matches('\u{feff}'))
             .map_err(|error| format!("the mapping is not valid JSON: {error}"))?;
@@ -77,13 +74,13 @@ impl Dialect {
         Ok(())
     }
 
-    /// What a message of this type is.
+    /// The meaning of a message type.
     fn meaning(&self, name: &str) -> Option<Meaning> {
         let name = plain(name);
         self.types.get(&name).copied().or_else(|| usual_meaning(&name))
     }
 
-    /// The place of a plain name among those of a field. The first is the most certain.
+    /// The position of a normalized name among a field's names. The first is the most certain.
     fn rank(&self, field: Field, name: &str) -> Option<usize> {
         match self.fields.get(&field) {
             Some(names) => names.iter().position(|it| it == name),

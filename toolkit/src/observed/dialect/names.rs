@@ -1,6 +1,6 @@
 //! The names that programs usually give to the messages of Raft and their fields.
 
-/// A name without its spelling: `RequestVote`, `request_vote` and `request-vote` are all `requestvote`.
+/// Normalizes a name: `RequestVote`, `request_vote` and `request-vote` all become `requestvote`.
 pub(super) fn plain(name: &str) -> String {
     let letters = name.chars().take(100).filter(|letter| letter.is_alphanumeric());
     letters.map(|letter| letter.to_ascii_lowercase()).collect()
@@ -23,7 +23,7 @@ impl Rpc {
     }
 }
 
-/// What the type of a message says.
+/// The meaning of a message's type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Meaning {
     Request(Rpc),
@@ -31,7 +31,7 @@ pub(super) enum Meaning {
     Vague(Rpc),
     /// An answer, and whether it agrees if the type says so.
     Answer(Rpc, Option<bool>),
-    /// No message of Raft.
+    /// Not a Raft message.
     Other,
 }
 
@@ -55,7 +55,7 @@ pub(super) const TYPES: [(&str, Meaning); 16] = [
     ("other", Meaning::Other),
 ];
 
-/// How the names of requests begin, and how the vague ones do.
+/// The prefixes of request names: the certain ones, then the vague ones.
 const STEMS: [(Rpc, &[&str], &[&str]); 6] = [
     (Rpc::Vote, &["requestvote", "requestvotes", "reqvote", "voterequest", "votereq"], &["vote"]),
     (Rpc::PreVote, &["prevote", "requestprevote", "prerequestvote"], &[]),
@@ -65,17 +65,16 @@ const STEMS: [(Rpc, &[&str], &[&str]); 6] = [
     (Rpc::TimeoutNow, &["timeoutnow"], &[]),
 ];
 
-/// How the name of a request may end.
 const ASKS: [&str; 7] = ["", "request", "req", "args", "rpc", "msg", "message"];
 
-/// How the name of an answer ends.
+/// The suffixes of answers, with the yes or no that they imply.
 const ANSWERS: [(Option<bool>, &[&str]); 3] = [
     (None, &["response", "resp", "res", "reply", "result", "answer", "ok", "ack"]),
     (Some(true), &["granted", "accepted", "success"]),
     (Some(false), &["denied", "refused", "rejected", "reject", "failed", "fail", "nack"]),
 ];
 
-/// What a plain name of a type usually means.
+/// The usual meaning of a normalized type name.
 pub(super) fn usual_meaning(name: &str) -> Option<Meaning> {
     let name = ["raft", "msg"].iter().find_map(|start| name.strip_prefix(start)).unwrap_or(name);
     STEMS.into_iter().find_map(|(rpc, certain, vague)| {
@@ -119,7 +118,7 @@ pub(super) enum Field {
     Command,
 }
 
-/// Each field with its key in a mapping file and its usual plain names, in the order of [`Field`].
+/// Each field with its key in a mapping file and its usual normalized names, in the order of [`Field`].
 pub(super) const FIELDS: [(Field, &str, &[&str]); 24] = [
     (Field::Type, "type", &["type", "kind", "msgtype", "method", "rpc"]),
     (Field::Id, "msg_id", &["msgid"]),

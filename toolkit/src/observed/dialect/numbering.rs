@@ -2,14 +2,14 @@
 //!
 //! A log that begins with a dummy entry of term 0 keeps its numbers: the dummy is an entry like any other.
 
-/// What an AppendEntries says of its place in the log, in the program's numbers. -1 stands for none.
+/// The log position of an AppendEntries, in the program's numbering. -1 means none.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Place {
     pub(super) prev: Option<i64>,
     /// Whether the entry at `prev` has a term above 0.
     pub(super) has_term: bool,
     pub(super) has_entries: bool,
-    /// The index that the first entry has in itself.
+    /// The index stored in the first entry itself.
     pub(super) first: Option<i64>,
     pub(super) commit: Option<i64>,
 }
@@ -18,9 +18,10 @@ pub(super) struct Place {
 pub(super) struct Numbering {
     /// The index of the first entry of a log, 0 or 1.
     first_index: Option<i64>,
-    /// Whether an entry was given a place, so that `first_index` must stay.
+    /// Whether an entry has been given an index, so that `first_index` must not change.
     is_settled: bool,
-    /// How many dummy entries the first AppendEntries had before it, and its commit index: nothing was committed yet.
+    /// The number of dummy entries before the first AppendEntries, and its commit index, which means "nothing
+    /// committed".
     beginning: Option<(i64, i64)>,
     /// Whether the program's indexes contradicted each other. None is used from then on.
     is_lost: bool,
@@ -31,7 +32,7 @@ impl Numbering {
         Self { first_index, is_settled: first_index.is_some(), ..Self::default() }
     }
 
-    /// The index of the last entry of a candidate.
+    /// Converts the index of a candidate's last entry.
     pub(super) fn last(&mut self, index: i64) -> u64 {
         if index < 0 {
             self.first_index.get_or_insert(0);
@@ -50,7 +51,7 @@ impl Numbering {
                 (..=0, false, Some(first @ 0..=1)) => first,
                 (..0, ..) => 0,
                 (0, false, _) => 1,
-                // Either the first entry, or none with the term of the last one, which `log[-1]` finds.
+                // This is either the first entry, or an empty prefix whose term the program looked up with `log[-1]`.
                 (0, true, _) => self.first_index?,
                 _ => self.first_index.unwrap_or(1),
             });
@@ -64,7 +65,8 @@ impl Numbering {
         (!self.is_lost).then_some(before)
     }
 
-    /// A commit index. Some programs count committed entries instead; in doubt, less is committed.
+    /// Converts a commit index. Some programs send the count of committed entries instead; in doubt, assume the lower
+    /// index.
     pub(super) fn commit(&self, commit: i64) -> u64 {
         match self.beginning.filter(|_| self.is_certain()) {
             Some((dummies, none)) => {

@@ -1,7 +1,7 @@
 //! Writes a program's messages and entries as short texts.
 //!
-//! The judges compare the texts of entries. So an entry has the same text whichever node sends it: the order of its
-//! fields, empty fields and what a leader notes beside the command don't count.
+//! The judges compare entries by their texts, so an entry must have the same text whichever node sends it. Field order,
+//! empty fields and a leader's bookkeeping beside the command are ignored.
 
 use serde_json::{Map, Value};
 
@@ -55,12 +55,12 @@ impl std::fmt::Display for Json<'_> {
     }
 }
 
-/// The index that an entry has in itself, as the program numbers them.
+/// The index stored in an entry, in the program's numbering.
 pub(super) fn own_index(entry: &Value, dialect: &Dialect) -> Option<i64> {
     Fields::of_object(entry.as_object()?, dialect).find(Field::EntryIndex, whole)
 }
 
-/// An entry: an object, or a list of a term and a command. Its term is 0 if it has none.
+/// Reads an entry: an object, or a list of a term and a command. A missing term becomes 0.
 pub(super) fn entry(entry: &Value, index: u64, dialect: &Dialect) -> Entry {
     let (term, what) = match entry {
         Value::Object(object) => {
@@ -89,7 +89,7 @@ fn without_place(entry: &Map<String, Value>, dialect: &Dialect) -> Value {
     entry.iter().filter(is_content).map(|(name, value)| (name.clone(), value.clone())).collect()
 }
 
-/// A command that is no operation of Maelstrom's store.
+/// The text of a command that is not an operation of Maelstrom's store.
 fn words(command: &Value) -> String {
     let text = match command {
         Value::String(text) => excerpt(text, 200),

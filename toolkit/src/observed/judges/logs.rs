@@ -1,8 +1,7 @@
 //! The entries and commit indexes that leaders report in their messages.
 //!
-//! A leader names the terms of the entries that it sends, and of the one before them. Messages can be seen in another
-//! order than they were sent, so nothing here depends on it: entries are compared by the terms of the leaders that
-//! named them.
+//! A leader's message contains the terms of its entries and of the entry before them. Messages can be observed out of
+//! order, so nothing here depends on their order: entries are compared by the terms of the leaders that sent them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,18 +11,18 @@ use crate::check::{Evidence, Property, Violation};
 use crate::observed::message::{Entry, Kind, RaftMessage};
 use crate::raft::{Index, NodeId, Term};
 
-/// Of so many indexes the entries are remembered, the latest. An entry of a later term at an earlier one is still found.
+/// How many of the latest indexes are remembered. An entry of a later term at an older index is still detected.
 const KEPT: usize = 1_000;
 
 /// The observed entries, by index.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Logs {
     entries: BTreeMap<u64, Vec<Named>>,
-    /// How far a leader has said that its log is committed, by its term.
+    /// The highest commit index announced in each term.
     commits: BTreeMap<u64, Commit>,
 }
 
-/// An entry as a leader has named it.
+/// An entry as a leader's message described it.
 #[derive(Clone, Debug)]
 struct Named {
     leader: NodeId,
@@ -31,9 +30,9 @@ struct Named {
     led: u64,
     when: When,
     term: u64,
-    /// What it says, unless only its term was named.
+    /// The content; `None` if the message only gave the term.
     entry: Option<Arc<Entry>>,
-    /// The term of the entry before it, if that was named with it.
+    /// The term of the preceding entry, if the same message gave it.
     before: Option<u64>,
 }
 
@@ -44,11 +43,11 @@ struct Commit {
     when: When,
 }
 
-/// A violation, with what contradicts each other.
+/// A violation, with the facts that contradict each other.
 pub(super) type Found = (Violation, Vec<Contrary>);
 
 impl Logs {
-    /// A leader has sent this.
+    /// Judges a message that a leader has sent.
     pub(super) fn sent(&mut self, when: When, leader: NodeId, message: &RaftMessage) -> Vec<Found> {
         let led = message.term;
         let mut found = Vec::new();
@@ -91,20 +90,20 @@ impl Logs {
         }
         let mut found: Vec<_> = others.iter().filter_map(|it| it.contradicts(at, &named)).collect();
         others.push(named.clone());
-        // Where both entries are known, both are told.
+        // This comes first, so that the report names both entries if both are known.
         found.extend(self.replaced(index));
         found.extend(self.forgotten(at, &named));
         found
     }
 
-    /// An entry of a term at an index that was committed in an earlier one.
+    /// Detects an entry at an index that was committed in a term before the entry's own.
     fn forgotten(&self, at: Index, named: &Named) -> Option<Found> {
         let earlier = self.commits.range(..named.term);
         let (led, commit) = earlier.rev().find(|(_, commit)| commit.index >= at.get())?;
         Some(missing(at, *led, commit, None, named))
     }
 
-    /// A leader says that its log is committed up to here.
+    /// Records and judges the commit index that the leader of term `led` announces.
     fn commits(&mut self, commit: Commit, led: u64) -> Vec<Found> {
         let known = self.commits.get(&led).map_or(0, |known| known.index);
         if commit.index <= known {
@@ -116,7 +115,7 @@ impl Logs {
         indexes.into_iter().flat_map(|index| self.replaced(index)).collect()
     }
 
-    /// The entries at this index of which one was committed, and a later leader has another.
+    /// Detects that an entry at this index was committed, but a later leader has a different one.
     fn replaced(&self, index: u64) -> Vec<Found> {
         let (Some(at), Some(all)) = (Index::new(index), self.entries.get(&index)) else {
             return Vec::new();
@@ -140,7 +139,7 @@ impl Logs {
     }
 }
 
-/// A leader lacks what an earlier one had committed.
+/// The violation for a leader that lacks an entry committed by an earlier leader.
 fn missing(at: Index, led: u64, by: &Commit, first: Option<&Named>, other: &Named) -> Found {
     let evidence = Evidence::Missing { leader: other.leader, term: Term(other.led), index: at };
     let committed = match first {
@@ -159,7 +158,7 @@ impl Commit {
 }
 
 impl Named {
-    /// What it says: `set color blue`.
+    /// The content as a suffix, `: set color blue`; empty if unknown.
     fn words(&self) -> String {
         self.entry.as_ref().map_or(String::new(), |entry| format!(": {}", entry.words()))
     }
@@ -175,7 +174,7 @@ impl Named {
         Contrary { when: self.when, node: Some(self.leader), title, text }
     }
 
-    /// Two entries that can't both be.
+    /// Detects that two descriptions of the entry at one index conflict.
     fn contradicts(&self, at: Index, other: &Self) -> Option<Found> {
         let (property, evidence) = if self.term != other.term {
             if (self.leader, self.led) != (other.leader, other.led) {

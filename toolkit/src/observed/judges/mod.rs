@@ -1,4 +1,4 @@
-//! Whether what was seen breaks a property. Only what the wire and the members' answers prove is judged.
+//! Checks observed events for broken properties. Only violations that messages and members' answers prove are reported.
 
 mod logs;
 mod reports;
@@ -23,43 +23,43 @@ use crate::time::Time;
 /// The judges' state.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Judges {
-    /// Who was first seen to lead each of the latest terms.
+    /// The first leader seen in each of the latest terms.
     leaders: BTreeMap<u64, (NodeId, When)>,
-    /// Whom each process has voted for in the latest terms.
+    /// Each node's vote in the latest terms.
     votes: BTreeMap<(u64, NodeId), (NodeId, When)>,
-    /// Whether candidates ask themselves for their votes, too. Then asking is not yet voting.
+    /// Whether candidates also send RequestVote to themselves. If so, a request does not yet imply a vote for itself.
     asks_itself: bool,
     logs: Logs,
-    /// The properties that something was seen of.
+    /// The properties for which relevant events were observed.
     seen: BTreeSet<Property>,
     /// The first node whose disk was wiped.
     pub(super) wiped: Option<NodeId>,
-    /// The last term and commit index that each process has told in this life.
+    /// The last term and commit index that each process has reported since it started.
     told: BTreeMap<NodeId, (u64, u64, When)>,
     pub(super) linearizability: Linearizability,
     /// The write of each key that was answered last.
     written: BTreeMap<Key, Contrary>,
     /// The requests that may find a value from before the trace.
     early: BTreeSet<RequestId>,
-    /// The keys for which one has: their answers are not judged.
+    /// The keys for which such a value was found. Their answers are not judged.
     inherited: BTreeSet<Key>,
     /// The first violation of each property, the earliest first.
     pub(super) violations: Vec<Broken>,
 }
 
-/// An event of the trace: its time, and how many there were with it.
+/// Identifies an event of the trace: its time, and the number of events up to and including it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct When {
     pub(super) at: Time,
     pub(super) taken: usize,
 }
 
-/// A property that was broken.
+/// A violation found in a trace.
 #[derive(Clone, Debug)]
 pub(super) struct Broken {
     pub(super) when: When,
     pub(super) property: &'static str,
-    /// `None` if only the writer of the trace has seen it.
+    /// `None` if the trace's writer reported the violation, and our judges did not find it.
     pub(super) evidence: Option<Evidence>,
     /// The property, and how it was broken.
     pub(super) sentence: String,
@@ -70,7 +70,7 @@ pub(super) struct Broken {
 }
 
 impl Broken {
-    /// How it was broken, without a full stop.
+    /// Describes the violation, without a period.
     pub(super) fn words(&self) -> String {
         let excuse = |node| {
             format!(
@@ -81,7 +81,7 @@ impl Broken {
     }
 }
 
-/// Something that was seen, and can't be together with something else.
+/// An observed fact that contradicts another.
 #[derive(Clone, Debug)]
 pub(super) struct Contrary {
     when: When,
@@ -132,18 +132,18 @@ const JUDGED: [(Property, &str); 8] = [
 const KEPT: usize = 1_000;
 
 impl Judges {
-    /// A process was started or has ended: it may begin from what is on its disk.
+    /// Forgets the last report of a process that started or ended: it may resume from the older state on its disk.
     pub(super) fn restarts(&mut self, node: NodeId) {
         self.told.remove(&node);
     }
 
-    /// Its disk was wiped: it can't know what it has promised.
+    /// Forgets the votes of a node whose disk was wiped, since the node can't remember them either.
     pub(super) fn forgets(&mut self, node: NodeId) {
         self.votes.retain(|(_, voter), _| *voter != node);
         self.wiped.get_or_insert(node);
     }
 
-    /// What a process says of itself. It is asked one question at a time, so that its answers come in order.
+    /// Judges the status that a process reports. It is polled with one request at a time, so its answers are in order.
     pub(super) fn status(&mut self, when: When, node: NodeId, term: u64, commit: u64) {
         let Some((old_term, old_commit, before)) = self.told.insert(node, (term, commit, when))
         else {
@@ -167,7 +167,7 @@ impl Judges {
         self.keep(when, Violation { property: Property::Monotonic, evidence }, facts);
     }
 
-    /// A member has sent this to another.
+    /// Judges a message between two members.
     pub(super) fn sent(&mut self, when: When, from: NodeId, to: NodeId, message: &RaftMessage) {
         match message.kind {
             // The term is unknown.
@@ -240,14 +240,16 @@ impl Judges {
         self.keep(when, Violation { property: Property::ElectionSafety, evidence }, facts);
     }
 
-    /// A request begins in a cluster with data from an earlier run. Until a write is answered, the key can have any value.
+    /// Marks a request in a cluster with data from an earlier run. Until a write is answered, the key can have any
+    /// value.
     pub(super) fn may_find_old_data(&mut self, request: RequestId, key: Option<&Key>) {
         if key.is_some_and(|key| !self.written.contains_key(key)) {
             self.early.insert(request);
         }
     }
 
-    /// A client was answered; whether an order explains the answer. `words` are the operation, as the script language writes it.
+    /// Judges a client's answer. `has_order` is whether a linearization explains it; `words` is the operation in script
+    /// syntax.
     pub(super) fn answered(
         &mut self,
         when: When,
@@ -292,7 +294,7 @@ impl Judges {
         }
     }
 
-    /// Whether a property has a verdict: all of etcd's have, and of another system those that something was seen of.
+    /// Whether a property gets a verdict: always for etcd, and for other systems once relevant events were observed.
     fn is_judged(&self, property: Property, system: System) -> bool {
         system.is_etcd() || self.seen.contains(&property)
     }
@@ -329,7 +331,7 @@ impl Judges {
 }
 
 impl Contrary {
-    /// A client's answer. `words` are the operation, as the script language writes it.
+    /// A client's answer. `words` is the operation in script syntax.
     pub(super) fn answer(when: When, words: &str, answer: &dyn Display) -> Self {
         let title = format!("`{words}` is answered: {answer}");
         let text = "A client of this cluster got this answer.".to_string();
@@ -350,7 +352,7 @@ fn cause(when: When, node: Option<NodeId>, text: String, kind: CauseKind) -> Cau
 }
 
 impl Cluster {
-    /// A member that says of itself that it leads is a leader as well as one that sends like one.
+    /// Checks election safety by the members' roles, so that self-reported leaders count like those seen sending.
     pub(super) fn judge(&mut self) {
         // A new leader of etcd may report the term before its own, and only its messages correct that.
         if self.system().is_endpoints() {

@@ -1,4 +1,4 @@
-//! What nodes write down about themselves.
+//! Judges the reports that nodes write about their own state.
 
 use super::{Judges, When};
 use crate::observed::{Report, Role};

@@ -5,7 +5,7 @@ use super::{Broken, Judges, When};
 use crate::check::Property;
 use crate::playground::view::Verdict;
 
-/// The properties beside those of the core, with what they demand. The last one replaces any other name.
+/// The properties beyond the core's, with their meanings. The last is the fallback for unknown names.
 const OTHERS: [(&str, &str); 5] = [
     ("echo", "Each answer repeats its request."),
     ("unique-ids", "No id is generated twice."),

@@ -1,4 +1,5 @@
-//! An observation as files and pictures. The trace is played again for the writers that runs use, apart from what is shown.
+//! Exports an observation as files and pictures. A separate replay of the trace feeds the same writers as for simulated
+//! runs.
 
 use std::sync::Arc;
 
@@ -50,7 +51,7 @@ impl Exportable for Observation {
 }
 
 impl Observation {
-    /// Begins to play the events between these two counts again.
+    /// Starts a replay of the events between these two event counts.
     fn replay(&self, from: usize, to: usize) -> Box<TraceReplay> {
         let events = self.events.get(from - self.first()..to - self.first());
         Box::new(TraceReplay {
@@ -112,7 +113,7 @@ impl Moment {
         (*fate == Fate::Arrived && !self.cluster.facts().iter().any(gives_up)).then_some(flight)
     }
 
-    /// The message that was sent with the last event, which is this one.
+    /// The message that `event` sent. It must be the last event applied.
     fn sent(&self, event: &TraceEvent) -> Option<&Flight> {
         let id = match &event.what {
             What::Sent(mail) => mail.id,

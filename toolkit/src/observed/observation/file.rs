@@ -17,14 +17,11 @@ pub const TRACE_MARK: &str = "trace=";
 const VERSION: &str = "1";
 
 impl Observation {
-    /// A trace from a file, at its beginning.
-    ///
-    /// # Errors
-    /// What is wrong with it.
+    /// Opens a trace file, at its beginning.
     pub fn of_file(text: &str) -> Result<Self, Unreadable> {
         let read = if trace::is_own(text) { trace::read } else { readers::read };
         let events = match read(text) {
-            // One that was cut off is played as far as it goes.
+            // Play a truncated trace up to its last complete line.
             Err(Unreadable::Line(line, _)) if line > 1 && line == text.lines().count() => {
                 read(text.trim_end().rsplit_once('\n').map_or("", |(whole, _)| whole))
             }
@@ -33,10 +30,7 @@ impl Observation {
         Self::of_events(events)
     }
 
-    /// A recording of these events, at its beginning.
-    ///
-    /// # Errors
-    /// [`Unreadable::Empty`] if there are none.
+    /// Opens these events as a recording, at its beginning. Fails with [`Unreadable::Empty`] if there are none.
     pub fn of_events(events: Vec<TraceEvent>) -> Result<Self, Unreadable> {
         if events.is_empty() {
             return Err(Unreadable::Empty);
@@ -93,10 +87,7 @@ impl Observation {
         places(text, TRACE_MARK).next().is_some()
     }
 
-    /// The trace in a link, paused at the instant that was shared.
-    ///
-    /// # Errors
-    /// Why the link can't be opened, as a sentence.
+    /// Opens the trace in a link, paused at the instant that was shared. The error is a sentence for the user.
     pub fn of_link(link: &str) -> Result<Self, String> {
         let text = unpack(TRACE_MARK, VERSION, link).map_err(|why| match why {
             Unpackable::NoMark => "this is not a link to a trace".to_string(),

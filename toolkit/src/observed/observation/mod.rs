@@ -1,7 +1,7 @@
-//! A trace as a page shows it: as of now while the cluster goes on, or as of an instant of the past.
+//! A trace as the page shows it: live, or at an instant in the past.
 //!
-//! Every event is taken as it comes. The past is played again from the last keyframe before it; whoever watches it does
-//! not keep the cluster from going on.
+//! Every event is applied as it arrives. A past instant is replayed from the last keyframe before it; looking at the
+//! past does not stop the cluster.
 
 mod console;
 mod export;
@@ -32,39 +32,38 @@ use crate::time::{Duration, RealTime, Time};
 
 pub use file::TRACE_MARK;
 
-/// A keyframe is kept after so many events.
+/// The number of events between two keyframes.
 const STRETCH: usize = 4_000;
 
-/// So many events of a live cluster are kept: an hour of one that is followed by eye has a fifth of it.
+/// How many events of a live cluster are kept. An hour at a speed that people can follow has a fifth as many.
 const EVENTS: usize = 500_000;
 
-/// The least time in which a message is drawn.
+/// A message is drawn for at least this long.
 const SEEN: Duration = Duration::from_millis(150);
 
-/// The longest real time that one step counts: a page that was suspended goes on where it was.
+/// Limits the real time of one step, so that a suspended page resumes where it was.
 const LONGEST_STEP: RealTime = RealTime::from_millis(100);
 
 /// Where a trace comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Source {
-    /// A cluster that goes on, and does what it is asked.
+    /// A running cluster that accepts commands.
     Live,
-    /// A file.
     File,
 }
 
 /// A request that must be passed on to the hub, which runs the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Order {
-    /// Lines of the script language, each done by a control.
+    /// Script lines that come from the page's controls.
     Do(Vec<String>),
-    /// A line that may come too late, which is no problem.
+    /// A line whose failure is ignored, because it may come too late.
     Try(String),
     /// A line that was typed into the console.
     Type(String),
 }
 
-/// All that belongs to an instant.
+/// The complete state at one instant.
 #[derive(Clone, Debug, Default)]
 struct Moment {
     cluster: Cluster,
@@ -87,25 +86,25 @@ pub struct Observation {
     index: EventIndex,
     now: Time,
     playing: bool,
-    /// Whether the past is shown because time was paused, and not to look at it.
+    /// Whether `past` is shown because the user paused, rather than rewound.
     is_pause: bool,
-    /// Whether nobody tells what happens any more.
+    /// Whether the connection to the observer is lost.
     is_lost: bool,
     speed: Speed,
     revision: u64,
     jumps: u64,
-    /// The offset of sentence numbers, so that they only grow for a reader.
+    /// Added to the event log's line numbers, so that they keep growing after a jump.
     numbers: u64,
     console: VecDeque<ConsoleLine>,
     printed: u64,
     permission: Permission,
     explanation: Option<Rc<Explanation>>,
-    /// The operation that the first answer without an order contradicts, once it was searched.
+    /// Caches the operation that contradicts the first non-linearizable answer.
     contradicted: OnceCell<Option<ContraryFact>>,
 }
 
 impl Moment {
-    /// How many events were taken.
+    /// How many events were applied.
     fn taken(&self) -> usize {
         self.cluster.taken
     }
@@ -118,12 +117,12 @@ impl Moment {
     /// The moving parts at an instant before the next event.
     fn motion(&self, now: Time) -> Motion {
         let mut motion = self.cluster.motion(now);
-        // Without a delay a message is there before it can be seen.
+        // A message without latency would arrive before anyone sees it.
         motion.messages.extend(self.traces.brief(now, SEEN));
         motion
     }
 
-    /// Takes an event, and marks it on a timeline.
+    /// Applies an event, and marks it on the timeline.
     fn take_and_mark(&mut self, event: &TraceEvent, index: &mut EventIndex) {
         let violations = self.event_log.broken();
         self.take(event);
@@ -184,7 +183,7 @@ impl Observation {
         self.source
     }
 
-    /// What is observed: `etcd 3.5.1`.
+    /// The name of the observed system: `etcd 3.5.1`.
     pub fn engine(&self) -> &str {
         &self.last.cluster.about.engine
     }
@@ -193,13 +192,13 @@ impl Observation {
         self.last.cluster.system()
     }
 
-    /// How long messages are held that are listed.
+    /// How long messages are held while they are listed.
     pub fn glance(&self) -> Duration {
         self.last.cluster.glance()
     }
 
-    /// Whoever told what happens is gone, or is there again. Meanwhile time stands still, and goes on after
-    /// that unless it was paused.
+    /// Records that the connection to the observer was lost or is back. Time stops meanwhile, and resumes afterward
+    /// unless it was paused.
     pub fn set_lost(&mut self, is_lost: bool) {
         (self.is_lost, self.playing) = (is_lost, !is_lost && self.past.is_none());
         self.revision += 1;
@@ -209,12 +208,12 @@ impl Observation {
         self.is_lost
     }
 
-    /// Takes what was seen since the last call.
+    /// Appends newly observed events.
     pub fn hear(&mut self, events: Vec<TraceEvent>) {
         // A page that connects late jumps to now, without a report of every earlier event.
         self.jumps += u64::from(self.events.is_empty());
         for event in events {
-            // Another cluster has begun in the place of the one that was watched.
+            // A new cluster has replaced the observed one.
             if matches!(event.what, What::Begun(_)) && !self.events.is_empty() {
                 let console = std::mem::take(&mut self.console);
                 let (jumps, printed) = (self.jumps + 1, self.printed);
@@ -237,7 +236,7 @@ impl Observation {
         self.revision += 1;
     }
 
-    /// Forgets the earlier half: it is too long ago.
+    /// Drops the older half of the events.
     fn forget_half(&mut self) {
         let Some(middle) = self.keyframes.get(self.keyframes.len() / 2).map(Moment::taken) else {
             return;
@@ -280,7 +279,7 @@ impl Observation {
             self.past.iter_mut().for_each(|past| past.take(&event));
             self.revision += 1;
             if self.source == Source::File && self.shown().event_log.broken() > violations {
-                // As a run does, it stops where a property breaks.
+                // Stop at a violation, as a simulated run does.
                 (self.playing, self.now) = (false, self.shown().cluster.now());
                 return;
             }
@@ -290,10 +289,7 @@ impl Observation {
         }
     }
 
-    /// Does what the user asks, or returns what has to be passed on.
-    ///
-    /// # Errors
-    /// Why it can't be done, as a sentence.
+    /// Handles a user's input, or returns it for the hub. The error is a sentence for the user.
     #[inline(never)]
     pub fn apply(&mut self, input: Input) -> Result<Option<Order>, String> {
         self.revision += 1;
@@ -357,14 +353,14 @@ impl Observation {
             self.system().check_action(action).map_err(|unable| unable.to_string())?;
         }
         if self.is_pause {
-            // What comes of it is now.
+            // The action's effects happen in the present, so return there.
             self.playing = true;
             self.go_to_end();
         }
         Ok(Some(Order::Do(actions.iter().map(ToString::to_string).collect())))
     }
 
-    /// Whether something can be done: not to what is over.
+    /// Fails unless the page shows the present of a live cluster: the past can't be changed.
     fn check_present(&self) -> Result<(), String> {
         Err(match self.source {
             Source::File => "this is a recording, so you can't change it",
@@ -388,7 +384,7 @@ impl Observation {
         self.first() + self.events.partition_point(|event| event.at <= at)
     }
 
-    /// Shows the state after so many events, and pauses there.
+    /// Shows the state after `taken` events, and pauses there.
     fn go_to_event(&mut self, taken: usize) {
         let Some(moment) = self.moment(taken.clamp(self.first(), self.last.taken())) else {
             return;
@@ -398,7 +394,7 @@ impl Observation {
         self.shows(Some(moment));
     }
 
-    /// The state after so many events, unless it was forgotten.
+    /// The state after `taken` events, unless those were dropped.
     fn moment(&self, taken: usize) -> Option<Moment> {
         let before = self.keyframes.partition_point(|keyframe| keyframe.taken() <= taken);
         let mut moment = self.keyframes.get(before.checked_sub(1)?)?.clone();
@@ -423,7 +419,7 @@ impl Observation {
         }
     }
 
-    /// Another instant is shown: its sentences get new numbers.
+    /// Switches to another instant. Its event log gets new line numbers.
     fn shows(&mut self, past: Option<Moment>) {
         let next = self.numbers + self.shown().event_log.numbers().end;
         (self.past, self.is_pause) = (past, false);

@@ -17,11 +17,12 @@ use crate::raft::NodeId;
 use crate::script::complete;
 use crate::time::Time;
 
-/// For so many events after it was sent, a message can be read.
+/// A message's card can be opened for this many events after it was sent.
 const READABLE: usize = 20_000;
 
 impl Observation {
-    /// A fast message ends before a click can hold it. One that somebody has held or dropped was seen to its end.
+    /// The card of a message that ended before a click could hold it. `None` for held or dropped messages: the user saw
+    /// those end.
     fn just_ended(&self, id: u64) -> Option<MessageDetail> {
         let before = self.events.get(..self.shown().taken() - self.first())?;
         let mut end = "it has ended";
@@ -141,7 +142,7 @@ impl ViewSource for Observation {
         self.index.charts(self.end())
     }
 
-    /// Of all properties that the trace has judged, also if nothing of them was seen until the instant that is shown.
+    /// Lists all properties judged in the whole trace, even those without relevant events before the shown instant.
     fn verdicts(&self) -> Vec<Verdict> {
         let broken = self.shown().cluster.broken();
         let as_of_now = |it: Verdict| Verdict {
@@ -151,7 +152,7 @@ impl ViewSource for Observation {
         self.last.cluster.verdicts().into_iter().map(as_of_now).collect()
     }
 
-    /// Some may break only after the instant that is shown.
+    /// Includes violations after the shown instant.
     fn contradictions(&self) -> Vec<Contradiction> {
         self.all_contradictions()
     }

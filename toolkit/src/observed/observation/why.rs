@@ -36,7 +36,7 @@ impl Observation {
         self.explanation.insert(Rc::new(Explanation { question, at, answer, unseen })).clone()
     }
 
-    /// When a property breaks, which may be after the instant that is shown, and the event of that.
+    /// The time and the causal event of a property's violation, which may come after the shown instant.
     fn why_broken(&self, property: &str) -> Option<(Time, Why)> {
         let judges = &self.last.cluster.judges;
         let broken = judges.violations.iter().find(|it| it.property == property)?;
@@ -69,7 +69,7 @@ impl Observation {
         | Evidence::TwoVotes { .. }
         | Evidence::NoOrder { .. } = evidence
         {
-            // The cause says all that the fact says.
+            // The causes already state the fact.
             return causes;
         }
         let detail =
@@ -77,15 +77,15 @@ impl Observation {
         vec![Happening::last(made_by.spot.position, detail, CauseKind::Server, causes)]
     }
 
-    /// The fewest operations that no order explains, if linearizability is broken at the instant that is shown.
+    /// A minimal set of non-linearizable operations, if linearizability is broken at the shown instant.
     pub fn operations_without_order(&self) -> Vec<Bar> {
         let mut violations = self.shown().cluster.judges.violations.iter();
         let broken = violations.find(|it| it.property == Property::Linearizability.name());
         broken.map_or(Vec::new(), |it| self.without_order_after(it.when.taken))
     }
 
-    /// The judges name the last write before an answer without an order, which may be concurrent with it. Here it gives way
-    /// to one of the operations that really contradict that answer.
+    /// For a non-linearizable answer, the judges name the last write before it, which may be merely concurrent. This
+    /// replaces that write with an operation that really contradicts the answer.
     pub(super) fn all_contradictions(&self) -> Vec<Contradiction> {
         let mut all = self.last.cluster.judges.contradictions();
         if let Some(found) =
@@ -98,7 +98,7 @@ impl Observation {
         all
     }
 
-    /// Of the operations without an order after this event, the one that was answered last before it.
+    /// Among the operations that are non-linearizable after this event, the last one answered before it.
     fn contradicted_by(&self, taken: usize) -> Option<ContraryFact> {
         let bars = self.without_order_after(taken);
         let before = self.events.get(..taken.checked_sub(self.first() + 1)?)?;

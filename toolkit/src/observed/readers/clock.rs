@@ -1,21 +1,21 @@
-//! The time of a line, in microseconds, however its logger writes it.
+//! Parses the timestamps of log lines, in many loggers' formats, to microseconds.
 
 use serde_json::Value;
 
 pub(super) const SECOND: u64 = 1_000_000;
 pub(super) const DAY: u64 = 86_400 * SECOND;
 
-/// How far into a line its time can begin, in bytes.
+/// A timestamp must begin within this many bytes of a line's start.
 const HEAD: usize = 160;
 
 const MONTHS: [&[u8]; 12] = [
     b"Jan", b"Feb", b"Mar", b"Apr", b"May", b"Jun", b"Jul", b"Aug", b"Sep", b"Oct", b"Nov", b"Dec",
 ];
 
-/// The year of dates without one. It has a leap day.
+/// The year assumed for dates without one: a leap year.
 const SOME_YEAR: i64 = 1972;
 
-/// The time of a line: that of its JSON, or else the most complete one at its beginning.
+/// The line's JSON timestamp, or else the most complete timestamp near its start.
 pub(super) fn of_line(line: &str) -> Option<u64> {
     let in_json = ["\"ts\":", "\"@timestamp\":"].into_iter().find_map(|key| {
         let value = line.split_once(key)?.1.split([',', '}']).next()?;
@@ -32,7 +32,8 @@ pub(super) fn of_json(time: &Value) -> Option<u64> {
         _ => return None,
     };
     match number.as_u64() {
-        // By its size a time of these years, in seconds and so on; a small one counts from the start of a program.
+        // The magnitude of a present-day Unix time reveals its unit. Small numbers are nanoseconds since the program
+        // started.
         Some(secs @ 1_400_000_000..=9_999_999_999) => Some(secs * SECOND),
         Some(millis @ 1_400_000_000_000..=9_999_999_999_999) => Some(millis * 1_000),
         Some(micros @ 1_400_000_000_000_000..=9_999_999_999_999_999) => Some(micros),
@@ -41,7 +42,7 @@ pub(super) fn of_json(time: &Value) -> Option<u64> {
     }
 }
 
-/// A number of units that last so many microseconds.
+/// Converts `count` units of `unit` microseconds each to microseconds.
 pub(super) fn scaled(count: f64, unit: f64) -> Option<u64> {
     let micros = (count * unit).round();
     (0.0..1e17).contains(&micros).then_some(micros as u64)
@@ -54,7 +55,8 @@ fn of_text(text: &str) -> Option<u64> {
     stamps.rev().max_by_key(|(completeness, _)| *completeness).map(|(_, micros)| micros)
 }
 
-/// The time whose hours begin here, as in `2024-04-05T17:08:49.602+02:00` or `Apr  5 17:08:49`, and how complete it is.
+/// Parses a timestamp whose hours begin at `at`, as in `2024-04-05T17:08:49.602+02:00` or `Apr  5 17:08:49`. Returns a
+/// score for its completeness, and the time.
 fn stamp(text: &[u8], at: usize) -> Option<(u8, u64)> {
     if text.get(at + 2) != Some(&b':') || text.get(at + 5) != Some(&b':') {
         return None;
@@ -76,7 +78,7 @@ fn stamp(text: &[u8], at: usize) -> Option<(u8, u64)> {
     Some((completeness, u64::try_from(seconds * 1_000_000 + micros).ok()?))
 }
 
-/// The date at the end of a text: 2 with its year and 1 without, and its days since 1970.
+/// Parses the date at the end of a text. Returns a score (2 with a year, 1 without) and the days since 1970.
 fn day_before(text: &[u8]) -> Option<(u8, i64)> {
     let with_year = || {
         let date = text.last_chunk::<11>()?;
@@ -90,7 +92,7 @@ fn day_before(text: &[u8]) -> Option<(u8, i64)> {
     })
 }
 
-/// Days since 1970, by years that begin in March: then a leap day is the last one.
+/// Days since 1970. Years are counted from March, so that a leap day is the last day of its year.
 fn days(year: i64, month: i64, day: i64) -> i64 {
     let (year, month) = if month > 2 { (year, month - 3) } else { (year - 1, month + 9) };
     365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + day - 719_469

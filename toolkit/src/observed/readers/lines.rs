@@ -1,4 +1,4 @@
-//! The lines of files, and what programs that collect logs put before them.
+//! Splits log files into lines, and handles the prefixes that log collectors add.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +15,7 @@ pub(super) fn lines(file: usize, text: &str) -> impl Iterator<Item = Place<'_>> 
     trimmed.filter(|it| !it.text.is_empty() && !it.text.starts_with('#'))
 }
 
-/// Files that were joined have a byte order mark in the middle.
+/// Includes the byte order mark, which concatenated files have in the middle.
 fn is_blank(letter: char) -> bool {
     letter.is_whitespace() || letter == '\u{feff}'
 }
@@ -52,7 +52,7 @@ pub(super) fn origin(line: &str) -> Option<&str> {
     None
 }
 
-/// The name of a file without its folder and its ending.
+/// The name of a file without its folder and extension.
 pub(super) fn stem(file: &str) -> &str {
     let name = file.rsplit(['/', '\\']).next().unwrap_or(file);
     name.split('.').next().filter(|stem| !stem.is_empty()).unwrap_or(name)
@@ -73,7 +73,7 @@ pub(super) fn tidy(line: &str, tidy: &mut String) {
     }
 }
 
-/// The beginning of a text, for the event log and for terminals.
+/// Truncates a text and removes control characters, for the event log and terminals.
 pub(super) fn shown(text: &str) -> String {
     text.trim().chars().filter(|it| !it.is_control()).take(SHOWN).collect()
 }

@@ -1,8 +1,9 @@
-//! Reads what people already have as a trace: logs of etcd, of hashicorp/raft and of MIT's course, the trace of etcd's raft
-//! library, and a trace that any program can write in a few lines. `docs/your-own-system.md` describes them.
+//! Converts existing logs to a trace: logs of etcd, of hashicorp/raft and of MIT's course, the trace of etcd's raft
+//! library, and a simple format that any program can write with a few lines of code. `docs/your-own-system.md`
+//! describes them.
 //!
-//! A reader in `formats/` turns lines into statements (`statement.rs`). `story/` puts those of all nodes into one order,
-//! and makes the events of a trace of them.
+//! A reader in `formats/` turns lines into statements (`statement.rs`). `story/` merges the statements of all nodes
+//! into one order, and turns them into trace events.
 
 mod clock;
 mod formats;
@@ -18,7 +19,7 @@ use self::story::{Story, Teller};
 use super::trace::{MOST_BYTES, TraceEvent, Unreadable, What};
 use super::{Cluster, Dialect};
 
-/// A file, by the name that messages use for it.
+/// A log file, with the name that error messages use for it.
 #[derive(Clone, Copy, Debug)]
 pub struct LogFile<'a> {
     pub name: &'a str,
@@ -32,8 +33,8 @@ pub struct Options {
     pub patterns: Option<Patterns>,
     /// The names in a program's messages.
     pub dialect: Dialect,
-    /// Which run is taken, from 1, if the files have several. Without it, the first that violates a property, else the first
-    /// whose test has failed, else the last.
+    /// The run to import, counted from 1, if the files have several. The default is the first that violates a property,
+    /// else the first whose test failed, else the last.
     pub run: Option<usize>,
 }
 
@@ -41,7 +42,7 @@ pub struct Options {
 #[derive(Clone, Debug)]
 pub struct Import {
     pub events: Vec<TraceEvent>,
-    /// What the files are: `logs of etcd`.
+    /// The name of the format: `logs of etcd`.
     pub format: &'static str,
     /// The number of each node, and its name in the files.
     pub nodes: Vec<(u32, String)>,
@@ -51,7 +52,7 @@ pub struct Import {
     pub notes: Vec<String>,
 }
 
-/// Why files give no trace.
+/// Why files could not be imported.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Refused {
     /// No line was understood.
@@ -61,7 +62,7 @@ pub enum Refused {
         line: usize,
         why: String,
     },
-    /// The files have only so many runs.
+    /// The requested run does not exist. Contains the number of runs.
     NoSuchRun(usize),
 }
 
@@ -83,10 +84,7 @@ pub fn is_log(text: &str) -> bool {
     Format::of(text).is_some()
 }
 
-/// Reads one file.
-///
-/// # Errors
-/// The first line that can't be read, or that there is none.
+/// Reads one file. Fails at the first unreadable line, or if no line is understood.
 pub fn read(text: &str) -> Result<Vec<TraceEvent>, Unreadable> {
     if text.len() > MOST_BYTES {
         return Err(Unreadable::TooLong);
@@ -98,10 +96,8 @@ pub fn read(text: &str) -> Result<Vec<TraceEvent>, Unreadable> {
     }
 }
 
-/// Merges the files of one cluster. All have the format of the first that has one.
-///
-/// # Errors
-/// The first line that can't be read, or that there is none.
+/// Merges the files of one cluster, all in the first format that is recognized. Fails at the first unreadable line, or
+/// if no line is understood.
 pub fn import(files: &[LogFile<'_>], options: &Options) -> Result<Import, Refused> {
     let format = options.patterns.clone().map(Format::Table);
     let format = format.or_else(|| files.iter().find_map(|file| Format::of(file.text)));

@@ -1,10 +1,10 @@
-//! What a line says, in the same terms for all formats.
+//! The content of log lines, independent of their format.
 
 use crate::cluster::MAX_NODES;
 use crate::observed::trace::{Fate, Told};
 use crate::observed::{Kind, RaftMessage, Report, Role};
 
-/// A node, by the place of its name in [`Book::names`].
+/// A node, as the index of its name in [`Book::names`].
 pub(super) type Name = u32;
 
 /// A line of a file.
@@ -16,7 +16,7 @@ pub(super) struct Place<'a> {
     pub(super) text: &'a str,
 }
 
-/// One thing that a node says in a line.
+/// One fact that a node states in a line.
 #[derive(Debug)]
 pub(super) struct Statement<'a> {
     pub(super) place: Place<'a>,
@@ -28,33 +28,33 @@ pub(super) struct Statement<'a> {
 
 #[derive(Clone, Debug)]
 pub(super) enum Fact {
-    /// Its process starts; with an empty disk, or not as far as the line tells.
+    /// The node's process starts. `is_empty` is true only if the line shows an empty disk.
     Starts {
         is_empty: bool,
     },
     Ends,
-    /// Lines may be missing here, or it may have restarted.
+    /// Lines may be missing here, or the node may have restarted.
     Gap,
-    /// Its state. The nodes in it are names.
+    /// The node's state. Nodes in the report are [`Name`]s, not yet numbers.
     State(Box<Report>),
-    /// It sends a message, which ends so unless its receiver mentions it.
+    /// The node sends a message, which has this fate unless the receiver logs it.
     Sends(Box<Letter>, Fate),
-    /// It sends a message in a program's own JSON.
+    /// The node sends a message in a program's own JSON.
     Writes {
         to: Name,
         body: String,
         fate: Fate,
     },
-    /// It receives a message. A proof shows that the message was sent, even if its sender does not mention it.
+    /// The node receives a message. With `is_proof`, it counts as sent even if the sender does not log it.
     Receives {
         letter: Box<Letter>,
         is_proof: bool,
     },
-    /// A node has at least this standing. Nodes repeat old changes when they start.
+    /// A node has reached at least this membership status. Nodes replay old changes when they start.
     Member(Name, Standing),
-    /// These are all members from now on.
+    /// The complete membership from here on.
     Members(Vec<(Name, Standing)>),
-    /// A client asks it. `action` is a line of the script language.
+    /// A client sends the node a request. `action` is a script line.
     Asked {
         request: u64,
         action: String,
@@ -65,7 +65,7 @@ pub(super) enum Fact {
     },
     /// Words for the event log.
     Prints(String),
-    /// It was taken back.
+    /// A retracted statement.
     Nothing,
 }
 
@@ -76,7 +76,7 @@ pub(super) struct Letter {
     pub(super) message: RaftMessage,
 }
 
-/// How far a node has come as a member.
+/// A node's membership status, in the order in which it can advance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Standing {
     /// It belongs to the cluster, with or without a vote.
@@ -99,7 +99,7 @@ impl Fact {
         Self::Receives { letter: Box::new(Letter { peer, message }), is_proof }
     }
 
-    /// The term that its speaker says it leads; 0 if the term is unknown.
+    /// The term that the speaker claims to lead, if any; 0 if the term is unknown.
     pub(super) fn leads(&self) -> Option<u64> {
         match self {
             Self::State(it) if it.role == Some(Role::Leader) => Some(it.term.unwrap_or_default()),
@@ -107,7 +107,7 @@ impl Fact {
         }
     }
 
-    /// The other nodes that it names.
+    /// The other nodes that the fact mentions.
     pub(super) fn names(&self) -> Vec<Name> {
         match self {
             Self::State(report) => report.vote.into_iter().chain(report.leader).collect(),
@@ -134,15 +134,15 @@ pub(super) struct Run<'a> {
     pub(super) statements: Vec<Statement<'a>>,
 }
 
-/// Everything that the files say.
+/// All statements parsed from the files.
 #[derive(Debug)]
 pub(super) struct Book<'a> {
     pub(super) names: Vec<String>,
     /// The first one has the lines that no title precedes in their file.
     pub(super) runs: Vec<Run<'a>>,
-    /// The number of lines that said something, by file.
+    /// The number of understood lines in each file.
     pub(super) understood: Vec<usize>,
-    /// What a reader should know about the result, in sentences.
+    /// Remarks on the result for the user, as sentences.
     pub(super) notes: Vec<String>,
     /// The first line that can't be read, and why.
     pub(super) mistake: Option<(Place<'a>, String)>,
@@ -170,7 +170,7 @@ impl<'a> Book<'a> {
         known.unwrap_or(self.names.len() - 1) as Name
     }
 
-    /// Writes down what a node says in a line.
+    /// Records the facts that a node states in a line.
     pub(super) fn say(
         &mut self,
         (place, at): (Place<'a>, Option<u64>),
@@ -191,7 +191,7 @@ impl<'a> Book<'a> {
         self.run_at(title);
     }
 
-    /// The run of a line, which thereby counts as understood.
+    /// Returns the run that a line belongs to, and counts the line as understood.
     pub(super) fn run_at(&mut self, place: Place<'a>) -> &mut Run<'a> {
         if self.last != (place.file, place.line) {
             self.last = (place.file, place.line);

@@ -1,4 +1,4 @@
-//! Reading what a script waits for, and how it says that things must be.
+//! Parses `wait` and `expect`.
 
 use winnow::prelude::ModalResult;
 use winnow::stream::Stream;
@@ -145,7 +145,7 @@ fn commit(input: In<'_, '_>) -> ModalResult<Expect> {
     Ok(Expect::Commit { index, bound, on: scope(input)? })
 }
 
-/// `at least` or `at most`, if one of them comes next. `what` is told where something else follows `at`.
+/// Parses an optional `at least` or `at most`. `what` describes the expected input if another word follows `at`.
 fn bound(input: In<'_, '_>, what: &'static str) -> ModalResult<Bound> {
     if !optional(input, "at") {
         return Ok(Bound::Exactly);

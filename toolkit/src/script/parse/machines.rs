@@ -1,4 +1,4 @@
-//! Reading what is done to a single machine: its process, disk, clock and processor.
+//! Parses actions on a single machine: its process, disk, clock and processor.
 
 use winnow::prelude::ModalResult;
 
@@ -11,7 +11,7 @@ use super::{act, act_all};
 use crate::cluster::{Action, ClockChange, DiskState, Status};
 use crate::raft::NodeId;
 
-/// An action that is said with a node alone.
+/// Parses an action whose only argument is a node.
 pub(in crate::script) fn on_node(
     action: fn(NodeId) -> Action,
     input: In<'_, '_>,
@@ -19,8 +19,8 @@ pub(in crate::script) fn on_node(
     node(input).map(action).map(act)
 }
 
-/// An action that is said with one node or several, or with `all` to which it can be done. The command's name is
-/// for the sentence that there is none.
+/// Parses an action on one or more nodes, or on `all` that it applies to. The command's name is for the error if there
+/// are none.
 pub(in crate::script) fn on_nodes(
     (command, action): (&'static str, fn(NodeId) -> Action),
     can_be_done: fn(Status) -> bool,
@@ -37,7 +37,7 @@ pub(in crate::script) fn kill(input: In<'_, '_>) -> ModalResult<Command> {
     Ok(act_all(nodes.into_iter().map(action).collect()))
 }
 
-/// The nodes that a command is about; `next` is expected where another one could stand.
+/// Parses a command's nodes; `next` describes the expected input after the first.
 fn several(
     (command, next): (&'static str, &'static str),
     can_be_done: fn(Status) -> bool,

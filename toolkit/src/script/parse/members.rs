@@ -1,4 +1,4 @@
-//! Reading the commands that change who belongs to the cluster.
+//! Parses the commands that change the membership.
 
 use winnow::prelude::ModalResult;
 
@@ -32,7 +32,7 @@ pub(in crate::script) fn demote(input: In<'_, '_>) -> ModalResult<Command> {
     change(input, Action::Demote(node), Change::Demote(node))
 }
 
-/// A change of the membership: an action of its own, or the visitor's request to the server that is named.
+/// A membership change: a direct action or, with `via`, the user's request to that node.
 fn change(input: In<'_, '_>, action: Action, change: Change) -> ModalResult<Command> {
     if !optional(input, "via") {
         return Ok(in_background(input, action));
@@ -45,7 +45,7 @@ fn change(input: In<'_, '_>, action: Action, change: Change) -> ModalResult<Comm
 /// The words that end a list of nodes, beside the end of the command.
 const AFTER_NODES: [&str; 5] = ["&", "via", "on", "for", "torn"];
 
-/// One node or several: what is expected in the place of the first, and of each that may follow.
+/// Parses one or more nodes. `first` and `next` describe the expected input for errors.
 pub(super) fn nodes(
     input: In<'_, '_>,
     first: &'static str,

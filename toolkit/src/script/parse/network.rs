@@ -1,4 +1,4 @@
-//! Reading what is done to the network: its sides, its links, and messages in flight.
+//! Parses actions on the network: partitions, links, and messages in flight.
 
 use winnow::prelude::ModalResult;
 use winnow::stream::Stream;
@@ -48,7 +48,7 @@ pub(in crate::script) fn delay(input: In<'_, '_>) -> ModalResult<Command> {
     Ok(act(Action::Mail { which, handling: Handling::Delay(duration(input)?) }))
 }
 
-/// What is done to a message, where that says no more than its name.
+/// Parses an action on a message that needs no further arguments.
 pub(in crate::script) fn mail(handling: Handling, input: In<'_, '_>) -> ModalResult<Command> {
     Ok(act(Action::Mail { which: which(input)?, handling }))
 }
@@ -79,7 +79,7 @@ fn arrow(input: In<'_, '_>) -> ModalResult<(NodeId, NodeId)> {
     Ok((from, node(input)?))
 }
 
-/// One way of a link, or both.
+/// Parses one direction of a link, or both.
 fn ways(input: In<'_, '_>) -> ModalResult<Vec<(NodeId, NodeId)>> {
     skip_space(input);
     if let Some((one, other)) = joined(input, &BOTH) {
@@ -97,7 +97,7 @@ fn ways(input: In<'_, '_>) -> ModalResult<Vec<(NodeId, NodeId)>> {
     Ok(vec![(one, node(input)?)])
 }
 
-/// A message by its kind and its way, or by its number.
+/// Parses a message, given by its kind and link or by its number.
 fn which(input: In<'_, '_>) -> ModalResult<Which> {
     enum Named {
         Kind(MessageKind),

@@ -1,4 +1,4 @@
-//! Reading a repetition: the one place where `;` parts commands.
+//! Parses `repeat`, the only place where `;` separates commands.
 
 use winnow::prelude::ModalResult;
 use winnow::stream::Stream;
@@ -7,10 +7,10 @@ use super::super::{Command, Repeat};
 use super::command;
 use super::words::{In, comes, expected, skip_space, word};
 
-/// The most commands that a line can stand for.
+/// The most commands that a line can expand to.
 const MOST: usize = 1_000;
 
-/// What is no part of a repetition: another one, what begins a run or belongs to a recording, and what only tells.
+/// Commands that are not allowed inside `repeat`.
 const OUTSIDE: [&str; 5] = ["repeat", "cluster", "at", "why", "help"];
 
 pub(in crate::script) fn repeat(input: In<'_, '_>) -> ModalResult<Command> {
@@ -34,7 +34,7 @@ pub(in crate::script) fn repeat(input: In<'_, '_>) -> ModalResult<Command> {
     Ok(Command::Repeat(Repeat { times, commands }))
 }
 
-/// The commands up to the brace, which is taken too.
+/// Parses the commands up to and including the closing brace.
 fn commands(input: In<'_, '_>) -> ModalResult<Vec<Command>> {
     let mut commands = Vec::new();
     loop {

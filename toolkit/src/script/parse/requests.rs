@@ -1,4 +1,4 @@
-//! Reading clients' requests: the four about a key, also those of a named client, and `curl`.
+//! Parses clients' requests: the four operations on a key, also with `as CLIENT`, and `curl`.
 
 use winnow::prelude::ModalResult;
 
@@ -11,17 +11,17 @@ use crate::cluster::{Action, Consistency, Operation};
 use crate::raft::NodeId;
 use crate::store::{self, ClientId};
 
-/// What is asked, and the server that is named to be asked.
+/// An operation, and the node to send it to, if one is named.
 pub(in crate::script) type Asked = (Operation, Option<NodeId>);
 
 /// Reads what comes after a request's name.
 pub(in crate::script) type ReadAsked = fn(In<'_, '_>) -> ModalResult<Asked>;
 
-/// The requests that are about a key: what a named client can ask.
+/// The requests about a key, which are all that a named client can send.
 pub(in crate::script) const ABOUT_KEYS: [(&str, ReadAsked); 4] =
     [("set", set), ("get", get), ("delete", delete), ("cas", cas)];
 
-/// A request of the visitor's own client.
+/// A request of the user's own client.
 pub(in crate::script) fn own(asked: ReadAsked, input: In<'_, '_>) -> ModalResult<Command> {
     request(ClientId::YOU, asked, input)
 }
@@ -66,7 +66,7 @@ fn write(input: In<'_, '_>, command: store::Command) -> ModalResult<Asked> {
     Ok((Operation::Write(command), via))
 }
 
-/// How strong a read is, if it is said.
+/// Parses an optional consistency level.
 fn consistency(input: In<'_, '_>) -> Consistency {
     let named = Consistency::ALL.into_iter().find(|mode| optional(input, mode.name()));
     named.unwrap_or_default()

@@ -1,5 +1,4 @@
-//! Reading how servers behave from now on, and what happens of its own accord: snapshots, timing, rules, the
-//! background workload, faults at random.
+//! Parses settings and background activity: snapshots, timing, rules, programs, the workload, and random faults.
 
 use winnow::prelude::ModalResult;
 

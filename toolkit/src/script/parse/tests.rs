@@ -54,11 +54,11 @@ fn a_line_is_read_as_people_write_it() {
     }
     assert_eq!(parse_line("```kvorum"), Ok(None), "a fence around a script in a chat");
     assert_eq!(parse_line("```"), Ok(None));
-    // A thousand, or one: nobody can tell.
+    // Ambiguous: a thousand seconds, or one.
     assert!(parse_line("wait 1,000s").is_err());
 }
 
-/// What looks like something that people write is printed so that it is read as what it is.
+/// Values that resemble the lenient input forms are printed so that they parse back unchanged.
 #[test]
 fn whatever_is_stored_is_read_as_it_is_printed() {
     for text in [
@@ -94,7 +94,7 @@ fn a_recorded_path_keeps_its_escapes() {
     assert!(value(parse_line(LINE).unwrap()).contains("\"C:\\\\temp\""), "a backslash");
 }
 
-/// Lines that can't be read, and what is said of them.
+/// Invalid lines and their error messages.
 const MISTAKES: &[(&str, &str)] = &[
     (
         "klil n1",

@@ -1,4 +1,4 @@
-//! Reading single values: nodes, numbers, times, chances, and what stands for them.
+//! Parses single values: nodes, numbers, times and probabilities.
 
 use winnow::prelude::ModalResult;
 
@@ -14,7 +14,7 @@ pub(in crate::script) fn node(input: In<'_, '_>) -> ModalResult<NodeId> {
     node_or(input, "a node such as n1")
 }
 
-/// A node, where something else could stand too: all of which is `what`.
+/// Parses a node where other input is allowed too; `what` describes all of it for errors.
 pub(in crate::script) fn node_or(input: In<'_, '_>, what: &'static str) -> ModalResult<NodeId> {
     leader(input).unwrap_or_else(|| word(input, what, read_node))
 }
@@ -108,7 +108,7 @@ pub(in crate::script) fn rate(input: In<'_, '_>) -> ModalResult<Rate> {
     })
 }
 
-/// How wrong a calendar is: a time, or a time after a minus.
+/// A clock's offset: a time, with a minus if the clock is behind.
 pub(in crate::script) fn offset(input: In<'_, '_>) -> ModalResult<Offset> {
     measured(input, "a time such as 2s or -2s", |text| match text.strip_prefix(['-', '–']) {
         Some(behind) => read_duration(behind).map(Offset::Behind),

@@ -11,24 +11,24 @@ use winnow::token::{any, none_of, take_till, take_while};
 
 use super::super::names::{Names, Nobody};
 
-/// What is left of a line, and how it is read.
+/// The rest of a line, with the parser's state.
 pub(in crate::script) type Words<'i> = Stateful<&'i str, Reading>;
 
-/// The words that a parser takes from.
+/// The input of a parser.
 pub(in crate::script) type In<'a, 'i> = &'a mut Words<'i>;
 
-/// How a line is read.
+/// The parser's state.
 #[derive(Clone, Debug, Default)]
 pub(in crate::script) struct Reading {
-    /// What `leader` and `all` stand for.
+    /// How `leader` and `all` are resolved.
     pub(in crate::script) names: Names,
-    /// Whether one of them was read whose servers are not known yet.
+    /// Whether an alias was parsed whose nodes are not known yet.
     pub(in crate::script) stands_in: bool,
-    /// The name that stands for nobody.
+    /// The alias that matched no node.
     pub(in crate::script) nobody: Option<Nobody>,
     /// Whether the words are inside of braces, where `;` and `}` end a command.
     pub(in crate::script) in_braces: bool,
-    /// Whether the words were written by this program, and not by a person.
+    /// Whether Kvorum wrote the line, rather than a person.
     pub(in crate::script) is_recorded: bool,
 }
 
@@ -67,7 +67,7 @@ pub(in crate::script) fn word<T>(
     Err(expected(input, if is_open { "a closing quote" } else { what }))
 }
 
-/// What measures consist of: `5 ms .. 15 ms`.
+/// The characters of quantities and their ranges: `5 ms .. 15 ms`.
 const OF_MEASURES: &str = "0123456789.,%-–…msuµ";
 
 /// The next word with its unit, read by `read`; also where people write spaces in it.
@@ -76,7 +76,7 @@ pub(in crate::script) fn measured<T>(
     what: &'static str,
     read: impl Fn(&str) -> Option<T>,
 ) -> ModalResult<T> {
-    /// `5 ms .. 15 ms`.
+    /// Enough for `5 ms .. 15 ms`.
     const MOST_WORDS: usize = 5;
     skip_space(input);
     let (start, mut text, mut found) = (input.checkpoint(), String::new(), None);
@@ -177,12 +177,12 @@ fn token<'i>(input: In<'_, 'i>) -> ModalResult<Cow<'i, str>> {
     bare.map(Cow::Borrowed).parse_next(input)
 }
 
-/// `"`, or what word processors make of it: “English”, „German“, «French» and »Danish«.
+/// `"`, or the quotes that word processors substitute: “English”, „German“, «French» and »Danish«.
 fn is_quote(character: char) -> bool {
     matches!(character, '"' | '“' | '”' | '„' | '‟' | '«' | '»')
 }
 
-/// A text between single quotes or backticks, if they end it: `it's` and `'tis` have none.
+/// A text in single quotes or backticks. The closing quote must end a word, so `it's` and `'tis` are not quoted.
 fn single_quoted<'i>(input: In<'_, 'i>) -> Option<&'i str> {
     let first = input.input.chars().next()?;
     let last = match first {
@@ -203,8 +203,8 @@ fn single_quoted<'i>(input: In<'_, 'i>) -> Option<&'i str> {
     Some(&inside[..end])
 }
 
-/// A path of Windows in quotes, such as `"C:\temp"`, whose backslashes are no escapes. Whoever knows of escapes writes
-/// `"C:\\temp"`, and so does this program.
+/// A quoted Windows path, such as `"C:\temp"`, whose backslashes are not escapes. The escaped form `"C:\\temp"`, which
+/// Kvorum writes, is left to `quoted`.
 fn path<'i>(input: In<'_, 'i>) -> Option<&'i str> {
     let (path, rest) = input.input.strip_prefix('"')?.split_once('"')?;
     let is_path =

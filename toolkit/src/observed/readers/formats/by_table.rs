@@ -1,4 +1,4 @@
-//! Reads logs by a table of patterns: those of etcd, of MIT's course, and of anybody who writes a table.
+//! Reads logs with a table of patterns: etcd's, that of MIT's course, or the user's own.
 
 use std::collections::BTreeMap;
 
@@ -9,13 +9,13 @@ use crate::observed::readers::lines::{self, origin, shown, stem};
 use crate::observed::readers::statement::{Book, Fact, Name, Place, Standing, message};
 use crate::observed::{Entry, Kind, RaftMessage, Report, Role};
 
-/// The most entries that a line makes a message have.
+/// Limits the entries of a message that is built from a log line.
 const ENTRIES: u64 = 16;
 
 /// How programs write that there is no leader or no vote.
 const NOBODY: [&str; 5] = ["-1", "none", "null", "nil", "nobody"];
 
-/// Whether etcd has written this line. It has a time, unless `journalctl -o cat` has left that out.
+/// Whether etcd wrote this line. Its lines have a timestamp, unless `journalctl -o cat` removed it.
 pub(super) fn is_of_etcd(table: &Patterns, line: &Line) -> bool {
     let Some((_, found)) = table.find(line) else { return false };
     let is_id = |name: &&str| name.bytes().all(|it| it.is_ascii_hexdigit());
@@ -53,7 +53,7 @@ pub(super) fn read<'a>(table: &Patterns, files: &[LogFile<'a>], book: &mut Book<
                 let facts = reader.facts(speaker, meaning, &found);
                 let is_json = line.text.contains("\"msg");
                 let words = found.words.split('"').next().filter(|_| is_json);
-                // Leaders send all the time, and the stage shows it.
+                // Don't print appends: leaders send them all the time, and the stage shows them.
                 let words = (meaning != Meaning::Appends)
                     .then(|| Fact::Prints(shown(words.unwrap_or(found.words))));
                 let facts = match meaning {
@@ -94,7 +94,7 @@ impl<'a> Reader<'a, '_> {
         found.get(hole).filter(is_somebody).map(|name| self.book.name(name))
     }
 
-    /// The term in which a node has this role, as far as its lines tell.
+    /// The term in which a node has this role, according to its lines.
     fn term_as(&self, node: Name, role: Role) -> Option<u64> {
         self.roles.get(&node).filter(|it| it.0 == role && it.1 > 0).map(|it| it.1)
     }
@@ -133,7 +133,7 @@ impl<'a> Reader<'a, '_> {
         }
     }
 
-    /// A leader has the term in which it was a candidate, and has voted for itself.
+    /// Completes the report of a role change. A leader keeps its term as a candidate, and has voted for itself.
     fn becomes(&mut self, node: Name, role: Role, state: Report) -> Report {
         let term = match role {
             Role::Follower | Role::PreCandidate => state.term,
@@ -180,7 +180,8 @@ impl<'a> Reader<'a, '_> {
         }
     }
 
-    /// A line without a term may be written late, so only what fits the leader's term is taken from it.
+    /// Builds an AppendEntries. A line without a term may be logged late, so only data that fits the leader's term is
+    /// used.
     fn append(&self, node: Name, found: &Found<'_>) -> Option<RaftMessage> {
         let named = found.number(Hole::Term);
         let term = named.or(self.term_as(node, Role::Leader))?;

@@ -15,10 +15,10 @@ use crate::observed::{Kind, Report, Role};
 /// The last line of an agent of Consul or Nomad.
 const ENDS: &str = "shutdown complete";
 
-/// An election that takes longer than this is two elections with missing lines between them; in microseconds.
+/// In microseconds. A longer election is taken to be two elections with missing lines between them.
 const ELECTION: u64 = 30 * clock::SECOND;
 
-/// What the library has logged in a line.
+/// A parsed log line of the library.
 pub(super) struct Record<'a> {
     pub(super) place: Place<'a>,
     pub(super) at: Option<u64>,
@@ -44,7 +44,7 @@ impl<'a> Record<'a> {
         Some(Self { place, at: clock::of_line(&line), text, is_debug })
     }
 
-    /// Whether it has these words. Older versions write them with capitals.
+    /// Whether the record contains these words, ignoring case: older versions capitalize them.
     pub(super) fn has(&self, words: &str) -> bool {
         let mut windows = self.text.as_bytes().windows(words.len());
         windows.any(|it| it.eq_ignore_ascii_case(words.as_bytes()))
@@ -62,7 +62,7 @@ impl<'a> Record<'a> {
     }
 }
 
-/// A line of JSON in the form that the same line has in text.
+/// Converts a JSON line to the equivalent text line.
 fn from_json(line: &str) -> Option<String> {
     let line: BTreeMap<String, Value> = serde_json::from_str(&line[line.find('{')?..]).ok()?;
     let (module, mut text) =

@@ -11,10 +11,10 @@ use crate::observed::readers::clock::SECOND;
 use crate::observed::readers::statement::Standing;
 use crate::observed::readers::{LogFile, lines};
 
-/// The lines of a file that have the same origin and a time that does not jump back; by its place in a list.
+/// The index of a source: the lines of a file with the same origin, as long as their time does not jump back.
 pub(super) type Source = usize;
 
-/// What comes before the name of another node.
+/// The keys that precede the name of another node.
 const PEERS: [&str; 6] = [
     " peer=",
     " last-leader=",
@@ -56,7 +56,7 @@ fn own_name<'a>(record: &'a Record<'_>) -> Option<&'a str> {
 
 #[derive(Default)]
 struct Clues {
-    /// Its container or host, or else its file.
+    /// The source's container or host, or else its file.
     label: String,
     own: BTreeSet<String>,
     others: BTreeSet<String>,
@@ -66,9 +66,9 @@ struct Clues {
 pub(super) struct Identities {
     /// The first address of the node with this id or address.
     addresses: BTreeMap<String, String>,
-    /// For each source its writer; none if several nodes write there.
+    /// The writer of each source; `None` if several nodes write there.
     writers: Vec<Option<String>>,
-    /// If a writer's address is unknown, it could be any address that no other writer has. Only these are sure then.
+    /// Set if some writer's address is unknown. That writer could own any unclaimed address, so only these are certain.
     sure: Option<BTreeSet<String>>,
 }
 
@@ -114,7 +114,7 @@ impl Identities {
         for record in records {
             let (file, origin) = (record.place.file, lines::origin(record.place.text));
             let (source, last) = open.entry((file, origin)).or_insert((all.len(), None));
-            // Files that were joined one after the other.
+            // The time jumps back where files were concatenated.
             if record.at.zip(*last).is_some_and(|(at, last)| at + SECOND < last) {
                 *source = all.len();
             }

@@ -25,7 +25,7 @@ pub(super) enum Format {
     Hashicorp,
     Etcd(Patterns),
     Course(Patterns),
-    /// Somebody's own table.
+    /// The user's own table.
     Table(Patterns),
 }
 
@@ -64,7 +64,7 @@ impl Format {
         book
     }
 
-    /// What the files are, and what has written them, as parts of a sentence.
+    /// Names for the files and for the software that wrote them, for use in a sentence.
     pub(super) const fn names(&self) -> (&'static str, &'static str) {
         match self {
             Self::Simple => ("a simple trace", "a program"),
@@ -84,8 +84,8 @@ impl Format {
         }
     }
 
-    /// Whether each start of a node has a line, and each line has the state of its instant. Only then is a term that goes
-    /// back a fault of the node.
+    /// Whether every start of a node is logged, and every line shows the current state. Only then is a decreasing term
+    /// the node's fault.
     pub(super) const fn is_exact(&self) -> bool {
         matches!(self, Self::Simple | Self::RaftTrace | Self::Etcd(_))
     }

@@ -1,14 +1,14 @@
 //! One pattern: words with `{placeholders}`, which are found anywhere in a line.
 //!
-//! Each part between two `{*}` takes the first place where it fits, and placeholders are short, so the time for a line grows
-//! with its length and no faster.
+//! Each part between two `{*}` matches at the first possible position, and placeholders are short, so matching takes
+//! linear time.
 
 use crate::observed::readers::lines::tidy;
 
 /// The most characters that a placeholder takes.
 const LONGEST: usize = 100;
 
-/// What a placeholder stands for: the first four are names, the others numbers.
+/// A placeholder. The first four match names, the others numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Hole {
     Node,
@@ -42,7 +42,7 @@ const HOLES: [(&str, Hole); 12] = [
 
 #[derive(Clone, Debug)]
 enum Piece {
-    /// In small letters.
+    /// In lowercase.
     Words(String),
     Hole(Hole),
 }
@@ -51,19 +51,19 @@ enum Piece {
 pub(super) struct Pattern {
     /// The pieces between the `{*}`.
     parts: Vec<Vec<Piece>>,
-    /// Its longest words. Most lines lack them, which is quick to see.
+    /// The longest literal text. Most lines lack it, which allows a quick rejection.
     mark: String,
 }
 
-/// A line in the form in which patterns are compared with it.
+/// A line, normalized for matching.
 #[derive(Debug, Default)]
 pub(super) struct Line {
     pub(super) text: String,
-    /// The same in small letters.
+    /// `text` in lowercase.
     small: String,
 }
 
-/// What a pattern has found in a line.
+/// The match of a pattern in a line.
 #[derive(Debug, Default)]
 pub(super) struct Found<'a> {
     /// The line from the beginning of the pattern on.
@@ -108,8 +108,6 @@ impl<'a> Found<'a> {
 }
 
 impl Pattern {
-    /// # Errors
-    /// What is wrong with it.
     pub(super) fn parse(text: &str) -> Result<Self, String> {
         let mut line = Line::default();
         line.set(text);
@@ -151,7 +149,7 @@ fn pieces(part: &str) -> Result<Vec<Piece>, String> {
         let Some((name, after)) =
             after.split_once('}').filter(|it| is_word(it.0) && !it.0.is_empty())
         else {
-            // Any other brace is a part of the line.
+            // Any other brace is literal text.
             words.push('{');
             rest = after;
             continue;
@@ -175,7 +173,7 @@ fn pieces(part: &str) -> Result<Vec<Piece>, String> {
     }
 }
 
-/// The first place from here on where a part fits: its start and its end.
+/// The start and end of the first match of `part` at or after `from`.
 fn find_part<'a>(
     part: &[Piece],
     line: &'a Line,
@@ -197,7 +195,7 @@ fn find_part<'a>(
                 found.values[hole as usize] = Some(line.text.get(start..at)?);
                 Some(start).filter(|start| *start < at)?
             }
-            // A word of the pattern is not the end of a longer one.
+            // Don't match the end of a longer word.
             None if at > 0 && small[at - 1..=at].iter().all(u8::is_ascii_alphanumeric) => {
                 return None;
             }
@@ -207,7 +205,7 @@ fn find_part<'a>(
     })
 }
 
-/// Where these pieces end if they begin here.
+/// Matches the pieces at `at`, and returns where they end.
 fn follow<'a>(
     pieces: &[Piece],
     line: &'a Line,
@@ -233,7 +231,7 @@ fn follow<'a>(
     Some(at)
 }
 
-/// The start and the end of the value that comes next, before these words.
+/// The start and end of the placeholder's value at `at`, which `next` must follow.
 fn value(hole: Hole, line: &[u8], at: usize, next: Option<&[u8]>) -> Option<(usize, usize)> {
     // In `S{node}` the name is a number: otherwise every word with an S would be a node.
     let is_glued = hole.is_name() && line[at - 1].is_ascii_alphabetic();
@@ -243,7 +241,7 @@ fn value(hole: Hole, line: &[u8], at: usize, next: Option<&[u8]>) -> Option<(usi
     let longest = line[start..].iter().take(LONGEST).take_while(takes).count();
     let fits = |end: &usize| match next {
         Some(words) => line[*end..].starts_with(words),
-        // A sign at the end of a name belongs to the sentence.
+        // Punctuation at the end of a name belongs to the sentence.
         None => !b".:-".contains(&line[*end - 1]),
     };
     Some((start, (start + 1..=start + longest).rev().find(fits)?))

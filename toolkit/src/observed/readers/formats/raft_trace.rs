@@ -1,6 +1,6 @@
-//! Reads the traces that etcd's raft library writes of itself when it is built with `with_tla`: one JSON object a line,
-//! whose `event` has the state of a node after each of its steps. It has no contents of entries, and no times but those of
-//! its log; what it does not say stays unknown.
+//! Reads the traces that etcd's raft library writes when it is built with `with_tla`: one JSON object per line, whose
+//! `event` has a node's state after a step. The format lacks the contents of entries, and has only the logger's
+//! timestamps. Anything that it omits stays unknown.
 
 use std::collections::BTreeMap;
 
@@ -11,13 +11,12 @@ use crate::observed::readers::statement::{Book, Fact, Name, Standing, message};
 use crate::observed::readers::{LogFile, clock, lines};
 use crate::observed::{Entry, Kind, RaftMessage, Report, Role};
 
-/// The most entries that a message gets.
 const ENTRIES: u64 = 1_000;
 
-/// Through how many earlier terms the term of an entry is looked up.
+/// How many earlier terms are searched for the term of an entry.
 const TERMS: usize = 16;
 
-/// A line of the log. Those without an event are of something else.
+/// A log line. Lines without an event are unrelated output.
 #[derive(Deserialize)]
 struct Line {
     #[serde(default)]
@@ -91,7 +90,7 @@ struct Reader<'a, 'b> {
     book: &'b mut Book<'a>,
     /// The voters in each node's last line.
     voters: BTreeMap<Name, Vec<Name>>,
-    /// The index and the term of the last entry of each candidate of a term, and without a name those of its winner.
+    /// The index and term of each candidate's last entry, by election term. The key without a name holds the winner's.
     terms: BTreeMap<(u64, Option<Name>), (u64, u64)>,
 }
 
@@ -123,11 +122,12 @@ impl Reader<'_, '_> {
             last_index: (event.name == "InitState").then_some(event.log),
             ..Report::default()
         }));
-        // A node answers its own entries and its own request for votes. That is no traffic.
+        // Skip the messages that a node sends to itself, for its own entries and its own vote.
         let Some(mail) = event.msg.as_ref().filter(|it| it.from != it.to) else { return facts };
         if event.name.starts_with("Send") {
             let message = self.message(node, mail);
-            // An answer tells more than the state: the entries that were appended, and why the node votes.
+            // Put the message before the state, since it shows more: which entries were appended, and why the node
+            // votes.
             facts.insert(facts.len() - 1, Fact::sends(self.book.name(&mail.to), message));
         } else {
             let from = self.book.name(&mail.from);
@@ -159,7 +159,7 @@ impl Reader<'_, '_> {
         if kind == Kind::Vote {
             self.terms.insert((mail.term, Some(from)), (mail.index, mail.log_term));
         }
-        // A snapshot has the index of its last entry in the place of a number of entries.
+        // For a snapshot, the field `entries` holds the index of its last entry.
         let (index, count) =
             if kind == Kind::Snap { (mail.entries, 0) } else { (mail.index, mail.entries) };
         let entry = |ahead| {
@@ -177,8 +177,8 @@ impl Reader<'_, '_> {
         }
     }
 
-    /// The term of an entry that a leader sends. What follows the log with which a leader was elected has its term; what
-    /// comes before is in the log of the leader of its last entry.
+    /// The term of an entry that a leader sends. Entries after the log with which the leader was elected have its term.
+    /// Earlier ones are looked up in the log of the leader that created its last entry.
     fn term_of(&self, index: u64, mail: &Message) -> Option<u64> {
         let mut term = mail.term;
         for _ in 0..TERMS {

@@ -78,7 +78,7 @@ struct Reader<'a, 'b> {
 
 struct Client {
     number: usize,
-    /// The number of the request that it waits for, the node that was asked, and the operation.
+    /// The pending request: its number, the node that was asked, and the operation.
     waits: Option<(u64, Name, Operation)>,
 }
 

@@ -1,10 +1,10 @@
-//! A table of patterns: each row says what a line means that has its pattern. `docs/your-own-system.md` describes its file.
+//! A table that maps line patterns to their meanings. `docs/your-own-system.md` describes the file format.
 
 use super::pattern::{Found, Hole, Line, Pattern};
 use crate::observed::Role;
 use crate::observed::readers::{clock, lines};
 
-/// What a line means.
+/// The meaning of a log line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Meaning {
     Becomes(Role),
@@ -53,15 +53,12 @@ const MOST_ROWS: usize = 200;
 #[derive(Clone, Debug, Default)]
 pub struct Patterns {
     rows: Vec<(Meaning, Pattern)>,
-    /// If lines begin with a number that counts time: its unit in microseconds.
+    /// If lines begin with a numeric timestamp: its unit in microseconds.
     unit: Option<f64>,
 }
 
 impl Patterns {
-    /// Reads the file of a table.
-    ///
-    /// # Errors
-    /// A sentence that begins with the number of the line: `line 3: ...`.
+    /// Parses a patterns file. An error in a row begins with its line number: `line 3: ...`.
     pub fn parse(text: &str) -> Result<Self, String> {
         let mut table = Self::default();
         for row in lines::lines(0, text) {
@@ -115,7 +112,7 @@ impl Patterns {
     }
 }
 
-/// `100us` in microseconds.
+/// Parses a unit such as `100us` to microseconds.
 fn unit(text: &str) -> Option<f64> {
     let (count, unit) = text.split_at(text.find(|it: char| !it.is_ascii_digit())?);
     let units = [("s", 1e6), ("ms", 1e3), ("us", 1.0), ("µs", 1.0), ("ns", 1e-3)];

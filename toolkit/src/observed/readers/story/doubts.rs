@@ -1,4 +1,4 @@
-//! What logs seem to prove, and don't: a correct cluster must never be accused.
+//! Filters out apparent violations that the logs don't prove: a correct cluster must never be accused.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,8 +6,8 @@ use super::order::Step;
 use crate::observed::Kind;
 use crate::observed::readers::statement::{Fact, Name};
 
-/// Where a new cluster begins in files that were written on: every node that says anything from there on begins with an
-/// empty disk, and one of them leads. Its terms have nothing to do with the earlier ones.
+/// Finds the steps at which a new cluster begins in files that were appended to: every later speaker starts with an
+/// empty disk, and one of them leads. The new cluster's terms are unrelated to the earlier ones.
 pub(super) fn beginnings(steps: &[Step<'_>]) -> Vec<usize> {
     let mut goes_on = BTreeSet::new();
     let (mut beginnings, mut has_leader) = (Vec::new(), false);
@@ -39,13 +39,13 @@ struct Vote {
     candidate: Name,
     /// How often the node had restarted.
     life: usize,
-    /// Whether it had an effect.
+    /// Whether the vote had an effect: it was received, or the node became leader.
     is_counted: bool,
     steps: Vec<usize>,
 }
 
-/// Nodes log a vote before it is saved and sent. One that crashes in between may vote again, so the first vote is taken
-/// back, unless another node has received it.
+/// Nodes log a vote before they save and send it. A node that crashes in between may vote again, so its first vote is
+/// retracted, unless another node has received it.
 pub(super) fn take_back_unsent_votes(steps: &mut [Step<'_>]) {
     let mut lives: BTreeMap<Name, usize> = BTreeMap::new();
     let mut votes: BTreeMap<(Name, u64), Vote> = BTreeMap::new();

@@ -1,4 +1,4 @@
-//! Makes one trace of what the nodes say, whatever format they say it in.
+//! Merges the statements of all nodes into one trace, for every format.
 
 mod doubts;
 mod narrator;
@@ -22,7 +22,7 @@ const DATES: u64 = 1_000_000_000 * SECOND;
 
 /// The trace of one cluster.
 pub(super) struct Story {
-    /// Its first line, and its title if it has one: `out.log, line 3: Test (3A): initial election`.
+    /// The location of its first line, and its title if it has one: `out.log, line 3: Test (3A): initial election`.
     pub(super) title: String,
     pub(super) has_failed: bool,
     pub(super) events: Vec<TraceEvent>,
@@ -30,7 +30,7 @@ pub(super) struct Story {
     pub(super) notes: Vec<String>,
 }
 
-/// What all runs of the files have in common.
+/// Builds traces from runs. Holds the context that all runs share.
 pub(super) struct Teller<'a> {
     pub(super) format: &'a Format,
     pub(super) files: &'a [LogFile<'a>],
@@ -39,7 +39,7 @@ pub(super) struct Teller<'a> {
 }
 
 impl Teller<'_> {
-    /// One story, unless the nodes begin again with empty disks.
+    /// Returns one trace, plus another for each time that the nodes start over with empty disks.
     pub(super) fn tell(&self, run: Run<'_>) -> Vec<Story> {
         let system = self.format.system();
         let streams = streams::streams(run.statements, self.format.is_exact());

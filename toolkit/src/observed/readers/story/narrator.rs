@@ -17,13 +17,13 @@ use crate::time::Time;
 /// The time between lines with the same whole second, and of a message whose arrival has no line; in microseconds.
 const STEP: u64 = 1_000;
 
-/// The same where no line has a time: slow enough to watch.
+/// Replaces `STEP` if no line has a timestamp: slow enough to watch.
 const SLOW_STEP: u64 = 300_000;
 
 /// No trace is longer than this: ten years.
 const LONGEST: u64 = 315_360_000 * SECOND;
 
-/// What was told of a node so far.
+/// The state of a node according to the events emitted so far.
 #[derive(Default)]
 struct Known {
     has_state: bool,
@@ -44,7 +44,7 @@ pub(super) struct Narrator<'a> {
     events: Vec<TraceEvent>,
     now: u64,
     nodes: BTreeMap<Name, Known>,
-    /// By their times and ids: the ends of messages whose arrival has no line.
+    /// The fates of messages whose arrival is not logged, by time and id.
     endings: BTreeMap<(u64, u64), Fate>,
 }
 
@@ -88,7 +88,7 @@ impl<'a> Narrator<'a> {
         self.events
     }
 
-    /// Lets the time pass up to here.
+    /// Advances the clock, and ends the messages that are due.
     fn pass(&mut self, time: u64) {
         while let Some(ending) = self.endings.first_entry().filter(|it| it.key().0 <= time) {
             let ((at, id), fate) = ending.remove_entry();
@@ -157,10 +157,11 @@ impl<'a> Narrator<'a> {
         self.tell(What::Sent(mail));
     }
 
-    /// Whether a message belongs in the trace. Of a message in a log, no more may be deduced than its line says.
+    /// Whether a message belongs in the trace. A logged message must not let the deduction infer more than its line
+    /// says.
     fn is_told(&mut self, speaker: Name, letter: &Letter, is_paired: bool) -> bool {
         let RaftMessage { kind, term, reject, .. } = letter.message;
-        // It would come back to the stage.
+        // A message would bring a removed node back onto the stage.
         if self.roster.is_removed(speaker) {
             return false;
         }
@@ -182,7 +183,7 @@ impl<'a> Narrator<'a> {
         }
     }
 
-    /// A process that was killed writes no last line: its end is told when it starts again.
+    /// Handles a start. A killed process writes no last line, so its end is reported here.
     fn starts(&mut self, name: Name, is_empty: bool) {
         let node = self.roster.number(name);
         if self.known(name).has_state {
@@ -203,7 +204,7 @@ impl<'a> Narrator<'a> {
         }
     }
 
-    /// A node that says something runs.
+    /// Marks a node as running, because it has logged something.
     fn runs(&mut self, name: Name) {
         let known = self.known(name);
         known.has_state = true;
@@ -229,7 +230,7 @@ impl<'a> Narrator<'a> {
         }
     }
 
-    /// A node without a log of its own leads for as long as others say so.
+    /// Infers leadership from other nodes' reports, for nodes without a log file of their own.
     fn hearsay(&mut self, report: &Report) {
         let Some(term) = report.term.filter(|_| self.system == System::Logs) else { return };
         let is_old = |(name, it): &(&Name, &Known)| {

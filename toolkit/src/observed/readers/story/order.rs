@@ -1,7 +1,8 @@
 //! Puts the statements of all nodes into one order: by their times, but never an effect before its cause.
 //!
-//! Clocks differ. A node's lines wait while they mention a message that was not sent yet, or a leader that was not elected
-//! yet. If they wait longer than a second, the node's clock is behind, and all its lines move by that time.
+//! Clocks differ. A node's lines wait while they mention a message that was not sent yet, or a leader that was not
+//! elected yet. If they wait longer than a second, the node's clock is behind, and all its lines are shifted by the
+//! wait.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -9,7 +10,7 @@ use crate::observed::readers::clock::SECOND;
 use crate::observed::readers::statement::{Fact, Name, Statement};
 use crate::observed::{Kind, RaftMessage};
 
-/// What two lines of different nodes have in common.
+/// Connects a cause in one node's log with its effect in another's.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Key {
     /// From, to, kind, refusal, term and index.
@@ -17,7 +18,7 @@ enum Key {
     Leads(Name, u64),
 }
 
-/// The part of a statement in a cause, with the number of its key.
+/// Whether a statement is a cause or an effect, with the index of its key.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Link {
     None,
@@ -37,7 +38,8 @@ pub(super) struct Step<'a> {
     pub(super) flight: Option<usize>,
 }
 
-/// Also returns how far each node's clock was moved. `follows` says whether a node that names a leader knows of its election.
+/// Merges the streams, and returns how far each node's clock was shifted. If `follows`, a node that names a leader must
+/// come after that leader's election.
 pub(super) fn merge(
     streams: Vec<Vec<Statement<'_>>>,
     follows: bool,
@@ -47,7 +49,7 @@ pub(super) fn merge(
     let mut merger = Merger { streams: &streams, links: &links, offsets: vec![0; streams.len()] };
     let mut order = merger.order(keys.len());
     if merger.offsets.iter().any(|offset| *offset > 0) {
-        // The lines before the first wait move, too.
+        // Order again, so that the lines before the first wait are shifted too.
         order = merger.order(keys.len());
     }
     let speakers = streams.iter().filter_map(|stream| stream.first().map(|it| it.speaker));
@@ -62,7 +64,7 @@ pub(super) fn merge(
         match (link, &statement.fact) {
             (Link::Gives(key), Fact::Sends(..)) => open[key].push_back(steps.len()),
             (Link::Takes(key), _) => {
-                // Of equal messages, such as heartbeats, the old ones were lost.
+                // Among equal messages, such as heartbeats, assume that the old ones were lost.
                 let open = &mut open[key];
                 while open.len() > 1 && steps[open[0]].at.saturating_add(SECOND) < at {
                     open.pop_front();
@@ -79,7 +81,7 @@ pub(super) fn merge(
 
 fn links(stream: &[Statement<'_>], follows: bool, keys: &mut BTreeMap<Key, usize>) -> Vec<Link> {
     let mut links: Vec<_> = stream.iter().map(|it| link(it, follows, keys)).collect();
-    // The words of a line wait with what it says.
+    // A line's printed text waits together with its facts.
     for next in 1..links.len() {
         if let Link::Takes(key) | Link::Awaits(key) = links[next]
             && matches!(stream[next - 1].fact, Fact::Prints(_))
@@ -121,19 +123,19 @@ struct Merger<'a, 'b> {
     offsets: Vec<u64>,
 }
 
-/// How far a cause has come.
+/// The occurrences of one cause during the merge.
 #[derive(Clone, Copy, Default)]
 struct Cause {
-    /// How often it is still to come.
+    /// How many are still to come.
     coming: usize,
-    /// How often it has come without an effect so far.
+    /// How many have occurred and were not consumed by an effect.
     ready: usize,
-    /// When it has come last.
+    /// The time of the last one.
     at: u64,
 }
 
 impl Merger<'_, '_> {
-    /// For each statement in turn its stream and its time.
+    /// Returns the stream and the time of each statement, in merged order.
     fn order(&mut self, keys: usize) -> Vec<(usize, u64)> {
         let mut causes = vec![Cause::default(); keys];
         for link in self.links.iter().flatten() {
@@ -151,7 +153,7 @@ impl Merger<'_, '_> {
                 let at = statement.at.unwrap_or_default().saturating_add(self.offsets[stream]);
                 Some((waits, at, statement.place.line, stream))
             };
-            // If all wait, lines are missing: the earliest goes on.
+            // If all streams wait, lines are missing: continue with the earliest.
             let Some((_, at, _, stream)) = (0..self.streams.len()).filter_map(head).min() else {
                 return order;
             };

@@ -1,4 +1,4 @@
-//! The nodes of a run: their numbers, and which of them are members when.
+//! The nodes of a run: their numbers, and the membership over time.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,15 +7,15 @@ use crate::cluster::MAX_NODES;
 use crate::observed::What;
 use crate::observed::readers::statement::{Fact, Name, Standing};
 
-/// What the lines tell of a node.
+/// A summary of the lines that mention a node.
 struct Mentions {
     /// The first file in which it writes.
     file: Option<usize>,
-    /// Whether it is named first while the cluster is running.
+    /// Whether it is first mentioned after a leader was elected.
     comes_late: bool,
-    /// Whether it comes to be a member: it starts with an empty disk, or a leader adds it.
+    /// Whether it joins the cluster: it starts with an empty disk, or a leader adds it.
     is_new: bool,
-    /// Whether more is said of it than that it was a member.
+    /// Whether it appears in anything other than membership changes.
     takes_part: bool,
     is_removed: bool,
 }
@@ -25,14 +25,14 @@ pub(super) struct Roster {
     /// The nodes that write no line themselves.
     silent: BTreeSet<Name>,
     members: BTreeMap<Name, Standing>,
-    /// Whether a leader has listed all members. What nodes repeat from their disks may be older.
+    /// Whether a leader has listed all members. Changes that nodes replay from their disks may be older.
     is_listed: bool,
 }
 
 impl Roster {
     pub(super) fn of(steps: &[Step<'_>], names: &[String]) -> Self {
         let mut nodes = mentions(steps);
-        // A node that starts repeats the changes of long ago.
+        // A starting node replays old membership changes; ignore removed nodes that appear only there.
         nodes.retain(|_, it| it.takes_part || !it.is_removed);
         let first = nodes.iter().filter(|(_, it)| !(it.comes_late && it.is_new));
         Self {
@@ -65,7 +65,7 @@ impl Roster {
         self.members.get(&name) == Some(&Standing::Removed)
     }
 
-    /// Takes a fact about members. Returns the members if they have changed.
+    /// Applies a membership fact. Returns the members if they have changed.
     pub(super) fn take(&mut self, fact: &Fact) -> Option<What> {
         let before = self.members();
         match fact {

@@ -55,7 +55,8 @@ fn join(mut files: Vec<Vec<Statement<'_>>>) -> Vec<Statement<'_>> {
     all
 }
 
-/// Etcd writes `became follower` just before the line that shows that it has started. That state is of the new process.
+/// Etcd writes `became follower` just before the line that shows its start. Retracts that state, which belongs to the
+/// new process.
 fn take_back_early_states(stream: &mut [Statement<'_>]) {
     let mut last_state = None;
     for next in 0..stream.len() {
