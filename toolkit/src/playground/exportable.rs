@@ -7,7 +7,7 @@ use crate::time::Time;
 /// A source of files for other programs, and of pictures. The methods of [`Playground`] with the same names have more
 /// documentation.
 ///
-/// It is separate from [`ViewSource`] so that a page loads the code for exports only when somebody asks for one.
+/// It is separate from [`ViewSource`] so that the page loads the export code only when the user asks for an export.
 pub trait Exportable: ViewSource {
     fn title(&self) -> String;
     fn export(&self, format: Format) -> Export;
@@ -15,7 +15,7 @@ pub trait Exportable: ViewSource {
     fn film(&self, stretch: (Time, Time), frames: u32) -> Film;
     fn still_motion(&self) -> Motion;
 
-    /// The playground, if it is one: only a run has branches and pinned instants.
+    /// This source as a playground, or `None` for a trace: only a run has branches and pinned instants.
     fn as_run(&self) -> Option<&Playground> {
         None
     }

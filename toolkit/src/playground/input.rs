@@ -24,18 +24,16 @@ pub enum Input {
     /// Performs several actions as one, which are undone together. Actions that are refused are
     /// skipped.
     Together(Vec<Action>),
-    /// Sends a request from outside of the page, as a client of its own. It never begins a branch.
-    /// [`Playground::take_outside_answers`](crate::playground::Playground::take_outside_answers)
-    /// returns how it ended.
+    /// Sends a request from outside the page, as a separate client. It never starts a branch.
+    /// [`Playground::take_outside_answers`](crate::playground::Playground::take_outside_answers) returns its result.
     Outside {
         ticket: Ticket,
         operation: Operation,
         via: Option<NodeId>,
-        /// `None` for a client that belongs to nobody.
+        /// `None` picks a free client.
         client: Option<ClientId>,
     },
-    /// Does a command of a script. If it is a request or a wait, lets time pass until its end, and
-    /// pauses.
+    /// Executes a script command. For a request or a wait, plays until it ends, and then pauses.
     Follow(Command),
     /// Lets time pass.
     Play,
@@ -52,28 +50,25 @@ pub enum Input {
     Return(Spot),
     /// Undoes the last action, by a new branch that starts just before it.
     Undo,
-    /// Begins a branch at this instant, without what comes after it in the one that is shown. At the
-    /// end of a branch it changes nothing.
+    /// Starts a branch at this instant, without the current branch's future. At the end of a branch it changes nothing.
     Fork,
     /// Goes to the first such landmark after this instant, and pauses. If none was played yet, time
     /// passes until one comes, for at most a minute of cluster time.
     Next(Landmark),
     /// Goes to the last such landmark before this instant, and pauses.
     Previous(Landmark),
-    /// Switches to another branch, at the instant where that was left.
+    /// Switches to another branch, at the instant where the user left it.
     Branch(usize),
-    /// Renames a branch.
     Rename(usize, String),
-    /// Deletes a branch that is not shown. Those that left it stay.
+    /// Deletes a branch that is not shown. Branches that forked from it stay.
     Delete(usize),
-    /// Says what the run is about, for whoever it is shared with.
+    /// Sets the title and the note that are shared with the run.
     Introduce(Introduction),
     /// Compares another branch with the one that is shown, or stops comparing.
     Compare(Option<usize>),
     /// Pins the instant that is shown, so that others are compared with it, or removes the pin.
     Pin(bool),
-    /// Finds what caused something, as of the instant that is shown, and pauses. The answer is
-    /// computed in pieces while real time advances.
+    /// Pauses, and finds the causes of a fact at the current instant. Each `Advance` computes a piece of the answer.
     Why(Question),
     /// Finds the last instant from which a broken property could still be avoided by the rules,
     /// goes there, and pauses.
@@ -84,21 +79,21 @@ pub enum Input {
     /// [`Playground::opening_id`](crate::playground::Playground::opening_id) returns the id that
     /// the run will have.
     Open(Box<Archive>),
-    /// Does nothing: no run is refused because it plays differently here.
+    /// Does nothing: `Open` also opens a run that diverges from its recording.
     #[deprecated(since = "0.3.0", note = "`Open` opens every run")]
     OpenByTime,
     /// Plays the branch again with this program, up to the same instant, in pieces while real time advances. If the branch
     /// has no program, a new cluster begins with it.
     Program(Program),
-    /// Cancels what takes a while: the opening of a run, a long seek, a wait, or a script.
+    /// Cancels a long-running operation: opening a run, a long seek, a wait, or a script.
     GiveUp,
-    /// Shows what another playground shows, or ends that.
+    /// Starts, updates or ends the mirroring of another playground.
     Mirror(Mirror),
     /// Changes the playback speed.
     Speed(Speed),
-    /// Allows only some actions in this run, or everything again.
+    /// Restricts the actions in this run; `None` allows all again.
     Permit(Option<Permission>),
-    /// Tells that this much real time has passed.
+    /// Reports that this much real time has passed.
     Advance(RealTime),
     /// A line typed into the console, or a script of several lines.
     Console(String),
@@ -109,14 +104,14 @@ pub enum Input {
     },
 }
 
-/// How an input relates to the run that is shown, and so to a running job.
+/// How an input relates to the current run, which decides whether it is accepted while a job runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Class {
     /// Time passes.
     Time,
     /// It changes how the run is played or viewed, and is accepted at any time.
     Playback,
-    /// It goes to an instant that does not depend on the one that is shown.
+    /// It seeks to an instant that does not depend on the current one.
     Seeks,
     /// It applies to the instant that is shown.
     AtInstant,
@@ -129,7 +124,6 @@ pub(crate) enum Class {
 }
 
 impl Input {
-    /// How it relates to the run that is shown.
     pub(crate) fn class(&self) -> Class {
         match self {
             Self::Advance(_) => Class::Time,
@@ -154,7 +148,7 @@ impl Input {
     }
 }
 
-/// Why an input can't be followed, as a sentence for the user.
+/// Why an input was refused. `Display` gives a sentence for the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Problem {
     /// The cluster refuses the action.
@@ -163,21 +157,21 @@ pub enum Problem {
     Mistake(Mistake),
     /// An expectation typed into the console is not met.
     Unmet(String),
-    /// A name stands for no server at the moment.
+    /// A name such as `leader` matches no node at the moment.
     Nobody(Nobody),
-    /// A script waited for what did not come.
+    /// A script's wait timed out.
     Waited(InVain),
-    /// A script's request in the original store's words is bad: what that would have answered.
+    /// A script's `curl` request is malformed. Holds the answer that the original store would have given.
     BadRequest(String),
-    /// A line of a script, from 1, and what is wrong with it.
+    /// A problem in a script, with its line number, counted from 1.
     InScript(usize, Box<Self>),
     /// Another script is still being run.
     ScriptRuns,
     /// A script has a `cluster` line after others.
     LateCluster(usize),
-    /// The time of an `at` line is over.
+    /// The time of an `at` line has already passed.
     IsOver,
-    /// The line belongs to a recording.
+    /// The line has an event count, which only recordings may have.
     Recorded,
     /// There is no action to undo.
     NothingToUndo,
@@ -191,26 +185,26 @@ pub enum Problem {
     NotKept(Landmark),
     /// No such landmark came within the time that was searched.
     NoneAfter(Landmark),
-    /// No run is refused because it plays differently here.
+    /// Never returned: a run that diverges from its recording is opened anyway.
     #[deprecated(since = "0.3.0", note = "`Input::Open` opens every run")]
     Diverged,
-    /// Another instant is being played up to.
+    /// A seek or a rerun is in progress.
     Seeking,
     /// Another run is being opened.
     Opening,
     /// The run to be opened has no branch.
     NothingToOpen,
-    /// The run to be opened has a program, and nothing here runs it.
+    /// The run to be opened has a program, but no engine is installed.
     NeedsEngine,
-    /// The text is no program.
+    /// The engine rejects the program.
     Program(Failure),
-    /// The playground shows what another does.
+    /// The playground mirrors another one, so it is read-only.
     IsMirror,
     /// A request from outside came while the past is shown.
     ShowsPast,
-    /// A request from outside came while no time passes.
+    /// A request from outside came while playback is paused.
     StandsStill,
-    /// The run allows other actions.
+    /// The action is not allowed in this run.
     NotPermitted(Permission),
     /// A limit was reached beyond which the run could not be saved or shared.
     Full(Limit),

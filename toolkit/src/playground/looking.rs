@@ -1,4 +1,4 @@
-//! The methods with which a page reads a playground: plain data, as of the instant that is shown.
+//! The playground's read accessors for the page: plain data, as of the instant that is shown.
 
 use super::history::Introduction;
 use super::history::charts::Charts;
@@ -33,7 +33,7 @@ impl Playground {
         format!("{nodes} {}, seed {seed}", if nodes == 1 { "node" } else { "nodes" })
     }
 
-    /// Everything that a page shows, except what moves.
+    /// Everything that a page shows, except messages in flight and timers ([`Playground::motion`]).
     pub fn view(&self) -> View {
         let cluster = self.run().cluster();
         let run = &self.shown.run;
@@ -74,13 +74,13 @@ impl Playground {
         cluster::verdicts(self.run())
     }
 
-    /// Where nodes run a program and a property has broken by now: the first step that was wrong.
+    /// The first wrong step of the nodes' program, once a property has broken.
     pub fn wrong_step(&self) -> Option<WrongStep> {
         let run = self.run();
         run.violation().and_then(|_| run.wrong_step())
     }
 
-    /// The same, also while all properties hold.
+    /// Like [`Playground::wrong_step`], but also while all properties hold.
     pub fn forbidden_step(&self) -> Option<WrongStep> {
         self.run().wrong_step()
     }
@@ -115,28 +115,28 @@ impl Playground {
         (self.shown.run.playback.operation_history.count(), self.jumps, self.shown.run.id)
     }
 
-    /// The sentences of the event log from number `from` on, as far as they are kept. Numbers only
-    /// grow, even when another instant is shown.
+    /// The retained sentences of the event log from number `from` on. Numbers only grow, even after a seek into the
+    /// past.
     pub fn sentences(&self, from: u64) -> impl DoubleEndedIterator<Item = Sentence> {
         self.lines(from).map(LogLine::sentence)
     }
 
-    /// The lines of the event log, before they become sentences.
+    /// The lines of the event log, not yet formatted as sentences.
     pub fn lines(&self, from: u64) -> impl DoubleEndedIterator<Item = LogLine<'_>> {
         self.shown.run.playback.event_log.lines(from, self.numbers)
     }
 
-    /// The lines of the console from number `from` on, as far as they are kept.
+    /// The retained lines of the console from number `from` on.
     pub fn console(&self, from: u64) -> impl DoubleEndedIterator<Item = &ConsoleLine> {
         self.console.lines(from)
     }
 
-    /// The name for the next new server.
+    /// The name for the next new node.
     pub fn next_node(&self) -> NodeId {
         self.run().cluster().next_node_id()
     }
 
-    /// What is wrong with a console line or a script, if it can't be read.
+    /// The syntax error in a console line or a script, if any.
     pub fn mistake_in(&self, text: &str) -> Option<Problem> {
         crate::script::parse_script(text).err().map(Problem::Mistake)
     }
@@ -152,7 +152,7 @@ impl Playground {
         crate::script::complete(line, &nodes, &keys)
     }
 
-    /// The keys in the store of the running server that has executed most.
+    /// The keys in the store of the running node with the highest commit index.
     pub fn keys(&self) -> Vec<String> {
         let servers = self.run().cluster().servers();
         let stores = servers
@@ -176,8 +176,8 @@ impl Playground {
         Some(PinView { spot: pin.spot, at: pin.cluster.now(), branch, is_shown })
     }
 
-    /// The differences of one server, or of each if `node` is `None`: the first value is the
-    /// other's, the second the present one. Servers without differences are left out.
+    /// How one node differs from `with`, or each node if `node` is `None`. Each row has the value of `with` first and
+    /// the current value second. Nodes without differences are left out.
     pub fn differences(&self, node: Option<NodeId>, with: With) -> Vec<NodeDifference> {
         let cluster = self.run().cluster();
         let is_meant = |difference: &NodeDifference| node.is_none_or(|id| difference.id == id);
@@ -192,7 +192,7 @@ impl Playground {
         differences
     }
 
-    /// How many bytes of the programs' data this branch keeps for going back in time, at most.
+    /// An upper bound on the bytes of program data in this branch's keyframes.
     pub fn kept_program_bytes(&self) -> usize {
         self.history().program_bytes()
     }
@@ -207,7 +207,7 @@ impl Playground {
         inspection::message(self.run().cluster(), id)
     }
 
-    /// The oldest messages in flight, at most `most` and the oldest first, and the number of all.
+    /// Up to `most` messages in flight, the oldest first, and the total number in flight.
     pub fn messages(&self, most: usize) -> (Vec<MessageDetail>, usize) {
         inspection::messages(self.run().cluster(), most)
     }
@@ -217,12 +217,12 @@ impl Playground {
         inspection::repairs(self.run().cluster()).collect()
     }
 
-    /// The actions that repair everything, and set each rule as Raft has it.
+    /// The actions that repair everything and reset all rules to their defaults.
     pub fn restorations(&self) -> Vec<Action> {
         self.repairs().into_iter().chain(self.default_rules()).collect()
     }
 
-    /// The actions that set each rule as Raft has it.
+    /// The actions that reset all rules to their defaults.
     pub fn default_rules(&self) -> Vec<Action> {
         let now = self.run().cluster().settings().rules;
         let rules = Rule::TABLE.iter().map(|about| (about.rule, about.rule.on_by_default()));

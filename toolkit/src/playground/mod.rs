@@ -1,8 +1,7 @@
 //! The playground: the one reducer behind every button, key and console line.
 //!
-//! [`Playground::apply`] takes an [`Input`] and either follows it or returns a sentence why not,
-//! with nothing changed. [`view`] holds plain data for a page to draw. A run that breaks a property
-//! stops playing.
+//! [`Playground::apply`] either applies an [`Input`], or changes nothing and returns a [`Problem`]. [`view`] holds
+//! plain data for a page to draw. Playback pauses when a property breaks.
 
 mod exportable;
 pub mod formats;
@@ -64,35 +63,34 @@ const EVENTS_PER_ADVANCE: u32 = 1_000;
 /// The maximum number of events of one `Advance` in a playground that plays in small pieces.
 const EVENTS_PER_SMALL_ADVANCE: u32 = 50;
 
-/// The longest real time that one `Advance` counts: a page that was suspended goes
-/// on where it was.
+/// The most real time that one `Advance` counts, so that a suspended page resumes where it was.
 const LONGEST_ADVANCE: RealTime = RealTime::from_millis(100);
 
 /// A simulated cluster under a user's control.
 #[derive(Debug)]
 pub struct Playground {
-    /// The run that is shown.
+    /// The current run, and the results that belong to it.
     shown: Shown,
     /// The running job.
     job: Option<Job>,
     /// The id of the run that was created last.
     last_id: RunId,
-    /// The offset of sentence numbers, so that they only grow for a reader.
+    /// Added to the event log's sentence numbers, so that they keep growing across seeks.
     numbers: u64,
-    /// The jump counter: how often another instant was shown than the one that follows by itself.
+    /// The jump counter: see [`Playground::jumps`].
     jumps: u64,
     playing: bool,
     speed: Speed,
     automatic_speed: AutomaticSpeed,
-    /// The cluster time that is less than a microsecond so far, in thousandths of one.
+    /// Cluster time below one microsecond that carries over to the next `Advance`, in nanoseconds.
     leftover: u64,
     revision: u64,
     console: Console,
     outside: Outside,
-    /// The position to be shown, where this playground shows what another does.
+    /// The position to reach, while this playground mirrors another one.
     mirrored: Option<Target>,
     remark: Option<Remark>,
-    /// How many remarks there were.
+    /// The number of remarks so far.
     remarks: u64,
     /// The script that is being run in the console.
     script: Option<ScriptRun>,
@@ -101,12 +99,12 @@ pub struct Playground {
 }
 
 impl Playground {
-    /// A cluster of `nodes` servers, playing at the default speed.
+    /// A cluster of `nodes` nodes, playing at the default speed.
     pub fn new(nodes: u32, seed: u64) -> Self {
         Self::with_behavior(nodes, seed, Behavior::NEWEST)
     }
 
-    /// The same, with the behavior of runs that were recorded before.
+    /// Like [`Playground::new`], with the behavior of an earlier version.
     pub fn with_behavior(nodes: u32, seed: u64, behavior: Behavior) -> Self {
         let (id, cluster_config) = (RunId::default(), ClusterConfig { nodes, seed });
         Self {
@@ -130,18 +128,14 @@ impl Playground {
         }
     }
 
-    /// The same playground, each `Advance` of which handles fewer events: for scripts from elsewhere, whose conditions may
-    /// take long to look at after each.
+    /// Lowers the number of events per `Advance`. This is for untrusted scripts, whose wait conditions are checked
+    /// after each event and may be slow.
     pub(crate) fn in_small_pieces(mut self) -> Self {
         self.events_per_advance = EVENTS_PER_SMALL_ADVANCE;
         self
     }
 
-    /// Follows an input.
-    ///
-    /// # Errors
-    ///
-    /// Says in a sentence for the person who tried why it can't be done.
+    /// Applies an input, or fails with a sentence for the user.
     pub fn apply(&mut self, input: Input) -> Result<(), Problem> {
         if let Input::Advance(real) = input {
             return self.advance(real);
@@ -218,11 +212,8 @@ impl Playground {
         self.stop_script();
     }
 
-    /// Performs an action now. In the past it begins a new branch, unless the recording has the
-    /// same action here.
-    ///
-    /// # Errors
-    /// The cluster's refusal, or a limit.
+    /// Performs an action now. In the past it starts a new branch, unless the recording has the same action here. Fails
+    /// if the cluster refuses it or a limit is reached.
     fn act(&mut self, action: &Action) -> Result<Option<RequestId>, Problem> {
         let known = self.run().violations().len();
         let request = self.act_unwatched(action)?;
@@ -248,7 +239,7 @@ impl Playground {
         Ok(request)
     }
 
-    /// Performs an action on a branch that it begins. A refused one begins none.
+    /// Forks a branch and performs the action on it. A refused action creates no branch.
     #[inline(never)]
     fn act_in_past(&mut self, action: &Action) -> Result<Option<RequestId>, Problem> {
         let (history, playback) = self.shown.run.parts();
@@ -261,10 +252,7 @@ impl Playground {
         Ok(request)
     }
 
-    /// Does the next piece of what takes time: of the running job, or else of playing and comparing.
-    ///
-    /// # Errors
-    /// The failure of the job, or a limit.
+    /// Does the next piece of the running job or, without one, plays and continues the comparison.
     fn advance(&mut self, real: RealTime) -> Result<(), Problem> {
         if let Some(job) = self.job.take() {
             return self.go_on_with(job);
@@ -279,10 +267,8 @@ impl Playground {
         played
     }
 
-    /// Plays the cluster for as long as this real time is worth, unless it is paused.
-    ///
-    /// # Errors
-    /// The failure of a script that goes on then, or a limit.
+    /// Unless paused, plays the cluster time that corresponds to `real`. Fails if a running script fails or a limit is
+    /// reached.
     fn play(&mut self, real: RealTime) -> Result<(), Problem> {
         if !self.playing {
             return Ok(());
@@ -300,11 +286,11 @@ impl Playground {
         let target = self.run().cluster().now() + Duration::from_micros(scaled / 1_000);
         self.leftover = scaled % 1_000;
         let until = if self.speed == Speed::UNBOUNDED { Time::END } else { target };
-        // Only the steps of programs are this much work.
+        // Only program steps can reach this much work within one `Advance`.
         let most = self.shown.run.playback.work() + 2 * u64::from(jobs::STEPS);
         for _ in 0..self.events_per_advance {
             if !self.go_on(until)? {
-                // Without a bound this means that no event is left; time passes nevertheless.
+                // At unbounded speed this means that no event is left; time still passes.
                 let target = target.max(self.run().cluster().now());
                 let (history, playback) = self.shown.run.parts();
                 history.rest(playback, target);
@@ -329,11 +315,8 @@ impl Playground {
         }
     }
 
-    /// Does the next thing up to `until`: a recorded action, an event, or the end of a script's wait.
-    /// Returns whether there was one.
-    ///
-    /// # Errors
-    /// The failure of a script that goes on then.
+    /// Handles the next recorded action, event or end of a script's wait up to `until`. Returns whether there was one.
+    /// Fails if a running script fails.
     fn go_on(&mut self, until: Time) -> Result<bool, Problem> {
         let end = self.script_waits_until().filter(|end| *end <= until);
         let known = self.run().violations().len();
@@ -358,10 +341,7 @@ impl Playground {
         }
     }
 
-    /// Handles exactly one event, after the recorded actions before it.
-    ///
-    /// # Errors
-    /// The failure of a script that goes on then.
+    /// Handles exactly one event, after the recorded actions before it. Fails if a running script fails.
     fn step(&mut self) -> Result<(), Problem> {
         let events = self.run().cluster().events();
         while self.run().cluster().events() == events && self.go_on(Time::END)? {}
@@ -396,7 +376,7 @@ impl Playground {
         self.speed
     }
 
-    /// How fast time passes now while it plays.
+    /// The current ratio of cluster time to real time, while playing.
     pub fn time_scale(&self) -> TimeScale {
         match self.speed {
             Speed::Automatic => self.automatic_speed.time_scale(self.run().cluster()),
@@ -404,7 +384,7 @@ impl Playground {
         }
     }
 
-    /// Whether the next piece of work can be done at once, since it depends on no clock.
+    /// Whether the next `Advance` can follow at once: a job is running, or the speed is unbounded.
     pub fn is_busy(&self) -> bool {
         let runs_free = self.playing && self.speed == Speed::UNBOUNDED;
         self.progress().is_some() || runs_free
@@ -420,7 +400,7 @@ impl Playground {
         self.revision
     }
 
-    /// How often another instant was shown than the one that follows by itself.
+    /// How often the shown instant has jumped: by a seek, or to another branch or run.
     pub fn jumps(&self) -> u64 {
         self.jumps
     }

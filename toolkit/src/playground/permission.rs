@@ -9,14 +9,14 @@ use std::sync::LazyLock;
 use super::{Playground, Problem};
 use crate::cluster::{Action, Cluster};
 
-/// The actions that may be done in a run, by the first word of each as it is written.
+/// The actions that are allowed in a run, each named by the first word of its command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Permission {
     /// These, and nothing else.
     Only(Vec<String>),
     /// Everything but these.
     AllBut(Vec<String>),
-    /// Everything but these, which what is shown can't do.
+    /// Everything but these, which this kind of cluster does not support.
     Impossible { words: Vec<String>, why: String },
 }
 
@@ -53,7 +53,7 @@ impl fmt::Display for Permission {
     }
 }
 
-/// The first word of an action's line; of a request of a named client (`as c2 set ...`), the request's.
+/// The command word of an action's line, skipping a prefix such as `as c2`.
 fn word(line: &str) -> &str {
     let mut words = line.split(' ');
     let first = words.next().unwrap_or_default();
@@ -85,7 +85,7 @@ fn for_programs(cluster: &Cluster) -> &'static Permission {
 }
 
 impl Playground {
-    /// What may be done in this run; `None` where everything may.
+    /// The restriction on actions in this run; `None` if all are allowed.
     pub fn permission(&self) -> Option<&Permission> {
         let cluster = self.run().cluster();
         self.shown
@@ -94,10 +94,7 @@ impl Playground {
             .or_else(|| cluster.has_programs().then(|| for_programs(cluster)))
     }
 
-    /// Checks whether an action may be done in this run.
-    ///
-    /// # Errors
-    /// [`Problem::NotPermitted`] with what may be done.
+    /// Fails with [`Problem::NotPermitted`] unless the action is allowed in this run.
     pub(super) fn check_permission(&self, action: &Action) -> Result<(), Problem> {
         match self.permission() {
             Some(permission) if !permission.allows(action) => {

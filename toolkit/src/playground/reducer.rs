@@ -1,12 +1,12 @@
-//! The parts of [`Playground::apply`](super::Playground::apply), by what an input is about.
+//! The parts of [`Playground::apply`](super::Playground::apply), grouped by the subject of the input.
 //!
 //! | parts | what they do |
 //! |---|---|
-//! | `navigation`, `automatic_speed`, `remarks` | go through time and to other branches, and say what came of it |
-//! | `runs`, `working` | begin, open and write runs, and go on with the job that takes a while |
-//! | `console`, `script_run`, `following` | follow typed lines, scripts and the commands of a lesson |
-//! | `asking`, `comparing` | find reasons and differences |
-//! | `outside`, `mirror` | take requests from outside, and show what another playground does |
+//! | `navigation`, `automatic_speed`, `remarks` | seek, switch branches, choose the speed, and report the result |
+//! | `runs`, `working` | create, open and store runs, and drive the long-running job |
+//! | `console`, `script_run`, `following` | execute typed lines, scripts and the commands of a lesson |
+//! | `asking`, `comparing` | find causes and differences |
+//! | `outside`, `mirror` | take requests from outside, and mirror another playground |
 
 mod asking;
 pub(super) mod automatic_speed;

@@ -19,18 +19,18 @@ pub trait ViewSource {
     fn motion(&self) -> Motion;
     /// The instant that is shown.
     fn now(&self) -> Time;
-    /// The end of what is known.
+    /// The latest known time.
     fn end(&self) -> Time;
     fn is_playing(&self) -> bool;
     fn time_scale(&self) -> TimeScale;
     /// Grows whenever anything but the clock may have changed.
     fn revision(&self) -> u64;
-    /// How often another instant was shown than the one that follows by itself.
+    /// How often the shown instant has jumped, as by a seek.
     fn jumps(&self) -> u64;
     /// The actions that repair everything broken or slow in the environment.
     fn repairs(&self) -> Vec<Action>;
     fn permission(&self) -> Option<&Permission>;
-    /// The name for the next new server.
+    /// The name for the next new node.
     fn next_node(&self) -> NodeId;
     fn lines(&self, from: u64) -> Box<dyn DoubleEndedIterator<Item = LogLine<'_>> + '_>;
     fn console(&self, from: u64) -> Box<dyn DoubleEndedIterator<Item = &ConsoleLine> + '_>;
@@ -45,10 +45,10 @@ pub trait ViewSource {
     /// Changes whenever the operations do, apart from the time.
     fn operations_version(&self) -> Version;
     fn message(&self, id: u64) -> Option<MessageDetail>;
-    /// The oldest messages in flight, at most `most`, and the number of all.
+    /// Up to `most` messages in flight, the oldest first, and the total number in flight.
     fn messages(&self, most: usize) -> (Vec<MessageDetail>, usize);
 
-    /// When the two diverge, if that is known.
+    /// When two compared branches diverge, if known.
     fn parting(&self) -> Option<Time> {
         None
     }
@@ -68,7 +68,7 @@ pub trait ViewSource {
     }
 }
 
-/// Passes each question on to the method of the same name.
+/// Implements each method by delegating to the `Playground` method of the same name.
 macro_rules! asks_the_playground {
     ($($name:ident($($argument:ident: $of:ty),*) -> $answer:ty;)*) => {
         $(fn $name(&self, $($argument: $of),*) -> $answer {

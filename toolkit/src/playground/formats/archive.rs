@@ -1,10 +1,10 @@
 //! The text format of a whole run, for a file or for the browser's storage: all branches, which one
 //! was shown, and at which instant.
 //!
-//! The text is the branches' recordings one after the other, so `kvorum run` plays it and people
-//! can read it. Other data of a branch is in lines that begin with `#:`, which are comments in a
-//! script. The first of these lines holds a checksum of everything after it. To edit a file by
-//! hand, remove that line. Lines that begin with `#+` are comments for older versions, too: what can be missing.
+//! The text is the branches' recordings one after the other, so `kvorum run` plays it and people can read it. A
+//! branch's metadata is in lines that begin with `#:`, which are comments in a script. The first of these lines holds a
+//! checksum of everything after it. To edit a file by hand, remove that line. Lines that begin with `#+` hold optional
+//! data, which older versions ignore.
 
 use std::fmt::{self, Write};
 
@@ -20,13 +20,13 @@ use crate::recording::{Instant, LIMITS, Recording, Unusable, VERSION};
 use crate::sorted::SortedSet;
 use crate::time::Time;
 
-/// The greatest length of a text that is read, in bytes.
+/// The maximum length of an archive's text, in bytes.
 pub const MOST_BYTES: usize = LIMITS.bytes;
 
 /// A run to store.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Archive {
-    /// The behavior that it names: none for the first, and in texts from before the numbers.
+    /// `None` for the first behavior, and for texts that predate behavior numbers.
     pub behavior: Option<Behavior>,
     pub branches: Vec<ArchivedBranch>,
     /// The index of the branch that is shown.
@@ -34,8 +34,7 @@ pub struct Archive {
     pub speed: Speed,
     pub playing: bool,
     pub introduction: Introduction,
-    /// Where it is shown first once it is open. The text has none of this: a run that was stored goes on
-    /// where it was left.
+    /// The instant to show first after opening. The text does not store it: a stored run resumes where it was left.
     pub start: LinkStart,
 }
 
@@ -49,12 +48,11 @@ pub struct ArchivedBranch {
     /// How far it was played.
     pub played: Instant,
     pub shown: Instant,
-    /// The number of its actions done at the instant that is shown, if not all actions of that very
-    /// instant were done.
+    /// The number of actions performed at `shown`, if more are recorded at that same instant.
     pub done: Option<usize>,
     /// The cluster's digest at the instant that is shown, if known.
     pub digest: Option<Digest>,
-    /// The event from which on it was found to play differently than when it was made, if it was.
+    /// The first event at which the branch was found to diverge from its recording, if any.
     pub differs_from: Option<u64>,
 }
 
@@ -78,7 +76,7 @@ impl From<Bookmark> for Archive {
 }
 
 impl Archive {
-    /// Whether a text is meant to be one: it has a recording's first line, of whatever version.
+    /// Whether a text looks like an archive: it contains a recording's header line, of any version.
     pub fn is_meant(text: &str) -> bool {
         text.lines().any(|line| line.starts_with("# Kvorum recording"))
     }
@@ -94,13 +92,11 @@ impl Archive {
         sources.filter(|source| known.insert(source.digest().0)).cloned().collect()
     }
 
-    /// Reads a text written by [`Display`](fmt::Display), or a single recording.
+    /// Parses a text written by [`Display`](fmt::Display), or a single recording.
     ///
-    /// # Errors
-    ///
-    /// Those of [`Recording::parse`] for each story; [`Unusable::TooLong`] where there are more bytes or
-    /// stories than an archive may have; [`Unusable::Damaged`] where its checksum is another, a story
-    /// begins in one that is not there, or two of them name different behaviors.
+    /// Fails like [`Recording::parse`] for each branch; with [`Unusable::TooLong`] for too many bytes or branches; and
+    /// with [`Unusable::Damaged`] if the checksum is wrong, a branch forks from a missing one, or two branches name
+    /// different behaviors.
     pub fn parse(text: &str) -> Result<Self, Unusable> {
         if text.len() > MOST_BYTES {
             return Err(Unusable::TooLong);
@@ -212,8 +208,7 @@ fn check_sum(text: &str) -> Result<(), Unusable> {
         return Ok(());
     };
     let is_right = |text: &str| Digest::of(text.as_bytes()).to_string() == sum.trim();
-    // Editors and mail programs change line ends, add spaces and empty lines, or take the last line's end away, which is
-    // harmless.
+    // Editors and mail clients change line endings, add spaces and empty lines, or drop the final newline. Accept that.
     let tidied = |tidy: fn(&str) -> &str| -> String {
         let lines = rest.lines().filter(|line| !line.trim().is_empty());
         lines.flat_map(|line| [tidy(line), "\n"]).collect()
@@ -226,7 +221,7 @@ fn check_sum(text: &str) -> Result<(), Unusable> {
 
 const CHECKSUM: &str = "#: checksum ";
 
-/// A version that does not know this word reads the run without it.
+/// The prefix of an optional line, which older versions skip as a comment.
 const DIFFERS: &str = "#+ differs ";
 
 /// The recordings in a text, each with the number of lines before it.

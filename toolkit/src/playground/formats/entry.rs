@@ -1,10 +1,10 @@
 //! Maps runs to entries of the browser's storage.
 //!
-//! Each run has its own entry, whose id is drawn when the run is first saved. No other run ever
-//! writes to it, so no run overwrites another, whatever is opened, cancelled or started meanwhile,
-//! in this tab or another. A run that is opened from an entry continues in a new entry, and the old
-//! entry is deleted in the same transaction that saves the new one. Both share the *line* of the
-//! first entry, by which a tab finds a run that another tab has opened since.
+//! Each run has its own entry, whose id is generated when the run is first saved. No other run ever writes to it, so no
+//! run overwrites another, whatever is opened, canceled or started meanwhile, in this tab or another. A run that is
+//! opened from an entry continues in a new entry, and the old entry is deleted in the same transaction that saves the
+//! new one. Both share a lineage (`line`, the id of the first entry), by which a tab finds a run that another tab has
+//! opened since.
 
 use crate::playground::view::RunId;
 use crate::time::Time;
@@ -13,12 +13,12 @@ use crate::time::Time;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Entry {
     pub id: String,
-    /// The id of the first entry of this line, or its own.
+    /// The id of the first entry of this lineage; its own id for a new run.
     pub line: String,
     pub name: String,
     /// The entry to delete when this one is saved, since its run continues here.
     pub replaces: Option<String>,
-    /// What was saved last: the playground's revision and the time.
+    /// The playground's revision and time at the last save.
     state: Option<(u64, Time)>,
     was_kept: bool,
 }
@@ -29,7 +29,7 @@ impl Entry {
         Self { line: id.clone(), id, name, ..Self::default() }
     }
 
-    /// The entry of a run that is opened from the entry `from` with this line.
+    /// The entry of a run that is opened from the entry `from`, whose lineage is `line`.
     pub fn of_kept(id: String, name: String, from: &str, line: &str) -> Self {
         let (line, replaces) = (line.to_string(), Some(from.to_string()));
         Self { id, line, name, replaces, ..Self::default() }
@@ -40,7 +40,7 @@ impl Entry {
         (self.name, self.state) = (name, None);
     }
 
-    /// Whether `state` has to be saved; from then on it counts as saved.
+    /// Marks `state` as saved. Returns whether it is new, so that the caller has to save it.
     pub fn take_up(&mut self, state: (u64, Time)) -> bool {
         self.state.replace(state) != Some(state)
     }
@@ -80,8 +80,8 @@ impl Keeping {
         known.find(|(of, _)| *of == run).map(|(_, entry)| entry)
     }
 
-    /// Registers that the entry with this id was saved and the one it replaces deleted. Returns
-    /// whether there is one entry more than before.
+    /// Registers that the entry with this id was saved and the one it replaces deleted. Returns whether the number of
+    /// stored entries grew.
     pub fn mark_saved(&mut self, id: &str) -> bool {
         let Some((_, entry)) = self.shown.as_mut().filter(|(_, entry)| entry.id == id) else {
             return false;

@@ -5,7 +5,7 @@ use super::export::{Told, seconds};
 /// The names of the columns.
 pub(crate) const CSV_HEAD: &str = "seconds,topic,node,detail,event\r\n";
 
-/// Adds a line for each sentence that is no detail.
+/// Adds a line for each sentence, except details.
 pub(crate) fn write_lines(text: &mut String, told: &[Told]) {
     for Told { sentence, .. } in told.iter().filter(|told| !told.sentence.detail) {
         // A value may have several lines.
@@ -24,7 +24,7 @@ pub(crate) fn write_rows(text: &mut String, told: &[Told]) {
     }
 }
 
-/// A field, quoted where it has to be.
+/// A CSV field, quoted if necessary.
 fn field(text: &str) -> String {
     if text.contains([',', '"', '\r', '\n']) {
         format!("\"{}\"", text.replace('"', "\"\""))

@@ -1,4 +1,4 @@
-//! The files that other programs open, and what they are made from: a run, step by step.
+//! The export formats for other tools, and the steps of a run from which they are written.
 //!
 //! The tests read all these files with independent libraries. Nobody has opened them in a spreadsheet program, in
 //! Jepsen or in ShiViz yet.
@@ -13,10 +13,10 @@ use crate::playground::view::{MessageEnd, Sentence, type_of};
 use crate::raft::NodeId;
 use crate::time::Time;
 
-/// The greatest length of a file from the page, in bytes: what browsers and spreadsheets still open.
+/// The maximum size of a file exported from the page, in bytes. Browsers and spreadsheets can still open that much.
 pub const MOST_EXPORTED: usize = 64 * 1024 * 1024;
 
-/// The formats of a run as text, for other programs.
+/// A text format for exporting a run to other tools.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
     /// The events, one sentence a line.
@@ -42,7 +42,7 @@ impl Format {
         }
     }
 
-    /// How the names of its files end, without the dot.
+    /// The file extension, without the dot.
     pub const fn extension(self) -> &'static str {
         match self {
             Self::Text => "txt",
@@ -52,7 +52,7 @@ impl Format {
         }
     }
 
-    /// What is in the file.
+    /// A short description of the file's contents.
     pub const fn title(self) -> &'static str {
         match self {
             Self::Text => "Events as text",
@@ -62,7 +62,7 @@ impl Format {
         }
     }
 
-    /// What the file is for, in a sentence.
+    /// The file's purpose, in a sentence.
     pub const fn purpose(self) -> &'static str {
         match self {
             Self::Text => "One sentence per line, without details: for reading or quoting.",
@@ -78,7 +78,7 @@ impl Format {
 }
 
 impl Format {
-    /// The files that a text of this format is saved as, each with what tells it from the others, if there are any.
+    /// Splits an exported text into its files, each with a label that distinguishes it; empty for a single file.
     pub fn files(self, text: &str) -> Vec<(String, &str)> {
         match self {
             Self::Text | Self::Csv | Self::ShiViz => vec![(String::new(), text)],
@@ -90,7 +90,7 @@ impl Format {
     }
 }
 
-/// The file would be longer than this, in bytes.
+/// The file would exceed this limit, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TooLong(pub usize);
 
@@ -106,21 +106,21 @@ impl fmt::Display for TooLong {
 
 impl std::error::Error for TooLong {}
 
-/// What an event or an action of a run adds to a file.
+/// One event or action of a run, with the data that exports need.
 #[derive(Debug)]
 pub(crate) struct Step<'a> {
     pub(crate) at: Time,
-    /// The message that a server or a client received.
+    /// The message that a node or a client received.
     pub(crate) received: Option<Mail>,
-    /// What the event log says of it.
+    /// The step's sentences in the event log.
     pub(crate) told: Vec<Told>,
     /// The messages that were sent, in the order of their ids.
     pub(crate) sent: Vec<Mail>,
-    /// What clients began and ended.
+    /// The client operations that began or ended.
     pub(crate) calls: &'a [CallEvent],
 }
 
-/// A sentence of the event log, and the server that it is about first of all.
+/// A sentence of the event log, and the node that it is mainly about.
 #[derive(Debug)]
 pub(crate) struct Told {
     pub(crate) node: Option<NodeId>,
@@ -133,7 +133,6 @@ impl Told {
     }
 }
 
-/// A message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Mail {
     pub(crate) id: u64,
@@ -170,7 +169,6 @@ impl Writer {
         }
     }
 
-    /// Adds a step.
     pub(crate) fn take(&mut self, step: &Step<'_>) {
         match self {
             Self::Text(text) => event_list::write_lines(text, &step.told),
@@ -180,7 +178,7 @@ impl Writer {
         }
     }
 
-    /// What is written so far.
+    /// The text written so far.
     pub(crate) fn text(&self) -> String {
         match self {
             Self::Text(text) | Self::Csv(text) => text.clone(),

@@ -1,11 +1,10 @@
 //! The clients' history in Jepsen's form: one operation a line in EDN, as `jepsen.store` writes `history.edn`.
 //!
-//! Each key is a register with a history of its own, below a comment with its name. (`jepsen.independent` would need
-//! tuples, which EDN can't carry.) A key without a value has `:not-found`, since `nil` in a read says that nobody knows
-//! what was read: a model begins with that, as `(cas-register :not-found)` does. A deletion writes it.
+//! Each key is a register with its own history, below a comment with its name. (`jepsen.independent` would need tuples,
+//! which EDN can't carry.) An absent key has the value `:not-found`, since `nil` in a read means an unknown result. A
+//! model must start with that value, as in `(cas-register :not-found)`. A deletion writes it.
 //!
-//! Changes of the members are left out, and so are reads that may return old values: a register promises nothing about
-//! them.
+//! Membership changes are left out, and so are reads that may be stale: a register promises nothing about them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,7 +18,7 @@ pub(crate) struct ClientHistory {
     /// By key, in the order of their first operations.
     registers: Vec<Register>,
     pending: BTreeMap<RequestId, Pending>,
-    /// The processes of each client that wait for nothing.
+    /// Each client's idle Jepsen processes.
     free: BTreeMap<ClientId, BTreeSet<u64>>,
     /// The number of processes.
     processes: u64,
@@ -30,14 +29,14 @@ pub(crate) struct ClientHistory {
 struct Register {
     key: Key,
     text: String,
-    /// The number of its operations' beginnings and ends.
+    /// The number of its invocations and completions.
     count: u64,
 }
 
 /// The start of the comment above the history of a key.
 const HEAD: &str = ";; key ";
 
-/// The histories in such a text, each with its key as EDN writes it.
+/// Splits an exported text into its histories, each with its key as an EDN string.
 pub(crate) fn registers(text: &str) -> Vec<(&str, &str)> {
     let starts = text.match_indices(HEAD).map(|(at, _)| at);
     let starts: Vec<usize> = starts.filter(|at| *at == 0 || text[..*at].ends_with('\n')).collect();
@@ -50,8 +49,8 @@ pub(crate) fn registers(text: &str) -> Vec<(&str, &str)> {
 #[derive(Debug)]
 struct Pending {
     client: ClientId,
-    /// A process of Jepsen has one operation at a time, and none after one whose end it does not know. A
-    /// client that does more is several processes.
+    /// A Jepsen process has one operation at a time, and none after an `:info`. So one client may need several
+    /// processes.
     process: u64,
     operation: Operation,
 }
@@ -64,12 +63,12 @@ impl ClientHistory {
         self.registers.iter().map(text).collect()
     }
 
-    /// The length of its text in bytes, but for the heads.
+    /// The length of the text in bytes, without the comments that name the keys.
     pub(crate) fn len(&self) -> usize {
         self.registers.iter().map(|register| register.text.len()).sum()
     }
 
-    /// Adds what clients began and ended at an instant.
+    /// Adds the invocations and completions of an instant.
     pub(crate) fn take(&mut self, at: Time, calls: &[CallEvent]) {
         for call in calls {
             match call {
@@ -120,7 +119,7 @@ impl ClientHistory {
     }
 }
 
-/// How an operation ended: `:info` where its client can't know whether it took effect.
+/// Jepsen's completion type for an answer: `:info` if the client can't know whether the operation took effect.
 fn end(answer: &Answer) -> &'static str {
     match answer {
         Answer::Outcome(Outcome::Written | Outcome::Deleted | Outcome::NotFound)
@@ -140,7 +139,7 @@ fn end(answer: &Answer) -> &'static str {
 /// The value of a key that does not exist.
 const NOT_FOUND: &str = ":not-found";
 
-/// The function, the key and the value; of a read, the value that was answered.
+/// Jepsen's `:f`, the key, and `:value`. For a read, the value is the one that was returned.
 fn parts<'a>(
     operation: &'a Operation,
     answer: Option<&Answer>,
@@ -164,7 +163,7 @@ fn parts<'a>(
     })
 }
 
-/// A string as EDN has it.
+/// An EDN string literal.
 fn quoted(text: &str) -> String {
     let mut quoted = String::from("\"");
     for c in text.chars() {

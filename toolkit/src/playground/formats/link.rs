@@ -1,5 +1,5 @@
-//! Links: a branch of a run in the fragment of a URL, with the instant and the speed at which it
-//! was shared, and what whoever shares it says of it.
+//! Links: a branch of a run in the fragment of a URL, with the instant and the speed at which it was shared, and its
+//! title and note.
 //!
 //! The fragment holds the recording's actions as text, with times relative to the action before, packed by `packed.rs`.
 //! Links are untrusted input: a link that is cut, altered, too long or of another version is refused with a reason.
@@ -21,10 +21,10 @@ use crate::time::{Duration, Time};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Bookmark {
     pub recording: Recording,
-    /// The behavior that it names: none for the first, and in links from before the numbers.
+    /// `None` for the first behavior, and for links that predate behavior numbers.
     pub behavior: Option<Behavior>,
     pub shown: Instant,
-    /// The number of its actions done by then, if not all actions of that very instant were done.
+    /// The number of actions performed at `shown`, if more are recorded at that same instant.
     pub done: Option<usize>,
     /// The cluster's digest at that instant; old links have none.
     pub digest: Option<Digest>,
@@ -48,7 +48,7 @@ pub enum LinkStart {
 impl LinkStart {
     pub const ALL: [Self; 3] = [Self::Shared, Self::Beginning, Self::LastAction];
 
-    /// As in the text of a link; empty for what needs no line there.
+    /// The word in a link's `start` line; empty for the default, which has no such line.
     const fn name(self) -> &'static str {
         match self {
             Self::Shared => "",
@@ -58,20 +58,20 @@ impl LinkStart {
     }
 }
 
-/// The beginning of a link's fragment.
+/// The prefix of a link's fragment.
 pub const MARK: &str = "run=";
 
-/// The version of links; it follows the mark.
+/// The version of the link format; it follows the prefix.
 const VERSION: &str = "1";
 
 /// Why a text can't be opened as a link.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BadLink {
-    /// It has no mark.
+    /// The text contains no link prefix.
     NoLink,
     /// Its version is not supported.
     Version(String),
-    /// It is longer than any link that is made here, or unpacks to more.
+    /// The link or its unpacked text exceeds the size limit.
     TooLong,
     /// A part is missing or was changed.
     Damaged,
@@ -109,7 +109,7 @@ impl fmt::Display for BadLink {
 impl std::error::Error for BadLink {}
 
 impl Bookmark {
-    /// The bookmark of an instant of a run that was made by this version, with nothing more.
+    /// A bookmark with the newest behavior, and defaults for all optional fields.
     pub fn new(recording: Recording, shown: Instant) -> Self {
         Self {
             recording,
@@ -128,13 +128,7 @@ impl Bookmark {
         pack(MARK, VERSION, &self.to_text())
     }
 
-    /// Reads a link, or only its fragment.
-    ///
-    /// # Errors
-    ///
-    /// [`BadLink::NoLink`] where the text holds none, [`BadLink::Version`] where it is of another version,
-    /// [`BadLink::TooLong`] where it holds more than a link may, and [`BadLink::Damaged`] where it was cut or
-    /// changed, or what it holds is no run.
+    /// Parses a link, or only its fragment. [`BadLink`] lists why that can fail.
     pub fn parse(link: &str) -> Result<Self, BadLink> {
         let text = unpack(MARK, VERSION, link).map_err(|unpackable| match unpackable {
             Unpackable::NoMark => BadLink::NoLink,
@@ -145,10 +139,10 @@ impl Bookmark {
         Self::from_text(&text)
     }
 
-    /// The first line is `nodes seed events micros speed`, with the instant and the speed at which
-    /// it was shared, then the digest there, and the number of actions done if that is needed. Then the
-    /// behavior, what was said of the run, and where to start, each in a line of its own, if at all. Each further
-    /// line is an action, after the number of events and microseconds since the one before.
+    /// The first line is `nodes seed events micros speed`, with the instant and the speed at which it was shared, then
+    /// the digest there, and the number of performed actions if needed. Optional lines follow for the behavior, the
+    /// title, the note and the start. Each further line is an action, preceded by the number of events and microseconds
+    /// since the previous one.
     pub(crate) fn to_text(&self) -> String {
         let ClusterConfig { nodes, seed } = self.recording.cluster_config;
         let Instant { events, at } = self.shown;
@@ -172,11 +166,7 @@ impl Bookmark {
         text
     }
 
-    /// Reads what [`Bookmark::to_text`] writes.
-    ///
-    /// # Errors
-    ///
-    /// The first line that is not as it should be, or that it goes beyond the limits of a run.
+    /// Parses the output of [`Bookmark::to_text`]. Fails at the first malformed line, or if the run exceeds the limits.
     pub(crate) fn from_text(text: &str) -> Result<Self, BadLink> {
         let mut lines = text.lines().enumerate().peekable();
         let (_, first) = lines.next().unwrap_or_default();
@@ -238,7 +228,7 @@ fn read_behavior<'a>(
     Behavior::numbered(number).map(Some).map_err(BadLink::Newer)
 }
 
-/// Reads the lines before the actions, which alone begin with a number.
+/// Reads the lines before the actions. Only action lines begin with a number.
 fn read_introduction<'a>(
     lines: &mut Peekable<impl Iterator<Item = (usize, &'a str)>>,
 ) -> Result<(Introduction, LinkStart), BadLink> {
@@ -335,7 +325,7 @@ mod tests {
         assert_eq!(read("\ntitle A\n0 0 nothing\n"), Err(BadLink::Line(3)));
     }
 
-    /// A link of version 1 must stay readable for ever.
+    /// A link of version 1 must stay readable forever.
     #[test]
     fn a_link_of_version_1_opens() {
         let kept = include_str!("../../../../tests/recorded/link-1.txt");

@@ -1,6 +1,6 @@
-//! External formats: a run as text (`archive`), a branch in a link (`link`, `packed`), and the entries of
-//! the browser's storage ([`entry`]). For other programs there are files of the events (`event_list`), of the
-//! clients' history (`jepsen`) and of the messages (`shiviz`), which are written step by step (`export`).
+//! External formats: a run as text (`archive`), a branch in a link (`link`, `packed`), and the entries of the browser's
+//! storage ([`entry`]). For other tools there are files of the events (`event_list`), of the clients' history
+//! (`jepsen`) and of the messages (`shiviz`), which are written step by step (`export`).
 
 pub(crate) mod archive;
 pub mod entry;

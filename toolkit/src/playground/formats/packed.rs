@@ -1,11 +1,11 @@
 //! Text in the fragment of a URL: compressed (`miniz_oxide`), with a checksum, in the URL-safe alphabet (`base64ct`).
 //!
-//! A fragment holds a mark, which says what it is, a version, and the packed text. It is untrusted input: decompression
-//! is bounded.
+//! A fragment holds a prefix (the *mark*) that names its kind, a version, and the packed text. It is untrusted input,
+//! so decompression is bounded.
 //!
-//! Links are found wherever people leave them: in a sentence, a mail, a table. Nothing behind a link does it harm, since
-//! the compressed text knows its own end: what follows is read as far as it could belong to the link, also in the next
-//! lines, and the rest is left over.
+//! Links are also found inside sentences, emails and tables. Trailing text is harmless, since the compressed stream
+//! encodes its own end: the reader takes all characters that could belong to the link, also from the following lines,
+//! and ignores the surplus.
 
 use base64ct::{Base64UrlUnpadded, Encoding};
 use miniz_oxide::deflate::compress_to_vec;
@@ -21,7 +21,7 @@ pub(crate) enum Unpackable {
     NoMark,
     /// Its version is not supported.
     Version(String),
-    /// It is longer than anything that is packed here, or unpacks to more.
+    /// The fragment or its unpacked text exceeds the size limit.
     TooLong,
     /// A part is missing or was changed.
     Damaged,
@@ -35,22 +35,18 @@ pub(crate) fn pack(mark: &str, version: &str, text: &str) -> String {
     format!("{mark}{version}.{}", Base64UrlUnpadded::encode_string(&bytes))
 }
 
-/// The text of the first link with this mark, or of only its fragment.
-///
-/// # Errors
-///
-/// Why there is none.
+/// Finds the first link or bare fragment with this mark, and unpacks it.
 pub(crate) fn unpack(mark: &str, version: &str, text: &str) -> Result<String, Unpackable> {
     let place = places(text, mark).next().ok_or(Unpackable::NoMark)?;
     unpack_at(version, &text[place.behind..])
 }
 
-/// The place of a link's fragment in a text.
+/// The location of a link's fragment in a text.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Place {
     /// The first byte of its mark.
     pub(crate) at: usize,
-    /// The first byte behind it.
+    /// The first byte after the mark.
     behind: usize,
 }
 
@@ -58,7 +54,7 @@ pub(crate) struct Place {
 pub(crate) fn places<'t>(text: &'t str, mark: &'t str) -> impl Iterator<Item = Place> + 't {
     let name = mark.strip_suffix('=').unwrap_or(mark);
     text.match_indices(name).filter_map(move |(at, name)| {
-        // `rerun=1.` is no link, `%23run%3D1.` is one.
+        // `rerun=1.` is not a link, but `%23run%3D1.` is.
         let before = &text[..at];
         let is_whole = !before.ends_with(|c: char| c.is_alphanumeric()) || before.ends_with("%23");
         let behind = at + name.len();
@@ -71,19 +67,19 @@ pub(crate) fn places<'t>(text: &'t str, mark: &'t str) -> impl Iterator<Item = P
     })
 }
 
-/// The first link's fragment with this mark, without what is around it and in it.
+/// The fragment of the first link with this mark, without the surrounding text and inserted line breaks.
 pub(crate) fn fragment(text: &str, mark: &str) -> Option<String> {
     let rest = &text[places(text, mark).next()?.behind..];
     let (version, packed) = rest.split_once('.')?;
     Some(format!("{mark}{version}.{}", letters(packed)))
 }
 
-/// The packed letters of the link with which a text begins.
+/// The Base64 payload of the link at the start of a text.
 pub(crate) fn packed_letters(text: &str) -> String {
     text.split_once('.').map(|(_, rest)| letters(rest)).unwrap_or_default()
 }
 
-/// The text that is packed behind a mark.
+/// Unpacks a link, given the text after its mark.
 fn unpack_at(version: &str, link: &str) -> Result<String, Unpackable> {
     let digits = link.find(|c: char| !c.is_ascii_digit()).unwrap_or(link.len());
     let (other, rest) = link.split_at(digits);
@@ -108,8 +104,8 @@ fn unpack_at(version: &str, link: &str) -> Result<String, Unpackable> {
     String::from_utf8(text).map_err(|_| Unpackable::Damaged)
 }
 
-/// The letters that can belong to a link, up to one that can't. Mail programs wrap links, and put `=` at the end of a
-/// line that goes on and `>` before one that is quoted. One letter more than a link may have is enough.
+/// Collects Base64 characters up to the first one that can't belong to a link. Skips the line wrapping of mail clients:
+/// `=` at the end of a continued line, and `>` before a quoted one. Stops once the maximum length is exceeded.
 fn letters(text: &str) -> String {
     let mut letters = String::new();
     let mut rest = text;
@@ -118,7 +114,7 @@ fn letters(text: &str) -> String {
         let end = rest.find(|c| !is_letter(c)).unwrap_or(rest.len());
         letters.push_str(&rest[..end]);
         rest = &rest[end..];
-        // Some programs let a long word break at characters that nobody sees.
+        // Some apps insert invisible characters at which a long word may break.
         if let Some(after) = rest.strip_prefix(['\u{ad}', '\u{200b}', '\u{2060}', '\u{feff}']) {
             rest = after;
             continue;
@@ -130,9 +126,9 @@ fn letters(text: &str) -> String {
     letters
 }
 
-/// The bytes of these letters, as far as they make whole bytes.
+/// Decodes Base64, ignoring an incomplete last byte.
 fn decode(mut letters: String) -> Option<Vec<u8>> {
-    // A letter that is left over is of what follows the link, and so are the bits that are.
+    // A leftover character, like leftover bits, belongs to the text after the link.
     if letters.len() % 4 == 1 {
         letters.pop();
     }
@@ -152,7 +148,7 @@ mod tests {
     use super::*;
     use crate::rng::Rng;
 
-    /// Texts of many lengths, so that every remainder of the alphabet's four letters occurs.
+    /// Texts of many lengths, so that every Base64 length modulo 4 occurs.
     fn samples() -> impl Iterator<Item = (String, String)> {
         let mut rng = Rng::new(5, 0);
         (0..60_usize).map(move |length| {
@@ -208,7 +204,7 @@ mod tests {
                     let cut = format!("{}{tail}", &link[..end]);
                     assert_eq!(unpack("run=", "1", &cut), Err(Unpackable::Damaged), "{cut}");
                 }
-                // Letters behind it can happen to be the missing ones, and never make another text of it.
+                // Trailing letters may happen to complete the link, but must never yield a different text.
                 let followed = unpack("run=", "1", &format!("{}\nAda", &link[..end]));
                 assert!(followed == Err(Unpackable::Damaged) || followed.as_ref() == Ok(&text));
             }

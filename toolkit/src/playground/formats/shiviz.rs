@@ -1,7 +1,7 @@
-//! The messages and what servers did, as ShiViz reads it: two lines for each event, its text and then its
-//! host with a vector clock.
+//! Messages and node events in ShiViz's format: two lines for each event, its text and then its host with a vector
+//! clock.
 //!
-//! The first line of a log is no event: it says what to put into ShiViz's field for the parser.
+//! The first line of a log is not an event: it gives the expression for ShiViz's parser field.
 
 use std::collections::BTreeMap;
 
@@ -19,11 +19,11 @@ type Clock = Vec<u64>;
 #[derive(Debug)]
 pub(crate) struct MessageLog {
     text: String,
-    /// Servers and clients, in the order of their first events.
+    /// Nodes and clients, in the order of their first events.
     hosts: Vec<MessageEnd>,
-    /// The clock of each.
+    /// The clock of each host.
     clocks: Vec<Clock>,
-    /// The senders' clocks on the messages that are under way.
+    /// The sender's clock for each message in flight.
     under_way: BTreeMap<u64, Clock>,
 }
 
@@ -39,7 +39,7 @@ impl MessageLog {
         &self.text
     }
 
-    /// Adds a step: first what was received, then what the servers did, then what was sent.
+    /// Adds a step: first the received message, then the nodes' events, then the sent messages.
     pub(crate) fn take(&mut self, step: &Step<'_>) {
         if let Some(Mail { id, kind, from, to }) = step.received.clone() {
             let seen = self.under_way.remove(&id).unwrap_or_default();
@@ -56,7 +56,7 @@ impl MessageLog {
         }
     }
 
-    /// Writes an event of a host that has seen another clock. Returns the host's clock.
+    /// Merges `seen` into the host's clock and writes an event. Returns the new clock.
     fn write(&mut self, at: Time, host: MessageEnd, seen: &[u64], what: &str) -> Clock {
         let place = self.hosts.iter().position(|known| *known == host).unwrap_or_else(|| {
             self.hosts.push(host);

@@ -1,4 +1,4 @@
-//! When each server last took a role, voted, or stopped: where the causes of these begin.
+//! An index of when each node changed its role, vote or status. Searches for causes start from these positions.
 
 use std::collections::VecDeque;
 
@@ -6,22 +6,22 @@ use crate::cluster::{Fault, What};
 use crate::raft::{Index, NodeId, Note};
 use crate::recording::RunPosition;
 
-/// The maximum number of changes that are kept: more than an hour of a quiet cluster has.
+/// The maximum number of changes that are kept; enough for more than an hour of a quiet cluster.
 const KEPT: usize = 10_000;
 
-/// What changed at a server.
+/// A kind of change at a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Change {
-    /// It entered the world, or started again.
+    /// It was created or restarted.
     Started,
     Role,
-    /// It stands for election: a role and a vote.
+    /// It started an election, which changes both its role and its vote.
     Stands,
     Vote,
-    /// It stopped, or stands still, or goes on.
+    /// It stopped, paused or resumed.
     Status,
     Transfer,
-    /// Its log lost the entries up to this one.
+    /// Its log was truncated; this was the last deleted entry.
     Truncated(Index),
     Installed,
 }
@@ -60,18 +60,18 @@ impl Change {
         })
     }
 
-    /// Whether its role is another since then.
+    /// Whether this changes the node's role.
     pub(crate) fn is_role(self) -> bool {
         matches!(self, Self::Started | Self::Role | Self::Stands)
     }
 
-    /// Whether its vote may be another since then.
+    /// Whether this may change the node's vote.
     pub(crate) fn is_vote(self) -> bool {
         matches!(self, Self::Started | Self::Stands | Self::Vote)
     }
 }
 
-/// The changes of all servers of a branch, the oldest first.
+/// The changes of all nodes of a branch, the oldest first.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Changes {
     kept: VecDeque<(RunPosition, NodeId, Change)>,
@@ -95,7 +95,7 @@ impl Changes {
         Self { kept: kept.copied().collect(), forgotten: self.forgotten }
     }
 
-    /// The changes of a server up to a position, the latest first.
+    /// The changes of a node up to a position, the latest first.
     pub(crate) fn of(
         &self,
         node: NodeId,
@@ -106,8 +106,8 @@ impl Changes {
         ours.map(|(position, _, change)| (*position, *change))
     }
 
-    /// The position of the last wanted change of a server up to a position; the beginning if there
-    /// was none, and `None` if that is not known any more.
+    /// The position of a node's last matching change up to `end`. Without one, the beginning of the branch, or `None`
+    /// if old changes were dropped.
     pub(crate) fn last(
         &self,
         node: NodeId,

@@ -16,7 +16,7 @@ const FACTS: usize = 500;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct EventLog {
     latest: VecDeque<Rc<LogItem>>,
-    /// The number of items in all.
+    /// The total number of items, including dropped ones.
     count: u64,
     /// The property that broke last, and the item about it.
     violation: Option<(&'static str, LogItem)>,
@@ -33,7 +33,7 @@ enum LogItem {
     Violation(Time, Rc<str>),
 }
 
-/// A line of the event log that is not in words yet: of a fast run, few are ever read.
+/// A line of the event log, not yet formatted: in a fast run, few lines are ever read.
 #[derive(Clone, Copy, Debug)]
 pub struct LogLine<'a> {
     id: u64,
@@ -42,13 +42,12 @@ pub struct LogLine<'a> {
 }
 
 impl EventLog {
-    /// Adds a fact.
     pub(crate) fn note(&mut self, fact: Fact) {
         self.keep(LogItem::Fact(fact));
     }
 
-    /// Adds a fact of a real cluster, which never waits. Printed lines replace each other once they fill a third of the log,
-    /// and so do lost messages. Older items then get the next higher id.
+    /// Adds a fact of a real cluster, which can't be paused. Printed lines and lost messages can flood a full log: a
+    /// kind that takes over a third of it evicts its own oldest item. The ids of older items then shift up by one.
     pub(crate) fn note_observed(&mut self, fact: Fact) {
         let oldest_of_many = |is_kind: fn(&LogItem) -> bool| {
             let mut items = self.latest.iter().enumerate().filter(|(_, it)| is_kind(it));
@@ -69,7 +68,7 @@ impl EventLog {
         self.violated_as(at, violation.property.name(), &violation.to_string());
     }
 
-    /// Adds a broken property, with the words that name it and say how.
+    /// Adds a broken property, given its name and a description of the violation.
     pub(crate) fn violated_as(&mut self, at: Time, property: &'static str, words: &str) {
         let told = LogItem::Violation(at, words.into());
         self.violation = Some((property, told.clone()));
@@ -85,7 +84,7 @@ impl EventLog {
     fn keep(&mut self, told: LogItem) {
         let is_full = self.latest.len() == FACTS;
         let mut room = if is_full { self.latest.pop_front() } else { None };
-        // Mostly no keyframe has the oldest one too, and its memory can be used again.
+        // Reuse the oldest item's allocation, unless a keyframe shares it.
         if let Some(free) = room.as_mut().and_then(Rc::get_mut) {
             *free = told;
         } else {
@@ -95,7 +94,7 @@ impl EventLog {
         self.count += 1;
     }
 
-    /// Whether everything that is kept happened after `earlier`.
+    /// Whether all retained items are newer than `earlier`.
     pub(crate) fn has_left_behind(&self, earlier: &Self) -> bool {
         self.count >= earlier.count + FACTS as u64
     }
@@ -117,7 +116,7 @@ impl EventLog {
         Some(Broken { what, sentence })
     }
 
-    /// The last event that is no detail, in plain words; empty if there is none.
+    /// The last event that is not a detail, in plain words; empty if there is none.
     pub(crate) fn caption(&self) -> String {
         let last = self.lines(0, 0).rev().find(|line| line.is_news());
         last.map_or(String::new(), |line| line.sentence().plain)
@@ -128,7 +127,7 @@ impl EventLog {
         self.count - self.latest.len() as u64..self.count
     }
 
-    /// The lines from id `from` on, as far as they are kept; the id of an item is its number plus `base`.
+    /// The retained lines from id `from` on; the id of an item is its number plus `base`.
     pub(crate) fn lines(
         &self,
         from: u64,
@@ -136,7 +135,7 @@ impl EventLog {
     ) -> impl DoubleEndedIterator<Item = LogLine<'_>> + '_ {
         let numbers = self.numbers();
         let first = from.saturating_sub(base).clamp(numbers.start, numbers.end);
-        // At most as many as are kept.
+        // The offset is at most the queue's length, so the cast is safe.
         let items = self.latest.range((first - numbers.start) as usize..);
         items.enumerate().map(move |(at, item)| LogLine {
             id: first + at as u64 + base,
@@ -164,12 +163,12 @@ impl LogLine<'_> {
         matches!(self.item, LogItem::Fact(Fact { what: What::Said { .. }, .. }))
     }
 
-    /// Whether a caption or a summary shows it: it is no detail, and no line that a process has printed.
+    /// Whether a caption or a summary shows it: it is neither a detail nor a line that a process printed.
     pub fn is_news(self) -> bool {
         !self.is_detail() && !self.item.is_printed()
     }
 
-    /// The server that it is about first of all.
+    /// The node that it is mainly about.
     pub(crate) fn node(self) -> Option<NodeId> {
         match self.item {
             LogItem::Fact(fact) => fact.what.node(),

@@ -11,7 +11,7 @@ pub struct Introduction {
 }
 
 impl Introduction {
-    /// Makes both no longer than [`LIMITS`] has them, and leaves out empty lines.
+    /// Truncates both to [`LIMITS`], and drops empty lines.
     pub fn new(title: &str, note: &str) -> Self {
         let lines = note.lines().filter_map(|line| tidy(line, LIMITS.note));
         let note: String = lines.collect::<Vec<_>>().join("\n").chars().take(LIMITS.note).collect();
@@ -27,13 +27,12 @@ impl Introduction {
         &self.note
     }
 
-    /// What formats write of it: the lines that are not empty, each after `title` or `note`.
+    /// The non-empty lines as links and archives store them, each with its keyword, `title` or `note`.
     pub(crate) fn lines(&self) -> impl Iterator<Item = (&'static str, &str)> {
         let title = self.title.lines().map(|line| ("title", line));
         title.chain(self.note.lines().map(|line| ("note", line)))
     }
 
-    /// Whether nothing is said.
     pub fn is_empty(&self) -> bool {
         self.title.is_empty() && self.note.is_empty()
     }

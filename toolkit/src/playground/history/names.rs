@@ -1,4 +1,4 @@
-//! Names: the default ones of branches, and how any text for people is made one line.
+//! Default names of branches, and the normalization of user-supplied text to one line.
 
 use crate::recording::LIMITS;
 
@@ -11,7 +11,7 @@ pub(crate) fn letters(place: usize) -> String {
     }
 }
 
-/// A text as one line of at most so many characters; `None` if nothing is left of it.
+/// A text as one line of at most `most` characters; `None` if that is empty.
 pub fn tidy(text: &str, most: usize) -> Option<String> {
     let words = text.split(|c: char| c.is_whitespace() || c.is_control());
     let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
@@ -19,7 +19,7 @@ pub fn tidy(text: &str, most: usize) -> Option<String> {
     (!text.is_empty()).then(|| text.trim_end().to_string())
 }
 
-/// The name of a branch as it is kept; `None` if it is empty.
+/// A branch's name, normalized for storing; `None` if it is empty.
 pub(crate) fn tidy_name(name: &str) -> Option<String> {
     tidy(name, LIMITS.name)
 }

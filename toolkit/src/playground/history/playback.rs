@@ -13,11 +13,11 @@ use crate::program::engine;
 use crate::raft::{Behavior, NodeId};
 use crate::recording::{Instant, RunPosition};
 
-/// The number of requests made by hand that are shown.
+/// The number of manual requests that are shown.
 pub(crate) const MAX_REQUEST_TRACES: usize = 5;
 
-/// Work is counted in events. An action counts as one event, plus one for this many servers and one
-/// for this many inspected messages in flight.
+/// Work is counted in events. An action counts as one event, plus one per `WORK_OF_SERVERS` nodes and one per
+/// `WORK_OF_FLIGHTS` inspected messages in flight.
 const WORK_OF_SERVERS: u64 = 8;
 const WORK_OF_FLIGHTS: u64 = 16;
 
@@ -36,13 +36,13 @@ pub(crate) struct Playback {
     pub(crate) event_log: EventLog,
     pub(crate) message_traces: MessageTraces,
     pub(crate) operation_history: OperationHistory,
-    /// The latest ended requests made by hand, the newest first.
+    /// The latest ended manual requests, the newest first.
     pub(crate) ended: VecDeque<RequestTrace>,
     /// The number of the branch's actions that were done.
     pub(crate) done: usize,
     /// The work to get here, in events; see [`WORK_OF_SERVERS`] and [`WORK_OF_FLIGHTS`].
     pub(crate) work: u64,
-    /// The node whose program did something last, and the lines that did it.
+    /// The node whose program had the latest effects, and the source lines that caused them.
     pub(crate) ran: Option<(NodeId, Vec<u32>)>,
 }
 
@@ -64,7 +64,7 @@ impl Playback {
         }
     }
 
-    /// Whether everything remembered of the recent past happened after an earlier playback.
+    /// Whether the retained recent past is entirely newer than `earlier`.
     pub(crate) fn has_left_behind(&self, earlier: &Self) -> bool {
         self.event_log.has_left_behind(&earlier.event_log)
             && self.message_traces.has_left_behind(&earlier.message_traces)
@@ -84,10 +84,7 @@ impl Playback {
         RunPosition { instant: self.instant(), done: self.done }
     }
 
-    /// Performs an action.
-    ///
-    /// # Errors
-    /// Why the cluster refuses the action; then nothing has changed in it.
+    /// Performs an action. If the cluster refuses it, the cluster is unchanged.
     pub(crate) fn act(&mut self, action: &Action) -> Result<Option<RequestId>, Refused> {
         let cluster = self.run.cluster();
         let in_flight =
@@ -111,7 +108,8 @@ impl Playback {
         self.operation_history.happened(&self.run);
     }
 
-    /// A step of a program can take a million times as long as an event, so it counts by its time: one event a microsecond.
+    /// Accounts for program steps, and records their source lines. A step can take a million times as long as an event,
+    /// so it counts as one event per microsecond of real time.
     #[inline(never)]
     fn note_program_steps(&mut self) {
         self.work += engine().map_or(0, |engine| engine.take_time().as_micros() as u64);
@@ -123,8 +121,7 @@ impl Playback {
         }
     }
 
-    /// Collects what has happened since the last call. Returns the ended requests that were made by
-    /// hand.
+    /// Moves the new facts and violations into the event log and the index. Returns the manual requests that ended.
     pub(crate) fn take_notes(
         &mut self,
         mut event_index: Option<&mut EventIndex>,
@@ -144,7 +141,7 @@ impl Playback {
             }
             self.event_log.note(fact);
         }
-        // An action can break a property too, such as the restart of a server.
+        // An action can break a property too, such as the restart of a node.
         let broken = self.run.violations().get(self.event_log.broken()..).unwrap_or_default();
         if let Some(event_index) = event_index.filter(|_| !broken.is_empty()) {
             event_index.violated(position);

@@ -27,7 +27,7 @@ impl Program {
     }
 }
 
-/// The author that a program names in a comment such as `// Author: Ada`. Nothing proves it.
+/// The author that a program names in a comment such as `// Author: Ada`. The name is not verified.
 pub fn author(source: &Source) -> Option<String> {
     let comments = source.text().lines().filter_map(|line| line.trim().strip_prefix("//"));
     let mut fields = comments.filter_map(|comment| comment.split_once(':'));

@@ -12,8 +12,7 @@ use crate::raft::Behavior;
 use crate::recording::{Instant, RunPosition, Timed};
 use crate::time::Time;
 
-/// The maximum number of branches that are kept with their keyframes and marks: those shown last. A
-/// long branch takes a megabyte or more.
+/// How many of the most recently shown branches keep their keyframes and marks. A long branch takes a megabyte or more.
 pub(crate) const WHOLE: usize = 8;
 
 /// A run: all its branches, and the playback of the one that is shown.
@@ -29,18 +28,18 @@ pub(crate) struct ShownRun {
     pub(crate) introduction: Introduction,
 }
 
-/// A branch: how it began and how it went on.
+/// A branch of a run, with its name, its origin and its history.
 #[derive(Debug)]
 pub(crate) struct Branch {
     pub(crate) name: String,
     /// The branch that it was forked from, and when.
     pub(crate) left: Option<(usize, Time)>,
     pub(crate) history: BranchHistory,
-    /// Where it was left for another branch.
+    /// The instant to resume at when the user returns to this branch.
     pub(crate) left_at: LeftAt,
-    /// Whether it was deleted. It keeps its place, since positions name branches by their places.
+    /// Whether it was deleted. It stays in the list, since positions refer to branches by index.
     pub(crate) is_gone: bool,
-    /// Whether the user was told that it plays differently than when it was recorded.
+    /// Whether the user has seen the remark that it diverges from its recording.
     pub(crate) is_told: bool,
 }
 
@@ -48,7 +47,7 @@ pub(crate) struct Branch {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct LeftAt {
     pub(crate) instant: Instant,
-    /// The number of its actions done by then, if not all actions of that very instant were done.
+    /// The number of actions performed by then, if more are recorded at that same instant.
     pub(crate) done: Option<usize>,
     /// The cluster's digest there, if known.
     pub(crate) digest: Option<Digest>,
@@ -72,12 +71,12 @@ impl LeftAt {
 impl Branch {
     /// A branch that begins now.
     fn new(name: String, left: Option<(usize, Time)>, history: BranchHistory) -> Self {
-        // What it has of another one that differs was told there.
+        // An inherited divergence was already reported on the parent branch.
         let is_told = history.differs_from.is_some();
         Self { name, left, history, left_at: LeftAt::default(), is_gone: false, is_told }
     }
 
-    /// Compares what is shown where the branch was left with what was shown then.
+    /// Records a divergence if the digest at `left_at` differs from the stored one.
     pub(crate) fn check(&mut self, playback: &Playback) {
         let LeftAt { instant, digest, .. } = self.left_at;
         let is_there = LeftAt::of(&self.history, playback);
@@ -104,7 +103,7 @@ impl ShownRun {
         &self.branches[self.current].history
     }
 
-    /// The branch that is shown and its playback, to go on.
+    /// The current branch and its playback, borrowed together.
     pub(crate) fn parts(&mut self) -> (&mut BranchHistory, &mut Playback) {
         (&mut self.branches[self.current].history, &mut self.playback)
     }
@@ -123,7 +122,7 @@ impl ShownRun {
         self.current = self.branches.len() - 1;
     }
 
-    /// The branch that one has left, of those that are there, and when.
+    /// A branch's nearest ancestor that is not deleted, and the time of the fork.
     pub(crate) fn left(&self, branch: usize) -> Option<(usize, Time)> {
         let (mut from, mut at) = self.branches.get(branch)?.left?;
         while let Some(gone) = self.branches.get(from).filter(|from| from.is_gone) {
@@ -133,7 +132,7 @@ impl ShownRun {
         Some((from, at))
     }
 
-    /// Whether a branch has nothing that the one it has left has not.
+    /// Whether a branch's actions are a prefix of its parent's.
     pub(crate) fn is_repeated(&self, branch: usize) -> bool {
         let actions = |place: usize| Some(&self.branches.get(place)?.history.recording.actions);
         let origin = self.left(branch).and_then(|(from, _)| actions(from));
@@ -148,7 +147,7 @@ impl ShownRun {
         branch.history.seen = seen;
     }
 
-    /// Folds the branches that were not shown for longest, except those in use.
+    /// Folds the least recently shown branches, except those in use.
     pub(crate) fn fold_branches(&mut self, is_used: impl Fn(usize) -> bool) {
         let branches = self.branches.iter().enumerate();
         let whole = branches.filter(|(_, branch)| !branch.history.is_folded());
@@ -161,11 +160,8 @@ impl ShownRun {
         unused.into_iter().for_each(|place| self.branches[place].history.fold());
     }
 
-    /// Checks whether other actions fit at the instant that is shown; in the past they begin a
-    /// branch.
-    ///
-    /// # Errors
-    /// The limit that they would exceed.
+    /// Checks that these actions exceed no limit at the current instant, including the branch that they start in the
+    /// past.
     pub(crate) fn check_room(&self, actions: &[Action]) -> Result<(), Limit> {
         let (history, playback) = (self.history(), &self.playback);
         let forks = history.goes_on_after(playback);
@@ -186,10 +182,7 @@ impl ShownRun {
         self.check_bytes(fork + bytes)
     }
 
-    /// Checks whether a branch can fork after the first `done` actions of the current one.
-    ///
-    /// # Errors
-    /// The limit that it would exceed.
+    /// Checks that a fork after the first `done` actions of the current branch exceeds no limit.
     pub(crate) fn check_room_for_branch(&self, done: usize) -> Result<(), Limit> {
         let there = self.branches.iter().filter(|branch| !branch.is_gone).count();
         if there >= self.history().limits.branches {
@@ -207,10 +200,7 @@ impl ShownRun {
         Ok(())
     }
 
-    /// Checks whether time can pass after the instant that is shown.
-    ///
-    /// # Errors
-    /// The limit that the branch has reached.
+    /// Fails if the branch has reached its limit of time or events.
     pub(crate) fn check_time(&self) -> Result<(), Limit> {
         match self.history().stands_at(&self.playback) {
             Some(limit) => Err(limit),

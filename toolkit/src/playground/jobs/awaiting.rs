@@ -1,16 +1,16 @@
-//! Waiting for something while time passes: an answer, or what a script waits for.
+//! Waits of scripts and lessons: for an answer, a condition, or a span of time.
 
 use crate::check::Run;
 use crate::cluster::{Answer, RequestId, RequestTrace};
 use crate::script::{Condition, InVain, Wait};
 use crate::time::{Duration, Time};
 
-/// Something that is awaited, since when, and for how long.
+/// A wait in progress: its target, its start, and its timeout.
 #[derive(Debug)]
 pub(crate) struct Awaited {
     pub(crate) what: What,
     pub(crate) since: Time,
-    /// How long it is awaited, if it was said.
+    /// The timeout, if the script gives one.
     pub(crate) at_most: Option<Duration>,
 }
 
@@ -18,13 +18,13 @@ pub(crate) struct Awaited {
 pub(crate) enum What {
     Answer(RequestId),
     Met(Condition),
-    /// Nothing happens: a span of time passes.
+    /// The end of a span of time.
     End,
 }
 
 impl Awaited {
-    /// Whether it has arrived, after an event that ended the requests `finished`. `last` is the
-    /// last answer to the client that asked last. A span of time does not arrive: it ends.
+    /// Whether the wait is satisfied, after an event that ended the requests `finished`. `last` is the latest answer to
+    /// the client that asked last. Always `false` for a span of time, which ends at its deadline.
     pub(crate) fn has_come(
         &self,
         run: &mut Run,
@@ -38,7 +38,7 @@ impl Awaited {
         }
     }
 
-    /// The instant at which a script stops waiting.
+    /// The deadline of the wait.
     pub(crate) fn ends(&self) -> Time {
         self.since + self.limit()
     }
@@ -47,7 +47,7 @@ impl Awaited {
         self.at_most.unwrap_or(Wait::LIMIT)
     }
 
-    /// What is missing, in words; `None` if nothing is.
+    /// Describes the unmet condition; `None` if there is none.
     pub(crate) fn what_is_missing(&self, run: &mut Run, last: Option<&Answer>) -> Option<String> {
         Some(match &self.what {
             What::Answer(_) => "an answer".to_string(),
@@ -57,7 +57,7 @@ impl Awaited {
         })
     }
 
-    /// Why the wait was in vain, at its end; `None` for a span of time, which was not.
+    /// The error for a wait that has reached its deadline; `None` for a span of time, which can't time out.
     pub(crate) fn in_vain(&self, run: &mut Run, last: Option<&Answer>) -> Option<InVain> {
         let (what, instead) = match &self.what {
             What::Answer(_) => ("an answer".to_string(), None),

@@ -1,12 +1,11 @@
 //! The turning point of a broken property: the last instant from which the property does not break,
 //! with all rules of Raft switched back on and the same actions repeated at the same times.
 //!
-//! It is found by trials. A trial forks the branch at an instant, switches all rules to their
-//! defaults, repeats the later actions except rule switches, and plays until a second after the
-//! original break. The trials go backwards from the break, in steps that double, and then bisect
-//! between the latest instant that was found to avoid the break and the earliest that was not. So
-//! the result is one event: before it the break is avoided, after it the break happens all the
-//! same. Other turning points, earlier or later, are not looked for.
+//! A trial forks the branch at an instant, resets all rules to their defaults, repeats the later actions except rule
+//! switches, and plays until a second after the original violation. Trials go backward from the violation in doubling
+//! steps, and then bisect between the latest instant that avoids it and the earliest that does not. The result is one
+//! event: restoring the rules before it avoids the violation, and restoring them after it does not. The search ignores
+//! any other turning points.
 //!
 //! Everything is played in pieces while real time advances.
 
@@ -62,10 +61,8 @@ enum Next {
 }
 
 impl Bisection {
-    /// Begins the search for the turning point of a broken property.
-    ///
-    /// # Errors
-    /// A [`TurningPoint`] without a position, with the reason, if there is nothing to search for.
+    /// Starts the search for the turning point of a broken property. If there is nothing to search for, fails with a
+    /// [`TurningPoint`] that has no position and gives the reason.
     pub(crate) fn new(
         run: &ShownRun,
         reasons: &Reasons,
@@ -149,7 +146,7 @@ impl Bisection {
         (self.trials * 100 / most).min(99)
     }
 
-    /// Takes the result of a trial into account.
+    /// Narrows the search range with the result of a trial.
     fn judged(&mut self, from: Spot, is_broken: bool) -> Next {
         self.trials += 1;
         if is_broken {
@@ -177,8 +174,8 @@ impl Stage {
     }
 }
 
-/// The property and its break: the time, and a position at or after it; from what is shown, or from
-/// an explanation that was asked for earlier.
+/// The property, the time of its violation, and a position at or after it. They come from the current instant, or from
+/// an earlier explanation.
 fn break_to_avoid(
     run: &ShownRun,
     reasons: &Reasons,
@@ -262,7 +259,7 @@ mod tests {
     use crate::playground::tests::driver::{act, go, pass, play_script, playing};
     use crate::script::Question;
 
-    /// A cluster in which a server that lacks a committed entry is elected leader.
+    /// A cluster in which a node that lacks a committed entry is elected leader.
     fn broken() -> Playground {
         let mut playground = playing(3, 5);
         pass(&mut playground, 600);

@@ -119,7 +119,7 @@ impl Comparison {
                     return false;
                 };
                 let mut work = 0;
-                // Only the steps of programs are this much work.
+                // Only program steps can reach this much work within one piece.
                 let most = ours.work() + theirs.work() + 2 * u64::from(STEPS);
                 while work < STEPS / 2 && ours.work() + theirs.work() < most {
                     work += 1 + to_look_at(ours) + to_look_at(theirs);
@@ -235,7 +235,7 @@ fn parting(ours: Option<PlayedStep>, theirs: Option<PlayedStep>) -> Parting {
 
 fn is_same(ours: &Playback, theirs: &Playback) -> bool {
     let (mine, other) = (ours.run.cluster(), theirs.run.cluster());
-    // A lease's end is in no digest, and what it permits shows only when a read arrives.
+    // Digests omit leases, whose effect shows only when a read arrives.
     let leases =
         |cluster: &Cluster| -> Vec<_> { cluster.servers().map(Server::lease_end).collect() };
     mine.digest() == other.digest()

@@ -1,8 +1,7 @@
-//! Writing a branch as a file for other programs. It is played again for this from its beginning, in pieces
-//! and apart from the run that is shown, so that nothing that happens meanwhile matters.
+//! Exports a branch as a file for other tools. The event log keeps only its last sentences, so the branch is replayed
+//! from its beginning. The replay runs in pieces on its own copy, unaffected by later input.
 //!
-//! The branch has to be played again because the event log keeps only its last sentences. A trace is written by the same
-//! code: it has a [`Replay`] of its own.
+//! A trace is exported by the same code, through its own [`Replay`].
 
 use std::fmt::Debug;
 
@@ -18,9 +17,9 @@ use crate::playground::view::{MarkKind, Motion, View};
 use crate::recording::RunPosition;
 use crate::time::Duration;
 
-/// Something that is played again from its beginning, in pieces.
+/// A branch or a trace that is replayed from its beginning, in pieces.
 pub(crate) trait Replay: Debug {
-    /// Plays the next piece, and shows each step of it. Returns whether that was all.
+    /// Plays the next piece, and calls `look` for each step. Returns whether the replay is complete.
     fn go_on(&mut self, look: &mut dyn FnMut(&Step<'_>, &Aftermath<'_>)) -> bool;
 
     /// The progress, in percent.
@@ -31,7 +30,7 @@ pub(crate) trait Replay: Debug {
 pub(crate) struct Aftermath<'a> {
     /// The marks that it has made on the timeline.
     pub(crate) marks: &'a [MarkKind],
-    /// Looks at the stage.
+    /// Builds the view of the cluster after the step.
     pub(crate) stage: &'a dyn Fn() -> (View, Motion),
 }
 
@@ -40,7 +39,7 @@ pub(crate) struct Aftermath<'a> {
 pub struct Export {
     replay: Box<dyn Replay>,
     writer: Writer,
-    /// The greatest length of the file, in bytes.
+    /// The maximum length of the file, in bytes.
     most: usize,
 }
 
@@ -49,16 +48,13 @@ impl Export {
         Self { replay, writer: Writer::new(format), most: MOST_EXPORTED }
     }
 
-    /// The same file with another limit to its length, in bytes, than [`MOST_EXPORTED`].
+    /// Sets the maximum length in bytes, instead of [`MOST_EXPORTED`].
     #[must_use]
     pub fn at_most(self, most: usize) -> Self {
         Self { most, ..self }
     }
 
-    /// Writes the next piece. Returns the file once it is whole.
-    ///
-    /// # Errors
-    /// [`TooLong`] if it would be longer than it may be.
+    /// Writes the next piece. Returns the file once it is complete, and fails if it exceeds the maximum length.
     pub fn go_on(&mut self) -> Result<Option<String>, TooLong> {
         let is_whole = self.replay.go_on(&mut |step, _| self.writer.take(step));
         if self.writer.len() > self.most {
@@ -72,10 +68,7 @@ impl Export {
         self.replay.percent()
     }
 
-    /// Writes all of it at once.
-    ///
-    /// # Errors
-    /// Those of [`Export::go_on`].
+    /// Writes the whole file at once. Fails if it exceeds the maximum length.
     pub fn finish(mut self) -> Result<String, TooLong> {
         loop {
             if let Some(text) = self.go_on()? {
@@ -85,7 +78,7 @@ impl Export {
     }
 }
 
-/// A branch that is played again from its beginning, while somebody looks at each step.
+/// A replay of a branch from its beginning that reports each step.
 #[derive(Debug)]
 pub(crate) struct BranchReplay {
     history: BranchHistory,
@@ -139,7 +132,7 @@ impl Replay for BranchReplay {
     }
 }
 
-/// The message that its receiver will get by the next event.
+/// The message that the next event hands to its receiver, if any.
 fn arriving(cluster: &mut Cluster) -> Option<Mail> {
     let flight = match cluster.upcoming()?.1 {
         Upcoming::Inbox { mail, .. } => return mail.map(Mail::of),
@@ -148,7 +141,7 @@ fn arriving(cluster: &mut Cluster) -> Option<Mail> {
     };
     let (mail, from, to) = (Mail::of(flight), flight.from, flight.to);
     let is_cut = matches!((from, to), (Endpoint::Node(from), Endpoint::Node(to)) if cluster.network().is_cut(from, to));
-    // A paused process, or one that is slow, comes to it later.
+    // A paused or slow node queues the message and handles it later.
     let is_ready = match to {
         Endpoint::Client(_) => true,
         Endpoint::Node(to) => cluster.server(to).is_some_and(|server| {
@@ -158,7 +151,7 @@ fn arriving(cluster: &mut Cluster) -> Option<Mail> {
     (!is_cut && is_ready).then_some(mail)
 }
 
-/// The messages that were sent since there were `sent` of them.
+/// The messages in flight whose ids are greater than `sent`.
 fn sent_after(cluster: &Cluster, sent: u64) -> Vec<Mail> {
     let network = cluster.network();
     if network.sent() == sent {

@@ -1,5 +1,5 @@
-//! A stretch of a branch at regular instants, for an animated picture. It is played for this apart from the run that is
-//! shown, so that nothing that happens meanwhile matters.
+//! Samples a time range of a branch at regular instants, for an animated picture. It plays its own copy of the branch,
+//! unaffected by later input.
 
 use std::fmt::Debug;
 
@@ -10,7 +10,7 @@ use crate::playground::projection::{cluster, motion};
 use crate::playground::view::Frame;
 use crate::time::Time;
 
-/// Something that is played from one frame to the next: a branch, or a trace.
+/// A source of frames: a branch, or a trace.
 pub(crate) trait Footage: Debug {
     /// Plays the next piece on the way to an instant. Returns its frame once it is reached.
     fn approach(&mut self, at: Time) -> Option<Frame>;
@@ -42,13 +42,13 @@ impl Footage for BranchFootage {
     }
 }
 
-/// A film that is being made.
+/// A job that produces the frames of an animation, one at a time.
 #[derive(Debug)]
 pub struct Film {
     footage: Box<dyn Footage>,
     from: Time,
     to: Time,
-    /// The number of its frames, and of those that are made.
+    /// The total number of frames, and the number produced so far.
     frames: u32,
     made: u32,
 }

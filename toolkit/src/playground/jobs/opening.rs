@@ -1,11 +1,11 @@
 //! Opening a stored or shared run: it is played, in pieces, up to the instant at which it was left.
 //! Until then the page keeps showing the current run.
 //!
-//! A run that was made with a known [`Behavior`] comes to the same instants, and to the same digest. If its text names
-//! none, each is tried, the newest first. If none fits, the run is older than the behaviors: then it is opened as the
-//! newest plays it, with every action at its time, and says from which event on it differs.
+//! A run with a known [`Behavior`] reaches the same instants and the same digest. If its text names none, each behavior
+//! is tried, the newest first. If none fits, the run predates them all: it is opened with the newest behavior and every
+//! action at its recorded time, and is marked with the event at which it diverges.
 //!
-//! Only the branch that is shown is played here. The others are compared in the same way when they are shown
+//! Only the current branch is played here. The others are checked in the same way when they are shown
 //! ([`Branch::check`]).
 
 use crate::playground::formats::archive::{Archive, ArchivedBranch};
@@ -38,22 +38,22 @@ struct Attempt {
     /// The end of the branch, up to which it is played first.
     end: Instant,
     stage: Stage,
-    /// Whether it is opened however it plays.
+    /// Whether this attempt is accepted even if it diverges.
     is_last: bool,
 }
 
-/// What an attempt does.
+/// The phase of an attempt.
 #[derive(Clone, Copy, Debug)]
 enum Stage {
     /// It plays up to the end that was recorded.
     ToEnd,
-    /// It has come to another instant, and does the actions that are left.
+    /// It has diverged, and performs the remaining actions by time.
     Rest,
-    /// It goes to where the branch was left.
+    /// It seeks back to the instant at which the branch was left.
     Back(Destination),
 }
 
-/// What has become of an attempt.
+/// The result of an attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Outcome {
     Arrived,
@@ -120,7 +120,7 @@ impl Opening {
             let history = played.take_if(|_| place == current);
             let mut history =
                 history.unwrap_or_else(|| BranchHistory::of(recording, behavior, end).0);
-            // What is marked was told when it was found.
+            // A stored divergence was reported when it was found.
             let is_told = differs_from.is_some();
             differs_from.into_iter().for_each(|event| history.note_difference(event));
             Branch { name, left, history, left_at, is_gone: false, is_told }
@@ -138,7 +138,7 @@ impl Attempt {
         Self { history, playback, end, stage: Stage::ToEnd, is_last: false }
     }
 
-    /// Plays the next piece. Returns `Some` once it has arrived or differs.
+    /// Plays the next piece. Returns `Some` once the attempt has arrived or diverged.
     fn go_on(&mut self, branch: &ArchivedBranch) -> Option<Outcome> {
         let Self { history, playback, end, stage, is_last } = self;
         let to = match stage {
@@ -183,7 +183,6 @@ impl Attempt {
 }
 
 impl ArchivedBranch {
-    /// Where it was left.
     fn left_at(&self) -> LeftAt {
         LeftAt { instant: self.shown, done: self.done, digest: self.digest }
     }

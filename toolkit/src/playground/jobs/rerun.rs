@@ -1,7 +1,7 @@
 //! Plays the branch that is shown again with another program: the same actions at the same times, up to the same instant.
 //!
-//! An action that the cluster refuses now does nothing, but stays in the recording. So a mistake that is typed and
-//! corrected loses nothing.
+//! An action that the cluster refuses under the new program does nothing, but stays in the recording. So typing a
+//! mistake and correcting it loses no actions.
 
 use std::collections::VecDeque;
 
@@ -21,7 +21,7 @@ pub(crate) struct Rerun {
     actions: VecDeque<Timed>,
     end: Time,
     shown: Time,
-    /// Whether the end was reached, and the way leads back to `shown`.
+    /// Whether the end was reached, and the rerun is seeking back to `shown`.
     returns: bool,
 }
 

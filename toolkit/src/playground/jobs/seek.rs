@@ -22,7 +22,7 @@ pub(crate) struct Seek {
     then: Arrival,
 }
 
-/// What to do on arrival.
+/// The action to take when a seek arrives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Arrival {
     Show,

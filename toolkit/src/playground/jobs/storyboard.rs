@@ -6,27 +6,27 @@ use crate::playground::formats::export::Step;
 use crate::playground::jobs::export::{Aftermath, Replay};
 use crate::playground::view::{KeyInstant, MarkKind, Storyboard};
 
-/// The most instants of a storyboard: some twenty pages.
+/// The maximum number of instants in a storyboard: about twenty pages.
 const MOST: usize = 60;
 
 /// The kinds of marks that make an instant a key instant, the most important first.
 const KINDS: [MarkKind; 5] =
     [MarkKind::Violation, MarkKind::Elected, MarkKind::Fault, MarkKind::Repair, MarkKind::Commit];
 
-/// A storyboard that is being made.
+/// A job that builds a [`Storyboard`].
 #[derive(Debug)]
 pub struct Sketch {
     replay: Box<dyn Replay>,
     chosen: Chosen,
 }
 
-/// The instants so far. Where there are too many, only every second one of the most frequent kind stays, then
+/// The instants selected so far. If there are too many, only every second one of the most frequent kind stays, then
 /// every fourth.
 #[derive(Debug, Default)]
 struct Chosen {
     /// Each with its number among those of its kind.
     instants: Vec<(usize, KeyInstant)>,
-    /// For each of [`KINDS`], how many there were, and every how many-th stays.
+    /// For each of [`KINDS`]: the number seen, and the sampling interval.
     kinds: [(usize, usize); KINDS.len()],
 }
 
@@ -64,7 +64,7 @@ impl Sketch {
 
 /// The most important kind of the marks that a step has made, by its place in [`KINDS`].
 fn key_kind(step: &Step<'_>, marks: &[MarkKind]) -> Option<usize> {
-    // A leader also commits an empty entry at the beginning of its term, which is no client's.
+    // Ignore the commit of a leader's no-op entry, which belongs to no client.
     let is_client = step.told.iter().any(|told| told.sentence.topic == Topic::Client);
     KINDS.iter().position(|kind| marks.contains(kind) && (*kind != MarkKind::Commit || is_client))
 }
@@ -73,7 +73,7 @@ impl Chosen {
     fn take(&mut self, kind: usize, step: &Step<'_>, after: &Aftermath<'_>) {
         let plain = step.told.iter().filter(|told| !told.sentence.detail);
         let sentences = plain.map(|told| told.sentence.text.clone());
-        // What is done at once is one instant, as when several nodes are killed.
+        // Merge simultaneous steps of one kind, as when several nodes are killed.
         if let Some((_, last)) = self.instants.last_mut()
             && (last.at, last.kind) == (step.at, KINDS[kind])
         {

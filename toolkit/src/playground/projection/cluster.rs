@@ -72,8 +72,7 @@ pub(crate) fn verdicts(run: &Run) -> Vec<Verdict> {
     Property::ALL.iter().chain(&[Property::Program]).filter(is_listed).map(general).collect()
 }
 
-/// Adds to a broken property that a disk may be the cause, if it lost writes that it had reported
-/// as durable.
+/// Appends a hint to a violation if a disk has lost writes that it had reported as durable.
 fn blamed(cluster: &Cluster, mut broken: Broken) -> Broken {
     let lost = cluster.servers().filter(|server| server.disk().lost() > 0);
     let liars: Vec<String> = lost.map(|server| server.id().to_string()).collect();
@@ -88,7 +87,7 @@ fn blamed(cluster: &Cluster, mut broken: Broken) -> Broken {
 
 fn summary(cluster: &Cluster, violation: Option<Broken>) -> Summary {
     let members = cluster.members();
-    // Those that are down have theirs on disk.
+    // A node that is down has its term on disk.
     let term = |server: &Server| {
         server.node().map_or(server.disk().durable().current_term, Node::current_term).0
     };
@@ -161,7 +160,7 @@ fn node_view(cluster: &Cluster, server: &Server, heads: &mut Heads) -> NodeView 
     }
 }
 
-/// A running or paused server: its state in memory.
+/// A running or paused node: its state in memory.
 fn running_view(server: &Server, node: &Node, store: &Store) -> NodeView {
     let (on_disk, committed) = (count(node.durable_index()), count(node.commit_index()));
     let durable = server.disk().durable();
@@ -200,7 +199,7 @@ fn running_view(server: &Server, node: &Node, store: &Store) -> NodeView {
     }
 }
 
-/// A server that is down: the state on its disk.
+/// A node that is down: the state on its disk.
 fn down_view(server: &Server) -> NodeView {
     let durable = server.disk().durable();
     let committed = count(server.known_committed());
@@ -284,7 +283,7 @@ fn tail(log: &Log, safety: impl Fn(u64) -> Safety) -> Vec<EntryView> {
     log.entries().iter().enumerate().skip(skip).map(view).collect()
 }
 
-/// The heads of the stores in one view: most servers have the same entries.
+/// A cache of store previews by digest, for one view: most nodes have the same entries.
 #[derive(Default)]
 pub(crate) struct Heads(Vec<(Digest, StoreHead)>);
 
@@ -309,8 +308,8 @@ pub(super) fn short(digest: Digest) -> String {
     text
 }
 
-/// The committed data: the store of the server that has executed most, even if it has ended since; of several, the
-/// leader's.
+/// The committed data: the store of the node that has applied the most entries, even if it has stopped since. The
+/// leader wins a tie.
 fn committed(cluster: &Cluster, heads: &mut Heads) -> Option<Committed> {
     let running = || {
         let running = cluster.servers().filter(|server| server.status() == Status::Running);
@@ -357,7 +356,7 @@ fn sides(cluster: &Cluster) -> Vec<Vec<NodeId>> {
     cut_sides(cluster.servers().map(Server::id), |from, to| network.is_cut(from, to))
 }
 
-/// Groups of servers that can reach each other in both directions; empty if all can.
+/// Groups of nodes that can reach each other in both directions; empty if all can.
 pub(crate) fn cut_sides(
     servers: impl Iterator<Item = NodeId>,
     is_cut: impl Fn(NodeId, NodeId) -> bool,
@@ -400,7 +399,7 @@ fn request_traces(playback: &Playback) -> Vec<crate::playground::view::RequestTr
         .collect()
 }
 
-/// The number of disks that have an entry of the leader, and the number that it needs.
+/// The number of nodes that have a leader's entry on disk, and the size of a majority.
 fn copies(cluster: &Cluster, leader: NodeId, index: u64) -> Option<(usize, usize)> {
     let node = cluster.server(leader)?.node()?;
     let Role::Leader(state) = node.role() else { return None };

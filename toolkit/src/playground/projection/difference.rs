@@ -1,4 +1,4 @@
-//! Differences between the states of servers: of one at two instants or on two branches, or of two
+//! Differences between the states of nodes: of one at two instants or on two branches, or of two
 //! at one instant.
 //!
 //! A difference is a list of rows in words, with only what differs. Logs are compared entry by
@@ -20,7 +20,7 @@ use crate::sorted::SortedSet;
 /// The maximum number of log entries or keys in one row.
 const MOST: usize = 4;
 
-/// The name of what differs, and its two values.
+/// A field's name and its two values.
 type Row = (&'static str, String, String);
 
 /// A pinned instant that others are compared with.
@@ -35,11 +35,11 @@ pub(crate) struct Pin {
 pub enum With {
     /// Itself, at the pinned instant.
     Pin,
-    /// Another server, at the instant that is shown.
+    /// Another node, at the instant that is shown.
     Node(NodeId),
 }
 
-/// The differences between the servers of the same name in two clusters.
+/// The differences between the nodes of the same name in two clusters.
 pub(crate) fn of_clusters(one: &Cluster, other: &Cluster) -> Vec<NodeDifference> {
     let mut heads = Heads::default();
     let (ones, others) = (nodes(one, &mut heads), nodes(other, &mut heads));
@@ -51,7 +51,7 @@ pub(crate) fn of_clusters(one: &Cluster, other: &Cluster) -> Vec<NodeDifference>
     ids.into_iter().filter_map(difference).collect()
 }
 
-/// The differences of each server from this one.
+/// The differences of each node from this one.
 pub(crate) fn of_nodes(cluster: &Cluster, with: NodeId) -> Vec<NodeDifference> {
     let nodes = nodes(cluster, &mut Heads::default());
     let difference = |node: &NodeView| {
@@ -61,7 +61,7 @@ pub(crate) fn of_nodes(cluster: &Cluster, with: NodeId) -> Vec<NodeDifference> {
     nodes.iter().filter_map(difference).collect()
 }
 
-/// The state of a server that is compared.
+/// The state of a node that is compared.
 #[derive(Clone, Copy)]
 struct State<'a> {
     view: &'a NodeView,
@@ -74,12 +74,12 @@ impl<'a> State<'a> {
         Some(Self { view, server: cluster.server(id)? })
     }
 
-    /// The log in memory, or that on disk if the server is down.
+    /// The log in memory, or that on disk if the node is down.
     fn log(self) -> &'a Log {
         self.server.node().map_or(&self.server.disk().durable().log, |node| node.log())
     }
 
-    /// The rows of a single word or number.
+    /// The rows whose value is a single word or number.
     fn words(self) -> [(&'static str, String); 8] {
         let Self { view, .. } = self;
         [
@@ -188,7 +188,7 @@ fn store_row(one: State, other: State) -> Option<Row> {
     (!keys.is_empty()).then(|| ("store", words(one), words(other)))
 }
 
-/// The first lines of a list of `count`, and how many more there are.
+/// Joins the first lines of a list of `count` items, and says how many more there are.
 fn list(first: impl Iterator<Item = String>, count: u64) -> String {
     let first: Vec<String> = first.collect();
     match count - first.len() as u64 {

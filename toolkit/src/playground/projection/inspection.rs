@@ -20,7 +20,7 @@ pub(crate) fn message(cluster: &Cluster, id: u64) -> Option<MessageDetail> {
         .map(|flight| detail(cluster, flight))
 }
 
-/// The oldest messages in flight, at most `most` and the oldest first, and the number of all.
+/// Up to `most` messages in flight, the oldest first, and the total number in flight.
 pub(crate) fn messages(cluster: &Cluster, most: usize) -> (Vec<MessageDetail>, usize) {
     let mut flights: Vec<&Flight> = cluster.network().flights().collect();
     tiny_sort::unstable::sort_by_key(&mut flights, |flight| flight.id);
@@ -41,7 +41,7 @@ pub(crate) fn repairs(cluster: &Cluster) -> impl Iterator<Item = Action> {
     cuts.into_iter().chain(links).chain(cluster.servers().flat_map(repair))
 }
 
-/// The actions that repair a server and its machine.
+/// The actions that repair a node and its machine.
 fn repair(server: &Server) -> impl Iterator<Item = Action> {
     let (node, clock) = (server.id(), server.clock());
     let process = match server.status() {
@@ -72,7 +72,7 @@ fn detail(cluster: &Cluster, flight: &Flight) -> MessageDetail {
             .map(|(name, value)| (name, value.to_string()))
             .collect(),
     };
-    // A program can redirect to a node that is no leader.
+    // A program can redirect to a node that is not the leader.
     if let Body::Answer(ClientAnswer { reply: Reply::Redirect(to), .. }) = &flight.body
         && cluster.has_programs()
         && let Some((_, reply)) = fields.last_mut()

@@ -8,7 +8,7 @@ use crate::program::Plain;
 use crate::raft::Message;
 use crate::time::{Duration, RealTime, Time};
 
-/// The shortest real time for which a label can be read.
+/// The minimum real time that a viewer needs to read a label.
 const READABLE: RealTime = RealTime::from_millis(150);
 
 /// Everything that moves, as of now, at a playback speed or paused (`None`). A message that arrives
@@ -64,7 +64,8 @@ fn label(body: &Body) -> String {
     }
 }
 
-/// The numbers of the entries that a program's message brings, if it says so in the paper's words, or else its type.
+/// The indexes of the entries in a program's message, if it uses the Raft paper's field names; for other messages, the
+/// type.
 #[inline(never)]
 fn label_of_program(shape: Shape, message: &Plain) -> String {
     let entries = message.get("entries").and_then(Plain::as_list).map_or(0, <[Plain]>::len) as u64;

@@ -1,4 +1,5 @@
-//! Builds the views of nodes that run a program: the paper's parts where a memory has their names, and other fields as they are.
+//! Builds the views of nodes that run a program. Fields with the Raft paper's names are shown as Raft state, and other
+//! fields as they are.
 
 use std::sync::Arc;
 
@@ -13,13 +14,13 @@ use crate::playground::view::{
 use crate::program::Plain;
 use crate::raft::{NodeId, count};
 
-/// The most fields on a card.
+/// The maximum number of fields on a card.
 const ON_CARD: usize = 4;
 
 /// The keys of a store with their values, in the order of the keys.
 pub(crate) type Pairs<'a> = Vec<(&'a str, &'a str)>;
 
-/// Adds to the view of a machine the memory of its program or, while it is down, the data on its disk.
+/// Fills a blank view with the memory of the node's program or, while the node is down, with the data on its disk.
 #[inline(never)]
 pub(super) fn node_view(cluster: &Cluster, server: &Server, blank: NodeView) -> NodeView {
     let saved = server.saved();
@@ -148,7 +149,7 @@ fn followers(cluster: &Cluster, leader: NodeId, memory: &Plain) -> Vec<FollowerV
     cluster.servers().map(Server::id).filter(|id| *id != leader).filter_map(view).collect()
 }
 
-/// The fields that `card` names. Without `card`, the first other fields take the place of a missing log.
+/// The fields that the memory lists in `card`. Without `card`, a node that has no log shows its first other fields.
 fn card(state: &Plain, parts: Parts) -> Vec<(String, String)> {
     let words = |(name, value): (&str, &Plain)| {
         let value = match value {
@@ -192,7 +193,7 @@ pub(crate) fn store_in(memory: &Plain) -> Option<Pairs<'_>> {
     Some(pairs)
 }
 
-/// The store of a node of either kind; `None` while it is down.
+/// The store of a node that runs Kvorum's own Raft or a program; `None` while it is down.
 #[inline(never)]
 pub(crate) fn store_of(server: &Server) -> Option<Pairs<'_>> {
     match server.store() {
@@ -219,7 +220,8 @@ fn digest(store: &Pairs) -> String {
     short(digester.finish())
 }
 
-/// The store of the running node that has executed most; of several, the leader's, or else the first of the largest.
+/// The store of the running node that has applied the most entries. Ties go to the leader, then to the first of the
+/// largest stores.
 #[inline(never)]
 pub(super) fn committed(cluster: &Cluster, nodes: &[NodeView]) -> Option<Committed> {
     let executed = |node: &NodeView| match &node.memory {

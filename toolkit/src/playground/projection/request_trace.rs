@@ -6,7 +6,7 @@ use crate::raft::NodeId;
 use crate::store::Outcome;
 use crate::time::Time;
 
-/// How many servers have an entry of a leader, and how many it needs; `None` where nobody knows it.
+/// Returns how many nodes have a leader's entry, and how many are needed; `None` if unknown.
 pub(crate) type Copies<'a> = &'a dyn Fn(NodeId, u64) -> Option<(usize, usize)>;
 
 /// The view of a request as of `now`. `copies` is `None` for programs, which may need neither a leader nor a majority.
@@ -106,7 +106,7 @@ fn passed(request_trace: &RequestTrace, began: Time, is_raft: bool) -> Vec<HopVi
     hops
 }
 
-/// An answer of a server is shown at the server's hop.
+/// Replaces the last hop's title: a node's reply is shown at that node's hop.
 fn replace_last(hops: &mut [HopView], title: &str) {
     if let Some(last) = hops.last_mut() {
         last.title = title.to_string();

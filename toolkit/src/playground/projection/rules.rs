@@ -9,9 +9,9 @@ use crate::raft::Rule;
 pub struct RuleView {
     /// Its name in the script language.
     pub name: &'static str,
-    /// What it demands, in a few plain words.
+    /// The rule in a few plain words.
     pub title: &'static str,
-    /// What it guards, or does.
+    /// The rule's purpose or effect.
     pub guards: &'static str,
     /// The section of the paper or the thesis.
     pub section: &'static str,

@@ -1,4 +1,4 @@
-//! Explanations of why something is so, and turning points of broken properties.
+//! Starts and drives the searches for the causes of a fact, and for the turning point of a broken property.
 
 use std::rc::Rc;
 
@@ -51,9 +51,6 @@ impl Playground {
     }
 
     /// Starts to find the last instant from which a broken property could still be avoided.
-    ///
-    /// # Errors
-    /// Those of going to that instant, if it is found at once.
     #[inline(never)]
     pub(in crate::playground) fn bisect(&mut self, name: &'static str) -> Result<(), Problem> {
         self.playing = false;
@@ -70,10 +67,7 @@ impl Playground {
         }
     }
 
-    /// Plays the next piece of a trial; once the turning point is found, goes there.
-    ///
-    /// # Errors
-    /// Those of going there.
+    /// Plays the next piece of a trial; once the turning point is found, seeks to it.
     pub(in crate::playground) fn go_on_bisecting(
         &mut self,
         mut bisection: Box<Bisection>,

@@ -7,10 +7,8 @@ use crate::playground::{Playground, Problem};
 use crate::time::Time;
 
 impl Playground {
-    /// Starts to compare another branch with the one that is shown, or stops (`None`).
-    ///
-    /// # Errors
-    /// [`Problem::NoBranch`] if there is no such branch or it is the one that is shown.
+    /// Starts to compare another branch with the current one, or stops (`None`). Fails with [`Problem::NoBranch`] if
+    /// that branch does not exist or is the current one.
     #[inline(never)]
     pub(in crate::playground) fn compare(&mut self, with: Option<usize>) -> Result<(), Problem> {
         let Some(with) = with else {
@@ -34,7 +32,7 @@ impl Playground {
             // The user has switched branches: compare with the new one, unless it is the other
             // branch.
             if with != self.shown.run.current {
-                // That branch exists, as before.
+                // Can't fail: the branch still exists.
                 let _ = self.compare(Some(with));
             }
             return;

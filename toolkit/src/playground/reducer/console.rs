@@ -1,7 +1,7 @@
-//! The console: the script language, in a cluster that plays on by itself.
+//! The console: executes lines of the script language while the cluster keeps playing.
 //!
-//! A line that is typed never waits for an answer: that is printed when it arrives. What waits, and
-//! what has several lines, is a script (`script_run.rs`).
+//! A typed request does not block; its answer is printed when it arrives. Waits and input of several lines run as a
+//! script (`script_run.rs`).
 
 use std::collections::VecDeque;
 
@@ -28,7 +28,7 @@ enum Style {
 pub(crate) struct Console {
     lines: VecDeque<ConsoleLine>,
     next_id: u64,
-    /// Each with the number of the line that comes next if its answer follows at once.
+    /// Pending requests, each with the id that its answer's line gets if nothing is printed in between.
     asked: SortedMap<RequestId, (Style, u64)>,
     answers: Answers,
 }
@@ -45,12 +45,12 @@ impl Console {
         self.asked.insert(id, (style, self.next_id));
     }
 
-    /// Prints the answer to a request made by hand, if the request was made here.
+    /// Prints the answer to a manual request, if the request was made here.
     pub(crate) fn answered(&mut self, request_trace: &RequestTrace, answer: &Answer) {
         let client = request_trace.client;
         match self.asked.remove(&request_trace.id) {
             Some((Style::Plain, next)) => {
-                // Below another line it says what it answers.
+                // If other lines were printed in between, repeat the request.
                 let request = (next != self.next_id).then(|| request_trace.operation.to_string());
                 let client = (client != YOU).then(|| client.to_string());
                 let words = [client, request, Some(answer.to_string())];
@@ -63,7 +63,7 @@ impl Console {
         self.answers.ended(client, answer);
     }
 
-    /// Registers an action that was done.
+    /// Records a performed action, so that `last_answer` knows which client asked last.
     pub(crate) fn did(&mut self, action: &Action) {
         self.answers.did(action);
     }
@@ -93,7 +93,7 @@ impl Console {
         }
     }
 
-    /// Says that an explanation is no longer looked for.
+    /// Prints that the search for an explanation was canceled.
     pub(crate) fn asked_in_vain(&mut self) {
         let text = "The search for the causes was stopped.".to_string();
         self.says(text);
@@ -115,12 +115,10 @@ impl Console {
         );
     }
 
-    /// Prints an output.
     pub(in crate::playground) fn says(&mut self, text: String) {
         self.print(ConsoleKind::Output, text);
     }
 
-    /// Prints a problem.
     pub(in crate::playground) fn complains(&mut self, problem: &Problem) {
         self.print(ConsoleKind::Error, problem.to_string());
     }
@@ -134,7 +132,7 @@ impl Console {
     }
 }
 
-/// The class of a line, or of a script.
+/// The input class of a line or a script, decided by its first command.
 pub(crate) fn class_of(text: &str) -> Class {
     let commands = parse_script(text).unwrap_or_default();
     match commands.first() {
@@ -150,10 +148,7 @@ fn takes_time(command: &Command) -> bool {
 }
 
 impl Playground {
-    /// Executes a line, or a script of several lines, and prints the result.
-    ///
-    /// # Errors
-    /// The problem, which is printed too.
+    /// Executes a line, or a script of several lines, and prints the result. A problem is both printed and returned.
     #[inline(never)]
     pub(crate) fn type_text(&mut self, text: &str) -> Result<(), Problem> {
         let text = text.trim();
@@ -195,8 +190,7 @@ impl Playground {
         self.console.complains(problem);
     }
 
-    /// Performs an action and prints what was done; of a request the answer is printed when it
-    /// arrives.
+    /// Performs an action and prints a confirmation; for a request, prints the answer when it arrives.
     pub(in crate::playground) fn act_in_console(
         &mut self,
         action: &Action,
@@ -236,14 +230,14 @@ impl Playground {
                     self.console.says(format!("{} : {}", form.syntax, form.help));
                 }
             }
-            // A script does these.
+            // `script_run` handles these.
             Command::Wait(_) | Command::At { .. } | Command::Repeat(_) | Command::Unresolved(_) => {
             }
         }
         Ok(())
     }
 
-    /// Sends a request in the original store's words, unless it is bad.
+    /// Sends a `curl` request to the original store's API, or prints the error response if it is malformed.
     pub(in crate::playground) fn curl(&mut self, curl: Curl) -> Result<Option<RequestId>, Problem> {
         let operation = match curl.call {
             Ok(operation) => operation,

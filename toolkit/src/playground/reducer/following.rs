@@ -1,8 +1,7 @@
-//! Following a script line by line, as demonstrations do: an action is done or a condition awaited,
-//! time passes, and playback pauses at the very event that fulfils it. So a script that is followed
-//! at any speed plays exactly as it does without a page.
+//! Executes a script one command at a time, as lessons do. Playback pauses at exactly the event that ends a request or
+//! a wait, so the script gives the same run at every speed and without a page.
 //!
-//! Also returning to a position of a script, to repeat what was done there.
+//! Also returns to an earlier position, so that a step can be repeated.
 
 use crate::cluster::{Action, RequestTrace};
 use crate::playground::history::branch::Destination;
@@ -13,17 +12,12 @@ use crate::playground::{Playground, Problem};
 use crate::script::{Claim, Command, Condition, Unmet, Wait};
 use crate::time::{Duration, Time};
 
-/// How long is waited, in cluster time, before it is said that the awaited may never come, unless the wait has a
-/// limit of its own.
+/// The cluster time after which a wait without its own limit counts as overdue.
 const PATIENCE: Duration = Duration::from_secs(5);
 
 impl Playground {
-    /// Does a command of a script. If it is a request or a wait, lets time pass until its end. What
-    /// is expected is waited for, since the user may have changed something and can still make it
-    /// true.
-    ///
-    /// # Errors
-    /// Why it can't be done.
+    /// Executes a script command. For a request or a wait, plays until it ends. An `expect` waits instead of failing,
+    /// since the user may have changed the cluster and can still make it true.
     #[inline(never)]
     pub(in crate::playground) fn follow(&mut self, command: Command) -> Result<(), Problem> {
         match command {
@@ -46,7 +40,7 @@ impl Playground {
                 self.ask_why(question, false);
                 Ok(())
             }
-            // No step of a lesson has one of these.
+            // Lesson steps never contain these.
             Command::Wait(Wait::For(_))
             | Command::Repeat(_)
             | Command::Cluster(..)
@@ -86,29 +80,25 @@ impl Playground {
         }
     }
 
-    /// When the present wait began.
+    /// When the current wait began.
     pub fn waits_since(&self) -> Option<Time> {
         self.shown.awaited.as_ref().map(|awaited| awaited.since)
     }
 
-    /// Whether the present wait has lasted so long that the awaited may never come.
+    /// Whether the current wait is overdue, so that its condition may never be met.
     pub fn waits_too_long(&self) -> bool {
         let now = self.run().cluster().now();
         let is_late = |awaited: &Awaited| now > awaited.since + awaited.at_most.unwrap_or(PATIENCE);
         self.shown.awaited.as_ref().is_some_and(is_late)
     }
 
-    /// What is still awaited, in words.
+    /// Describes the unmet condition of the current wait.
     pub fn what_is_missing(&mut self) -> Option<String> {
         let last = self.console.last_answer();
         self.shown.awaited.as_ref()?.what_is_missing(&mut self.shown.run.playback.run, last)
     }
 
-    /// Whether it is so now.
-    ///
-    /// # Errors
-    ///
-    /// Says how things are instead.
+    /// Checks a claim at the current instant. The error describes the actual state.
     pub fn check(&mut self, claim: &Claim) -> Result<(), Unmet> {
         claim.check(&mut self.shown.run.playback.run, self.console.last_answer())
     }
@@ -118,10 +108,8 @@ impl Playground {
         self.shown.run.spot()
     }
 
-    /// Returns to a position, and pauses there.
-    ///
-    /// # Errors
-    /// [`Problem::NoBranch`] if the position is not of this run.
+    /// Returns to a position, and pauses there. Fails with [`Problem::NoBranch`] if the position belongs to another
+    /// run.
     pub(in crate::playground) fn return_to(&mut self, spot: Spot) -> Result<(), Problem> {
         if spot.run != self.shown.run.id || spot.branch >= self.shown.run.branches.len() {
             return Err(Problem::NoBranch);

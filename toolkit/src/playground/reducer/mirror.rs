@@ -1,7 +1,7 @@
-//! Showing what another playground shows: the same run, at the same instant, as soon as it is told.
+//! Mirroring: shows the same run at the same instant as another playground, the source.
 //!
-//! Nothing of the other's state is told but its recording and its position, since a run is a function of those.
-//! Whatever the other does, going back and beginning branches included, the mirror reaches its digest.
+//! The source sends only its recording and its position, since they determine the state. The mirror reaches the
+//! source's digest even when the source seeks back or forks branches.
 
 use crate::digest::Digest;
 use crate::playground::history::branch::{BranchHistory, Destination};
@@ -16,11 +16,11 @@ use crate::time::{Duration, RealTime};
 /// A message to a playground that mirrors another one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Mirror {
-    /// The other shows this run, or this branch of its run.
+    /// The source shows this run, or this branch of its run.
     Run(Recording, Behavior),
-    /// These actions were added to it.
+    /// The source has appended these actions.
     Actions(Vec<Timed>),
-    /// What the other shows of it.
+    /// The source's current position.
     Position {
         instant: Instant,
         /// The number of actions performed so far, if more actions of the same instant follow.
@@ -30,7 +30,7 @@ pub enum Mirror {
         playing: bool,
         speed: Speed,
     },
-    /// The run goes on here, from the instant that is shown, and belongs to this playground from now on.
+    /// Stops mirroring: this playground takes the run over from the instant that is shown.
     End,
 }
 
@@ -39,41 +39,38 @@ pub enum Mirror {
 pub(in crate::playground) struct Target {
     position: RunPosition,
     digest: Option<Digest>,
-    /// Whether another digest was found there.
+    /// Whether the mirror's digest there differed from the source's.
     has_diverged: bool,
-    /// The real time that is left until it is to be shown.
+    /// The real time left to reach the position.
     left: RealTime,
 }
 
-/// What can be asked of the cluster that a mirror shows: whoever plays it answers.
+/// The commands that are allowed on a mirror. The source answers them.
 const REQUESTS: [&str; 2] = ["set", "get"];
 
-/// How long a mirror takes to come as far as it was told. That is a little longer than until it is told the next position,
-/// so that it moves steadily from one to the next.
+/// The real time that a mirror takes to reach a new position. It is slightly longer than the interval between updates,
+/// so that playback is smooth.
 const BEHIND: RealTime = RealTime::from_millis(110);
 
 impl Playground {
-    /// Whether this playground shows what another does.
+    /// Whether this playground mirrors another one.
     pub fn is_mirror(&self) -> bool {
         self.mirrored.is_some()
     }
 
-    /// Whether it shows the position that it was told last.
+    /// Whether the mirror has reached the last position that it received.
     pub fn has_arrived(&self) -> bool {
         let here = self.shown.run.playback.position();
         self.progress().is_none() && self.mirrored.is_none_or(|target| target.position == here)
     }
 
-    /// Whether it shows another state than the other at the same position: the other is of another version.
+    /// Whether the mirror's state differs from the source's at the same position, which means that their versions
+    /// differ.
     pub fn has_diverged(&self) -> bool {
         self.mirrored.is_some_and(|target| target.has_diverged)
     }
 
-    /// Does what a mirror is told. It comes to a position while real time advances, or seeks it at once if that is not
-    /// near.
-    ///
-    /// # Errors
-    /// Those of seeking.
+    /// Applies an update from the source. A nearby position is approached smoothly; any other is reached by a seek.
     #[inline(never)]
     pub(in crate::playground) fn mirror(&mut self, mirror: Mirror) -> Result<(), Problem> {
         match mirror {
@@ -100,7 +97,7 @@ impl Playground {
                     self.set_out(self.shown.run.current, to, Arrival::Show)?;
                 }
             }
-            // There is no run yet that it could be about.
+            // Ignore updates until a run has arrived.
             Mirror::Actions(_) | Mirror::Position { .. } => {}
             Mirror::End => {
                 self.end_job();
@@ -114,14 +111,14 @@ impl Playground {
         Ok(())
     }
 
-    /// Whether a position lies so little ahead that it can be played up to in one `Advance`.
+    /// Whether a position is ahead, and within reach of one `Advance`.
     fn is_near(&self, to: RunPosition) -> bool {
         let here = self.shown.run.playback.position();
         let most = here.instant.events + u64::from(EVENTS_PER_ADVANCE);
         here.instant <= to.instant && here.done <= to.done && to.instant.events <= most
     }
 
-    /// Goes on with another recording: from the instant that is shown if both have the same until then, else from the last
+    /// Switches to another recording. Continues from the current instant if both agree up to it, or else from the last
     /// keyframe before they differ.
     fn take_recording(&mut self, recording: Recording, behavior: Behavior) {
         self.end_job();
@@ -149,10 +146,7 @@ impl Playground {
         *history = history.fork_with(playback, recording);
     }
 
-    /// Comes nearer to the position that the other shows, by what this real time is worth.
-    ///
-    /// # Errors
-    /// Those of seeking.
+    /// Moves toward the source's position, in proportion to the real time that has passed.
     pub(in crate::playground) fn approach_mirrored(
         &mut self,
         real: RealTime,
@@ -184,7 +178,7 @@ impl Playground {
         let is_there = playback.position() == to;
         let digest = playback.run.cluster().digest();
         let has_diverged = !is_there || target.digest.is_some_and(|expected| expected != digest);
-        // It is looked at once for each position.
+        // Check the digest only once for each position.
         self.mirrored = Some(Target { has_diverged, digest: None, ..target });
         Ok(())
     }
@@ -206,7 +200,7 @@ mod tests {
         [Mirror::Run(other.recording().clone(), other.behavior()), position].map(Input::Mirror)
     }
 
-    /// Another playground that has played for a second, and its mirror.
+    /// A source that has played for a second, and its mirror.
     fn both() -> (Playground, Playground) {
         let mut other = Playground::new(3, 1);
         other.apply(Input::Speed(Speed::new(1_000))).unwrap();

@@ -21,14 +21,14 @@ const BEFORE: &str = "Before the change";
 /// Longer values are not quoted in a [`Change`].
 const SHORT_VALUE: usize = 16;
 
-/// What a change of the program has changed at the instant that was shown.
+/// The effect of a program change on the cluster, at the instant that was shown.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Change {
     pub at: Time,
     /// The branch with the previous program, and the one with the new program.
     pub before: usize,
     after: usize,
-    /// The nodes that differ, each with how: `state "leader" → "follower"`.
+    /// The nodes that differ, each with its differences: `state "leader" → "follower"`.
     pub nodes: Vec<(NodeId, Vec<String>)>,
     /// The properties that were broken and hold now.
     pub restored: Vec<Property>,
@@ -45,7 +45,7 @@ impl Playground {
         self.shown.change.as_ref().filter(|change| change.after == self.branch())
     }
 
-    /// The node whose program did something last, and the lines that did it.
+    /// The node whose program had the latest effects, and the source lines that caused them.
     pub fn lines_that_ran(&self) -> Option<(NodeId, &[u32])> {
         self.shown.run.playback.ran.as_ref().map(|(node, lines)| (*node, &lines[..]))
     }
@@ -58,10 +58,8 @@ impl Playground {
         }
     }
 
-    /// Plays the branch again with this program. If it has none yet, a new cluster of its size and seed gets it.
-    ///
-    /// # Errors
-    /// What is wrong with the program, or why it can't run here.
+    /// Replays the branch with this program. If the branch has no program yet, starts a new cluster of the same size
+    /// and seed. Fails if the program is invalid or not permitted, or if no engine is installed.
     #[inline(never)]
     pub(in crate::playground) fn take_program(&mut self, program: Program) -> Result<(), Problem> {
         let action = program.clone().into_action();
@@ -113,7 +111,7 @@ impl Playground {
     }
 }
 
-/// Whether a branch only keeps an earlier program: nobody has renamed it, or done something else in it.
+/// Whether a branch only preserves an earlier program: the user has neither renamed it nor added actions to it.
 fn is_outdated(branch: &Branch, actions: &[Timed]) -> bool {
     let own = &branch.history.recording.actions;
     let is_same =

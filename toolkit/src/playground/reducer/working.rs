@@ -1,8 +1,7 @@
-//! The running job: how it goes on, and what ends it.
+//! Starts, continues and cancels the long-running job.
 //!
-//! A new job ends the running one, and so does another run. Only an opening is not ended by changes
-//! of the run that is still shown: they would be lost as soon as the other run is open, so they are
-//! refused until then.
+//! A new job or a new run cancels the running job. While a run is being opened, changes to the current run are refused,
+//! since they would be lost as soon as the other run is open.
 
 use crate::playground::input::Class;
 use crate::playground::jobs::Job;
@@ -16,7 +15,7 @@ impl Playground {
         self.job = Some(job);
     }
 
-    /// Ends the running job, unfinished.
+    /// Cancels the running job.
     pub(in crate::playground) fn end_job(&mut self) {
         if let Some(Job::Asking(inquiry)) = self.job.take() {
             self.give_up_asking(&inquiry);
@@ -24,9 +23,6 @@ impl Playground {
     }
 
     /// Does the next piece of a job.
-    ///
-    /// # Errors
-    /// The failure of the job.
     pub(in crate::playground) fn go_on_with(&mut self, job: Job) -> Result<(), Problem> {
         self.revision += 1;
         match job {
@@ -44,10 +40,8 @@ impl Playground {
         }
     }
 
-    /// Prepares the running job for an input.
-    ///
-    /// # Errors
-    /// The problem, if the input can't be followed while the job runs.
+    /// Checks that an input is allowed during the running job or on a mirror. First finishes a short seek if the input
+    /// needs its destination.
     pub(in crate::playground) fn make_way_for(&mut self, input: &Input) -> Result<(), Problem> {
         let class = input.class();
         if self.is_mirror() && !matches!(class, Class::Time | Class::Mirrors) {

@@ -31,7 +31,7 @@ pub struct Coordinator {
     /// The number of searches begun so far; it makes worker ids unique.
     before: u64,
     at_work: Vec<WorkerId>,
-    /// When the present stage began, as real time since the page began.
+    /// When the current phase began, as real time since the page loaded.
     since: RealTime,
 }
 
@@ -49,7 +49,7 @@ pub struct Status {
     pub shrunk: RealTime,
 }
 
-/// The stage of a search.
+/// The phase of a search.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub enum Stage {
     /// No search has begun.
@@ -66,7 +66,7 @@ pub enum Stage {
     Failed(String),
 }
 
-/// What to do after a report, apart from terminating workers that are no longer active.
+/// The page's next task after a report, apart from terminating workers that are no longer active.
 #[derive(Debug, PartialEq)]
 pub enum News {
     /// Nothing; at most the progress has changed.
@@ -99,7 +99,8 @@ impl Coordinator {
         self.program.as_ref()
     }
 
-    /// Sets the program for the next searches; `None` for Kvorum's own Raft. With another program, a search is another one.
+    /// Sets the program for the next searches; `None` for Kvorum's own Raft. After a change, no search counts as a
+    /// repeat of the last one.
     pub fn set_program(&mut self, program: Option<Program>) {
         if self.program != program {
             (self.program, self.search) = (program, None);

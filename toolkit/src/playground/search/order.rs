@@ -11,20 +11,21 @@ use crate::swarm::Effort;
 /// A worker's task.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Order {
-    /// With [`Search::for_programs`](crate::swarm::Search::for_programs), a program meets the storms of `kvorum swarm --program`.
+    /// With [`Search::for_programs`](crate::swarm::Search::for_programs), a program faces the same trials as in `kvorum
+    /// swarm --program`.
     pub shard: Shard,
     /// `None` for Kvorum's own Raft.
     pub program: Option<Program>,
 }
 
 impl Order {
-    /// Tries the seeds of its share, and reports through `tell`. Storms of programs are slow, so each of them is reported.
+    /// Tries the seeds of its shard, and reports through `tell`. Trials of programs are slow, so each one is reported.
     pub fn run(self, tell: &mut dyn FnMut(&WorkerReport)) {
         let Some(program) = self.program else { return self.shard.run(tell) };
         self.shard.run_with(&[program.into_action()], (0, Effort::FOR_PROGRAMS), tell);
     }
 
-    /// Reads what [`Display`](fmt::Display) has written.
+    /// Parses the output of [`Display`](fmt::Display).
     pub fn parse(text: &str) -> Option<Self> {
         let mut lines = text.splitn(3, '\n');
         let shard = Shard::parse(lines.next()?)?;

@@ -25,7 +25,7 @@ const TELLING: u64 = 100_000;
 /// The effort for shrinking, in events: a few seconds in a browser.
 const EFFORT: Effort = Effort(3_000_000);
 
-/// The real time that a found run takes to play, unless the speed's bounds forbid.
+/// The real time that playing a found run takes, within the bounds of the speed.
 const PLAYED_IN: RealTime = RealTime::from_secs(15);
 
 /// A worker's share of a search.
@@ -72,7 +72,7 @@ impl Shard {
         self.run_with(&[], (TELLING, EFFORT), tell);
     }
 
-    /// The same with actions that begin each run, another number of events between two reports, and another effort for shrinking.
+    /// Like `run`, with actions that start each run, and a custom report interval and shrinking effort.
     pub(super) fn run_with(
         mut self,
         first: &[Action],
@@ -124,7 +124,7 @@ impl Shard {
     }
 }
 
-/// A search with these rules switched, in clusters of at most `most_nodes` servers, for a break of
+/// A search with these rules switched, in clusters of at most `most_nodes` nodes, for a break of
 /// `property` (`None` for any). The faults of some runs are aimed at what the switched rules guard.
 pub fn search(
     switched: &[RuleView],
@@ -176,7 +176,7 @@ impl fmt::Display for Shard {
 }
 
 impl Shard {
-    /// Reads what [`Display`](fmt::Display) has written.
+    /// Parses the output of [`Display`](fmt::Display).
     pub fn parse(line: &str) -> Option<Self> {
         let words: Vec<&str> = line.split(' ').collect();
         let of = |name: &str| {
@@ -225,7 +225,7 @@ impl fmt::Display for WorkerReport {
 }
 
 impl WorkerReport {
-    /// Reads what [`Display`](fmt::Display) has written.
+    /// Parses the output of [`Display`](fmt::Display).
     pub fn parse(line: &str) -> Option<Self> {
         let words: Vec<&str> = line.split(' ').collect();
         let number = |word: &str| word.parse::<u64>().ok();
@@ -300,7 +300,7 @@ mod tests {
         }
     }
 
-    /// Here an action breaks the property, the restart of a server, and not an event.
+    /// Here an action breaks the property, the restart of a node, and not an event.
     #[test]
     fn a_break_by_an_action_is_reported_and_pauses_the_run_too() {
         let all = told(shard(Rule::SessionsInSnapshots, 0..1));

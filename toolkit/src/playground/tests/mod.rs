@@ -226,7 +226,7 @@ fn a_dead_node_shows_its_disk() {
     assert!(wiped.nodes[0].log.is_empty());
 }
 
-/// What a node is blocked on stands on its card as long as it lasts, and is told once.
+/// A node's card shows the reason for a wait as long as it lasts, and the event log reports it once.
 #[test]
 fn what_a_node_waits_for_lasts_as_long_as_it_is_so() {
     let mut playground = driver::play_script(
@@ -322,7 +322,7 @@ fn a_broken_property_stops_the_run_and_says_what_broke() {
     let Broken { what, sentence } = playground.view().summary.violation.unwrap();
     assert!(sentence.contains("log-matching") && !sentence.contains("in all"), "{sentence}");
     assert_eq!(what, "log-matching");
-    // It names the latest, and says that there are others.
+    // The summary names the latest violation, and says that there are others.
     while playground.verdicts().iter().filter(|verdict| verdict.broken.is_some()).count() < 2 {
         playground.apply(Input::Play).unwrap();
         pass(&mut playground, 100);

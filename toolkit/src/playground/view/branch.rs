@@ -19,10 +19,10 @@ pub enum JobProgress {
     Bisecting(u64),
 }
 
-/// How far a script is that is run in the console.
+/// The progress of the script that runs in the console.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ScriptProgress {
-    /// The line that is being done, from 1.
+    /// The current line, counted from 1.
     pub line: usize,
     /// The number of its lines.
     pub lines: usize,
@@ -35,13 +35,13 @@ pub struct BranchView {
     pub name: String,
     /// The index of the branch that it was forked from, and when.
     pub left: Option<(usize, Time)>,
-    /// Whether it was deleted: it only keeps its place in the list.
+    /// Whether it was deleted. It stays in the list to keep the indexes stable.
     pub is_gone: bool,
     /// Whether this branch is shown.
     pub current: bool,
     /// The number of actions in it.
     pub actions: usize,
-    /// The event from which on it plays differently than when it was recorded, if it does.
+    /// The first event at which it diverges from its recording, if any.
     pub differs_from: Option<u64>,
 }
 
@@ -83,7 +83,7 @@ pub struct PartingStep {
     pub at: Time,
     /// The number of events before and including it.
     pub events: u64,
-    /// What happened; `None` if there is nothing to report.
+    /// A description of the step; `None` if there is nothing to report.
     pub text: Option<String>,
 }
 
@@ -166,7 +166,7 @@ pub struct MarkView {
     pub kind: MarkKind,
 }
 
-/// What a mark stands for.
+/// The kind of event that a mark represents.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MarkKind {
     Elected,

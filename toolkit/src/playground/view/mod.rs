@@ -40,14 +40,14 @@ pub use verdict::{
     CauseKind, CauseView, Contradiction, ContraryFact, Explanation, TurningPoint, Verdict,
 };
 
-/// What a server was called here when views held plain numbers.
+/// An earlier name of [`NodeId`].
 #[deprecated(since = "0.3.0", note = "views contain a `NodeId`, whose field is the number")]
 pub type NodeNumber = NodeId;
 
-/// The first entries of a store, each with its key and value. Stores that are alike share it.
+/// The first key-value pairs of a store. Equal stores share the allocation.
 pub type StoreHead = Arc<[(String, String)]>;
 
-/// Everything that a page shows, except what moves.
+/// Everything that a page shows, except messages in flight and timers ([`Motion`]).
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct View {
     pub clock: ClockView,
@@ -58,12 +58,12 @@ pub struct View {
     pub cuts: Vec<(NodeId, NodeId)>,
     /// Links whose settings differ from the network's, one per direction.
     pub links: Vec<LinkView>,
-    /// The sides of a partition: groups of servers that can reach each other. Empty without a
+    /// The sides of a partition: groups of nodes that can reach each other. Empty without a
     /// partition.
     pub sides: Vec<Vec<NodeId>>,
-    /// `None` while no server runs.
+    /// `None` while no node runs.
     pub committed: Option<Committed>,
-    /// The latest requests made by hand, the newest first.
+    /// The latest manual requests, the newest first.
     pub request_traces: Vec<RequestTraceView>,
     pub network: NetworkView,
     /// All branches, in the order of creation.
@@ -80,7 +80,7 @@ pub struct View {
 pub struct LinkView {
     pub from: NodeId,
     pub to: NodeId,
-    /// The least and the longest.
+    /// Minimum and maximum.
     pub latency: (Duration, Duration),
     /// Parts per million.
     pub loss: u32,
@@ -128,9 +128,9 @@ pub struct Summary {
     pub leader: Option<NodeId>,
     /// Other leaders of the same term; there are some only where a rule is broken.
     pub rivals: Vec<NodeId>,
-    /// The term that the leader leads. Where nobody leads it is the highest of any node, on its disk if it is down.
+    /// The leader's term. Without a leader, the highest term of any node, read from disk if the node is down.
     pub term: u64,
-    /// How many servers make a majority, of how many members.
+    /// The size of a majority, and the number of members.
     pub quorum: usize,
     pub members: usize,
     /// Members that run.
@@ -142,9 +142,9 @@ pub struct Summary {
     pub parts: Parts,
     /// Whether any node runs a program.
     pub has_programs: bool,
-    /// Whether so little of a real cluster was seen that no property is judged.
+    /// Whether too little of a real cluster was observed to judge any property.
     pub is_unjudged: bool,
-    /// Whether a real cluster is only asked through its API. Then `running` counts the members that answer.
+    /// Whether a real cluster is observed only by polling its API. Then `running` counts the members that answer.
     pub is_only_asked: bool,
 }
 
@@ -153,17 +153,16 @@ pub struct Summary {
 pub struct Broken {
     /// `election-safety`, `2 properties`.
     pub what: String,
-    /// What broke last, and how.
+    /// A sentence about the latest violation.
     pub sentence: String,
 }
 
-/// The committed data, as the server that has executed most of it knows it.
+/// The committed data, taken from the node that has applied the most entries.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Committed {
-    /// The running servers that have executed less of it.
+    /// The running nodes that have applied fewer entries.
     pub lagging: Vec<NodeId>,
-    /// The running servers that have executed as much, but hold something else; there are some only where a
-    /// rule is broken.
+    /// The running nodes that have applied as many entries but hold different data. Empty unless a rule is broken.
     pub differing: Vec<NodeId>,
     /// The first entries in the order of keys; `len` counts all.
     pub entries: StoreHead,
@@ -224,7 +223,7 @@ pub enum AnswerKind {
 pub struct HopView {
     /// `you`, `n5`, `leader n2`, `2 of 3`, `answer`.
     pub label: String,
-    /// What happened there, as a sentence for a tooltip.
+    /// A sentence about the hop, for a tooltip.
     pub title: String,
     /// The time since the request began; `None` while the hop is still ahead.
     pub at: Option<Duration>,
@@ -235,12 +234,12 @@ pub struct HopView {
 /// The settings of the network, the timers and the workload.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct NetworkView {
-    /// The least and the longest.
+    /// Minimum and maximum.
     pub latency: (Duration, Duration),
     /// Parts per million.
     pub loss: u32,
     pub duplicate: u32,
-    /// The least and the longest.
+    /// Minimum and maximum.
     pub election_timeout: (Duration, Duration),
     pub heartbeat: Duration,
     /// The number of clients of the background workload, 0 while it is off.
@@ -281,9 +280,9 @@ pub struct Remark {
     pub number: u64,
     /// One sentence or a few.
     pub text: String,
-    /// The branch that keeps what was taken back, or what came after.
+    /// The branch that keeps the undone action, or the future that an action in the past replaced.
     pub kept_in: Option<usize>,
-    /// Whether nothing else was done since.
+    /// Whether no other input has followed.
     pub is_latest: bool,
 }
 

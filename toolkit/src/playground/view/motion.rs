@@ -13,7 +13,7 @@ use crate::time::Time;
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Motion {
     pub messages: Vec<MessageView>,
-    /// For each running server with an election timer: the fraction of it that is left, 1 to 0.
+    /// For each running node with an election timer: the fraction of it that is left, 1 to 0.
     pub timers: Vec<(NodeId, f32)>,
 }
 
@@ -62,7 +62,7 @@ pub enum Shape {
     Request,
     Answer,
     Redirect,
-    /// A program's own; the label is its type.
+    /// A program's own message type, which is also its label.
     Message,
 }
 
@@ -112,10 +112,10 @@ pub struct WireText {
 }
 
 impl MessageDetail {
-    /// The name of the field that a held message has.
+    /// The name of the field that marks a held message.
     pub(crate) const HELD: &str = "held";
 
-    /// The name of the field that a message of a real cluster has if it is no longer in flight.
+    /// The name of the field that marks a real cluster's message as no longer in flight.
     pub(crate) const ENDED: &str = "too late to hold";
 
     /// The longest value of a program's message that is shown, in characters.
@@ -152,7 +152,7 @@ impl MessageDetail {
         rows.chain(more).collect()
     }
 
-    /// Whether a user holds it on its way, until it is released or, at the latest, arrives.
+    /// Whether the user holds the message back. It stays held until it is released or its arrival time comes.
     pub fn is_held(&self) -> bool {
         self.fields.iter().any(|(name, _)| *name == Self::HELD)
     }
@@ -193,7 +193,7 @@ impl Shape {
     }
 }
 
-/// The shape of a program's message of the paper's kind, by the paper's fields.
+/// The shape of a program's Raft message, derived from the paper's field names.
 impl Shape {
     fn of_program(kind: MessageKind, message: &Plain) -> Self {
         let says = |name: &str| matches!(message.get(name), Some(Plain::Bool(true)));

@@ -10,7 +10,7 @@ use crate::program::Plain;
 use crate::raft::{Config, NodeId, Payload};
 use crate::time::{Duration, Time};
 
-/// The role of a server, as the page names it.
+/// The role of a node, as the page names it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RoleView {
     Follower,
@@ -18,13 +18,13 @@ pub enum RoleView {
     PreCandidate,
     Candidate,
     Leader,
-    /// Believes that it is the leader, but another server leads a later term.
+    /// Believes that it is the leader, but another node leads a later term.
     OldLeader,
     /// Receives the log and has no vote.
     Learner,
     /// Runs, but is not a member of the configuration that it knows.
     Joining,
-    /// Of a cluster that is only observed: nothing was seen yet that tells it.
+    /// In an observed cluster: no observation has revealed the role yet.
     Unknown,
     /// Runs a program that has no roles.
     Running,
@@ -47,12 +47,12 @@ impl fmt::Display for RoleView {
     }
 }
 
-/// The card of a server.
+/// The card of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeView {
     pub id: NodeId,
     pub status: Status,
-    /// `None` while the server is down: the disk stores no role.
+    /// `None` while the node is down: the disk stores no role.
     pub role: Option<RoleView>,
     /// Whether it has no vote in the cluster's configuration, also while it is down.
     pub is_learner: bool,
@@ -62,7 +62,7 @@ pub struct NodeView {
     pub votes: Option<(usize, usize)>,
     /// Whether the current term and vote are on disk.
     pub settled: bool,
-    /// The leader that this server knows of.
+    /// The leader that this node knows of.
     pub leader: Option<NodeId>,
     /// The last entries of its log, oldest first; `log_len` counts all.
     pub log: Vec<EntryView>,
@@ -74,19 +74,19 @@ pub struct NodeView {
     /// The snapshot that is being received: the index of its last entry, and the bytes received so
     /// far.
     pub incoming: Option<(u64, u64)>,
-    /// The configuration in force on this server, if it has one.
+    /// The configuration in force on this node, if it has one.
     pub config: Option<Config>,
     /// For a leader: its progress for each other member.
     pub followers: Vec<FollowerView>,
     /// For a leader: when its lease ends, in true time.
     pub lease_end: Option<Time>,
-    /// For a leader: the server it transfers leadership to.
+    /// For a leader: the node it transfers leadership to.
     pub transfer: Option<NodeId>,
     /// The number of client sessions in its store.
     pub sessions: usize,
     /// The error of its clock in words; empty for an exact clock.
     pub clock: String,
-    /// The scale of its clock, in millionths of the true scale.
+    /// The rate of its clock, in millionths of the true rate.
     pub clock_rate: u32,
     /// The processing time of each input.
     pub cpu: Duration,
@@ -103,7 +103,7 @@ pub struct NodeView {
     pub disk: DiskState,
     /// The reason why the node waits, if it does.
     pub blocked: Option<Blocked>,
-    /// What its program remembers, if it runs one.
+    /// The memory of its program, if it runs one.
     pub memory: Option<Plain>,
     /// Why its program has ended by itself, or why a real node does not answer.
     pub failure: Option<String>,
@@ -124,7 +124,7 @@ impl NodeView {
         self.parts().has(part)
     }
 
-    /// A server of which nothing is known but its process.
+    /// A view with only an id and a status.
     pub(crate) fn blank(id: NodeId, status: Status) -> Self {
         Self {
             id,
@@ -191,13 +191,13 @@ pub enum ProgressStateView {
 /// How safe an entry is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Safety {
-    /// Only in this server's memory.
+    /// Only in this node's memory.
     InMemory,
-    /// On this server's disk.
+    /// On this node's disk.
     OnDisk,
-    /// A real process has it, on its disk or not.
+    /// A real process has it; whether it is on disk is unknown.
     Seen,
-    /// This server knows it to be committed, or knew it before it went down.
+    /// This node knows it to be committed, or knew it before it went down.
     Committed,
 }
 
@@ -215,7 +215,7 @@ pub struct EntryView {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum EntryText {
     Payload(Payload),
-    /// As it was read from the wire of a cluster that is only observed.
+    /// The text that was read from the wire of an observed cluster.
     Told(Arc<str>),
     /// An element of a program's `log`.
     Program(Plain),

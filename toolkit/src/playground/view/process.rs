@@ -1,4 +1,4 @@
-//! The view of a node of a real cluster, of which not everything is seen.
+//! The view of a real cluster's node, whose state is only partly observable.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -20,6 +20,6 @@ pub struct ProcessView {
     pub url: String,
     /// The latest lines that it has printed, the oldest first.
     pub printed: Arc<VecDeque<(Time, Arc<str>)>>,
-    /// What is wrong with it, the oldest first.
+    /// The problems that were reported for it, the oldest first.
     pub problems: Vec<Arc<str>>,
 }

@@ -7,7 +7,7 @@ use crate::time::{Duration, RealTime};
 /// The speed of playback, as it was chosen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Speed {
-    /// Slow while messages are on their way that a viewer wants to follow, and quick through silence.
+    /// Slow while interesting messages are in flight, and fast while the cluster is idle.
     Automatic,
     Fixed(TimeScale),
 }
@@ -20,7 +20,7 @@ impl Speed {
     /// As fast as possible: every `Advance` handles as many events as it may.
     pub const UNBOUNDED: Self = Self::Fixed(TimeScale::UNBOUNDED);
 
-    /// The speed of this number, as in links, stored runs and addresses: that of a time scale, or 0 for [`Self::Automatic`].
+    /// Decodes a speed from links, stored runs and addresses: a time scale, or 0 for [`Self::Automatic`].
     pub const fn new(number: u32) -> Self {
         if number == 0 { Self::Automatic } else { Self::Fixed(TimeScale::new(number)) }
     }

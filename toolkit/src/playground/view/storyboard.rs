@@ -8,7 +8,7 @@ use crate::time::Time;
 pub struct Storyboard {
     /// In the order of time.
     pub instants: Vec<KeyInstant>,
-    /// The kinds of which there were more than are shown: the kind, how many are shown, and how many there were.
+    /// For each kind that was thinned out: the kind, the number shown, and the total.
     pub left_out: Vec<(MarkKind, usize, usize)>,
 }
 
@@ -17,7 +17,7 @@ pub struct Storyboard {
 pub struct KeyInstant {
     pub at: Time,
     pub kind: MarkKind,
-    /// What the event log says of it, without details.
+    /// Its sentences in the event log, without details.
     pub sentences: Vec<String>,
     pub view: View,
     pub motion: Motion,
@@ -27,7 +27,7 @@ pub struct KeyInstant {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Frame {
     pub at: Time,
-    /// What happened last, in plain words; empty where nothing has.
+    /// The latest event, in plain words; empty if there is none.
     pub sentence: String,
     pub view: View,
     pub motion: Motion,

@@ -10,9 +10,9 @@ use crate::time::Time;
 pub struct Verdict {
     /// `election-safety`.
     pub property: &'static str,
-    /// What it demands, in a few plain words.
+    /// The property in a few plain words.
     pub title: &'static str,
-    /// What it demands, in a plain sentence.
+    /// The property as a plain sentence.
     pub means: &'static str,
     /// The section of the paper or the thesis.
     pub section: &'static str,
@@ -51,7 +51,7 @@ pub struct TurningPoint {
     pub text: String,
 }
 
-/// All causes of something, and nothing else.
+/// The answer to a *Why?* question: an event and all its causes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Explanation {
     pub question: Question,
@@ -90,7 +90,7 @@ pub struct CauseView {
     pub events: u64,
     /// Where to return to.
     pub spot: Spot,
-    /// The server it happened on, if any.
+    /// The node it happened on, if any.
     pub node: Option<NodeId>,
     /// A plain sentence.
     pub text: String,
@@ -112,7 +112,7 @@ pub enum CauseKind {
     Chance,
     /// A client made a request.
     Request,
-    /// A server changed its state.
+    /// A node changed its state.
     Server,
     /// A disk finished a write.
     Disk,

@@ -53,15 +53,15 @@ impl BranchHistory {
         false
     }
 
-    /// Does the next thing on the way to a destination. Returns `None` if there is nothing more, else the requests made by
-    /// hand that have ended.
+    /// Handles the next action or event on the way to a destination. Returns the manual requests that ended, or `None`
+    /// if nothing is left.
     pub(crate) fn go_on_to(
         &mut self,
         playback: &mut Playback,
         to: Destination,
     ) -> Option<Vec<RequestTrace>> {
         let events = playback.instant().events;
-        // An instant that never occurs is passed by at its time.
+        // The instant may never occur in a diverged branch; its time still bounds the seek.
         let acts_by = |history: &Self, until: Instant| {
             let next = history.next_action(playback);
             next.is_some_and(|next| next.when.events == events && next.when <= until)
@@ -105,7 +105,7 @@ impl BranchHistory {
         self.go_on(playback, until)
     }
 
-    /// Lets the rest of the time pass when nothing else comes on the way.
+    /// Moves the clock to the destination's time, after the last event before it.
     pub(crate) fn arrive(&mut self, playback: &mut Playback, to: Destination) {
         let at = match to {
             Destination::Time(at) => at.min(self.end().at),
@@ -120,7 +120,7 @@ impl BranchHistory {
             Destination::Landmark { until, .. } if self.missing_landmark(to).is_some() => until,
             Destination::Landmark { .. } => return,
         };
-        // A requested instant that never occurred may lie behind the next event.
+        // A requested instant that never occurred may be later than the next event.
         if at > playback.instant().at {
             self.rest(playback, at);
         }

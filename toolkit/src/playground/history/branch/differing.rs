@@ -1,7 +1,7 @@
-//! A branch that plays differently than when it was recorded, as one from before the behaviors had numbers may.
+//! Handles a branch that diverges from its recording, as one that predates behavior numbers may.
 //!
-//! Its actions are done at their times, with however many events between them, so none is lost. Their instants become those
-//! of the run as it plays now. From then on the branch can be played again like any other.
+//! Its actions are performed at their recorded times, regardless of the event counts, so none is lost. Their counts are
+//! then rewritten to match this playback, after which the branch replays like any other.
 
 use super::BranchHistory;
 use crate::playground::history::playback::Playback;
@@ -11,7 +11,7 @@ use crate::recording::Instant;
 const LONGER_NUMBER: usize = 8;
 
 impl BranchHistory {
-    /// Notes that this event is not the one that was recorded.
+    /// Records that the branch diverges at this event.
     #[inline(never)]
     pub(crate) fn note_difference(&mut self, event: u64) {
         if self.differs_from.is_none() {
@@ -21,7 +21,7 @@ impl BranchHistory {
         self.differs_from = Some(known.min(event));
     }
 
-    /// Compares an instant with the one that was recorded, and notes where they differ. Returns whether they are the same.
+    /// Compares an instant with the recorded one, and records a divergence. Returns whether they are equal.
     pub(crate) fn compare(&mut self, here: Instant, recorded: Instant) -> bool {
         if here != recorded {
             self.note_difference(here.events.min(recorded.events) + 1);
@@ -29,7 +29,7 @@ impl BranchHistory {
         here == recorded
     }
 
-    /// Moves an action to after this number of events. Those that follow come no earlier.
+    /// Sets an action's event count, and raises the counts of later actions to keep them in order.
     #[inline(never)]
     pub(super) fn move_action(&mut self, act: usize, events: u64) {
         let recorded = std::mem::replace(&mut self.recording.actions[act].when.events, events);
@@ -39,7 +39,7 @@ impl BranchHistory {
         self.note_difference(events.min(recorded) + 1);
     }
 
-    /// Forgets how far a branch was played that plays differently, once it was played as long as that.
+    /// Discards the stored end of a diverged branch once playback has reached its time.
     pub(crate) fn settle_end(&mut self, playback: &Playback) {
         if self.differs_from.is_some() && self.kept_end.at <= playback.instant().at {
             self.kept_end = Instant::default();

@@ -1,8 +1,7 @@
 //! Keyframes: copies of the playback at regular distances, so that every instant is near one.
 //!
-//! A playback remembers a bounded part of the recent past, and any replay that is long enough
-//! rebuilds all of it. So a keyframe drops its recent past once that is possible, and a seek to an
-//! instant just after that keyframe starts from the keyframe before.
+//! A playback keeps a bounded window of the recent past (event log and message traces), which a long enough replay
+//! rebuilds. So a keyframe drops its window, and a seek to an instant just after it starts from the previous keyframe.
 //!
 //! Equal logs of several nodes share their memory in a keyframe.
 
@@ -20,7 +19,7 @@ pub(super) const DISTANCE: u64 = 21_504;
 /// The maximum number of keyframes. Beyond it every second one is dropped and the distance doubles.
 const MAX_KEYFRAMES: usize = 256;
 
-/// The maximum number of servers in all keyframes, since a keyframe of a large cluster needs as much
+/// The maximum number of nodes in all keyframes, since a keyframe of a large cluster needs as much
 /// memory as several of a small one.
 const MAX_KEPT_SERVERS: usize = 4_096;
 
@@ -30,15 +29,14 @@ const CLOSER_FOR_PROGRAMS: u64 = 32;
 /// The maximum size of the programs' data in all keyframes, in bytes. A single memory can have 5 MB.
 const MAX_PROGRAM_BYTES: usize = 64 << 20;
 
-/// A keyframe keeps its recent past where rebuilding that would take more than this part of the
-/// distance.
+/// A keyframe keeps its recent past if rebuilding it would take more than `1 / DETOUR` of the distance.
 const DETOUR: u64 = 8;
 
 /// A copy of the playback to start a replay from.
 #[derive(Clone, Debug)]
 pub(super) struct Keyframe {
     pub(super) playback: Rc<Playback>,
-    /// Its instant, so that nobody has to look into the playback for it.
+    /// The playback's instant, cached.
     pub(super) instant: Instant,
     /// From this instant on, a replay from this keyframe has the complete recent past. It is the
     /// keyframe's own instant as long as the keyframe has its recent past.
@@ -54,7 +52,7 @@ impl Keyframe {
         Self { instant, whole_from: instant, playback: Rc::new(playback), program_bytes: 0 }
     }
 
-    /// Drops its recent past, which a replay has replaced at this instant.
+    /// Drops its recent past, which a replay has fully rebuilt by `whole_from`.
     #[inline(never)]
     fn lighten(&mut self, whole_from: Instant) {
         let light = Rc::make_mut(&mut self.playback);
@@ -105,8 +103,8 @@ impl BranchHistory {
         }
     }
 
-    /// Drops the recent past of the last keyframe, if `playback` is now near enough after it and
-    /// has replaced all of it.
+    /// Drops the recent past of the last keyframe, if `playback` is close after it and no longer holds any of that
+    /// past.
     pub(super) fn lighten(&mut self, playback: &Playback) {
         let distance = self.distance_at(playback);
         if let [.., _, last] = self.keyframes.as_mut_slice()
@@ -136,8 +134,7 @@ impl BranchHistory {
             .partition_point(|kept| self.comes_before(kept.whole_from, kept.playback.done, to))
     }
 
-    /// The playbacks of the keyframes up to a position, in the order of their instants. What they
-    /// remember of the recent past may be incomplete.
+    /// The playbacks of the keyframes up to a position, oldest first. Their recent past may be incomplete.
     pub(crate) fn keyframes_until(
         &self,
         end: RunPosition,

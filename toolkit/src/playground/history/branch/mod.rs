@@ -31,10 +31,10 @@ pub(crate) struct BranchHistory {
     pub(crate) limits: Limits,
     /// An upper bound of the length of its actions' text, in bytes.
     bytes: usize,
-    /// The actions that were done together with the action before. The text of a recording does not
-    /// say so.
+    /// The indexes of actions that are undone together with the previous action. A recording's text does not store
+    /// this.
     joined: SortedSet<usize>,
-    /// For the actions that were taken over from a run with another program: after how many events each was first done.
+    /// The original event count of each action that was copied from a run with another program.
     origins: Vec<u64>,
     /// In the order of their instants; the first is the beginning.
     keyframes: Vec<Keyframe>,
@@ -43,9 +43,9 @@ pub(crate) struct BranchHistory {
     end: Instant,
     /// How far it had been played when it was stored.
     kept_end: Instant,
-    /// The first event that is known to differ from the one that was recorded, if one does.
+    /// The first event that is known to diverge from the recording, if any.
     pub(crate) differs_from: Option<u64>,
-    /// What happened on it, from the beginning up to `noted`.
+    /// The index of the branch's events, from the beginning up to `noted`.
     pub(crate) event_index: EventIndex,
     noted: RunPosition,
     /// When it was shown last: the value of the playground's jump counter.
@@ -67,9 +67,9 @@ impl BranchHistory {
         kept_end: Instant,
     ) -> (Self, Playback) {
         let playback = Playback::new(recording.cluster_config, behavior);
-        // Made again: whatever copies a playback is loaded later.
+        // Build a second playback instead of cloning, so that the clone code can load after the page's first picture.
         let keyframes = vec![Keyframe::new(Playback::new(recording.cluster_config, behavior))];
-        // A cluster has at least one server, whatever was requested.
+        // A cluster has at least one node, whatever was requested.
         recording.cluster_config = playback.run.cluster().cluster_config();
         let (end, event_index) = (playback.instant(), EventIndex::default());
         let (joined, noted) = (SortedSet::new(), playback.position());
@@ -110,10 +110,8 @@ impl BranchHistory {
         self.recording.actions.get(playback.done)
     }
 
-    /// Performs an action in `playback`, which becomes the end of the branch, and records it.
-    ///
-    /// # Errors
-    /// Why the cluster refuses the action; then nothing has changed.
+    /// Performs an action in `playback`, which becomes the end of the branch, and records it. If the cluster refuses
+    /// it, nothing changes.
     pub(crate) fn act(
         &mut self,
         playback: &mut Playback,
@@ -141,14 +139,14 @@ impl BranchHistory {
             return None;
         }
         let before = playback.position();
-        // A recorded action was not refused then, so it is not refused now.
+        // The cluster accepted this action when it was recorded, so it accepts it again.
         let request = playback.act(action).ok()?;
         playback.done += 1;
         Some((request, self.take_notes(playback, before)))
     }
 
-    /// Collects what has happened in `playback` since `before`, and adds it to the event index
-    /// where it is new to the branch. Returns the requests made by hand that have ended.
+    /// Collects the facts in `playback` since `before`, and indexes them if the branch has not been played this far.
+    /// Returns the manual requests that ended.
     fn take_notes(&mut self, playback: &mut Playback, before: RunPosition) -> Vec<RequestTrace> {
         let is_new = before >= self.noted;
         let finished = playback.take_notes(Some(&mut self.event_index).filter(|_| is_new));
@@ -156,8 +154,8 @@ impl BranchHistory {
         finished
     }
 
-    /// Does the next thing in `playback` up to `until`: a recorded action or an event. Returns
-    /// `None` if there is nothing until then, else the requests made by hand that have ended.
+    /// Handles the next recorded action or event up to `until`. Returns the manual requests that ended, or `None` if
+    /// nothing is due by then.
     pub(crate) fn go_on(
         &mut self,
         playback: &mut Playback,
@@ -176,8 +174,8 @@ impl BranchHistory {
             }
             playback.done += 1;
             playback.run.cluster_mut().rest_until(when.at);
-            // A recorded action was not refused then. If the branch plays differently now, it may be: then it does nothing,
-            // and stays in the recording.
+            // Only a diverged branch can refuse a recorded action. The action then does nothing, and stays in the
+            // recording.
             let _request = playback.act(&action);
         } else {
             let has_room = before.instant.events < self.limits.events;
@@ -246,10 +244,10 @@ impl BranchHistory {
         fork
     }
 
-    /// An empty branch on which the same actions will be done with another program, its beginning, and these actions.
+    /// Prepares a rerun with another program: returns an empty branch, its beginning, and the actions to repeat.
     ///
-    /// They have their original instants. So the original program gives the original run again, also where an action lies
-    /// between two events of the same microsecond.
+    /// The actions have their original instants, so the original program reproduces the original run, even if an action
+    /// lies between two events of the same microsecond.
     pub(crate) fn for_rerun(&self) -> (Self, Playback, Vec<Timed>) {
         let (empty, playback) = Self::new(self.recording.cluster_config, self.behavior());
         let mut actions = self.recording.actions.clone();
@@ -300,13 +298,13 @@ impl BranchHistory {
         self.recording.actions.iter().take(done).map(Timed::bytes).sum()
     }
 
-    /// The number of actions done in `playback`, if the recording has more at its instant.
+    /// The number of actions performed in `playback`, if more are recorded at the same instant.
     pub(crate) fn done_of_the_instant(&self, playback: &Playback) -> Option<usize> {
         let next = self.next_action(playback)?;
         (next.when <= playback.instant()).then_some(playback.done)
     }
 
-    /// Whether something recorded is still to be done after `playback`.
+    /// Whether recorded actions remain after `playback`.
     pub(crate) fn acts_after(&self, playback: &Playback) -> bool {
         playback.done < self.recording.actions.len()
     }
@@ -336,7 +334,7 @@ impl BranchHistory {
 
 #[cfg(test)]
 impl BranchHistory {
-    /// Keyframes so many events apart, from here on.
+    /// Sets the number of events between future keyframes.
     pub(crate) fn set_distance(&mut self, events: u64) {
         self.distance = events;
     }

@@ -1,4 +1,4 @@
-//! What a keyframe has dropped is complete again wherever a seek ends.
+//! The recent past that a keyframe dropped is rebuilt wherever a seek ends.
 
 use super::*;
 use crate::playground::Input;
@@ -30,8 +30,7 @@ fn the_recent_past_is_complete_however_near_a_keyframe_is() {
     }
 }
 
-/// Where less happens on another branch, a replay from the keyframe just before may never have the
-/// complete past.
+/// On a quieter branch, a replay from the nearest keyframe may never rebuild the whole recent past.
 #[test]
 fn a_branch_that_begins_near_a_keyframe_remembers_its_past() {
     let mut playground = playing(5, 7);

@@ -1,10 +1,9 @@
 //! Charts of a branch over cluster time: requests answered, entries committed, commit latency,
 //! elections and leaders.
 //!
-//! Everything is counted once, when it is played for the first time, in intervals that double their
-//! width when there are too many, so an hour costs no more than a second. Nothing of it belongs to
-//! a playback: each branch has one tally from its beginning to its end. Where a branch was forked
-//! in the middle of an interval, that interval counts from the fork on only, and `covered` says so.
+//! Each fact is counted once, when it is first played. Intervals double their width when there are too many, so an hour
+//! takes no more memory than a second. The tally belongs to a branch, not to a playback. If a branch forks in the
+//! middle of an interval, that interval counts only from the fork on, as `covered` shows.
 
 use std::collections::VecDeque;
 
@@ -18,13 +17,13 @@ use crate::time::{Duration, Time};
 /// The initial width of an interval.
 const SHORTEST: Duration = Duration::from_millis(10);
 
-/// The maximum number of intervals. Beyond it each two are merged.
+/// The maximum number of intervals. Beyond it, adjacent pairs are merged.
 const MOST: usize = 128;
 
 /// The maximum number of reigns that are kept.
 const REIGNS: usize = 4_096;
 
-/// The maximum number of uncommitted entries that are tracked, and of committed ones.
+/// The maximum number of tracked entries, uncommitted and committed each.
 const FOLLOWED: usize = 4_096;
 
 /// The resolution of latencies: one part in 2 to this power.
@@ -41,12 +40,12 @@ pub struct Charts {
     pub reigns: Vec<Reign>,
 }
 
-/// What happened in an interval.
+/// The counts for one interval.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Interval {
     pub from: Time,
     pub to: Time,
-    /// How much of it is counted: not what lies before a fork in the middle of it.
+    /// The counted part of the interval, which excludes the time before a fork inside it.
     pub covered: Duration,
     /// Requests that were answered, whatever the answer.
     pub answers: u64,
@@ -54,7 +53,7 @@ pub struct Interval {
     pub commits: u64,
     /// Elections that were started.
     pub candidacies: u64,
-    /// `None` if no entry was committed that its leader had appended itself.
+    /// `None` if no leader committed an entry that it had appended itself.
     pub latency: Option<Latency>,
 }
 
@@ -66,7 +65,7 @@ pub struct Latency {
     pub worst: Duration,
 }
 
-/// The time in which a server was leader of a term, or believed it was.
+/// The time in which a node was leader of a term, or believed it was.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Reign {
     pub node: NodeId,
@@ -77,7 +76,7 @@ pub struct Reign {
 }
 
 impl Charts {
-    /// Whether commits are shown for nodes with these parts: they are counted in the logs of leaders.
+    /// Whether to show the commit charts for nodes with these parts. Commits are counted from the leaders' logs.
     pub fn has_commits(&self, parts: Parts) -> bool {
         [Part::Role, Part::Log, Part::Commit].into_iter().all(|part| parts.has(part))
             || self.intervals.iter().any(|interval| interval.commits > 0)
@@ -113,7 +112,7 @@ impl Charts {
     }
 }
 
-/// Counts while a branch is played.
+/// The counters behind the charts, updated while a branch is played.
 #[derive(Clone, Debug)]
 pub(crate) struct Tally {
     width: Duration,
@@ -130,7 +129,7 @@ pub(crate) struct Tally {
 /// An interval while it is counted.
 #[derive(Clone, Debug, Default)]
 struct Bucket {
-    /// How much of it is not counted.
+    /// The part of the interval that is not counted.
     missing: Duration,
     answers: u64,
     commits: u64,
@@ -307,7 +306,7 @@ impl Tally {
         push(&mut self.reigns, Led { node, term, from, to: None }, REIGNS);
     }
 
-    /// Ends the reign of a server, if it was leader.
+    /// Ends the reign of a node, if it was leader.
     fn reign_ends(&mut self, node: NodeId, at: RunPosition) {
         let lasting = self.reigns.iter_mut().filter(|led| led.node == node && led.to.is_none());
         lasting.for_each(|led| led.to = Some(at));
@@ -348,7 +347,7 @@ fn begin(place: usize, width: Duration) -> Time {
     Time::ZERO + width * place as u64
 }
 
-/// Merges each two buckets.
+/// Merges adjacent pairs of buckets.
 fn joined(buckets: &[Bucket]) -> Vec<Bucket> {
     let join = |pair: &[Bucket]| {
         let mut sum = Bucket::default();

@@ -1,4 +1,4 @@
-//! What is counted on a branch does not depend on how the branch was played.
+//! A branch's counts do not depend on how it was played.
 
 use super::*;
 use crate::cluster::{Answer, Operation, RequestId, YOU};

@@ -10,7 +10,7 @@ use crate::raft::{NodeId, Note};
 use crate::recording::{Instant, RunPosition};
 use crate::time::Time;
 
-/// The maximum number of marks, and of terms: more than an hour of a busy cluster has.
+/// The maximum number of marks, and of terms; enough for more than an hour of a busy cluster.
 const MARKS: usize = 100_000;
 
 /// The marks of the timeline, from the beginning of a branch to its end.

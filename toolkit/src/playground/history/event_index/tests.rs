@@ -35,8 +35,7 @@ fn dropped_marks_are_reported_as_dropped_and_not_as_absent() {
     );
 }
 
-/// Each branch stores only its own marks. When each reserved the capacity of the longest, a page
-/// ran out of memory.
+/// Each branch allocates only for its own marks. Reserving the capacity of the longest would exhaust a page's memory.
 #[test]
 fn an_early_fork_reserves_no_capacity_for_later_marks() {
     let position = |at: u64| RunPosition {

@@ -7,8 +7,8 @@ use std::fmt;
 use crate::recording::LIMITS;
 use crate::time::Time;
 
-/// An upper bound of the length of a branch's text without its actions, in bytes: its name, its
-/// instants, and what is written once per run, with the note of whoever shares it.
+/// An upper bound on a branch's text without its actions, in bytes: its name, its instants, and the run's header,
+/// including the note.
 pub(crate) const HEAD_BYTES: usize = 8_000;
 
 /// A limit that a run has reached.

@@ -43,7 +43,7 @@ fn plays_on(playground: &mut Playground) -> Problem {
 
 #[test]
 fn a_branch_lasts_at_most_a_day() {
-    // With one server at a thousand times real time, the day is over soon.
+    // With one node at a thousand times real time, the day is over soon.
     let mut playground = playing(1, 7);
     act(&mut playground, "timing heartbeat 1s election 10s..20s");
     playground.apply(Input::Speed(Speed::FASTEST)).unwrap();
@@ -126,7 +126,7 @@ fn the_branches_of_a_run_are_limited() {
     act(&mut playground, "heal");
     for number in 1..LIMITS.branches {
         go(&mut playground, Input::Undo).unwrap();
-        // The same again would be the same branch.
+        // Vary the action: repeating the same one would not fork.
         act(&mut playground, &format!("disk n1 fsync {number}ms"));
     }
     assert_eq!(playground.view().branches.len(), LIMITS.branches);

@@ -1,9 +1,9 @@
-//! The recent past for the space-time diagram: messages that have ended, and the servers' lines.
+//! The recent past for the space-time diagram: messages that have ended, and the nodes' lines.
 //!
-//! It belongs to a playback, so seeking an instant restores its diagram. It is recorded event by
-//! event: what the next event touches is known in advance (`Cluster::upcoming`), and only that is
-//! inspected. The number of messages and turns is bounded, since a branch stores many keyframes; of
-//! what is older, only the state in which each line enters the diagram is kept.
+//! It belongs to a playback, so seeking an instant restores its diagram. It is recorded event by event:
+//! `Cluster::upcoming` says in advance which node or message the next event touches, and only that one is inspected.
+//! The number of messages and line changes is bounded, since a branch stores many keyframes. Of the older past, only
+//! each line's state at the start of the diagram is kept.
 
 use std::collections::VecDeque;
 
@@ -12,7 +12,7 @@ use crate::playground::view::{MessageEnd, MessageView, Shape, term_of};
 use crate::raft::{ByNode, NodeId, Role, count};
 use crate::time::{Duration, Time};
 
-/// The maximum number of ended messages, and of turns of the servers' lines.
+/// The maximum number of ended messages, and of changes to the nodes' lines.
 const KEPT: usize = 600;
 
 /// A message's path, from when it was sent to where it ended or will end.
@@ -45,11 +45,11 @@ pub enum Fate {
     Cut,
     /// An action dropped it.
     Dropped,
-    /// It arrived at a server that was down.
+    /// It arrived at a node that was down.
     Unreachable,
 }
 
-/// What a server's line shows from an instant on.
+/// The state that a node's line shows from an instant on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LineState {
     pub status: Status,
@@ -59,12 +59,12 @@ pub struct LineState {
     pub commit_index: u64,
 }
 
-/// A change of a server's line.
+/// A change of a node's line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Turn {
     pub at: Time,
     pub node: NodeId,
-    /// `None` when the server was removed.
+    /// `None` when the node was removed.
     pub state: Option<LineState>,
 }
 
@@ -87,30 +87,30 @@ pub struct Spacetime {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct MessageTraces {
     ended: VecDeque<MessageTrace>,
-    /// The number of ended messages in all.
+    /// The total number of ended messages, including dropped ones.
     count: u64,
     turns: VecDeque<Turn>,
     /// The lines before the first kept turn.
     before: ByNode<LineState>,
     /// The lines after the last turn.
     after: ByNode<LineState>,
-    /// Everything is known from here on.
+    /// The diagram is complete from this time on.
     since: Time,
 }
 
-/// What an event or an action may change.
+/// The part of the diagram that an event or an action may change.
 #[derive(Debug)]
 pub(crate) enum Touch {
     Nothing,
     Server(NodeId),
-    /// A message ends; its receiver is touched if it is a server.
+    /// A message ends; its receiver is touched if it is a node.
     Mail(MessageTrace),
     /// Anything. Holds the messages in flight before.
     Anything(Vec<MessageTrace>),
 }
 
 impl Touch {
-    /// What the next event will touch, just before it happens.
+    /// Predicts the part that the next event touches. Call it just before that event.
     pub(crate) fn ahead(cluster: &mut Cluster) -> Self {
         let Some((_, upcoming)) = cluster.upcoming() else { return Self::Nothing };
         match upcoming {
@@ -191,7 +191,7 @@ impl MessageTraces {
         self.look_at_all(cluster);
     }
 
-    /// Whether everything that is kept happened after `earlier`.
+    /// Whether all retained messages ended after `earlier`.
     pub(crate) fn has_left_behind(&self, earlier: &Self) -> bool {
         // One more, so that the diagram begins with the end of a message after `earlier`.
         self.count > earlier.count + KEPT as u64
@@ -218,7 +218,8 @@ impl MessageTraces {
         }
     }
 
-    /// Messages that were there before they could be seen, as they are drawn for so long.
+    /// Recent messages whose flight was shorter than `seen`. They are drawn for `seen` after their end, to be visible
+    /// at all.
     pub(crate) fn brief(
         &self,
         now: Time,
@@ -260,17 +261,17 @@ impl MessageTraces {
         }
     }
 
-    /// Records a turn if a server's line has changed.
+    /// Records a turn if a node's line has changed.
     fn look(&mut self, cluster: &Cluster, id: NodeId) {
         let known = self.after.get(&id);
         let state = cluster.server(id).map(|server| line(server, known));
-        // Most events change nothing of it.
+        // Most events don't change the line.
         if state.as_ref() != known {
             self.turn(cluster.now(), id, state);
         }
     }
 
-    /// Records the lines of all servers that there are.
+    /// Records the current line of every node. A node that is missing from `lines` counts as removed.
     pub(crate) fn take_lines(
         &mut self,
         now: Time,
@@ -297,7 +298,7 @@ impl MessageTraces {
         self.turns.push_back(turn);
     }
 
-    /// Lets the diagram begin after `at`.
+    /// Moves the start of the diagram to `at`.
     fn forget_until(&mut self, at: Time) {
         self.since = self.since.max(at);
         while let Some(turn) = self.turns.front().filter(|turn| turn.at <= self.since) {
@@ -314,7 +315,7 @@ fn take(lines: &mut ByNode<LineState>, turn: Turn) {
     };
 }
 
-/// The state of a server's line. A server that is down keeps the term that it had.
+/// The state of a node's line. A node that is down keeps the term that it had.
 fn line(server: &Server, before: Option<&LineState>) -> LineState {
     let status = server.status();
     let Some(node) = server.node() else {

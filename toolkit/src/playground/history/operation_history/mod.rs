@@ -18,8 +18,8 @@ use crate::time::{Duration, Time};
 /// The number of call events after which a stretch ends.
 const STRETCH: usize = 160;
 
-/// A value that differs whenever the operations do, apart from the current time: clients' calls,
-/// the jump counter, the run.
+/// A cache key that changes whenever the operations do, apart from the current time: the number of call events, the
+/// jump counter, and the run.
 pub type Version = (u64, u64, RunId);
 
 /// The kept operations of the clients, by key.
@@ -62,14 +62,14 @@ pub struct Bar {
     pub client: MessageEnd,
     /// As the script language writes it: `set color blue`.
     pub operation: String,
-    /// What it did, without its key: `set blue`, `get → blue`, `get …`.
+    /// A short label without the key: `set blue`, `get → blue`, `get …`.
     pub label: String,
     pub began: Time,
     /// `None` while it is pending.
     pub ended: Option<Time>,
     /// The answer to its client, or that the client gave up.
     pub answer: Option<String>,
-    /// Whether the client can't know if it took effect: it may at any time after its invocation.
+    /// Whether the outcome is indeterminate (Jepsen's `:info`): it may take effect at any time after its invocation.
     pub is_unknown: bool,
     /// Whether it must have a place in the order: a read with weaker consistency need not.
     pub is_judged: bool,
@@ -84,7 +84,7 @@ pub struct Bar {
 pub(crate) struct OperationHistory {
     earlier: Stretch,
     last: Stretch,
-    /// The number of call events in all.
+    /// The total number of call events, including dropped ones.
     count: u64,
 }
 

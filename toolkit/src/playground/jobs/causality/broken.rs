@@ -49,7 +49,7 @@ impl CausalReplay {
         }
     }
 
-    /// What brought the entry that a server has in place of the right one.
+    /// The event that appended the wrong entry that a node has in place of the right one.
     fn instead(&self, evidence: Evidence) -> Option<Why> {
         let (node, index) = match evidence {
             Evidence::Missing { leader: node, index, .. }
@@ -137,7 +137,7 @@ impl CausalReplay {
                 vec![at(first), at(second)]
             }
             Evidence::NeverExecuted { request } => vec![self.answered(request)],
-            // The executions of a program are not seen, only its commits.
+            // A program's commits are visible, but its executions are not.
             Evidence::LostWrite { node, client, seq, index } if self.log(node).is_none() => {
                 let is_it = |it: &&Answered| {
                     it.wrote.is_some_and(|(session, own)| (session.client, own) == (client, seq))
@@ -180,7 +180,7 @@ impl CausalReplay {
         }
     }
 
-    /// How each of two leaders of a term came to lead it, and who has voted for both.
+    /// The elections of two leaders of one term, and the votes of the nodes that voted for both.
     fn two_leaders(&self, term: Term, first: NodeId, second: NodeId) -> Vec<Option<Contrary>> {
         let voters = |candidate: NodeId| {
             let voted = |(_, votes): &(&NodeId, &VecDeque<Vote>)| {
@@ -226,7 +226,7 @@ impl CausalReplay {
         contrary(format!("{node} changes its own entry {index}"), why)
     }
 
-    /// Two servers with the same entry at `index`, and different ones at an earlier index.
+    /// Two nodes with the same entry at `index`, and different ones at an earlier index.
     fn mismatch(&self, node: NodeId, index: Index, term: Term) -> Vec<Option<Contrary>> {
         let differs = |other: NodeId| {
             let last = self
@@ -255,7 +255,7 @@ impl CausalReplay {
         contrary(format!("entry {index} of {node} is {entry}"), why)
     }
 
-    /// That an entry was committed, by the first server that knew it.
+    /// The first commit of an entry, by any node.
     fn first_commit(&self, index: Index) -> Option<Contrary> {
         let (by, why, _) = self.past.commits.get(&index)?;
         contrary(
@@ -319,7 +319,7 @@ impl CausalReplay {
         contrary(format!("the last committed members are {config}"), why)
     }
 
-    /// The configuration that a leader decides with, and what established it.
+    /// The configuration that a leader uses for its quorums, and the event that established it.
     fn decides_with(&self, leader: NodeId, term: Term) -> Option<Contrary> {
         let log = self.log(leader)?;
         let place =
@@ -336,8 +336,8 @@ impl CausalReplay {
         })
     }
 
-    /// What a leader has done since then: the last entry of its log, or the end of a change that it
-    /// had accepted.
+    /// A leader's latest change since `since`: the last entry of its log, or the end of a membership change that it had
+    /// accepted.
     fn did(&self, leader: NodeId, since: Instant) -> Option<Contrary> {
         let ended = self.servers.get(&leader)?.change_ended.as_ref();
         let ended =
@@ -347,7 +347,7 @@ impl CausalReplay {
         facts.filter(|fact| fact.why.position.instant >= since).max_by_key(|fact| fact.why.number)
     }
 
-    /// A change of a server's membership: the configuration agreed before, the last refusal of such
+    /// A change of a node's membership: the configuration agreed before, the last refusal of such
     /// a change, and the leader's configuration.
     fn unasked(&self, leader: NodeId, term: Term, node: NodeId) -> Vec<Option<Contrary>> {
         let names = |refused: &&Refused| match &refused.operation {
@@ -359,7 +359,7 @@ impl CausalReplay {
         vec![self.agreed_members(), refused.and_then(refusal), self.decides_with(leader, term)]
     }
 
-    /// A transfer of leadership: its beginning, and how far it is.
+    /// The start of a leadership transfer, and the step that it is waiting for.
     fn hands_over(&self, leader: NodeId, to: NodeId) -> Vec<Option<Contrary>> {
         let Some(notes) = self.servers.get(&leader) else { return Vec::new() };
         let began = notes.transfer.as_ref().filter(|(target, _)| *target == to);
@@ -378,8 +378,7 @@ impl CausalReplay {
         vec![contrary(title, began.map(|(_, why)| why)), goes_on]
     }
 
-    /// The end of a leader's log, the end of the log of a server that is behind, and what the
-    /// leader knows of that.
+    /// The end of a leader's log, the end of a lagging node's log, and the leader's match index for that node.
     fn behind(&self, node: NodeId, leader: NodeId) -> Vec<Option<Contrary>> {
         vec![self.log_ends(leader), self.log_ends(node), self.knows_of(leader, node)]
     }
@@ -395,14 +394,14 @@ impl CausalReplay {
             None => format!("{leader} does not know of any entry on {node}"),
         };
         let notes = self.servers.get(&leader)?;
-        // Acknowledgements of committed entries are dropped; the leader's election is then the
+        // Acknowledgments of committed entries are dropped; the leader's election is then the
         // latest known cause.
         let heard = notes.acks.get(&node).and_then(|acks| acks.last());
         let heard = heard.filter(|(last, _)| Some(*last) == up_to).map(|(_, why)| why);
         contrary(title, heard.or(Some(&notes.role)))
     }
 
-    /// The last entry of a server's log, and what brought it there.
+    /// The last entry of a node's log, and the event that appended it.
     fn log_ends(&self, node: NodeId) -> Option<Contrary> {
         let notes = self.servers.get(&node)?;
         let last =
@@ -435,7 +434,7 @@ impl CausalReplay {
         vec![before.map(told), Some(told(answered))]
     }
 
-    /// An entry of a node of either kind.
+    /// A log entry of a node that runs Kvorum's own Raft or a program.
     fn entry(&self, node: NodeId, index: Index) -> Option<&Entry> {
         match self.run.cluster().server(node)?.shown() {
             Some(shown) => shown.comparable_log().get(usize::try_from(index.get() - 1).ok()?),
@@ -471,7 +470,8 @@ fn refusal(refused: &Refused) -> Option<Contrary> {
     contrary(format!("{by} refuses `{operation}` in term {term}"), Some(why))
 }
 
-/// Whether a rule guards the property that broke. Where a server votes twice, two leaders may follow.
+/// Whether a rule guards the property that broke. A double vote can lead to two leaders, so the rules for election
+/// safety count for it too.
 fn is_guarded(violation: Violation, rule: Rule) -> bool {
     let follows = match violation.property {
         Property::OneVote => Property::ElectionSafety,

@@ -61,7 +61,7 @@ impl CausalReplay {
                 why
             }
             What::SwitchedOff(_) => self.tell_of(event, fact, event.causes()),
-            // They are added with their steps.
+            // `look_at_programs` adds these with their steps.
             What::Shifted(..) | What::Failed(..) => return,
             What::Said { .. }
             | What::Printed { .. }
@@ -78,8 +78,8 @@ impl CausalReplay {
         self.tell(Detail::Told(what), causes, matches!(event.trigger, Trigger::Chance))
     }
 
-    /// Adds an event if this message tells a leader the progress of a follower; before its
-    /// consequences.
+    /// Adds an event if this message reports a follower's progress to its leader. Call it before the message's
+    /// consequences are added.
     pub(crate) fn note_acknowledgement(&mut self, event: &Event) {
         let (
             Trigger::Mail {
@@ -122,7 +122,7 @@ impl CausalReplay {
         }
     }
 
-    /// Adds the note of a server.
+    /// Adds the note of a node.
     fn take_note_in(&mut self, event: &mut Event, id: NodeId, note: Note) -> Why {
         match note {
             Note::AskedForPreVotes { .. }
@@ -299,8 +299,8 @@ impl CausalReplay {
         why
     }
 
-    /// What let a server vote for another in a term in which it had voted: the earlier vote, what has begun its
-    /// present life, where it has forgotten it, and the rules that should have kept it.
+    /// The causes of a second vote in one term: the earlier vote, the restart that lost it, and the switched-off rules
+    /// that would have prevented it.
     fn forgotten_vote(&self, id: NodeId, note: &Note) -> Vec<Why> {
         let (term, candidate) = match note {
             Note::Voted { candidate, term, .. } => (*term, *candidate),
@@ -366,7 +366,7 @@ impl CausalReplay {
         latest.unwrap_or_else(|| self.tell_note(event, id, note, Vec::new()))
     }
 
-    /// A leader has counted copies, or a follower was told its commit index.
+    /// A leader commits by counting replicas, or a follower learns the leader's commit index.
     fn take_commit_in(&mut self, event: &Event, id: NodeId, note: Note) -> Why {
         let (last, causes) = match (&note, self.servers.get(&id)) {
             (Note::Committed { last, own_term, on_disk, .. }, Some(notes)) => {
@@ -440,7 +440,7 @@ impl CausalReplay {
         }
     }
 
-    /// A server installs its leader's snapshot: each key is caused by its last write at the leader
+    /// A node installs its leader's snapshot: each key is caused by its last write at the leader
     /// and by the snapshot.
     fn install(
         &mut self,

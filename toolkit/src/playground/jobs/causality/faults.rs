@@ -1,4 +1,4 @@
-//! Turns faults, and what disks have made durable, into causal events.
+//! Turns faults and fsyncs into causal events.
 
 use std::rc::Rc;
 
@@ -7,7 +7,7 @@ use crate::playground::jobs::causality::happening::{Detail, Why};
 use crate::playground::jobs::causality::replay::{CausalReplay, Event, Trigger};
 
 impl CausalReplay {
-    /// The disk's state causes a server's stop and the loss of writes.
+    /// The disk's state causes a node's stop and the loss of writes.
     fn causes_of_fault(&self, fault: &Fault) -> Vec<Why> {
         match fault {
             Fault::Stopped { node, .. } | Fault::Ended { node, .. } | Fault::Lied { node, .. } => {
@@ -49,8 +49,7 @@ impl CausalReplay {
         why
     }
 
-    /// After an fsync: adds an event if it made a term or a vote durable, of which the cluster
-    /// reports no fact.
+    /// Adds an event if an fsync made a term or a vote durable. The cluster reports no fact for that.
     pub(super) fn look_at_disk(&mut self, trigger: &Trigger) {
         let Trigger::Fsync(id) = trigger else { return };
         let Some(server) = self.run.cluster().server(*id) else { return };

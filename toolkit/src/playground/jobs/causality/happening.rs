@@ -39,34 +39,34 @@ impl Drop for Happening {
     }
 }
 
-/// The most steps of programs whose causes an answer follows: the nearest ones.
+/// The maximum number of program steps whose causes an explanation follows, nearest first.
 const MOST_STEPS: usize = 40;
 
-/// The most events of a trace whose causes an answer follows: the nearest ones.
+/// The maximum number of trace events whose causes an explanation follows, nearest first.
 const MOST_OBSERVED: usize = 100;
 
-/// The most causes that an answer names as unseen.
+/// The maximum number of causes that an explanation lists as missing from the trace.
 const MOST_UNSEEN: usize = 4;
 
-/// The most causal events of one event or action of the cluster.
+/// The number of low bits in an event's number that count the causal events of one cluster event or action.
 const NUMBERED: u32 = 24;
 
-/// The number of the `nth` causal event at a position. Replays that begin at different positions
-/// number them alike, since each event and each action takes the position one further.
+/// The number of the `nth` causal event at a position. It does not depend on where a replay starts, since each event
+/// and each action advances the position by one.
 pub(crate) fn number(position: RunPosition, nth: u64) -> u64 {
     ((position.instant.events + position.done as u64) << NUMBERED) + nth
 }
 
-/// What stands for an event that came before the beginning of a replay.
+/// A placeholder for an event that happened before the start of a replay.
 #[derive(Debug, Default)]
 pub(crate) struct Earlier {
-    /// What the event has established, if it can be found by that alone.
+    /// The state that the event established, if that is enough to locate the event.
     pub(crate) fact: Option<(NodeId, Slot)>,
     /// The event, once it was found.
     pub(crate) found: OnceCell<Why>,
 }
 
-/// Something that a server knows.
+/// A part of a node's state whose cause can be searched for separately.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Slot {
     Term,
@@ -75,7 +75,7 @@ pub(crate) enum Slot {
 }
 
 impl Happening {
-    /// What stands for an event before a replay that begins at this position.
+    /// A placeholder for an event before a replay that starts at this position.
     pub(crate) fn earlier(position: RunPosition, fact: Option<(NodeId, Slot)>) -> Why {
         let detail = Detail::Earlier(Earlier { fact, found: OnceCell::new() });
         let (number, kind) = (number(position, 0), CauseKind::Beginning);
@@ -94,15 +94,15 @@ impl Happening {
         Rc::new(Self { number, position, detail, kind, causes })
     }
 
-    /// Registers the event that this one stands for.
+    /// Resolves this placeholder to the real event.
     pub(crate) fn stands_for(&self, why: &Why) {
         if let Detail::Earlier(earlier) = &self.detail {
-            // It is found once.
+            // The first resolution wins.
             let _ = earlier.found.set(Rc::clone(why));
         }
     }
 
-    /// Whether this is a server's request for pre-votes.
+    /// Whether this is a node's request for pre-votes.
     pub(crate) fn asks_for_pre_votes(&self) -> bool {
         matches!(self.detail, Detail::Told(What::Server(_, Note::AskedForPreVotes { .. })))
     }
@@ -113,7 +113,7 @@ impl Happening {
     }
 }
 
-/// What happened. It is formatted only when it is displayed, since most events never are.
+/// The content of a causal event. It is formatted only when it is displayed, since most events never are.
 #[derive(Debug)]
 pub(crate) enum Detail {
     Founded(u32),
@@ -128,7 +128,7 @@ pub(crate) enum Detail {
         term: Term,
         from: NodeId,
     },
-    /// A server's term and vote are durable.
+    /// A node's term and vote are durable.
     Kept {
         node: NodeId,
         term: Term,
@@ -152,7 +152,7 @@ pub(crate) enum Detail {
         index: Index,
         command: Option<Rc<Command>>,
     },
-    /// A server skips an entry, since it repeats a request that was executed.
+    /// A node skips an entry, since it repeats a request that was executed.
     Skipped {
         node: NodeId,
         index: Index,
@@ -173,7 +173,7 @@ pub(crate) enum Detail {
         is_timer: bool,
         words: String,
     },
-    /// Something in a trace that is no fact of the event log, with its sentence.
+    /// A trace event that has no fact in the event log, with its sentence.
     Observed {
         node: Option<NodeId>,
         words: String,
@@ -221,7 +221,7 @@ impl Detail {
         }
     }
 
-    /// The server that it happened on.
+    /// The node that it happened on.
     pub(crate) fn node(&self) -> Option<NodeId> {
         match self {
             Self::Told(what) | Self::General(what) => what.node(),
@@ -307,7 +307,7 @@ impl From<Fact> for Detail {
     }
 }
 
-/// The event itself, where something stands for it.
+/// The real event behind a resolved placeholder; any other event is returned as it is.
 fn found(why: &Why) -> &Why {
     match &why.detail {
         Detail::Earlier(earlier) => earlier.found.get().map_or(why, found),
@@ -315,9 +315,8 @@ fn found(why: &Why) -> &Why {
     }
 }
 
-/// An event and all its direct and indirect causes, each with its number and its sentence, in the
-/// order of time. An event that several replays have found is there several times. Of the
-/// events beyond the `most` nearest ones, the causes are left out.
+/// An event and all its transitive causes, each with its number and its sentence, in the order of time. An event that
+/// several replays have found appears several times. Only the `most` nearest events have their causes followed.
 fn all_causes(end: &Why, most: usize) -> Vec<(u64, String, Why)> {
     let (mut seen, mut all) = (BTreeSet::new(), Vec::new());
     let (mut open, mut steps) = (VecDeque::from([Rc::clone(found(end))]), 0);
@@ -339,8 +338,7 @@ fn all_causes(end: &Why, most: usize) -> Vec<(u64, String, Why)> {
     all
 }
 
-/// Something among the causes of an event that came before the replay and is still to be found:
-/// first of all one that can't be found by itself.
+/// An unresolved placeholder among the causes of an event, preferring one that can't be located separately.
 pub(crate) fn missing(end: &Why) -> Option<Why> {
     let mut open = vec![Rc::clone(found(end))];
     let (mut seen, mut missing) = (BTreeSet::new(), None);
@@ -357,13 +355,12 @@ pub(crate) fn missing(end: &Why) -> Option<Why> {
     missing
 }
 
-/// An event and all its direct and indirect causes, in the order of time. `spot` turns a position into one that can be
-/// returned to.
+/// An event and all its transitive causes, in the order of time. `spot` converts positions into seek targets.
 pub(crate) fn slice(end: &Why, spot: impl Fn(RunPosition) -> Spot) -> Vec<CauseView> {
     merged(all_causes(end, usize::MAX), spot)
 }
 
-/// The same for an event of a trace, and a sentence with the causes that the trace lacks, if there are any.
+/// Like `slice`, for an event of a trace. Also returns a sentence that lists the causes missing from the trace, if any.
 pub(crate) fn observed_slice(end: &Why) -> (Vec<CauseView>, Option<String>) {
     let is_unseen = |(.., why): &(u64, String, Why)| matches!(why.detail, Detail::Unseen(_));
     let (unseen, seen): (Vec<_>, _) =

@@ -11,14 +11,14 @@ use crate::raft::{Appended, Entry, Envelope, Index, Message, NodeId, Position};
 /// The causes of a message.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SentMessage {
-    /// What made its sender send it.
+    /// The event that made the sender send it.
     pub(crate) main: Option<Why>,
-    /// What brought the sender into its term, and what made it leader, if it is one.
+    /// The events that established the sender's term and, if it leads, its leadership.
     pub(crate) term: Option<Why>,
     pub(crate) leads: Option<Why>,
     /// The sender's entries that the message carries.
     pub(crate) entries: Vec<EntryNote>,
-    /// What made the sender's commit index what the message says.
+    /// The event that established the commit index in the message.
     pub(crate) commit: Option<Why>,
     /// The keys in the snapshot that the message carries.
     pub(crate) keys: Option<Rc<Keys>>,
@@ -113,8 +113,8 @@ impl CausalReplay {
         sent_message
     }
 
-    /// Entries are sent to a follower. If the leader did not append them in this very event, an
-    /// event of its own is added, caused by its leadership.
+    /// The cause of sending entries to a follower: a new event, caused by the leadership. `None` if the leader appended
+    /// them in this same event.
     fn sending(
         &mut self,
         by: NodeId,
@@ -166,7 +166,7 @@ impl CausalReplay {
 }
 
 impl Notes {
-    /// What made an entry durable, if it is still known and came after the entry.
+    /// The fsync that made an entry durable, if it is still known and came after the entry.
     fn synced_of(&self, last: Index, entry: Option<&Why>) -> Option<Why> {
         let synced = crate::playground::jobs::causality::notes::first_covering(&self.synced, last)?;
         entry.is_none_or(|entry| synced.number > entry.number).then(|| Rc::clone(synced))

@@ -1,9 +1,8 @@
 //! A replay that begins at a keyframe instead of the beginning of its branch.
 //!
-//! What the servers know there, and what is in flight, is read from the cluster. The events that
-//! established it are not known: something stands for each of them ([`Happening::earlier`]), and
-//! an answer that contains one is not complete (`stretch.rs`). So where it is uncertain whether a
-//! fact from before plays a part, it counts as one that does.
+//! The nodes' state and the messages in flight are read from the keyframe's cluster. The events that caused them are
+//! unknown, so each gets a placeholder ([`Happening::earlier`]). An answer that contains a placeholder is incomplete
+//! (`stretch.rs`). If it is uncertain whether an earlier fact is a cause, it is assumed to be one.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -20,7 +19,7 @@ use crate::recording::RunPosition;
 use crate::store::{Command, Store};
 
 impl CausalReplay {
-    /// A replay from a keyframe on. No rule was ever off until then, and no property broken.
+    /// A replay that starts at a keyframe. Requires that no rule was switched and no property broke before it.
     pub(crate) fn midway(playback: &Playback, changes: &Changes) -> Self {
         let (run, position) = (playback.run.clone(), playback.position());
         let earlier = Happening::earlier(position, None);
@@ -97,7 +96,7 @@ fn earlier_entries(log: &Log, earlier: &Why) -> BTreeMap<Index, EntryNote> {
 }
 
 impl Notes {
-    /// The notes on a server at the beginning of a replay. `last` is the highest id of a server.
+    /// The notes on a node at the beginning of a replay. `last` is the highest id of a node.
     fn midway(
         server: &Server,
         last: NodeId,
@@ -138,7 +137,7 @@ impl Notes {
         notes.pushed = some();
         notes.sends_snapshot = some();
         notes.stopped = some().filter(|_| server.status() != crate::cluster::Status::Running);
-        // Becoming a leader has ended what was asked before.
+        // Only a transfer since the node's last role change can still matter.
         let since_role = changes.of(id, position).find_map(|(_, change)| match change {
             Change::Transfer => Some(true),
             change => change.is_role().then_some(false),
@@ -155,7 +154,7 @@ impl Notes {
         let commit = node.commit_index();
         notes.commits.extend(commit.map(|index| (index, Rc::clone(earlier))));
         let is_open = |index: &Index| Some(*index) > commit;
-        // What was synced counts until it is committed, also of entries that are gone again.
+        // An fsync can be a cause until its index is committed, even if the entry has since been deleted.
         let gone = changes.of(id, position).filter_map(|(_, change)| match change {
             Change::Truncated(last) => Some(last),
             _ => None,
@@ -164,7 +163,7 @@ impl Notes {
         notes.synced.extend(synced.map(|index| (index, Rc::clone(earlier))));
         if let Role::Leader(leader) = node.role() {
             for follower in (1..=last.0).map(NodeId).filter(|follower| *follower != id) {
-                // Of one that is no follower any more, every copy may have been counted.
+                // For a node that is no longer a follower, assume that it acknowledged the whole log.
                 let acknowledged = match leader.followers().get(&follower) {
                     Some(progress) => progress.match_index,
                     None => node.log().last_index(),

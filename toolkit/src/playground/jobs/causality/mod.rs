@@ -2,14 +2,13 @@
 //! action, a client's request.
 //!
 //! No causes are recorded while a branch is played. A question replays stretches of the branch (`stretch.rs`), in
-//! pieces (`replay.rs`), each from a keyframe (`midway.rs`), and records the cause of everything that a server knows
+//! pieces (`replay.rs`), each from a keyframe (`midway.rs`), and records the cause of each part of a node's state
 //! (`notes.rs`), from the cluster's facts (`facts.rs`) and from the causes of messages (`messages.rs`). The answer is
-//! what can be reached from one event (`happening.rs`). `broken.rs` finds the facts that contradict each other
-//! according to a judge, and `programs.rs` follows the steps of programs.
+//! the subgraph that is reachable from one event (`happening.rs`). `broken.rs` finds the facts that contradict each
+//! other according to a judge, and `programs.rs` follows the steps of programs.
 //!
-//! Causes are what the protocol counts: a leadership is caused by the votes counted, a commit by
-//! the copies counted. That something did *not* happen (a message was lost, a server was down) is
-//! not a cause.
+//! Causes follow the protocol's logic: the counted votes cause a leadership, and the counted replicas cause a commit.
+//! The *absence* of an event (a message was lost, a node was down) is not a cause.
 
 mod broken;
 mod facts;
@@ -42,16 +41,16 @@ use crate::store::Key;
 /// The work of one piece of a replay: events played plus causal events recorded.
 const WORK: u64 = 2_000;
 
-/// The most stretches that end in one piece.
+/// The maximum number of stretches that can finish in one piece.
 const AT_ONCE: usize = 4;
 
-/// The causes that are known so far.
+/// The replays, the latest explanation and the contradictions that questions have produced so far.
 #[derive(Debug, Default)]
 pub(crate) struct Reasons {
-    /// The stretches of a branch that are replayed: the first for the answer, each other for an
-    /// event from before the one ahead of it. The first is kept for the next question.
+    /// A stack of replayed stretches: the first finds the answer, and each later one resolves a placeholder of the one
+    /// before it. The first is kept for the next question.
     stretches: Vec<Stretch>,
-    /// The branch's index.
+    /// The index of the replayed branch.
     replayed: usize,
     pub(crate) explanation: Option<Rc<Explanation>>,
     /// Broken properties, with the indexes of their branches.
@@ -62,7 +61,7 @@ pub(crate) struct Reasons {
 #[derive(Debug)]
 pub(crate) struct Inquiry {
     pub(crate) question: Question,
-    /// The question whose answer is that of the user's.
+    /// The question that is actually searched for; its answer also answers `question`.
     sought: Question,
     pub(crate) branch: usize,
     pub(crate) until: RunPosition,
@@ -171,7 +170,7 @@ impl Reasons {
     }
 }
 
-/// The question whose answer explains this one: a node is a learner by an entry of its log.
+/// Rewrites a question about a learner's role into one about the log entry that made it a learner.
 fn sought(question: &Question, here: &Cluster) -> Question {
     let Question::Role(node) = *question else { return question.clone() };
     let server = here.server(NodeId(node)).filter(|server| server.status() == Status::Running);
@@ -210,10 +209,7 @@ fn contradiction(
 }
 
 impl CausalReplay {
-    /// The event that answers a question.
-    ///
-    /// # Errors
-    /// A sentence that says what holds instead, if there is no such event.
+    /// The event that answers a question. If there is none, fails with a sentence about the actual state.
     fn answer(&self, question: &Question) -> Result<Why, String> {
         if let Question::Broken(property) = question {
             let broken = Property::named(property)
@@ -250,7 +246,7 @@ impl CausalReplay {
             Question::Field(_, name) => notes.program.fields.get(name.as_str()),
             Question::Broken(_) => None,
         };
-        // What was in a log or a store only before this replay is not known.
+        // An entry or a key may have existed only before this replay, so fall back to the placeholder.
         let earlier = self
             .earlier
             .as_ref()

@@ -1,4 +1,4 @@
-//! The notes on a server: for everything that it knows, the event that established it.
+//! The causes of a node's state: for each part of it, the event that established it.
 //!
 //! The state on its disk has separate notes, since only that survives a crash.
 
@@ -11,17 +11,17 @@ use crate::playground::jobs::causality::programs::ProgramNotes;
 use crate::raft::{Entry, Index, NodeId, Payload, Term};
 use crate::store::{Command, Key, Request, Value};
 
-/// A log entry.
+/// A log entry and its cause.
 #[derive(Clone, Debug)]
 pub(crate) struct EntryNote {
     pub(crate) term: Term,
-    /// What appended it to this log.
+    /// The event that appended it to this log.
     pub(crate) why: Why,
-    /// What it does to a key, if anything.
+    /// Its command, if it has one.
     pub(crate) command: Option<Rc<Command>>,
 }
 
-/// A key of a store, present or deleted.
+/// The last write to a key, which may be a deletion.
 #[derive(Clone, Debug)]
 pub(crate) struct KeyNote {
     pub(crate) why: Why,
@@ -38,10 +38,10 @@ impl KeyNote {
     }
 }
 
-/// The keys of a store, each with what established its value.
+/// The keys of a store, each with the write that established its value.
 pub(crate) type Keys = BTreeMap<Key, KeyNote>;
 
-/// The notes on a disk.
+/// The causes of a node's durable state.
 #[derive(Clone, Debug)]
 pub(crate) struct DiskNotes {
     pub(crate) term: (Term, Why),
@@ -49,34 +49,34 @@ pub(crate) struct DiskNotes {
     pub(super) entries: BTreeMap<Index, EntryNote>,
 }
 
-/// The notes on a server.
+/// The causes of a node's state.
 #[derive(Clone, Debug)]
 pub(crate) struct Notes {
     pub(crate) term: (Term, Why),
-    /// The term that it was in before, in its present life.
+    /// Its previous term since its last start.
     pub(crate) left_term: Option<(Term, Why)>,
-    /// What began its present life: what had ended the one before, and the start.
+    /// The events that began this incarnation: the stop of the previous one, and the start.
     pub(crate) began: Vec<Why>,
-    /// Its vote in that term.
+    /// Its vote in the current term.
     pub(crate) vote: Option<(NodeId, Why)>,
     pub(crate) role: Why,
     /// Whether `role` is that of a leader.
     pub(crate) leads: bool,
     /// The votes or pre-votes that it has counted.
     pub(crate) grants: Vec<Why>,
-    /// For a leader: the acknowledgements of each follower for entries that were not committed yet.
+    /// For a leader: the acknowledgments of each follower for entries that were not committed yet.
     pub(crate) acks: BTreeMap<NodeId, Vec<(Index, Why)>>,
     /// Its own fsyncs of entries that were not committed yet.
     pub(crate) synced: Vec<(Index, Why)>,
     pub(crate) entries: BTreeMap<Index, EntryNote>,
     /// The last truncation of its log.
     pub(crate) truncated: Option<Why>,
-    /// By the commit index that each established.
+    /// The commit events, by the commit index that each established.
     pub(crate) commits: BTreeMap<Index, Why>,
     pub(crate) keys: Rc<Keys>,
     /// Its latest snapshot, and the keys in it.
     pub(crate) snapshot: Option<(Why, Rc<Keys>)>,
-    /// Its last sending of a snapshot, and its last request that another server start an election.
+    /// Its last sending of a snapshot, and its last request that another node start an election.
     pub(crate) sends_snapshot: Option<Why>,
     pub(crate) asked_to_stand: Option<Why>,
     /// For a leader: its transfer of leadership with the target, and the end of its last membership
@@ -90,13 +90,13 @@ pub(crate) struct Notes {
     /// Why it is down or paused.
     pub(crate) stopped: Option<Why>,
     pub(crate) disk: DiskNotes,
-    /// The first index whose entries have changed since the last look at its disk.
+    /// The first index whose entry has changed since `disk` was last updated.
     pub(super) dirty_from: Option<Index>,
     pub(super) program: ProgramNotes,
 }
 
 impl Notes {
-    /// The notes on a new server.
+    /// The notes on a new node.
     pub(crate) fn new(why: &Why) -> Self {
         let term = (Term::default(), Rc::clone(why));
         Self {
@@ -127,17 +127,16 @@ impl Notes {
         }
     }
 
-    /// What brought the commit index to at least `index`.
+    /// The event that raised the commit index to at least `index`.
     pub(crate) fn commit_of(&self, index: Index) -> Option<&Why> {
         self.commits.range(index..).next().map(|(_, why)| why)
     }
 
-    /// What appended this entry to its log.
+    /// The event that appended this entry to the log.
     pub(crate) fn entry(&self, index: Index) -> Option<&Why> {
         self.entries.get(&index).map(|entry| &entry.why)
     }
 
-    /// Adds an entry.
     pub(crate) fn add(&mut self, index: Index, entry: EntryNote) {
         self.entries.insert(index, entry);
         self.changed_from(index);
@@ -153,7 +152,7 @@ impl Notes {
         self.dirty_from = Some(self.dirty_from.map_or(index, |from| from.min(index)));
     }
 
-    /// Registers that it goes over to another term.
+    /// Records that the node moves to another term.
     pub(crate) fn enters(&mut self, term: Term, why: &Why) {
         let left = std::mem::replace(&mut self.term, (term, Rc::clone(why)));
         self.left_term = Some(left);
@@ -251,7 +250,7 @@ impl Notes {
         *self = fresh;
     }
 
-    /// Drops the notes on entries that the server has compacted, and on superseded commits of
+    /// Drops the notes on entries that the node has compacted, and on superseded commits of
     /// those.
     pub(crate) fn prune(&mut self, server: &Server) {
         let Some(node) = server.node() else { return };
@@ -270,15 +269,15 @@ impl Notes {
         }
     }
 
-    /// Drops acknowledgements and fsyncs up to `last`, which are not needed any more.
+    /// Drops acknowledgments and fsyncs up to `last`, which are not needed any more.
     pub(crate) fn committed(&mut self, last: Index) {
         let is_open = |known: &(Index, Why)| known.0 > last;
         self.acks.values_mut().for_each(|acks| acks.retain(is_open));
         self.synced.retain(is_open);
     }
 
-    /// What made `what` durable, if that is known, or else `what` itself. Of what came before the
-    /// replay, it is not known which was later.
+    /// The fsync that made `what` durable, if known, or else `what` itself. Placeholders have equal numbers and no
+    /// known order, so a tie goes to the fsync.
     pub(crate) fn kept_since<'a>(&'a self, what: &'a Why) -> &'a Why {
         self.kept.as_ref().filter(|kept| kept.number >= what.number).unwrap_or(what)
     }

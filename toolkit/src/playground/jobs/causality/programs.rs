@@ -1,7 +1,8 @@
-//! The causes of what programs do.
+//! The causes of the steps of programs.
 //!
-//! Each step is an event, caused by its message, its request, or the step that set its timer. Which fields a step has read is not known.
-//! But where a memory has the paper's names, the paper tells what counts: votes for a leadership, copies for a commit.
+//! Each step is an event, caused by its message, its request, or the step that set its timer. The fields that a step
+//! reads are unknown. But if a memory uses the Raft paper's names, Raft's logic applies: votes cause a leadership, and
+//! replicas cause a commit.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
@@ -19,7 +20,7 @@ use crate::raft::{Index, MessageKind, NodeId};
 use crate::script::Question;
 use crate::store::{Command, Key, Value};
 
-/// The maximum number of a node's latest messages, and of its answers, whose causes are kept while they may wait for its disk.
+/// How many of a node's latest messages, and of its answers, keep their causes while they may be waiting for an fsync.
 const HELD: usize = 512;
 
 /// The additional notes on a node that runs a program.
@@ -274,7 +275,7 @@ impl Notes {
         self.commits.extend(shown.commit_index.map(|index| (index, Rc::clone(why))));
     }
 
-    /// Registers a new term, and a vote or a copy that the step has received.
+    /// Records a new term, and a vote or an acknowledgment that the step received.
     fn count(&mut self, step: &ProgramStep, (before, after): (&Plain, &Plain), why: &Why) {
         let term = step.after.current_term.unwrap_or_default();
         if term != self.term.0 {
@@ -324,7 +325,7 @@ impl Notes {
     }
 }
 
-/// Why a question about a node with a program has no answer, if it asks for something that the node does not have.
+/// An error sentence, if the question asks for state that the node's program does not have.
 pub(super) fn refusal(server: &Server, question: &Question) -> Option<String> {
     server.program()?;
     let (node, part) = (

@@ -1,9 +1,8 @@
 //! A replay of a branch from its beginning that records the causes of every event.
 //!
-//! A run is a function of its recording, so nothing of this has to be recorded while the branch is
-//! played first; only a question pays for it. Only what can still matter is stored: for everything
-//! that a server knows the event that established it, and for each message in flight its causes.
-//! Other events are freed with the last reference to them.
+//! A run is a function of its recording, so the first playback records no causes; only a question pays for them. The
+//! replay holds only events that can still matter: the cause of each part of a node's state, and of each message in
+//! flight. Other events are freed with the last reference to them.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
@@ -32,19 +31,18 @@ const REMEMBERED: usize = 512;
 pub(crate) struct CausalReplay {
     pub(crate) run: Run,
     pub(crate) beginning: Why,
-    /// What stands for events before this replay, if it does not begin with the branch.
+    /// The placeholder for events before this replay, if it does not start at the beginning of the branch.
     pub(super) earlier: Option<Why>,
     pub(super) done: usize,
     /// The number of causal events that were recorded.
     pub(super) count: u64,
-    /// The same at one position.
+    /// The latest position, and the number of causal events recorded there.
     pub(super) here: (RunPosition, u64),
     pub(crate) servers: BTreeMap<NodeId, Notes>,
     pub(crate) sent_messages: BTreeMap<MessageId, SentMessage>,
-    /// Rules that deviate from their defaults, and what switched them.
+    /// Rules that deviate from their defaults, each with the event that switched it.
     pub(crate) rules: BTreeMap<Rule, Why>,
-    /// What set the state of each disk, and the losses of writes that disks had reported as
-    /// durable.
+    /// The event that set each disk's state, and the losses of writes that disks had reported as durable.
     pub(crate) disks: BTreeMap<NodeId, Why>,
     pub(crate) lies: Vec<Why>,
     /// Pending requests: the operation, when it was invoked, and its last sending.
@@ -56,16 +54,16 @@ pub(crate) struct CausalReplay {
 /// A vote: in which term, for whom, and the event.
 pub(crate) type Vote = (Term, NodeId, Why);
 
-/// The past, as far as it is stored.
+/// A bounded history of past events, kept to explain broken properties.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Past {
     /// The leaders of each term.
     pub(crate) leaders: BTreeMap<Term, Vec<(NodeId, Why)>>,
-    /// Each server's votes.
+    /// Each node's votes.
     pub(crate) votes: BTreeMap<NodeId, VecDeque<Vote>>,
-    /// The first commit of each index: the server, the event, and what had appended the entry.
+    /// The first commit of each index: the node, the commit event, and the event that appended the entry.
     pub(crate) commits: BTreeMap<Index, (NodeId, Why, Option<Why>)>,
-    /// The servers that applied each index, and the requests in it.
+    /// The nodes that applied each index, and the requests in it.
     pub(crate) applied: BTreeMap<Index, Vec<Applied>>,
     pub(crate) answered: VecDeque<Answered>,
     pub(crate) refused: VecDeque<Refused>,
@@ -133,7 +131,7 @@ pub(crate) struct Event {
     pub(crate) persisted: Option<Why>,
     /// The last fact of this event.
     pub(crate) last: Option<Why>,
-    /// The number of its server events that were handled.
+    /// The number of its node events that were handled.
     server_events: usize,
     /// The executions of commands in this event.
     pub(crate) executed: Vec<Why>,
@@ -230,7 +228,7 @@ impl CausalReplay {
             _ => None,
         };
         let sent = self.run.cluster().network().sent();
-        // A recorded action was not refused then, so it is not refused now.
+        // The cluster accepted this action when it was recorded, so it accepts it again.
         let _request = self.run.apply(action);
         let why = self.tell(Detail::Did(action.clone()), Vec::new(), false);
         if let Action::Timeout(node) = action
@@ -333,7 +331,7 @@ impl CausalReplay {
         }
     }
 
-    /// Adds an event if a server has adopted a term that it was told.
+    /// Adds an event if a node has adopted a term from a message.
     fn look_at_term(&mut self, event: &Event, id: NodeId) {
         let Some(server) = self.run.cluster().server(id) else {
             self.servers.remove(&id);
@@ -415,7 +413,6 @@ impl CausalReplay {
 }
 
 impl Past {
-    /// Adds a leader.
     pub(crate) fn led(&mut self, term: Term, node: NodeId, why: &Why) {
         self.leaders.entry(term).or_default().push((node, Rc::clone(why)));
         if self.leaders.len() > REMEMBERED {
@@ -423,7 +420,6 @@ impl Past {
         }
     }
 
-    /// Adds a vote.
     pub(crate) fn voted(&mut self, node: NodeId, term: Term, candidate: NodeId, why: &Why) {
         let votes = self.votes.entry(node).or_default();
         votes.push_back((term, candidate, Rc::clone(why)));
@@ -432,14 +428,14 @@ impl Past {
         }
     }
 
-    /// A server's last vote in this term for another than this candidate.
+    /// A node's last vote in this term for a candidate other than `than`.
     pub(crate) fn other_vote(&self, node: NodeId, term: Term, than: NodeId) -> Option<&Why> {
         let votes = self.votes.get(&node)?;
         let other = votes.iter().rfind(|(at, whom, _)| *at == term && *whom != than);
         other.map(|(_, _, why)| why)
     }
 
-    /// Adds a server's commit of an index, unless an earlier one is known.
+    /// Adds a node's commit of an index, unless an earlier one is known.
     pub(crate) fn committed(&mut self, index: Index, by: NodeId, why: &Why, entry: Option<Why>) {
         self.commits.entry(index).or_insert_with(|| (by, Rc::clone(why), entry));
         if self.commits.len() > REMEMBERED {
@@ -447,7 +443,6 @@ impl Past {
         }
     }
 
-    /// Adds a refused request.
     pub(crate) fn refused(&mut self, refused: Refused) {
         self.refused.push_back(refused);
         if self.refused.len() > REMEMBERED {
@@ -455,7 +450,6 @@ impl Past {
         }
     }
 
-    /// Adds a request that has ended.
     pub(crate) fn ended(&mut self, answered: Answered) {
         self.answered.push_back(answered);
         if self.answered.len() > REMEMBERED {

@@ -1,5 +1,5 @@
-//! As of which position a question can be asked: what is so now has often been so for long, and then
-//! the stretch in which it became so is all that has to be replayed.
+//! Finds the earliest position at which a question already has its current answer. A state has often been stable for
+//! long, and then only the stretch in which it arose has to be replayed.
 
 use crate::cluster::{Action, Cluster, Operation, Server};
 use crate::playground::history::branch::BranchHistory;
@@ -20,8 +20,7 @@ pub(crate) fn needs_all(history: &BranchHistory, until: RunPosition, is_broken: 
         || done.any(|timed| matches!(timed.action, Action::Rule { .. } | Action::Program { .. }))
 }
 
-/// The earliest known position as of which a question has the same answer as at `until`, where the
-/// cluster is as `here`.
+/// The earliest known position at which a question has the same answer as at `until`. `here` is the cluster at `until`.
 pub(crate) fn settled(
     history: &BranchHistory,
     question: &Question,
@@ -33,7 +32,7 @@ pub(crate) fn settled(
     };
     let id = NodeId(node);
     let Some(server) = here.server(id) else { return until };
-    // Nothing changes at a server that is down.
+    // Nothing changes at a node that is down.
     let status = |change: Change| change.is_role() || change == Change::Status;
     if server.node().is_none() || matches!(question, Question::Role(_)) {
         return changes.last(id, until, status).unwrap_or(until);
@@ -54,8 +53,7 @@ pub(crate) fn settled(
     found.unwrap_or(until)
 }
 
-/// The earliest known position from which on a server has known something, up to `until`, for the
-/// same reason; `None` if it is not known.
+/// The earliest known position since which a node's term, vote or role has had the same value and cause as at `until`.
 pub(crate) fn settled_fact(
     history: &BranchHistory,
     (node, slot): (NodeId, Slot),
@@ -81,8 +79,8 @@ pub(crate) fn settled_fact(
     }
 }
 
-/// The position of the first keyframe from which on a server that was not restarted knows the same,
-/// up to `until`; or `until`.
+/// The earliest keyframe since which a node has not restarted and `known` has had the same value as at `until`; `until`
+/// if there is none.
 fn unchanged_since<T: PartialEq>(
     history: &BranchHistory,
     (until, here): (RunPosition, &Cluster),
@@ -97,11 +95,11 @@ fn unchanged_since<T: PartialEq>(
     same.last().map_or(until, Playback::position)
 }
 
-/// The position of a keyframe from which on a server has had the same value for a key, or none, and by
-/// the same request; `None` if none is known.
+/// A keyframe since which a node's key has had the same value (or none), written by the same request; `None` if none is
+/// known.
 ///
-/// A workload never writes a value twice. So only requests by hand could have written the same value
-/// again: there was none since the keyframe, and none from before was still on its way there.
+/// A workload never writes a value twice, so only a manual request could have rewritten the same value. The keyframe
+/// must therefore come after the last manual write, and have no write to the key in progress.
 fn settled_key(
     history: &BranchHistory,
     (until, here): (RunPosition, &Cluster),
@@ -130,7 +128,7 @@ fn settled_key(
     same.filter(is_settled).last().map(Playback::position)
 }
 
-/// Whether some log has a write of a key that a server has not executed.
+/// Whether some log has a write of a key that a node has not executed.
 fn is_to_be_written(cluster: &Cluster, id: NodeId, key: &Key) -> bool {
     let node = cluster.server(id).and_then(Server::node);
     let next = Index::after(node.and_then(Node::last_applied));

@@ -1,10 +1,9 @@
-//! Which stretches of a branch are replayed for an answer.
+//! Chooses the stretches of a branch that are replayed for an answer.
 //!
-//! Most causes are recent, and others are one election long ago. So an answer is looked for from a
-//! keyframe just before it. Where it goes back to something from before that keyframe, another,
-//! earlier stretch is replayed up to the instant at which that was established; or, if that instant
-//! is not known, the same stretch from an earlier keyframe on. The last resort is the beginning of
-//! the branch.
+//! Most causes are recent; the rest are usually one election long ago. So the replay starts at a keyframe shortly
+//! before the answer. If the answer depends on state from before that keyframe, an earlier stretch is replayed up to
+//! the instant that established it. If that instant is unknown, the same stretch is replayed from an earlier keyframe.
+//! The last resort is the beginning of the branch.
 
 use std::rc::Rc;
 
@@ -16,11 +15,11 @@ use crate::playground::jobs::causality::settled::settled_fact;
 use crate::recording::RunPosition;
 use crate::script::Question;
 
-/// The least number of events from a keyframe to an answer that is looked for from there: what was
-/// in flight at the keyframe has arrived by then.
+/// The minimum number of events between a stretch's keyframe and its end. The messages in flight at the keyframe have
+/// arrived by then.
 const RUN_UP: u64 = 2_000;
 
-/// By how many times as many keyframes a stretch begins earlier, if it was too short.
+/// The factor by which `back` grows when a stretch was too short.
 const EARLIER: usize = 4;
 
 /// A stretch of a branch that is replayed.
@@ -28,16 +27,16 @@ const EARLIER: usize = 4;
 pub(crate) struct Stretch {
     pub(crate) replay: Box<CausalReplay>,
     pub(crate) until: RunPosition,
-    /// What stands for the event that is looked for; `None` where it is the answer.
+    /// The placeholder that this stretch resolves; `None` if it searches for the answer itself.
     pub(crate) missing: Option<Why>,
-    /// How many keyframes it begins before the last that is possible.
+    /// How many keyframes before the latest usable one it starts.
     back: usize,
     /// The number of events at which the replay began for this question.
     began: u64,
 }
 
 impl Stretch {
-    /// The shortest stretch in which something may be found that is so at `until`.
+    /// The shortest stretch that may contain the cause of a state at `until`.
     pub(crate) fn new(history: &BranchHistory, until: RunPosition) -> Self {
         Self::from(history, until, 0)
     }
@@ -68,8 +67,8 @@ impl Stretch {
         Self { missing, ..Self::from(history, self.until, (self.back * EARLIER).max(1)) }
     }
 
-    /// The same replay for another question, as of `until`, if that is no detour. `is_whole` if it
-    /// has to have begun with the branch.
+    /// Reuses this replay for another question at `until`, unless starting from a keyframe is cheaper. `is_whole`
+    /// requires a replay from the beginning of the branch.
     pub(crate) fn go_on_to(
         self,
         history: &BranchHistory,
@@ -87,10 +86,8 @@ impl Stretch {
         (is_before && fits).then(|| Self::of(self.replay, until, self.back))
     }
 
-    /// The event that is looked for, once the replay has arrived.
-    ///
-    /// # Errors
-    /// A sentence that says what holds instead, if there is no such event.
+    /// The event that was searched for, once the replay has arrived. If there is none, fails with a sentence about the
+    /// actual state.
     pub(crate) fn found(&self, question: &Question) -> Result<Why, String> {
         match &self.missing {
             Some(missing) => Ok(self.replay.established(missing)),
@@ -114,8 +111,7 @@ fn start(history: &BranchHistory, until: RunPosition, back: usize) -> Option<&Pl
     (kept.position() != RunPosition::default()).then_some(kept)
 }
 
-/// The stretch in which something from before a replay was established, if it can be found by
-/// itself.
+/// The stretch that contains the real event behind a placeholder, if that can be located separately.
 pub(crate) fn stretch_of(history: &BranchHistory, missing: &Why) -> Option<Stretch> {
     let Detail::Earlier(earlier) = &missing.detail else { return None };
     let fact = earlier.fact?;
@@ -131,7 +127,7 @@ impl CausalReplay {
         self.earlier.is_none()
     }
 
-    /// The event that has established what `missing` stands for.
+    /// The real event behind the placeholder `missing`.
     fn established(&self, missing: &Why) -> Why {
         let why = match &missing.detail {
             Detail::Earlier(Earlier { fact: Some((node, slot)), .. }) => {

@@ -56,7 +56,7 @@ fn check_closed(steps: &[CauseView]) {
     }
 }
 
-/// Not by the beginning, when it was a voter.
+/// The cause is the configuration entry, not the start of the cluster, when the node was a voter.
 #[test]
 fn a_learner_is_one_by_the_entry_that_says_so() {
     let script = "cluster 3 seed 42\ntimeout n1\nwait leader\ndemote n3\nwait agree\n";

@@ -1,4 +1,4 @@
-//! Differences between two instants and between two servers.
+//! Differences between two instants and between two nodes.
 
 use super::*;
 use crate::playground::Input;
@@ -13,7 +13,7 @@ fn playground() -> Playground {
     playground
 }
 
-/// The two values of a row in a server's differences.
+/// The two values of a row in a node's differences.
 fn row<'a>(
     differences: &'a [NodeDifference],
     id: NodeId,

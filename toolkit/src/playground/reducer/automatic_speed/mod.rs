@@ -1,44 +1,42 @@
-//! The automatic speed: the viewer's clock runs slowly while something is on its way that a viewer
-//! wants to follow, and quickly through silence.
+//! The automatic speed: playback is slow while interesting messages are in flight, and fast while the cluster is idle.
 //!
-//! While a lesson waits for something, time passes faster and faster after a while: mostly the same is tried again and
-//! again, and nobody has to look on for minutes.
+//! When a lesson has waited for a while, playback keeps accelerating: the cluster is usually just retrying, and nobody
+//! should have to watch that for minutes.
 //!
-//! It looks at the cluster and changes nothing of it: the run is the same at every speed.
+//! This module only reads the cluster, so the run is the same at every speed.
 
 use crate::cluster::{Body, Cluster, Endpoint, Flight, Server};
 use crate::playground::view::{Shape, TimeScale};
 use crate::raft::{Appended, Message, NodeId, Role};
 use crate::time::RealTime;
 
-/// How long a message that is followed is seen on its way, in real time.
+/// The real time that an interesting message is in flight.
 const FLIGHT: RealTime = RealTime::from_millis(1_300);
 
-/// How long a message is seen while a background workload sends messages all the time.
+/// The real time that a message is in flight under a background workload.
 const BUSY_FLIGHT: RealTime = RealTime::from_millis(300);
 
-/// How long an election timeout takes in silence, in real time.
+/// The real time that an election timeout takes in an idle cluster.
 const SILENCE: RealTime = RealTime::from_millis(3_500);
 
-/// How long a new leader is shown, in real time, and how much slower than a message that is
-/// followed.
+/// For how much real time playback slows down after an election, and by what factor compared to an interesting message.
 const HOLD: RealTime = RealTime::from_millis(1_500);
 const HOLD_FACTOR: u32 = 4;
 
-/// In how much real time the speed doubles when there is nothing to follow any more. It slows down
-/// at once, so that nothing is missed.
+/// The real time in which the speed doubles once nothing interesting is in flight. Slowing down is immediate, so that
+/// the viewer misses nothing.
 const DOUBLES: RealTime = RealTime::from_millis(150);
 
-/// How long a lesson waits before time passes faster, and in how much more real time the speed doubles then.
+/// How long a lesson waits before playback accelerates, and the real time in which the speed then doubles.
 const PATIENCE: RealTime = RealTime::from_millis(7_000);
 const HURRIES: RealTime = RealTime::from_millis(1_000);
 
-/// What decides the speed at an instant.
+/// The activity in the cluster that decides the speed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Attention {
     /// A leader was just elected.
     NewLeader,
-    /// Votes, a request of the user, or entries are on their way.
+    /// Votes, a user's request, or entries are in flight.
     Messages,
     /// A background workload keeps all nodes busy.
     Workload,
@@ -46,32 +44,31 @@ enum Attention {
     Silence,
 }
 
-/// The state of the automatic speed.
 #[derive(Clone, Copy, Debug, Default)]
 pub(in crate::playground) struct AutomaticSpeed {
-    /// The leader at the last look.
+    /// The leader at the last update.
     leader: Option<NodeId>,
-    /// The rest of the time for which a new leader is shown.
+    /// The remaining time of the slowdown for a new leader.
     hold: RealTime,
-    /// The scale since the last look.
+    /// The scale chosen by the last update.
     scale: Option<TimeScale>,
-    /// For how long a viewer has watched while something is awaited.
+    /// The real time that the viewer has spent in the current wait.
     waited: RealTime,
 }
 
 impl AutomaticSpeed {
-    /// The scale since the last look; that of silence before the first.
+    /// The scale chosen by the last update; before the first, that of an idle cluster.
     pub(in crate::playground) fn time_scale(&self, cluster: &Cluster) -> TimeScale {
         self.scale.unwrap_or_else(|| target(Attention::Silence, cluster))
     }
 
-    /// The viewer has paused, or begins to watch something else.
+    /// Resets the waiting time: the viewer has paused, or watches something else.
     pub(in crate::playground) fn pause(&mut self) {
         self.waited = RealTime::ZERO;
     }
 
-    /// Looks at the cluster before `real` time passes, and returns the scale for that time. `is_awaited` says whether
-    /// the viewer waits for something to happen.
+    /// Updates the state from the cluster, and returns the scale for the next `real` time. `is_awaited` says whether
+    /// the viewer is waiting for something to happen.
     pub(in crate::playground) fn look(
         &mut self,
         cluster: &Cluster,
@@ -87,7 +84,7 @@ impl AutomaticSpeed {
         self.hold = self.hold.saturating_sub(real);
         self.waited = if is_awaited { self.waited + real } else { RealTime::ZERO };
         let wanted = match attention {
-            // That is news, however long it took.
+            // Always show a new leader slowly, however long the wait was.
             Attention::NewLeader => target(attention, cluster),
             _ => hurried(target(attention, cluster), self.waited),
         };
@@ -98,14 +95,14 @@ impl AutomaticSpeed {
     }
 }
 
-/// The greatest scale after `real` time at a lower one.
+/// The highest scale that can be reached from `scale` within `real` time.
 fn accelerated(scale: TimeScale, real: RealTime) -> TimeScale {
     let scale = u128::from(scale.get());
     let more = (scale * real.as_micros()).div_ceil(DOUBLES.as_micros());
     u32::try_from(scale + more).map_or(TimeScale::FASTEST, TimeScale::new)
 }
 
-/// The scale for somebody who has `waited` so long.
+/// `scale`, increased for a viewer who has `waited` this long.
 fn hurried(scale: TimeScale, waited: RealTime) -> TimeScale {
     let beyond = waited.saturating_sub(PATIENCE).as_micros();
     let (doubled, rest) = (beyond / HURRIES.as_micros(), beyond % HURRIES.as_micros());
@@ -115,7 +112,7 @@ fn hurried(scale: TimeScale, waited: RealTime) -> TimeScale {
     u32::try_from(scale).map_or(TimeScale::FASTEST, TimeScale::new).min(TimeScale::FASTEST)
 }
 
-/// The scale for what is to be seen.
+/// The scale that suits this activity.
 fn target(attention: Attention, cluster: &Cluster) -> TimeScale {
     let link = cluster.network().default_link();
     let flight = (link.latency_min + link.latency_max) / 2;
@@ -143,8 +140,8 @@ fn attention(cluster: &Cluster) -> Attention {
     }
 }
 
-/// Whether a viewer wants to follow this message. Beside a workload these are only votes and the
-/// requests of clients that are driven by hand.
+/// Whether this message is interesting to a viewer. Under a workload, only elections and the messages of manually
+/// driven clients are.
 fn is_followed(flight: &Flight, cluster: &Cluster, is_busy: bool) -> bool {
     let envelope = match &flight.body {
         Body::Raft(envelope) => envelope,
@@ -167,8 +164,8 @@ fn is_followed(flight: &Flight, cluster: &Cluster, is_busy: bool) -> bool {
     }
 }
 
-/// The same for the message of a program. Acknowledgments and messages with unknown names may be heartbeats, so they are followed only
-/// while the user waits for an answer.
+/// Like `is_followed`, for a program's message. Acknowledgments and messages of unknown types may be heartbeats, so
+/// they count only while the user waits for an answer.
 #[inline(never)]
 fn is_followed_of_program(flight: &Flight, cluster: &Cluster, is_busy: bool) -> bool {
     match Shape::of(&flight.body) {
@@ -188,7 +185,7 @@ fn is_by_hand(end: &Endpoint) -> bool {
     }
 }
 
-/// Whether a follower's answer tells its leader more than that it is there.
+/// Whether a follower's response is more than a heartbeat reply: a rejection, or a higher match index.
 fn is_news(result: &Appended, follower: NodeId, leader: NodeId, cluster: &Cluster) -> bool {
     let Appended::Matched { match_index } = result else { return true };
     let node = cluster.server(leader).and_then(Server::node);

@@ -1,4 +1,4 @@
-//! What the automatic speed does to what a viewer sees, measured in real time.
+//! How long a viewer sees each activity at the automatic speed, in real time.
 
 use crate::playground::view::{Speed, TimeScale};
 use crate::playground::{Archive, Bookmark, Input, Playground};
@@ -84,7 +84,7 @@ fn silence_passes_quickly_and_a_request_slowly() {
         playground.view().request_traces.first().is_some_and(|trace| trace.answer.is_some())
     });
     assert!((2_000..12_000).contains(&took), "{took} ms from the request to its answer");
-    // It gets quick again by degrees, and within a second or two.
+    // Playback speeds up again gradually, within a second or two.
     real_time_until(&mut playground, |playground| playground.time_scale() == silent);
 }
 

@@ -1,7 +1,6 @@
 //! Navigation: to any instant that was played, to the next or previous landmark, to another branch.
 //!
-//! The first piece of a seek is done at once, which is enough for most; the others while real time
-//! advances ([`Seek`]).
+//! The first piece of a seek runs at once, which is enough for most seeks. Each `Advance` runs one more ([`Seek`]).
 
 use crate::cluster::Action;
 use crate::digest::Digest;
@@ -18,8 +17,8 @@ use crate::raft::Behavior;
 use crate::recording::{Instant, Recording, RunPosition};
 use crate::time::{Duration, Time};
 
-/// The maximum number of pieces of a seek that are done at once when an action follows: as many as
-/// the first keyframes are apart.
+/// The maximum number of pieces of a seek that run at once when an action is waiting for it. This is roughly the
+/// initial distance between keyframes.
 const SHORT_WAY: u32 = 4;
 
 /// How far beyond the end of what was played a landmark is searched for.
@@ -32,7 +31,7 @@ impl Playground {
         self.shown.run.playback = playback;
     }
 
-    /// Prepares to show another instant: its sentences get new numbers.
+    /// Prepares a jump to `playback`: renumbers its sentences, forgets pending requests and stops the script.
     pub(in crate::playground) fn leave_for(&mut self, playback: &Playback) {
         let next = self.numbers + self.shown.run.playback.event_log.numbers().end;
         self.numbers = next - playback.event_log.numbers().start.min(next);
@@ -43,18 +42,12 @@ impl Playground {
         self.stop_script();
     }
 
-    /// Goes to this time, or to the end of what was played if that comes first.
-    ///
-    /// # Errors
-    /// Those of [`Self::arrive`].
+    /// Seeks to this time, or to the end of the branch if that comes first.
     pub(in crate::playground) fn seek(&mut self, to: Time) -> Result<(), Problem> {
         self.set_out(self.shown.run.current, Destination::Time(to), Arrival::Show)
     }
 
     /// Goes back by one event.
-    ///
-    /// # Errors
-    /// Those of [`Self::arrive`].
     pub(in crate::playground) fn step_back(&mut self) -> Result<(), Problem> {
         match self.run().cluster().events().checked_sub(1) {
             Some(events) => {
@@ -64,12 +57,8 @@ impl Playground {
         }
     }
 
-    /// Goes to the first such landmark after this instant. If none was played yet, time passes
-    /// until one comes.
-    ///
-    /// # Errors
-    /// [`Problem::NotKept`] if marks after this instant were dropped, and those of
-    /// [`Self::arrive`].
+    /// Goes to the first such landmark after this instant. If none was played yet, plays until one occurs. Fails with
+    /// [`Problem::NotKept`] if marks after this instant were dropped.
     pub(in crate::playground) fn next_landmark(
         &mut self,
         landmark: Landmark,
@@ -89,10 +78,8 @@ impl Playground {
         self.set_out(self.shown.run.current, to, Arrival::Show)
     }
 
-    /// Goes to the last such landmark before this instant.
-    ///
-    /// # Errors
-    /// [`Problem::NotKept`] or [`Problem::NoneBefore`], and those of [`Self::arrive`].
+    /// Goes to the last such landmark before this instant. If none is known, fails with [`Problem::NotKept`] or
+    /// [`Problem::NoneBefore`].
     pub(in crate::playground) fn previous_landmark(
         &mut self,
         landmark: Landmark,
@@ -108,20 +95,15 @@ impl Playground {
         self.set_out(self.shown.run.current, Destination::Instant(to), Arrival::Show)
     }
 
-    /// Performs several actions as one: all of them or, if one is refused, none.
-    ///
-    /// # Errors
-    /// The refusal of the first that can't be performed, or a limit.
+    /// Performs several actions atomically: all of them or, if one is refused or exceeds a limit, none.
     pub(in crate::playground) fn act_all(&mut self, actions: &[Action]) -> Result<(), Problem> {
         self.run().cluster().check_all(actions).map_err(Problem::Refused)?;
         self.shown.run.check_room(actions)?;
         self.act_together(actions)
     }
 
-    /// Performs several actions as one. Those that are refused are skipped.
-    ///
-    /// # Errors
-    /// The last problem, if none of them can be performed.
+    /// Performs several actions as one step for undo, skipping those that are refused. If all are refused, fails with
+    /// the last problem.
     pub(in crate::playground) fn act_together(
         &mut self,
         actions: &[Action],
@@ -141,12 +123,9 @@ impl Playground {
     }
 
     /// Starts a new branch just before the last action.
-    ///
-    /// # Errors
-    /// [`Problem::NothingToUndo`], or a limit.
     #[inline(never)]
     pub(in crate::playground) fn undo(&mut self) -> Result<(), Problem> {
-        // The program that a branch begins with is a part of its cluster.
+        // A branch's initial program is part of its cluster, and can't be undone.
         let last = self.history().last_act(&self.shown.run.playback);
         let act = last
             .filter(|act| *act > 0 || self.program().is_none())
@@ -156,10 +135,7 @@ impl Playground {
         self.set_out(self.shown.run.current, to, Arrival::Fork)
     }
 
-    /// Begins a branch at this instant.
-    ///
-    /// # Errors
-    /// [`Problem::Full`] if there can be no more branches.
+    /// Starts a branch at this instant. Fails with [`Problem::Full`] if the run has no room for it.
     #[inline(never)]
     pub(in crate::playground) fn fork(&mut self) -> Result<(), Problem> {
         if self.is_past() {
@@ -171,10 +147,7 @@ impl Playground {
         Ok(())
     }
 
-    /// Switches to another branch, at the instant where that was left.
-    ///
-    /// # Errors
-    /// [`Problem::NoBranch`], and those of [`Self::arrive`].
+    /// Switches to another branch, at the instant where the user left it.
     pub(in crate::playground) fn go_over_to(&mut self, number: usize) -> Result<(), Problem> {
         let branch = self.shown.run.branches.get(number).ok_or(Problem::NoBranch)?;
         self.set_out(number, branch.left_at.destination(), Arrival::Show)
@@ -192,9 +165,6 @@ impl Playground {
     }
 
     /// Plays the next piece of a seek.
-    ///
-    /// # Errors
-    /// Those of [`Self::arrive`].
     pub(in crate::playground) fn go_on_seeking(
         &mut self,
         mut seek: Box<Seek>,
@@ -207,15 +177,12 @@ impl Playground {
         Ok(())
     }
 
-    /// Shows the destination of a seek, or begins a branch there.
-    ///
-    /// # Errors
-    /// [`Problem::NoneAfter`] if a landmark was searched for and not found, or the limit that was
-    /// reached on the way.
+    /// Shows the destination of a seek, or starts a branch there. If the seek found no landmark, fails with
+    /// [`Problem::NoneAfter`] or with the limit that stopped it.
     fn arrive(&mut self, arrived: Arrived) -> Result<(), Problem> {
         let Arrived { playback, branch, then, missing, missed } = arrived;
         if let Some(recorded) = missed.filter(|_| !self.is_mirror()) {
-            // The branch plays differently than when it was recorded: its time is what is left of the instant.
+            // The branch diverges from its recording, so the event count is meaningless: seek by time alone.
             self.shown.run.branches[branch].history.compare(playback.instant(), recorded);
             return self.set_out(branch, Destination::Time(recorded.at), then);
         }
@@ -232,7 +199,7 @@ impl Playground {
                 let fork = self.shown.run.branches[branch].history.fork(&playback);
                 self.say_undone(fork.recording.actions.len(), branch);
                 self.begin_branch(fork, &playback);
-                // Of several actions that are taken back one after the other one branch is kept.
+                // Repeated undos keep only one branch of undone actions.
                 let is_repeated = self.shown.run.is_repeated(branch);
                 self.shown.run.branches[branch].is_gone |= is_repeated;
             }
@@ -248,10 +215,7 @@ impl Playground {
         }
     }
 
-    /// Finishes a seek if it is short, since the page must stay responsive.
-    ///
-    /// # Errors
-    /// [`Problem::Seeking`] if it is too long.
+    /// Finishes a short seek at once. A long one fails with [`Problem::Seeking`], since the page must stay responsive.
     pub(in crate::playground) fn finish_seeking(&mut self) -> Result<(), Problem> {
         for _ in 0..SHORT_WAY {
             match self.job.take() {
@@ -276,7 +240,7 @@ impl Playground {
         self.shown.fold_branches();
     }
 
-    /// The branch that is shown, by its place in the list.
+    /// The index of the current branch.
     pub fn branch(&self) -> usize {
         self.shown.run.current
     }
@@ -291,7 +255,7 @@ impl Playground {
         &self.history().recording
     }
 
-    /// Where to return to for the instant just before the last action that was done by now, if one was.
+    /// The position just before the last performed action, if there is one.
     pub fn before_last_action(&self) -> Option<Spot> {
         let done = self.history().last_act(&self.shown.run.playback)?;
         let instant = self.recording().actions.get(done)?.when;
@@ -308,7 +272,7 @@ impl Playground {
         self.shown.run.playback.instant()
     }
 
-    /// The number of the branch's actions that were done by then, if not all of that very instant were.
+    /// The number of actions performed so far, if more are recorded at this same instant.
     pub fn done_of_the_instant(&self) -> Option<usize> {
         self.history().done_of_the_instant(&self.shown.run.playback)
     }
@@ -318,7 +282,7 @@ impl Playground {
         self.run().cluster().behavior()
     }
 
-    /// The event from which on this branch plays differently than when it was recorded, if it does.
+    /// The first event at which this branch diverges from its recording, if any.
     pub fn differs_from(&self) -> Option<u64> {
         self.history().differs_from
     }
@@ -328,10 +292,7 @@ impl Playground {
         self.run().cluster().digest()
     }
 
-    /// Renames a branch.
-    ///
-    /// # Errors
-    /// [`Problem::NoName`] or [`Problem::NoBranch`].
+    /// Fails if the name is empty or the branch does not exist.
     pub(in crate::playground) fn rename(
         &mut self,
         number: usize,
@@ -342,10 +303,7 @@ impl Playground {
         Ok(())
     }
 
-    /// Deletes a branch that is not shown.
-    ///
-    /// # Errors
-    /// [`Problem::NoBranch`] if it is shown, or there is none.
+    /// Marks a branch as deleted. Fails with [`Problem::NoBranch`] if it is the current one or does not exist.
     pub(in crate::playground) fn delete_branch(&mut self, number: usize) -> Result<(), Problem> {
         if number == self.shown.run.current {
             return Err(Problem::NoBranch);

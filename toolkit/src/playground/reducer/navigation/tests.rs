@@ -1,4 +1,4 @@
-//! Time travel: a seek restores exactly what was there.
+//! Time travel: a seek restores the exact earlier state.
 
 mod opened;
 
@@ -210,7 +210,7 @@ fn an_action_during_a_long_seek_is_refused() {
     act(&mut playground, "kill n2");
     let mut other = playing(3, 1);
     go(&mut other, Input::Open(Box::new(playground.archive()))).unwrap();
-    // The branch that was left was not played here yet.
+    // This playground has not played the other branch yet.
     go(&mut other, Input::Branch(0)).unwrap();
     other.apply(Input::SeekEnd).unwrap();
     let before = shown(&other);
@@ -341,7 +341,7 @@ fn an_action_at_the_last_instant_is_marked_once() {
     assert_eq!(marks(&other), marks(&playground), "gone on with");
 }
 
-/// A page once needed 273 MB, since each branch kept its keyframes and marks.
+/// Keyframes and marks for all branches would take too much memory (273 MB were measured).
 #[test]
 fn of_many_branches_those_shown_last_are_kept_whole_and_all_can_be_shown() {
     const MANY: u64 = 20;

@@ -1,5 +1,5 @@
-//! Requests from outside of the page: of a terminal, or of a participant of a class. Each is sent by a client of its
-//! own, so that it is drawn and judged as every other.
+//! Requests from outside the page: from a terminal, or from a participant of a class. A named client sends each one, so
+//! it is drawn and judged like any other request.
 
 use crate::cluster::{Action, Answer, CLIENT_PATIENCE, Operation, RequestId, RequestTrace};
 use crate::playground::{Playground, Problem};
@@ -7,12 +7,12 @@ use crate::raft::NodeId;
 use crate::sorted::{SortedMap, SortedSet};
 use crate::store::ClientId;
 
-/// The number of a request, as whoever passes it on counts them.
+/// The caller's id for a request, returned with its answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Ticket(pub u64);
 
-/// How a request from outside ended: with an answer of the cluster, or with `None` where the page went to another
-/// instant or another run before one came.
+/// The result of a request from outside: the cluster's answer, or `None` if the page jumped to another instant or run
+/// first.
 pub type OutsideAnswer = (Ticket, Option<Answer>);
 
 /// The requests from outside that wait for an answer, and the answers that nobody has taken yet.
@@ -20,12 +20,12 @@ pub type OutsideAnswer = (Ticket, Option<Answer>);
 pub(in crate::playground) struct Outside {
     waiting: SortedMap<RequestId, (Ticket, ClientId)>,
     answers: Vec<OutsideAnswer>,
-    /// The clients that belong to somebody.
+    /// The clients that callers have asked for by name.
     taken: SortedSet<ClientId>,
 }
 
 impl Outside {
-    /// The first named client that belongs to nobody and waits for nothing; the last one where there is none.
+    /// The first named client that is neither taken nor waiting; the last one if none is free.
     fn client(&self) -> ClientId {
         let is_free = |client: &ClientId| {
             !self.taken.contains(client) && self.waiting.values().all(|(_, busy)| busy != client)
@@ -35,7 +35,7 @@ impl Outside {
         clients.find(is_free).or(last).unwrap_or(ClientId::YOU)
     }
 
-    /// A request made by hand has ended.
+    /// Queues the answer, if the request came from outside.
     pub(in crate::playground) fn answered(
         &mut self,
         request_trace: &RequestTrace,
@@ -46,7 +46,7 @@ impl Outside {
         }
     }
 
-    /// The answers that are waited for will not come any more: another instant or another run is shown.
+    /// Ends all pending requests without an answer, after a jump to another instant or run.
     pub(in crate::playground) fn forget_requests(&mut self) {
         let waiting = std::mem::take(&mut self.waiting);
         self.answers.extend(waiting.into_values().map(|(ticket, _)| (ticket, None)));
@@ -54,11 +54,8 @@ impl Outside {
 }
 
 impl Playground {
-    /// Sends a request from outside, as this client or as one that belongs to nobody.
-    ///
-    /// # Errors
-    /// [`Problem::ShowsPast`] where it would begin a branch, [`Problem::StandsStill`] where no answer could come,
-    /// and those of every action.
+    /// Sends a request from outside, as `client` or as a free client. Fails with [`Problem::ShowsPast`] if it would
+    /// start a branch, and with [`Problem::StandsStill`] while paused, since no answer could come.
     pub(in crate::playground) fn ask_from_outside(
         &mut self,
         ticket: Ticket,
@@ -80,11 +77,8 @@ impl Playground {
         Ok(())
     }
 
-    /// Lets cluster time pass until no request from outside waits for an answer, so that somebody else can go on with
-    /// the run and no request is lost on the way. That is at most as long as a client is patient.
-    ///
-    /// # Errors
-    /// The failure of a script that goes on meanwhile.
+    /// Plays until no request from outside is pending, so that the run can be handed over without losing one. The
+    /// clients' timeout bounds how long this takes. Fails if a running script fails.
     pub fn finish_outside_requests(&mut self) -> Result<(), Problem> {
         let end = self.now() + CLIENT_PATIENCE + CLIENT_PATIENCE;
         while !self.outside.waiting.is_empty() && self.go_on(end)? {}

@@ -77,7 +77,7 @@ fn requests_are_finished_before_somebody_else_goes_on() {
     playground.finish_outside_requests().unwrap();
     assert_eq!(playground.take_outside_answers(), [written(1)]);
     let leader = playground.view().summary.leader.unwrap();
-    // Nobody can answer this one.
+    // The partitioned leader can't answer this request.
     playground.apply(Input::Console(format!("partition {leader}"))).unwrap();
     ask(&mut playground, 2, "set", &format!("key=a&value=2&via={leader}")).unwrap();
     playground.finish_outside_requests().unwrap();

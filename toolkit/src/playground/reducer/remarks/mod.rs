@@ -1,5 +1,5 @@
-//! Remarks about the user's latest action: what a step was, what an undo took back, and where
-//! the future of an act in the past is kept.
+//! Remarks about the user's latest input: the event that a step handled, the action that an undo removed, or the branch
+//! that keeps the future after an action in the past.
 
 use crate::cluster::{Body, Flight, Upcoming};
 use crate::counts::grouped;
@@ -7,11 +7,11 @@ use crate::playground::view::{Remark, type_of};
 use crate::playground::{Playground, Problem};
 use crate::raft::Message;
 
-/// The most sentences of one step that are told.
+/// The maximum number of sentences in the remark about a step.
 const SENTENCES: usize = 3;
 
 impl Playground {
-    /// The last remark, until the next.
+    /// The latest remark.
     pub fn remark(&self) -> Option<&Remark> {
         self.remark.as_ref()
     }
@@ -21,11 +21,8 @@ impl Playground {
         self.remark = Some(Remark { number: self.remarks, text, kept_in, is_latest: true });
     }
 
-    /// Pauses, handles exactly one event, and says what it was: in the sentences of the event log, or, where
-    /// an event changes nothing that is told, by what came.
-    ///
-    /// # Errors
-    /// That the run's time is over, or the failure of a script that goes on then.
+    /// Pauses, handles exactly one event, and describes it in a remark: with its sentences from the event log or, if it
+    /// has none, with its trigger. Fails at the limit of the run's length, or if a running script fails.
     pub(in crate::playground) fn step_and_say(&mut self) -> Result<(), Problem> {
         self.shown.run.check_time()?;
         self.playing = false;
@@ -46,7 +43,7 @@ impl Playground {
         Ok(())
     }
 
-    /// Says that the action at this place of branch `from` is taken back.
+    /// Remarks that the action with this index in branch `from` was undone.
     pub(in crate::playground) fn say_undone(&mut self, action: usize, from: usize) {
         let branch = &self.shown.run.branches[from];
         let undone = branch.history.recording.actions.get(action);
@@ -55,14 +52,14 @@ impl Playground {
         self.say(text, Some(from));
     }
 
-    /// Says that an action begins another branch, since it was done in the past of branch `from`.
+    /// Remarks that an action in the past of branch `from` starts another branch.
     pub(in crate::playground) fn say_branched(&mut self, from: usize) {
         let name = &self.shown.run.branches[from].name;
         let text = format!("This starts another branch. Branch {name} keeps what came after.");
         self.say(text, Some(from));
     }
 
-    /// Says once that the branch that is shown plays differently than when it was recorded, if it does.
+    /// If the current branch diverges from its recording, remarks on that once.
     pub(in crate::playground) fn say_differing(&mut self) {
         let branch = &mut self.shown.run.branches[self.shown.run.current];
         if let Some(event) = branch.history.differs_from

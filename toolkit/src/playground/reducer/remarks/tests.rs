@@ -1,4 +1,4 @@
-//! What is said of steps, of undo and of acts in the past.
+//! Remarks about steps, undo, and actions in the past.
 
 use crate::playground::view::Speed;
 use crate::playground::{Action, Input, NodeId, Playground, RealTime, Time};

@@ -1,9 +1,8 @@
 //! The run that is shown, and everything that belongs to it: its branches, the instant, and results
 //! of jobs. Also how another run replaces it, and how it is stored.
 //!
-//! A run is replaced as a whole ([`Playground::replace_run`]), so that nothing of the previous one
-//! can remain. Each run has a [`RunId`], which is drawn when the run is created or begins to be
-//! opened.
+//! A run is replaced as a whole ([`Playground::replace_run`]), so that nothing of the previous one can remain. Each run
+//! gets a [`RunId`] when it is created or starts to open.
 
 use crate::cluster::ClusterConfig;
 use crate::playground::formats::{Archive, ArchivedBranch, Format, LinkStart};
@@ -24,18 +23,18 @@ use crate::program::engine;
 use crate::raft::Behavior;
 use crate::time::Time;
 
-/// The run that is shown, and results about it.
+/// The current run, with all state that is discarded when another run replaces it.
 #[derive(Debug)]
 pub(in crate::playground) struct Shown {
     pub(in crate::playground) run: ShownRun,
-    /// The condition that time passes for.
+    /// The wait at whose end playback pauses.
     pub(in crate::playground) awaited: Option<Awaited>,
     pub(in crate::playground) comparison: Option<Comparison>,
     pub(in crate::playground) pin: Option<Box<Pin>>,
     pub(in crate::playground) reasons: Reasons,
     pub(in crate::playground) turning_point: Option<TurningPoint>,
     pub(in crate::playground) change: Option<Change>,
-    /// What may be done in it; `None` where everything may.
+    /// The restriction on actions; `None` if all are allowed.
     pub(in crate::playground) permission: Option<Permission>,
 }
 
@@ -53,7 +52,7 @@ impl Shown {
         }
     }
 
-    /// Folds the branches that were not shown for longest: only their actions are kept.
+    /// Folds the least recently shown branches: only their actions are kept.
     pub(in crate::playground) fn fold_branches(&mut self) {
         let compared = self.comparison.as_ref();
         self.run.fold_branches(|branch| compared.is_some_and(|compared| compared.is_of(branch)));
@@ -61,7 +60,7 @@ impl Shown {
 }
 
 impl Playground {
-    /// Draws the id of a run that is created or begins to be opened.
+    /// Allocates the id for a run that is created or starts to open.
     pub(in crate::playground) fn draw_id(&mut self) -> RunId {
         self.last_id = self.last_id.next();
         self.last_id
@@ -73,7 +72,7 @@ impl Playground {
         self.replace_run(ShownRun::of_new_cluster(id, cluster_config, behavior));
     }
 
-    /// Shows the run of another playground, with what is permitted in it, and pauses. The speed stays.
+    /// Takes the run and the permission of another playground, and pauses. The speed stays.
     pub fn take_over(&mut self, other: Self) {
         let Shown { mut run, permission, .. } = other.shown;
         run.id = self.draw_id();
@@ -96,9 +95,8 @@ impl Playground {
         self.shown.run.id
     }
 
-    /// The id of the run that is being opened: [`Playground::run_id`] returns it once the run is
-    /// open. Each [`Input::Open`](super::Input::Open) draws a new id; the id of an opening that
-    /// is cancelled is not reused.
+    /// The id of the run that is being opened: [`Playground::run_id`] returns it once the run is open. Each
+    /// [`Input::Open`](super::Input::Open) gets a new id; the id of a canceled opening is not reused.
     pub fn opening_id(&self) -> Option<RunId> {
         match &self.job {
             Some(Job::Opening(opening)) => Some(opening.id()),
@@ -106,11 +104,8 @@ impl Playground {
         }
     }
 
-    /// Starts to open a run, in place of the running job.
-    ///
-    /// # Errors
-    /// [`Problem::NothingToOpen`] if the archive has no branch, [`Problem::NeedsEngine`] if it has a program that
-    /// nothing here runs.
+    /// Starts to open a run, in place of the running job. Fails if the archive has no branch, or has a program while no
+    /// engine is installed.
     #[inline(never)]
     pub(in crate::playground) fn begin_opening(&mut self, archive: Archive) -> Result<(), Problem> {
         if engine().is_none() && !archive.programs().is_empty() {
@@ -122,16 +117,13 @@ impl Playground {
         Ok(())
     }
 
-    /// No run is refused because it plays differently here.
+    /// Always `false`: `Input::Open` also opens a run that diverges from its recording.
     #[deprecated(since = "0.3.0", note = "`Input::Open` opens every run")]
     pub fn can_open_by_time(&self) -> bool {
         false
     }
 
     /// Plays the next piece of a run that is being opened.
-    ///
-    /// # Errors
-    /// Those of [`Self::arrive`].
     pub(in crate::playground) fn go_on_opening(
         &mut self,
         mut opening: Box<Opening>,
@@ -170,8 +162,7 @@ impl Playground {
         }
     }
 
-    /// Begins to write the branch that is shown as a file for other programs: from its beginning up to this
-    /// instant.
+    /// Starts to export the current branch, from its beginning up to this instant.
     pub fn export(&self, format: Format) -> Export {
         Export::new(self.replay(), format)
     }
@@ -185,7 +176,7 @@ impl Playground {
         Box::new(BranchReplay::new(self.history(), self.shown.run.playback.position()))
     }
 
-    /// Begins to visit a stretch of the branch that is shown at so many instants, the first and the last among them.
+    /// Starts to sample a time range of the current branch at `frames` evenly spaced instants, including both ends.
     pub fn film(&self, stretch: (Time, Time), frames: u32) -> Film {
         Film::new(Box::new(BranchFootage::new(self.history().clone(), stretch.0)), stretch, frames)
     }
@@ -193,7 +184,7 @@ impl Playground {
     /// The whole run, to be stored.
     pub fn archive(&self) -> Archive {
         let run = &self.shown.run;
-        // Those that were deleted are left out, and the others get new places.
+        // Deleted branches are left out, so the others get new indexes.
         let place_of = |place: usize| run.branches[..place].iter().filter(|it| !it.is_gone).count();
         let branch = |(place, branch): (usize, &Branch)| {
             let LeftAt { instant: shown, done, digest } = match place == run.current {

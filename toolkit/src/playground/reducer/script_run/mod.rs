@@ -1,7 +1,7 @@
-//! A script that is run in the console: line by line, with all that it waits for.
+//! Runs a script in the console, line by line, including its waits.
 //!
-//! Time passes at the page's speed, and the next line is done at the very event that was awaited: so a
-//! script leads to the same run at every speed, and without a page.
+//! Time passes at the page's speed, and the next line runs at exactly the event that ends a wait. So a script gives the
+//! same run at every speed, and without a page.
 
 use std::collections::VecDeque;
 
@@ -12,16 +12,16 @@ use crate::playground::{Playground, Problem};
 use crate::script::{Command, Curl, Wait, parse_script};
 use crate::time::{Duration, Time};
 
-/// A script that is being run.
+/// A running script.
 #[derive(Debug)]
 pub(in crate::playground) struct ScriptRun {
     text: Vec<String>,
-    /// What is still to be done, each with the number of its line.
+    /// The remaining commands, each with its line number.
     rest: VecDeque<(usize, Command)>,
-    /// The line that is being done; 0 before the first.
+    /// The number of the current line; 0 before the first.
     line: usize,
     awaited: Option<Awaited>,
-    /// Whether time passed before.
+    /// Whether the playground was playing before the script started.
     was_playing: bool,
 }
 
@@ -32,17 +32,14 @@ impl ScriptRun {
 }
 
 impl Playground {
-    /// Runs a script, up to the first line that has to be waited for; the others follow while time
-    /// passes. A line that can't be read is found before anything is done.
-    ///
-    /// # Errors
-    /// What is wrong with the script, or with the first line that can't be done.
+    /// Runs a script up to its first wait; the rest follows as time passes. Syntax errors are reported before any line
+    /// runs.
     pub(in crate::playground) fn run_script(&mut self, text: &str) -> Result<(), Problem> {
         if self.script.is_some() {
             return Err(Problem::ScriptRuns);
         }
         let rest = VecDeque::from(parse_script(text).map_err(Problem::Mistake)?);
-        // The page keeps a run before another takes its place: when it is asked, and not in between.
+        // The page saves a run before an input replaces it. It would miss a replacement in the middle of a script.
         let begins = |(_, command): &&(usize, Command)| matches!(command, Command::Cluster(..));
         if let Some((line, _)) = rest.iter().skip(1).find(begins) {
             return Err(Problem::LateCluster(*line));
@@ -55,15 +52,12 @@ impl Playground {
         Ok(())
     }
 
-    /// Does the next lines of the script, up to one that has to be waited for.
-    ///
-    /// # Errors
-    /// What is wrong with a line. The script has ended then.
+    /// Runs the script's next lines, up to a wait. A failing line ends the script.
     fn go_on_with_script(&mut self) -> Result<(), Problem> {
         self.revision += 1;
         while let Some(mut script) = self.script.take_if(|script| script.awaited.is_none()) {
             let Some((line, command)) = script.rest.pop_front() else {
-                // What a script of several lines has led to stays to be looked at.
+                // Pause after a script of several lines, so that the user can inspect its result.
                 self.playing &= script.was_playing && script.is_one_line();
                 if !script.is_one_line() {
                     self.console.says("the script is done".to_string());
@@ -142,16 +136,12 @@ impl Playground {
         Awaited { what, since: self.run().cluster().now(), at_most }
     }
 
-    /// When the script's present wait ends, whether or not the awaited has come.
+    /// The deadline of the script's current wait.
     pub(in crate::playground) fn script_waits_until(&self) -> Option<Time> {
         Some(self.script.as_ref()?.awaited.as_ref()?.ends())
     }
 
-    /// Goes on with the script if what it waits for has come; called after every event, with the
-    /// requests that it ended.
-    ///
-    /// # Errors
-    /// Those of [`Self::go_on_with_script`].
+    /// Resumes the script if its wait is satisfied. Called after every event, with the requests that the event ended.
     pub(in crate::playground) fn look_for_script(
         &mut self,
         finished: &[RequestTrace],
@@ -169,11 +159,8 @@ impl Playground {
         self.tell_problem(result)
     }
 
-    /// The script's wait has ended: a span of time has passed, or the awaited has not come. Returns
-    /// that something has happened.
-    ///
-    /// # Errors
-    /// That it has not come, and those of [`Self::go_on_with_script`].
+    /// Handles the deadline of the script's wait: resumes the script after a plain delay, and fails if a condition or
+    /// an answer has timed out. Returns whether there was a wait.
     pub(in crate::playground) fn end_wait(&mut self) -> Result<bool, Problem> {
         let Some(mut script) = self.script.take() else { return Ok(false) };
         let Some(awaited) = script.awaited.take() else { return Ok(false) };
@@ -213,7 +200,6 @@ impl Playground {
         result
     }
 
-    /// Stops the script that is being run, if one is.
     pub(in crate::playground) fn stop_script(&mut self) {
         let Some(script) = self.script.take() else { return };
         self.playing &= script.was_playing;
@@ -224,14 +210,14 @@ impl Playground {
         self.console.says(text);
     }
 
-    /// How far the script is that is being run.
+    /// The progress of the running script.
     pub fn script_progress(&self) -> Option<ScriptProgress> {
         let script = self.script.as_ref()?;
         Some(ScriptProgress { line: script.line, lines: script.text.len() })
     }
 }
 
-/// A problem with a line of a script, which is named where there are several.
+/// Adds the line number to a problem, if the script has several lines.
 fn in_script(script: &ScriptRun, problem: Problem) -> Problem {
     match script.is_one_line() {
         true => problem,

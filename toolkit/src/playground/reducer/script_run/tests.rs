@@ -5,7 +5,7 @@ use crate::playground::view::{ConsoleKind, Speed};
 use crate::playground::{Input, Playground, Problem, RealTime, Time};
 use crate::script::Runner;
 
-/// A script with everything that takes time.
+/// A script with every kind of command that takes time.
 const SCRIPT: &str = "cluster 3 seed 7
 # A comment says nothing.
 wait leader
@@ -22,7 +22,7 @@ curl \"http://localhost:8080/get?key=color\"
 at 30s cut n1 -> n2
 expect no learners";
 
-/// What the console has printed.
+/// The console's lines of one kind.
 fn printed(playground: &Playground, kind: ConsoleKind) -> Vec<String> {
     let lines = playground.console(0).filter(|line| line.kind == kind);
     lines.map(|line| line.text.clone()).collect()
@@ -64,7 +64,7 @@ fn at_every_speed_a_script_leads_to_the_run_that_it_leads_to_without_a_page() {
         assert_eq!(printed(&playground, ConsoleKind::Error), [""; 0]);
         let output = printed(&playground, ConsoleKind::Output);
         assert_eq!(output.last().map(String::as_str), Some("the script is done"));
-        // All that was done is in the recording, each with the servers that were meant.
+        // The recording has all actions, with names such as `leader` resolved to nodes.
         let recorded = playground.recording().to_string();
         assert!(!recorded.contains("leader") && !recorded.contains("all"), "{recorded}");
     }

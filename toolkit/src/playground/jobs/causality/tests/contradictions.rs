@@ -1,4 +1,4 @@
-//! What is listed of a broken property: the facts that contradict each other.
+//! The contradictory facts that are listed for a broken property.
 
 use super::*;
 use crate::check::{Evidence, Violation};
@@ -68,7 +68,7 @@ fn the_facts_of_a_contradiction_are_listed() {
 }
 
 /// The contradictory facts if a judge found this evidence at the end of a script. With all of Raft
-/// in force no server breaks the property.
+/// in force no node breaks the property.
 fn facts(script: &str, property: Property, evidence: impl Fn(&CausalReplay) -> Evidence) -> String {
     let playground = play_script(script);
     let recording = &playground.history().recording;
@@ -89,7 +89,7 @@ const FORGOTTEN: &str = "cluster 3 seed 1\nrule vote-on-disk off\ndisk n3 fsync 
 const WIPED: &str = "cluster 3 seed 31\ncut n1 -> n2\ncut n2 -> n1\ntimeout n1\nwait leader\nwipe n3\n\
                      partition n1 | n2 n3\nrestart n3\nwait 1s\n";
 
-/// Two leaders of one term: how each came to lead, and who has voted for both.
+/// Two leaders of one term: both elections, and the nodes that voted for both.
 #[test]
 fn two_leaders_are_told_with_both_their_elections() {
     let halved = "cluster 3 seed 7\nrule majority-quorum off\nwait 1s\n";
@@ -145,7 +145,7 @@ fn the_causes_of_two_leaders_lead_to_both_elections() {
     "#]].assert_eq(&told);
 }
 
-/// A server that votes twice in a term has forgotten its vote, and a rule or a disk let it.
+/// A node that votes twice in a term has forgotten its vote, because of a switched-off rule or its disk.
 #[test]
 fn a_second_vote_is_told_with_what_let_it_be_given() {
     let mut playground = play_script(FORGOTTEN);

@@ -1,5 +1,5 @@
-//! Answers to many questions in long runs, recorded when each question still played its run from the
-//! beginning. However an answer is found, it must be this one.
+//! Golden answers to many questions in long runs, recorded with full replays from the beginning. Partial replays must
+//! give the same answers.
 
 use std::fmt::Write as _;
 
@@ -13,7 +13,7 @@ use crate::playground::{Input, Playground};
 use crate::script::Question;
 use crate::time::{Duration, RealTime, Time};
 
-/// A run: its name, its servers, its seed, and what is done in which second.
+/// A run: its name, its number of nodes, its seed, and its commands, each with its second.
 type Run = (&'static str, u32, u64, &'static [(u64, &'static str)]);
 
 const SECONDS: u64 = 60;
@@ -118,7 +118,7 @@ fn played(run: Run) -> Playground {
     playground.apply(Input::Speed(Speed::new(200_000))).unwrap();
     for now in 0..SECONDS {
         for (_, line) in actions.iter().filter(|(at, _)| *at == now) {
-            // Some are refused at their instant, and that is the same each time.
+            // Some commands are refused at their instant, deterministically.
             let _ = playground.apply(Input::Console((*line).to_string()));
         }
         second(&mut playground);
@@ -126,7 +126,7 @@ fn played(run: Run) -> Playground {
     playground
 }
 
-/// The questions about what is shown of each server: a line for each.
+/// Asks about each node's visible state, and returns a line for each answer.
 fn answers(playground: &mut Playground) -> String {
     let mut text = String::new();
     for node in playground.view().nodes {
@@ -158,7 +158,7 @@ fn they_are_answered_as_they_always_were() {
     for run in RUNS {
         let mut playground = played(run);
         writeln!(text, "{} {}", run.0, playground.instant().events).unwrap();
-        // First from the end back, so that hardly any question can go on where another ended.
+        // Go backward first, so that hardly any question can reuse the previous replay.
         for at in ASKED_AT.into_iter().rev() {
             go(&mut playground, Input::Seek(Time::ZERO + Duration::from_secs(at))).unwrap();
             writeln!(text, " {at} s").unwrap();
@@ -181,11 +181,11 @@ fn they_are_answered_as_they_always_were() {
     expect_file!["../../../../../../tests/recorded/why.txt"].assert_eq(&text);
 }
 
-/// Only a whole replay takes as many pieces as the run is long.
+/// Only a full replay needs a number of pieces proportional to the run's length.
 #[test]
 fn a_stretch_of_a_long_run_is_enough_for_an_answer() {
     let mut playground = played(RUNS[0]);
-    // Long beside the distance of its keyframes.
+    // Make the run long compared with the distance between keyframes.
     (0..SECONDS).for_each(|_| second(&mut playground));
     let all = playground.instant().events / WORK;
     let leader = playground.view().summary.leader.unwrap().0;

@@ -9,7 +9,7 @@ use crate::recording::RunPosition;
 use crate::script::Question;
 use crate::time::{Duration, RealTime, Time};
 
-/// Everything that can be asked about the servers.
+/// Everything that can be asked about the nodes.
 fn questions(playground: &Playground) -> Vec<Question> {
     let mut questions = Vec::new();
     for node in playground.view().nodes {
@@ -59,7 +59,7 @@ fn a_stretch_gives_the_answers_of_the_whole_branch() {
                 20 => "add n9",
                 _ => continue,
             };
-            // Some are refused at their instant.
+            // Some commands are refused at their instant.
             let _ = playground.apply(Input::Console(line.to_string()));
         }
         playground.apply(Input::Pause).unwrap();

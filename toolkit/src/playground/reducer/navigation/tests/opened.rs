@@ -50,7 +50,7 @@ fn a_text_that_is_no_recording_is_refused_with_a_reason() {
 fn a_run_that_plays_differently_here_keeps_every_action_at_its_time() {
     let original = a_run();
     let was = original.recording().actions[2].when.events;
-    // As if there had been so many events more before that action, or another state at the end.
+    // Fake a higher event count before the action, or a different final digest.
     for (more, digest, from) in [
         (1, Some(original.digest()), was + 1),
         (40, None, was + 1),
@@ -119,7 +119,7 @@ fn a_branch_that_is_not_shown_loses_nothing_either() {
         assert!(marks[branch].is_some_and(|event| event > 483), "{marks:?}");
         assert!(is_whole(&playground), "{branch}");
 
-        // After a reload all of it is there, and says no more than before.
+        // A reload keeps everything, and does not repeat the remark.
         let text = playground.archive().to_string();
         let mut reloaded = playing(3, 1);
         go(&mut reloaded, Input::Open(Box::new(Archive::parse(&text).unwrap()))).unwrap();
