@@ -1,5 +1,5 @@
-//! Measures the speed of the core in a browser, and the cost of an hour of history. `cargo xtask bench` reads the JSON that they
-//! print. It runs each in a browser of its own, since memory freed by one would be used again by the next.
+//! Benchmarks of the core's speed in a browser, and of the cost of an hour of history. `cargo xtask bench` reads the
+//! JSON that they print. It runs each in its own browser, since one would reuse the memory that another has freed.
 
 use kvorum::playground::search::shard::{Search, Shard, WorkerReport};
 use kvorum::playground::{Duration, Input, Playground, Question, RealTime, Speed, Time};
@@ -24,7 +24,7 @@ fn events_per_second() {
     let busy = include_str!("../../benches/busy.kvorum");
     assert_eq!(runner.run_script(busy), Ok(()));
     let mut run = runner.into_run();
-    // A browser compiles quickly at first, and well what is still running after some time.
+    // Warm up: a browser starts with a baseline compiler, and optimizes hot code later.
     spin(&mut run, u64::from(EVENTS));
     let started = now();
     spin(&mut run, u64::from(EVENTS));
@@ -33,8 +33,8 @@ fn events_per_second() {
     console_log!(r#"{{"events_per_second_wasm": {:.0}}}"#, f64::from(EVENTS) / seconds)
 }
 
-/// An hour of five nodes with a workload: the memory of its history, the time to show any instant of
-/// it, that of the first explanation, and that to open the hour again once it was kept.
+/// Measures an hour of five nodes with a workload: the memory of its history, and the times to seek to any instant, to
+/// give the first explanation, and to reopen the saved run.
 #[wasm_bindgen_test]
 fn an_hour_of_history() {
     const HOUR: Duration = Duration::from_secs(3_600);
@@ -87,7 +87,7 @@ fn an_hour_of_history() {
     )
 }
 
-/// A cluster with a workload that was played for so long.
+/// A cluster with a workload, played for `length`.
 fn played(nodes: u32, length: Duration) -> Playground {
     let mut playground = Playground::new(nodes, 1);
     let workload = include_str!("../../benches/hour.kvorum").lines().last().unwrap_or_default();
@@ -113,7 +113,7 @@ fn twenty_minutes_of_51_nodes() {
     )
 }
 
-/// Milliseconds until an input that may take a while is done.
+/// Applies an input, and returns the milliseconds until its job is done.
 fn waited(playground: &mut Playground, mut input: Input) -> f64 {
     let started = now();
     while playground.apply(input).is_ok() && playground.progress().is_some() {
@@ -122,8 +122,8 @@ fn waited(playground: &mut Playground, mut input: Input) -> f64 {
     now() - started
 }
 
-/// The first explanation in half an hour of a busy workload, which replays it in pieces; then one
-/// later on, and one at an earlier instant.
+/// Measures the first explanation after half an hour of a busy workload, which replays the run in pieces, and then one
+/// at an earlier instant.
 #[wasm_bindgen_test]
 fn why_in_a_long_branch() {
     const LONG: Duration = Duration::from_secs(1_800);
@@ -166,7 +166,7 @@ fn why_in_a_long_branch() {
     )
 }
 
-/// What a worker finds without each rule among the first seeds, and how long shrinking takes.
+/// Measures how long shrinking takes, for the counterexamples that a worker finds without each rule in the first seeds.
 #[wasm_bindgen_test]
 fn finds_made_small() {
     const SEEDS: u64 = 100;
@@ -200,7 +200,7 @@ fn end_events(playground: &mut Playground) -> u64 {
     playground.instant().events
 }
 
-/// The bytes that the program has taken from the browser; it never gives any back.
+/// The size of the WebAssembly memory in bytes; it never shrinks.
 fn memory() -> f64 {
     let memory: js_sys::WebAssembly::Memory = wasm_bindgen::memory().unchecked_into();
     let buffer: js_sys::ArrayBuffer = memory.buffer().unchecked_into();

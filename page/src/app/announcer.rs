@@ -1,12 +1,12 @@
-//! Tells screen readers what matters, in a polite live region.
+//! Announces important events to screen readers, in a polite live region.
 //!
-//! It says few things, and not too fast: who leads, faults and repairs, members that join and leave, answers to
-//! the visitor, a broken property. The event log has everything else.
+//! Announcements are few and rate-limited: the leader, faults and repairs, members that join and leave, responses to
+//! the user's requests, and broken properties. The event log has everything else.
 
 use kvorum::playground::NodeId;
 use kvorum::playground::view::{RequestTraceView, Sentence, Summary, Topic};
 
-/// Collects what is to be said and says it a little at a time.
+/// Queues sentences and announces a few at a time.
 #[derive(Default)]
 pub struct Announcer {
     next_sentence: u64,
@@ -18,12 +18,12 @@ pub struct Announcer {
 }
 
 impl Announcer {
-    /// The least time between two announcements.
+    /// The minimum time between two announcements.
     pub const PAUSE_MS: f64 = 1_500.0;
-    /// The most sentences in one announcement. The oldest of the others are dropped.
+    /// The maximum number of sentences in one announcement. Older ones are dropped.
     const MOST: usize = 3;
 
-    /// Listens to what is new.
+    /// Queues new sentences, a change of leader, and new responses.
     pub fn listen(
         &mut self,
         sentences: impl Iterator<Item = Sentence>,
@@ -58,29 +58,28 @@ impl Announcer {
         self.waiting.drain(..too_many);
     }
 
-    /// Whether it says such sentences: faults and repairs, and members that join and leave.
+    /// Whether such a sentence is announced: only faults, repairs and membership changes are.
     pub fn says(topic: Topic, is_detail: bool) -> bool {
         !is_detail && matches!(topic, Topic::Fault | Topic::Membership)
     }
 
-    /// Another instant is shown. The sentences of the events on the way there are not announced.
-    /// `last` is the last one.
+    /// After a jump in time, announces the new position and skips all sentences up to and including `last`.
     pub fn skip(&mut self, last: Option<Sentence>, where_it_is: String) {
         self.next_sentence = last.map_or(self.next_sentence, |last| last.id + 1);
         self.waiting = vec![where_it_is];
     }
 
-    /// Begins again with another cluster.
+    /// Starts over for a new cluster.
     pub fn reset(&mut self) {
         *self = Self { spoken_at: self.spoken_at, ..Self::default() };
     }
 
-    /// The next sentence number that it wants to hear.
+    /// The id of the first sentence that has not been processed.
     pub fn wants(&self) -> u64 {
         self.next_sentence
     }
 
-    /// What the live region says now.
+    /// Returns the text of the live region, after replacing it with the queued sentences if the pause is over.
     pub fn speak(&mut self, now_ms: f64) -> String {
         if !self.waiting.is_empty() && now_ms - self.spoken_at >= Self::PAUSE_MS {
             self.spoken = self.waiting.drain(..).collect::<Vec<_>>().join(" ");

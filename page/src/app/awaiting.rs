@@ -1,5 +1,4 @@
-//! The page while the rest of its program is on its way ([`later`]): placeholders for the rest, and what waits
-//! for it.
+//! The page while the deferred module ([`later`]) is loading: placeholders, and messages that wait for it.
 
 use yew::prelude::{Context, Html, html};
 
@@ -37,9 +36,9 @@ impl App {
         }
     }
 
-    /// Loads the rest once a leader was elected, or when something of it is asked for.
+    /// Loads the deferred module once a leader is elected, or when the user needs it.
     pub(super) fn load_the_rest(&mut self) {
-        // Closed dialogs have work, too: they open homework, and count the answers of a class.
+        // Closed dialogs have work to do too: they open homework, and count the answers of a class.
         self.has_panels |= self.panels.has_dialog()
             || !self.appearance.screen().shows_large_cards()
             || self.handles.session.has_homework()
@@ -50,16 +49,16 @@ impl App {
         }
     }
 
-    /// Whether the panels and dialogs are rendered. Where there is only the stage to watch, the styles would hide them, and a
-    /// phone would stop for half a second when they arrive.
+    /// Whether the panels and dialogs are rendered. While only the stage is shown, CSS would hide them anyway, and
+    /// rendering them would block a phone for half a second.
     pub(super) fn shows_panels(&self) -> bool {
         later::is_here() && self.has_panels
     }
 
-    /// Lets a message wait for the rest of the program, if it is about that. Else returns it.
+    /// Postpones a message that needs the deferred module. Returns any other message.
     pub(super) fn unless_awaited(&self, ctx: &Context<Self>, message: Message) -> Option<Message> {
         if !matches!(message, Message::Refresh | Message::Feed | Message::Rest) {
-            // All others come from the user, who may open anything.
+            // All other messages come from the user, who may open anything.
             later_styles::need();
         }
         if later::is_here() || !self.is_for_the_rest(&message) {
@@ -84,7 +83,7 @@ impl App {
         }
     }
 
-    /// The rest has arrived, or has failed to.
+    /// Runs when the deferred module has loaded or failed to load.
     pub(super) fn rest_has_changed(&self) {
         self.handles.session.go_on_waiting();
         if later::arrival() == Arrival::Failed {

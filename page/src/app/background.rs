@@ -1,5 +1,5 @@
-//! The work that goes on as long as the page is there: cluster time passes, frames are drawn, and the page listens to
-//! keys, files and the pointer.
+//! Work that runs for the lifetime of the page: advancing cluster time, drawing frames, and listening for keys, files
+//! and the pointer.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -21,14 +21,14 @@ use crate::state::frame_scheduler::{Due, FrameScheduler};
 use crate::state::handles::Handles;
 use crate::state::pump::Pump;
 
-/// The handles of that work, which ends when they are dropped.
+/// Owns the background work, which stops when this is dropped.
 pub(super) struct Background {
     _listeners: Vec<EventListener>,
     running: Option<(Pump, FrameLoop)>,
 }
 
 impl Background {
-    /// Listens from before the first rendering: the browser may deliver a key between its parts.
+    /// Installs the listeners before the first render: the browser may deliver a key in the middle of it.
     pub(super) fn listen(
         ctx: &Context<App>,
         handles: &Handles,
@@ -40,14 +40,14 @@ impl Background {
         Self { _listeners: listeners, running: None }
     }
 
-    /// Starts time and frames, once the page is rendered.
+    /// Starts the clock and the frame loop. Call it after the first render.
     pub(super) fn run(&mut self, ctx: &Context<App>, handles: &Handles, styles: StyleChanges) {
         self.running =
             Some((Pump::start(handles.session.clone()), start_frames(ctx, handles, styles)));
     }
 }
 
-/// Starts the frame loop: each frame draws what moves, and asks for a rendering if the playground has changed.
+/// Starts the frame loop: each frame draws the animations, and requests a render if the playground has changed.
 fn start_frames(ctx: &Context<App>, handles: &Handles, styles: StyleChanges) -> FrameLoop {
     let (link, session) = (ctx.link().clone(), handles.session.clone());
     let painter = Painter::new(handles.clone(), styles).map(|it| Rc::new(RefCell::new(it)));
@@ -78,8 +78,8 @@ fn start_frames(ctx: &Context<App>, handles: &Handles, styles: StyleChanges) -> 
     })
 }
 
-/// Renders in a task of its own, and lays out the result in another: any two of rendering, layout and a frame together would
-/// block a slow phone for too long. Both tasks are asked for now, so that no frame comes between them.
+/// Renders in one task and lays out the result in another: any two of render, layout and frame together would block a
+/// slow phone for too long. Both tasks are queued now, so that no frame comes between them.
 pub(super) fn render_apart(link: &Scope<App>, message: Message) {
     let link = link.clone();
     page::in_next_task(move || link.send_message(message));

@@ -1,7 +1,7 @@
-//! The callbacks that run when the user asks for something.
+//! The callbacks for user actions.
 //!
-//! Each callback is made once, together with the page. A callback equals only itself, and a component is rendered again
-//! only if one of its properties has changed.
+//! Each is created once, with the page: a callback equals only itself, so a new one would change a component's
+//! properties and render it again.
 
 use kvorum::playground::NodeId;
 use yew::prelude::{Callback, Context};
@@ -20,8 +20,7 @@ use crate::state::page::timeline::TimelineMessage;
 use crate::state::screen::Mode;
 use crate::state::session::Session;
 
-/// The dialogs that can be open. Each tells by its own name that it was closed: the event comes late, when another
-/// one may be open already.
+/// Each dialog has its own close callback, because the close event comes late, when another dialog may already be open.
 const DIALOGS: [Dialog; 9] = [
     Dialog::Help,
     Dialog::Lessons,
@@ -34,14 +33,14 @@ const DIALOGS: [Dialog; 9] = [
     Dialog::Class,
 ];
 
-/// One callback for each thing that the user can ask for.
+/// One callback for each user action.
 pub(super) struct Callbacks {
     pub(super) ask: Callback<Ask>,
     pub(super) ask_class: Callback<ClassAsk>,
     pub(super) begun: Callback<()>,
     /// Closes the dialog that is open.
     pub(super) close: Callback<()>,
-    /// For each of [`DIALOGS`], that it was closed.
+    /// The close callback for each of [`DIALOGS`].
     closed: [Callback<()>; DIALOGS.len()],
     pub(super) famous: Callback<usize>,
     pub(super) help: Callback<()>,
@@ -66,7 +65,7 @@ pub(super) struct Callbacks {
 }
 
 impl Callbacks {
-    /// Makes the callbacks. All of them send the page a message, except the one that saves the run as a file.
+    /// Every callback sends a message to the root component, except `save`, which saves the run as a file.
     pub(super) fn new(ctx: &Context<App>, session: &Session) -> Self {
         let link = ctx.link();
         let save = {
@@ -117,7 +116,7 @@ impl Callbacks {
         }
     }
 
-    /// What runs when this dialog was closed.
+    /// The callback that reports that this dialog was closed.
     pub(super) fn closed(&self, dialog: Dialog) -> Callback<()> {
         let place = DIALOGS.iter().position(|of| *of == dialog);
         place.map_or_else(|| self.close.clone(), |place| self.closed[place].clone())

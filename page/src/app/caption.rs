@@ -15,7 +15,8 @@ use crate::widgets::request_trace::RequestTrace;
 use crate::widgets::text::marked_text::text_with_marks;
 
 impl App {
-    /// On a projector it shows the latest request; in the mode to watch it invites.
+    /// On a projector the caption also shows the latest request. In the tour and the modes Watch and Code it suggests
+    /// actions.
     pub(super) fn caption(&self) -> Html {
         let (screen, view) = (self.appearance.screen(), &self.snapshot.view);
         if !screen.has_caption() {
@@ -61,7 +62,7 @@ impl App {
     }
 }
 
-/// The invitations that a real cluster can follow. Without roles it has no leader to kill.
+/// The suggested actions that a real cluster supports. Without roles it has no leader to kill.
 #[inline(never)]
 fn possible_deeds(shown: &dyn ViewSource) -> Vec<Deed> {
     let all = [(Deed::Write, "set"), (Deed::Kill, "kill"), (Deed::Cut, "partition")];

@@ -1,4 +1,4 @@
-//! The page in a class: the bar of a participant, the host's dialog, and to look where the host looks.
+//! The page in a class: the participant's bar, the host's dialog, and following the host's view.
 
 use kvorum::class::{ClassQuestion, Command, HostView, for_all};
 use kvorum::format::sentences::sentence;
@@ -22,14 +22,14 @@ use crate::state::page::middle::{MiddleMessage, Opened};
 use crate::state::page::panels::{Dialog, PanelMessage};
 use crate::state::screen::Mode;
 
-/// A narrower page has no room for the panels that the host may look at.
+/// A narrower page has no room for the panels that the host may have open.
 const WIDE: f64 = 900.0;
 
 impl App {
     pub(super) fn hear_class(&mut self, news: ClassNews) {
         match news {
             ClassNews::Changed => self.handles.names.set(self.in_class.names()),
-            // On a phone there is no room for both.
+            // A phone has no room for both the question and the request form.
             ClassNews::Asked
                 if page::width() < WIDE && self.middle.opened() == Some(Opened::Request) =>
             {
@@ -48,7 +48,7 @@ impl App {
         }
     }
 
-    /// What is asked of the guide on a page that shows another one's cluster: there are no lessons.
+    /// Handles a request to the guide on a page that mirrors the host's cluster, where lessons can't start.
     pub(super) fn ask_as_participant(&mut self, ask: &Ask) {
         match ask {
             Ask::Answer(Some(choice)) => {
@@ -73,7 +73,7 @@ impl App {
         }
     }
 
-    /// Shows what the host looks at. The focus stays where it is.
+    /// Switches to the host's view, without moving the focus.
     fn look_there(&mut self, look: Look) {
         self.in_class.host_is_at(&look);
         let Look { mode, view_mode, tab, inspected, pointed, .. } = look;
@@ -91,7 +91,7 @@ impl App {
         self.handles.pointer.point(pointed);
     }
 
-    /// The view and the cards that are open on this page, for pages that follow it.
+    /// The view and the cards that are open on this page, for its followers.
     pub(super) fn look(&self) -> Look {
         let shown = self.guide.shown();
         let opened = match self.middle.opened() {
@@ -106,7 +106,7 @@ impl App {
             _ => self.handles.names.in_words(self.narrator.caption()).into_owned(),
         };
         Look {
-            // Pages that follow have no editor.
+            // Followers have no editor.
             mode: Some(self.appearance.screen().mode)
                 .filter(|it| *it != Mode::Code)
                 .unwrap_or_default(),
@@ -115,7 +115,7 @@ impl App {
             inspected: self.panels.inspected(),
             named: if opened.is_empty() { guide::named(shown) } else { opened },
             pointed: None,
-            // The user of this page is not the one who reads it.
+            // Followers read this sentence, so "You" would be wrong.
             sentence: match sentence.strip_prefix("You ") {
                 Some(rest) => format!("The host {rest}"),
                 None => sentence,
@@ -124,7 +124,7 @@ impl App {
         }
     }
 
-    /// Shows how the class has answered the host's own question, if one is open. Returns whether it does.
+    /// Reveals the class's answers to the host's own question, if one is open. Returns whether it did.
     pub(super) fn shows_answers_of_class(&self) -> bool {
         let put = self.in_class.led().and_then(|led| led.class.question.clone());
         let is_due = put.is_some_and(|put| !put.is_of_lesson && put.tally.is_none());
@@ -154,7 +154,7 @@ impl App {
         }
     }
 
-    /// The button of the host, with how many are there or have answered.
+    /// The host's button, with the number of participants who are present or have answered.
     pub(super) fn class_button(&self) -> Html {
         let Some(class) = self.in_class.led() else { return html! { <span hidden=true /> } };
         let (here, answered) = class.counts();
@@ -175,18 +175,18 @@ impl App {
         }
     }
 
-    /// Pauses for what can only be read while time stands still. Returns whether it has paused.
+    /// Pauses so that the user can read messages in flight. Returns whether it did.
     pub(super) fn pause_to_read(&self) -> bool {
         let session = &self.handles.session;
-        // Without the message `Changed`, since the user expects the pause.
+        // Sends no `Changed` message, since the user expects the pause.
         session.shown().is_playing() && session.apply_quietly(Input::Pause).is_ok()
     }
 }
 
-/// How the class has answered the question of the lesson, once that is shown.
+/// The class's answers to the lesson's question, once they are revealed.
 fn lesson_tally(class: &HostView) -> Option<ClassQuestion> {
     let put =
         class.class.question.as_ref().filter(|put| put.is_of_lesson && put.tally.is_some())?;
-    // The lesson itself says why.
+    // The lesson gives its own explanation.
     Some(ClassQuestion { because: None, ..put.clone() })
 }

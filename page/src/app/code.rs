@@ -17,11 +17,11 @@ use crate::state::notice::Notice;
 use crate::state::page::stage;
 use crate::state::screen::Mode;
 
-/// How long the cards stay marked that a change of the program has changed.
+/// How long the cards of the nodes that a program change affected stay marked.
 const MARKED: Duration = Duration::from_millis(300);
 
 impl App {
-    /// Whether the shown cluster is the user's own simulated one, free of a lesson.
+    /// Whether the page shows the user's own simulated cluster, outside of a lesson and not embedded.
     pub(super) fn can_code(&self) -> bool {
         !self.appearance.has_lesson()
             && !self.appearance.is_embedded()
@@ -41,7 +41,7 @@ impl App {
         self.handles.session.tell(Notice::refusal(why));
     }
 
-    /// Goes to a stage of *Build it*, out of any lesson, or leaves the stage.
+    /// Opens an exercise of *Build it*, leaving any lesson. `None` leaves the exercise.
     pub(super) fn build(&mut self, id: Option<&'static str>) {
         self.stage = id.map(Into::into);
         stage::keep(id);
@@ -52,7 +52,8 @@ impl App {
         }
     }
 
-    /// Gives a new cluster the program with this failure, shows it in the editor, and searches for the failure.
+    /// Starts a new cluster with the program that has this weakness, opens the editor, and searches for a
+    /// counterexample.
     #[inline(never)]
     pub(super) fn refute(&mut self, weakness: &Weakness) {
         self.build(None);
@@ -93,7 +94,7 @@ impl App {
         html! { <Consent session={self.handles.session.clone()} {on_run} /> }
     }
 
-    /// The nodes that differ since the program was changed a moment ago.
+    /// The nodes that a program change affected, if it happened within `MARKED`.
     pub(super) fn changed_nodes(&self) -> Option<Vec<NodeId>> {
         let playground = self.handles.session.look();
         let change =

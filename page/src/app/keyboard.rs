@@ -1,4 +1,4 @@
-//! Listens to the keys that are obeyed wherever the focus is.
+//! Listens for the global keyboard shortcuts.
 
 use gloo_events::{EventListener, EventListenerOptions};
 use wasm_bindgen::JsCast;
@@ -12,15 +12,15 @@ use crate::panels::sheets;
 use crate::state::handles::Keys;
 use crate::state::keys::Focus;
 
-/// The guide where keys lead on or leave it: a challenge is not left by a slip.
+/// Selects the guide if keys may advance or leave it. Challenges are excluded, so that a stray key can't end one.
 const LEFT_BY_KEY: &str = ".guide:not([hidden], [data-kind=challenge])";
 
-/// Sends the page what a key asks for, for as long as the listeners are kept.
+/// Turns keys into messages to the root component, until the listeners are dropped.
 pub(super) fn listen(ctx: &Context<App>, keys: &Keys) -> Vec<EventListener> {
     listen_down(ctx, keys.clone()).into_iter().chain(listen_up(keys.clone())).collect()
 }
 
-/// A browser presses a button when the space bar goes up. Where the space bar plays or pauses, it must not.
+/// Browsers click the focused button when the space bar is released. Prevents that where the space bar is a shortcut.
 fn listen_up(keys: Keys) -> Option<EventListener> {
     let document = page::window()?.document()?;
     let options = EventListenerOptions::enable_prevent_default();
@@ -49,7 +49,7 @@ fn listen_down(ctx: &Context<App>, keys: Keys) -> Option<EventListener> {
             return;
         }
         if event.key() == "Escape" && page::has(":popover-open") {
-            // The browser closes what is open.
+            // The browser closes the popover.
             return;
         }
         let modified = event.ctrl_key() || event.alt_key() || event.meta_key();
@@ -62,7 +62,7 @@ fn listen_down(ctx: &Context<App>, keys: Keys) -> Option<EventListener> {
             event.prevent_default();
             link.send_message(Message::Guide(ask));
         } else if shortcut.is_some() && is_late_answer(&event.key()) {
-            // Whoever answers too late means no node.
+            // A digit typed too late for a question must not select a node.
             event.prevent_default();
         } else if let Some(shortcut) = shortcut {
             event.prevent_default();
@@ -74,7 +74,7 @@ fn listen_down(ctx: &Context<App>, keys: Keys) -> Option<EventListener> {
             link.send_message(Message::Guide(ask));
         } else if event.key() == "Escape" && !modified {
             if focus == Focus::Text && !sheets::is_any_seen() {
-                // The keys of the page work again.
+                // Leave the text field, so that shortcuts work again.
                 page::focus(".stage");
             } else {
                 link.send_message(Message::Close);
@@ -83,7 +83,7 @@ fn listen_down(ctx: &Context<App>, keys: Keys) -> Option<EventListener> {
     }))
 }
 
-/// Whether it is a number in a lesson that asks nothing now.
+/// Whether the key is a digit during a lesson that has no open question.
 fn is_late_answer(key: &str) -> bool {
     key.chars().all(|key| key.is_ascii_digit()) && page::has(".page[data-guided=lesson]")
 }

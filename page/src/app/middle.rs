@@ -23,7 +23,7 @@ use crate::widgets::awaited::awaited;
 impl App {
     pub(super) fn middle(&self) -> Html {
         match self.middle.view_mode() {
-            // First, so that the browser compiles the other views only when one is shown.
+            // Handled outside of `any_view`, so that the browser compiles the other views only when one is shown.
             ViewMode::Stage => self.stage(),
             _ if later::is_here() => self.any_view(),
             _ => self.view_of(awaited()),
@@ -74,7 +74,7 @@ impl App {
         let marked = Marked { selected: self.panels.inspected(), named };
         let (opened, session) = (self.middle.opened(), &self.handles.session);
         let lists_messages = opened.is_some_and(Opened::wants_a_pause);
-        // Two stages side by side have no room for that.
+        // Two stages side by side have no room for large cards.
         let is_large =
             self.appearance.screen().shows_large_cards() && self.middle.view_mode().is_stage();
         let overlay =
@@ -96,7 +96,7 @@ impl App {
         }
     }
 
-    /// Opens the counterexample of the rule at this place of the table, both branches side by side.
+    /// Opens the counterexample of the rule at this index of the table, with both branches side by side.
     pub(super) fn begin_famous(&mut self, place: usize) {
         match self.handles.session.begin_famous(place) {
             Ok(()) => {

@@ -1,8 +1,8 @@
-//! The root of the page: owns the session and the states of the page, and renders when there is something new.
+//! The root component: owns the session and the UI state, and renders when either changes.
 //!
-//! Every component below gets plain data that compares cheaply, so that a rendering touches only what differs. The
-//! page's own state is in parts, each with its own messages: `state/page` has those that need no browser, `app/state`
-//! the others. This file passes each message to its part and does what concerns several parts.
+//! Every child component gets plain data that is cheap to compare, so a render touches only what has changed. The UI
+//! state is split into parts with their own messages: `state/page` has those that need no browser, `app/state` the
+//! others. This file routes each message to its part, and handles those that concern several parts.
 
 pub mod announcer;
 mod awaiting;
@@ -61,23 +61,23 @@ use crate::widgets::permit::Permitted;
 pub enum Message {
     /// Something may have changed: render.
     Refresh,
-    /// The rest of the program has arrived, or has failed to.
+    /// The deferred module has loaded or failed to load.
     Rest,
     /// It is time to show new sentences.
     Feed,
     /// The user has changed something.
     Changed,
-    /// Another cluster has begun.
+    /// A new cluster has started.
     Begun,
     Key(Shortcut),
-    /// Closes what lies on top: Escape, wherever the focus is.
+    /// Escape was pressed: closes the topmost popup, sheet or notice.
     Close,
     Guide(Ask),
     AskClass(ClassAsk),
     Class(ClassNews),
-    /// Says how something is done, in the sentence below the stage.
+    /// Shows a hint in the caption below the stage.
     Say(String),
-    /// Opens the counterexample of the rule at this place of the table.
+    /// Opens the counterexample of the rule at this index of the table.
     Famous(usize),
     Panels(PanelMessage),
     Middle(MiddleMessage),
@@ -87,7 +87,7 @@ pub enum Message {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Properties)]
 pub struct Props {
-    /// Whether runs are kept in the browser, and links opened from the address.
+    /// Whether runs are saved in the browser, and links in the address are opened.
     #[prop_or_default]
     pub keeps: bool,
     /// The size of the stage until it is measured.
@@ -95,7 +95,7 @@ pub struct Props {
     pub stage: (i32, i32),
 }
 
-/// The page.
+/// The root component.
 pub struct App {
     handles: Handles,
     callbacks: Callbacks,
@@ -111,21 +111,21 @@ pub struct App {
     kept_run: KeptRun,
     pool: WorkerPool,
     in_class: InClass,
-    /// Shows the next sentence below the stage in time.
+    /// The timer that shows the next caption.
     next_caption: Option<Timeout>,
-    /// The title of the run, after which the window is named.
+    /// The title of the run, which is also the window's title.
     title: String,
-    /// The number of the playground's remark that was told last.
+    /// The number of the last remark of the playground that was shown.
     remark: u64,
-    /// The messages of a real cluster that are held, so that they can be read.
+    /// The messages of a real cluster that are held so that the user can read them.
     holding: Holding,
-    /// Watches a real cluster, where the hub has one.
+    /// Observes the hub's real cluster, if it has one.
     _observer: Option<Observer>,
-    /// Whether something beside the stage was asked for. From then on it is rendered.
+    /// Whether the panels were ever needed. From then on they are rendered.
     has_panels: bool,
-    /// The same for the editor.
+    /// Whether the editor was ever needed. From then on it is rendered.
     has_code: bool,
-    /// The id or the number of the stage of *Build it* that is worked on.
+    /// The id or the number of the current exercise of *Build it*.
     stage: Option<yew::AttrValue>,
     /// The size of the stage until it is measured.
     unmeasured: (i32, i32),
@@ -143,11 +143,11 @@ impl Component for App {
         session.on_file(ctx.link().callback(|file| Message::Guide(Ask::Take(Rc::new(file), 1))));
         let handles = Handles::new(session.clone());
         if page::behind() == Behind::Etcd {
-            // It is slower than a simulated one.
+            // A real cluster is slower than a simulated one.
             handles.choices.change(|choices| choices.spacetime = Duration::from_secs(5));
         }
         let (part, appearance) = (Part::here(), Appearance::here());
-        // What a participant sees is another one's.
+        // Don't save a run that belongs to a class's host or to a real cluster.
         let is_real = page::behind() == Behind::Etcd && page::trace_link().is_none();
         let keeps = ctx.props().keeps && !matches!(part, Part::Participant(_)) && !is_real;
         let kept_run = KeptRun::start(&session, keeps, appearance.is_embedded());
@@ -209,7 +209,7 @@ impl Component for App {
     fn update(&mut self, ctx: &Context<Self>, message: Message) -> bool {
         let Some(message) = self.unless_awaited(ctx, message) else { return false };
         let is_feed = matches!(message, Message::Feed);
-        // A change takes the note away, and comes after the message that has made it.
+        // `Changed` clears the note and follows the message that caused the change, so a remark must wait for it.
         let may_remark = matches!(message, Message::Changed | Message::Refresh);
         if matches!(message, Message::Feed | Message::Changed) && self.handles.session.is_live() {
             self.holding.follow(&self.handles.session, self.middle.opened());
@@ -219,7 +219,8 @@ impl Component for App {
             Message::Rest => self.rest_has_changed(),
             Message::Feed => self.feed(ctx),
             Message::Changed => {
-                // The note is about what was done last. Several changes may be told after the last one was made.
+                // The note describes the last action. Several `Changed` messages may follow that action and must not
+                // clear it.
                 let remark = self.handles.session.shown().remark().cloned();
                 if remark.is_none_or(|known| known.number != self.remark || !known.is_latest) {
                     self.middle.update(MiddleMessage::Note(Note::default()));
@@ -229,7 +230,7 @@ impl Component for App {
                     self.open_code();
                 }
                 if self.guide.take_up_challenge() {
-                    // Who had more of the page in view before the reload keeps it.
+                    // Keep the mode Play or Study if the user was in it before the reload.
                     let mode = self.appearance.screen().mode;
                     self.appearance.begin_lesson(!matches!(mode, Mode::Play | Mode::Study));
                 }
@@ -285,7 +286,7 @@ impl Component for App {
 }
 
 impl App {
-    /// A tab that is asked for is shown, whatever the mode was. The projector has none.
+    /// A request for a tab switches to the mode Study and turns the projector off, so that the tab is visible.
     fn update_panels(&mut self, message: PanelMessage) {
         if message.shows_a_tab() && self.appearance.screen().projector {
             self.appearance.update(AppearanceMessage::ToggleProjector);
@@ -300,7 +301,7 @@ impl App {
         if *ask == Ask::Next && self.shows_answers_of_class() {
             return;
         }
-        // A presenter's remote control has one key to go on. The class has answered by then.
+        // A presenter's remote has only "next", so it also reveals the answer. The class has answered by then.
         let asks = matches!(self.guide.shown(), Some(Shown::Lesson(caption)) if caption.asks());
         let is_presented = self.in_class.led().is_some() || self.appearance.screen().projector;
         let shows = *ask == Ask::Next && asks && is_presented;
@@ -312,7 +313,7 @@ impl App {
             self.update_panels(PanelMessage::OpenDialog(Dialog::Protocols));
         }
         if *ask == Ask::Tour {
-            // Its acts are done with what there is to watch.
+            // The tour uses the controls of the mode Watch.
             self.appearance.update(AppearanceMessage::Mode(Mode::Watch));
         }
         if !self.guide.obey(ask) {
@@ -355,14 +356,14 @@ impl App {
         }
     }
 
-    /// Another cluster has begun.
+    /// Resets the UI state for a new cluster.
     fn begun(&mut self) {
         self.panels.deselect();
         self.middle.forget_opened();
         self.narrator.reset();
     }
 
-    /// Tells what is new.
+    /// Passes new events on to the event log, screen readers and the caption.
     fn feed(&mut self, ctx: &Context<Self>) {
         self.snapshot.feed += 1;
         let playground = self.handles.session.shown();
@@ -371,7 +372,7 @@ impl App {
         self.tell_caption(ctx);
     }
 
-    /// Begins or ends the caption with the mode. It says itself what a note without a button said.
+    /// Shows or hides the caption when the mode changes. The caption replaces a note that has no button.
     fn show_caption(&mut self, ctx: &Context<Self>) {
         let is_shown = self.appearance.screen().has_caption();
         if self.narrator.has_caption() != is_shown {
@@ -382,7 +383,7 @@ impl App {
         }
     }
 
-    /// Shows the next sentence below the stage when the one that is shown was there long enough.
+    /// Updates the caption, and sets a timer for its next sentence.
     fn tell_caption(&mut self, ctx: &Context<Self>) {
         if !self.appearance.screen().has_caption() {
             self.next_caption = None;
@@ -397,8 +398,8 @@ impl App {
         });
     }
 
-    /// Says what the playground remarks of what the user has just done: over the stage, or below it where the
-    /// caption is shown.
+    /// Shows the playground's remark on the user's last action: in the caption if there is one, else as a note over the
+    /// stage. A remark that offers a branch to compare with is always a note.
     fn tell_remark(&mut self) {
         let remark = self.handles.session.shown().remark().cloned();
         let number = remark.as_ref().map_or(0, |remark| remark.number);
@@ -413,7 +414,7 @@ impl App {
         }
     }
 
-    /// Says what a run is that was shared, and names the window after it. In a frame, the page around it does so.
+    /// Introduces a shared run, unless the page is embedded, and sets the window's title.
     fn introduce_run(&mut self) {
         if !self.appearance.is_embedded() {
             self.handles.session.introduce_shared();
@@ -427,7 +428,7 @@ impl App {
         }
     }
 
-    /// Looks at the playground again.
+    /// Takes a new snapshot of the playground, and updates the state that depends on it.
     fn take_snapshot(&mut self) {
         let is_other_seen = self.middle.view_mode() == ViewMode::SplitView;
         let other = is_other_seen.then(|| self.handles.session.other_view()).flatten();
@@ -455,7 +456,7 @@ impl App {
     }
 }
 
-/// Whether the page only watches a new cluster at first, for which the beginning of the program is enough.
+/// Whether the page starts by only showing a new cluster, which does not need the deferred module.
 pub fn begins_small() -> bool {
     let has = |name| page::has_parameter(&page::query(), name);
     page::behind() == Behind::Nothing

@@ -1,4 +1,4 @@
-//! Carries out the commands of keys, of the palette and of the buttons in the header.
+//! Runs the commands of keyboard shortcuts, the command palette and the header's buttons.
 
 use std::rc::Rc;
 
@@ -20,7 +20,7 @@ use crate::state::page::timeline::TimelineMessage;
 use crate::state::playback::{change_speed, go_to};
 
 impl App {
-    /// Does what a key asks for, if it means something for what is shown.
+    /// Runs a command, or reports that it only works with a simulated cluster.
     pub(super) fn obey_if_known(&mut self, ctx: &Context<Self>, shortcut: Shortcut) {
         if self.handles.session.observed().is_none() || shortcut.is_for_observed() {
             return self.obey(ctx, shortcut);
@@ -77,7 +77,7 @@ impl App {
             Shortcut::View(view_mode) => {
                 ctx.link().send_message(Message::Middle(MiddleMessage::View(view_mode)));
                 if view_mode == ViewMode::Rules {
-                    // The view of rules is a form. The next Tab leads into it.
+                    // The view of rules is a form: focus it, so that the next Tab enters it.
                     page::focus_soon(".laboratory");
                 }
             }
@@ -101,7 +101,7 @@ impl App {
         }
     }
 
-    /// Changes the page's look. The form on the stage closes if a panel has it now.
+    /// Changes the appearance, and closes the request form on the stage if a panel shows it instead.
     pub(super) fn update_appearance(&mut self, message: AppearanceMessage) {
         self.appearance.update(message);
         if self.appearance.screen().has_request_panel()
@@ -122,7 +122,7 @@ impl App {
         page::focus_soon("#key");
     }
 
-    /// Goes to the card of a node, if there is such a node: to the stage, where the view that is shown has no cards.
+    /// Focuses the card of a node, if the node exists. Switches to the stage if the current view has no cards.
     fn go_to_card(&mut self, node: NodeId) {
         let card = format!("#card-{}", node.0);
         if !self.snapshot.has(node) {
@@ -134,13 +134,13 @@ impl App {
         page::focus_soon(card);
     }
 
-    /// Shows a tab, and gives the focus to what is in it.
+    /// Shows a tab and focuses the element with this selector.
     fn go_to_tab(&mut self, tab: Tab, focus: &'static str) {
         self.update_panels(PanelMessage::ShowTab(tab));
         page::focus_soon(focus);
     }
 
-    /// Closes what lies on top: what is open on the stage, a sheet of a phone, or a notice.
+    /// Closes the topmost of: a popup on the stage, a sheet on a phone, a notice.
     pub(super) fn close_top(&mut self) {
         if self.middle.opened().is_none() {
             if let Some(sheet) = self.panels.sheet().filter(|_| sheets::is_any_seen()) {
@@ -153,7 +153,7 @@ impl App {
         self.update_middle(MiddleMessage::Open(None));
     }
 
-    /// Pins the instant that is shown. A note says so where the pin can't be seen.
+    /// Pins the current instant. A note confirms it, unless the view of differences shows the pin.
     fn pin(&mut self) {
         if let Err(problem) = self.handles.session.apply_quietly(Input::Pin(true)) {
             self.handles.session.tell(Notice::problem(problem));
@@ -166,7 +166,7 @@ impl App {
         }
     }
 
-    /// Ends the leader's process and starts it again.
+    /// Kills the leader and restarts it.
     fn restart_leader(&self) {
         if let Some(leader) = self.snapshot.leader() {
             let actions = vec![Action::Kill(leader), Action::Restart(leader)];

@@ -1,14 +1,14 @@
-//! Decides when the details beside the messages are drawn.
+//! Decides when the secondary animations (*details*) are drawn.
 //!
-//! Each detail starts other work in the browser: styles for the rings, layout for the clock, both for the slider, a second
-//! canvas for the strip. Together they double the cost of a frame, so on a device that misses frames they take turns,
-//! each in a task of its own between two frames.
+//! Each detail causes different work in the browser: styles for the rings, layout for the clock, both for the slider, a
+//! second canvas for the strip. Together they double the cost of a frame, so on a device that drops frames they take
+//! turns, each in its own task between two frames.
 
 /// A part of the page that changes with cluster time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Detail {
     Strip,
-    /// The invisible one over the strip, and the strip in words.
+    /// The invisible slider over the strip, with the strip's text alternative.
     Slider,
     Rings,
     Clock,
@@ -17,7 +17,7 @@ pub enum Detail {
 /// In the order of drawing: the strip measures its canvas, which would force a layout after the others.
 const ALL: &[Detail] = &[Detail::Strip, Detail::Slider, Detail::Rings, Detail::Clock];
 
-/// What can be seen comes twice as often as the slider.
+/// The visible details are drawn twice as often as the slider.
 const TURNS: [Detail; 7] = {
     use Detail::{Clock, Rings, Slider, Strip};
     [Strip, Rings, Clock, Strip, Rings, Clock, Slider]
@@ -33,14 +33,14 @@ const PENALTY: u32 = 60;
 #[derive(Debug, Default)]
 pub struct Pace {
     last_ms: f64,
-    /// The punctual frames that are still needed to make up for the late ones.
+    /// The number of punctual frames that are still needed to make up for the late ones.
     debt: u32,
     turn: usize,
     takes_turns: bool,
 }
 
 impl Pace {
-    /// The details for the frame at `now_ms`. A frame that shows a new rendering has enough to do without them.
+    /// The details to draw in the frame at `now_ms`. A frame that follows a render is busy enough and gets none.
     pub fn frame(&mut self, now_ms: f64, is_playing: bool, is_rendered: bool) -> &'static [Detail] {
         let is_late = now_ms - std::mem::replace(&mut self.last_ms, now_ms) > LATE_MS;
         self.debt = if is_late {
@@ -52,7 +52,7 @@ impl Pace {
         if is_rendered || self.takes_turns { &[] } else { ALL }
     }
 
-    /// The detail that is drawn after that frame, if no rendering follows it.
+    /// The detail to draw after the frame, if no render follows it.
     pub fn after_frame(&mut self) -> Option<Detail> {
         self.takes_turns.then(|| {
             self.turn = (self.turn + 1) % TURNS.len();
@@ -65,7 +65,7 @@ impl Pace {
 mod tests {
     use super::*;
 
-    /// The details in the last seven of these frames, and those after them.
+    /// Plays frames, and returns the details drawn within the last seven and those drawn after each of the seven.
     fn play(pace: &mut Pace, frames: usize, gap_ms: f64) -> (Vec<Detail>, Vec<Detail>) {
         let frame = |_| (pace.frame(pace.last_ms + gap_ms, true, false), pace.after_frame());
         let (within, after): (Vec<_>, Vec<_>) = (0..frames).map(frame).unzip();

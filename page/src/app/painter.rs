@@ -1,7 +1,7 @@
-//! Draws what changes in every frame: the stages (by the stage renderer), the timeline, the diagrams and the clock.
+//! Draws everything that changes in every frame: the stages, the timeline, the diagrams and the clock.
 //!
-//! Each thing it writes has no other owner: Yew renders the clock's element, never its text, and the slider over
-//! the timeline, never its position.
+//! Yew never writes the same DOM state: it renders the clock's element but not its text, and the timeline's slider but
+//! not its position.
 
 use std::rc::Rc;
 
@@ -34,16 +34,16 @@ pub struct Painter {
     document: Document,
     probes: Option<Probes>,
     palette: Rc<Palette>,
-    /// The user has asked for less motion.
+    /// Whether the user prefers reduced motion.
     is_still: bool,
-    /// The text of the clock.
+    /// The clock's text node.
     clock: Option<Node>,
-    /// The whole milliseconds that it shows.
+    /// The time that the clock shows.
     shown_millis: Option<u64>,
     stage: StageRenderer,
-    /// The stage of the branch that is compared with.
+    /// The second stage of the split view.
     other: StageRenderer,
-    /// What moved on these two in the last frame.
+    /// The motion of both stages in the last frame.
     motions: [Option<Rc<Motion>>; 2],
     strip: strip::Strip,
     handle: Handle,
@@ -117,7 +117,7 @@ impl Painter {
         self.marker.mark(self.handles.pointer.highlight(), self.handles.session.revision());
     }
 
-    /// Draws these messages, and the real ones over them before the browser shows anything.
+    /// Warms up the drawing code with these messages, then draws the real ones before the browser paints.
     pub fn rehearse(&mut self, motion: Motion) {
         let (layout, now_ms) = (self.handles.frame.look().layout.clone(), page::now());
         let brush =
@@ -152,7 +152,7 @@ impl Painter {
         self.strip.draw(&self.document, &self.palette, playground.timeline(), span, instants);
     }
 
-    /// Draws what other views than the stage have.
+    /// Draws the canvases of the views other than the stage.
     #[inline(never)]
     fn draw_views(&mut self) {
         self.renderer.draw(&self.document, &self.palette, &self.handles);

@@ -67,7 +67,7 @@ impl App {
         }
     }
 
-    /// What of a cluster that is not the page's own is shown, as the styles know it.
+    /// The kind of observed cluster, as the value of `data-observed` for CSS.
     fn observed_key(&self) -> Option<&'static str> {
         self.handles.session.observed().map(|observed| match observed.source {
             Source::Live if observed.system.is_endpoints() => "asked",
@@ -76,13 +76,13 @@ impl App {
         })
     }
 
-    /// The last notice; or else that a new version is here, but not while a reload would be in the way.
+    /// The last notice, or else the offer of a new version, unless a reload would interrupt something.
     pub(super) fn notice(&self) -> Option<Notice> {
         let last = self.handles.session.notice();
         last.or_else(|| (offline::has_new_version() && !self.is_occupied()).then(new_version))
     }
 
-    /// Whether a lesson, a challenge, the tour or a class is going on, or something is shown to others.
+    /// Whether a lesson, a challenge, the tour or a class is active, or others are watching the page.
     fn is_occupied(&self) -> bool {
         let is_guided =
             !matches!(self.guide.shown(), None | Some(Shown::Offer | Shown::AfterLesson(..)));
@@ -127,7 +127,7 @@ impl App {
     fn side(&self) -> Html {
         let (view, callbacks, feed) = (&self.snapshot.view, &self.callbacks, self.snapshot.feed);
         let (tab, sheet) = (self.panels.tab(), self.panels.sheet());
-        // A tab that is not seen is given nothing that changes, so that it is not rendered.
+        // Hidden tabs get constant properties, so that they are not rendered again.
         let nodes = if tab == Tab::Inspector { self.snapshot.nodes.clone() } else { Vec::new() };
         let reason = self.handles.session.explanation();
         let events = reason.as_ref().map_or(0, |_| view.clock.events);
@@ -147,7 +147,7 @@ impl App {
         }
     }
 
-    /// The form for requests, and the paths of the latest ones.
+    /// The form for requests, and the traces of the latest ones.
     pub(super) fn request(&self, is_open: bool) -> Html {
         let mut request_traces = self.snapshot.view.request_traces.clone();
         if let Some(own) = self.handles.session.own_client() {
@@ -172,7 +172,7 @@ impl App {
         }
     }
 
-    /// The contents of the course.
+    /// The course's table of contents.
     #[inline(never)]
     fn contents(&self) -> Html {
         let is_open = self.panels.is_open(Dialog::Lessons);

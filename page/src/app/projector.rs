@@ -1,4 +1,4 @@
-//! The parts of the page that are shown only for a projector, or only in a frame of another page.
+//! The parts of the page that appear only on a projector, or only when it is embedded in another page.
 
 use gloo_events::EventListener;
 use wasm_bindgen::JsCast;
@@ -9,8 +9,8 @@ use crate::browser::page;
 use crate::course::guide::Guided;
 use crate::state::screen::Screen;
 
-/// A link to the whole page, shown where a frame has only a part of it. `guided`: the lesson at its present step, or the
-/// challenge, that the page is to begin with.
+/// The link from an embedded page to the full page. `guided` is the lesson with its current step, or the challenge,
+/// that the full page should open.
 pub fn way_out(screen: &Screen, guided: Option<Guided>) -> Html {
     if screen.embed.is_none() {
         return html! { <span hidden=true /> };
@@ -36,12 +36,12 @@ pub fn way_out(screen: &Screen, guided: Option<Guided>) -> Html {
     }
 }
 
-/// Darkens all but what is around the pointer.
+/// Darkens everything except the area around the pointer.
 pub fn spotlight(screen: &Screen) -> Html {
     html! { <div class="spotlight" aria-hidden="true" hidden={!screen.spotlight} /> }
 }
 
-/// Lets the spotlight follow the pointer, for as long as the listener is kept.
+/// Moves the spotlight with the pointer, until the listener is dropped.
 pub fn follow_pointer() -> Option<EventListener> {
     let document = page::window()?.document()?;
     let home = document.clone();

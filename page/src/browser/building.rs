@@ -1,6 +1,6 @@
 //! The parts that a development server is still building while the page is in use (`xtask/src/serve`).
 //!
-//! A release has none of their marks, so nothing here waits in a release.
+//! A release has none of the marker elements, so nothing here waits in a release.
 
 use gloo_timers::future::TimeoutFuture;
 use wasm_bindgen::JsCast;
@@ -19,7 +19,7 @@ pub fn hub_comes_later() -> bool {
 
 /// Tells the server that the hub has taken the run of this page. The server holds the requests of terminals until then.
 pub fn report_joined() {
-    // Without the report, they wait a few seconds longer.
+    // If the report is lost, the terminals only wait a few seconds longer.
     let _ = page::window().map(|window| window.fetch_with_str("/.joined"));
 }
 

@@ -18,11 +18,11 @@ pub fn download(name: &str, content: impl AsRef<[u8]>) {
     let blob = Blob::new_with_options(content.as_ref(), Some(kind));
     let url = ObjectUrl::from(blob);
     download_from(name, &url);
-    // The browser reads it after this turn.
+    // The browser reads the URL after this task, so it must stay valid for a while.
     gloo_timers::callback::Timeout::new(10_000, move || drop(url)).forget();
 }
 
-/// Lets the browser save what is at this address under this name.
+/// Lets the browser save the resource at `url` under this name.
 pub fn download_from(name: &str, url: &str) {
     let document = page::window().and_then(|window| window.document());
     let link = document.and_then(|document| document.create_element("a").ok());

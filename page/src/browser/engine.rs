@@ -25,8 +25,8 @@ thread_local! {
     static SPENT: Cell<f64> = const { Cell::new(0.0) };
 }
 
-/// Loads the engine, and resolves to whether it has arrived. Runs with programs can be opened from the call on, but must
-/// not be played before.
+/// Loads the engine, and resolves to whether that succeeded. Runs with programs can be opened as soon as this is
+/// called, but must not be played until it resolves.
 pub fn load() -> impl Future<Output = bool> {
     install(&InModule);
     async {
@@ -86,7 +86,7 @@ impl Engine for InModule {
     }
 }
 
-/// Calls the engine. A crash only counts in a new instance, where earlier calls can't be its cause.
+/// Calls the engine, and retries a crash in a new instance, since earlier calls may have caused it.
 fn call<T>(function: impl Fn(&mut Connection) -> Option<T>) -> Result<T, &'static str> {
     let attempt = |mut connection| {
         let answer = function(&mut connection)?;

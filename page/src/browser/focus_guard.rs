@@ -1,6 +1,5 @@
-//! Gives the keyboard's focus to the stage, or to the dialog that is open over it, when the element that has it
-//! vanishes or is disabled, so that keys go on working. The browser would leave it nowhere, without an event in the
-//! case of a removed element.
+//! Moves the keyboard focus to the stage, or to an open dialog, when the focused element is removed or disabled, so
+//! that keys keep working. The browser would drop the focus, and for a removed element it fires no event.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -13,10 +12,10 @@ use web_sys::{Element, FocusEvent, MutationObserver, MutationObserverInit};
 
 use crate::browser::page;
 
-/// The element that had the focus last, until the user has left it for nothing.
+/// The element that had the focus last; `None` once nothing has it.
 type Last = Rc<RefCell<Option<Element>>>;
 
-/// Watches for as long as it is kept.
+/// Watches until it is dropped.
 pub struct FocusGuard {
     observer: MutationObserver,
     _mutated: Closure<dyn FnMut()>,
@@ -24,7 +23,7 @@ pub struct FocusGuard {
 }
 
 impl FocusGuard {
-    /// Watches the whole document; `None` where there is none.
+    /// Watches the whole document. Returns `None` if there is no document.
     pub fn watch() -> Option<Self> {
         let document = page::window()?.document()?;
         let last = Last::default();
@@ -61,7 +60,7 @@ impl Drop for FocusGuard {
     }
 }
 
-/// Moves the focus to the stage if nothing has it because the last element can't have it any more.
+/// Moves the focus to the open dialog or the stage if it was lost because the last element is no longer focusable.
 fn check(last: &Last) {
     if page::focused().is_some() {
         return;
@@ -80,7 +79,7 @@ fn can_have_focus(element: &Element) -> bool {
         && is_visible(element)
 }
 
-/// Whether the styles show it: a sheet that is closed keeps its place and hides what is in it.
+/// Whether CSS shows the element: a closed sheet keeps its place but hides its content.
 fn is_visible(element: &Element) -> bool {
     let style = page::window().and_then(|it| it.get_computed_style(element).ok().flatten());
     style.is_none_or(|it| it.get_property_value("visibility").is_ok_and(|it| it == "visible"))

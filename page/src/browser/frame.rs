@@ -1,9 +1,8 @@
 //! The one animation-frame loop.
 //!
-//! It only calls; what is drawn is decided in [`crate::app::painter`]. A hidden tab has no frames.
+//! [`crate::app::painter`] decides what is drawn. A hidden tab gets no frames.
 //!
-//! By hand, since `gloo-render` 0.2 asks for each frame with a closure of its own, and the program grows by 18 KB (brotli)
-//! with it.
+//! Written by hand: `gloo-render` 0.2 creates a closure for each frame, and adds 18 KB (brotli) to the download.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -15,7 +14,7 @@ use crate::browser::page;
 
 type Frame = Rc<RefCell<Option<Closure<dyn FnMut(f64)>>>>;
 
-/// Runs for as long as it is kept.
+/// Runs until it is dropped.
 pub struct FrameLoop {
     frame: Frame,
     request: Rc<Cell<Option<i32>>>,
@@ -40,10 +39,10 @@ impl FrameLoop {
 impl Drop for FrameLoop {
     fn drop(&mut self) {
         if let (Some(window), Some(request)) = (page::window(), self.request.get()) {
-            // A frame that is over needs no cancelling.
+            // Canceling a frame that has already run is harmless.
             let _ = window.cancel_animation_frame(request);
         }
-        // The closure holds itself, which would keep it for ever.
+        // Break the reference cycle: the closure owns itself.
         self.frame.borrow_mut().take();
     }
 }

@@ -1,4 +1,4 @@
-//! A worker, as the page sees it. The other side is `search/worker.rs`.
+//! The page's handle to a web worker. The worker's side is `search/worker.rs`.
 
 use gloo_timers::callback::Timeout;
 use wasm_bindgen::prelude::Closure;
@@ -8,28 +8,29 @@ use yew::Callback;
 
 use crate::browser::{engine, page};
 
-/// What a worker says when it can be given its order.
+/// The message that a worker sends when it is ready for its job.
 pub const READY: &str = "ready";
 
-/// Why there is no worker.
+/// The error text for a worker that can't be started.
 pub const NO_WORKERS: &str = "this browser can't start workers";
 
-/// More workers than this are of no use to a page that is to stay smooth.
+/// More workers would make the page stutter.
 const MOST_WORKERS: u32 = 16;
 
-/// How many workers can work at once.
+/// The number of workers to run in parallel.
 pub fn workers() -> u32 {
     page::cores().min(MOST_WORKERS)
 }
 
-/// A worker, and what listens to it. It ends when it is dropped.
+/// A worker and its listeners. Dropping it terminates the worker.
 pub struct Hand {
     worker: Worker,
     listeners: Vec<Closure<dyn FnMut(MessageEvent)>>,
 }
 
 impl Hand {
-    /// Starts a worker, which gets its order as soon as it listens. `hear` gets its reports, or `failed` and a reason.
+    /// Starts a worker, and sends it the job `order` once it is ready. `hear` gets its reports, or `failed` and a
+    /// reason.
     pub fn hire(order: String, hear: Callback<String>) -> Option<Self> {
         let options = WorkerOptions::new();
         options.set_type(WorkerType::Module);
@@ -60,13 +61,13 @@ impl Drop for Hand {
         self.worker.set_onmessage(None);
         self.worker.set_onerror(None);
         self.worker.terminate();
-        // One of them may be running now.
+        // One of the listeners may be running now, so drop them later.
         let listeners = std::mem::take(&mut self.listeners);
         Timeout::new(0, move || drop(listeners)).forget();
     }
 }
 
-/// The worker's script, told where the program is.
+/// The URL of the worker's script, with the URLs of the page's modules in its query.
 fn address() -> Option<String> {
     let document = page::window()?.document()?;
     let href = |id: &str| document.get_element_by_id(id)?.get_attribute("href");
@@ -74,7 +75,7 @@ fn address() -> Option<String> {
     let (glue, program) = (encoded("kvorum-js")?, encoded("kvorum-wasm")?);
     let later = encoded("kvorum-later").unwrap_or_default();
     let searcher = href("kvorum-searcher")?;
-    // WebKit lets only the first worker of an address read what is kept for when there is no network.
+    // WebKit lets only the first worker of a URL read the offline cache, so make each URL unique.
     let id = page::draw_id();
     Some(format!("{searcher}?glue={glue}&program={program}&later={later}&id={id}"))
 }

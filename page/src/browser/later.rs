@@ -1,15 +1,15 @@
-//! The part of the program that comes later.
+//! Loads the *deferred module*: the part of the page's code that is not needed at the start.
 //!
-//! A release is cut in two (`xtask/src/split`): what draws the first cards, and the rest, which the page loads once a
-//! leader was elected, or when something of it is asked for. A link in the page, or the address of a worker, names the
-//! file. Where there is none, as under `trunk serve`, everything is there from the beginning.
+//! A release is split into two WebAssembly modules (`xtask/src/split`). The first draws the first cards. The page loads
+//! the deferred one once a leader is elected, or when the user needs it. A link element in the page, or a worker's URL,
+//! names its file. Without one, as under `trunk serve`, the first module contains everything.
 //!
 //! # Design
 //!
-//! If the address, the hub or the tab asks for more than a new cluster to watch, the page begins with both parts
-//! (`begins_small` in `page/src/app/mod.rs`). If the first part calls a function that has not arrived yet,
-//! [`load_now`] loads the rest at once, and the page does not respond meanwhile. This is a safety net: a test checks that
-//! the page does not need it.
+//! If the address, the hub or the tab asks for more than a new cluster to watch, the page starts with both modules
+//! (`begins_small` in `page/src/app/mod.rs`). If the first module calls a function that is not loaded yet, [`load_now`]
+//! loads the deferred one synchronously, which blocks the page. This is a safety net: a test checks that the page does
+//! not need it.
 
 use std::cell::{Cell, RefCell};
 
@@ -21,21 +21,20 @@ use web_sys::{Blob, Response, UrlSearchParams, WorkerGlobalScope, XmlHttpRequest
 
 use crate::browser::{later_styles, page};
 
-/// How far the rest of the program is.
+/// The loading state of a WebAssembly module.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Arrival {
     #[default]
     NotAsked,
     OnItsWay,
-    /// It did not arrive. It can be asked for again.
+    /// Loading has failed, and can be retried.
     Failed,
     Here,
 }
 
-/// The module from which the rest imports what it shares with the beginning, as `xtask/src/split/cut.rs` names it.
+/// The name under which the deferred module imports from the first one; see `xtask/src/split/cut.rs`.
 const FIRST: &str = "0";
 
-/// After how long it is tried again, in milliseconds.
 const RETRY_MS: u32 = 30_000;
 
 type Waiting = Vec<Box<dyn FnOnce()>>;
@@ -44,9 +43,9 @@ thread_local! {
     static ARRIVAL: Cell<Option<Arrival>> = const { Cell::new(None) };
     static IS_LOADING: Cell<bool> = const { Cell::new(false) };
     static RETRY: RefCell<Option<Timeout>> = const { RefCell::new(None) };
-    /// What begins with the rest, whenever that arrives.
+    /// Callbacks that run once the module is loaded, however many attempts that takes.
     static WAITING: RefCell<Waiting> = const { RefCell::new(Vec::new()) };
-    /// The user's actions that wait for the rest.
+    /// User actions that wait for the module. They are dropped if loading fails.
     static ASKED: RefCell<Waiting> = const { RefCell::new(Vec::new()) };
     static CHANGED: RefCell<Option<Box<dyn Fn()>>> = const { RefCell::new(None) };
 }
@@ -54,7 +53,7 @@ thread_local! {
 pub fn arrival() -> Arrival {
     let known = ARRIVAL.get();
     let arrival = known.unwrap_or_else(|| match () {
-        // Tests that run without a browser have the whole program.
+        // Native tests contain all the code.
         () if cfg!(not(target_arch = "wasm32")) => Arrival::Here,
         () if address().is_some() => Arrival::NotAsked,
         () => Arrival::Here,
@@ -63,7 +62,7 @@ pub fn arrival() -> Arrival {
     arrival
 }
 
-/// From now on, the page is rendered as if the rest had yet to come: for the picture that a release begins with.
+/// Makes the page render as if the deferred module were not loaded, for a release's prerendered first picture.
 pub fn leave_out() {
     ARRIVAL.set(Some(Arrival::NotAsked));
 }
@@ -72,12 +71,12 @@ pub fn is_here() -> bool {
     arrival() == Arrival::Here
 }
 
-/// Sets what runs when the rest has arrived, or has failed to.
+/// Sets the callback that runs when the deferred module has loaded or failed to load.
 pub fn on_change(changed: impl Fn() + 'static) {
     CHANGED.set(Some(Box::new(changed)));
 }
 
-/// Says in the place of the page that it can't begin, if the rest did not arrive.
+/// Replaces the boot message with an error if the deferred module has failed to load.
 pub fn say_if_missing() {
     let document = page::window().and_then(|window| window.document());
     let line = document.and_then(|document| document.get_element_by_id("boot"));
@@ -85,12 +84,12 @@ pub fn say_if_missing() {
         line.set_text_content(Some(
             "Kvorum could not be loaded. Check the connection and reload the page.",
         ));
-        // An element can always have another role.
+        // Setting this attribute can't fail.
         let _ = line.set_attribute("role", "alert");
     }
 }
 
-/// Does this as soon as the rest is there, however many attempts that takes: now, if it is.
+/// Runs `does` once the deferred module is loaded, however many attempts that takes; at once if it already is.
 pub fn when_here(does: impl FnOnce() + 'static) {
     if is_here() {
         return does();
@@ -98,8 +97,8 @@ pub fn when_here(does: impl FnOnce() + 'static) {
     WAITING.with_borrow_mut(|waiting| waiting.push(Box::new(does)));
 }
 
-/// Loads the rest, and then does what a user has asked for. If the rest does not arrive, that is forgotten: the user is
-/// told, and can ask again.
+/// Loads the deferred module, and then runs a user's action. If loading fails, the action is dropped: the user gets a
+/// notice and can try again.
 pub fn ask_for(does: impl FnOnce() + 'static) {
     if is_here() {
         return does();
@@ -108,14 +107,14 @@ pub fn ask_for(does: impl FnOnce() + 'static) {
     ask_again();
 }
 
-/// Loads the rest, unless it was asked for already.
+/// Loads the deferred module, unless it was requested before.
 pub fn ask() {
     if arrival() == Arrival::NotAsked {
         ask_again();
     }
 }
 
-/// Loads the rest, also after it has failed to arrive.
+/// Loads the deferred module, even if an earlier attempt has failed.
 pub fn ask_again() {
     if !is_here() && arrival() != Arrival::OnItsWay {
         ARRIVAL.set(Some(Arrival::OnItsWay));
@@ -123,13 +122,13 @@ pub fn ask_again() {
     }
 }
 
-/// Loads the rest. Where that fails, it is tried again after a while, also if nobody asks.
+/// Loads the deferred module. After a failure it retries every `RETRY_MS`.
 fn load() {
     let is_needed = !is_here() && !IS_LOADING.get();
     let Some(address) = address().filter(|_| is_needed) else { return };
     IS_LOADING.set(true);
     spawn_local(async move {
-        // The task that asks has a rendering to do, and so has the one in which the rest arrives.
+        // Yield between the steps: the calling task has to render, and so does the one that finishes loading.
         page::next_task().await;
         let styles = later_styles::ask().await;
         let module = fetch(&address).await;
@@ -151,7 +150,7 @@ fn load() {
     });
 }
 
-/// Does all that waited for the rest.
+/// Runs everything that waited for the deferred module.
 fn arrived() {
     let (waiting, asked) = (WAITING.take(), ASKED.take());
     waiting.into_iter().chain(asked).for_each(|does| does());
@@ -175,7 +174,7 @@ pub(super) async fn fetch(address: &str) -> Result<WebAssembly::Module, JsValue>
     JsFuture::from(WebAssembly::compile(&bytes)).await?.dyn_into()
 }
 
-/// Connects the rest with the beginning, once.
+/// Instantiates the deferred module against the exports of the first one, once.
 fn link(module: &WebAssembly::Module) -> Result<(), JsValue> {
     if !is_here() {
         let imports = Object::new();
@@ -185,12 +184,12 @@ fn link(module: &WebAssembly::Module) -> Result<(), JsValue> {
     Ok(())
 }
 
-/// Loads the rest at once, while everything stands still: in a worker, which has nothing else to do. The cut program also
-/// calls it where a function is called that is not there yet (`xtask/src/split/cut.rs` finds it by its name).
+/// Loads the deferred module synchronously, for a worker, which has nothing else to do. The first module also calls
+/// this when it needs a function that is not loaded yet (`xtask/src/split/cut.rs` finds it by its name).
 ///
 /// # Panics
 ///
-/// It can't be loaded.
+/// If the module can't be loaded.
 #[inline(never)]
 pub fn load_now() {
     let Some(address) = address().filter(|_| !is_here()) else { return };
@@ -201,14 +200,14 @@ pub fn load_now() {
         let styles = later_styles::ask().await;
         drop(styles.await);
     });
-    // Not now: somebody is in the middle of something.
+    // Run the callbacks in a later task: the caller is in the middle of its own work.
     Timeout::new(0, arrived).forget();
 }
 
 fn fetch_now(address: &str) -> Result<WebAssembly::Module, JsValue> {
     let request = XmlHttpRequest::new()?;
     request.open_with_async("GET", address, false)?;
-    // Bytes as characters: a page can't ask for anything else while it stands still.
+    // A page's synchronous request can only return text, so get each byte as a character.
     request.override_mime_type("text/plain; charset=x-user-defined")?;
     request.send()?;
     let text = request.response_text()?.unwrap_or_default();
@@ -216,7 +215,7 @@ fn fetch_now(address: &str) -> Result<WebAssembly::Module, JsValue> {
     WebAssembly::Module::new(&Uint8Array::from(bytes.as_slice()))
 }
 
-/// Where the rest lies, if it is a file of its own.
+/// The URL of the deferred module, if the build has one.
 fn address() -> Option<String> {
     let Some(window) = page::window() else {
         let worker: WorkerGlobalScope = js_sys::global().dyn_into().ok()?;

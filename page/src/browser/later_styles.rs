@@ -1,7 +1,7 @@
-//! The styles of the whole page, which a release loads with the rest of its program (`xtask/src/seal/styles.rs`).
+//! The full style sheets, which a release loads with the deferred module (`xtask/src/seal/styles.rs`).
 //!
-//! They replace the first styles only when they may be needed. The browser then computes every style again, and a cluster that
-//! is only being watched would stutter on a slow phone.
+//! They replace the initial styles only when they may be needed. The browser then recomputes every style, which would
+//! make a cluster that is only being watched stutter on a slow phone.
 
 use std::cell::Cell;
 
@@ -13,14 +13,14 @@ use crate::browser::page;
 
 const FIRST: &str = "#kvorum-first-styles";
 const ALL: &str = ".kvorum-styles";
-/// Those of them that have not arrived.
+/// Selects the style sheets that are not loaded yet.
 const MISSING: &str = ".kvorum-styles:not([data-loaded])";
 
 thread_local! {
     static ARE_NEEDED: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Asks for them, each in a task of its own. The returned future ends when each has arrived or has failed to.
+/// Requests the style sheets, each in its own task. The returned future resolves when all have loaded or failed.
 pub(super) async fn ask() -> impl Future<Output = Result<(), JsValue>> {
     let mut loading = Vec::new();
     for link in page::find_all(MISSING) {
@@ -48,7 +48,7 @@ pub(super) async fn ask() -> impl Future<Output = Result<(), JsValue>> {
     }
 }
 
-/// Applies them now, or as soon as they have arrived.
+/// Applies the style sheets now, or as soon as they are loaded.
 pub fn need() {
     if !ARE_NEEDED.replace(true) {
         apply_if_due();

@@ -1,5 +1,5 @@
-//! The page's access to the browser: address, storage, settings, focus, frames, tones, files to save, the
-//! release as it is kept for when there is no network.
+//! The page's access to the browser: address, storage, preferences, focus, frames, tones, downloads, workers and the
+//! offline cache.
 
 pub mod building;
 pub mod connection;

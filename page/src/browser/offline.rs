@@ -1,15 +1,15 @@
-//! The release as the browser keeps it, so that the page opens without a network, and its next version.
+//! Caches the release so that the page opens without a network, and detects its next version.
 //!
-//! The files are kept by a service worker (`assets/service-worker.js`). Where there can be none (plain http in a local
-//! network, a browser that keeps nothing), the page needs its host, and nothing else is different. A page that a hub or
-//! `trunk serve` answers for is not kept: there, what lies at the address changes with what is behind it.
+//! A service worker (`assets/service-worker.js`) caches the files. Where there can be none (plain http in a local
+//! network, a browser without storage), the page needs its host but works the same. A page that a hub or `trunk serve`
+//! serves is not cached, because the content at its address depends on the server that is running.
 //!
 //! # Design
 //!
 //! Each build has its own cache, which is complete before any file of it is used. The next build waits, and the page
 //! offers it, but not during a lesson, a challenge, the tour or a class, nor on a projector. All files except the page
 //! itself are named by their content, so a tab with an earlier build still finds its own files. A damaged or missing
-//! file comes from the network. A release is kept only after a first visit has lasted a while, so that the download
+//! file comes from the network. A release is cached only after a first visit has lasted a while, so that the download
 //! never competes with the page itself.
 
 use std::cell::{Cell, RefCell};
@@ -28,17 +28,17 @@ use crate::browser::page::Behind;
 
 const SCRIPT: &str = "./service-worker.js";
 
-/// What the service worker is told when it is to take the place of the one before it.
+/// The message that makes a waiting service worker replace the active one.
 const TAKE_OVER: &str = "take over";
 
-/// How long a first visit lasts before the release is kept, in milliseconds: the page itself comes first, and who
-/// only glances at it needs no copy.
+/// How long a first visit lasts before the release is cached: the page itself loads first, and a brief visit needs no
+/// copy.
 const FIRST_MS: u32 = 20_000;
 
-/// How often a page that stays open looks for the next version, in milliseconds. A browser looks when a page is opened.
+/// How often an open page checks for a new version. The browser itself checks when a page is opened.
 const LOOK_MS: u32 = 3_600_000;
 
-/// After how long the page is loaded again although the next version has not taken over, in milliseconds.
+/// How long to wait for the new version to take over before reloading anyway.
 const PATIENCE_MS: u32 = 5_000;
 
 thread_local! {
@@ -46,7 +46,7 @@ thread_local! {
     static HAS_NEW: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Keeps the release, if it is one and that is possible. `changed` is called when a new version is here.
+/// Caches the page if it is a release and the browser allows it. Calls `changed` when a new version is ready.
 #[inline(never)]
 pub fn begin(changed: Callback<()>) {
     spawn_local(async move {
@@ -54,12 +54,12 @@ pub fn begin(changed: Callback<()>) {
         let build = page::release_build().filter(|_| page::behind() == Behind::Nothing);
         let Some((build, container)) = build.zip(container()) else { return };
         TimeoutFuture::new(if container.controller().is_some() { 0 } else { FIRST_MS }).await;
-        // Where it is refused, the page goes on needing its host.
+        // If the browser refuses, the page just keeps needing its host.
         let _ = keep(&container, &build, changed).await;
     });
 }
 
-/// Keeps the engine and the editor for programs too, as soon as the release is kept.
+/// Also caches the JavaScript engine and the editor, as soon as the release is cached.
 #[inline(never)]
 pub fn keep_code() {
     let Some(ready) = container().and_then(|container| container.ready().ok()) else { return };
@@ -71,20 +71,20 @@ pub fn keep_code() {
     });
 }
 
-/// Whether a new version is here that the user has not put off.
+/// Whether a new version is ready that the user has not postponed.
 pub fn has_new_version() -> bool {
     HAS_NEW.get()
 }
 
-/// The user goes on with this version.
+/// Postpones the new version.
 pub fn put_off() {
     HAS_NEW.set(false);
 }
 
-/// Loads the page again, in its new version.
+/// Reloads the page into its new version.
 pub fn take_new_version() {
     let waiting = REGISTRATION.with_borrow(|registration| registration.as_ref()?.waiting());
-    // Without one, another tab has taken it already.
+    // If no service worker is waiting, another tab has already activated it.
     let Some((waiting, container)) = waiting.zip(container()) else { return reload() };
     EventListener::once(&container, "controllerchange", |_| reload()).forget();
     // A text can always be sent.
@@ -97,7 +97,7 @@ fn reload() {
     let _ = page::window().map(|window| window.location().reload());
 }
 
-/// What keeps pages in this browser: absent without a secure context, and refused to some frames.
+/// The service worker API: absent without a secure context, and denied to some frames.
 fn container() -> Option<ServiceWorkerContainer> {
     let navigator = page::window()?.navigator();
     Reflect::get(&navigator, &"serviceWorker".into()).ok()?.dyn_into().ok()
@@ -111,7 +111,7 @@ async fn keep(
     let registered = JsFuture::from(container.register(SCRIPT)).await?;
     let registration: ServiceWorkerRegistration = registered.dyn_into()?;
     if let Some(controller) = container.controller() {
-        // It forgets earlier builds once they are not needed.
+        // Tell the service worker this tab's build, so that it can delete earlier builds that are no longer needed.
         controller.post_message(&build.into())?;
     }
     REGISTRATION.set(Some(registration.clone()));
@@ -124,7 +124,7 @@ async fn keep(
         let looked = registration.update();
         spawn_local(async move {
             if let Ok(looked) = looked {
-                // Without a network there is nothing new.
+                // The check fails without a network; ignore that.
                 let _ = JsFuture::from(looked).await;
             }
         });
@@ -133,7 +133,7 @@ async fn keep(
     Ok(())
 }
 
-/// Tells of the version that is being fetched once it is complete.
+/// Reports the version that is being installed once it is complete.
 fn follow_installing(registration: &ServiceWorkerRegistration, changed: &Callback<()>) {
     let Some(installing) = registration.installing() else { return };
     let (registration, changed) = (registration.clone(), changed.clone());
@@ -143,7 +143,7 @@ fn follow_installing(registration: &ServiceWorkerRegistration, changed: &Callbac
     .forget();
 }
 
-/// A version waits only behind one that shows this page.
+/// Reports a waiting service worker as a new version, but only if another one controls this page.
 fn tell_if_waiting(registration: &ServiceWorkerRegistration, changed: &Callback<()>) {
     let is_kept = container().is_some_and(|container| container.controller().is_some());
     if is_kept && registration.waiting().is_some() {

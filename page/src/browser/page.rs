@@ -1,7 +1,7 @@
-//! Functions of the browser that the page uses, apart from drawing: time, address, memory, focus.
+//! Wrappers for the browser APIs that the page uses, apart from drawing: time, address, storage, focus.
 //!
-//! Every answer may be missing (no storage in a private window, no window in a worker); then there is
-//! a plain default and nothing fails.
+//! Any API may be missing (no storage in a private window, no window in a worker). The wrapper then returns a default
+//! and does not fail.
 
 use std::cell::RefCell;
 
@@ -25,7 +25,7 @@ pub fn window() -> Option<Window> {
     if cfg!(target_arch = "wasm32") { web_sys::window() } else { None }
 }
 
-/// Whether the address asks for something of its own: such a page is no place for an offer.
+/// Whether the address asks for specific content. Such a page does not offer the tour.
 pub fn is_asked_for() -> bool {
     let query = query();
     link().is_some()
@@ -35,17 +35,17 @@ pub fn is_asked_for() -> bool {
             .any(|name| has_parameter(&query, name))
 }
 
-/// The beginning that the address of this page asks for.
+/// The initial cluster and speed that the address asks for.
 pub fn beginning_here() -> Beginning {
     Beginning::asked_for(&query(), draw_seed)
 }
 
-/// A new seed: short enough to say aloud.
+/// A random seed that is short enough to say aloud.
 pub fn draw_seed() -> u64 {
     getrandom::u32().map_or(1, |seed| u64::from(seed % 1_000_000))
 }
 
-/// A name that nobody else has drawn.
+/// A random, unique id.
 pub fn draw_id() -> String {
     format!("{:016x}", getrandom::u64().unwrap_or_else(|_| now().to_bits()))
 }
@@ -56,12 +56,12 @@ pub fn link() -> Option<String> {
     (hash.contains(MARK) || hash.contains(TRACE_MARK)).then_some(hash)
 }
 
-/// The same, if it is a link to a trace.
+/// The link in the address, if it is a link to a trace.
 pub fn trace_link() -> Option<String> {
     link().filter(|link| link.contains(TRACE_MARK))
 }
 
-/// Whether this page was reloaded, or is here by *Back* or *Forward*: not by a link or its address.
+/// Whether this page was opened by a reload, *Back* or *Forward*, rather than by a link or its address.
 pub fn is_loaded_again() -> bool {
     let performance = window().and_then(|window| window.performance());
     let entries = performance.map(|it| it.get_entries_by_type("navigation"));
@@ -72,21 +72,21 @@ pub fn is_loaded_again() -> bool {
 /// The link to an assignment or an answer in the address of this page, if there is one.
 pub fn homework_link() -> Option<String> {
     let hash = window()?.location().hash().ok()?;
-    // A first visit has none, and must not wait for the part of the program that reads it.
+    // Check cheaply first: a first visit has no such link, and must not wait for the parser in the deferred module.
     let may_have = ["assignment", "answer"].iter().any(|name| hash.contains(name));
     may_have.then(|| homework_in(&hash)).flatten()
 }
 
-/// Opens the fragment of a link as if it was put into the address: who listens to that opens it.
+/// Puts a link's fragment into the address, where the `hashchange` listener opens it.
 pub fn open_here(fragment: &str) {
     if let Some(window) = window() {
-        // The same fragment once more would be no change. An address can always have another fragment.
+        // Clear it first, since setting the same fragment again fires no event. Neither call can fail.
         let _ = window.location().set_hash("");
         let _ = window.location().set_hash(fragment);
     }
 }
 
-/// Names the window after what it shows; empty for nothing of its own.
+/// Sets the window's title. An empty title leaves only "Kvorum".
 pub fn name_window(title: &str) {
     let name = if title.is_empty() { "Kvorum".to_string() } else { format!("{title} · Kvorum") };
     if let Some(document) = window().and_then(|window| window.document()) {
@@ -119,12 +119,12 @@ pub fn address() -> String {
     part(web_sys::Location::origin) + &part(web_sys::Location::pathname)
 }
 
-/// What answers behind this page.
+/// The kind of server that serves this page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Behind {
     /// A static host.
     Nothing,
-    /// A hub on this machine, whose live run any page can play.
+    /// A hub on this machine, whose live run any page can host.
     Hub,
     /// A hub with a class.
     Class,
@@ -132,7 +132,7 @@ pub enum Behind {
     Etcd,
 }
 
-/// What whoever serves this page says of it. Where it says nothing, no hub is asked for.
+/// Reads the kind of server from the meta element that a hub adds. Without that element, the page contacts no hub.
 pub fn behind() -> Behind {
     match () {
         () if has("meta[name=kvorum-hub][content=here]") => Behind::Hub,
@@ -142,12 +142,12 @@ pub fn behind() -> Behind {
     }
 }
 
-/// Which build of a release this page is; `None` under `trunk serve`.
+/// The id of the release's build; `None` under `trunk serve`.
 pub fn release_build() -> Option<String> {
     find("meta[name=kvorum-build]")?.get_attribute("content")
 }
 
-/// Takes what follows `name` in the fragment out of the address, so that it is seen and kept nowhere.
+/// If the fragment starts with `name`, returns the rest and removes the fragment from the address and the history.
 pub fn take_fragment(name: &str) -> Option<String> {
     let window = window()?;
     let hash = window.location().hash().ok()?;
@@ -158,7 +158,7 @@ pub fn take_fragment(name: &str) -> Option<String> {
     Some(value)
 }
 
-/// Opens this page in another window, with this query. Returns whether the browser lets it.
+/// Opens this page in another window, with this query. Returns whether the browser allowed it.
 pub fn open_window(query: &str) -> bool {
     let address = format!("{}{query}", address());
     let opened = window().map(|window| {
@@ -171,48 +171,46 @@ pub fn open_window(query: &str) -> bool {
     matches!(opened, Some(Ok(Some(_))))
 }
 
-/// What this tab has remembered, also over a reload.
+/// Reads a value from the tab's session storage, which survives a reload.
 pub fn recall(name: &str) -> Option<String> {
     window()?.session_storage().ok()??.get_item(name).ok()?
 }
 
-/// Remembers something in this tab, where that is possible.
+/// Writes a value to the tab's session storage, if possible.
 pub fn remember(name: &str, value: &str) {
     let storage = window().and_then(|window| window.session_storage().ok().flatten());
     if let Some(storage) = storage {
-        // A full or forbidden storage only means that it is forgotten.
+        // If the storage is full or blocked, the value is just lost.
         let _ = storage.set_item(name, value);
     }
 }
 
-/// Forgets it again.
+/// Removes a value from the tab's session storage.
 pub fn forget(name: &str) {
     let storage = window().and_then(|window| window.session_storage().ok().flatten());
     if let Some(storage) = storage {
-        // A storage that can't be reached has nothing to forget.
+        // An inaccessible storage has nothing to remove.
         let _ = storage.remove_item(name);
     }
 }
 
-/// What the browser keeps for this page; `None` where it keeps nothing, as when the user blocks it. (`gloo-storage` panics
-/// then.)
+/// Returns `None` if there is no local storage, as when the user blocks it. (`gloo-storage` panics then.)
 fn local_storage() -> Option<web_sys::Storage> {
     window()?.local_storage().ok().flatten()
 }
 
-/// What this browser was told to keep under a name.
+/// Reads a value from local storage.
 pub fn kept(name: &str) -> Option<String> {
     local_storage()?.get_item(name).ok()?
 }
 
-/// Keeps something in this browser, where that is possible. Returns whether it was: a full or forbidden storage only
-/// means that it is forgotten.
+/// Writes a value to local storage. Returns `false` if the storage is full or blocked.
 pub fn keep(name: &str, value: &str) -> bool {
     local_storage().is_some_and(|storage| storage.set_item(name, value).is_ok())
 }
 
-/// Whether this is the first visit, as far as the browser remembers; the next call says no. Where the browser remembers
-/// nothing, no visit is the first, so that nobody is asked twice. Without a browser, the page is rendered for a first visit.
+/// Records the visit, and returns whether it is the first. Without storage no visit is the first, so that nobody gets
+/// the same offer twice. Without a browser every visit is the first.
 pub fn is_first_visit() -> bool {
     const MEMORY: &str = "kvorum-visited";
     let Some(storage) = local_storage() else { return cfg!(not(target_arch = "wasm32")) };
@@ -220,13 +218,13 @@ pub fn is_first_visit() -> bool {
     is_first && storage.set_item(MEMORY, "yes").is_ok()
 }
 
-/// Milliseconds since the page began.
+/// Milliseconds since the page was opened.
 pub fn now() -> f64 {
     let performance = window().and_then(|window| window.performance());
     performance.map_or(0.0, |performance| performance.now())
 }
 
-/// How many cores the machine has, as far as the browser tells.
+/// The number of cores that the browser reports.
 pub fn cores() -> u32 {
     let navigator = window().map(|window| window.navigator());
     // A small whole number.
@@ -239,29 +237,29 @@ pub fn is_hidden() -> bool {
     document.is_some_and(|document| document.visibility_state() == VisibilityState::Hidden)
 }
 
-/// Ends the task that is running, so that the browser can draw and answer input before the work goes on. A hidden page
-/// goes on at once: nobody waits for it, and its timers may take a second.
+/// Yields to the browser, so that it can paint and handle input. A hidden page continues at once: nobody waits for it,
+/// and its timers may take a second.
 pub async fn next_task() {
     if !is_hidden() {
         TimeoutFuture::new(0).await;
     }
 }
 
-/// Does this in a task of its own. Unlike [`next_task`] it needs no future, whose cost would count in every frame.
+/// Runs `does` in a new task. Unlike [`next_task`] it needs no future, whose cost would count in every frame.
 pub fn in_next_task(does: impl FnOnce() + 'static) {
     if let Some(window) = window() {
-        // The closure frees itself when it is called. A function is never refused.
+        // The closure frees itself when it is called. `setTimeout` accepts any function.
         let _ = window.set_timeout_with_callback(Closure::once_into_js(does).unchecked_ref());
     }
 }
 
-/// Has the browser compute styles and layout now, and not in the next frame.
+/// Forces the browser to compute styles and layout now instead of in the next frame.
 pub fn lay_out() {
-    // It does so to answer.
+    // Reading a width forces the layout.
     let _ = window().and_then(|window| Some(window.document()?.body()?.client_width()));
 }
 
-/// Whether a query about the screen and the system holds.
+/// Whether a CSS media query matches.
 pub fn media_matches(query: &str) -> bool {
     let list = window().and_then(|window| window.match_media(query).ok().flatten());
     list.is_some_and(|list| list.matches())
@@ -273,8 +271,8 @@ pub fn width() -> f64 {
     width.and_then(|width| width.as_f64()).unwrap_or_default()
 }
 
-/// Where a pointer is, from the corner of an element that has no border, in the units of its layout: on a
-/// projector all of it is drawn larger.
+/// The pointer's position relative to the corner of a borderless element, in layout units, which differ from CSS pixels
+/// when the page is zoomed for a projector.
 pub fn place(element: &Element, event: &MouseEvent) -> (f64, f64) {
     let frame = element.get_bounding_client_rect();
     let zoom = frame.width() / f64::from(element.client_width()).max(1.0);
@@ -282,20 +280,18 @@ pub fn place(element: &Element, event: &MouseEvent) -> (f64, f64) {
     ((x - frame.left()) / zoom, (y - frame.top()) / zoom)
 }
 
-/// How large the element under a pointer is that listens to it, and where on it the pointer is, both as in
-/// [`place`].
+/// The size of the event's target and the pointer's position on it, both in the units of [`place`].
 pub fn spot(event: &MouseEvent) -> Option<((f64, f64), (f64, f64))> {
     let element = event.target()?.dyn_into::<Element>().ok()?;
     let size = (f64::from(element.client_width()), f64::from(element.client_height()));
     Some((size, place(&element, event)))
 }
 
-/// Moves the keyboard's focus to the first element that a selector finds. What is in a field is then
-/// replaced by what is typed, as after a Tab.
+/// Focuses the first element that matches a selector. The text of an input is selected, as after a Tab.
 pub fn focus(selector: &str) {
     if let Some(element) = find(selector).and_then(|element| element.dyn_into::<HtmlElement>().ok())
     {
-        // An element that can't have the focus keeps it where it is.
+        // If the element is not focusable, the focus stays where it is.
         let _ = element.focus();
         if let Some(field) = element.dyn_ref::<HtmlInputElement>() {
             field.select();
@@ -312,7 +308,7 @@ pub fn focused() -> Option<HtmlElement> {
 /// Gives the focus back to an element, or to the stage if that element is gone or can't have the focus.
 pub fn give_back(had_it: Option<HtmlElement>) {
     let is_back = had_it.is_some_and(|element| {
-        // An element that can't have the focus leaves it where it is.
+        // If the element is not focusable, the focus stays where it is.
         let _ = element.focus();
         focused().as_ref() == Some(&element)
     });
@@ -322,7 +318,7 @@ pub fn give_back(had_it: Option<HtmlElement>) {
     was_moved();
 }
 
-/// The page itself has moved the focus: whoever wishes for it still does.
+/// Records that the page, not the user, has moved the focus, so that a pending [`focus_soon`] is not canceled.
 pub fn was_moved() {
     WISH.with_borrow_mut(|wish| wish.had_it = focused());
 }
@@ -337,11 +333,11 @@ pub fn focus_in_dialog() -> bool {
     is_open
 }
 
-/// A wish for the focus on an element that is not there yet.
+/// A pending request to focus an element that is not rendered yet.
 #[derive(Default)]
 struct Wish {
     number: u32,
-    /// The element that had the focus then. Where another one has it later, the user has moved it.
+    /// The element that had the focus at the time of the request. If another one has it later, the user has moved it.
     had_it: Option<HtmlElement>,
 }
 
@@ -349,8 +345,8 @@ thread_local! {
     static WISH: RefCell<Wish> = RefCell::default();
 }
 
-/// Moves the focus to an element that is about to be rendered, as soon as it is there: on a slow machine that takes
-/// more than one frame. A newer wish replaces an older one, and who moves the focus in the meantime keeps it.
+/// Focuses an element as soon as it is rendered, which takes several frames on a slow machine. The request is canceled
+/// by a newer one, or if the user moves the focus meanwhile.
 pub fn focus_soon(selector: impl Into<String>) {
     const MOST_FRAMES: u32 = 120;
 
@@ -381,12 +377,12 @@ pub fn focus_soon(selector: impl Into<String>) {
     });
 }
 
-/// Scrolls to the beginning of what a selector finds.
+/// Scrolls to the top of the element that matches a selector.
 pub fn show(selector: &str) {
     find(selector).into_iter().for_each(|element| element.scroll_into_view_with_bool(true));
 }
 
-/// Scrolls to the end of what a selector finds, where that is not seen as it is rendered next.
+/// Scrolls to the bottom of the element that matches a selector, after the next render.
 pub fn show_soon(selector: &'static str) {
     let show = move || {
         find(selector).into_iter().for_each(|element| element.scroll_into_view_with_bool(false));
@@ -397,21 +393,21 @@ pub fn show_soon(selector: &'static str) {
 /// Closes the popover with this id.
 pub fn close_popover(id: &str) {
     let popover = find(&format!("#{id}")).and_then(|found| found.dyn_into::<HtmlElement>().ok());
-    // One that is closed stays so.
+    // Ignore the error for a popover that is already closed.
     popover.into_iter().for_each(|popover| drop(popover.hide_popover()));
 }
 
-/// Whether there is such an element.
+/// Whether an element matches the selector.
 pub fn has(selector: &str) -> bool {
     find(selector).is_some()
 }
 
-/// Whether there is such an element, and it is drawn.
+/// Whether the element that matches the selector exists and is displayed.
 pub fn is_seen(selector: &str) -> bool {
     find(selector).is_some_and(|element| element.get_client_rects().length() > 0)
 }
 
-/// Moves the focus to the next button inside of what a selector finds, or to the one before.
+/// Focuses the next or the previous enabled button inside the element that matches `within`.
 pub fn focus_next(within: &str, forward: bool) {
     let active = window().and_then(|window| window.document()?.active_element());
     let buttons = find_all(&format!("{within} button:enabled"));
@@ -423,12 +419,12 @@ pub fn focus_next(within: &str, forward: bool) {
     };
     let button = next.checked_rem(buttons.len()).and_then(|next| buttons.get(next));
     if let Some(button) = button.and_then(JsCast::dyn_ref::<HtmlElement>) {
-        // An element that can't have the focus keeps it where it is.
+        // If the element is not focusable, the focus stays where it is.
         let _ = button.focus();
     }
 }
 
-/// The text node of an element that has nothing else in it. Writing to it costs less than replacing it.
+/// Replaces an element's content with one text node, and returns it. Writing to that node costs less than replacing it.
 pub fn text_of(document: &Document, id: &str) -> Option<Node> {
     let element = document.get_element_by_id(id)?;
     element.set_text_content(Some(" "));

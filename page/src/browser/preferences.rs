@@ -1,20 +1,19 @@
 //! The settings that a user chooses once for every visit: colors, motion, size, speed, sounds.
 //!
-//! While the page is open, each choice is an attribute of the document, where the styles find it. The browser
-//! keeps it for the next visit, where it keeps anything. No link has any of it.
+//! While the page is open, each choice is an attribute of the root element, where CSS reads it. Local storage saves it
+//! for the next visit, if possible. Links contain no preferences.
 
 use web_sys::Element;
 
 use crate::browser::page;
 
-/// Something to choose.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Preference {
     attribute: &'static str,
-    /// Where the browser keeps it.
+    /// The key in local storage.
     memory: &'static str,
     pub title: &'static str,
-    /// Each as in the attribute, and as it is called. The first is the one where nothing was chosen.
+    /// Pairs of attribute value and label. The first is the default.
     pub choices: &'static [(&'static str, &'static str)],
 }
 
@@ -57,20 +56,20 @@ pub const SOUNDS: Preference = Preference {
 pub const ALL: [&Preference; 5] = [&THEME, &MOTION, &SIZE, &SPEED, &SOUNDS];
 
 impl Preference {
-    /// What is chosen, as in the attribute.
+    /// The attribute value of the current choice.
     pub fn get(&self) -> &'static str {
         let value = root().and_then(|root| root.get_attribute(self.attribute));
         self.known(value.as_deref())
     }
 
-    /// Chooses, and returns whether the browser keeps it for the next visit.
+    /// Applies a choice, and returns whether it was saved for the next visit.
     pub fn choose(&self, value: &str) -> bool {
         self.show(value);
         fit_viewport();
         page::keep(self.memory, value)
     }
 
-    /// Chooses what comes after the present choice, or the first.
+    /// Switches to the next choice, wrapping around.
     pub fn choose_next(&self) {
         let place = self.choices.iter().position(|(value, _)| *value == self.get());
         let next = place.map_or(0, |place| (place + 1) % self.choices.len());
@@ -88,7 +87,7 @@ impl Preference {
     }
 }
 
-/// Shows what was chosen at earlier visits.
+/// Applies the choices of earlier visits.
 pub fn recall() {
     for preference in ALL {
         preference.show(preference.known(page::kept(preference.memory).as_deref()));
@@ -96,8 +95,8 @@ pub fn recall() {
     fit_viewport();
 }
 
-/// On a phone a page with large letters is narrower, so that its styles fit. Where a window has a size of its own, the
-/// styles alone make it larger.
+/// On a phone, large text zooms the viewport, so that the narrower page gets the styles that fit it. On a desktop, CSS
+/// alone enlarges the page.
 fn fit_viewport() {
     let content = match SIZE.get() {
         "large" => "initial-scale=1.12",
@@ -108,7 +107,7 @@ fn fit_viewport() {
     let _ = viewport.map(|viewport| viewport.set_attribute("content", content));
 }
 
-/// Whether less is to move: as the user says here, or else to the system.
+/// Whether to reduce motion, according to the preference or else to the system's setting.
 pub fn wants_less_motion() -> bool {
     match MOTION.get() {
         "less" => true,

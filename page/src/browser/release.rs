@@ -1,19 +1,19 @@
-//! Reads the release and the commit of the page. `cargo xtask seal` writes them into the page and not into the program,
-//! which would otherwise differ for each commit.
+//! Reads the release and the commit of the page. `cargo xtask seal` writes them into the HTML and not into the
+//! WebAssembly module, which would otherwise differ for each commit.
 
 use crate::browser::page;
 
-/// A page that is served for development says nothing.
+/// Both fields are `None` in a development build.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Release {
-    /// The commit, with a `+` where files differed from it.
+    /// The commit, with a `+` if the working tree differed from it.
     pub commit: Option<String>,
-    /// The address of the licences of all that the program contains.
+    /// The URL of the licenses of everything that the page contains.
     pub licences: Option<String>,
 }
 
 impl Release {
-    /// That of this page.
+    /// Reads the release of this page.
     pub fn here() -> Self {
         let said = |selector, name| page::find(selector)?.get_attribute(name);
         Self {

@@ -1,4 +1,4 @@
-//! Tells whether the styles may have changed, as with another theme, chosen on the page or by the system.
+//! Detects that the styles may have changed, as when the user or the system switches the theme.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -11,7 +11,7 @@ use crate::browser::page;
 const MEDIA: [&str; 3] =
     ["(prefers-color-scheme: dark)", "(forced-colors: active)", "(prefers-reduced-motion: reduce)"];
 
-/// Listens to such changes for as long as it is kept; clones share it.
+/// Listens for style changes until the last clone is dropped.
 #[derive(Clone)]
 pub struct StyleChanges(Rc<Shared>);
 
@@ -33,12 +33,12 @@ impl StyleChanges {
         Self(Rc::new(Shared { is_due, _listeners: listeners }))
     }
 
-    /// Notes that the page itself has another theme.
+    /// Records a change that the page itself has made.
     pub fn note(&self) {
         self.0.is_due.set(true);
     }
 
-    /// Whether there was a change since this was asked last.
+    /// Returns whether there was a change since the last call.
     pub fn take(&self) -> bool {
         self.0.is_due.take()
     }

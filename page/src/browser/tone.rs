@@ -11,7 +11,7 @@ thread_local! {
 
 /// Plays a tone that fades away. `pitch` is in hertz, `lasts` in seconds, and `loud` is at most 1.
 pub fn play(pitch: f32, lasts: f64, loud: f32) {
-    // Where there is no sound, there is still all that is seen and read.
+    // Sound is optional; ignore errors.
     let _ = AUDIO.with_borrow_mut(|audio| sound(audio, pitch, lasts, loud));
 }
 
@@ -21,7 +21,7 @@ fn sound(
     lasts: f64,
     loud: f32,
 ) -> Result<(), JsValue> {
-    /// Silence, as a fading tone can come to it.
+    /// An exponential fade can't reach zero.
     const SILENT: f32 = 0.0001;
 
     let context = match audio.take() {
@@ -29,7 +29,7 @@ fn sound(
         None => AudioContext::new()?,
     };
     let context = audio.insert(context);
-    // One that began before the user did anything stands still until it is asked again.
+    // A context that was created before the first user gesture is suspended until it is resumed.
     let _resumed = context.resume()?;
     let (source, volume) = (context.create_oscillator()?, context.create_gain()?);
     let (now, end) = (context.current_time(), context.current_time() + lasts);

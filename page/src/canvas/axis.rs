@@ -1,4 +1,4 @@
-//! Drawing along an axis of time: what the diagrams that move with the clock have in common.
+//! Drawing along a time axis, shared by the diagrams that scroll with the clock.
 
 use kvorum::format::clock::clock_text;
 use kvorum::geometry::axis::Axis;
@@ -11,27 +11,27 @@ use web_sys::CanvasRenderingContext2d;
 use crate::canvas::palette::Palette;
 use crate::canvas::signs::{Look, draw_at};
 
-/// How wide a time is below its mark, in pixels.
+/// The width of a tick's label, in pixels.
 const TIME: f64 = 56.0;
 
 /// Draws along an axis.
 pub struct Pen<'a> {
     pub ctx: CanvasRenderingContext2d,
-    /// The device's pixels per pixel.
+    /// Device pixels per CSS pixel.
     pub ratio: f64,
     pub palette: &'a Palette,
     pub axis: Axis,
-    /// From where to where the lines of instants go, in pixels.
+    /// The top and the bottom of the vertical lines, in pixels.
     pub heights: (f64, f64),
 }
 
 impl Pen<'_> {
-    /// What is drawn next is measured in pixels of the page.
+    /// Scales the canvas, so that later calls use CSS pixels.
     pub fn begin(&self) {
         let _ = self.ctx.set_transform(self.ratio, 0.0, 0.0, self.ratio, 0.0, 0.0);
     }
 
-    /// Instants at regular distances, with their times below.
+    /// Draws evenly spaced ticks, with their times below.
     pub fn marks(&self) {
         let (ctx, axis, (top, bottom)) = (&self.ctx, self.axis, self.heights);
         ctx.set_font(&self.palette.fonts.axis);
@@ -50,7 +50,7 @@ impl Pen<'_> {
         }
     }
 
-    /// The instant that is shown, and the one that is pointed at.
+    /// Draws lines at the current instant and at the one under the pointer.
     pub fn instants(&self, pointed: Option<Time>) {
         let (ctx, axis, (top, bottom)) = (&self.ctx, self.axis, self.heights);
         let now = axis.x(axis.now);
@@ -66,7 +66,7 @@ impl Pen<'_> {
         let _ = ctx.fill_text(&clock_text(at), x, top - 10.0);
     }
 
-    /// Draws what does not reach beyond the left of the axis.
+    /// Runs `draw`, clipped at the left end of the axis.
     pub fn within(&self, draw: impl FnOnce()) {
         self.ctx.save();
         self.ctx.begin_path();
@@ -76,20 +76,20 @@ impl Pen<'_> {
         self.ctx.restore();
     }
 
-    /// Lines are dashed from here on; with no lengths they are whole.
+    /// Sets the dash pattern of later lines. An empty pattern makes them solid.
     pub fn dashes(&self, lengths: &[f64]) {
         let lengths: js_sys::Array = lengths.iter().copied().map(JsValue::from).collect();
-        // Only what is no list of numbers is refused.
+        // A list of numbers is never refused.
         let _ = self.ctx.set_line_dash(&lengths);
     }
 
-    /// A sign with its middle there, on a thing of this term.
+    /// Draws a sign centered on `at`, in the color of this term.
     pub fn sign(&self, sign: Sign, term: u64, at: Point, scale: f64) {
         let look = Look { palette: self.palette, term, label: "" };
         draw_at(&self.ctx, self.ratio, sign, (at, scale), &look);
     }
 
-    /// A straight line.
+    /// Draws a straight line.
     pub fn stroke(&self, [x1, y1, x2, y2]: [f64; 4], color: &str, width: f64, alpha: f64) {
         let ctx = &self.ctx;
         ctx.set_global_alpha(alpha);

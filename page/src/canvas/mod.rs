@@ -1,4 +1,4 @@
-//! How things are drawn on a canvas: signs, sprites, colours, the axis of time.
+//! Canvas drawing: signs, sprites, colors and the time axis.
 
 pub mod axis;
 pub mod palette;

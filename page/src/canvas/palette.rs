@@ -1,7 +1,7 @@
-//! The colours and the type of the styles, for what is drawn on a canvas.
+//! Reads the colors and fonts of the style sheets, for drawing on a canvas.
 //!
-//! Only the style sheets name colours and typefaces. For each colour there is a hidden element with it as its text
-//! colour, and the browser says which colour that is in the current theme.
+//! Only the style sheets define colors and typefaces. Each color has a hidden element (a *probe*) that uses it as its
+//! text color, and the probe's computed style gives the value in the current theme.
 
 use wasm_bindgen::JsCast;
 use web_sys::{CssStyleDeclaration, Document, Element, HtmlElement};
@@ -11,51 +11,49 @@ use kvorum::geometry::signs::Color;
 
 use crate::browser::page;
 
-/// Colours as the canvas takes them.
+/// Resolved colors and fonts, in the canvas's syntax.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Palette {
-    /// Of no term, and of those that take turns.
+    /// The color for term 0, then the colors that the other terms cycle through.
     terms: Vec<String>,
-    /// As [`Color::ALL`] has them.
+    /// In the order of [`Color::ALL`].
     colors: Vec<String>,
     pub fonts: Fonts,
 }
 
-/// Type as the canvas takes it.
+/// Fonts in the canvas's syntax.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Fonts {
     /// On a message.
     pub label: String,
-    /// At the marks of the timeline.
+    /// At the ticks of the timeline.
     pub ticks: String,
     /// On a term of the timeline.
     pub term: String,
-    /// At the marks of a diagram.
+    /// At the ticks of a diagram.
     pub axis: String,
-    /// In front of a line of a diagram.
+    /// For the label of a diagram's row.
     pub name: String,
 }
 
 impl Palette {
-    /// The colour of a term.
     pub fn term(&self, term: u64) -> &str {
         let turn = term.checked_sub(1).map_or(0, |term| term % TERM_HUES + 1);
-        // One of the nine that there are.
+        // At most `TERM_HUES`, so the cast is lossless.
         self.terms.get(turn as usize).map_or("", String::as_str)
     }
 
-    /// A color of the styles.
     pub fn get(&self, color: Color) -> &str {
         self.colors.get(color as usize).map_or("", String::as_str)
     }
 
-    /// A color of a sign, on a thing of this term.
+    /// Resolves a sign's color: `Color::Own` is the color of `term`.
     pub fn of_sign(&self, color: Color, term: u64) -> &str {
         if color == Color::Own { self.term(term) } else { self.get(color) }
     }
 }
 
-/// Reads colours from the page.
+/// Hidden elements whose computed styles give the colors.
 pub struct Probes {
     terms: Vec<HtmlElement>,
     colors: Vec<HtmlElement>,
@@ -67,7 +65,7 @@ impl Probes {
         let home = document.create_element("div").ok()?;
         home.set_attribute("hidden", "").ok()?;
         home.set_attribute("aria-hidden", "true").ok()?;
-        // Where the system has few colours the tokens name them; text would have only one.
+        // In forced-colors mode the CSS variables name system colors; without this, all probes would get the same one.
         home.set_attribute("style", "forced-color-adjust:none").ok()?;
         document.body()?.append_child(&home).ok()?;
         let probe = |css: &str| probe(document, &home, css);
@@ -77,7 +75,7 @@ impl Probes {
         Some(Self { terms, colors })
     }
 
-    /// The colours of the moment.
+    /// Reads the colors and fonts of the current theme.
     pub fn read(&self) -> Palette {
         let read = |probes: &[HtmlElement]| probes.iter().map(color).collect();
         Palette { terms: read(&self.terms), colors: read(&self.colors), fonts: self.fonts() }
@@ -87,7 +85,7 @@ impl Probes {
         let style = self.colors.first().and_then(style);
         let family = |name: &str| {
             let family = style.as_ref().and_then(|style| style.get_property_value(name).ok());
-            // If the styles do not name a colour, the browser chooses one.
+            // If the styles name no font family, use the browser's.
             family.filter(|family| !family.is_empty()).unwrap_or_else(|| "sans-serif".to_string())
         };
         let (sans, mono) = (family("--sans"), family("--mono"));

@@ -1,5 +1,4 @@
-//! A canvas that is drawn on only where it is to show something else than before: a page on which nothing moves gives
-//! the browser nothing to do.
+//! A canvas that is redrawn only when its content changes, so that a still page costs the browser nothing.
 
 use std::rc::Rc;
 
@@ -8,17 +7,17 @@ use web_sys::{CanvasRenderingContext2d, Document};
 use crate::canvas::palette::Palette;
 use crate::canvas::surface::Surface;
 
-/// A canvas and what it shows: `K` is all that the picture hangs on, beside its size and colours.
+/// A canvas with the key of its content: `K` is everything that the picture depends on, apart from size and colors.
 pub struct Picture<K> {
-    /// The name of the canvas.
+    /// The id of the canvas element.
     id: &'static str,
     surface: Surface,
-    /// The most device pixels per pixel.
+    /// The maximum ratio of device pixels to CSS pixels.
     finest: f64,
     shows: Option<Shown<K>>,
 }
 
-/// In pixels of the page, with the device's pixels for each.
+/// Width and height in CSS pixels, and the device pixel ratio.
 type Size = (f64, f64, f64);
 
 struct Shown<K> {
@@ -28,7 +27,7 @@ struct Shown<K> {
 }
 
 impl<K: PartialEq> Picture<K> {
-    /// For the canvas with this name, which may come and go.
+    /// For the canvas element with this id, which may come and go.
     pub fn new(id: &'static str) -> Self {
         Self { id, surface: Surface::default(), finest: 3.0, shows: None }
     }
@@ -38,8 +37,8 @@ impl<K: PartialEq> Picture<K> {
         Self { finest: 2.0, ..Self::new(id) }
     }
 
-    /// Returns the empty canvas and the device's pixels per pixel, if the `wanted` picture is not on it yet. Returns
-    /// `None` if it is, or if the page has no such canvas.
+    /// Clears the canvas and returns it with the device pixel ratio, unless it already shows the `wanted` picture.
+    /// Returns `None` if it does, or if the page has no such canvas.
     pub fn begin(
         &mut self,
         document: &Document,
@@ -60,7 +59,7 @@ impl<K: PartialEq> Picture<K> {
         Some(begun)
     }
 
-    /// Its size in pixels of the page, as it was begun last.
+    /// The size in CSS pixels at the last redraw.
     pub fn size(&self) -> (f64, f64) {
         self.surface.size()
     }

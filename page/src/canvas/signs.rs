@@ -1,4 +1,4 @@
-//! Signs on a canvas: what the table in `geometry/signs.rs` says, as `Path2D`.
+//! Draws the signs of the table in `geometry/signs.rs` on a canvas, as `Path2D`.
 
 use std::cell::RefCell;
 use std::f64::consts::TAU;
@@ -13,7 +13,7 @@ use web_sys::{CanvasRenderingContext2d, Path2d};
 use crate::canvas::palette::Palette;
 use crate::canvas::surface::place;
 
-/// The properties of a thing that its sign shows.
+/// The colors and the label with which a sign is drawn.
 #[derive(Clone, Copy)]
 pub struct Look<'a> {
     pub palette: &'a Palette,
@@ -22,14 +22,14 @@ pub struct Look<'a> {
 }
 
 impl<'a> Look<'a> {
-    /// Of a mark, which has no term and no label.
+    /// The style of a mark, which has no term and no label.
     pub fn of_mark(palette: &'a Palette) -> Self {
         Self { palette, term: 0, label: "" }
     }
 }
 
 thread_local! {
-    /// The paths that were drawn so far, by their text in the table and the length of the label that they have room for.
+    /// A cache of paths, by their text in the table and the length of the label that they have room for.
     static PATHS: RefCell<SortedMap<(&'static str, usize), Path2d>> =
         const { RefCell::new(SortedMap::new()) };
 }
@@ -41,7 +41,7 @@ pub fn draw(ctx: &CanvasRenderingContext2d, sign: Sign, look: &Look<'_>) {
             let (data, ..) = part.drawn();
             let key = (data, look.label.len());
             if !paths.contains_key(&key) {
-                // Every browser with a canvas makes one of any text.
+                // Browsers accept any string as a path.
                 let path = Path2d::new_with_path_string(&signs::path(data, look.label));
                 paths.extend(path.ok().map(|path| (key, path)));
             }
@@ -59,7 +59,7 @@ pub fn draw(ctx: &CanvasRenderingContext2d, sign: Sign, look: &Look<'_>) {
     }
 }
 
-/// Draws a sign there, on a canvas with so many of the device's pixels per pixel, and leaves the canvas as it was.
+/// Draws a sign centered on a point, and restores the canvas's state. `ratio` is the device pixel ratio.
 pub fn draw_at(
     ctx: &CanvasRenderingContext2d,
     ratio: f64,
@@ -73,7 +73,7 @@ pub fn draw_at(
     ctx.restore();
 }
 
-/// Draws the same sign at many places, each part of it at once, and leaves the canvas as it was.
+/// Draws the same sign at many points, with one path for each of its parts, and restores the canvas's state.
 pub fn draw_crowd(
     ctx: &CanvasRenderingContext2d,
     sign: Sign,
@@ -110,7 +110,7 @@ fn paint(ctx: &CanvasRenderingContext2d, part: Part, path: &Path2d, look: &Look<
 pub fn burst(ctx: &CanvasRenderingContext2d, palette: &Palette, age: f64) {
     ctx.set_global_alpha(1.0 - age);
     draw(ctx, signs::mark(MarkKind::Fault), &Look::of_mark(palette));
-    // The rays are lines as those of the cross.
+    // The rays reuse the stroke style of the cross.
     ctx.begin_path();
     for ray in 0..8 {
         let (sin, cos) = (f64::from(ray) * TAU / 8.0).sin_cos();

@@ -1,7 +1,7 @@
-//! Messages as sprites: each look is drawn once, and then copied to each message that has it.
+//! Sprites for messages: each distinct sign is drawn once, and then copied for every message that has it.
 //!
-//! Drawing a sign needs some twenty calls of the canvas, many of which name a color as text. Copying a sprite needs one.
-//! Hundreds of messages can be in flight, and they have only a few looks.
+//! Drawing a sign takes some twenty canvas calls, many of which parse a color. Copying a sprite takes one. Hundreds of
+//! messages can be in flight, but they have only a few distinct signs.
 
 use kvorum::geometry::message_path::Point;
 use kvorum::geometry::signs::{Sign, half_size, of as sign_of};
@@ -15,11 +15,11 @@ use crate::canvas::signs;
 use crate::canvas::signs::Look;
 use crate::canvas::surface::place;
 
-/// The sprites of one set of colours in one size.
+/// The sprites of one palette at one scale.
 #[derive(Default)]
 pub struct SpriteCache {
     scale: f64,
-    /// By shape, colour and size, and by what is written on it.
+    /// By shape, color and size, and then by label.
     kept: SortedMap<(Shape, u64, Size), SortedMap<String, Stamp>>,
     /// How many frames were drawn so far.
     frame: u64,
@@ -28,30 +28,29 @@ pub struct SpriteCache {
 /// In device pixels.
 type Size = (u32, u32);
 
-/// A sprite that was not used for so many frames is drawn again for another label. Entries always have new numbers, and
-/// a new canvas costs more than drawing on an old one.
+/// A sprite that was unused for this many frames is reused for another label. Entries always have new numbers, and a
+/// new canvas costs more than drawing on an old one.
 const IDLE_FRAMES: u64 = 8;
 
-/// A small canvas of its own.
+/// A sprite on its own small canvas.
 struct Stamp {
     canvas: HtmlCanvasElement,
     ctx: CanvasRenderingContext2d,
-    /// The frame in which it was put somewhere last.
+    /// The frame in which it was last used.
     put_at: u64,
 }
 
 impl SpriteCache {
-    /// Another frame is drawn.
     pub fn next_frame(&mut self) {
         self.frame += 1;
     }
 
-    /// Forgets all: the colours are others.
+    /// Clears the cache, as after a change of colors.
     pub fn forget(&mut self) {
         self.kept.clear();
     }
 
-    /// Forgets those of another size, in device pixels per pixel of a shape.
+    /// Sets the scale, in device pixels per pixel of a shape, and clears the cache if that changes it.
     pub fn resize(&mut self, scale: f64) {
         if self.scale.to_bits() != scale.to_bits() {
             self.scale = scale;
@@ -59,7 +58,7 @@ impl SpriteCache {
         }
     }
 
-    /// Puts a message's shape on a canvas whose pixels are the device's, with its middle there.
+    /// Draws a message centered on a point, on a canvas that uses device pixels.
     pub fn put(
         &mut self,
         ctx: &CanvasRenderingContext2d,
@@ -71,7 +70,7 @@ impl SpriteCache {
         let hue = message.term.checked_sub(1).map_or(0, |term| term % TERM_HUES + 1);
         let (sign, label) = sign_of(message);
         let half = half_size(label);
-        // Some dozens of pixels: it fits.
+        // A few dozen pixels, so the cast is lossless.
         let side = |half: f64| (half * 2.0 * self.scale).ceil() as u32;
         let size = (side(half.0), side(half.1));
         let middle = (f64::from(size.0) / 2.0, f64::from(size.1) / 2.0);
@@ -85,14 +84,14 @@ impl SpriteCache {
         }
         if let Some(stamp) = alike.get_mut(label) {
             stamp.put_at = self.frame;
-            // On whole pixels, or it would be smeared over two. Only an empty canvas is refused.
+            // Round to whole pixels, or the sprite would blur. Drawing fails only for an empty canvas.
             let (left, top) = ((x - middle.0).round(), (y - middle.1).round());
             let _ = ctx.draw_image_with_html_canvas_element(&stamp.canvas, left, top);
         }
     }
 }
 
-/// Takes out one that has been idle.
+/// Removes and returns a sprite that was unused for `IDLE_FRAMES`.
 fn take_idle(alike: &mut SortedMap<String, Stamp>, frame: u64) -> Option<Stamp> {
     let is_idle = |(_, stamp): &(&String, &Stamp)| stamp.put_at + IDLE_FRAMES < frame;
     let label = alike.iter().find(is_idle)?.0.clone();
@@ -108,7 +107,7 @@ impl Stamp {
         Some(Self { canvas, ctx, put_at: 0 })
     }
 
-    /// Draws a sign in place of what is there.
+    /// Replaces the sprite's content with a sign.
     fn cut(&self, sign: Sign, look: &Look<'_>, scale: f64, (x, y): Point) {
         place(&self.ctx, 0.0, 0.0, 1.0);
         self.ctx.clear_rect(0.0, 0.0, x * 2.0, y * 2.0);

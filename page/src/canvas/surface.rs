@@ -1,4 +1,4 @@
-//! A canvas as large as its element, and where on it is drawn.
+//! Keeps a canvas's resolution in step with the size of its element.
 
 use wasm_bindgen::JsCast;
 use web_sys::{CanvasRenderingContext2d, Document, Element, HtmlCanvasElement};
@@ -14,7 +14,7 @@ pub struct Surface {
 }
 
 impl Surface {
-    /// Finds the canvas, gives it the measured size and clears it. Gives the device's pixels per pixel.
+    /// Finds the canvas, resizes it to `size` and clears it. Returns its context and the device pixel ratio.
     pub fn begin(
         &mut self,
         document: &Document,
@@ -29,7 +29,7 @@ impl Surface {
         let (canvas, ctx) = (self.canvas.as_ref()?, self.ctx.as_ref()?);
         let ratio = size.2;
         if self.size != size {
-            // A side in device pixels: positive and far below what fits.
+            // Sizes in device pixels are positive and far below `u32::MAX`.
             canvas.set_width((size.0 * ratio).round() as u32);
             canvas.set_height((size.1 * ratio).round() as u32);
             self.size = size;
@@ -39,27 +39,25 @@ impl Surface {
         Some((ctx.clone(), ratio))
     }
 
-    /// The size of the canvas with this name as it is now, and the device's pixels per pixel; `None` where it is not on
-    /// the page.
+    /// The current width, height and device pixel ratio of the canvas with this id; `None` if it is not on the page.
     pub fn measure(&self, document: &Document, id: &str) -> Option<(f64, f64, f64)> {
         let known = self.canvas.as_deref().filter(|canvas| canvas.is_connected());
         let element = known.cloned().or_else(|| document.get_element_by_id(id)?.dyn_into().ok())?;
         Some(measure(&element))
     }
 
-    /// Whether what was drawn on it is still on the page.
+    /// Whether the canvas that was drawn on is still in the document.
     pub fn is_kept(&self) -> bool {
         self.canvas.as_ref().is_some_and(|canvas| canvas.is_connected())
     }
 
-    /// Its size in pixels of the page.
+    /// The size in CSS pixels.
     pub fn size(&self) -> (f64, f64) {
         (self.size.0, self.size.1)
     }
 }
 
-/// Its size in the units of its layout, and the device's pixels for each: of a page that a projector shows larger, a
-/// pixel takes more.
+/// The element's size in layout units, and the device pixels per unit, including the zoom for a projector.
 fn measure(element: &Element) -> (f64, f64, f64) {
     let (width, height) = (f64::from(element.client_width()), f64::from(element.client_height()));
     let zoom = element.get_bounding_client_rect().width() / width.max(1.0);
@@ -67,7 +65,7 @@ fn measure(element: &Element) -> (f64, f64, f64) {
     (width, height, (device * zoom).max(1.0))
 }
 
-/// What is drawn next has its middle there.
+/// Moves the origin to this point and sets the scale.
 pub fn place(ctx: &CanvasRenderingContext2d, x: f64, y: f64, scale: f64) {
     // Only a canvas without a context refuses this.
     let _ = ctx.set_transform(scale, 0.0, 0.0, scale, x, y);

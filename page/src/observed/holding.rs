@@ -1,12 +1,12 @@
-//! A real cluster does not wait: the messages that are listed, or the one whose card is open, are held, and go on when that
-//! is closed.
+//! Holds a real cluster's messages while the user reads them, since a real cluster can't be paused. The listed
+//! messages, or the one whose card is open, are released when the popup closes.
 
 use crate::browser::page;
 use crate::state::page::middle::Opened;
 use crate::state::session::Session;
 use crate::state::session::observed::Hold;
 
-/// The most messages that are held at once.
+/// The maximum number of messages that are held at once.
 const MOST: usize = 40;
 
 #[derive(Default)]
@@ -14,12 +14,13 @@ pub struct Holding {
     opened: Option<Opened>,
     /// The messages that the hub was asked to hold.
     asked: Vec<u64>,
-    /// Whether it has held one of the list. Fast messages arrive before it can; then it is asked for the next ones.
+    /// Whether the hub has held a listed message. Fast messages arrive before it can; it is then asked for the next
+    /// ones.
     has_caught: bool,
 }
 
 impl Holding {
-    /// Holds what is open now, and releases the rest.
+    /// Holds the messages that the open popup shows, and releases the others.
     #[inline(never)]
     pub fn follow(&mut self, session: &Session, opened: Option<Opened>) {
         let is_same = std::mem::replace(&mut self.opened, opened) == opened;

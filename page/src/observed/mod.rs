@@ -1,4 +1,4 @@
-//! The page in front of a real cluster: the connection to the hub that watches it, and what the header says of it.
+//! The page's side of a real cluster: the connection to the hub that observes it, and its buttons in the header.
 
 mod holding;
 
@@ -16,10 +16,10 @@ use crate::state::notice::Notice;
 use crate::state::session::Session;
 use crate::state::session::observed::Observed;
 
-/// How soon a hub that is gone is looked for again, in milliseconds.
+/// The delay before reconnecting to a lost hub.
 const AGAIN_MS: u32 = 1_000;
 
-/// Watches the real cluster of the hub; it ends when this is dropped.
+/// Observes the hub's real cluster until it is dropped.
 pub struct Observer {
     line: Rc<RefCell<Line>>,
 }

@@ -1,5 +1,5 @@
-//! The laboratory: every rule of the protocol with its switch, and the search for a run that breaks without
-//! those that are off.
+//! The laboratory: a switch for every rule of the protocol, and the search for a counterexample with the switched
+//! rules.
 
 use std::rc::Rc;
 
@@ -22,18 +22,18 @@ use crate::state::session::Session;
 pub struct Props {
     pub session: Session,
     pub pool: WorkerPool,
-    /// Grows when there is something new.
+    /// Incremented when there are new events, to trigger a render.
     pub feed: u64,
-    /// Runs when the user wants to see what was found.
+    /// Runs when the user wants to watch the run that was found.
     pub on_show: Callback<()>,
-    /// Runs when the user opens the counterexample of the rule at this place of the table.
+    /// Runs when the user opens the counterexample of the rule at this index of the table.
     pub on_famous: Callback<usize>,
 }
 
 /// The settings of a search, apart from the rules.
 #[derive(Clone, Debug, PartialEq)]
 struct Question {
-    /// The property that is to break; `None` for what falls without the rules that are off.
+    /// The property to break; `None` for the one that the switched rule guards.
     property: Option<String>,
     most_nodes: u32,
     faults: Vec<FaultKind>,
@@ -49,7 +49,7 @@ impl Default for Question {
     }
 }
 
-/// The choice of any property.
+/// The option for any property.
 const ANY: &str = "any";
 
 #[component]
@@ -93,7 +93,7 @@ pub fn Laboratory(props: &Props) -> Html {
     }
 }
 
-/// The search that a rule's own button has begun.
+/// The search that a rule's *Break it* button has started.
 struct Breaks {
     /// The rule's name.
     rule: Option<&'static str>,
@@ -102,7 +102,7 @@ struct Breaks {
     on_break: Callback<RuleView>,
 }
 
-/// How far the search for a run without one rule is, beside that rule.
+/// The short status of a search, shown beside its rule.
 fn short_words(status: &Status) -> String {
     let runs = || counted(status.runs, "run", "runs");
     match &status.stage {
@@ -162,12 +162,12 @@ fn row(
 struct FinderProps {
     pool: WorkerPool,
     status: Status,
-    /// The rules that are not as Raft wants them.
+    /// The rules that are switched from their default.
     switched: Rc<Vec<RuleView>>,
     on_show: Callback<()>,
 }
 
-/// The search.
+/// The search form and its result.
 #[component]
 fn Finder(props: &FinderProps) -> Html {
     let question = use_state(Question::default);
@@ -248,7 +248,7 @@ fn wanted<'a>(question: &'a Question, switched: &[RuleView]) -> Option<&'a str> 
     match question.property.as_deref() {
         Some(ANY) => None,
         Some(property) => Some(property),
-        // What the only rule that is off guards; with several, whatever falls first.
+        // With one switched rule, the property that it guards; otherwise any.
         None => match switched {
             [rule] => Some(rule.falls),
             _ => None,
@@ -256,7 +256,7 @@ fn wanted<'a>(question: &'a Question, switched: &[RuleView]) -> Option<&'a str> 
     }
 }
 
-/// What is searched, in a sentence.
+/// Describes the search in a sentence.
 fn aim(question: &Question, switched: &[RuleView]) -> String {
     let rules: Vec<&str> = switched.iter().map(|rule| rule.name).collect();
     let world = match (rules.as_slice(), switched.first()) {
@@ -323,7 +323,7 @@ fn faults(question: &Question, onchange: &Callback<yew::Event>) -> Html {
     }
 }
 
-/// Why some kinds are not ticked at first.
+/// Explains why some kinds of faults are off by default.
 fn later_words() -> String {
     let [first, second, third] = FaultKind::LATER.map(FaultKind::name);
     format!(
@@ -342,7 +342,7 @@ fn toggle(faults: &mut Vec<FaultKind>, name: &str) {
     }
 }
 
-/// The progress of the search. Screen readers are not told of it, since it changes all the time.
+/// The progress of the search. It is not a live region, since it changes all the time.
 fn progress(status: &Status) -> Html {
     if status.runs == 0 && !status.is_busy() {
         return html! { <span class="finder-progress" /> };
@@ -361,7 +361,7 @@ fn progress(status: &Status) -> Html {
     }
 }
 
-/// `12.3 s`.
+/// Formats a duration as `12.3 s`.
 fn seconds(took: RealTime) -> String {
     format!("{}.{} s", grouped(took.as_secs()), took.subsec_millis() / 100)
 }

@@ -1,7 +1,8 @@
-//! The program in a worker, which has no page and only searches.
+//! The entry point of a web worker, which runs the page's WebAssembly without a document.
 //!
-//! The worker says `ready`, gets the engine for programs if the page has it, is told once what to search, and then reports until the page ends it. The other side is
-//! [`crate::browser::hand`]. An order can also be the storms of a stage ([`trials`]).
+//! The worker sends `ready`, receives the JavaScript engine if the page has loaded it, receives one job, and then
+//! reports until the page terminates it. A job is a search or the trials of an exercise ([`trials`]). The page's side
+//! is [`crate::browser::hand`].
 
 use kvorum::playground::search::order::Order;
 use wasm_bindgen::prelude::Closure;
@@ -12,7 +13,7 @@ use crate::browser::hand::READY;
 use crate::browser::{engine, later};
 use crate::state::session::trials;
 
-/// Waits to be told what to search.
+/// Waits for a job and runs it.
 pub fn serve() {
     let Ok(scope) = js_sys::global().dyn_into::<DedicatedWorkerGlobalScope>() else { return };
     later::load_now();
@@ -28,12 +29,12 @@ pub fn serve() {
         }
     });
     scope.set_onmessage(Some(on_message.as_ref().unchecked_ref()));
-    // It lives as long as the worker.
+    // The listener lives as long as the worker.
     on_message.forget();
     tell(&scope, READY);
 }
 
-/// A text can always be copied to the page.
+/// Sends a line to the page, which can't fail for a string.
 fn tell(scope: &DedicatedWorkerGlobalScope, line: &str) {
     let _ = scope.post_message(&JsValue::from_str(line));
 }

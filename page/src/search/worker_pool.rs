@@ -1,8 +1,8 @@
 //! The search in the background, with as many workers as the machine has cores.
 //!
-//! The workers share the seeds. The first that finds something ends the others, and goes on making it small; then the
-//! run is opened, and plays until it breaks. What is searched and how is in [`kvorum::playground::search::shard`], what
-//! follows from what a worker says in [`kvorum::playground::search::coordinator`].
+//! The workers divide the seeds among them. The first to find a counterexample stops the others and shrinks it; the run
+//! is then opened, and plays until it breaks. [`kvorum::playground::search::shard`] has the search itself, and
+//! [`kvorum::playground::search::coordinator`] handles the workers' reports.
 
 use std::cell::{Cell, RefCell};
 use std::ops::Range;
@@ -18,7 +18,7 @@ use crate::browser::page;
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 
-/// A search; clones share it.
+/// A handle to the search and its workers; clones share it.
 #[derive(Clone)]
 pub struct WorkerPool(Rc<Shared>);
 
@@ -26,9 +26,9 @@ struct Shared {
     session: Session,
     coordinator: RefCell<Coordinator>,
     hands: RefCell<Vec<(WorkerId, Hand)>>,
-    /// Render the components that show the status.
+    /// Callbacks that render the components that show the status.
     changed: RefCell<Vec<Callback<()>>>,
-    /// Runs when a run was found that is to be seen at once.
+    /// Runs when a search finds a run, if `shows` is set.
     found: RefCell<Callback<()>>,
     shows: Cell<bool>,
     /// The run that was found last, once it is open.
@@ -54,7 +54,7 @@ impl WorkerPool {
         }))
     }
 
-    /// Sets the callback that runs when a run was found that is to be seen at once.
+    /// Sets the callback that runs when a search finds a run that should be shown at once.
     pub fn on_found(&self, found: Callback<()>) {
         *self.0.found.borrow_mut() = found;
     }
@@ -63,12 +63,12 @@ impl WorkerPool {
         self.0.coordinator.borrow().status().clone()
     }
 
-    /// The seed to begin with where this one is asked for: the same question again looks further.
+    /// The seed to start from: `asked`, or a later one if the same search is repeated, so that it continues.
     pub fn first_seed(&self, search: &Search, asked: u64) -> u64 {
         self.0.coordinator.borrow().first_seed(search, asked)
     }
 
-    /// Begins to search these seeds, and shows what is found as soon as it is.
+    /// Starts to search these seeds, and shows the result as soon as it is found.
     pub fn begin_and_show(&self, search: &Search, seeds: Range<u64>) {
         self.begin(search, seeds);
         self.0.shows.set(true);
@@ -79,7 +79,7 @@ impl WorkerPool {
         self.0.coordinator.borrow().program() == Some(program)
     }
 
-    /// Begins to play storms over a program, and shows the instant at which it breaks.
+    /// Starts to search a program with random trials, and shows the instant at which it breaks.
     pub fn begin_for_program(&self, program: &Program, search: &Search) {
         const STORMS: u64 = 1_000;
         self.0.coordinator.borrow_mut().set_program(Some(program.clone()));
@@ -112,18 +112,17 @@ impl WorkerPool {
         self.ring();
     }
 
-    /// Ends the search.
     pub fn stop(&self) {
         self.0.coordinator.borrow_mut().stop(now());
         self.end_the_idle();
         self.ring();
     }
 
-    /// Plays what was found from its beginning.
+    /// Plays the run that was found from its beginning.
     pub fn watch(&self) {
         let Stage::Found(find) = self.status().stage else { return };
         if self.0.opened.get() == Some(self.0.session.look().run_id()) {
-            // Any instant can be shown, and goes on.
+            // Neither seeking nor playing is ever refused.
             let _ = self.0.session.apply(Input::Seek(Time::ZERO));
             let _ = self.0.session.apply(Input::Play);
         } else if let Some(archive) = find.archive() {
@@ -139,7 +138,7 @@ impl WorkerPool {
     }
 
     fn open(&self, archive: Box<Archive>) {
-        // How it ends is told when it does.
+        // The outcome is reported later.
         let _ = self.0.session.apply(Input::Open(archive));
         self.0.opened.set(self.0.session.look().opening_id());
     }
@@ -160,7 +159,7 @@ impl WorkerPool {
         match news {
             News::Progress => {}
             News::Opens(archive) => {
-                // The author of a program reads the report first.
+                // Open a program's run where it breaks, so that its author reads the report first.
                 let broken = self.broken().filter(|run| !run.programs().is_empty());
                 self.open(broken.map_or(archive, Box::new));
                 if self.0.shows.take() {
@@ -199,7 +198,7 @@ pub fn use_status(pool: &WorkerPool) -> Status {
     pool.status()
 }
 
-/// Whole milliseconds since the page began: the rest says nothing of a search.
+/// Whole milliseconds since the page was opened; a search needs no finer time.
 fn now() -> RealTime {
     RealTime::from_millis(page::now() as u64)
 }

@@ -1,4 +1,4 @@
-//! The stage: links, what is committed, moving messages, cards, and the clients.
+//! The stage: links, the committed data, moving messages, cards and the clients.
 //!
 //! The stage measures itself and lays the cards out. After that only messages move. The gestures of the pointer are in
 //! [`crate::stage::gestures`].
@@ -27,10 +27,10 @@ use crate::widgets::icons;
 use crate::widgets::popup::{beside, keys};
 use crate::widgets::size::use_size;
 
-/// How long it is said why something could not be done, in milliseconds.
+/// How long the reason for a refused action stays visible.
 const READ_MS: u32 = 10_000;
 
-/// The width and the most height of the form for requests, in pixels.
+/// The width and the maximum height of the form for requests, in pixels.
 const REQUEST: (f64, f64) = (320.0, 330.0);
 
 #[derive(Properties, PartialEq)]
@@ -41,7 +41,7 @@ pub struct Props {
     pub marked: Marked,
     pub overlay: Overlay,
     pub callbacks: StageCallbacks,
-    /// Whether the cards are read from far.
+    /// Whether the cards are enlarged for reading from afar.
     pub large: bool,
     /// The size of the stage until it is measured.
     pub unmeasured: (i32, i32),
@@ -68,7 +68,7 @@ pub fn Stage(props: &Props) -> Html {
             problem.set(session.act(action).err());
         })
     };
-    // The callback is made again only when something else is open, since a card with another callback is rendered again.
+    // Recreate the callback only when the popup changes, since a new callback makes every card render again.
     let on_menu =
         use_callback((overlay.opened, callbacks.on_open.clone()), |node, (open, on_open)| {
             let menu = Some(Opened::Menu(node));
@@ -109,7 +109,7 @@ pub fn Stage(props: &Props) -> Html {
     }
 }
 
-/// The menu, list or card that is open, beside the thing that it is about.
+/// Renders the open menu, list or card, beside its subject.
 fn opened(props: &Props, layout: &Rc<Layout>, on_act: &Callback<Action>) -> Html {
     let Props { session, frame, view, overlay, callbacks, .. } = props;
     let (layout, on_act, on_open) = (Rc::clone(layout), on_act.clone(), callbacks.on_open.clone());
@@ -150,7 +150,7 @@ fn opened(props: &Props, layout: &Rc<Layout>, on_act: &Callback<Action>) -> Html
 /// On a stage that is wider than this, the form for requests has a corner of its own.
 const WIDE: f64 = 900.0;
 
-/// The form for requests: in a corner, so that the way of a request can be watched, or else beside the user.
+/// The form for requests: in a corner if there is room, so that the request's path stays visible, else beside "You".
 fn request(props: &Props, layout: &Layout, on_close: &Callback<()>) -> Html {
     let style = if layout.width > WIDE {
         format!("right:4px;bottom:4px;width:{}px;--edge:4px", REQUEST.0)
@@ -165,7 +165,7 @@ fn request(props: &Props, layout: &Layout, on_close: &Callback<()>) -> Html {
     }
 }
 
-/// Does what a gesture means.
+/// The callback that turns a gesture into an action or a popup.
 fn on_gesture(
     callbacks: &StageCallbacks,
     on_act: &Callback<Action>,
@@ -217,7 +217,7 @@ pub struct CentreProps {
     pub name: &'static str,
 }
 
-/// What is committed, and who lags behind it.
+/// The committed data, and the nodes that lag behind it.
 #[component]
 pub fn Centre(props: &CentreProps) -> Html {
     let CentreProps { layout, committed, name } = props;
@@ -230,7 +230,7 @@ pub fn Centre(props: &CentreProps) -> Html {
     let shown = if len > rows { rows - 1 } else { rows };
     let left_out = len.saturating_sub(shown.min(entries.len()));
     let row = |(key, value): &(String, String)| {
-        // Where there is no room for all of it.
+        // A long entry is truncated, so give it a tooltip.
         let title = (key.len() + value.len() > 16).then(|| format!("{key} = {value}"));
         html! { <li key={key.clone()} {title}><span>{ key }</span>{ " = " }<b>{ value }</b></li> }
     };
@@ -253,7 +253,7 @@ pub fn Centre(props: &CentreProps) -> Html {
 #[derive(Properties, PartialEq)]
 pub struct ClientsProps {
     pub layout: Rc<Layout>,
-    /// Whether clients of the workload or with names take part.
+    /// Whether there are workload clients or named clients.
     pub are_others: bool,
     /// Runs when the user asks for the form for requests; `None` on the stage of another branch.
     #[prop_or_default]
@@ -293,7 +293,7 @@ fn client_place(
     }
 }
 
-/// Lays the nodes out on a stage, whenever it has another size or other nodes. `unmeasured` is its size until it is measured.
+/// Lays out the nodes whenever the stage's size or the nodes change. `unmeasured` is the size until it is measured.
 #[yew::hook]
 pub fn use_layout(stage: &NodeRef, nodes: &[Rc<NodeView>], unmeasured: (i32, i32)) -> Rc<Layout> {
     let size = use_state_eq(|| unmeasured);

@@ -12,31 +12,30 @@ use yew::{MouseEvent, TargetCast};
 use crate::canvas::palette::hue;
 use crate::state::page::slots::Slots;
 
-/// The entries that fit on a card.
+/// The space for log entries on a card.
 #[derive(Clone, Copy)]
 pub struct Room {
-    /// Of the card, in pixels.
+    /// The card's width, in pixels.
     pub width: f64,
     pub is_small: bool,
-    /// Whether it is read from far.
+    /// Whether the card is enlarged for reading from afar.
     pub is_large: bool,
 }
 
 impl Room {
-    /// How many blocks fit; `last` is the number of the last entry.
+    /// The number of blocks that fit; `last` is the index of the last entry.
     fn blocks(self, last: u64) -> usize {
         let digits = last.max(1).ilog10() + 1;
-        // As the styles have it: a gap, then border, padding and digits, but never narrower than high.
+        // Mirrors the CSS: a gap, then border, padding and digits, but never narrower than high.
         let (height, digit) = if self.is_large { (27.0_f64, 9.8) } else { (19.0, 6.8) };
         let block = 4.0 + height.max(11.0 + digit * f64::from(digits));
-        // Without the card's own border and padding, and the mark for what is left out, for which a small one has no room.
+        // Subtract the card's border and padding, and the ellipsis, which a small card omits.
         let besides = if self.is_small { 12.5 } else { 27.0 + 18.0 };
-        // A card has between 1 and 20 of them.
         ((self.width - besides) / block).floor().clamp(1.0, 20.0) as usize
     }
 }
 
-/// The end of a node's log. `slots` are the elements of its blocks, and `name` is that of the card.
+/// Renders the end of a node's log. `slots` recycles the blocks' elements, and `name` is the card's accessible name.
 pub fn log(node: &Rc<NodeView>, name: &str, room: Room, slots: &mut Slots) -> Html {
     let hidden = node.log.len().saturating_sub(room.blocks(node.log_len));
     let is_cut = node.log_len > node.log.len() as u64 || hidden > 0;
@@ -57,7 +56,7 @@ pub fn log(node: &Rc<NodeView>, name: &str, room: Room, slots: &mut Slots) -> Ht
     }
 }
 
-/// Describes an entry when the user points at it, and not before: a fast run has hundreds of entries a second.
+/// Sets an entry's tooltip only when the user points at it: a fast run has hundreds of entries a second.
 fn tell_entry(node: &Rc<NodeView>) -> Callback<MouseEvent> {
     let node = Rc::clone(node);
     Callback::from(move |event: MouseEvent| {

@@ -1,7 +1,7 @@
 //! A node's card: its name, role, term, election timer, the end of its log and its store's digest.
 //!
 //! A card gets its place from the layout and its data from the view, and asks for everything else through callbacks.
-//! The painter turns the ring of the election timer, not a rendering.
+//! The ring of the election timer is animated by the painter, not by Yew.
 
 use std::rc::Rc;
 
@@ -30,7 +30,7 @@ pub struct Props {
     pub node: Rc<NodeView>,
     pub place: Rect,
     pub density: Density,
-    /// Whether it is read from far: larger, and its buttons come when it is pointed at.
+    /// Whether the card is enlarged for reading from afar. Its buttons then appear on hover.
     #[prop_or_default]
     pub large: bool,
     /// The side of a partition that it is on: `A`, `B`.
@@ -43,7 +43,7 @@ pub struct Props {
     pub named: bool,
     #[prop_or_default]
     pub menu_open: bool,
-    /// The branch that it belongs to, where that is only looked at: then there is nothing to press on it.
+    /// The name of the card's branch, if the card is on the read-only second stage. It then has no buttons.
     #[prop_or_default]
     pub looked_at: Option<AttrValue>,
     #[prop_or_default]
@@ -110,7 +110,7 @@ fn own_parts(node: &NodeView) -> Option<Html> {
     of_program.or_else(|| Some(process::parts(node, node.process.as_ref()?)))
 }
 
-/// What is wrong with its disk.
+/// The badge for a disk fault.
 #[inline(never)]
 fn disk(node: &NodeView) -> Option<Html> {
     let (word, what) = match node.disk {
@@ -129,7 +129,7 @@ fn disk(node: &NodeView) -> Option<Html> {
     })
 }
 
-/// What it can't go on without, as long as it is so: in words where there is room for them.
+/// The badge for a blocked node: what it waits for if there is room, else just "waits".
 fn blocked(node: &NodeView, density: Density) -> Option<Html> {
     let blocked = node.blocked.as_ref()?;
     let is_disk_marked = node.disk != DiskState::Good;
@@ -141,7 +141,7 @@ fn blocked(node: &NodeView, density: Density) -> Option<Html> {
     Some(html! { <span class="card-blocked" title={blocked.to_string()}>{ words }</span> })
 }
 
-/// A click beside the card's buttons shows what can be done to the node.
+/// Opens the node's menu on a click outside of the card's buttons.
 fn open_menu(props: &Props) -> Option<Callback<MouseEvent>> {
     let (on_menu, id) = (props.on_menu.clone(), props.node.id);
     let is_beside = |event: &MouseEvent| {
@@ -186,12 +186,12 @@ fn keys(props: &Props) -> Callback<KeyboardEvent> {
 fn focus_card(card: Option<Element>) {
     let card = card.filter(|card| card.class_list().contains("card"));
     if let Some(card) = card.and_then(|card| card.dyn_into::<HtmlElement>().ok()) {
-        // It can have the focus.
+        // Cards are focusable, so this can't fail.
         let _ = card.focus();
     }
 }
 
-/// The role as the styles know it.
+/// The value of `data-role` for CSS.
 fn role_key(node: &NodeView) -> &'static str {
     match (node.status, node.role) {
         (Status::Down, _) | (_, None) => "none",
@@ -240,7 +240,7 @@ fn Head(props: &HeadProps) -> Html {
     let name = node.id.to_string();
     let is_full = props.density == Density::Full;
     let words = role_words(node);
-    // Large letters have no room for what a paused node was.
+    // A large card has no room for the role of a paused node.
     let is_long = props.large && node.status == Status::Paused;
     let term = if is_full { format!("term {}", node.term) } else { format!("T{}", node.term) };
     let on_inspect = {
@@ -352,7 +352,7 @@ fn vote(node: &NodeView) -> Html {
 /// The role in words for a small card.
 fn short_words(node: &NodeView) -> String {
     match (node.status, node.role, node.votes) {
-        // Of many there is no room for more, and the badge is a raised hand.
+        // With two-digit counts there is no room for a word; the badge shows a raised hand anyway.
         (Status::Running, _, Some((votes, needed))) if needed > 9 => format!("{votes}/{needed}"),
         (Status::Running, Some(RoleView::Candidate), Some((votes, needed))) => {
             format!("{votes}/{}", counted(needed as u64, "vote", "votes"))

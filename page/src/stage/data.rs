@@ -26,7 +26,7 @@ pub struct StageView {
 }
 
 impl StageView {
-    /// The nodes of this view are in `nodes`.
+    /// Takes the nodes from `nodes`, not from `view`.
     pub fn new(view: &View, nodes: &[Rc<NodeView>]) -> Self {
         Self {
             nodes: nodes.to_vec(),
@@ -48,13 +48,13 @@ impl StageView {
         self.nodes.iter().any(|node| node.has(Part::Store))
     }
 
-    /// The nodes that are down.
     pub fn down(&self) -> Vec<NodeId> {
         let down = self.nodes.iter().filter(|node| node.status == Status::Down);
         down.map(|node| node.id).collect()
     }
 
-    /// The links that are drawn, and so can be clicked. Where a partition cuts many, its outline says so.
+    /// The links that are drawn, and so can be clicked. Links that a partition cuts are not added: its outline shows
+    /// that.
     pub fn lines(&self, layout: &Layout) -> Vec<Ends> {
         let links = self.links.iter().map(|link| (link.from, link.to));
         let cuts = self.cuts.iter().copied().filter(|_| self.sides.is_empty());
@@ -62,7 +62,7 @@ impl StageView {
     }
 }
 
-/// Which nodes are marked.
+/// The highlighted nodes.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Marked {
     /// The node that the inspector shows.
@@ -75,11 +75,11 @@ pub struct Marked {
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Overlay {
     pub opened: Option<Opened>,
-    /// That of the playground, where messages in flight are listed; it matters to them only.
+    /// The playground's revision while messages in flight are shown, so that they are rendered again; otherwise 0.
     pub revision: u64,
 }
 
-/// What the stage calls when the user asks for something.
+/// The stage's callbacks for user actions.
 #[derive(Clone, PartialEq)]
 pub struct StageCallbacks {
     pub on_inspect: Callback<NodeId>,

@@ -1,5 +1,5 @@
-//! The gestures of the pointer on the free ground of the stage: a click opens the nearest message or link, a drag draws
-//! a line that partitions the cluster.
+//! Pointer gestures on the stage's background: a click opens the nearest message or link, and a drag draws a line that
+//! partitions the cluster.
 //!
 //! The painter draws the line on the canvas. The stage is rendered again only when a card changes sides.
 
@@ -26,18 +26,18 @@ use crate::state::session::Session;
 /// The nodes on the two sides of a line.
 pub type Sides = [Vec<NodeId>; 2];
 
-/// What a pointer meant.
+/// A completed gesture.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Gesture {
     Message(u64),
     Link(NodeId, NodeId),
-    /// It clicked where there is nothing.
+    /// A click on empty space.
     Nothing,
-    /// It drew a line with these nodes on its two sides.
+    /// A line with these nodes on its two sides.
     Line(Sides),
 }
 
-/// The listeners of the stage, and what a line would do that is being drawn.
+/// The stage's pointer listeners, and the partition that the line being drawn would make.
 pub struct Gestures {
     pub on_down: Callback<PointerEvent>,
     pub on_move: Callback<PointerEvent>,
@@ -55,7 +55,7 @@ struct Press {
     draws: bool,
 }
 
-/// The most that a pointer moves in a click, in pixels.
+/// The maximum distance that a pointer moves during a click, in pixels.
 const STEADY: f64 = 8.0;
 
 /// How far a mouse may be from its target, and how far a finger, in pixels.
@@ -64,7 +64,7 @@ const REACH: (f64, f64) = (16.0, 26.0);
 /// The elements that have clicks of their own.
 const OCCUPIED: &str = ".card, .menu, .menu-back, button";
 
-/// What is drawn on the stage, and what the frame loop is told.
+/// The stage's content for hit testing, and the handle through which the frame loop gets the line.
 pub struct Drawn {
     pub session: Session,
     pub frame: FrameContext,
@@ -104,7 +104,7 @@ pub fn use_gestures(stage: &NodeRef, drawn: Drawn, on_gesture: Callback<Gesture>
     }
 }
 
-/// The stage with the pointer that is down on it.
+/// Tracks the pressed pointer on the stage.
 struct Ground {
     stage: NodeRef,
     drawn: Drawn,
@@ -119,7 +119,6 @@ impl Ground {
         self.preview.set(None);
     }
 
-    /// A pointer goes down.
     fn press(&self, event: &PointerEvent) {
         if !event.is_primary() {
             // With a second finger the gesture is not a line.
@@ -137,7 +136,7 @@ impl Ground {
         }
     }
 
-    /// A pointer moves. The line that it draws follows it.
+    /// Extends the line to the pointer, once that has moved far enough.
     fn drag(&self, event: &PointerEvent) {
         let mut press = self.press.borrow_mut();
         let press = press.as_mut().filter(|press| press.pointer == event.pointer_id());
@@ -152,7 +151,7 @@ impl Ground {
         }
     }
 
-    /// A pointer goes up: what it meant.
+    /// Ends the gesture and returns it.
     fn release(&self, event: &PointerEvent) -> Option<Gesture> {
         let down = self.press.borrow().filter(|press| press.pointer == event.pointer_id())?;
         let at = self.point(event)?;
@@ -165,7 +164,7 @@ impl Ground {
         Some(self.click(at, reach))
     }
 
-    /// What a click means. A message lies on top of a link.
+    /// Finds the target of a click. Messages take precedence over links.
     fn click(&self, at: Point, reach: f64) -> Gesture {
         let Drawn { session, layout, links, .. } = &self.drawn;
         let motion = session.motion();
@@ -178,7 +177,7 @@ impl Ground {
             .map_or(Gesture::Nothing, |(a, b)| Gesture::Link(a, b))
     }
 
-    /// Where a pointer is, from the stage's corner.
+    /// The pointer's position relative to the stage's corner.
     fn point(&self, event: &PointerEvent) -> Option<Point> {
         Some(page::place(&self.stage.cast::<Element>()?, event))
     }

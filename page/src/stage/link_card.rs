@@ -19,9 +19,9 @@ use crate::widgets::settings::{CHANCES, LATENCIES, chance, percent, single, span
 #[derive(Properties, PartialEq)]
 pub struct Props {
     pub layout: Rc<Layout>,
-    /// Its two ways as they are, each with whether it is cut.
+    /// The link's two directions, each with whether it is cut.
     pub ways: [(LinkView, bool); 2],
-    /// What a link is like that has nothing of its own.
+    /// The network's defaults for links without settings of their own.
     pub network: NetworkView,
     pub on_act: Callback<Action>,
     pub on_close: Callback<()>,
@@ -29,7 +29,7 @@ pub struct Props {
 
 const SIZE: (f64, f64) = (268.0, 330.0);
 
-/// A way as it is: as the network's others unless it has properties of its own.
+/// One direction of a link: its own settings, or else the network's defaults.
 pub fn way_of(links: &[LinkView], network: &NetworkView, from: NodeId, to: NodeId) -> LinkView {
     let own = links.iter().find(|link| (link.from, link.to) == (from, to));
     let NetworkView { latency, loss, duplicate, .. } = *network;
@@ -78,7 +78,7 @@ pub fn LinkCard(props: &Props) -> Html {
     }
 }
 
-/// What makes the link as the network's others are; nothing if it is.
+/// The actions that mend the link and reset it to the network's defaults; empty if it is normal.
 fn normal(props: &Props) -> Vec<Action> {
     let NetworkView { latency, loss, duplicate, .. } = props.network;
     let change = LinkChange {

@@ -1,7 +1,7 @@
 //! The lines between the cards, which of them are cut, slow or lossy, and the sides of a partition.
 //!
-//! Lines are SVG under the cards. What is wrong with a way is drawn on its own half of the line, each
-//! with its own mark.
+//! The lines are SVG under the cards. The faults of each direction are drawn on its own half of the line, each with its
+//! own mark.
 
 use std::rc::Rc;
 
@@ -22,12 +22,12 @@ use crate::widgets::icons;
 pub struct Props {
     pub layout: Rc<Layout>,
     pub cuts: Vec<(NodeId, NodeId)>,
-    /// The ways that are not as the others.
+    /// The directions whose settings differ from the network's defaults.
     pub links: Vec<LinkView>,
-    /// The longest latency of the others.
+    /// The default maximum latency.
     pub latency: Duration,
     pub sides: Vec<Vec<NodeId>>,
-    /// Whether the sides are only those of a line that is being drawn: it stands for the wall then.
+    /// Whether the sides preview a line that is being drawn. That line then replaces the wall.
     pub is_preview: bool,
     pub down: Vec<NodeId>,
     /// The links to draw.
@@ -83,7 +83,7 @@ fn px(value: f64) -> String {
     format!("{value:.1}")
 }
 
-/// The first half of a line, dashed for a slow way and dotted for a lossy one, with a clock or a drop.
+/// The first half of a line, dashed for a slow direction and dotted for a lossy one, with a clock or a drop.
 #[inline(never)]
 fn peculiarities(link: &LinkView, latency: Duration, start: Point, end: Point) -> Html {
     let middle = (start.0.midpoint(end.0), start.1.midpoint(end.1));
@@ -101,12 +101,12 @@ fn peculiarities(link: &LinkView, latency: Duration, start: Point, end: Point) -
     }
 }
 
-/// A sign with its middle there.
+/// A sign centered on a point.
 fn placed(sign: Sign, (x, y): Point) -> Html {
     html! { <g transform={format!("translate({x:.1} {y:.1})")}>{ icons::sign(sign, "") }</g> }
 }
 
-/// Only one way is cut, in red up to the bar.
+/// The mark of a link that is cut in one direction: red up to a bar.
 fn bar(start: Point, end: Point) -> Html {
     html! { <path class="link-mark" d={message_path::barrier(start, end)} /> }
 }

@@ -25,7 +25,7 @@ pub struct Props {
 }
 
 const WIDTH: f64 = 236.0;
-/// The height of an item, of which some take two lines.
+/// The height of an item, allowing for those that take two lines.
 const ITEM: f64 = 46.0;
 
 #[component]
@@ -37,7 +37,7 @@ pub fn Menu(props: &Props) -> Html {
         return html! { <div hidden=true /> };
     };
     let mut items = items(&props.node, props.layout.density);
-    // What a real cluster can never do is not offered.
+    // Don't offer actions that a real cluster does not support.
     let real = props.node.process.as_deref();
     let is_possible =
         |line: &str| real.is_none() || permission.iter().all(|it| it.allows_line(line));
@@ -88,7 +88,7 @@ pub fn Menu(props: &Props) -> Html {
 
 type Item = (&'static str, &'static str, Action);
 
-/// What can be done to a node in this state. On full cards the first two have buttons of their own.
+/// The menu's items for a node in this state. Full cards omit Kill, Pause and Resume, which have their own buttons.
 fn items(node: &NodeView, density: Density) -> Vec<Item> {
     let (status, id) = (node.status, node.id);
     let mut items = Vec::new();
@@ -154,7 +154,7 @@ fn item(props: &Props, verb: &'static str, hint: &'static str, action: Action) -
     };
     html! {
         <Permit {action}>
-            // The hint describes it and is no part of its name.
+            // The hint is the button's description, not part of its accessible name.
             <button type="button" class="menu-item" aria-description={hint} {onclick}>
                 { name }<small aria-hidden="true">{ hint }</small>
             </button>

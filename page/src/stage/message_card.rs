@@ -34,13 +34,13 @@ pub struct Props {
     pub on_close: Callback<()>,
 }
 
-/// Wide enough for its four buttons; as high as it gets without entries.
+/// Wide enough for the four buttons; the height is the maximum for a message without entries.
 const SIZE: (f64, f64) = (288.0, 366.0);
 
-/// How much later a delayed message arrives unless one says otherwise.
+/// The default delay.
 const DELAY: Duration = Duration::from_millis(50);
 
-/// The most messages that the list shows.
+/// The maximum number of messages in the list.
 const LISTED: usize = 40;
 
 #[component]
@@ -85,7 +85,7 @@ fn field((name, value): &(String, String)) -> Html {
     html! { <div><dt>{ name }</dt><dd>{ value }</dd></div> }
 }
 
-/// How far it has come. The painter moves the bar.
+/// The message's progress bar, which the painter moves.
 fn passage(message: &MessageDetail) -> Html {
     let arrives = clock_text(message.arrives_at);
     let end = match &message.lost {
@@ -147,7 +147,7 @@ fn buttons(props: &Props, delay: &NodeRef) -> Html {
 #[derive(Properties, PartialEq)]
 pub struct ListProps {
     pub session: Session,
-    /// That of the playground: other messages may be in flight when it is another.
+    /// The playground's revision, so that the list is rendered again when the messages may have changed.
     pub revision: u64,
     pub on_open: Callback<Option<Opened>>,
 }

@@ -1,4 +1,4 @@
-//! The stage: cards, links, messages and what opens on them.
+//! The stage: cards, links, messages and their popups.
 
 pub mod area;
 pub mod blocks;

@@ -1,4 +1,4 @@
-//! A partition drawn: the ground under each side, and the wall between two sides or around each.
+//! Draws a partition: the ground under each side, and a wall between two sides or around each.
 
 use yew::prelude::{Html, html};
 
@@ -9,7 +9,7 @@ use kvorum::geometry::partition_outline;
 use kvorum::geometry::partition_outline::{between, enclosure};
 use kvorum::playground::NodeId;
 
-/// The tinted ground under each side, and if it stands the wall between two.
+/// Draws the tinted ground under each side and, if `stands` is set, the wall.
 pub fn draw(layout: &Layout, sides: &[Vec<NodeId>], stands: bool) -> Html {
     let straight = match sides {
         [a, b] => between(layout, a, b),
@@ -18,7 +18,7 @@ pub fn draw(layout: &Layout, sides: &[Vec<NodeId>], stands: bool) -> Html {
     let grounds = || (0..sides.len()).map(|number| ground(layout, sides, number)).collect();
     let (grounds, wall): (Vec<Html>, Html) = match straight.filter(|_| stands) {
         Some(line) => (grounds(), bricks(line)),
-        // The floors within the walls are the grounds.
+        // The enclosures' floors serve as the grounds.
         None if stands && sides.len() > 1 => (Vec::new(), enclosures(layout, sides)),
         None => (grounds(), html! { <g /> }),
     };

@@ -7,7 +7,8 @@ use yew::prelude::{Html, html};
 
 use crate::stage::program::failure;
 
-/// Why it has ended or does not answer, its commit index where no entries show it, and the mark of a problem.
+/// The reason why the process has ended or does not answer, its commit index if no entries show it, and a problem
+/// badge.
 #[inline(never)]
 pub(super) fn parts(node: &NodeView, process: &ProcessView) -> Html {
     html! {
@@ -23,7 +24,7 @@ pub(super) fn parts(node: &NodeView, process: &ProcessView) -> Html {
     }
 }
 
-/// Its vote, as far as it was seen.
+/// The node's vote, as far as it was observed.
 #[inline(never)]
 pub(super) fn vote(node: &NodeView, process: &ProcessView) -> Html {
     let words = shown_vote(node).map(|vote| format!("vote {vote}"));
@@ -35,7 +36,7 @@ pub(super) fn vote(node: &NodeView, process: &ProcessView) -> Html {
     html! { <span class="card-vote" {title}>{ words }</span> }
 }
 
-/// The digest of its store, or else its name in its own cluster.
+/// The digest of the node's store, or else its name in its own cluster.
 #[inline(never)]
 pub(super) fn foot(node: &NodeView, process: &ProcessView) -> Html {
     let (words, title) = match &node.digest {

@@ -6,7 +6,7 @@ use yew::prelude::{Html, html};
 
 use crate::widgets::text::marked_text::text_with_marks;
 
-/// Why a node has failed, if it has.
+/// The reason why a node has failed, if it has.
 pub(super) fn failure(node: &NodeView) -> Option<Html> {
     let failure = sentence(node.failure.as_deref()?);
     Some(
@@ -14,7 +14,7 @@ pub(super) fn failure(node: &NodeView) -> Option<Html> {
     )
 }
 
-/// Why the program has failed, or else its fields; and its mark in a mixed cluster.
+/// The program's failure or else its fields, and its badge in a mixed cluster.
 #[inline(never)]
 pub(super) fn parts(node: &NodeView, program: &ProgramView) -> Html {
     let field = |(name, value): &(String, String)| {

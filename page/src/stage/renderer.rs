@@ -1,8 +1,8 @@
-//! Draws what moves on one stage: messages on a canvas, election timers by direct updates. (Measured: 500
-//! moving circles cost a tenth on a canvas of what they cost through the diff.)
+//! Animates one stage: messages on a canvas, and election timers by direct DOM updates. (Measured: 500 moving circles
+//! cost a tenth as much on a canvas as through Yew's diff.)
 //!
-//! Two stages can stand side by side, so each renderer knows its own canvas and rings. Nothing else writes what it
-//! writes: Yew renders the element of a ring, and never its offset.
+//! The split view has two stages, so each renderer has its own canvas and rings. Yew renders the element of a ring but
+//! never updates its offset, which only the renderer does.
 
 use std::rc::Rc;
 
@@ -29,32 +29,32 @@ use crate::state::highlight::Highlight;
 /// The circumference of the rings that cards draw.
 pub const RING_LENGTH: f64 = 100.0;
 
-/// The prefix of a node's number in the name of its ring, on the stage that is only looked at.
+/// The prefix of the rings' names on the read-only second stage.
 pub const OTHER: &str = "other-";
 
-/// Draws what moves on one stage. It keeps its state from one frame to the next.
+/// Animates one stage, and keeps its state from one frame to the next.
 pub struct StageRenderer {
-    /// The prefix of the numbers of its rings.
+    /// The prefix of the names of this stage's rings.
     rings_of: &'static str,
     picture: Picture<Scene>,
     sprites: SpriteCache,
     rings: SortedMap<NodeId, TimerRing>,
-    /// Lost messages that were in flight in the frame before, and where.
+    /// The lost messages that were in flight in the previous frame, with the points where they end.
     doomed: SortedMap<u64, (f64, f64)>,
     bursts: Vec<Burst>,
     progress: CardBar,
 }
 
-/// What a frame is drawn with.
+/// The context for drawing one frame.
 pub struct Brush<'a> {
     pub document: &'a Document,
     pub palette: &'a Rc<Palette>,
     pub now_ms: f64,
-    /// The user has asked for less motion.
+    /// Whether the user prefers reduced motion.
     pub is_still: bool,
 }
 
-/// All that the picture hangs on.
+/// Everything that the picture depends on.
 #[derive(PartialEq)]
 struct Scene {
     /// `None` while only timers move: an empty canvas stays as it is.
@@ -62,24 +62,24 @@ struct Scene {
     layout: Rc<Layout>,
     interaction: Interaction,
     is_still: bool,
-    /// The time, while the picture changes with it.
+    /// The time, while a burst is being animated.
     burst_ms: Option<f64>,
 }
 
-/// What the user does on a stage.
+/// The user's current interaction with a stage.
 #[derive(Clone, Copy, Default, PartialEq)]
 pub struct Interaction {
     /// The message whose card is open.
     pub mark: Option<Mark>,
     /// The line that is being drawn.
     pub line: Option<(Point, Point)>,
-    /// What is pointed at.
+    /// The item that the user points at.
     pub lit: Option<Highlight>,
 }
 
 struct TimerRing {
     element: Element,
-    /// In hundredths of its circumference; so small a change can't be seen.
+    /// The last offset that was written, in 400ths of the circumference; a smaller change is invisible.
     shown: Option<i32>,
 }
 
@@ -91,7 +91,7 @@ struct CardBar {
     shown: Option<u32>,
 }
 
-/// Where a message was lost.
+/// The animation at the point where a message was lost.
 struct Burst {
     x: f64,
     y: f64,
@@ -114,7 +114,7 @@ impl StageRenderer {
         }
     }
 
-    /// The colours are others from now on.
+    /// Discards the sprites after a change of colors.
     pub fn forget_colours(&mut self) {
         self.sprites.forget();
     }
@@ -152,11 +152,11 @@ impl StageRenderer {
             spare_names(&ctx, layout, ratio);
         }
         draw_tails(&ctx, brush.palette, &drawn, ratio);
-        // What is drawn otherwise among the sprites leaves the canvas as they want it.
+        // The sprites need the identity transform; any other drawing in the loop restores it.
         place(&ctx, 0.0, 0.0, 1.0);
         for (message, way, progress) in drawn {
             if message.lost {
-                // It ends half way, wherever it was seen last.
+                // A lost message ends halfway, wherever it was last drawn.
                 doomed.insert(message.id, way.point(0.5));
             }
             let (x, y) = way.point(progress);
@@ -220,7 +220,7 @@ impl StageRenderer {
 impl TimerRing {
     fn show(&mut self, left: f32) {
         let offset = (RING_LENGTH * f64::from(1.0 - left.clamp(0.0, 1.0)) * 4.0).round();
-        // At most 400: it fits.
+        // At most 400, so the cast is safe.
         let quantised = offset as i32;
         if self.shown != Some(quantised) {
             let _ = self.element.set_attribute("stroke-dashoffset", &(offset / 4.0).to_string());
@@ -234,7 +234,7 @@ impl CardBar {
         if self.element.as_ref().is_none_or(|element| !element.is_connected()) {
             *self = Self { element: document.get_element_by_id("message-progress"), shown: None };
         }
-        // From 0 to 100: it fits.
+        // From 0 to 100, so the cast is safe.
         let percent = (progress * 100.0).round() as u32;
         if self.shown != Some(percent)
             && let Some(element) = &self.element
@@ -245,10 +245,10 @@ impl CardBar {
     }
 }
 
-/// A message, its path, and the part of the path that is behind it.
+/// A message, its path, and the fraction of the path that it has traveled.
 type Drawn<'a> = (&'a MessageView, MessagePath, f64);
 
-/// Keeps messages, which are drawn above the cards, off the names on them.
+/// Clips the canvas so that messages, which are drawn above the cards, don't cover the nodes' names.
 fn spare_names(ctx: &CanvasRenderingContext2d, layout: &Layout, ratio: f64) {
     let _ = ctx.set_transform(ratio, 0.0, 0.0, ratio, 0.0, 0.0);
     ctx.begin_path();
@@ -259,13 +259,13 @@ fn spare_names(ctx: &CanvasRenderingContext2d, layout: &Layout, ratio: f64) {
     ctx.clip_with_canvas_winding_rule(CanvasWindingRule::Evenodd);
 }
 
-/// The tails of all messages, each colour in one stroke.
+/// Draws the tails of all messages, with one stroke for each color and opacity.
 fn draw_tails(ctx: &CanvasRenderingContext2d, palette: &Palette, drawn: &[Drawn<'_>], ratio: f64) {
     let mut alike = SortedMap::<(&str, u8), Vec<(Point, Point)>>::new();
     for (message, way, progress) in drawn {
         let color =
             if message.term == 0 { palette.get(Color::Client) } else { palette.term(message.term) };
-        // From 0 to 100: it fits.
+        // From 0 to 100, so the cast is safe.
         let percent = (opacity(message, *progress) * 100.0).round() as u8;
         let tail = (way.point(progress - 0.14), way.point(*progress));
         alike.or_default((color, percent)).push(tail);

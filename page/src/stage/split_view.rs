@@ -1,7 +1,7 @@
-//! Two branches side by side at the same instant: the branch that is shown, the branch that it is compared with, and
-//! where they part.
+//! Two branches side by side at the same instant: the current branch, the one that it is compared with, and the point
+//! where they diverge.
 //!
-//! The second stage can only be looked at: all actions go to the branch that is shown.
+//! The second stage is read-only: all actions go to the current branch.
 
 use std::rc::Rc;
 
@@ -23,14 +23,14 @@ use crate::state::playback::go_to;
 use crate::state::session::Session;
 use crate::widgets::text::marked_text::text_with_marks;
 
-/// The branch that is only looked at, as it was seen last; its nodes are in `nodes`.
+/// A snapshot of the second stage's branch. The view's nodes are moved to `nodes`.
 #[derive(Clone, Default, PartialEq)]
 pub struct Other {
     pub view: View,
     pub nodes: Vec<Rc<NodeView>>,
 }
 
-/// Both branches; `stage` is that of the one that is shown.
+/// Renders both branches; `stage` is the current one's.
 pub fn split_view(
     stage: Html,
     (session, frame): (&Session, &FrameContext),
@@ -70,7 +70,7 @@ pub fn split_view(
     }
 }
 
-/// Where the two part, and by what.
+/// The bar that says when the branches diverge, and by which steps.
 fn bar(session: &Session, (ours, theirs): (&str, &str), parting: Option<&Parting>) -> Html {
     let words = match parting {
         None => "Looking for the first event that differs…".to_string(),
@@ -95,8 +95,8 @@ fn bar(session: &Session, (ours, theirs): (&str, &str), parting: Option<&Parting
     }
 }
 
-/// The steps by which two branches left each other. The same can be told of both, as of a vote that leaves in
-/// one of them only when it is on the disk.
+/// The first differing step of each branch. Both may have the same text, as for a vote that only one of them writes to
+/// disk before sending it.
 fn steps(
     (ours, mine): (&str, Option<&PartingStep>),
     (theirs, other): (&str, Option<&PartingStep>),
@@ -122,7 +122,7 @@ fn steps(
     }
 }
 
-/// What a branch is called, and whether its properties hold at this instant.
+/// A branch's name, and whether its properties hold at this instant.
 fn heading(name: &str, view: &View, now: Time) -> Html {
     let broken = view.summary.violation.as_ref().map(|broken| broken.sentence.clone());
     let (tone, verdict) =
@@ -139,7 +139,7 @@ fn heading(name: &str, view: &View, now: Time) -> Html {
     }
 }
 
-/// Says how to compare, where nothing is compared.
+/// Explains how to compare branches, while none is compared.
 fn invitation(session: &Session, view: &View) -> Html {
     let others = view.branches.iter().enumerate();
     let others: Vec<_> = others.filter(|(_, branch)| !branch.current && !branch.is_gone).collect();
@@ -166,12 +166,12 @@ fn invitation(session: &Session, view: &View) -> Html {
 #[derive(Properties, PartialEq)]
 struct Props {
     frame: FrameContext,
-    /// What the branch is called.
+    /// The branch's name.
     name: AttrValue,
     other: Other,
 }
 
-/// A stage that is only looked at.
+/// The read-only second stage.
 #[component]
 fn Onlooker(props: &Props) -> Html {
     let stage = use_node_ref();

@@ -8,37 +8,37 @@ use kvorum::course::{Challenge, CourseFile, Weakness};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Ask {
     Tour,
-    /// The lesson or the challenge of this id of the course, from its beginning.
+    /// Starts the course's lesson or challenge with this id.
     Begin(&'static str),
-    /// The lesson of this id, at this step.
+    /// Resumes the lesson with this id at this step.
     TakeUp(&'static str, usize),
-    /// A challenge that may not be one of the course.
+    /// Starts a challenge, which need not be part of the course.
     Try(Rc<Challenge>),
-    /// A lesson at this step, or a challenge, that may not be one of the course.
+    /// Starts a lesson at this step, or a challenge; neither need be part of the course.
     Take(Rc<CourseFile>, usize),
-    /// The stage of *Build it* with this id.
+    /// Opens the exercise of *Build it* with this id.
     Build(&'static str),
-    /// Leaves the stage; the editor keeps its program.
+    /// Leaves the exercise; the editor keeps its program.
     StopBuilding,
-    /// Opens the program with this failure in the editor, and searches for it.
+    /// Opens the program with this weakness in the editor, and searches for a counterexample.
     Refute(&'static Weakness),
     CompareProtocols,
     Next,
     Back,
     Leave,
-    /// Leaves, and shows what there is to play with.
+    /// Leaves, and switches to the mode Play.
     PlayFreely,
-    /// Goes back to where a disturbed lesson still told the truth.
+    /// Rewinds a disturbed lesson to the last point at which its text was still true.
     Resume,
-    /// Whether a lesson goes on by itself.
+    /// Sets whether a lesson advances automatically.
     ByItself(bool),
-    /// Answers the question of a lesson with a choice from 0, or with none to see what happens.
+    /// Answers the lesson's question with the index of a choice, or with `None` to see what happens.
     Answer(Option<usize>),
     /// The next hint of a challenge.
     Hint,
     /// Returns to where the challenge began.
     BeginAgain,
     ShowSolution,
-    /// Makes an answer of the solution of a challenge.
+    /// Turns the solution of a challenge into a homework answer.
     HandIn,
 }

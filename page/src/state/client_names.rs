@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use kvorum::playground::view::MessageEnd;
 
-/// Their names by the numbers of their clients; clones share them.
+/// The names by client number; clones share them.
 #[derive(Clone, Default)]
 pub struct ClientNames(Rc<RefCell<Vec<(u32, String)>>>);
 
@@ -25,7 +25,7 @@ impl ClientNames {
         }
     }
 
-    /// A sentence about a client, with its name in place of `c2`.
+    /// Replaces the client at the start of a sentence, such as `c2`, with its name.
     pub fn in_words<'a>(&self, sentence: &'a str) -> Cow<'a, str> {
         let names = self.0.borrow();
         let named = names.iter().find_map(|(number, name)| {

@@ -1,4 +1,4 @@
-//! Files that the user opens or drops, and the answers of a class among them.
+//! Collects a class's homework answers from files that the user opens or drops.
 
 use gloo_file::Blob;
 use kvorum::course::{Collected, MOST_COLLECTED};
@@ -8,7 +8,6 @@ use web_sys::{File, FileList};
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 
-/// The files of a list.
 pub fn files_of(list: &FileList) -> Vec<File> {
     (0..list.length()).filter_map(|place| list.get(place)).collect()
 }

@@ -7,27 +7,26 @@ use kvorum::geometry::layout::Layout;
 use kvorum::geometry::message_path::Point;
 use kvorum::geometry::span::Span;
 
-/// A handle to it: renderings write, the frame loop reads. Clones share it.
+/// A shared handle to the data: renders write it, and the frame loop reads it.
 #[derive(Clone, Default)]
 pub struct FrameContext(Rc<RefCell<Rendered>>);
 
-/// What was rendered.
 #[derive(Clone, Default)]
 pub struct Rendered {
     pub layout: Rc<Layout>,
-    /// That of the stage beside it, while there is one.
+    /// The layout of the second stage, if there is one.
     pub other: Option<Rc<Layout>>,
-    /// Whether another view is in the place of the stage.
+    /// Whether another view replaces the stage.
     pub has_view: bool,
-    /// What of the history the strip shows.
+    /// The span of time that the timeline's strip shows.
     pub span: Span,
     /// The message whose card is open.
     pub mark: Option<Mark>,
-    /// The line that is being drawn across the stage.
+    /// The partition line that the user is drawing across the stage.
     pub line: Option<(Point, Point)>,
 }
 
-/// A message that is marked, and the point of its card that a line leads to.
+/// A marked message, and the point of its card that a line connects it to.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Mark {
     pub message: u64,
@@ -39,12 +38,11 @@ impl FrameContext {
         self.0.borrow()
     }
 
-    /// Tells the frame loop what was rendered.
     pub fn change(&self, change: impl FnOnce(&mut Rendered)) {
         change(&mut self.0.borrow_mut());
     }
 
-    /// What of the history the strip shows.
+    /// The span of time that the timeline's strip shows.
     pub fn span(&self) -> Span {
         self.0.borrow().span
     }

@@ -1,24 +1,23 @@
-//! Decides what a frame does in addition to drawing what moves.
+//! Decides which work a frame does besides drawing the animations.
 //!
-//! No frame does everything, so that no frame takes long. Renderings and the strip of history take turns. While time
-//! passes, a rendering comes in every third frame at most, which looks immediate. The event log changes with every
-//! event, so it is updated only a few times a second: a fast run costs no more than a slow one. Where frames are slow,
-//! the log and renderings take turns. On pause, the event log is updated before the button, so that it shows the
-//! instant at which the cluster stands still.
+//! No frame does everything, so that no frame takes long. Renders alternate with the timeline's strip. During playback,
+//! at most every third frame renders, which still looks immediate. The event log changes with every event, so it is
+//! updated (a *feed*) only a few times a second: a fast run costs no more than a slow one. When frames are slow, feeds
+//! and renders take turns. On a pause, the event log is updated before the play button, so that it shows the instant at
+//! which the cluster stopped.
 
-/// What is due in a frame.
+/// The work that is due in a frame.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Due {
-    /// The event log, and what else only grows.
+    /// Updates the event log and other append-only content.
     Feed,
-    /// The rest of the page.
+    /// Renders the rest of the page.
     Refresh,
     /// No rendering, which leaves time for the strip of history and other details.
     #[default]
     History,
 }
 
-/// Decides it for one frame after the other.
 #[derive(Clone, Copy, Debug)]
 pub struct FrameScheduler {
     last: Due,
@@ -46,20 +45,19 @@ impl Default for FrameScheduler {
 }
 
 impl FrameScheduler {
-    /// The least time between two feeds while time passes, in milliseconds.
+    /// The minimum time between two feeds during playback.
     pub const FEED_MS: f64 = 150.0;
-    /// The least time between two renderings while time passes, in milliseconds: between two and three frames of
-    /// most screens.
+    /// The minimum time between two renders during playback: between two and three frames of most screens.
     pub const REFRESH_MS: f64 = 40.0;
 
-    /// What is due in the frame at `now_ms`: `revision` is the playground's.
+    /// Picks the work for the frame at `now_ms`. `revision` is the playground's.
     pub fn frame(&mut self, now_ms: f64, revision: u64, is_playing: bool) -> Due {
         self.has_stopped |= std::mem::replace(&mut self.was_playing, is_playing) && !is_playing;
         let is_feed_due =
             self.fed != revision && (self.has_stopped || now_ms - self.fed_at >= Self::FEED_MS);
         let is_refresh_due = self.rendered != revision
             && (!is_playing || now_ms - self.rendered_at >= Self::REFRESH_MS);
-        // Where frames are slow, both are due in each.
+        // When frames are slow, both are due in every frame, so they take turns.
         let is_turn_of_refresh =
             is_refresh_due && !self.has_stopped && self.rendered_at < self.fed_at;
         self.last = if self.last != Due::History {

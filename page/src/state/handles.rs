@@ -13,7 +13,7 @@ use crate::state::keys::keymap::Keymap;
 use crate::state::session::Session;
 use crate::state::view_choices::ViewChoices;
 
-/// All of them; clones share what they lead to.
+/// Clones share the state behind the handles.
 #[derive(Clone, PartialEq)]
 pub struct Handles {
     pub session: Session,
@@ -39,7 +39,7 @@ impl Handles {
     }
 }
 
-/// Which key does what for this user, as the browser keeps it; clones share it.
+/// The user's keymap, saved in local storage; clones share it.
 #[derive(Clone)]
 pub struct Keys(Rc<RefCell<Keymap>>);
 
@@ -55,7 +55,7 @@ impl Keys {
         self.0.borrow()
     }
 
-    /// Changes it, and keeps it for the next visit where that is possible.
+    /// Changes the keymap, and saves it for the next visit if possible.
     pub fn change<T>(&self, change: impl FnOnce(&mut Keymap) -> T) -> T {
         let changed = change(&mut self.0.borrow_mut());
         page::keep(Self::MEMORY, &self.look().to_string());
@@ -69,14 +69,14 @@ impl PartialEq for Keys {
     }
 }
 
-/// The clients' operations. An order through them is looked for once for each version, and not in every frame.
+/// Caches the clients' operations, so that the search for a linearization runs once per version and not in every frame.
 #[derive(Clone)]
 pub struct FoundOperations {
     session: Session,
     known: Rc<RefCell<Option<Found>>>,
 }
 
-/// What was found last, and of which version.
+/// The cached operations and their version.
 type Found = (Version, Rc<Operations>);
 
 impl FoundOperations {

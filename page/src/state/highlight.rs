@@ -1,7 +1,7 @@
 //! The thing that the user points at in one view is marked in all views.
 //!
 //! The attributes `data-node`, `data-entry`, `data-message` and `data-request` name what an element shows. The marked
-//! elements get `data-lit`, which no rendering writes. What draws on a canvas asks the [`Pointer`].
+//! elements get `data-lit`, which Yew never writes. Code that draws on a canvas reads the [`Pointer`] instead.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -13,7 +13,7 @@ use kvorum::playground::{NodeId, Time};
 
 use crate::browser::page;
 
-/// What is pointed at.
+/// The item that the user points at.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Highlight {
     Node(NodeId),
@@ -40,7 +40,6 @@ impl Highlight {
         entry.or_else(message).or_else(request).or_else(|| node().map(Self::Node))
     }
 
-    /// The instant, where it is one.
     pub fn instant(self) -> Option<Time> {
         match self {
             Self::Instant(at) => Some(at),
@@ -59,17 +58,16 @@ impl Highlight {
     }
 }
 
-/// A handle to what the user points at; clones share it.
+/// A handle to the current highlight; clones share it.
 #[derive(Clone, Default)]
 pub struct Pointer(Rc<Cell<Option<Highlight>>>);
 
 impl Pointer {
-    /// The thing that the user points at.
     pub fn highlight(&self) -> Option<Highlight> {
         self.0.get()
     }
 
-    /// The user points at something else, or at nothing.
+    /// Sets or clears the highlight.
     pub fn point(&self, highlight: Option<Highlight>) {
         self.0.set(highlight);
     }
@@ -81,14 +79,14 @@ impl PartialEq for Pointer {
     }
 }
 
-/// Keeps the marks on the page's elements.
+/// Maintains the attribute `data-lit` on the page's elements.
 #[derive(Default)]
 pub struct Marker {
     shown: Option<(Highlight, u64)>,
 }
 
 impl Marker {
-    /// Marks what is pointed at, if that or the page has changed.
+    /// Marks the highlighted elements, if the highlight or the page has changed.
     pub fn mark(&mut self, lit: Option<Highlight>, revision: u64) {
         let wanted = lit.map(|highlight| (highlight, revision));
         if self.shown == wanted {

@@ -1,9 +1,8 @@
-//! The dialogs of homework, and how a person finds them.
+//! The homework dialogs and their menu.
 
-/// A dialog of homework.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Homework {
-    /// What a student was given, and what of it is done.
+    /// A student's assignment and the progress on it.
     Assignment,
     /// A solution to hand in.
     Answer,
@@ -20,7 +19,7 @@ pub enum Homework {
 }
 
 impl Homework {
-    /// All of them, with what they are called and what they are for.
+    /// Each dialog with its title and description.
     pub const MENU: [(Self, &str, &str); 7] = [
         (Self::Assignment, "My assignment", "Your assignment, and how much of it is done."),
         (Self::Answer, "Hand in a solution", "The challenge that you solved, as a link or a file."),

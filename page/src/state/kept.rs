@@ -1,7 +1,7 @@
-//! Something that this browser keeps as a text.
+//! A value that is saved as text in local storage.
 //!
-//! A storage that is full, blocked or damaged costs one notice, and never the work: what is done stays known until
-//! the page is left.
+//! A full, blocked or damaged storage causes one notice, but loses no work: the value stays in memory until the page is
+//! closed.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -10,26 +10,26 @@ use crate::browser::page;
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 
-/// What is kept, and how.
+/// Describes how a value is stored.
 pub struct Kind<T> {
-    /// The name under which the browser keeps it.
+    /// The key in local storage.
     pub memory: &'static str,
     pub to_text: fn(&T) -> String,
     pub parse: fn(&str) -> Option<T>,
-    /// What is said where it can't be read.
+    /// The notice for stored text that can't be parsed.
     pub is_unreadable: &'static str,
-    /// What is said where the browser does not keep it.
+    /// The notice for a value that can't be saved.
     pub is_not_kept: &'static str,
 }
 
-/// A handle to something that is kept; clones share it.
+/// A handle to a stored value; clones share it.
 pub struct Kept<T: 'static>(Rc<Shared<T>>);
 
 struct Shared<T: 'static> {
     kind: &'static Kind<T>,
     session: Session,
     known: RefCell<T>,
-    /// Whether the visitor was told that something is wrong with the storage.
+    /// Whether the user has had a notice about the storage.
     is_told: Cell<bool>,
 }
 
@@ -51,14 +51,14 @@ impl<T: Clone + Default + PartialEq> Kept<T> {
         Self(Rc::new(Shared { kind, session, known, is_told }))
     }
 
-    /// What is kept. Another tab may have changed it.
+    /// Reads the value from the storage, since another tab may have changed it.
     pub fn get(&self) -> T {
         let Kind { memory, to_text, parse, is_unreadable, .. } = self.0.kind;
         if let Some(text) = page::kept(memory) {
             match parse(&text) {
                 Some(kept) => *self.0.known.borrow_mut() = kept,
                 None => {
-                    // It may be of a newer version.
+                    // Back the text up: a newer version may have written it.
                     page::keep(&format!("{memory}-unreadable"), &text);
                     page::keep(memory, &to_text(&self.0.known.borrow()));
                     self.tell_once(is_unreadable);
@@ -68,7 +68,7 @@ impl<T: Clone + Default + PartialEq> Kept<T> {
         self.0.known.borrow().clone()
     }
 
-    /// Changes it, and keeps it if it is another one then.
+    /// Applies `change`, and saves the value if it differs.
     pub fn change(&self, change: impl FnOnce(&mut T)) {
         let before = self.get();
         let mut after = before.clone();
@@ -78,7 +78,7 @@ impl<T: Clone + Default + PartialEq> Kept<T> {
         }
     }
 
-    /// Keeps this in place of what there was.
+    /// Replaces and saves the value.
     pub fn set(&self, new: T) {
         let is_kept = page::keep(self.0.kind.memory, &(self.0.kind.to_text)(&new));
         *self.0.known.borrow_mut() = new;

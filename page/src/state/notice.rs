@@ -1,20 +1,19 @@
-//! Notices: messages to the user that do not answer what they have just done.
+//! Notices: messages to the user that appear on their own, apart from any form or control.
 
-/// A message to the user that does not answer what they have just done.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Notice {
-    /// Stands above the text; empty where there is none.
+    /// The heading above the text; may be empty.
     pub title: String,
     pub text: String,
     /// Whether something went wrong.
     pub is_problem: bool,
-    /// Whether it only says why something was refused: it goes with the next thing that is done.
+    /// Whether the notice only explains a refusal. The next accepted action dismisses it.
     pub is_refusal: bool,
-    /// What can be done about it, each by a button beside it.
+    /// The actions that the notice offers, each as a button.
     pub offers: Vec<Offer>,
 }
 
-/// What a notice offers.
+/// An action that a notice offers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Offer {
     /// Saves the run as a file.
@@ -35,7 +34,7 @@ impl Notice {
         Self { title, text, is_problem: true, is_refusal: false, offers }
     }
 
-    /// Why something was refused that the user has asked for.
+    /// Explains why a user's action was refused.
     pub fn refusal(text: impl Into<String>) -> Self {
         Self { is_refusal: true, ..Self::problem(text) }
     }

@@ -36,7 +36,7 @@ pub fn set_speed(session: &Session, speed: u64) {
     let _ = session.apply(Input::Speed(Speed::Fixed(scale)));
 }
 
-/// Takes the speed of the list that is next to this scale, faster or slower.
+/// Switches to the next faster or slower speed of [`SPEEDS`].
 pub fn change_speed(session: &Session, scale: TimeScale, faster: bool) {
     let position = nearest(SPEEDS, u64::from(scale.get()));
     let next = if faster { position + 1 } else { position.saturating_sub(1) };

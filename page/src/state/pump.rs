@@ -1,7 +1,7 @@
 //! The pump: turns the browser's time into cluster time.
 //!
-//! It is a timer and not an animation frame, so that the speed of the cluster does not depend on the screen. In a
-//! hidden tab the cluster stands still, and time that the page was away for is never made up.
+//! It uses a timer and not animation frames, so that the cluster's speed does not depend on the screen. In a hidden tab
+//! the cluster stops, and it never catches up on the missed time.
 
 use gloo_timers::callback::Interval;
 use kvorum::playground::RealTime;
@@ -20,7 +20,7 @@ impl Pacer {
     /// One frame.
     pub const FRAME: RealTime = RealTime::from_micros(16_667);
 
-    /// A tick at `now_ms`: how much to advance, if at all.
+    /// The real time that a tick at `now_ms` advances by, if any.
     pub fn tick(&mut self, now_ms: f64, hidden: bool) -> Option<RealTime> {
         if hidden {
             self.last = None;
@@ -33,12 +33,12 @@ impl Pacer {
         if passed > Self::LONGEST_GAP_MS {
             return Some(Self::FRAME);
         }
-        // Between 0 and 250,000: it fits.
+        // Between 0 and 250,000, so the cast is safe.
         Some(RealTime::from_micros((passed * 1_000.0).round() as u64))
     }
 }
 
-/// Runs for as long as it is kept.
+/// Runs until it is dropped.
 pub struct Pump {
     _interval: Interval,
 }
@@ -46,10 +46,10 @@ pub struct Pump {
 impl Pump {
     /// A little longer than a frame of most screens, so that hardly any frame has the work of two ticks.
     const INTERVAL_MS: u32 = 17;
-    /// The time in which one tick may work on a long job, in milliseconds. The rest is for drawing.
+    /// The time that one tick may spend on a long job. The rest of the frame is for drawing.
     const BUSY_MS: f64 = 10.0;
-    /// The same while a run is opened: only its progress is drawn meanwhile. Not so long that a click
-    /// on *Cancel* would have to wait.
+    /// The larger budget while a run is being opened, when only a progress bar is drawn. Short enough for *Cancel* to
+    /// respond.
     const OPENING_MS: f64 = 30.0;
 
     /// Starts to advance the session's cluster.
@@ -57,7 +57,8 @@ impl Pump {
         let mut pacer = Pacer::default();
         let mut is_starting = true;
         let tick = move || {
-            // Input on the first picture applies to the instant that it shows (`assets/picture.js`).
+            // Wait while input on the prerendered picture is passed on: it applies to the instant shown
+            // (`assets/picture.js`).
             is_starting = is_starting && crate::browser::page::has("[data-starting]");
             if is_starting && !session.is_opening() {
                 return;

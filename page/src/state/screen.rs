@@ -1,7 +1,7 @@
-//! Which parts of the page are shown, and how large: those of a mode, those for a projector, or those that the author of
-//! another page has asked for.
+//! Which parts of the page are shown, and how large. That depends on the mode, the projector, and the parts that an
+//! embedding page asks for.
 //!
-//! Attributes of the page tell the styles. Nothing here knows what a panel shows.
+//! CSS reads the result from attributes of the page. Nothing here knows what a panel shows.
 
 use kvorum::format::address::parameter;
 use serde::{Deserialize, Serialize};
@@ -25,7 +25,7 @@ pub const QUERY: [(&str, &str); 10] = [
     ),
 ];
 
-/// The parts that an author can ask for, as in the address.
+/// The parts that `?embed=` accepts.
 pub const PARTS: [&str; 5] = ["stage", "timeline", "request", "events", "controls"];
 
 /// How much of the page is shown.
@@ -38,14 +38,14 @@ pub enum Mode {
     Play,
     /// All panels and views.
     Study,
-    /// The lesson or the challenge that is on, and what it needs.
+    /// The active lesson or challenge, with the controls that it needs.
     Lesson,
     /// An editor for the nodes' program beside the stage.
     Code,
 }
 
 impl Mode {
-    /// Those that a key goes through. While a lesson or a challenge is on, it takes the place of what there is to watch.
+    /// The modes that the shortcut cycles through. During a lesson or a challenge, Lesson replaces Watch.
     pub fn choices(with_lesson: bool) -> [Self; 3] {
         [if with_lesson { Self::Lesson } else { Self::Watch }, Self::Play, Self::Study]
     }
@@ -63,7 +63,7 @@ impl Mode {
         }
     }
 
-    /// What it is called on the page, and what it shows.
+    /// The mode's label and description.
     pub fn about(self) -> (&'static str, &'static str) {
         match self {
             Self::Watch => ("Watch", "The stage, the timeline and one sentence"),
@@ -93,17 +93,17 @@ impl Mode {
         matches!(self, Self::Watch | Self::Lesson | Self::Code)
     }
 
-    /// The one chosen last in this browser.
+    /// The last mode that was chosen in this browser.
     fn recall() -> Option<Self> {
         page::kept(Self::MEMORY).as_deref().and_then(Self::named)
     }
 
-    /// Whether the address or an earlier visit in this browser chose one.
+    /// Whether the address or an earlier visit chose a mode.
     pub fn is_chosen() -> bool {
         page::has_parameter(&page::query(), "mode") || Self::recall().is_some()
     }
 
-    /// Remembers it in this browser, where that is possible.
+    /// Saves the mode in local storage, if possible.
     pub fn keep(self) {
         page::keep(Self::MEMORY, self.name());
     }
@@ -115,7 +115,7 @@ pub struct Screen {
     pub mode: Mode,
     pub projector: bool,
     pub spotlight: bool,
-    /// The parts that a frame in another page shows, with spaces between them.
+    /// The parts that an embedded page shows, separated by spaces.
     pub embed: Option<String>,
 }
 
@@ -132,7 +132,7 @@ impl Screen {
         }
     }
 
-    /// As the address of this page says, or else as it was left last in this browser.
+    /// Reads the screen from the address. Without a mode there, uses the last one chosen in this browser.
     pub fn here() -> Self {
         let query = page::query();
         let is_asked_for = page::has_parameter(&query, "mode");
@@ -142,19 +142,18 @@ impl Screen {
         Self { mode: kept.unwrap_or(screen.mode), ..screen }
     }
 
-    /// The mode as the styles know it. A projector shows what there is to watch; a frame in another page shows what was
-    /// asked for.
+    /// The value of `data-mode` for CSS. A projector uses Watch, except for Lesson. An embedded page has no mode.
     pub fn mode_of_styles(&self) -> Option<&'static str> {
         match (&self.embed, self.projector) {
             (Some(_), _) => None,
             (None, true) if self.mode != Mode::Lesson => Some(Mode::Watch.name()),
-            // The styles add the editor to it.
+            // CSS adds the editor to the layout of Watch.
             (None, _) if self.mode == Mode::Code => Some(Mode::Watch.name()),
             (None, _) => Some(self.mode.name()),
         }
     }
 
-    /// Whether cards are read from far, as where there is nothing but the stage to look at.
+    /// Whether the cards are enlarged for reading from afar: on a projector, or when only the stage is shown.
     pub fn shows_large_cards(&self) -> bool {
         self.embed.is_none()
             && self.mode != Mode::Code
@@ -183,13 +182,13 @@ impl Screen {
             && match self.mode {
                 Mode::Watch | Mode::Play | Mode::Code => true,
                 Mode::Study => self.projector,
-                // It has a sentence of its own.
+                // A lesson has its own text.
                 Mode::Lesson => false,
             }
     }
 }
 
-/// The known parts of the list; the stage and the timeline if there are none.
+/// The known parts of a comma-separated list; the stage and the timeline if there are none.
 fn parts(wanted: &str) -> String {
     let wanted: Vec<&str> = wanted.split(',').map(str::trim).collect();
     let known: Vec<&str> = PARTS.into_iter().filter(|part| wanted.contains(part)).collect();

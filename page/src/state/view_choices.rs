@@ -1,4 +1,4 @@
-//! The user's choices in the views. They are kept while the stage is shown.
+//! The user's choices in the views. They survive a switch to the stage.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -10,12 +10,11 @@ use kvorum::playground::{Duration, NodeId};
 #[derive(Clone, Default)]
 pub struct ViewChoices(Rc<Cell<Choices>>);
 
-/// What was chosen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Choices {
     /// How much time the space-time diagram shows.
     pub spacetime: Duration,
-    /// How much time the clients' operations are shown of; `None` for all.
+    /// How much time the view of the clients' operations shows; `None` for the whole run.
     pub operations: Option<Duration>,
     /// Which states the view of differences compares.
     pub compared: Compared,
@@ -27,7 +26,7 @@ impl Default for Choices {
     }
 }
 
-/// Which servers are compared, and with what.
+/// Which nodes are compared, and with what.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Compared {
     /// `None` for all.

@@ -1,7 +1,7 @@
-//! The slider over the strip of history, and the strip in words.
+//! The slider over the timeline's strip, and the strip's text alternative.
 //!
-//! A rendering makes the slider. Its value, its maximum and its spoken text change with every event, so only the
-//! painter writes them.
+//! Yew renders the slider. Its value, its maximum and its spoken text change with every event, so only the painter
+//! writes them.
 
 use kvorum::counts::counted;
 use kvorum::format::clock::clock_text;
@@ -30,7 +30,7 @@ pub fn Scrubber(props: &Props) -> Html {
         Callback::from(move |event: InputEvent| {
             let input = event.target_dyn_into::<HtmlInputElement>();
             let micros = input.map(|input| input.value_as_number()).filter(|it| it.is_finite());
-            // Between two instants of the strip, which are no fractions. Any instant can be shown.
+            // Cluster time has whole microseconds. Seeking is never refused.
             micros.into_iter().for_each(|micros| {
                 let _ = session.apply(Input::Seek(Time::from_micros(micros.max(0.0) as u64)));
             });
@@ -63,7 +63,7 @@ pub fn Scrubber(props: &Props) -> Html {
     }
 }
 
-/// Moves the handle of the slider. It keeps what it has written last.
+/// Moves the slider's thumb, and skips writes that would change nothing.
 #[derive(Default)]
 pub struct Handle {
     input: Option<HtmlInputElement>,
@@ -74,16 +74,16 @@ pub struct Handle {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 struct Shown {
-    /// That of the playground: the handle waits for something to happen, or the browser would lay it out in every
+    /// The playground's revision: the thumb moves only when something happens, or the browser would lay it out in every
     /// frame.
     revision: u64,
     span: Span,
 }
 
-/// How exact the words are.
+/// The precision of the time in the text alternative.
 const TENTH: Duration = Duration::from_millis(100);
 
-/// What the words hang on, but for what comes with more marks.
+/// The values that the text alternative depends on. The number of marks covers the counts of each kind.
 #[derive(PartialEq, Eq)]
 struct TextKey {
     /// Rounded down to tenths of a second.
@@ -94,7 +94,7 @@ struct TextKey {
 }
 
 impl Handle {
-    /// Moves it to the instant that is shown.
+    /// Moves the thumb to the current instant, and updates the text alternative.
     pub fn follow(&mut self, document: &Document, playground: &dyn ViewSource, span: Span) {
         if self.input.as_ref().is_none_or(|input| !input.is_connected()) {
             let input = document.get_element_by_id("scrubber");
@@ -136,7 +136,7 @@ fn show(input: &HtmlInputElement, now: Time, end: Time, Span { from, width }: Sp
     let _ = input.style().set_property("width", &format!("{share:.2}%"));
 }
 
-/// The strip of history in words.
+/// The strip's text alternative.
 fn in_words(playground: &dyn ViewSource) -> String {
     let timeline = playground.timeline();
     let count = |kind| timeline.count(kind) as u64;

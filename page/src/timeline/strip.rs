@@ -1,7 +1,7 @@
-//! The strip of history: terms as bars, elections and faults above, commits below, and now.
+//! The timeline's strip: terms as bars, elections and faults above, commits below, and the current instant.
 //!
-//! On a canvas, since a long run has thousands of marks; those that fall on one pixel are drawn once.
-//! Its scale grows in steps, so that it stands still most of the time while now moves on.
+//! It is drawn on a canvas, since a long run has thousands of marks; those that fall on one pixel are drawn once. Its
+//! scale grows in steps, so that the strip rarely moves while the current instant advances.
 
 use std::rc::Rc;
 
@@ -17,7 +17,7 @@ use crate::canvas::palette::Palette;
 use crate::canvas::picture::Picture;
 use crate::canvas::signs::{Look, draw_at, draw_crowd};
 
-/// The strip and what it shows.
+/// Draws the strip.
 pub struct Strip {
     picture: Picture<Drawn>,
 }
@@ -28,18 +28,18 @@ impl Default for Strip {
     }
 }
 
-/// The instants that the strip marks beside what happened.
+/// The instants that the strip marks, apart from events.
 #[derive(Clone, Copy, Debug)]
 pub struct Instants {
-    /// The one that is shown.
+    /// The current instant.
     pub now: Time,
     /// How far the branch was played.
     pub end: Time,
-    /// Where this branch and the one that it is compared with part.
+    /// The instant at which this branch and the compared one diverge.
     pub parting: Option<Time>,
 }
 
-/// What the picture hangs on: the pixel of now, the extent, how much there was to draw.
+/// The values that the picture depends on. `now` and `end` are in half pixels.
 #[derive(PartialEq)]
 struct Drawn {
     now: i64,
@@ -54,7 +54,7 @@ pub const BAR_TOP: f64 = 30.0;
 pub const BAR_HEIGHT: f64 = 18.0;
 
 impl Strip {
-    /// Draws it if anything about it has changed.
+    /// Draws the strip if anything in it has changed.
     pub fn draw(
         &mut self,
         document: &Document,
@@ -66,7 +66,7 @@ impl Strip {
         let end = end.max(now);
         let scale = |size: (f64, f64)| size.0 / to_f64(span.width).max(1.0);
         let wanted = |size| Drawn {
-            // Twice a pixel; at most some thousands.
+            // In half pixels; at most a few thousand, so the casts are safe.
             now: (to_f64(now.since(Time::ZERO)) * scale(size) * 2.0) as i64,
             end: (to_f64(end.since(Time::ZERO)) * scale(size) * 2.0) as i64,
             span,
@@ -98,7 +98,7 @@ fn to_f64(span: Duration) -> f64 {
 
 struct Sheet<'a> {
     ctx: CanvasRenderingContext2d,
-    /// The device's pixels per pixel.
+    /// Device pixels per CSS pixel.
     ratio: f64,
     palette: &'a Palette,
     scale: f64,
@@ -167,7 +167,8 @@ impl Sheet<'_> {
         let marks = || timeline.marks().range(first..beyond);
         let (look, mut commits) = (Look::of_mark(self.palette), Vec::new());
         for mark in marks().filter(|mark| mark.kind == MarkKind::Commit) {
-            // On a whole pixel of some thousands. They come in crowds: one every four pixels is enough.
+            // Commits come in dense runs, so one mark every four pixels is enough. The cast is safe for a pixel
+            // position.
             let x = self.x(mark.at).round().max(3.0) as i32;
             if commits.last().is_none_or(|(last, _)| x - last >= 4) {
                 commits.push((x, BELOW as i32));
@@ -181,7 +182,7 @@ impl Sheet<'_> {
         }
     }
 
-    /// What comes after the instant that is shown is paler.
+    /// Fades the part of the branch after the current instant.
     fn draw_future(&self) {
         let (left, right) = (self.x(self.now), self.x(self.end));
         if right - left < 1.0 {
@@ -194,7 +195,7 @@ impl Sheet<'_> {
         self.ctx.set_global_alpha(1.0);
     }
 
-    /// Where two branches part: a road that forks.
+    /// Draws a fork where two branches diverge.
     #[inline(never)]
     fn draw_parting(&self, at: Time) {
         if at < self.span.from || at > self.span.to() {

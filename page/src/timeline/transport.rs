@@ -1,4 +1,4 @@
-//! The bottom: play, step, speed, clock and the strip of history.
+//! The playback controls at the bottom of the page: play, step, speed, the clock and the timeline.
 
 use kvorum::format::clock::clock_text;
 use kvorum::geometry::span::Span;
@@ -27,7 +27,7 @@ pub struct Props {
     pub span: Span,
     /// Whether there is more than the strip shows.
     pub is_zoomed: bool,
-    /// What the two buttons go to.
+    /// The kind of event that the buttons for previous and next jump to.
     pub landmark: Landmark,
     pub on_timeline: Callback<TimelineMessage>,
 }
@@ -45,7 +45,7 @@ pub fn Transport(props: &Props) -> Html {
     let Props { playing, speed, past, .. } = *props;
     let words = speed.to_string();
     let is_automatic = speed == Speed::Automatic;
-    // The automatic speed has no place of its own on the slider. From there the arrow keys begin in the middle.
+    // The automatic speed has no position on the slider, so the arrow keys start from the middle.
     let fixed = if is_automatic { Speed::default() } else { speed };
     html! {
         <footer class="transport" aria-label="Playback" data-past={past.then_some("true")}>
@@ -90,7 +90,7 @@ pub fn Transport(props: &Props) -> Html {
     }
 }
 
-/// To the next or previous of what is chosen, and closer or wider.
+/// The buttons that jump to the previous or next landmark, and those that zoom.
 fn landmarks(props: &Props) -> Html {
     let go = |make: fn(Landmark) -> Input| {
         let (session, landmark) = (props.session.clone(), props.landmark);
@@ -130,7 +130,7 @@ fn branches(props: &Props) -> Html {
         Callback::from(move |event: yew::Event| {
             let select = event.target_dyn_into::<HtmlSelectElement>();
             if let Some(number) = select.and_then(|select| select.value().parse().ok()) {
-                // Only those that there are can be chosen.
+                // Only existing branches are listed, so this is never refused.
                 let _ = session.apply(Input::Branch(number));
             }
         })

@@ -1,9 +1,9 @@
 //! Charts over cluster time: throughput, commit latency, candidates and leaders.
 //!
-//! The charts lie above each other and above the strip of history. All have the same span of time, and go to the end of
-//! the branch. A veil covers what is after the instant that is shown; the frame loop moves it. Each series is one path,
-//! which is drawn again only when there is something new. The heading of a chart has the numbers of the interval that
-//! is pointed at or shown, and a table has all numbers.
+//! The charts are stacked above the timeline's strip. All have the same span of time, and extend to the end of the
+//! branch. A veil covers the time after the current instant; the frame loop moves it. Each series is one path, which is
+//! redrawn only when there is new data. A chart's heading has the numbers of the hovered or the current interval, and a
+//! table has all numbers.
 
 use kvorum::counts::counted;
 use kvorum::format::clock::{clock_text, seconds};
@@ -30,10 +30,10 @@ use crate::state::session::Session;
 use crate::widgets::icons;
 use crate::widgets::time_buttons::moment;
 
-/// More intervals than this the table leaves out.
+/// The maximum number of intervals in the table.
 const ROWS: usize = 30;
 
-/// Marks that fall on one of so many columns are drawn once.
+/// Marks are grouped into this many columns, and equal ones in a column are drawn once.
 const COLUMNS: u64 = 120;
 
 #[derive(Properties, PartialEq)]
@@ -42,7 +42,7 @@ pub struct Props {
     pub pointer: Pointer,
     /// The visible part of the branch.
     pub span: Span,
-    /// Grows when there is something new.
+    /// Incremented when there are new events, to trigger a render.
     pub feed: u64,
 }
 
@@ -111,7 +111,7 @@ pub fn Diagrams(props: &Props) -> Html {
     }
 }
 
-/// The time at which a pointer is.
+/// The time under the pointer.
 fn time(span: Span, event: &yew::MouseEvent) -> Option<Time> {
     let ((width, _), (x, _)) = page::spot(event)?;
     let part = x / width.max(1.0);
@@ -133,7 +133,7 @@ fn axis(span: Span, part: u64) -> Html {
     html! { <span key={part} style={format!("left:{}%", part * 25)}>{ seconds(span.from + span.width / 4 * part) }</span> }
 }
 
-/// A line of a legend: how it is drawn, what it means, what it is in the interval.
+/// An entry of a legend: the line's style, its label, and its value in the interval.
 type Series<'a> = (&'static str, &'a str, String);
 
 fn throughput(plots: &Plots, interval: Option<&Interval>, has_commits: bool) -> Html {
@@ -263,7 +263,7 @@ fn name(plots: &Plots, reign: &Reign, to: Time) -> Option<Html> {
     })
 }
 
-/// Faults, their repairs and violations, below each other's time.
+/// The row of faults, repairs and violations, aligned with the charts' time axis.
 fn marks(plots: &Plots, timeline: &Timeline) -> Html {
     let mut shown: Vec<(u64, MarkKind)> = Vec::new();
     let first = timeline.marks().partition_point(|mark| mark.at < plots.span.from);
@@ -293,7 +293,7 @@ fn marks(plots: &Plots, timeline: &Timeline) -> Html {
     }
 }
 
-/// The interval that is pointed at.
+/// Highlights the interval under the pointer.
 fn pointed_at(plots: &Plots, interval: Option<&Interval>) -> Html {
     let Some(interval) = interval else { return nothing() };
     let (left, right) = (plots.x(interval.from), plots.x(interval.to));
@@ -305,8 +305,7 @@ fn nothing() -> Html {
     html! { <div hidden=true /> }
 }
 
-/// A chart with its name, what it is about for those who can't see it, its legend, its scale and what lies
-/// over its lines.
+/// Renders one chart. `about` describes it for screen readers, and `over` is drawn above its lines.
 fn plot(
     (kind, name): (&'static str, &'static str),
     about: &str,
@@ -315,7 +314,7 @@ fn plot(
     lines: Html,
     over: Html,
 ) -> Html {
-    // None where there is but one tick.
+    // A chart with a single tick has no grid lines.
     let grid =
         (0..ticks.len()).map(|place| place as u64 * HEIGHT / (ticks.len() as u64 - 1).max(1));
     let grid: String =
@@ -379,7 +378,7 @@ fn table(session: &Session, charts: &Charts, (has_commits, has_elections): (bool
     }
 }
 
-/// Moves the veil over what comes after the instant that is shown.
+/// Moves the veil that covers the time after the current instant.
 #[derive(Default)]
 pub struct Veil {
     element: Option<HtmlElement>,

@@ -1,7 +1,7 @@
-//! The clients' operations as bars on the axis of time, key by key. A line through the bars shows an order that they
-//! could have had. Where there is no such order, the operations that contradict each other are marked.
+//! The clients' operations as bars on a time axis, key by key. A line through the bars shows a linearization. If there
+//! is none, the operations that contradict each other are marked.
 //!
-//! The bars are on a canvas, since they move with the clock. Words say what is wrong, and a table has the rest for
+//! The bars are on a canvas, since they move with the clock. A text gives the verdict, and a table has the rest for
 //! users who can't see the canvas.
 
 use std::rc::Rc;
@@ -42,7 +42,7 @@ const ROWS: usize = 40;
 #[derive(Properties, PartialEq)]
 pub struct Props {
     pub handles: Handles,
-    /// Grows when there is something new.
+    /// Incremented when there are new events, to trigger a render.
     pub feed: u64,
 }
 
@@ -107,13 +107,13 @@ fn zoom(handles: &Handles, closer: bool) {
     }
 }
 
-/// How much time is shown: as much as was chosen, or all that is known.
+/// The visible duration: the chosen one, or else the whole known history.
 fn shown_span(handles: &Handles, operations: &Operations) -> Duration {
     let chosen = handles.choices.get().operations;
     chosen.unwrap_or_else(|| known_span(operations, handles.session.now()))
 }
 
-/// Whether there is an order, in words; and of what has none, what contradicts what.
+/// The verdict on linearizability, with the contradicting operations of each key that violates it.
 fn judgement(handles: &Handles, operations: &Operations) -> Html {
     let broken = operations.keys.iter().filter_map(|history| match &history.status {
         OperationStatus::Contradictory { bars, .. } => Some((history, bars)),
@@ -183,7 +183,7 @@ fn told(names: &ClientNames, bar: &Bar) -> String {
     }
 }
 
-/// What is pointed at, or how to.
+/// Describes the bar under the pointer, or else explains how to select one.
 fn words(handles: &Handles, operations: &Operations, pointed: Option<u64>) -> String {
     let found = operations.keys.iter().find_map(|history| {
         let place = history.bars.iter().position(|bar| Some(bar.id) == pointed)?;
@@ -201,7 +201,7 @@ fn words(handles: &Handles, operations: &Operations, pointed: Option<u64>) -> St
     )
 }
 
-/// Which place an operation has in the order of its key.
+/// Describes an operation's position in the linearization of its key.
 fn place_words(history: &KeyHistory, place: usize) -> String {
     let bar = &history.bars[place];
     let order = match &history.status {
@@ -264,7 +264,7 @@ fn table(handles: &Handles, operations: &Operations) -> Html {
     }
 }
 
-/// Where the bars lie on a canvas of this size.
+/// The layout of the bars on a canvas of this size.
 fn chart(handles: &Handles, operations: &Operations, size: (f64, f64)) -> Chart {
     Chart::new(shown_span(handles, operations), handles.session.now(), size)
 }
@@ -284,7 +284,7 @@ fn under(handles: &Handles, event: &yew::MouseEvent) -> Option<(Option<Bar>, Tim
     Some((found, chart.axis.time(x)))
 }
 
-/// Draws the bars, where they are shown.
+/// Draws the bars while this view is shown.
 pub struct Ruler {
     picture: Picture<Drawn>,
 }
@@ -369,7 +369,7 @@ impl Drawing<'_> {
         let color =
             if is_contrary { palette.get(Color::Fault) } else { palette.get(Color::Client) };
         ctx.begin_path();
-        // A path that is too long for it draws nothing.
+        // If the browser refuses the rectangle, the bar is just not drawn.
         let _ = ctx.round_rect_with_f64(left, upper, width, THICK, 5.0);
         ctx.set_fill_style_str(if bar.is_write { color } else { palette.get(Color::Surface) });
         ctx.set_global_alpha(if bar.ended.is_none() { 0.6 } else { 1.0 });
@@ -388,7 +388,7 @@ impl Drawing<'_> {
         }
     }
 
-    /// What each did: on its bar, or behind it where there is room.
+    /// Labels each operation: on its bar, or after it if there is room.
     fn labels(&self, top: f64, history: &KeyHistory, contrary: &[usize]) {
         let (ctx, palette) = (&self.pen.ctx, self.pen.palette);
         ctx.set_font(&palette.fonts.axis);
@@ -415,7 +415,7 @@ impl Drawing<'_> {
             } else {
                 continue;
             };
-            // The line of the order does not go through the words.
+            // Outline the text in the background color, so that the order's line does not cross it.
             ctx.set_stroke_style_str(paper);
             ctx.set_line_width(5.0);
             let _ = ctx.stroke_text(&text, x, middle);

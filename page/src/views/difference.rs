@@ -1,7 +1,7 @@
-//! The differences between the states of servers: since an instant that is pinned, or between two of them.
+//! The differences between node states: since a pinned instant, or between two nodes.
 //!
-//! Equal values are left out. The choice of servers is kept in the view choices, so that it is still there after a look
-//! at the stage.
+//! Equal values are left out. The chosen nodes are stored in the view choices, so that they survive a switch to the
+//! stage.
 
 use kvorum::counts::counted;
 use kvorum::format::clock::clock_text;
@@ -21,7 +21,7 @@ pub struct Props {
     pub session: Session,
     pub choices: ViewChoices,
     pub nodes: Vec<NodeId>,
-    /// Grows when there is something new.
+    /// Incremented when there are new events, to trigger a render.
     pub feed: u64,
 }
 
@@ -49,7 +49,7 @@ pub fn Differences(props: &Props) -> Html {
     }
 }
 
-/// A choice of a node, or of the first option.
+/// A select with the option `first`, followed by the nodes.
 fn chooser(
     choices: &ViewChoices,
     nodes: &[NodeId],
@@ -79,7 +79,7 @@ fn chooser(
     }
 }
 
-/// Pins the instant that is shown, goes to the pinned one, or takes the pin away.
+/// The buttons that pin the current instant, go to the pin, and remove it.
 fn pinning(session: &Session, pin: Option<&PinView>) -> Html {
     let send = |input: Input| {
         let session = session.clone();

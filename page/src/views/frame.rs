@@ -1,4 +1,4 @@
-//! The middle of the page: the stage, or another view of the same instant.
+//! The view switcher, and the frame around a view that replaces the stage.
 
 use wasm_bindgen::JsCast;
 use web_sys::{Element, Event, HtmlInputElement, HtmlSelectElement, KeyboardEvent};
@@ -11,7 +11,7 @@ use crate::state::highlight::Highlight;
 use crate::state::page::middle::ViewMode;
 use crate::state::session::observed::Observed;
 
-/// The views with a button each, and the others, which stand in a list with what they show: the name of each, and a line.
+/// The views that have their own button, each with its name and description. `OTHERS` are in a drop-down list.
 const NAMED: [(ViewMode, &str, &str); 3] = [
     (ViewMode::Stage, "Stage", "The cluster (v)"),
     (ViewMode::Matrix, "Logs", "All logs, index by index (w)"),
@@ -29,7 +29,7 @@ const OTHERS: [(ViewMode, &str, &str); 5] = [
     (ViewMode::Rules, "Rules", "switch one off, and find a counterexample (x)"),
 ];
 
-/// The others of a cluster that is not the page's own.
+/// Replaces `OTHERS` for an observed cluster.
 const OBSERVED: [(ViewMode, &str, &str); 3] = [
     (
         ViewMode::SplitView,
@@ -42,13 +42,13 @@ const OBSERVED: [(ViewMode, &str, &str); 3] = [
 
 #[derive(Properties, PartialEq)]
 pub struct Props {
-    /// The cluster, if it is not the page's own.
+    /// The observed cluster, if there is one.
     pub observed: Option<Observed>,
     pub view_mode: ViewMode,
     pub on_view_mode: Callback<ViewMode>,
 }
 
-/// The choice of a view, above the middle.
+/// The view switcher above the stage.
 #[component]
 pub fn ViewModes(props: &Props) -> Html {
     let radio = |(of, label, title): &(ViewMode, &'static str, &'static str)| {
@@ -67,7 +67,7 @@ pub fn ViewModes(props: &Props) -> Html {
     }
 }
 
-/// The list of the other views. Closed, it names the one that is shown: its first option, which the open list leaves out.
+/// The drop-down list of the other views. When closed, it names the current view through a hidden first option.
 fn others(props: &Props) -> Html {
     let others: &'static [_] = if props.observed.is_some() { &OBSERVED } else { &OTHERS };
     let shown = others.iter().find(|(of, ..)| *of == props.view_mode);
@@ -78,12 +78,12 @@ fn others(props: &Props) -> Html {
         select.set_selected_index(0);
         if let Some((of, ..)) = chosen {
             on_view_mode.emit(*of);
-            // A list that has the focus takes the keys of the page.
+            // Move the focus away, or the list would swallow the page's shortcuts.
             page::focus_soon(".stage");
         }
     });
     let onkeydown = Callback::from(|event: KeyboardEvent| {
-        // Some browsers would choose the next one at once, and nobody could get further than that.
+        // On an arrow key some browsers select the next option at once, which would make the later ones unreachable.
         if matches!(event.key().as_str(), "ArrowDown" | "ArrowUp") && !event.alt_key() {
             event.prevent_default();
             event.target_dyn_into::<HtmlSelectElement>().iter().for_each(open_list);
@@ -103,13 +103,13 @@ fn others(props: &Props) -> Html {
     }
 }
 
-/// Opens a list of choices, as the space bar does; where a browser can't, that is the way.
+/// Opens a drop-down list. If the browser can't, the space bar still does.
 fn open_list(list: &HtmlSelectElement) {
-    // `web-sys` knows the method of fields only. Both are called the same way.
+    // `web-sys` binds `showPicker` only for inputs, but the call is the same for a select.
     drop(list.unchecked_ref::<HtmlInputElement>().show_picker());
 }
 
-/// A view in the place of the stage.
+/// Wraps a view that replaces the stage, and highlights the item under the pointer or the focus.
 pub fn view(view_mode: ViewMode, handles: &Handles, body: Html) -> Html {
     let pointer = &handles.pointer;
     let on_point = {

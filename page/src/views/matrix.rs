@@ -1,11 +1,11 @@
-//! The log matrix: servers as rows, indexes as columns, the newest at the right.
+//! The log matrix: nodes as rows, indexes as columns, the newest at the right.
 //!
 //! An entry looks as on a card. The scroller runs from right to left, so that it stays at the newest entry by itself.
-//! Tab stops at one entry, and the arrow keys move from there.
+//! Tab stops at one entry of a row, and the arrow keys move from there.
 //!
-//! With many servers only some rows are rendered: those that are seen, a few above and below, and the one that is
-//! pointed at. Fifty logs have thousands of entries, and a browser needs long to lay them out. A row is rendered again
-//! only if its content has changed.
+//! With many nodes only some rows are rendered: the visible ones, a few above and below, and the one that is pointed
+//! at. Fifty logs have thousands of entries, which a browser is slow to lay out. A row is rendered again only if its
+//! content has changed.
 
 use std::ops::{Range, RangeInclusive};
 use std::rc::Rc;
@@ -32,13 +32,13 @@ pub struct Props {
     pub nodes: Vec<Rc<NodeView>>,
 }
 
-/// The height of a row in pixels, as the styles have it.
+/// The height of a row in pixels; must match the CSS.
 const ROW: f64 = 52.0;
 
-/// So many rows are rendered beside those that are seen: the arrows move on to them before they are seen.
+/// The number of rows rendered above and below the visible ones, so that the arrow keys can move into them.
 const BESIDE: usize = 3;
 
-/// Up to so many rows all are rendered.
+/// Up to this many rows, all are rendered.
 const FEW: usize = 12;
 
 #[component]
@@ -75,7 +75,7 @@ pub fn Matrix(props: &Props) -> Html {
     let seen = seen(props.nodes.len(), *top, (height / ROW) as usize + 1);
     let row_of = |id| props.nodes.iter().position(|node| node.id == id);
     let pointed_row = pointed.and_then(|(node, _)| row_of(node));
-    // The neighbours too, so that the next arrow finds its row before the scroller has told where it is.
+    // Also render the neighbors, so that the next arrow key finds its row before the scroll event arrives.
     let is_near = |row: usize| pointed_row.is_some_and(|at| at.abs_diff(row) <= 1);
     let is_shown = |row: usize| seen.contains(&row) || is_near(row);
     let shown: Vec<bool> = (0..props.nodes.len()).map(is_shown).collect();
@@ -115,7 +115,7 @@ fn pointed_words(nodes: &[Rc<NodeView>], (node, index): (NodeId, u64)) -> Option
     Some(format!("{}, {}", node.id, words(entry)))
 }
 
-/// The rows that are shown, and gaps as high as those that are not.
+/// The rendered rows, with gaps of the same height in place of the others.
 fn rows(nodes: &[Rc<NodeView>], shown: &[bool], indexes: &RangeInclusive<u64>) -> Html {
     let leader = nodes.iter().find(|node| node.role == Some(RoleView::Leader));
     let follower = |id| leader.and_then(|leader| leader.followers.iter().find(|of| of.id == id));
@@ -144,12 +144,12 @@ fn legend() -> Html {
     }
 }
 
-/// What the leader knows of a log, beside an entry and in the legend.
+/// The sign for `match_index` or `next_index`, beside an entry and in the legend.
 fn pointer(sign: Sign) -> Html {
     icons::picture(sign, (10, 10), "")
 }
 
-/// Which rows are rendered because they are seen, or nearly.
+/// The range of rows that are visible or nearly so.
 fn seen(all: usize, top: usize, fit: usize) -> Range<usize> {
     if all <= FEW {
         return 0..all;
@@ -157,7 +157,7 @@ fn seen(all: usize, top: usize, fit: usize) -> Range<usize> {
     top.saturating_sub(BESIDE)..(top + fit + BESIDE).min(all)
 }
 
-/// A part of the table: the row at this place, or the empty space of rows that are not rendered.
+/// A part of the table: the row with this index, or a gap with its first row and its number of rows.
 enum Part {
     Row(usize),
     Gap(usize, usize),
@@ -178,15 +178,15 @@ fn parts(shown: &[bool]) -> impl Iterator<Item = Part> {
 #[derive(Properties)]
 struct RowProps {
     node: Rc<NodeView>,
-    /// What the leader has of it: `match_index` and `next_index`.
+    /// The leader's `match_index` and `next_index` for this node.
     follower: Option<(u64, u64)>,
     first: u64,
     beyond: u64,
-    /// Which row of the whole table it is, from 1.
+    /// The row's position in the whole table, from 1.
     number: usize,
 }
 
-/// What a row shows of its node.
+/// Compares only the fields of the node that a row shows.
 impl PartialEq for RowProps {
     fn eq(&self, other: &Self) -> bool {
         let shown =
@@ -250,13 +250,13 @@ fn words(entry: &EntryView) -> String {
     format!("Entry {index}, term {term}: {what} ({})", safety_words(*safety))
 }
 
-/// Which entry an element shows.
+/// The node and the index of the entry that an element shows.
 fn place(element: &Element) -> Option<(NodeId, u64)> {
     let node = element.get_attribute("data-node")?.parse().ok()?;
     Some((NodeId(node), element.get_attribute("data-entry")?.parse().ok()?))
 }
 
-/// The arrows move from entry to entry.
+/// Moves the focus between entries with the arrow keys.
 fn walk(event: KeyboardEvent) {
     let target = event.target().and_then(|target| target.dyn_into::<Element>().ok());
     let Some((NodeId(node), index)) = target.as_ref().and_then(place) else { return };
@@ -272,7 +272,7 @@ fn walk(event: KeyboardEvent) {
     page::focus(&format!(".matrix button[data-node=\"{node}\"][data-entry=\"{index}\"]"));
 }
 
-/// Why there are no logs to show, if there are none.
+/// The text that explains why there are no logs, if there are none.
 fn no_logs(nodes: &[Rc<NodeView>]) -> Option<&'static str> {
     match &nodes.first()?.process {
         Some(_) => nodes.iter().all(|node| node.log.is_empty()).then_some(NO_LOGS_SEEN),

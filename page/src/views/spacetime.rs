@@ -34,13 +34,13 @@ use crate::widgets::time_buttons::{moment, zoom_buttons};
 /// How many messages the table has.
 const ROWS: usize = 30;
 
-/// From how near a message is meant, in pixels.
+/// The maximum distance at which the pointer selects a message, in pixels.
 const NEAR: f64 = 8.0;
 
 #[derive(Properties, PartialEq)]
 pub struct Props {
     pub handles: Handles,
-    /// Grows when there is something new.
+    /// Incremented when there are new events, to trigger a render.
     pub feed: u64,
 }
 
@@ -139,7 +139,7 @@ fn fate_words(trace: &MessageTrace) -> String {
     }
 }
 
-/// The diagram under the pointer, how it lies, and where on it the pointer is.
+/// The layout and the data of the diagram, and the pointer's position on it.
 fn chart(handles: &Handles, event: &yew::MouseEvent) -> Option<(Chart, Spacetime, Point)> {
     let (size, at) = page::spot(event)?;
     let diagram = handles.session.shown().spacetime();
@@ -147,7 +147,7 @@ fn chart(handles: &Handles, event: &yew::MouseEvent) -> Option<(Chart, Spacetime
     Some((chart, diagram, at))
 }
 
-/// What the pointer is at: a message, or else a time.
+/// The item under the pointer: a node's name, a message, or else an instant.
 fn pointed(handles: &Handles, event: &yew::MouseEvent) -> Option<Highlight> {
     let (chart, diagram, (x, y)) = chart(handles, event)?;
     let near = diagram.traces.iter().filter_map(|trace| {
@@ -167,7 +167,7 @@ fn pointed(handles: &Handles, event: &yew::MouseEvent) -> Option<Highlight> {
     node.or(message).or(Some(Highlight::Instant(chart.axis.time(x))))
 }
 
-/// Of a point from a line.
+/// The distance of a point from a line segment.
 fn distance([x1, y1, x2, y2]: [f64; 4], x: f64, y: f64) -> f64 {
     let (dx, dy) = (x2 - x1, y2 - y1);
     let part = ((x - x1) * dx + (y - y1) * dy) / (dx * dx + dy * dy).max(1e-9);
@@ -175,7 +175,7 @@ fn distance([x1, y1, x2, y2]: [f64; 4], x: f64, y: f64) -> f64 {
     (x - x1 - dx * part).hypot(y - y1 - dy * part)
 }
 
-/// Draws it, where it is shown.
+/// Draws the diagram while this view is shown.
 pub struct SpaceTimeRenderer {
     picture: Picture<Drawn>,
 }
@@ -214,7 +214,7 @@ impl SpaceTimeRenderer {
         weaver.pen.begin();
         weaver.pen.marks();
         weaver.lines(&diagram);
-        // The names at the left stay free of what came from before.
+        // Clip, so that older messages don't cover the names at the left.
         weaver.pen.within(|| {
             let shown = |trace: &&MessageTrace| trace.ends_at >= axis.from();
             diagram.traces.iter().filter(shown).for_each(|trace| weaver.trace(trace));
@@ -270,8 +270,8 @@ impl Weaver<'_> {
         }
     }
 
-    /// A part of a server's line: thick while it leads, wavy-dashed while it is a candidate, dotted while paused,
-    /// and not there while it is down.
+    /// Draws a segment of a node's line: thick while it leads, dashed while it is a candidate, gray dashes while it is
+    /// paused, and sparse dots while it is down.
     fn stretch(&self, node: NodeId, state: Option<LineState>, from: Time, to: Time) {
         let (Some(state), Some(y)) = (state, self.chart.y(MessageEnd::Node(node))) else { return };
         let (left, right) = (self.pen.axis.x(from).max(LEFT), self.pen.axis.x(to));
@@ -305,7 +305,7 @@ impl Weaver<'_> {
         self.pen.dashes(&[]);
     }
 
-    /// A dot under the line where more is committed.
+    /// Draws a dot under the line where the commit index grows.
     fn commit(&self, node: NodeId, before: Option<LineState>, after: Option<LineState>, at: Time) {
         let index = |state: Option<LineState>| state.map_or(0, |state| state.commit_index);
         let (Some(y), true) = (self.chart.y(MessageEnd::Node(node)), index(after) > index(before))

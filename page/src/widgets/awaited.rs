@@ -1,4 +1,4 @@
-//! A placeholder for a part of the page that is still loading: the rest of the program ([`later`]).
+//! Placeholders for the parts of the page that are in the deferred module ([`later`]).
 
 use yew::prelude::{Callback, Html, Properties, component, html};
 
@@ -6,7 +6,7 @@ use crate::browser::later;
 use crate::browser::later::Arrival;
 use crate::widgets::dialog::use_dialog;
 
-/// Says that something is on its way, or that it did not arrive, with a way to try again.
+/// Says that a part is loading, or that it failed to load, with a button to retry.
 pub fn awaited() -> Html {
     if later::arrival() != Arrival::Failed {
         return html! { <p class="awaited" role="status">{ "One moment: this part of the page is loading." }</p> };
@@ -27,7 +27,7 @@ pub struct Props {
     pub on_close: Callback<()>,
 }
 
-/// The same as a dialog, in the place of any other.
+/// The placeholder for any dialog.
 #[component]
 pub fn AwaitedDialog(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);

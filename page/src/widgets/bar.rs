@@ -1,25 +1,25 @@
-//! The bar that tells and asks: of a lesson, of a challenge, of the tour, or of a class.
+//! The bar with the text and questions of a lesson, a challenge, the tour or a class.
 
 use web_sys::KeyboardEvent;
 use yew::prelude::{Callback, Html, html};
 
-/// What its parts say. Every kind has the same parts, so that a screen reader knows them.
+/// The bar's content. Every kind of bar has the same parts, so that screen readers find the same regions.
 #[derive(Default)]
 pub struct Parts {
     pub title: String,
-    /// Which step it is, and small buttons.
+    /// The step counter and small buttons.
     pub beside_title: Html,
-    /// What is announced.
+    /// The main text, which screen readers announce.
     pub text: Html,
-    /// What came of it, which is announced too.
+    /// The result, which screen readers announce too.
     pub outcome: Html,
     pub trouble: Option<String>,
     pub buttons: Html,
-    /// What is for the teacher alone.
+    /// Content for the teacher only.
     pub aside: Html,
 }
 
-/// The bar, called `name`. The styles know its kind and its state; it is hidden where it has no kind.
+/// Renders the bar with the accessible name `name`. CSS reads its kind and state; without a kind it is hidden.
 pub fn bar(
     name: &'static str,
     (kind, state): (Option<&'static str>, &'static str),

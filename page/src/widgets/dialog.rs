@@ -1,4 +1,4 @@
-//! A dialog element that is open or not.
+//! A hook for modal dialog elements.
 
 use web_sys::HtmlDialogElement;
 use yew::prelude::NodeRef;
@@ -6,7 +6,7 @@ use yew::{use_effect_with, use_node_ref};
 
 use crate::browser::page;
 
-/// Opens or closes a dialog element as wanted.
+/// Keeps the referenced dialog element open or closed according to `is_open`.
 #[yew::hook]
 pub fn use_dialog(is_open: bool) -> NodeRef {
     let dialog = use_node_ref();
@@ -18,7 +18,7 @@ pub fn use_dialog(is_open: bool) -> NodeRef {
                 _ => {}
             }
         }
-        // One that is removed while it is open gives the focus back to nothing; one that is closed does.
+        // Close the dialog before it is removed: only closing restores the focus.
         let dialog = dialog.clone();
         move || {
             if let Some(dialog) = dialog.cast::<HtmlDialogElement>().filter(|it| it.open()) {
@@ -29,7 +29,7 @@ pub fn use_dialog(is_open: bool) -> NodeRef {
     dialog
 }
 
-/// Closes it: the browser gives the focus back to the element that had it before.
+/// Closes the dialog. The browser returns the focus to the element that had it before.
 fn close(dialog: &HtmlDialogElement) {
     dialog.close();
     page::was_moved();

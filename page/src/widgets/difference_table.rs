@@ -4,12 +4,12 @@ use yew::prelude::{Html, html};
 
 use kvorum::playground::view::NodeDifference;
 
-/// The rows of a node, and what the two columns are.
+/// Renders a node's differences, with `one` and `other` as the headings of the columns.
 pub fn difference(node: &NodeDifference, one: &str, other: &str) -> Html {
     let row = |(what, mine, theirs): &(&'static str, String, String)| {
         html! { <tr key={*what}><th scope="row">{ *what }</th><td>{ mine }</td><td>{ theirs }</td></tr> }
     };
-    // A time is below its word: beside it there is not room for both everywhere.
+    // Put the time on its own line: some screens have no room for it beside the label.
     let head = |words: &str| words.replacen(", ", ",\n", 1);
     html! {
         <table key={node.id.0} class="difference" data-node={node.id.0.to_string()}>

@@ -1,4 +1,4 @@
-//! Longer texts that people bring: typed, or from a file.
+//! Inputs for longer texts, typed or from a file.
 
 use gloo_file::Blob;
 use kvorum::text::decode;
@@ -21,7 +21,7 @@ pub fn area(label: &str, value: &str, rows: u8, on_typed: Callback<String>) -> H
     }
 }
 
-/// A button that opens a text file of at most so many bytes, and passes its text on, or why it can't be read.
+/// A button that opens a text file of at most `most` bytes, and emits its text or an error message.
 pub fn open_file(
     label: &'static str,
     most: usize,

@@ -6,8 +6,7 @@ use kvorum::geometry::signs;
 use kvorum::geometry::signs::{Color, Part, Sign};
 use yew::prelude::{Html, html};
 
-/// A sign with room for this label. Its middle is the origin of the picture around it, and its own color the one of the
-/// text there.
+/// A sign with room for this label, centered on the origin of the enclosing SVG. Its own color is the text color there.
 pub fn sign(sign: Sign, label: &str) -> Html {
     let part = |(number, part): (usize, &Part)| {
         let (path, inside, line) = part.drawn();
@@ -137,7 +136,7 @@ pub fn gear() -> Html {
     )
 }
 
-/// Where a command is typed.
+/// A command prompt.
 pub fn prompt() -> Html {
     icon("M2.6 3.2 7.4 8l-4.8 4.8-1.4-1.4L4.6 8 1.2 4.6zM8 11h6.5v2H8z")
 }

@@ -12,7 +12,7 @@ use crate::browser::download::download;
 use crate::browser::page;
 use crate::widgets::dialog::use_dialog;
 
-/// A longer link is cut by too many of the programs that it goes through.
+/// Too many applications truncate longer links.
 pub const LONGEST_LINK: usize = 16_000;
 
 /// The longest text that fits into a QR code, in bytes.
@@ -22,14 +22,14 @@ const LONGEST_CODE: usize = 2_953;
 pub struct Props {
     /// The id of its field.
     pub id: &'static str,
-    /// What it is a link of: `Link to the assignment`.
+    /// The field's label, such as `Link to the assignment`.
     pub label: &'static str,
     pub link: String,
-    /// The name of the file that holds it.
+    /// The file name for saving the link.
     pub file: String,
 }
 
-/// A link in a field, with buttons that give it out.
+/// A link in a field, with buttons to share it.
 #[component]
 pub fn Link(props: &Props) -> Html {
     let field = use_node_ref();
@@ -79,7 +79,7 @@ pub fn Link(props: &Props) -> Html {
     }
 }
 
-/// Selects what a field holds when it gets the focus.
+/// Selects a field's text when it gets the focus.
 pub fn select_all() -> Callback<yew::FocusEvent> {
     Callback::from(|event: yew::FocusEvent| {
         if let Some(field) = event.target_dyn_into::<HtmlTextAreaElement>() {
@@ -88,8 +88,8 @@ pub fn select_all() -> Callback<yew::FocusEvent> {
     })
 }
 
-/// Copies the text of a field, which is called `what`. Over plain `http` a page has no clipboard, so an older way is
-/// tried too.
+/// Copies a field's text, and reports the result in `said`, calling the text `what`. Over plain `http` there is no
+/// clipboard API, so it falls back to `execCommand`.
 pub fn copy(what: &'static str, text: String, field: NodeRef, said: UseStateSetter<String>) {
     spawn_local(async move {
         let is_copied = match clipboard() {
@@ -107,7 +107,7 @@ pub fn copy(what: &'static str, text: String, field: NodeRef, said: UseStateSett
     });
 }
 
-/// Missing where the page is no secure context, whatever its type says.
+/// The clipboard is undefined outside of a secure context, despite its type.
 fn clipboard() -> Option<web_sys::Clipboard> {
     let clipboard = page::window()?.navigator().clipboard();
     clipboard.is_truthy().then_some(clipboard)
@@ -123,7 +123,7 @@ fn copy_selected(field: &NodeRef) -> bool {
     document.is_some_and(|document| document.exec_command("copy").unwrap_or(false))
 }
 
-/// A link that is shorter can be read from the screen, and typed.
+/// A shorter link is printed below its QR code, so that people can type it.
 const LONGEST_READ: usize = 60;
 
 #[derive(Properties, PartialEq)]

@@ -1,4 +1,5 @@
-//! Parts that several rooms use: the bar that tells and asks, sliders, icons, popups, dialogs, sentences with marks.
+//! Widgets that several parts of the page use: the guide's bar, sliders, icons, popups, dialogs and marked-up
+//! sentences.
 
 pub mod awaited;
 pub mod bar;

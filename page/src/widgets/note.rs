@@ -1,5 +1,5 @@
-//! The note about what was done last, and the branch to compare with. It has a row of its own where all panels are shown,
-//! and lies over the stage elsewhere.
+//! The note about the user's last action, with a button to compare branches. It has its own row when all panels are
+//! shown, and overlays the stage otherwise.
 
 use kvorum::playground::Input;
 use yew::prelude::{Callback, Html, html};
@@ -9,7 +9,6 @@ use crate::state::playback::go_to;
 use crate::state::session::Session;
 use crate::widgets::text::marked_text::text_with_marks;
 
-/// The note, if there is one.
 pub fn note(session: &Session, note: &Note) -> Html {
     let compare = note.compare.map(|branch| {
         let session = session.clone();

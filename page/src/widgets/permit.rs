@@ -1,19 +1,19 @@
-//! Controls of what a run may not permit: a challenge allows some actions, or forbids some.
+//! Disables the controls whose actions the run does not permit, as in a challenge that allows or forbids some.
 //!
-//! The page says at its root what is permitted, as a context. A control is inside a [`Permit`], which disables it where
-//! its action would be refused, and says why.
+//! The root component provides the permission as a context. A [`Permit`] wraps a control, disables it if its action
+//! would be refused, and says why.
 
 use yew::prelude::{Html, Properties, component, html, use_context};
 
 use kvorum::format::sentences::sentence;
 use kvorum::playground::{Action, Permission};
 
-/// What the run that is shown permits; `None` where everything can be done.
+/// The permission of the shown run; `None` if everything is allowed.
 pub type Permitted = Option<Permission>;
 
 #[derive(Properties, PartialEq)]
 pub struct Props {
-    /// What the controls do, or something that is written with the same first word.
+    /// The controls' action, or any action with the same command word.
     pub action: Option<Action>,
     pub children: Html,
 }
@@ -33,8 +33,8 @@ pub fn Permit(props: &Props) -> Html {
 #[inline(never)]
 fn disabled(props: &Props, permission: &Permission) -> Html {
     let why = sentence(&permission.to_string());
-    // The element is that of the browser for several controls: it disables all in it, and names the group for whoever
-    // can't see it. A click on it is none on what is below.
+    // A disabled fieldset disables all controls in it, and labels the group for screen readers. Clicks on it must not
+    // reach the elements below.
     let onclick = |event: web_sys::MouseEvent| event.stop_propagation();
     html! {
         <fieldset class="not-permitted" disabled=true title={why.clone()} aria-label={why} {onclick}>{ props.children.clone() }</fieldset>

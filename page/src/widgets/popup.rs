@@ -1,4 +1,4 @@
-//! Popups on the stage: their place beside a thing, and their keys.
+//! Popups on the stage: their placement and their keys.
 
 use kvorum::geometry::layout::{Layout, Rect};
 use kvorum::geometry::message_path::Point;
@@ -8,12 +8,12 @@ use yew::prelude::Callback;
 
 use crate::browser::page;
 
-/// The least height of a popup that scrolls.
+/// The minimum height of a popup that scrolls.
 const LEAST: f64 = 120.0;
 
-/// Places a popup below a thing if there is room, else above or beside it: it does not cover what it is about. Where it
-/// fits nowhere, it scrolls on the side with the most room; only where all sides have next to none it covers the thing.
-/// Returns its style, and the point of its edge that faces the thing.
+/// Places a popup below `thing` if there is room, else above or beside it, so as not to cover it. If the popup fits
+/// nowhere, it scrolls on the side with the most room; it covers `thing` only if no side has usable room. Returns its
+/// style, and the point of its edge that faces `thing`.
 pub fn beside(layout: &Layout, thing: &Rect, (width, height): (f64, f64)) -> (String, Point) {
     let left = (thing.x - width / 2.0).clamp(4.0, (layout.width - width - 4.0).max(4.0));
     let x = thing.x.clamp(left, left + width);
@@ -43,7 +43,7 @@ pub fn beside(layout: &Layout, thing: &Rect, (width, height): (f64, f64)) -> (St
     (style, (x, layout.height - bottom))
 }
 
-/// The space between a popup and the thing.
+/// The space between a popup and its target.
 const GAP: f64 = 6.0;
 
 /// The keys of a popup. Escape closes it, and then the focus goes back to where it was. Arrow keys move from button to
@@ -64,5 +64,5 @@ pub fn keys(on_close: &Callback<()>) -> Callback<KeyboardEvent> {
     })
 }
 
-/// Where it is, as a selector.
+/// The selector of the open popup.
 pub const PLACE: &str = ".menu";

@@ -5,7 +5,8 @@ use yew::prelude::{Callback, Html, html};
 
 use crate::widgets::text::marked_text::text_with_marks;
 
-/// The answers: buttons for whoever may choose, bars after the host has revealed them, else a list.
+/// Renders the answers: as bars once the host has revealed them, else as buttons if the user may answer, else as a
+/// list.
 #[inline(never)]
 pub fn answers(
     question: &ClassQuestion,

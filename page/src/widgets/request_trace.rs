@@ -10,7 +10,7 @@ pub struct Props {
     pub request_trace: RequestTraceView,
 }
 
-/// More hops than this stand below each other.
+/// More hops are listed vertically.
 const MOST_IN_A_ROW: usize = 6;
 
 #[component]

@@ -1,4 +1,4 @@
-//! How large an element is.
+//! A hook that tracks the size of an element.
 
 use wasm_bindgen::prelude::Closure;
 use web_sys::{Element, ResizeObserver};

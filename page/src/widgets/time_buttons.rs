@@ -1,4 +1,4 @@
-//! Buttons that go to an instant, and that show more or less time.
+//! Buttons that seek to an instant, and that zoom a time axis.
 
 use kvorum::format::clock::clock_text;
 use kvorum::playground::{Input, Time};
@@ -7,14 +7,14 @@ use yew::prelude::{Callback, Html, html};
 use crate::state::playback::go_to;
 use crate::state::session::Session;
 
-/// A time that leads to its instant.
+/// A button that shows a time and seeks to it.
 pub fn moment(session: &Session, at: Time) -> Html {
     let session = session.clone();
     let onclick = Callback::from(move |_: yew::MouseEvent| go_to(&session, Input::Seek(at)));
     html! { <button type="button" class="moment" title="Go to this instant" {onclick}>{ clock_text(at) }</button> }
 }
 
-/// The buttons that show less time or more: `on_zoom` is told `true` for less.
+/// The two zoom buttons. `on_zoom` gets `true` for zooming in.
 pub fn zoom_buttons(on_zoom: &Callback<bool>) -> Html {
     let button = |(name, sign, closer): (&'static str, &str, bool)| {
         let onclick = on_zoom.reform(move |_: yew::MouseEvent| closer);

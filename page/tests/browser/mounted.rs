@@ -1,4 +1,4 @@
-//! The app in the document of the tests, used through its elements as a person uses it.
+//! Mounts the app in the test document, and drives it through its elements as a user would.
 
 use std::cell::RefCell;
 

@@ -1,4 +1,4 @@
-//! What a card says, as the markup that its component renders: without a browser.
+//! The markup of a card, rendered without a browser.
 
 use std::rc::Rc;
 
@@ -32,7 +32,7 @@ fn text(node: Node) -> String {
     node.descendants().filter(Node::is_text).filter_map(|node| node.text()).collect()
 }
 
-/// The content of some entry.
+/// The content of an arbitrary entry.
 fn deed() -> EntryText {
     let mut alone = Playground::new(1, 1);
     loop {

@@ -1,5 +1,4 @@
-//! Parts of the page that decide without drawing: the pump's pace, the keys, completion,
-//! announcements.
+//! The page's logic that needs no drawing: the pump's pace, the keys, completion and announcements.
 
 use std::rc::Rc;
 
@@ -113,7 +112,7 @@ fn a_step_handles_one_event_and_pauses() {
     assert_eq!((view.clock.events, view.clock.playing), (1, false));
 }
 
-/// What a key does that nobody has changed.
+/// The command of a key in the default keymap.
 fn shortcut(key: &str, focus: Focus, modified: bool) -> Option<Shortcut> {
     Keymap::default().shortcut(key, focus, modified)
 }
@@ -185,7 +184,7 @@ fn commands_are_found_by_any_of_their_words() {
     assert!(words("isolate n2").eq(["Isolate n2 from all others"]));
     assert!(words("partition from").any(|words| words == "Partition: n1 from n2"));
     assert_eq!(words("lesson:").count(), LESSONS.len());
-    // One that builds a challenge is found as well.
+    // The search also finds the command that builds a challenge, so filter that out.
     let begin = |words: &String| words.starts_with("Challenge: ");
     assert_eq!(words("challenge:").filter(begin).count(), CHALLENGES.len());
     let counted = [0, 1, 2].map(|number| counted(number, "command", "commands"));

@@ -1,8 +1,8 @@
-//! The picture that a release begins with (`assets/picture.html`) is the page of a first visit, as its components render it.
-//! `UPDATE_EXPECT=1 cargo test --test native picture` writes the file again.
+//! Checks that a release's prerendered first picture (`assets/picture.html`) is the page of a first visit, as the
+//! components render it. `UPDATE_EXPECT=1 cargo test --test native picture` regenerates the file.
 //!
-//! `xtask/src/seal` puts it into the page, and `assets/picture.js` shows it. Styles and scripts decide how large the stage is,
-//! so there is one for each form of cards. Invisible parts are left out.
+//! `xtask/src/seal` puts it into the page, and `assets/picture.js` shows it. Styles and scripts decide how large the
+//! stage is, so the file has one stage for each card density. Invisible parts are left out.
 
 use expect_test::expect_file;
 use kvorum::format::clock::seconds;
@@ -13,7 +13,7 @@ use page::browser::later;
 use page::timeline::strip::{BAR_HEIGHT, BAR_TOP};
 use yew::LocalServerRenderer;
 
-/// For each form of cards, a stage on which five of them have it.
+/// For each card density, a stage size at which five cards have it.
 const STAGES: [(Density, (i32, i32)); 4] = [
     (Density::Full, (1300, 600)),
     (Density::Narrow, (400, 540)),
@@ -47,7 +47,7 @@ async fn the_first_picture_is_up_to_date() {
 
 const STRIP: &str = "<canvas id=\"timeline-canvas\" aria-hidden=\"true\"></canvas>";
 
-/// The strip of history as it is drawn on its canvas at first: empty.
+/// The timeline's empty strip as SVG, as its canvas first draws it.
 fn axis() -> String {
     let tick = |part: u64| {
         let at = Time::ZERO + Duration::from_secs(1) / 4 * part;
@@ -74,7 +74,7 @@ fn stage_of(page: &str) -> &str {
     &page[from.expect("a stage")..to.expect("its end") + "</main>".len()]
 }
 
-/// What holds a place in the page without anything in it.
+/// The tags of empty, hidden placeholder elements.
 const EMPTY: [&str; 3] = ["li", "div", "span"];
 
 /// The beginnings and ends of the parts that the styles hide where there is only the stage to watch.

@@ -1,6 +1,6 @@
-//! How the page looks: how much of it is shown, and whether it is shown by a projector or in a frame of another page.
+//! The page's appearance: its mode, and whether it is shown on a projector or embedded in another page.
 //!
-//! While a lesson or a challenge is on, the page has the mode Lesson, unless the user chooses another.
+//! During a lesson or a challenge the mode is Lesson, unless the user chooses another.
 
 use crate::browser::page;
 use crate::browser::page::Behind;
@@ -8,42 +8,38 @@ use crate::browser::preferences::THEME;
 use crate::browser::style_changes::StyleChanges;
 use crate::state::screen::{Mode, Screen};
 
-/// What the page can be told about its look.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AppearanceMessage {
-    /// Takes the theme after the one that is shown, and keeps that choice.
+    /// Switches to the next theme and saves the choice.
     NextTheme,
-    /// The user has chosen something in the settings.
+    /// The user has changed a preference in the settings.
     Preferred,
-    /// Shows so much of the page, and keeps that choice.
+    /// Switches to this mode and saves the choice.
     Mode(Mode),
-    /// Shows the page for a projector, or no longer.
     ToggleProjector,
-    /// Darkens all but what is around the pointer, or no longer.
     ToggleSpotlight,
 }
 
-/// Where a tab keeps its mode.
+/// The key of the tab's mode in session storage.
 const OF_TAB: &str = "kvorum-mode-of-tab";
 
-/// How the page looks.
 pub struct Appearance {
     screen: Screen,
-    /// The mode before the lesson or the challenge that is on.
+    /// The mode before the active lesson or challenge.
     before_lesson: Option<Mode>,
     /// Whether the address, an earlier visit or the user chose the mode.
     is_mode_chosen: bool,
-    /// Tells the painter that the styles are others.
+    /// Notifies the painter when the styles change.
     styles: StyleChanges,
 }
 
 impl Appearance {
-    /// As the address and the choice of an earlier visit say.
+    /// Reads the appearance from the address and from the choices of earlier visits.
     pub fn here() -> Self {
         let mut screen = Screen::here();
         let is_mode_chosen = Mode::is_chosen();
         if page::behind() == Behind::Etcd && !page::has_parameter(&page::query(), "mode") {
-            // Whoever meets a real cluster looks at it first; a reload keeps what this tab has chosen.
+            // A real cluster starts in the mode Watch, but a reload keeps this tab's choice.
             let chosen = page::recall(OF_TAB).as_deref().and_then(Mode::named);
             screen.mode = chosen.unwrap_or(Mode::Watch);
         }
@@ -75,7 +71,7 @@ impl Appearance {
         }
     }
 
-    /// A lesson or a challenge has begun. `is_shown`: whether the page shows it and what it needs alone.
+    /// Records that a lesson or a challenge has begun. `is_shown` switches to the mode Lesson.
     pub fn begin_lesson(&mut self, is_shown: bool) {
         self.before_lesson.get_or_insert(self.screen.mode);
         if is_shown {
@@ -83,7 +79,7 @@ impl Appearance {
         }
     }
 
-    /// None is on any more. Who chose another mode meanwhile keeps it.
+    /// Restores the mode from before the lesson or challenge, unless the user has chosen another meanwhile.
     pub fn end_lesson(&mut self) {
         if let Some(before) = self.before_lesson.take()
             && self.screen.mode == Mode::Lesson
@@ -92,7 +88,7 @@ impl Appearance {
         }
     }
 
-    /// Whether a lesson or a challenge is on.
+    /// Whether a lesson or a challenge is active.
     pub fn has_lesson(&self) -> bool {
         self.before_lesson.is_some()
     }
@@ -101,17 +97,15 @@ impl Appearance {
         &self.screen
     }
 
-    /// The mode, if somebody chose it. That of a lesson comes with the lesson.
+    /// The mode, if it was chosen explicitly. Never Lesson, which a lesson sets itself.
     pub fn chosen_mode(&self) -> Option<Mode> {
         Some(self.screen.mode).filter(|mode| self.is_mode_chosen && *mode != Mode::Lesson)
     }
 
-    /// A handle that tells whether the styles are others.
     pub fn styles(&self) -> StyleChanges {
         self.styles.clone()
     }
 
-    /// Whether the page is shown in a frame of another page.
     pub fn is_embedded(&self) -> bool {
         self.screen.embed.is_some()
     }

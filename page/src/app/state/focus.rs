@@ -1,4 +1,4 @@
-//! Keeps the keyboard's focus on the page where the element that had it goes away.
+//! Keeps the keyboard focus on the page when the focused element disappears.
 
 use web_sys::HtmlElement;
 
@@ -6,7 +6,6 @@ use crate::browser::focus_guard::FocusGuard;
 use crate::browser::page;
 use crate::state::page::middle::StageChange;
 
-/// Where the focus was.
 pub struct FocusKeeper {
     /// The element that had the focus before something was opened on the stage.
     came_from: Option<HtmlElement>,
@@ -18,8 +17,8 @@ impl FocusKeeper {
         Self { came_from: None, _guard: FocusGuard::watch() }
     }
 
-    /// Something on the stage was opened or closed. What is closed is still rendered: if it has the focus, the element
-    /// that had the focus before it was opened gets it again.
+    /// Handles a popup that opens or closes on the stage. A closing popup is still in the DOM: if it has the focus, the
+    /// focus returns to the element that had it before.
     pub fn stage_changed(&mut self, change: StageChange) {
         match change {
             StageChange::Opened => self.came_from = page::focused(),

@@ -1,4 +1,4 @@
-//! The page in a class: who follows it, and whom it follows.
+//! The page's role in a class: its followers, or the host that it follows.
 
 use std::rc::Rc;
 
@@ -21,7 +21,7 @@ pub struct InClass {
 }
 
 impl InClass {
-    /// `resumes`: the page continues a lesson or a challenge after a reload, which is then the run of the class.
+    /// `resumes` is set if the page continues a lesson or a challenge after a reload; its run then becomes the class's.
     pub fn start(
         part: Part,
         handles: &Handles,
@@ -36,7 +36,7 @@ impl InClass {
             (Part::Host { token, is_back }, Some(keeper)) => {
                 let brings = match is_back {
                     _ if resumes => Brings::Run,
-                    // The class went on meanwhile.
+                    // The class has continued while the host was away.
                     true => Brings::Nothing,
                     false => kept_run.brings(),
                 };
@@ -64,17 +64,17 @@ impl InClass {
         Self { host, participant, second_window, looking }
     }
 
-    /// Whether others see what this page shows.
+    /// Whether a class or a second window follows this page.
     pub fn is_watched(&self) -> bool {
         self.led().is_some() || self.has_second_window()
     }
 
-    /// The user looks at something else.
+    /// Publishes the user's current view to the followers.
     pub fn looks_at(&self, look: Look) {
         self.looking.at(look);
     }
 
-    /// The class, if this page leads one.
+    /// The class, if this page hosts one.
     pub fn led(&self) -> Option<Rc<HostView>> {
         self.host.as_ref()?.class()
     }
@@ -83,7 +83,7 @@ impl InClass {
         self.participant.as_ref().map(Participant::view)
     }
 
-    /// Whether this page shows what another does.
+    /// Whether this page mirrors another one.
     pub fn follows(&self) -> bool {
         self.participant().is_some_and(|view| view.follows())
     }
@@ -92,18 +92,18 @@ impl InClass {
         self.second_window.is_open()
     }
 
-    /// The host looks there.
+    /// Records the host's current view.
     pub fn host_is_at(&self, look: &Look) {
         self.participant.iter().for_each(|it| it.host_is_at(look));
     }
 
-    /// What the clients of the class are called, by their numbers.
+    /// The participants' names, by client number.
     pub fn names(&self) -> Vec<(u32, String)> {
         let led = self.led().map(|class| class.class.names.clone());
         led.or_else(|| Some(self.participant()?.class.names.clone())).unwrap_or_default()
     }
 
-    /// Does what the user asks. A request is the page's own affair.
+    /// Carries out a user action. The caller handles `ClassAsk::Request`.
     pub fn obey(&self, ask: &ClassAsk) {
         match (ask, &self.participant, &self.host) {
             (ClassAsk::SecondWindow, ..) => self.second_window.open(),

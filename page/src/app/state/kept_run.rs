@@ -1,4 +1,4 @@
-//! The run as it is kept in this browser.
+//! Saves the current run in the browser.
 
 use std::rc::Rc;
 
@@ -12,15 +12,15 @@ use crate::runs::autosave::Autosave;
 use crate::runs::tab;
 use crate::state::session::Session;
 
-/// The run that is saved while it is played, where runs are kept at all.
+/// The autosave of the current run, if this page saves runs at all.
 pub struct KeptRun {
     autosave: Option<Autosave>,
-    /// The page is shown in a frame of another page, which does not list the runs of this browser.
+    /// Whether the page is embedded in another page, and so does not list the browser's saved runs.
     is_guest: bool,
 }
 
 impl KeptRun {
-    /// `keeps`: whether runs are kept in the browser.
+    /// `keeps` enables the autosave.
     pub fn start(session: &Session, keeps: bool, is_guest: bool) -> Self {
         let autosave = keeps.then(|| Autosave::start(session.clone(), is_guest));
         Self { autosave, is_guest }
@@ -34,13 +34,13 @@ impl KeptRun {
         self.autosave.iter().for_each(Autosave::save_soon);
     }
 
-    /// Whether the user can look through the runs that are kept.
+    /// Whether the user can browse the saved runs.
     pub fn is_listed(&self) -> bool {
         self.autosave.is_some() && !self.is_guest
     }
 
-    /// What this page brings when it offers to play the live run: a run that its address asks for, or one that is kept.
-    /// A hub that comes later must not replace the run that the user has worked with meanwhile.
+    /// The run that this page contributes when it offers to host the live run: the one that its address asks for, a
+    /// saved one, or none. A hub that starts late must not replace the run that the user has worked on meanwhile.
     pub fn brings(&self) -> Brings {
         match page::is_asked_for() || building::hub_comes_later() {
             true => Brings::Run,
@@ -49,7 +49,7 @@ impl KeptRun {
         }
     }
 
-    /// What the host of a live run needs, where runs are kept.
+    /// The host's access to the saved runs. `None` if runs are not saved or the page is embedded.
     pub fn keeper(&self) -> Option<Keeper> {
         let autosave = self.autosave.clone().filter(|_| !self.is_guest)?;
         let opening = autosave.clone();
@@ -63,7 +63,7 @@ impl KeptRun {
         Some(Keeper { take, kept_as: Rc::new(kept_as) })
     }
 
-    /// What the run is called, also where nothing is kept.
+    /// The run's saved name, or else its title.
     pub fn name(&self, session: &Session) -> String {
         let kept = self.autosave.as_ref().and_then(Autosave::current);
         kept.map_or_else(|| session.look().title(), |kept| kept.name)

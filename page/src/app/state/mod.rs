@@ -1,4 +1,4 @@
-//! The states of the page that need a browser, or that are made again from the playground.
+//! The parts of the UI state that need a browser or are derived from the playground.
 
 pub mod appearance;
 pub mod focus;

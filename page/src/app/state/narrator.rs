@@ -1,4 +1,4 @@
-//! Says in words what happens: to a screen reader, and to a class that reads it below the stage.
+//! Describes events in words: for screen readers, and in the caption below the stage.
 
 use kvorum::format::clock::clock_text;
 use kvorum::playground::view::View;
@@ -11,18 +11,18 @@ use crate::state::page::caption::Caption;
 #[derive(Default)]
 pub struct Narrator {
     announcer: Announcer,
-    /// How often the playground had jumped to another instant when the announcer listened last.
+    /// The playground's count of jumps in time when the announcer was last updated.
     jumps: u64,
-    /// What the live region says.
+    /// The text of the live region.
     spoken: String,
     /// The sentence below the stage.
     caption: Caption,
-    /// How often the playground had jumped when the caption was written last; `None` while none is shown.
+    /// The playground's count of jumps when the caption was last updated; `None` while it is hidden.
     caption_jumps: Option<u64>,
 }
 
 impl Narrator {
-    /// Listens to what is new and says some of it. `view` is the one that is rendered.
+    /// Passes new events to the announcer and updates the live region. `view` is the rendered view.
     pub fn listen(&mut self, playground: &dyn ViewSource, view: &View, now_ms: f64) {
         let mut new = playground.lines(self.announcer.wants());
         if playground.jumps() == self.jumps {
@@ -37,7 +37,7 @@ impl Narrator {
         self.spoken = self.announcer.speak(now_ms);
     }
 
-    /// Writes the caption at `now_ms`. One that was not shown before begins with the last sentence.
+    /// Updates the caption. After a jump, or if it was hidden, it starts with the last sentence.
     pub fn write_caption(&mut self, playground: &dyn ViewSource, now_ms: f64) {
         let jumps = Some(playground.jumps());
         if self.caption_jumps == jumps {
@@ -52,27 +52,25 @@ impl Narrator {
         }
     }
 
-    /// No caption is shown from now on.
     pub fn hide_caption(&mut self) {
         self.caption_jumps = None;
     }
 
-    /// Whether a caption is shown.
     pub fn has_caption(&self) -> bool {
         self.caption_jumps.is_some()
     }
 
-    /// Puts words into the caption at once: what the user has just done.
+    /// Shows this text in the caption at once, as feedback on a user action.
     pub fn say_in_caption(&mut self, text: String, now_ms: f64) {
         self.caption.say(text, now_ms);
     }
 
-    /// In how many milliseconds the caption has another text, if it is known.
+    /// The milliseconds until the caption changes, if another sentence is waiting.
     pub fn next_caption_in(&self, now_ms: f64) -> Option<f64> {
         self.caption.remaining_ms(now_ms)
     }
 
-    /// Another cluster has begun.
+    /// Starts over for a new cluster.
     pub fn reset(&mut self) {
         self.announcer.reset();
         self.caption = Caption::default();

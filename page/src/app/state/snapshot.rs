@@ -7,22 +7,21 @@ use kvorum::playground::{NodeId, ViewSource};
 
 use crate::stage::split_view::Other;
 
-/// What was seen of the playground.
 #[derive(Default)]
 pub struct Snapshot {
-    /// The nodes of this view are in `nodes`.
+    /// The view without its nodes, which are moved to `nodes`.
     pub view: View,
     pub nodes: Vec<Rc<NodeView>>,
-    /// The branch that is beside the one that is shown.
+    /// The second stage of the split view.
     pub other: Option<Other>,
     /// Whether anything in the world is broken or slow.
     pub is_broken: bool,
-    /// Grows when it is time to show what only grows, as the event log.
+    /// Incremented whenever append-only content, such as the event log, should be rendered again.
     pub feed: u64,
 }
 
 impl Snapshot {
-    /// Looks at it again; `other` is what is beside it, if that is seen.
+    /// Reads the playground again. `other` is the view of the second stage, if that is visible.
     pub fn take(&mut self, playground: &dyn ViewSource, other: Option<View>) {
         let mut view = playground.view();
         self.nodes = unchanged_kept(&self.nodes, std::mem::take(&mut view.nodes));
@@ -48,7 +47,7 @@ impl Snapshot {
     }
 }
 
-/// A node that has not changed keeps the handle it is known by, so that its card compares by address.
+/// Reuses the `Rc` of each unchanged node, so that its card's properties compare by pointer.
 fn unchanged_kept(known: &[Rc<NodeView>], nodes: Vec<NodeView>) -> Vec<Rc<NodeView>> {
     let keep = |node: NodeView| {
         let same = known.iter().find(|known| known.id == node.id && known.as_ref() == &node);

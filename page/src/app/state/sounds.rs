@@ -10,19 +10,19 @@ use crate::browser::tone;
 /// The state of the cluster when sounds were last chosen.
 #[derive(Default)]
 pub struct Sounds {
-    /// How often the playground had jumped to another instant: what lies between makes no sound.
+    /// The playground's count of jumps in time. Events that a jump skips make no sound.
     jumps: u64,
     leader: Option<NodeId>,
-    /// The last heartbeat that was sent.
+    /// The id of the last heartbeat that was sent.
     heartbeat: u64,
     ticked_at: f64,
 }
 
 impl Sounds {
-    /// The least time between two ticks, in milliseconds.
+    /// The minimum time between two ticks.
     const PAUSE_MS: f64 = 90.0;
 
-    /// Lets hear what is new. `leader` is the one that is shown.
+    /// Plays the sound for a change of leader or a new heartbeat. `leader` is the leader that the page shows.
     pub fn listen(&mut self, playground: &dyn ViewSource, leader: Option<NodeId>, now_ms: f64) {
         if SOUNDS.get() != "on" {
             return;

@@ -11,11 +11,10 @@ use polls::Polls;
 use socket::Socket;
 use windows::Windows;
 
-/// What happens on a connection.
 pub enum ConnectionEvent {
     Open,
     Message(Vec<u8>),
-    /// It has ended, or could not be made; with the other side's reason, if it gave one.
+    /// The connection has ended or could not be opened. Contains the peer's reason, if it gave one.
     Closed(Option<String>),
 }
 
@@ -26,7 +25,7 @@ type OnEvent = Rc<dyn Fn(ConnectionEvent)>;
 pub struct Connection(Line);
 
 enum Line {
-    /// A WebSocket, or polls once that was tried in vain.
+    /// A WebSocket, or polling if the WebSocket could not connect.
     Hub {
         socket: Option<Socket>,
         polls: Rc<RefCell<Option<Polls>>>,
@@ -35,7 +34,7 @@ enum Line {
 }
 
 impl Connection {
-    /// Connects to a path of the hub: by a WebSocket, or by polls where the network lets none through.
+    /// Connects to a path of the hub by WebSocket, and falls back to polling if the network blocks that.
     pub fn to_hub(path: &'static str, on_event: impl Fn(ConnectionEvent) + 'static) -> Self {
         let (on_event, polls): (OnEvent, _) = (Rc::new(on_event), Rc::<RefCell<_>>::default());
         let poll = {
@@ -64,7 +63,7 @@ impl Connection {
         Self(Line::Hub { socket, polls })
     }
 
-    /// Hears what other windows of this browser say under one name, and speaks to those that listen to the other.
+    /// Connects to other windows of this browser: receives on the broadcast channel `hears`, and sends on `says`.
     pub fn to_windows(
         hears: &str,
         says: &str,

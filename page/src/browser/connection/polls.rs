@@ -1,4 +1,4 @@
-//! Polls: the page asks the hub again and again what is new, and says with each what it has to say.
+//! HTTP polling: each request carries the page's outgoing messages, and each response the hub's.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -12,10 +12,10 @@ use web_sys::{RequestInit, Response};
 use super::{ConnectionEvent, OnEvent};
 use crate::browser::page;
 
-/// The hub answers with this once the connection has ended.
+/// The hub's status code for a connection that has ended.
 const GONE: u16 = 410;
 
-/// They end when this is dropped.
+/// Polls until it is dropped.
 pub(super) struct Polls(Rc<State>);
 
 #[derive(Default)]
@@ -63,10 +63,8 @@ impl Drop for Polls {
     }
 }
 
-/// Sends one poll, and returns what is new.
-///
-/// # Errors
-/// The hub's reason if it has ended the connection, or `None` where no hub answers.
+/// Sends one poll, and returns the hub's messages. Fails with the hub's reason if it has ended the connection, or with
+/// `None` if no hub answers.
 async fn ask(address: &str, body: &[u8]) -> Result<Vec<u8>, Option<String>> {
     let lost = |_: JsValue| None;
     let init = RequestInit::new();

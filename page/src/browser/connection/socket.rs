@@ -1,6 +1,6 @@
 //! A WebSocket that carries bytes.
 //!
-//! By hand, since the page uses nothing else of the crates that have one (`gloo-net`), and it is three listeners.
+//! Written by hand: it takes three listeners, and the page needs nothing else from `gloo-net`.
 
 use std::rc::Rc;
 
@@ -13,14 +13,14 @@ use super::{ConnectionEvent, OnEvent};
 
 use crate::browser::page;
 
-/// It ends when this is dropped.
+/// Closes when it is dropped.
 pub(super) struct Socket {
     socket: WebSocket,
     _listeners: [EventListener; 3],
 }
 
 impl Socket {
-    /// Connects to a path of the host that this page is from. `None` where the browser refuses.
+    /// Connects to a path on this page's host. Returns `None` if the browser refuses.
     pub(super) fn connect(path: &str, on_event: &OnEvent) -> Option<Self> {
         let location = page::window()?.location();
         let scheme = if location.protocol().ok()? == "https:" { "wss:" } else { "ws:" };
@@ -44,7 +44,7 @@ impl Socket {
     }
 
     pub(super) fn send(&self, message: &[u8]) {
-        // What can't be sent is lost with the connection, whose end is told.
+        // A failed send means a lost connection, which the close event reports.
         let _ = self.socket.send_with_u8_array(message);
     }
 }

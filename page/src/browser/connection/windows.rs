@@ -1,4 +1,4 @@
-//! Other windows of this browser, which show a page of the same host.
+//! Broadcast channels to other windows of this browser that show a page of the same origin.
 
 use gloo_events::EventListener;
 use js_sys::Uint8Array;
@@ -15,7 +15,7 @@ pub(super) struct Windows {
 }
 
 impl Windows {
-    /// `None` where the browser has none of this.
+    /// Returns `None` if the browser has no broadcast channels.
     pub(super) fn open(hears: &str, says: &str, on_event: OnEvent) -> Option<Self> {
         let (hears, says) = (BroadcastChannel::new(hears).ok()?, BroadcastChannel::new(says).ok()?);
         let opened = on_event.clone();
@@ -25,7 +25,7 @@ impl Windows {
                 on_event(ConnectionEvent::Message(bytes.to_vec()));
             }
         });
-        // Whoever opens it has it by then.
+        // Report `Open` asynchronously, so that the caller has the connection by then.
         spawn_local(async move { opened(ConnectionEvent::Open) });
         Some(Self { hears, says, _listener: listener })
     }

@@ -1,4 +1,4 @@
-//! The keys of this user: the usual ones, and those that were chosen beside them.
+//! The user's key bindings: the default keys, and custom ones in addition.
 
 use std::fmt;
 
@@ -6,26 +6,24 @@ use kvorum::playground::NodeId;
 
 use crate::state::keys::{Focus, KEYS, Shortcut, Usual};
 
-/// Which key does what.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Keymap {
-    /// Keys that the user has chosen, each with the place of its row in [`KEYS`].
+    /// The custom keys, each with the index of its row in [`KEYS`].
     own: Vec<(String, usize)>,
-    /// Whether the usual keys do nothing: with speech input, or a hand that shakes, letters come by chance
-    /// (WCAG 2.1.4).
+    /// Whether the default keys are disabled: speech input or a shaking hand types letters by accident (WCAG 2.1.4).
     is_usual_off: bool,
 }
 
-/// Why a key can't be chosen.
+/// The reason why a key can't be bound.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NotFree {
-    /// It leads through the page, or means nothing alone.
+    /// The key navigates the page, or means nothing alone.
     Needed,
-    /// It does this already.
+    /// The key is bound to the command with this description.
     Taken(&'static str),
 }
 
-/// Keys that lead through the page and its lessons, or mean nothing alone.
+/// Keys that navigate the page and its lessons, or mean nothing alone.
 const NEEDED: [&str; 16] = [
     "Enter",
     "Tab",
@@ -46,14 +44,14 @@ const NEEDED: [&str; 16] = [
 ];
 
 impl Keymap {
-    /// Reads what [`Display`](fmt::Display) writes. What makes no sense is left out.
+    /// Parses the output of [`Display`](fmt::Display), skipping invalid lines.
     pub fn parse(text: &str) -> Self {
         let mut keymap = Self::default();
         for line in text.lines() {
             match line.split_once('\t') {
                 Some((key, usual)) => {
                     if let Some(place) = KEYS.iter().position(|(keys, ..)| keys[0] == usual) {
-                        // One that is taken by now is left out too.
+                        // Also skip a key that has become taken since it was saved.
                         let _ = keymap.choose(place, key);
                     }
                 }
@@ -63,11 +61,8 @@ impl Keymap {
         keymap
     }
 
-    /// Gives the command at this place of [`KEYS`] a key of its own, in place of the one that was chosen before.
-    ///
-    /// # Errors
-    ///
-    /// The key is not free; then nothing has changed.
+    /// Binds a custom key to the command at this index of [`KEYS`], replacing its previous custom key. Fails without a
+    /// change if the key is not free.
     pub fn choose(&mut self, place: usize, key: &str) -> Result<(), NotFree> {
         if NEEDED.contains(&key) || key.is_empty() {
             return Err(NotFree::Needed);
@@ -82,17 +77,17 @@ impl Keymap {
         Ok(())
     }
 
-    /// Whether the usual keys do something.
+    /// Whether the default keys are enabled.
     pub fn has_usual(&self) -> bool {
         !self.is_usual_off
     }
 
-    /// Switches the usual keys off or on again. Chosen keys that are usual ones of something else are theirs again, and
-    /// returned.
+    /// Enables or disables the default keys. Enabling them unbinds the custom keys that are another command's default,
+    /// and returns those keys.
     pub fn use_usual(&mut self, is_on: bool) -> Vec<String> {
         self.is_usual_off = !is_on;
         if is_on {
-            // Those that were chosen for what they do anyway need no choice any more.
+            // Drop the custom keys that are their command's default anyway.
             self.own.retain(|(key, place)| !KEYS[*place].0.contains(&key.as_str()));
         }
         let is_usual = |key: &str| KEYS.iter().any(|(keys, ..)| keys.contains(&key));
@@ -100,38 +95,37 @@ impl Keymap {
         theirs.map(|(key, _)| key).collect()
     }
 
-    /// The text of the key for the command at this place of [`KEYS`]: the chosen one, or else the usual one.
+    /// The label of the key for the command at this index of [`KEYS`]: its custom key, or else its default.
     pub fn written(&self, place: usize) -> &str {
         let usual = if self.is_usual_off { "" } else { KEYS[place].1 };
         self.chosen(place).map_or(usual, key_name)
     }
 
-    /// Takes away the key that was chosen for it.
+    /// Unbinds the custom key of the command at this index of [`KEYS`].
     pub fn forget(&mut self, place: usize) {
         self.own.retain(|(_, of)| *of != place);
     }
 
-    /// The key that was chosen for the command at this place of [`KEYS`].
+    /// The custom key of the command at this index of [`KEYS`].
     pub fn chosen(&self, place: usize) -> Option<&str> {
         self.own.iter().find(|(_, of)| *of == place).map(|(key, _)| key.as_str())
     }
 
-    /// The place of the row that a key belongs to.
+    /// The index of the row that a key is bound to.
     fn row(&self, key: &str) -> Option<usize> {
         let own = self.own.iter().find(|(of, _)| of == key).map(|(_, place)| *place);
         let usual = || KEYS.iter().position(|(keys, ..)| keys.contains(&key));
         own.or_else(|| usual().filter(|_| !self.is_usual_off))
     }
 
-    /// What a key does, if anything. `modified` means that Ctrl, Alt or Meta is held: those keys are the
-    /// browser's.
+    /// The command of a key, if it has one. `modified` means that Ctrl, Alt or Meta is held.
     pub fn shortcut(&self, key: &str, focus: Focus, modified: bool) -> Option<Shortcut> {
         let is_palette = modified && matches!(key, "k" | "K");
         if focus == Focus::Text && !is_palette {
             return None;
         }
         if modified {
-            // All others are the browser's.
+            // Leave all other combinations to the browser.
             return match key {
                 "z" | "Z" => Some(Shortcut::Undo),
                 "k" | "K" => Some(Shortcut::Commands),
@@ -154,7 +148,8 @@ impl Keymap {
     }
 }
 
-/// `off` if the usual keys are, and a line for each key that was chosen, with the usual one of the same row.
+/// A line `off` if the default keys are disabled, then a line for each custom key: the key, a tab, and its row's
+/// default.
 impl fmt::Display for Keymap {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.is_usual_off {
@@ -164,7 +159,7 @@ impl fmt::Display for Keymap {
     }
 }
 
-/// How a key is written for people: the browser calls the space bar " ", which nobody would see.
+/// The label of a key: the browser calls the space bar " ", which is invisible.
 pub fn key_name(key: &str) -> &str {
     if key == " " { "Space" } else { key }
 }

@@ -1,6 +1,6 @@
-//! The keys of the page, and what each does.
+//! The keyboard shortcuts.
 //!
-//! The keys are a plain table, so that the dialogs that list them and the listener that obeys them can't differ.
+//! They are a plain table, so that the dialogs that list them and the listener that handles them can't disagree.
 
 pub mod keymap;
 
@@ -54,7 +54,7 @@ pub enum Shortcut {
     Help,
     View(ViewMode),
     Pin,
-    /// The counterexample of the rule at this place of the table; it has no key.
+    /// The counterexample of the rule at this index of the table; it has no key.
     Famous(usize),
     /// The lesson or the challenge of this id; it has no key.
     Course(&'static str),
@@ -67,7 +67,7 @@ pub enum Shortcut {
 }
 
 impl Shortcut {
-    /// Whether it means something for a cluster that is not the page's own.
+    /// Whether the command also works with an observed cluster: a real one, or a recording of one.
     pub fn is_for_observed(self) -> bool {
         !matches!(
             self,
@@ -99,7 +99,7 @@ pub enum Focus {
     Elsewhere,
 }
 
-/// A row of the table: the usual keys, how they are written, and what they do.
+/// A row of [`KEYS`]: the default keys, their label, the command and its description.
 pub type Usual = (&'static [&'static str], &'static str, Shortcut, &'static str);
 
 /// The default keys in the order of the dialog. [`Keymap`](keymap::Keymap) has those of this user.
@@ -171,7 +171,7 @@ pub const KEYS: [Usual; 45] = [
     (&["?"], "?", Shortcut::Help, "All keys and what the shapes mean"),
 ];
 
-/// What a key does to the node whose card has the focus.
+/// The command of a key on a node's focused card.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NodeKey {
     Act(Action),
@@ -180,7 +180,7 @@ pub enum NodeKey {
     /// To the next card, or the one before.
     Next,
     Previous,
-    /// The key makes no sense for this node now. It does nothing else either.
+    /// The key does not apply to the node in its current state, and must not act as a global shortcut either.
     Nothing,
 }
 
@@ -197,7 +197,7 @@ pub const NODE_KEYS: [(&str, &str); 9] = [
     ("↑ or ↓", "To the previous or next card"),
 ];
 
-/// What a key does on the card of this node, if anything.
+/// The command of a key on this node's card, if it has one.
 pub fn node_key(key: &str, node: &NodeView) -> Option<NodeKey> {
     let (id, is_up) = (node.id, node.status == Status::Running);
     let follows = is_up && node.role != Some(RoleView::Leader);

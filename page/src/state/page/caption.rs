@@ -1,17 +1,17 @@
-//! The sentence that is shown alone below the stage: which of all that happens, and for how long.
+//! Chooses which sentence the caption below the stage shows, and for how long.
 //!
-//! Each sentence stays long enough to be read. Of those that come meanwhile the most important one follows; headlines (a
-//! new leader, a broken property) wait for their turn, of very many the latest.
+//! Each sentence stays long enough to be read. The most important of those that arrive meanwhile comes next. Headlines
+//! (a new leader, a broken property) queue up instead; if there are too many, the latest are kept.
 
 use std::collections::VecDeque;
 
 use kvorum::playground::view::{Sentence, Topic};
 
-/// The least time that a sentence is shown, in milliseconds of real time.
+/// The minimum time that a sentence is shown, in milliseconds of real time.
 pub const HOLD_MS: f64 = 2_500.0;
 
-/// The most headlines that wait; the oldest are left out first, since a viewer could no longer connect them with what
-/// the stage shows.
+/// The maximum number of queued headlines. The oldest are dropped first, since a viewer could no longer connect them
+/// with the stage.
 const MOST_HEADLINES: usize = 3;
 
 /// How important a sentence is; the least important first.
@@ -19,7 +19,7 @@ const MOST_HEADLINES: usize = 3;
 enum Rank {
     /// A step of the protocol.
     Step,
-    /// Something from outside, or for a client.
+    /// A fault, a membership change, or an event of a client or a program.
     Event,
     Headline,
 }
@@ -38,26 +38,26 @@ impl Rank {
     }
 }
 
-/// The sentence that is shown, and those that wait for it.
+/// The current sentence and the queued ones.
 #[derive(Debug, Default)]
 pub struct Caption {
     text: String,
     since_ms: f64,
     headlines: VecDeque<String>,
-    /// The most important of the others that came since the shown one, the latest of equals.
+    /// The most important other sentence since the current one; the latest wins a tie.
     next: Option<(Rank, String)>,
-    /// The first sentence that was not heard yet.
+    /// The id of the first sentence that has not been processed.
     wants: u64,
 }
 
 impl Caption {
-    /// The number of the first sentence that it wants to hear.
+    /// The id of the first sentence that has not been processed.
     pub fn wants(&self) -> u64 {
         self.wants
     }
 
-    /// Hears what is new at `now_ms`, and changes the text if that was shown long enough. While time stands still (the
-    /// viewer steps), there is nothing to be missed: the latest sentence is shown at once.
+    /// Queues new sentences, and advances if the current one was shown long enough. While the cluster is paused
+    /// (`is_still`) and no headline is queued, it advances at once, so that each step shows its sentence.
     pub fn hear(&mut self, new: impl Iterator<Item = Sentence>, now_ms: f64, is_still: bool) {
         for sentence in new {
             if sentence.id < self.wants {
@@ -78,7 +78,7 @@ impl Caption {
 
     fn add(&mut self, rank: Rank, text: String) {
         if rank == Rank::Headline {
-            // What came before a headline explains it no longer.
+            // A sentence from before the headline would be stale after it.
             self.next = None;
             self.headlines.push_back(text);
             if self.headlines.len() > MOST_HEADLINES {
@@ -99,13 +99,14 @@ impl Caption {
         self.headlines.clear();
     }
 
-    /// How long the shown sentence still stays although another one waits, in milliseconds; `None` if none waits.
+    /// The milliseconds until the next queued sentence is due; `None` if none is queued.
     pub fn remaining_ms(&self, now_ms: f64) -> Option<f64> {
         let waits = !self.headlines.is_empty() || self.next.is_some();
         waits.then(|| (self.since_ms + HOLD_MS - now_ms).max(0.0))
     }
 
-    /// Another instant is shown: `last` is the last sentence before it, and `wants` the first after it.
+    /// Starts over after a jump in time: `last` is the last sentence before the new instant, `wants` the id of the
+    /// next.
     pub fn jump(&mut self, last: Option<Sentence>, wants: u64, now_ms: f64) {
         let text = last.map_or(String::new(), |sentence| sentence.plain);
         *self = Self { text, since_ms: now_ms, wants, ..Self::default() };

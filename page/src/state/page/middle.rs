@@ -20,7 +20,7 @@ pub enum ViewMode {
 }
 
 impl ViewMode {
-    /// Why it can't show a cluster that is not the page's own, if it can't.
+    /// The reason why this view can't show an observed cluster, or `None` if it can.
     #[inline(never)]
     pub fn refuses(self, source: Source, system: System) -> Option<&'static str> {
         match self {
@@ -37,16 +37,15 @@ impl ViewMode {
         }
     }
 
-    /// Whether it is the stage itself.
     pub fn is_stage(self) -> bool {
         self == Self::Stage
     }
 }
 
-/// What is open on the stage.
+/// A popup on the stage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Opened {
-    /// What can be done to a node.
+    /// The menu of a node's actions.
     Menu(NodeId),
     /// The links of a node.
     Links(NodeId),
@@ -56,21 +55,21 @@ pub enum Opened {
     Request,
     /// The messages in flight.
     Messages,
-    /// One of them.
+    /// One message in flight.
     Message(u64),
 }
 
 impl Opened {
-    /// Whether it shows messages in flight, which can only be read while time stands still.
+    /// Whether the popup shows messages in flight, which can only be read during a pause.
     pub fn wants_a_pause(self) -> bool {
         matches!(self, Self::Messages | Self::Message(_))
     }
 }
 
-/// What is said of what was done last.
+/// A note about the user's last action.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Note {
-    /// Empty where there is nothing to say.
+    /// Empty if there is no note.
     pub text: String,
     /// The branch that it offers to compare with.
     pub compare: Option<usize>,
@@ -82,25 +81,24 @@ impl From<String> for Note {
     }
 }
 
-/// What the middle of the page can be told.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MiddleMessage {
     /// Shows another view.
     View(ViewMode),
-    /// Opens something on the stage in place of what is open, or closes it.
+    /// Opens a popup on the stage in place of the current one; `None` closes it.
     Open(Option<Opened>),
     /// Writes a note about what was done. An empty one takes the note away.
     Note(Note),
 }
 
-/// What a message has changed on the stage, for the code that moves the focus.
+/// The effect of a message on the stage's popup, for the code that moves the focus.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StageChange {
-    /// Something is open where nothing was.
+    /// A popup has opened, and there was none before.
     Opened,
-    /// What was open is closed.
+    /// The popup has closed.
     Closed,
-    /// What is open is open still, or something else in its place. Or nothing is.
+    /// Nothing has changed, or one popup has replaced another.
     Same,
 }
 
@@ -160,7 +158,7 @@ impl Middle {
         self.open(None)
     }
 
-    /// Another cluster has begun: what is open is about the one before.
+    /// Closes the popup without a change of focus, as when a new cluster starts.
     pub fn forget_opened(&mut self) {
         self.opened = None;
     }

@@ -4,7 +4,7 @@ use crate::state::homework::Homework;
 use kvorum::playground::NodeId;
 use serde::{Deserialize, Serialize};
 
-/// Which of the tabs beside the stage.
+/// A tab beside the stage.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Tab {
     #[default]
@@ -23,7 +23,6 @@ pub enum Sheet {
     Log,
 }
 
-/// Which dialog is open.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Dialog {
     Help,
@@ -36,12 +35,11 @@ pub enum Dialog {
     Runs,
     Commands,
     Settings,
-    /// Who takes part in a class, and a second window.
+    /// The participants of a class, and the second window.
     Class,
     Homework(Homework),
 }
 
-/// What the panels can be told.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PanelMessage {
     /// Selects a tab; a sheet stays as it is.
@@ -61,7 +59,7 @@ pub enum PanelMessage {
 }
 
 impl PanelMessage {
-    /// Whether it asks for a tab to be seen.
+    /// Whether the message makes a tab visible.
     pub fn shows_a_tab(self) -> bool {
         matches!(self, Self::ShowTab(_) | Self::Inspect(_))
     }
@@ -90,8 +88,8 @@ impl Panels {
                 self.sheet = Some(sheet);
             }
             PanelMessage::OpenDialog(dialog) => self.dialog = Some(dialog),
-            // The event of a dialog that was closed comes late: one of homework may be open in its place, and closes by
-            // the message below.
+            // A dialog's close event comes late, when a homework dialog may be open in its place. Homework dialogs
+            // close by `DialogClosed` only.
             PanelMessage::CloseDialog if self.homework().is_some() => {}
             PanelMessage::CloseDialog => self.dialog = None,
             PanelMessage::DialogClosed(dialog) => {
@@ -100,7 +98,7 @@ impl Panels {
         }
     }
 
-    /// Another cluster has begun: its nodes are other nodes.
+    /// Clears the selected node, for a new cluster.
     pub fn deselect(&mut self) {
         self.selected = None;
     }
@@ -117,12 +115,11 @@ impl Panels {
         self.dialog == Some(dialog)
     }
 
-    /// Whether any dialog is open.
     pub fn has_dialog(&self) -> bool {
         self.dialog.is_some()
     }
 
-    /// The dialog of homework that is open.
+    /// The open homework dialog.
     pub fn homework(&self) -> Option<Homework> {
         match self.dialog {
             Some(Dialog::Homework(homework)) => Some(homework),
@@ -135,7 +132,7 @@ impl Panels {
         self.selected
     }
 
-    /// The node that the inspector shows, while the inspector is seen.
+    /// The selected node, while the inspector is the active tab.
     pub fn inspected(&self) -> Option<NodeId> {
         self.selected.filter(|_| self.tab == Tab::Inspector)
     }

@@ -1,18 +1,18 @@
-//! The elements of a list whose things come at one end and go at the other.
+//! Recycles the DOM elements of a list whose items are added at one end and removed at the other.
 
 use kvorum::sorted::SortedMap;
 
-/// Which element shows what. A new thing gets the element of one that is no longer shown, since that costs less than a
-/// new element; and where all are new, none has to move.
+/// Assigns items to slots, which identify elements. A new item gets the slot of a removed one, since reusing an element
+/// is cheaper than creating one. If all items are new, no element has to move.
 #[derive(Default)]
 pub struct Slots {
-    /// By the numbers of the things.
+    /// The slots by item number.
     taken: SortedMap<u64, usize>,
     free: Vec<usize>,
 }
 
 impl Slots {
-    /// The slots of the things with these numbers, the highest first.
+    /// Returns the slot of each item. `shown` has the items' numbers in descending order.
     pub fn of(&mut self, shown: &[u64]) -> Vec<usize> {
         let Self { taken, free } = self;
         taken.retain(|number, slot| {
@@ -23,7 +23,7 @@ impl Slots {
             stays
         });
         let mut slot = |number: &u64| {
-            // Where none is free, all from the first on are taken.
+            // If no slot is free, the slots `0..taken.len()` are all taken.
             let next = taken.len();
             *taken.or_insert_with(*number, || free.pop().unwrap_or(next))
         };

@@ -1,4 +1,4 @@
-//! The stage of *Build it* that the editor has. The browser keeps it, like the mode.
+//! Saves the current exercise of *Build it* in local storage, like the mode.
 
 use yew::AttrValue;
 
@@ -6,8 +6,8 @@ use crate::browser::page;
 
 const MEMORY: &str = "kvorum-stage";
 
-/// The id or the number of the stage that the address names, or else of the one that was worked on last. A link to a
-/// run comes before both.
+/// The id or the number of the exercise that the address names, or else of the last one worked on, which also wins
+/// after a reload. `None` if the address has a link to a run.
 pub fn recall() -> Option<AttrValue> {
     let asked = page::parameter("stage");
     let kept = page::kept(MEMORY).filter(|_| asked.is_none() || page::is_loaded_again());

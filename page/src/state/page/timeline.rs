@@ -1,24 +1,22 @@
-//! The timeline: how much of it is shown, and what its buttons go to.
+//! The timeline's state: its zoom, and the landmark that its buttons jump to.
 
 use kvorum::geometry::span::Span;
 use kvorum::playground::{Duration, Landmark, Time};
 
-/// What the timeline can be told.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TimelineMessage {
-    /// The buttons for next and previous go to these from now on.
+    /// Sets the landmark that the buttons for next and previous jump to.
     Landmark(Landmark),
-    /// Shows less time around now, so that it is seen larger.
+    /// Shows less time around the current instant.
     ZoomIn,
     /// Shows more time.
     ZoomOut,
 }
 
-/// How the timeline is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timeline {
     landmark: Landmark,
-    /// How much of it is shown; `None` for all.
+    /// The duration that is shown; `None` for the whole run.
     width: Option<Duration>,
 }
 
@@ -29,7 +27,7 @@ impl Default for Timeline {
 }
 
 impl Timeline {
-    /// `shown` is what of the run is shown now, which goes to `end`.
+    /// `shown` is the span that is visible, and `end` the end of the run.
     pub fn update(&mut self, message: TimelineMessage, shown: Span, end: Time) {
         match message {
             TimelineMessage::Landmark(landmark) => self.landmark = landmark,
@@ -42,7 +40,7 @@ impl Timeline {
         self.landmark
     }
 
-    /// What of a run that goes to `end` is shown at `now`.
+    /// The visible span at `now`, for a run that ends at `end`.
     pub fn span(&self, now: Time, end: Time) -> Span {
         Span::new(now, end, self.width)
     }

@@ -1,4 +1,4 @@
-//! The lesson or the challenge that is on, on the session's playground.
+//! The session's active lesson or challenge.
 
 use std::rc::Rc;
 
@@ -13,13 +13,12 @@ use crate::browser::page;
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 
-/// The time in which a challenge begins at once, in milliseconds. The page stands still meanwhile.
+/// How long preparing a challenge may block the page before it continues in the background.
 const AT_ONCE_MS: f64 = 200.0;
 
-/// The time in which the run of a challenge is looked at in a frame, in milliseconds.
+/// The time that grading a challenge may take in one frame.
 const LOOK_MS: f64 = 5.0;
 
-/// The lesson or challenge that is on.
 #[derive(Debug)]
 pub(super) enum Activity {
     Lesson(Box<Player>),
@@ -27,7 +26,7 @@ pub(super) enum Activity {
 }
 
 impl Activity {
-    /// Whether the run that it needs is still shown.
+    /// Whether the playground still shows the activity's run.
     fn is_on(&self, playground: &Playground) -> bool {
         match self {
             Self::Lesson(player) => player.is_on(playground),
@@ -36,8 +35,8 @@ impl Activity {
     }
 }
 
-/// Grades a challenge further, for as long as a frame allows, and returns whether that must be told: that it was solved,
-/// and any progress while the cluster is paused. While it runs, the page is rendered anyway.
+/// Continues grading a challenge within the frame's budget. Returns whether listeners must be notified: if it was
+/// solved, or progressed during a pause. During playback the page renders anyway.
 fn has_news(attempt: &mut Attempt, playground: &Playground) -> bool {
     let (began, before) = (page::now(), attempt.graded());
     loop {
@@ -50,7 +49,7 @@ fn has_news(attempt: &mut Attempt, playground: &Playground) -> bool {
 }
 
 impl Session {
-    /// Begins a lesson in place of what is shown. One with a program may have to wait. Returns whether it has begun.
+    /// Starts a lesson in place of the current run. Returns `false` if it has to wait for the JavaScript engine.
     pub fn begin_lesson(&self, lesson: Lesson) -> bool {
         self.0.preparation.take();
         self.forget_awaited_lesson();
@@ -62,12 +61,10 @@ impl Session {
         true
     }
 
-    /// Begins a challenge in place of what is shown. One whose start takes long is played there in pieces, and is taken as
-    /// from a file when it can begin. Returns whether it has begun.
+    /// Starts a challenge in place of the current run. If its setup takes long, returns `false`, continues the setup in
+    /// the background, and then opens the challenge as if from a file.
     ///
-    /// # Errors
-    ///
-    /// Why it can't be begun. Then all stays as it is.
+    /// Fails if the challenge can't be played; the current run stays.
     pub fn begin_challenge(&self, challenge: Rc<Challenge>) -> Result<bool, Unplayable> {
         self.forget_awaited_lesson();
         let known = self.0.preparation.take().filter(|known| *known.challenge() == challenge);
@@ -89,7 +86,8 @@ impl Session {
         })
     }
 
-    /// Goes on with a challenge that was begun in the run that is shown, with so many hints. Returns whether it was.
+    /// Resumes a challenge that was begun in the current run, with this many hints shown. Returns whether it was
+    /// resumed.
     pub fn take_up_challenge(&self, challenge: &Rc<Challenge>, hints: usize) -> bool {
         let Ok(preparation) = Preparation::begin(Rc::clone(challenge)) else { return false };
         self.with_playground(|on, playground| {
@@ -100,12 +98,11 @@ impl Session {
         })
     }
 
-    /// Whether a lesson is on.
     pub fn has_lesson(&self) -> bool {
         self.with_playground(|activity, _| matches!(activity, Some(Activity::Lesson(_))))
     }
 
-    /// Goes on by a piece on the way to the start of a challenge. Returns whether there is more to do.
+    /// Plays the next piece of a challenge's setup. Returns whether there is more to do.
     pub fn go_on_preparing(&self) -> bool {
         let gone_on = match &mut *self.0.preparation.borrow_mut() {
             Some(on_the_way) if !on_the_way.is_ready() => on_the_way
@@ -127,8 +124,8 @@ impl Session {
         false
     }
 
-    /// Leaves the lesson or the challenge that is on. The cluster stays, and everything can be done in it. What a lesson has
-    /// broken or switched off on the way is repaired.
+    /// Leaves the active lesson or challenge. The cluster stays, and all actions are permitted again. The faults that a
+    /// lesson has injected and the rules that it has switched off are restored.
     pub fn leave_activity(&self) {
         self.with_playground(|activity, playground| {
             let Some(left) = activity.take() else { return };
@@ -136,19 +133,19 @@ impl Session {
             let _ = playground.apply(Input::GiveUp);
             let _ = playground.apply(Input::Permit(None));
             let Activity::Lesson(player) = left else { return };
-            // What the user has broken stays broken, for whoever wants to go on from there.
+            // If the user has disturbed the lesson, keep the faults: the user may want to continue from there.
             let restored = match player.trouble() {
                 Some(Trouble::Disturbed) => playground.default_rules(),
                 _ => playground.restorations(),
             };
             if !restored.is_empty() {
-                // In the past it begins another branch.
+                // If a past instant is shown, this starts a new branch.
                 let _ = playground.apply(Input::Together(restored));
             }
         });
     }
 
-    /// Changes the lesson that is on, if one is.
+    /// Calls `change` with the active lesson, if there is one.
     pub fn with_lesson(&self, change: impl FnOnce(&mut Player, &mut Playground)) {
         self.with_playground(|activity, playground| {
             if let Some(Activity::Lesson(player)) = activity {
@@ -157,7 +154,7 @@ impl Session {
         });
     }
 
-    /// Changes the challenge that is on, if one is, and returns what came of it.
+    /// Calls `change` with the active challenge, if there is one, and returns its result.
     pub fn with_challenge<T>(
         &self,
         change: impl FnOnce(&mut Attempt, &mut Playground) -> T,
@@ -168,8 +165,8 @@ impl Session {
         })
     }
 
-    /// Lets real time pass for what is on. It ends if another run has begun. What goes wrong with a lesson, and how
-    /// far a challenge has come, is told also while the cluster is paused.
+    /// Advances the activity by real time, or ends it if another run has begun. Notifies listeners of trouble in a
+    /// lesson and of progress in a challenge, even during a pause.
     pub fn advance_activity(&self, real: RealTime) {
         let has_changed = self.with_playground(|activity, playground| {
             if activity.as_ref().is_some_and(|activity| !activity.is_on(playground)) {
@@ -190,7 +187,7 @@ impl Session {
         }
     }
 
-    /// What the lesson that is on shows.
+    /// The caption of the active lesson.
     pub fn caption(&self) -> Option<Caption> {
         self.with_playground(|activity, playground| match activity {
             Some(Activity::Lesson(player)) if player.is_on(playground) => {
@@ -200,7 +197,7 @@ impl Session {
         })
     }
 
-    /// How far the challenge that is on has come.
+    /// The progress of the active challenge.
     pub fn challenge(&self) -> Option<ChallengeView> {
         self.with_playground(|activity, playground| match activity {
             Some(Activity::Challenge(attempt)) if attempt.is_on(playground) => Some(attempt.view()),

@@ -8,17 +8,13 @@ use kvorum::playground::{Input, RealTime};
 use crate::state::session::Session;
 
 impl Session {
-    /// Opens the counterexample of the rule at this place of the table: the branch that breaks is shown, from its
-    /// beginning, and compared with the one that does not.
-    ///
-    /// # Errors
-    ///
-    /// As [`Session::apply`].
+    /// Opens the counterexample of the rule at this index of the table: shows the failing branch from its beginning,
+    /// and compares it with the correct one. Fails like [`Session::apply`].
     pub fn begin_famous(&self, place: usize) -> Result<(), String> {
         let Some(famous) = FAMOUS.get(place) else { return Ok(()) };
         let archive = famous.archive().map_err(|problem| sentence(&problem.to_string()))?;
         self.apply_quietly(Input::Open(Box::new(archive)))?;
-        // A counterexample is so short that it is open after a piece or two.
+        // A counterexample is so short that one or two calls open it.
         while matches!(self.look().progress(), Some(JobProgress::Opening(_))) {
             self.apply_quietly(Input::Advance(RealTime::ZERO))?;
         }

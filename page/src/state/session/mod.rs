@@ -1,8 +1,8 @@
-//! The run that all parts of the page share: the playground, the lesson or challenge on it, the notice that it
-//! gave last, and the callbacks that run when it changes.
+//! The state that all parts of the page share: the playground, its lesson or challenge, the last notice, and the
+//! callbacks that run when it changes.
 //!
-//! A handle rather than a Yew state: a state held by a long-lived closure would keep every past view
-//! alive. It deliberately holds no view; [`crate::app::App`] makes those.
+//! It is a handle rather than a Yew state: a state held by a long-lived closure would keep every past view alive. It
+//! deliberately holds no view; [`crate::app::App`] makes those.
 
 mod activity;
 mod famous;
@@ -39,22 +39,23 @@ struct Shared {
     notice: RefCell<Option<Notice>>,
     activity: RefCell<Option<Activity>>,
     own_client: Cell<Option<u32>>,
-    /// What is shown in the place of the playground.
+    /// An observed cluster, which is shown instead of the playground.
     observation: RefCell<Option<Observation>>,
     /// Whether the page waits for a message of a real cluster, to hold it.
     is_catching: Cell<bool>,
-    /// Whether the playground is shown beside it as a twin, and gets the same requests.
+    /// Whether the playground is shown beside the real cluster as its twin, and gets the same requests.
     has_twin: Cell<bool>,
-    /// A run that somebody has shared, from when it begins to be opened until it is introduced.
+    /// A shared run, from when it starts to open until it is introduced.
     shared: Cell<Option<(RunId, LinkStart)>>,
-    /// A challenge that begins once its start is reached.
+    /// A challenge whose setup is still being played.
     preparation: RefCell<Option<Preparation>>,
-    /// What waits for the rest of the program or for the run of this tab, and what was asked for after it.
+    /// Inputs that wait for the deferred module, the engine or the tab's saved run, and those queued behind them.
     awaiting: RefCell<Vec<Input>>,
-    /// Whether the run of this tab is on its way. What is done to the cluster is done to that run.
+    /// Whether the tab's saved run is being loaded. Actions wait, so that they apply to that run.
     expects_run: Cell<bool>,
     programs: Programs,
-    /// Whether a link or a file has brought homework, and the answers that came before the desk was rendered.
+    /// Whether a link or a file has brought homework. `ungraded` has the answers that came before the grading dialog
+    /// was rendered.
     has_homework: Cell<bool>,
     ungraded: RefCell<Vec<Rc<Collected>>>,
 }
@@ -103,7 +104,7 @@ impl Session {
         *self.0.listeners.changed.borrow_mut() = changed;
     }
 
-    /// Sets the callback that runs before another run may take the place of the one that is shown.
+    /// Sets the callback that runs before another run may replace the current one.
     pub fn on_leave(&self, leaving: Callback<()>) {
         *self.0.listeners.leaving.borrow_mut() = leaving;
     }
@@ -119,7 +120,7 @@ impl Session {
         *self.0.listeners.answers.borrow_mut() = Some(answers);
     }
 
-    /// The answers of a class were opened.
+    /// Passes a class's answers on for grading, or queues them until the grading dialog is rendered.
     pub fn take_answers(&self, collected: Collected) {
         let taking = self.0.listeners.answers.borrow().clone();
         match taking {
@@ -129,7 +130,7 @@ impl Session {
         self.expect_homework();
     }
 
-    /// Asks for the dialogs of homework, which a page that only shows the stage has not rendered yet.
+    /// Requests the homework dialogs, which a page that only shows the stage has not rendered yet.
     pub fn expect_homework(&self) {
         if !self.0.has_homework.replace(true) {
             self.tell_change();
@@ -145,13 +146,13 @@ impl Session {
         *self.0.listeners.request.borrow_mut() = request;
     }
 
-    /// A lesson or a challenge was opened as a file.
+    /// Starts a lesson or a challenge that was opened as a file.
     pub fn take_file(&self, file: CourseFile) {
         let taking = self.0.listeners.file.borrow().clone();
         taking.emit(file);
     }
 
-    /// Tells that another run may take the place of the one that is shown.
+    /// Notifies the listener that another run may replace the current one.
     pub fn leave(&self) {
         let leaving = self.0.listeners.leaving.borrow().clone();
         leaving.emit(());
@@ -173,13 +174,13 @@ impl Session {
         self.0.notice.borrow().clone()
     }
 
-    /// The user has read the notice.
+    /// Dismisses the notice.
     pub fn forget_notice(&self) {
         *self.0.notice.borrow_mut() = None;
         self.tell_change();
     }
 
-    /// Something else was done since: why it was refused before is of no interest any more.
+    /// Dismisses the notice if it only explains a refusal, which is stale after another action.
     pub fn forget_refusal(&self) {
         if self.0.notice.borrow().as_ref().is_some_and(|notice| notice.is_refusal) {
             self.forget_notice();
@@ -191,31 +192,20 @@ impl Session {
         changed.emit(());
     }
 
-    /// Does what the user asks. A problem is a sentence for the user.
-    ///
-    /// # Errors
-    ///
-    /// The sentence that says why it was refused. Then nothing has changed.
+    /// Applies a user's input and notifies the listener. A refused input changes nothing, and fails with a sentence for
+    /// the user.
     pub fn apply(&self, input: Input) -> Result<(), String> {
         let result = self.apply_quietly(input);
         self.tell_change();
         result
     }
 
-    /// The same for one action.
-    ///
-    /// # Errors
-    ///
-    /// As [`Session::apply`].
+    /// [`Session::apply`] for one action.
     pub fn act(&self, action: Action) -> Result<(), String> {
         self.apply(Input::Act(action))
     }
 
-    /// Does it without a call of the callback for changes: the frame loop sees that something has changed.
-    ///
-    /// # Errors
-    ///
-    /// As [`Session::apply`].
+    /// Like [`Session::apply`], but does not notify the listener: the frame loop notices the change.
     pub fn apply_quietly(&self, input: Input) -> Result<(), String> {
         let is_early = match later::is_here() {
             true => self.waits_for_the_engine(&input),
@@ -227,7 +217,7 @@ impl Session {
             return Ok(());
         }
         if matches!(input, Input::Act(_) | Input::Together(_)) {
-            // It is kept in the browser as soon as the rest is there.
+            // Load the deferred module, which saves the changed run in the browser.
             later::ask();
         }
         if let Some(applied) = self.apply_to_observed(&input) {
@@ -251,13 +241,13 @@ impl Session {
         result.map_err(|problem| sentence(&problem.to_string()))
     }
 
-    /// Whether an input has to wait for the run of this tab.
+    /// Whether an input has to wait for the tab's saved run.
     fn waits_for_the_run(&self, input: &Input) -> bool {
         self.0.expects_run.get()
             && matches!(input, Input::Act(_) | Input::Together(_) | Input::Console(_))
     }
 
-    /// The run that this tab kept is on its way, or no longer. What waited for it is done now.
+    /// Sets whether the tab's saved run is being loaded. When that ends, applies the inputs that waited for it.
     pub fn expect_run(&self, expects: bool) {
         if self.0.expects_run.replace(expects) && !expects {
             self.go_on_waiting();
@@ -265,18 +255,17 @@ impl Session {
         }
     }
 
-    /// Whether the run that this tab kept is on its way.
+    /// Whether the tab's saved run is being loaded.
     pub fn expects_run(&self) -> bool {
         self.0.expects_run.get()
     }
 
-    /// Whether an input has to wait, since it needs the part of the program that comes later, or another one waits that
-    /// was asked for before it.
+    /// Whether an input has to wait, because it needs the deferred module or an earlier input is waiting.
     fn waits_for_the_rest(&self, input: &Input) -> bool {
         self.is_waiting() || self.is_for_the_rest(input)
     }
 
-    /// Whether an input needs the part of the program that comes later.
+    /// Whether an input needs the deferred module.
     fn is_for_the_rest(&self, input: &Input) -> bool {
         use Input::{Act, Bisect, Compare, Console, Mirror, Open, Together, Undo, Why};
         use Input::{Branch, Fork, Next, Pin, Previous, Return, Seek, SeekEnd, StepBack};
@@ -285,7 +274,7 @@ impl Session {
             // Time travel copies the whole cluster.
             Branch(_) | Fork | Next(_) | Pin(true) | Previous(_) | Return(_) | Seek(_)
             | SeekEnd | StepBack => true,
-            // In the past it begins another branch.
+            // An action in the past starts a new branch.
             Act(_) | Together(_) => {
                 let shown = self.shown();
                 shown.now() < shown.end()
@@ -294,13 +283,13 @@ impl Session {
         }
     }
 
-    /// Whether something that was asked for waits for the rest of the program.
+    /// Whether any input is waiting.
     pub fn is_waiting(&self) -> bool {
         !self.0.awaiting.borrow().is_empty()
     }
 
-    /// The rest of the program has arrived, or has failed to. Does what waited for it, in the order in which it was asked
-    /// for; what can't be done without the rest is forgotten, and can be asked for again.
+    /// Applies the waiting inputs in order, once the deferred module has loaded or failed to load. After a failure,
+    /// inputs that need it are dropped, and the user can repeat them.
     pub fn go_on_waiting(&self) {
         if self.0.expects_run.get() {
             return;
@@ -331,7 +320,7 @@ impl Session {
         }
     }
 
-    /// The lesson or the challenge that is on, if one is, and the playground that it plays on.
+    /// Calls `change` with the active lesson or challenge and the playground.
     fn with_playground<T>(
         &self,
         change: impl FnOnce(&mut Option<Activity>, &mut Playground) -> T,
@@ -339,7 +328,7 @@ impl Session {
         change(&mut self.0.activity.borrow_mut(), &mut self.0.playground.borrow_mut())
     }
 
-    /// A look at the playground.
+    /// Borrows the playground.
     pub fn look(&self) -> Ref<'_, Playground> {
         self.0.playground.borrow()
     }
@@ -348,7 +337,7 @@ impl Session {
         self.shown().view()
     }
 
-    /// What moves. The messages of this participant of a class are those of the user.
+    /// The animated parts of the view. For a participant of a class, their own client appears as "you".
     pub fn motion(&self) -> Motion {
         let mut motion = self.shown().motion();
         if let Some(own) = self.0.own_client.get() {
@@ -359,7 +348,7 @@ impl Session {
         motion
     }
 
-    /// The number of the client that is this user's, in a cluster of another page.
+    /// The number of this user's client in another page's cluster.
     pub fn own_client(&self) -> Option<u32> {
         self.0.own_client.get()
     }

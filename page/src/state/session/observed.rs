@@ -1,4 +1,4 @@
-//! A cluster that is not the page's own, in the place of the playground: a real one, or the recording of one.
+//! An observed cluster, shown instead of the playground: a real one, or a recording of one.
 
 use std::cell::Ref;
 
@@ -18,7 +18,7 @@ use crate::state::session::Session;
 /// The name of the observed engine, and where its events come from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Observed {
-    /// `etcd 3.5.1`.
+    /// For example `etcd 3.5.1`.
     pub engine: String,
     pub source: Source,
     pub system: System,
@@ -27,15 +27,15 @@ pub struct Observed {
 /// Whether a message of a real cluster is held.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Hold {
-    /// Its card is open.
+    /// Held while its card is open.
     Read,
-    /// It is in a list, for so short a time that its cluster goes on.
+    /// Held while it is listed, so briefly that the cluster keeps working.
     Listed,
     No,
 }
 
 impl Session {
-    /// What the page shows: the playground, or what is observed.
+    /// The cluster that the page shows: the observed one, or else the playground.
     pub fn shown(&self) -> Ref<'_, dyn ViewSource> {
         match Ref::filter_map(self.0.observation.borrow(), Option::as_ref) {
             Ok(observation) => Ref::map(observation, |it| it as &dyn ViewSource),
@@ -43,10 +43,10 @@ impl Session {
         }
     }
 
-    /// Shows this instead of the playground; `None` to show that again.
+    /// Shows an observed cluster instead of the playground; `None` returns to the playground.
     pub fn observe(&self, observation: Option<Observation>) {
         if observation.is_none() {
-            // A reload must not bring it back.
+            // A reload must not bring the recording back.
             page::take_fragment(TRACE_MARK);
         }
         *self.0.observation.borrow_mut() = observation;
@@ -54,7 +54,7 @@ impl Session {
         self.tell_change();
     }
 
-    /// Lets a simulated cluster begin beside the real one, if there is none yet.
+    /// Starts a simulated twin beside the real cluster, if there is none yet.
     pub fn begin_twin(&self) {
         if self.is_live() && !self.0.has_twin.replace(true) {
             let real = self.view();
@@ -78,7 +78,7 @@ impl Session {
         }
     }
 
-    /// What is observed, if anything is.
+    /// Describes the observed cluster, if there is one.
     pub fn observed(&self) -> Option<Observed> {
         let observation = self.0.observation.borrow();
         let observation = observation.as_ref()?;
@@ -87,22 +87,22 @@ impl Session {
         Some(Observed { engine, source: observation.source(), system: observation.system() })
     }
 
-    /// Whether a real cluster is shown, which does not wait for anybody.
+    /// Whether the page shows a live cluster, which keeps running while the page is paused.
     pub fn is_live(&self) -> bool {
         self.0.observation.borrow().as_ref().is_some_and(|it| it.source() == Source::Live)
     }
 
-    /// All that was observed, as the text of a file.
+    /// The observed trace, as the text of a file.
     pub fn trace(&self) -> Option<String> {
         self.0.observation.borrow().as_ref().map(Observation::text)
     }
 
-    /// Sets the callback that passes on what is to be done to a real cluster.
+    /// Sets the callback that sends commands to the real cluster.
     pub fn on_order(&self, order: Callback<Order>) {
         *self.0.listeners.order.borrow_mut() = order;
     }
 
-    /// The hub tells something of the real cluster.
+    /// Handles a message from the hub about the real cluster.
     pub fn hear(&self, told: FromObserver) {
         match told {
             FromObserver::Trace(text) => match trace::read(&text) {
@@ -120,12 +120,13 @@ impl Session {
         }
     }
 
-    /// While this is set, news of the hub are a change at once: a fast message has arrived before the page's next look.
+    /// While this is set, every hub message notifies the listener at once: a fast message would be delivered before the
+    /// next render.
     pub fn set_catching(&self, is_catching: bool) {
         self.0.is_catching.set(is_catching);
     }
 
-    /// The hub is gone, or is there again.
+    /// Sets whether the connection to the hub is lost.
     pub fn set_lost(&self, is_lost: bool) {
         self.with_observation(|observation| observation.set_lost(is_lost));
         self.tell_change();
@@ -137,7 +138,7 @@ impl Session {
         }
     }
 
-    /// Holds a message of a real cluster while somebody looks at it, or resumes it. It may be there already.
+    /// Holds a real cluster's message while the user looks at it, or releases it. It may have been delivered already.
     pub fn hold(&self, message: u64, hold: Hold) {
         let glance = || self.0.observation.borrow().as_ref().map_or(LET_GO, Observation::glance);
         let handling = Handling::Delay(match hold {
@@ -154,12 +155,12 @@ impl Session {
         passing.emit(order);
     }
 
-    /// Does an input to what is observed; `None` where that is not what it is about.
+    /// Applies an input to the observed cluster. Returns `None` if the input is for the playground instead.
     pub(super) fn apply_to_observed(&self, input: &Input) -> Option<Result<(), String>> {
         let is_file = !self.is_live();
         let begins = matches!(input, Input::Open(_) | Input::Restart { .. });
         if is_file && begins {
-            // Another run takes the place of a recording.
+            // The new run replaces the recording.
             if self.0.observation.take().is_some() {
                 page::take_fragment(TRACE_MARK);
             }
@@ -169,7 +170,7 @@ impl Session {
         Some(match applied {
             Ok(order) => {
                 if order.is_some() && self.0.has_twin.get() {
-                    // It answers for itself: that it can't do something is no problem of the real one.
+                    // If the twin refuses the input, that is no error of the real cluster.
                     let _ = self.0.playground.borrow_mut().apply(input.clone());
                 }
                 order.into_iter().for_each(|order| self.pass_on(order));

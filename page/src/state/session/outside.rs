@@ -1,4 +1,4 @@
-//! Requests from outside of the page, which the hub passes on, and those to the cluster of another page.
+//! External requests that the hub forwards to this page, and requests from this page to another page's cluster.
 
 use kvorum::class::{Asked, ClientRequest};
 use kvorum::format::sentences::sentence;
@@ -8,10 +8,7 @@ use kvorum::script::CurlAnswer;
 use crate::state::session::Session;
 
 impl Session {
-    /// Asks the page whose cluster is shown here.
-    ///
-    /// # Errors
-    /// That nobody but that page may do this.
+    /// Forwards a request to the page whose cluster this page mirrors. Fails if only that page may send such a request.
     pub(super) fn ask_elsewhere(
         &self,
         operation: &Operation,
@@ -24,7 +21,8 @@ impl Session {
         Ok(())
     }
 
-    /// Asks the cluster. Returns the answer if there is one at once; else [`Session::take_outside_answers`] returns it.
+    /// Submits an external request. Returns the response if it is immediate; otherwise
+    /// [`Session::take_outside_answers`] returns it later.
     pub fn ask_from_outside(&self, ticket: u64, request: &Asked) -> Option<CurlAnswer> {
         self.with_playground(|activity, playground| {
             if activity.is_some() {
@@ -36,18 +34,19 @@ impl Session {
         })
     }
 
-    /// How requests from outside have ended since the last call.
+    /// The responses to external requests since the last call.
     pub fn take_outside_answers(&self) -> Vec<OutsideAnswer> {
         self.with_playground(|_, playground| playground.take_outside_answers())
     }
 
-    /// Lets time pass until no request from outside waits for an answer.
+    /// Advances time until every external request has a response.
     pub fn finish_outside_requests(&self) {
-        // What goes wrong with a script meanwhile is printed in the console.
+        // Errors of a running script are printed in the console.
         let _ = self.with_playground(|_, playground| playground.finish_outside_requests());
     }
 
-    /// Whether the cluster plays on at the end of its branch, so that somebody else can go on with it from there.
+    /// Whether the cluster is playing at the end of its branch, without a lesson or challenge, so that others can take
+    /// over.
     pub fn can_be_left(&self) -> bool {
         self.with_playground(|activity, playground| {
             activity.is_none() && playground.is_playing() && !playground.is_past()

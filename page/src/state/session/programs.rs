@@ -13,10 +13,10 @@ use crate::browser::{building, engine};
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 
-/// How often to look whether the engine has arrived, in milliseconds.
+/// How often to check whether the engine has loaded.
 const LOOK_MS: u32 = 20;
 
-/// They tell the user why a program has to wait under a development server.
+/// Notices that explain why a program has to wait under a development server.
 const PROGRAM_WAITS: &str =
     "The JavaScript engine is still being built. The program starts by itself when it is ready.";
 const LESSON_WAITS: &str =
@@ -25,13 +25,13 @@ const LESSON_WAITS: &str =
 #[derive(Default)]
 pub(super) struct Programs {
     engine: Cell<Arrival>,
-    /// Whether the engine is on its way because a development server is still building it.
+    /// Whether a development server is still building the engine.
     is_building: Cell<bool>,
     /// Whether the playground has been given something that it can't play without the engine.
     is_needed: Cell<bool>,
     /// The last shared run with a program, and whether the user has allowed it to run.
     shared: Cell<Option<(RunId, bool)>>,
-    /// The lesson that begins once the engine is here.
+    /// The lesson that starts once the engine is loaded.
     lesson: RefCell<Option<Lesson>>,
     /// The text of a file that was opened, until the editor takes it.
     dropped: RefCell<Option<String>>,
@@ -42,7 +42,7 @@ impl Session {
         self.0.programs.engine.get()
     }
 
-    /// Loads the engine, unless it is here or on its way.
+    /// Loads the engine, unless it is loaded or loading.
     #[inline(never)]
     pub fn load_engine(&self) {
         if matches!(self.engine(), Arrival::Here | Arrival::OnItsWay) {
@@ -72,11 +72,7 @@ impl Session {
         }
     }
 
-    /// Loads the engine, and waits for it.
-    ///
-    /// # Errors
-    ///
-    /// A sentence, if it does not arrive.
+    /// Loads the engine, and waits for it. Fails with a sentence for the user.
     pub async fn await_engine(&self) -> Result<(), &'static str> {
         self.load_engine();
         let mut is_told = false;
@@ -92,8 +88,8 @@ impl Session {
         (self.engine() == Arrival::Here).then_some(()).ok_or(why)
     }
 
-    /// Loads the engine for a lesson with a program, and then takes the lesson as from a file, unless another one has
-    /// begun meanwhile. Returns the lesson if it need not wait.
+    /// Returns the lesson if it can start now. Otherwise loads the engine and then opens the lesson as if from a file,
+    /// unless another one has begun meanwhile.
     pub(super) fn unless_it_awaits_the_engine(&self, lesson: Lesson) -> Option<Lesson> {
         if self.engine() == Arrival::Here || !lesson.has_program() {
             return Some(lesson);
@@ -177,7 +173,7 @@ impl Session {
         self.tell_change();
     }
 
-    /// A file with a program was opened.
+    /// Stores the text of an opened program file until the editor takes it.
     pub fn drop_program(&self, text: &str) {
         self.0.programs.dropped.replace(Some(text.replace("\r\n", "\n").replace('\r', "\n")));
         self.tell_change();

@@ -1,5 +1,5 @@
-//! A recording of a real cluster that somebody opens, from a file or a link, and what is exported and explained of what
-//! the page shows.
+//! Opens recordings of real clusters from files and links, and gives access to exports and explanations of the shown
+//! cluster.
 
 use std::cell::Ref;
 use std::rc::Rc;
@@ -53,18 +53,18 @@ impl Session {
         self.observe(Some(recording));
     }
 
-    /// Offers all that was observed as a file.
+    /// Downloads the observed trace as a file.
     pub fn save_recording(&self) {
         let name = format!("{}.trace", self.exported().title().replace([' ', '/'], "-"));
         self.trace().iter().for_each(|text| download(&name, text));
     }
 
-    /// The fragment of a link to what is observed, unless that is too long for a link.
+    /// The fragment of a link to the observed trace, unless it is too long for a link.
     pub fn trace_fragment(&self) -> Option<String> {
         self.0.observation.borrow().as_ref()?.to_fragment()
     }
 
-    /// What the page shows, for files and pictures.
+    /// The shown cluster, for exports as files and pictures.
     pub fn exported(&self) -> Ref<'_, dyn Exportable> {
         match Ref::filter_map(self.0.observation.borrow(), Option::as_ref) {
             Ok(observation) => Ref::map(observation, |it| it as &dyn Exportable),
@@ -81,7 +81,7 @@ impl Session {
     }
 }
 
-/// Says where a recording breaks a property.
+/// The notice that says where a recording breaks a property.
 fn broken(recording: &str, Contradiction { property, broken_by, .. }: &Contradiction) -> Notice {
     let at = clock_text(broken_by.at);
     Notice::problem(format!("{recording} breaks {property} at {at}.")).offering(Offer::Verdicts)

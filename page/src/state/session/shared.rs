@@ -1,5 +1,4 @@
-//! A run that somebody has shared, in a link or a file. Once it is open, the page says what it is about and where it
-//! stands.
+//! Opens a run that was shared as a link or a file, and introduces it with a notice of its subject and position.
 
 use kvorum::format::clock::clock_text;
 use kvorum::playground::{Archive, Input, LinkStart, Playground, Time};
@@ -8,7 +7,7 @@ use crate::state::notice::{Notice, Offer};
 use crate::state::session::Session;
 
 impl Session {
-    /// Begins to open it. How it ends is told when it does.
+    /// Starts to open a shared run. The outcome is reported later.
     pub fn open_shared(&self, archive: Archive) {
         let start = archive.start;
         let _ = self.apply_quietly(Input::Open(Box::new(archive)));
@@ -17,7 +16,7 @@ impl Session {
         self.tell_change();
     }
 
-    /// Introduces it, once it is open and has come to where it is to start.
+    /// Shows the introduction, once the shared run is open and has reached its starting point.
     pub fn introduce_shared(&self) {
         let Some((run, start)) = self.0.shared.get() else { return };
         let notice = {
@@ -32,7 +31,7 @@ impl Session {
     }
 }
 
-/// What is said of the run, and other instants to begin at; nothing of a new cluster.
+/// The notice that introduces a run and offers other starting points; `None` for a new cluster.
 #[inline(never)]
 fn introduction(playground: &Playground, start: LinkStart) -> Option<Notice> {
     let (now, said) = (playground.now(), playground.introduction());

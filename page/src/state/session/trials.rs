@@ -1,7 +1,7 @@
-//! The storms of a stage, played in workers: the page stays responsive whatever a program does.
+//! Runs the trials of an exercise in workers, so that the page stays responsive whatever a program does.
 //!
-//! A worker gets a line that says whether to shrink, and then the [`Trial`]. It reports the number of storms that are
-//! over, and at last the [`Verdict`].
+//! A worker gets a line that says whether to shrink, and then the [`Trial`]. It reports the number of finished trials,
+//! and finally the [`Verdict`].
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -15,23 +15,23 @@ use crate::browser::hand::{Hand, NO_WORKERS, workers};
 use crate::browser::later::Arrival;
 use crate::state::session::Session;
 
-/// The first lines of the orders: for a student, who is shown the smallest storm, and for a grader.
+/// The first line of a worker's job: `TEST` shrinks a failing trial for a student, `GRADE` does not.
 const TEST: &str = "test";
 const GRADE: &str = "grade";
 
-/// A worker reports after so many storms.
+/// A worker reports its progress after every so many trials.
 const TELLING: u64 = 10;
 
-/// How often a grader looks for verdicts, in milliseconds.
+/// How often a grader polls for verdicts.
 const LOOK_MS: u32 = 30;
 
-/// What a worker reports.
+/// A message from a worker.
 pub enum Report {
     Played(u64),
     Over(Verdict),
 }
 
-/// Tests a student's program, for as long as the result is kept.
+/// Tests a student's program. Dropping the returned worker cancels the test.
 pub fn test(trial: &Trial, on_report: &Callback<Report>) -> Option<Hand> {
     begin(TEST, trial, on_report)
 }
@@ -51,23 +51,19 @@ fn begin(purpose: &str, trial: &Trial, on_report: &Callback<Report>) -> Option<H
     hand
 }
 
-/// The verdicts that a page has found, by the text of each trial. A class is graded again whenever an answer or an assignment
-/// is added, and storms take seconds.
+/// A cache of verdicts, by the text of each [`Trial`]. A class is graded again whenever an answer or an assignment is
+/// added, and trials take seconds.
 pub type Known = RefCell<BTreeMap<String, Verdict>>;
 
 /// Why programs were left without verdicts.
 pub enum Unfinished {
     GivenUp,
-    /// No program can be played, which says nothing about any of them.
+    /// The engine could not be loaded, which says nothing about the programs.
     NoEngine,
 }
 
-/// Gives a judge the verdicts on all programs among the answers. `goes_on` gets how many of how many programs are done, and
-/// can give up.
-///
-/// # Errors
-///
-/// Why some programs have no verdict.
+/// Gives a judge the verdicts on all programs among the answers. `goes_on` gets the numbers of finished and of all
+/// programs, and cancels by returning `false`.
 pub async fn learn(
     judge: &mut Judge,
     (answers, known): (&[HandedIn], &Known),
@@ -113,7 +109,7 @@ pub async fn learn(
     Ok(())
 }
 
-/// In a worker: carries out an order, if it is about a trial.
+/// Runs a job in a worker. Returns `None` if the job is not a trial.
 pub fn serve(order: &str, tell: &dyn Fn(&str)) -> Option<()> {
     let (purpose, trial) = order.split_once('\n')?;
     let trial = Trial::parse(trial)?;

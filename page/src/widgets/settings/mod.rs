@@ -1,4 +1,4 @@
-//! Settings: a name, a value and its sliders; and the values that several of them offer.
+//! Settings with a name, a value and sliders, and the slider stops that several of them share.
 
 pub mod slider;
 
@@ -15,12 +15,12 @@ pub const LATENCIES: [u64; 16] =
 /// Per cent.
 pub const CHANCES: [u64; 16] = [0, 1, 2, 5, 10, 15, 20, 25, 30, 40, 50, 60, 70, 80, 90, 100];
 
-/// So many per cent as the cluster takes them.
+/// Converts a percentage to a [`Chance`].
 pub fn chance(percent: u64) -> Option<Chance> {
     u32::try_from(percent * 10_000).ok().and_then(Chance::from_ppm)
 }
 
-/// Parts per million in per cent.
+/// Converts parts per million to a percentage.
 pub fn percent(ppm: u32) -> u64 {
     u64::from(ppm / 10_000)
 }
@@ -52,7 +52,7 @@ pub fn span(
     setting(&name, &words, slider)
 }
 
-/// A setting with two sliders, for the least and the most of a span of time; the stops are milliseconds.
+/// A setting with two sliders, for the minimum and the maximum of a duration; the stops are milliseconds.
 pub fn range(
     name: &'static str,
     (least, most): (Duration, Duration),

@@ -1,7 +1,7 @@
-//! A slider over a list of round values, or between two of them.
+//! A slider over a list of round values.
 //!
-//! The value shown is the cluster's, not the slider's: what the console sets is seen here too, even
-//! where it lies between two stops.
+//! The displayed value is the cluster's, not the slider's, so a value that the console sets is shown even if it lies
+//! between two stops.
 
 use web_sys::{HtmlInputElement, InputEvent};
 use yew::TargetCast;
@@ -15,7 +15,7 @@ pub struct Props {
     pub name: AttrValue,
     pub stops: &'static [u64],
     pub value: u64,
-    /// What a screen reader says for the value.
+    /// The value as a screen reader announces it.
     pub words: AttrValue,
     pub on_change: Callback<u64>,
     #[prop_or_default]
@@ -36,7 +36,7 @@ pub fn Slider(props: &Props) -> Html {
             }
         })
     };
-    // The part before the thumb, for the styles.
+    // The percentage of the track before the thumb, for CSS.
     let filled = (position * 100).checked_div(last).unwrap_or(0);
     html! {
         <input type="range" class="slider" id={props.id.clone()} aria-label={props.name.clone()} min="0" max={last.to_string()}

@@ -1,4 +1,4 @@
-//! A sentence of which names of nodes, code, and what was found stand out.
+//! Renders a sentence with node names in bold, code as code, and search matches highlighted.
 
 use std::ops::Range;
 
@@ -6,13 +6,13 @@ use yew::prelude::{Html, html};
 
 use kvorum::format::sentences::{Piece, pieces};
 
-/// A sentence, with what was found in it marked.
+/// Renders a sentence. `marks` are the byte ranges to highlight.
 pub fn text_with_marks(text: &str, marks: &[Range<usize>]) -> Html {
     let mut at = 0;
     let mut shown = Vec::new();
     for piece in pieces(text) {
         let (Piece::Plain(words) | Piece::Node(words) | Piece::Code(words)) = piece;
-        // A piece of code is between two marks that are not shown.
+        // Code is enclosed in two backticks, which are not shown.
         let edge = usize::from(matches!(piece, Piece::Code(_)));
         let words_shown = marked(words, at + edge, marks);
         at += words.len() + 2 * edge;
@@ -25,7 +25,7 @@ pub fn text_with_marks(text: &str, marks: &[Range<usize>]) -> Html {
     shown.into_iter().collect()
 }
 
-/// Words that begin at `at`, with the parts marked that the ranges cover.
+/// Highlights the parts of `words` that `marks` cover. `at` is the offset of `words` in the sentence.
 fn marked(words: &str, at: usize, marks: &[Range<usize>]) -> Html {
     let mut shown = Vec::new();
     let mut done = 0;

@@ -1,4 +1,4 @@
-//! Sentences with what stands out in them: names, code, what was found, and words that are explained.
+//! Sentences with markup: node names, code, search matches and glossary terms.
 
 pub mod marked_text;
 pub mod word;

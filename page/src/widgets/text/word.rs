@@ -1,6 +1,6 @@
-//! A word with its explanation: one line that opens beside the word.
+//! Glossary terms: a click on a term opens its one-line definition beside it.
 //!
-//! The line is a popover of the browser, so that it lies over everything, and Escape and a click elsewhere close it.
+//! The definition is a native popover, so that it lies above everything, and Escape or a click elsewhere closes it.
 
 use kvorum::format::glossary::{Entry, GLOSSARY, entry_of, words_in};
 use wasm_bindgen::JsCast;
@@ -11,7 +11,7 @@ use yew::prelude::{Callback, Html, component, html};
 use crate::browser::page;
 use crate::widgets::text::marked_text::text_with_marks;
 
-/// The word, which opens its line. A word that the glossary does not have stays as it is.
+/// Renders `text` as a button that opens the definition of `of`, or as plain text if the glossary lacks that term.
 pub fn word(text: &str, of: &str) -> Html {
     entry_of(of).map_or_else(|| html! { { text.to_string() } }, |entry| button(text, entry))
 }
@@ -33,7 +33,7 @@ fn id(entry: &Entry) -> String {
     format!("word-{}", entry.word.replace(' ', "-"))
 }
 
-/// Puts the line below the word, inside of the window.
+/// Places the definition below the term, inside the window.
 fn place(word: &Element, line: &str) {
     const WIDTH: f64 = 320.0;
     let Some(line) =
@@ -49,23 +49,23 @@ fn place(word: &Element, line: &str) {
     }
 }
 
-/// A single name. If it has a word in it, all of it opens the line.
+/// Renders a name. If it contains a glossary term, the whole name opens that term's definition.
 pub fn name_with_word(name: &str) -> Html {
     let found = words_in(name).into_iter().next();
     found.map_or_else(|| html! { { name.to_string() } }, |(_, entry)| button(name, entry))
 }
 
-/// A sentence whose words can be asked about.
+/// Renders a sentence whose glossary terms open their definitions.
 pub fn text_with_words(text: &str) -> Html {
     text_with_new_words(text, &mut Vec::new())
 }
 
-/// Marks the words of one of several sentences. A word that an earlier sentence explains is in `known` and stays as it
-/// is.
+/// Like [`text_with_words`], for one of several sentences. Terms that an earlier sentence has linked are in `known`,
+/// and stay plain text.
 pub fn text_with_new_words(text: &str, known: &mut Vec<&'static str>) -> Html {
     let (mut shown, mut done) = (Vec::new(), 0);
     for (range, entry) in words_in(text) {
-        // Text between two marks is code, whose words are not explained.
+        // Terms inside backticks are code, and are not linked.
         let is_code = text[..range.start].matches('`').count() % 2 == 1;
         if range.start < done || is_code || known.contains(&entry.word) {
             continue;
@@ -82,7 +82,7 @@ pub fn text_with_new_words(text: &str, known: &mut Vec<&'static str>) -> Html {
 /// The id of the whole glossary, for a button that opens it.
 pub const GLOSSARY_ID: &str = "glossary";
 
-/// All lines, and the glossary, closed. They stand once on the page, and are rendered once.
+/// The popovers of all definitions and of the whole glossary, closed. The page renders them once.
 #[component]
 pub fn WordLines() -> Html {
     let line = |entry: &Entry| {
