@@ -21,7 +21,7 @@ pub enum Consistency {
     /// The same, but the leader relies on its lease instead of asking a majority (thesis, section 6.4.1). Safe while
     /// no clock drifts more than the cluster allows for.
     Lease,
-    /// Sees the leader's applied state. A deposed leader answers too, while it believes that it leads.
+    /// Sees what the leader has applied. An old leader answers, too, while it believes that it leads.
     Leader,
     /// Sees what the asked node has applied so far, however old.
     Stale,
