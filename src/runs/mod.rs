@@ -1,4 +1,4 @@
-//! Runs that are kept, opened and shared.
+//! Saving, opening, exporting and sharing runs.
 
 pub(crate) mod autosave;
 pub(crate) mod dialog;

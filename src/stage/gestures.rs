@@ -1,5 +1,5 @@
-//! The gestures of the pointer on the free ground of the stage: a click opens the nearest message or link, a drag draws
-//! a line that partitions the cluster.
+//! Pointer gestures on the stage's background: a click opens the nearest message or link, and a drag draws a line that
+//! partitions the cluster.
 //!
 //! The painter draws the line on the canvas. The stage is rendered again only when a card changes sides.
 
@@ -25,18 +25,18 @@ use crate::state::session::Session;
 /// The nodes on the two sides of a line.
 pub(crate) type Sides = [Vec<NodeId>; 2];
 
-/// What a pointer meant.
+/// A completed gesture.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Gesture {
     Message(u64),
     Link(NodeId, NodeId),
-    /// It clicked where there is nothing.
+    /// A click on empty space.
     Nothing,
-    /// It drew a line with these nodes on its two sides.
+    /// A line with these nodes on its two sides.
     Line(Sides),
 }
 
-/// The listeners of the stage, and what a line would do that is being drawn.
+/// The stage's pointer listeners, and the partition that the line being drawn would make.
 pub(crate) struct Gestures {
     pub(crate) on_down: Callback<PointerEvent>,
     pub(crate) on_move: Callback<PointerEvent>,
@@ -54,7 +54,7 @@ struct Press {
     draws: bool,
 }
 
-/// The most that a pointer moves in a click, in pixels.
+/// The maximum distance that a pointer moves during a click, in pixels.
 const STEADY: f64 = 8.0;
 
 /// How far a mouse may be from its target, and how far a finger, in pixels.
@@ -63,7 +63,7 @@ const REACH: (f64, f64) = (16.0, 26.0);
 /// The elements that have clicks of their own.
 const OCCUPIED: &str = ".card, .menu, .menu-back, button";
 
-/// What is drawn on the stage, and what the frame loop is told.
+/// The stage's content for hit testing, and the handle through which the frame loop gets the line.
 pub(crate) struct Drawn {
     pub(crate) session: Session,
     pub(crate) frame: FrameContext,
@@ -107,7 +107,7 @@ pub(crate) fn use_gestures(
     }
 }
 
-/// The stage with the pointer that is down on it.
+/// Tracks the pressed pointer on the stage.
 struct Ground {
     stage: NodeRef,
     drawn: Drawn,
@@ -122,7 +122,6 @@ impl Ground {
         self.preview.set(None);
     }
 
-    /// A pointer goes down.
     fn press(&self, event: &PointerEvent) {
         if !event.is_primary() {
             // With a second finger the gesture is not a line.
@@ -140,7 +139,7 @@ impl Ground {
         }
     }
 
-    /// A pointer moves. The line that it draws follows it.
+    /// Extends the line to the pointer, once that has moved far enough.
     fn drag(&self, event: &PointerEvent) {
         let mut press = self.press.borrow_mut();
         let press = press.as_mut().filter(|press| press.pointer == event.pointer_id());
@@ -155,7 +154,7 @@ impl Ground {
         }
     }
 
-    /// A pointer goes up: what it meant.
+    /// Ends the gesture and returns it.
     fn release(&self, event: &PointerEvent) -> Option<Gesture> {
         let down = self.press.borrow().filter(|press| press.pointer == event.pointer_id())?;
         let at = self.point(event)?;
@@ -168,7 +167,7 @@ impl Ground {
         Some(self.click(at, reach))
     }
 
-    /// What a click means. A message lies on top of a link.
+    /// Finds the target of a click. Messages take precedence over links.
     fn click(&self, at: Point, reach: f64) -> Gesture {
         let Drawn { session, layout, links, .. } = &self.drawn;
         let motion = session.motion();
@@ -181,7 +180,7 @@ impl Ground {
             .map_or(Gesture::Nothing, |(a, b)| Gesture::Link(a, b))
     }
 
-    /// Where a pointer is, from the stage's corner.
+    /// The pointer's position relative to the stage's corner.
     fn point(&self, event: &PointerEvent) -> Option<Point> {
         Some(page::place(&self.stage.cast::<Element>()?, event))
     }

@@ -22,9 +22,9 @@ use crate::widgets::settings::{CHANCES, LATENCIES, chance, percent, single, span
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) layout: Rc<Layout>,
-    /// Its two ways as they are, each with whether it is cut.
+    /// The link's two directions, each with whether it is cut.
     pub(crate) ways: [(LinkView, bool); 2],
-    /// What a link is like that has nothing of its own.
+    /// The network's defaults for links without settings of their own.
     pub(crate) network: NetworkView,
     pub(crate) on_act: Callback<Action>,
     pub(crate) on_close: Callback<()>,
@@ -32,7 +32,7 @@ pub(crate) struct Props {
 
 const SIZE: (f64, f64) = (268.0, 330.0);
 
-/// A way as it is: as the network's others unless it has properties of its own.
+/// One direction of a link: its own settings, or else the network's defaults.
 pub(crate) fn way_of(
     links: &[LinkView],
     network: &NetworkView,
@@ -86,7 +86,7 @@ pub(crate) fn LinkCard(props: &Props) -> Html {
     }
 }
 
-/// What makes the link as the network's others are; nothing if it is.
+/// The actions that mend the link and reset it to the network's defaults; empty if it is normal.
 fn normal(props: &Props) -> Vec<Action> {
     let NetworkView { latency, loss, duplicate, .. } = props.network;
     let change = LinkChange {

@@ -1,4 +1,4 @@
-//! A partition drawn: the ground under each side, and the wall between two sides or around each.
+//! Draws a partition: the ground under each side, and a wall between two sides or around each.
 
 use kvorum_raft::NodeId;
 use kvorum_render::format::words::side_letter;
@@ -8,7 +8,7 @@ use kvorum_render::geometry::partition_outline;
 use kvorum_render::geometry::partition_outline::{between, enclosure};
 use yew::prelude::{Html, html};
 
-/// The tinted ground under each side, and if it stands the wall between two.
+/// Draws the tinted ground under each side and, if `stands` is set, the wall.
 pub(crate) fn draw(layout: &Layout, sides: &[Vec<NodeId>], stands: bool) -> Html {
     let straight = match sides {
         [a, b] => between(layout, a, b),
@@ -17,7 +17,7 @@ pub(crate) fn draw(layout: &Layout, sides: &[Vec<NodeId>], stands: bool) -> Html
     let grounds = || (0..sides.len()).map(|number| ground(layout, sides, number)).collect();
     let (grounds, wall): (Vec<Html>, Html) = match straight.filter(|_| stands) {
         Some(line) => (grounds(), bricks(line)),
-        // The floors within the walls are the grounds.
+        // The enclosures' floors serve as the grounds.
         None if stands && sides.len() > 1 => (Vec::new(), enclosures(layout, sides)),
         None => (grounds(), html! { <g /> }),
     };

@@ -1,4 +1,4 @@
-//! The user's choices in the views. They are kept while the stage is shown.
+//! The user's choices in the views. They survive a switch to the stage.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -11,12 +11,11 @@ use kvorum_render::geometry::spacetime::SHOWN;
 #[derive(Clone, Default)]
 pub(crate) struct ViewChoices(Rc<Cell<Choices>>);
 
-/// What was chosen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Choices {
     /// How much time the space-time diagram shows.
     pub(crate) spacetime: Duration,
-    /// How much time the clients' operations are shown of; `None` for all.
+    /// How much time the view of the clients' operations shows; `None` for the whole run.
     pub(crate) operations: Option<Duration>,
     /// Which states the view of differences compares.
     pub(crate) compared: Compared,
@@ -28,7 +27,7 @@ impl Default for Choices {
     }
 }
 
-/// Which servers are compared, and with what.
+/// Which nodes are compared, and with what.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Compared {
     /// `None` for all.

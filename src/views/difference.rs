@@ -1,7 +1,7 @@
-//! The differences between the states of servers: since an instant that is pinned, or between two of them.
+//! The differences between node states: since a pinned instant, or between two nodes.
 //!
-//! Equal values are left out. The choice of servers is kept in the view choices, so that it is still there after a look
-//! at the stage.
+//! Equal values are left out. The chosen nodes are stored in the view choices, so that they survive a switch to the
+//! stage.
 
 use kvorum_playground::view::{NodeDifference, PinView};
 use kvorum_playground::{Input, With};
@@ -22,7 +22,7 @@ pub(crate) struct Props {
     pub(crate) session: Session,
     pub(crate) choices: ViewChoices,
     pub(crate) nodes: Vec<NodeId>,
-    /// Grows when there is something new.
+    /// Incremented when there are new events, to trigger a render.
     pub(crate) feed: u64,
 }
 
@@ -50,7 +50,7 @@ pub(crate) fn Differences(props: &Props) -> Html {
     }
 }
 
-/// A choice of a node, or of the first option.
+/// A select with the option `first`, followed by the nodes.
 fn chooser(
     choices: &ViewChoices,
     nodes: &[NodeId],
@@ -80,7 +80,7 @@ fn chooser(
     }
 }
 
-/// Pins the instant that is shown, goes to the pinned one, or takes the pin away.
+/// The buttons that pin the current instant, go to the pin, and remove it.
 fn pinning(session: &Session, pin: Option<&PinView>) -> Html {
     let send = |input: Input| {
         let session = session.clone();

@@ -9,7 +9,7 @@ pub(crate) struct Props {
     pub(crate) request_trace: RequestTraceView,
 }
 
-/// More hops than this stand below each other.
+/// More hops are listed vertically.
 const MOST_IN_A_ROW: usize = 6;
 
 #[component]

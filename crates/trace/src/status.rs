@@ -1,4 +1,4 @@
-//! What members say of themselves when they are asked.
+//! Applies members' answers to status and health requests.
 
 use std::sync::Arc;
 
@@ -10,11 +10,10 @@ use super::cluster::Cluster;
 use super::member::{Member, Role};
 use super::trace::{Health, Status};
 
-/// How late an answer can be that a member gives of itself.
+/// The maximum age of a member's status answer.
 const LATE: Duration = Duration::from_millis(1_500);
 
 impl Cluster {
-    /// Takes the status that a member has reported.
     pub(super) fn told_status(&mut self, status: &Status) {
         let node = NodeId(status.node);
         if self.system().is_endpoints() {
@@ -24,7 +23,7 @@ impl Cluster {
         let leads = status.leader == Some(status.node);
         let Some(member) = self.members.get_mut(&node) else { return };
         if status.term < member.term {
-            // It was asked before what was seen since.
+            // The answer is older than messages that were observed since.
             return;
         }
         if status.term > member.term {
@@ -42,7 +41,7 @@ impl Cluster {
             // It may have been asked just before it was elected.
             if self.now.since(member.leads_since) > LATE {
                 (member.role, member.leader) = (Some(Role::Follower), status.leader.map(NodeId));
-                // The term that a member tells may be that of its log.
+                // The term that a member reports may be that of its log.
                 let heard = heard_of.filter(|(term, _)| *term > status.term);
                 let (term, why) = match heard {
                     Some((term, from)) => (Term(term), StepDown::HigherTerm { from }),
@@ -55,7 +54,7 @@ impl Cluster {
         }
     }
 
-    /// Takes the status of a member whose messages are not seen: its latest answer is all that is known.
+    /// Applies the status of a member whose messages are not observed: its latest answer is the only information.
     fn told_by_api(&mut self, node: NodeId, status: &Status) {
         let Some(member) = self.members.get_mut(&node) else { return };
         let leads = status.leader == Some(status.node);

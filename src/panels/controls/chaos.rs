@@ -1,4 +1,4 @@
-//! The chaos dial: faults that come by themselves, drawn from the run's seed; and the way back.
+//! The chaos slider, which injects random faults from the run's seed, and the button that restores everything.
 
 use kvorum_playground::Input;
 use kvorum_sim::cluster::Action;
@@ -14,7 +14,7 @@ pub(crate) struct Props {
     pub(crate) session: Session,
     /// Parts per million, 0 while it is off.
     pub(crate) level: u32,
-    /// Whether anything in the world is broken or slow.
+    /// Whether any fault is active.
     pub(crate) is_broken: bool,
     pub(crate) on_messages: Callback<()>,
 }

@@ -1,4 +1,4 @@
-//! The branches of the run: the tree in which they left each other, and two of them compared.
+//! The branches of the run: their tree, and a comparison of two of them.
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::Input;
@@ -22,7 +22,7 @@ pub(crate) struct Props {
     pub(crate) comparison: Option<ComparisonView>,
     /// The instant that is shown.
     pub(crate) now: Time,
-    /// Grows when the branches may have gone further.
+    /// Increases when the branches may have advanced, to trigger a render.
     pub(crate) feed: u64,
     pub(crate) on_view_mode: Callback<ViewMode>,
 }
@@ -30,7 +30,7 @@ pub(crate) struct Props {
 #[component]
 pub(crate) fn Branches(props: &Props) -> Html {
     let problem = use_state(|| None::<String>);
-    // The branch that the user is asked about, before it is deleted.
+    // The branch whose deletion awaits confirmation.
     let doomed = use_state(|| None::<usize>);
     let apply = {
         let (session, problem) = (props.session.clone(), problem.setter());
@@ -52,7 +52,7 @@ pub(crate) fn Branches(props: &Props) -> Html {
     }
 }
 
-/// The rows of the tree, and what they need.
+/// The context for rendering the rows of the tree.
 struct Rows<'a> {
     props: &'a Props,
     ends: &'a [Time],
@@ -61,7 +61,7 @@ struct Rows<'a> {
 }
 
 impl Rows<'_> {
-    /// The branches that left this one, each with those that left it.
+    /// The branches that fork from this one, recursively.
     fn tree(&self, from: Option<usize>) -> Html {
         let leaves = |(_, branch): &(usize, &BranchView)| {
             !branch.is_gone && branch.left.map(|(from, _)| from) == from
@@ -87,7 +87,7 @@ impl Rows<'_> {
         let actions = if branch.actions == 1 { "action" } else { "actions" };
         let end = self.ends.get(place).copied().unwrap_or_default();
         let about = format!("{left} to {}, {} {actions}", clock_text(end), branch.actions);
-        // Each of its actions is there, at its time.
+        // Even a branch that plays differently still has all its actions, at their times.
         let differs = branch.differs_from.map(|event| {
             format!("plays differently than when it was recorded, from event {} on", grouped(event))
         });
@@ -133,7 +133,7 @@ impl Rows<'_> {
         }
     }
 
-    /// A deleted branch does not come back.
+    /// The confirmation before a branch is deleted, which can't be undone.
     fn last_question(&self, place: usize, name: &str) -> Html {
         let on_delete = {
             let (apply, asked) = (self.apply.clone(), self.doomed.setter());
@@ -162,7 +162,7 @@ struct NameProps {
     on_name: Callback<String>,
 }
 
-/// The name of a branch. What is typed stays while the cluster runs, and the page is rendered again and again.
+/// The field for a branch's name. It has its own state, so that typed text survives the renders of a running cluster.
 #[component]
 fn BranchName(props: &NameProps) -> Html {
     let typed = use_state(|| None::<String>);

@@ -47,14 +47,14 @@ pub(crate) struct Props {
     pub(crate) selected: Option<NodeId>,
     pub(crate) on_select: Callback<NodeId>,
     pub(crate) on_view_mode: Callback<ViewMode>,
-    /// Grows when there are new sentences to show.
+    /// Increases when there are new events, to trigger a render.
     pub(crate) feed: u64,
-    /// Grows when the console may have new lines.
+    /// Increases when the console may have new lines, to trigger a render.
     pub(crate) lines: u64,
     pub(crate) is_open: bool,
-    /// What was asked last, with its answer.
+    /// The last “Why?” question, with its answer.
     pub(crate) reason: Option<Rc<Explanation>>,
-    /// After how many events the instant is that is shown, for an answer.
+    /// The number of events up to the shown instant, to mark the current step of that answer.
     pub(crate) events: u64,
     pub(crate) branches: Vec<BranchView>,
     pub(crate) comparison: Option<ComparisonView>,

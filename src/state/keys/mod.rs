@@ -1,6 +1,6 @@
-//! The keys of the page, and what each does.
+//! The keyboard shortcuts.
 //!
-//! The keys are a plain table, so that the dialogs that list them and the listener that obeys them can't differ.
+//! They are a plain table, so that the dialogs that list them and the listener that handles them can't disagree.
 
 pub(crate) mod keymap;
 
@@ -55,7 +55,7 @@ pub(crate) enum Shortcut {
     Help,
     View(ViewMode),
     Pin,
-    /// The counterexample of the rule at this place of the table; it has no key.
+    /// The counterexample of the rule at this index of the table; it has no key.
     Famous(usize),
     /// The lesson or the challenge of this id; it has no key.
     Course(&'static str),
@@ -68,7 +68,7 @@ pub(crate) enum Shortcut {
 }
 
 impl Shortcut {
-    /// Whether it means something for a cluster that is not the page's own.
+    /// Whether the command also works with an observed cluster: a real one, or a recording of one.
     pub(crate) fn is_for_observed(self) -> bool {
         !matches!(
             self,
@@ -100,7 +100,7 @@ pub(crate) enum Focus {
     Elsewhere,
 }
 
-/// A row of the table: the usual keys, how they are written, and what they do.
+/// A row of [`KEYS`]: the default keys, their label, the command and its description.
 pub(crate) type Usual = (&'static [&'static str], &'static str, Shortcut, &'static str);
 
 /// The default keys in the order of the dialog. [`Keymap`](keymap::Keymap) has those of this user.
@@ -172,7 +172,7 @@ pub(crate) const KEYS: [Usual; 45] = [
     (&["?"], "?", Shortcut::Help, "All keys and what the shapes mean"),
 ];
 
-/// What a key does to the node whose card has the focus.
+/// The command of a key on a node's focused card.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum NodeKey {
     Act(Action),
@@ -181,7 +181,7 @@ pub(crate) enum NodeKey {
     /// To the next card, or the one before.
     Next,
     Previous,
-    /// The key makes no sense for this node now. It does nothing else either.
+    /// The key does not apply to the node in its current state, and must not act as a global shortcut either.
     Nothing,
 }
 
@@ -198,7 +198,7 @@ pub(crate) const NODE_KEYS: [(&str, &str); 9] = [
     ("↑ or ↓", "To the previous or next card"),
 ];
 
-/// What a key does on the card of this node, if anything.
+/// The command of a key on this node's card, if it has one.
 pub(crate) fn node_key(key: &str, node: &NodeView) -> Option<NodeKey> {
     let (id, is_up) = (node.id, node.status == Status::Running);
     let follows = is_up && node.role != Some(RoleView::Leader);

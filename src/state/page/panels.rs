@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::state::homework::Homework;
 
-/// Which of the tabs beside the stage.
+/// A tab beside the stage.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Tab {
     #[default]
@@ -24,7 +24,6 @@ pub(crate) enum Sheet {
     Log,
 }
 
-/// Which dialog is open.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Dialog {
     Help,
@@ -37,12 +36,11 @@ pub(crate) enum Dialog {
     Runs,
     Commands,
     Settings,
-    /// Who takes part in a class, and a second window.
+    /// The participants of a class, and the second window.
     Class,
     Homework(Homework),
 }
 
-/// What the panels can be told.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum PanelMessage {
     /// Selects a tab; a sheet stays as it is.
@@ -62,7 +60,7 @@ pub(crate) enum PanelMessage {
 }
 
 impl PanelMessage {
-    /// Whether it asks for a tab to be seen.
+    /// Whether the message makes a tab visible.
     pub(crate) fn shows_a_tab(self) -> bool {
         matches!(self, Self::ShowTab(_) | Self::Inspect(_))
     }
@@ -91,8 +89,8 @@ impl Panels {
                 self.sheet = Some(sheet);
             }
             PanelMessage::OpenDialog(dialog) => self.dialog = Some(dialog),
-            // The event of a dialog that was closed comes late: one of homework may be open in its place, and closes by
-            // the message below.
+            // A dialog's close event comes late, when a homework dialog may be open in its place. Homework dialogs
+            // close by `DialogClosed` only.
             PanelMessage::CloseDialog if self.homework().is_some() => {}
             PanelMessage::CloseDialog => self.dialog = None,
             PanelMessage::DialogClosed(dialog) => {
@@ -101,7 +99,7 @@ impl Panels {
         }
     }
 
-    /// Another cluster has begun: its nodes are other nodes.
+    /// Clears the selected node, for a new cluster.
     pub(crate) fn deselect(&mut self) {
         self.selected = None;
     }
@@ -118,12 +116,11 @@ impl Panels {
         self.dialog == Some(dialog)
     }
 
-    /// Whether any dialog is open.
     pub(crate) fn has_dialog(&self) -> bool {
         self.dialog.is_some()
     }
 
-    /// The dialog of homework that is open.
+    /// The open homework dialog.
     pub(crate) fn homework(&self) -> Option<Homework> {
         match self.dialog {
             Some(Dialog::Homework(homework)) => Some(homework),
@@ -136,7 +133,7 @@ impl Panels {
         self.selected
     }
 
-    /// The node that the inspector shows, while the inspector is seen.
+    /// The selected node, while the inspector is the active tab.
     pub(crate) fn inspected(&self) -> Option<NodeId> {
         self.selected.filter(|_| self.tab == Tab::Inspector)
     }

@@ -1,4 +1,4 @@
-//! What clients rely on: the paper's section 8, the thesis's 6.2 and 6.3.
+//! Guarantees for clients: the paper's section 8, the thesis's 6.2 and 6.3.
 
 use kvorum_raft::store::{
     ClientId, Command, Key, Outcome, Request, Seq, SessionId, Stamp, Store, Value,

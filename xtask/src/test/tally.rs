@@ -23,7 +23,7 @@ struct Tally {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Extent {
     All,
-    /// Only those that match a filter, which may be none.
+    /// The tests that were selected by name, at least one.
     Filtered,
 }
 

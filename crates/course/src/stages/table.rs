@@ -1,11 +1,11 @@
-//! The eight stages and their texts.
+//! The eight exercises and their texts.
 
 use crate::stages::weather::Weather;
 use crate::stages::{Stage, weather};
 
 const RAFT: &str = include_str!("../../../../content/programs/stages/raft.js");
 
-/// All stages, in their order.
+/// All exercises, in order.
 pub static STAGES: [Stage; 8] = [
     Stage {
         number: 1,

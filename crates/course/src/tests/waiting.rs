@@ -1,10 +1,10 @@
-//! How long somebody has to wait in a lesson before it goes on, in real time.
+//! How long a lesson's steps keep the user waiting, in real time.
 
 use kvorum_playground::Speed;
 
 use super::*;
 
-/// Nobody looks on for longer than this while a step plays.
+/// The maximum time that a step may play.
 const LONGEST_WAIT: RealTime = RealTime::from_secs(15);
 
 #[test]

@@ -1,5 +1,5 @@
-//! Whatever a host does, whoever follows comes to its state. Each seed is one host and its class;
-//! `KVORUM_SEEDS=7..8` plays one again.
+//! Followers reach the host's state, whatever the host does. Each seed is one host and its class; `KVORUM_SEEDS=7..8`
+//! replays one.
 
 use std::env;
 
@@ -10,7 +10,7 @@ use kvorum_playground::{Archive, Input, Landmark, Playground, Speed};
 use super::{Extent, Teller};
 use crate::{ToParticipant, read, write};
 
-/// What the host types.
+/// Console lines for the host.
 const LINES: [&str; 14] = [
     "set a 1",
     "as c3 get a",
@@ -45,7 +45,7 @@ fn draw(rng: &mut Rng) -> Input {
     }
 }
 
-/// Somebody who follows, over a connection of its own.
+/// A follower with its own connection.
 struct Participant {
     teller: Teller,
     mirror: Playground,
@@ -75,7 +75,7 @@ fn class(seed: u64) {
     let mut host = Playground::new(3, seed);
     host.apply(Input::Speed(Speed::new(1_000))).unwrap();
     let mut participants = vec![Participant::new(), Participant::new()];
-    // Kept as the hub does, which plays on when the host is gone.
+    // Keep an archive as the hub does, which continues the run when the host is gone.
     let (mut teller, mut kept) = (Teller::new(Extent::Run), host.archive());
     for _ in 0..80 {
         // Some are refused.

@@ -12,7 +12,7 @@ use crate::geometry::message_path::{self, Point, barrier, far};
 use crate::geometry::partition_outline::{between, enclosure, ground};
 use crate::geometry::signs;
 
-/// The colour of the ground under a side, as the styles count them.
+/// The background color of a side, as in the style sheets.
 pub(super) fn side_color(svg: &Svg, number: usize) -> &'static str {
     svg.colors.get(match side_letter(number) {
         'A' => "side-a",

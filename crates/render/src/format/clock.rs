@@ -1,4 +1,4 @@
-//! Instants as they are written.
+//! Formats instants.
 
 use kvorum_determinism::time::{Duration, Time};
 

@@ -1,4 +1,4 @@
-//! Reading what is done to a single machine: its process, disk, clock and processor.
+//! Parses actions on a single machine: its process, disk, clock and processor.
 
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{Action, ClockChange, DiskState, Status};
@@ -11,13 +11,13 @@ use super::values::{duration, node, offset, rate};
 use super::words::{In, at_end, expected, name, optional, skip_space};
 use super::{act, act_all};
 
-/// An action that is said with a node alone.
+/// Parses an action whose only argument is a node.
 pub(crate) fn on_node(action: fn(NodeId) -> Action, input: In<'_, '_>) -> ModalResult<Command> {
     node(input).map(action).map(act)
 }
 
-/// An action that is said with one node or several, or with `all` to which it can be done. The command's name is
-/// for the sentence that there is none.
+/// Parses an action on one or more nodes, or on `all` that it applies to. The command's name is for the error if there
+/// are none.
 pub(crate) fn on_nodes(
     (command, action): (&'static str, fn(NodeId) -> Action),
     can_be_done: fn(Status) -> bool,
@@ -34,7 +34,7 @@ pub(crate) fn kill(input: In<'_, '_>) -> ModalResult<Command> {
     Ok(act_all(nodes.into_iter().map(action).collect()))
 }
 
-/// The nodes that a command is about; `next` is expected where another one could stand.
+/// Parses a command's nodes; `next` describes the expected input after the first.
 fn several(
     (command, next): (&'static str, &'static str),
     can_be_done: fn(Status) -> bool,

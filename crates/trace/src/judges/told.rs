@@ -6,7 +6,7 @@ use kvorum_sim::check::Property;
 
 use super::{Broken, Judges, When};
 
-/// The properties beside those of the core, with what they demand. The last one replaces any other name.
+/// The properties beyond the core's, with their meanings. The last is the fallback for unknown names.
 const OTHERS: [(&str, &str); 5] = [
     ("echo", "Each answer repeats its request."),
     ("unique-ids", "No id is generated twice."),

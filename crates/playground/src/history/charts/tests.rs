@@ -1,4 +1,4 @@
-//! What is counted on a branch does not depend on how the branch was played.
+//! A branch's counts do not depend on how it was played.
 
 use kvorum_determinism::time::RealTime;
 use kvorum_raft::store::Key;

@@ -11,7 +11,7 @@ use super::changes::Changes;
 use super::charts::{Charts, Tally};
 use crate::view::{Landmark, MarkKind, MarkView, TermView, Timeline};
 
-/// The maximum number of marks, and of terms: more than an hour of a busy cluster has.
+/// The maximum number of marks, and of terms; enough for more than an hour of a busy cluster.
 const MARKS: usize = 100_000;
 
 /// The marks of the timeline, from the beginning of a branch to its end.

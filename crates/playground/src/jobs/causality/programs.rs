@@ -1,7 +1,8 @@
-//! The causes of what programs do.
+//! The causes of the steps of programs.
 //!
-//! Each step is an event, caused by its message, its request, or the step that set its timer. Which fields a step has read is not known.
-//! But where a memory has the paper's names, the paper tells what counts: votes for a leadership, copies for a commit.
+//! Each step is an event, caused by its message, its request, or the step that set its timer. The fields that a step
+//! reads are unknown. But if a memory uses the Raft paper's names, Raft's logic applies: votes cause a leadership, and
+//! replicas cause a commit.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
@@ -21,7 +22,7 @@ use super::replay::{CausalReplay, Event};
 use crate::projection::program::{index_for, parts_of, store_in};
 use crate::view::{LONG, Part, excerpt, fields, type_of};
 
-/// The maximum number of a node's latest messages, and of its answers, whose causes are kept while they may wait for its disk.
+/// How many of a node's latest messages, and of its answers, keep their causes while they may be waiting for an fsync.
 const HELD: usize = 512;
 
 /// The additional notes on a node that runs a program.
@@ -276,7 +277,7 @@ impl Notes {
         self.commits.extend(shown.commit_index.map(|index| (index, Rc::clone(why))));
     }
 
-    /// Registers a new term, and a vote or a copy that the step has received.
+    /// Records a new term, and a vote or an acknowledgment that the step received.
     fn count(&mut self, step: &ProgramStep, (before, after): (&Plain, &Plain), why: &Why) {
         let term = step.after.current_term.unwrap_or_default();
         if term != self.term.0 {
@@ -326,7 +327,7 @@ impl Notes {
     }
 }
 
-/// Why a question about a node with a program has no answer, if it asks for something that the node does not have.
+/// An error sentence, if the question asks for state that the node's program does not have.
 pub(super) fn refusal(server: &Server, question: &Question) -> Option<String> {
     server.program()?;
     let (node, part) = (

@@ -1,5 +1,5 @@
-//! Remarks about the user's latest action: what a step was, what an undo took back, and where
-//! the future of an act in the past is kept.
+//! Remarks about the user's latest input: the event that a step handled, the action that an undo removed, or the branch
+//! that keeps the future after an action in the past.
 
 use kvorum_raft::Message;
 use kvorum_sim::cluster::{Body, Flight, Upcoming};
@@ -8,11 +8,11 @@ use kvorum_sim::counts::grouped;
 use crate::view::{Remark, type_of};
 use crate::{Playground, Problem};
 
-/// The most sentences of one step that are told.
+/// The maximum number of sentences in the remark about a step.
 const SENTENCES: usize = 3;
 
 impl Playground {
-    /// The last remark, until the next.
+    /// The latest remark.
     pub fn remark(&self) -> Option<&Remark> {
         self.remark.as_ref()
     }
@@ -22,11 +22,8 @@ impl Playground {
         self.remark = Some(Remark { number: self.remarks, text, kept_in, is_latest: true });
     }
 
-    /// Pauses, handles exactly one event, and says what it was: in the sentences of the event log, or, where
-    /// an event changes nothing that is told, by what came.
-    ///
-    /// # Errors
-    /// That the run's time is over, or the failure of a script that goes on then.
+    /// Pauses, handles exactly one event, and describes it in a remark: with its sentences from the event log or, if it
+    /// has none, with its trigger. Fails at the limit of the run's length, or if a running script fails.
     pub(crate) fn step_and_say(&mut self) -> Result<(), Problem> {
         self.shown.run.check_time()?;
         self.playing = false;
@@ -47,7 +44,7 @@ impl Playground {
         Ok(())
     }
 
-    /// Says that the action at this place of branch `from` is taken back.
+    /// Remarks that the action with this index in branch `from` was undone.
     pub(crate) fn say_undone(&mut self, action: usize, from: usize) {
         let branch = &self.shown.run.branches[from];
         let undone = branch.history.recording.actions.get(action);
@@ -56,14 +53,14 @@ impl Playground {
         self.say(text, Some(from));
     }
 
-    /// Says that an action begins another branch, since it was done in the past of branch `from`.
+    /// Remarks that an action in the past of branch `from` starts another branch.
     pub(crate) fn say_branched(&mut self, from: usize) {
         let name = &self.shown.run.branches[from].name;
         let text = format!("This starts another branch. Branch {name} keeps what came after.");
         self.say(text, Some(from));
     }
 
-    /// Says once that the branch that is shown plays differently than when it was recorded, if it does.
+    /// If the current branch diverges from its recording, remarks on that once.
     pub(crate) fn say_differing(&mut self) {
         let branch = &mut self.shown.run.branches[self.shown.run.current];
         if let Some(event) = branch.history.differs_from

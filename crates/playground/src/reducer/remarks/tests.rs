@@ -1,4 +1,4 @@
-//! What is said of steps, of undo and of acts in the past.
+//! Remarks about steps, undo, and actions in the past.
 
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_raft::NodeId;

@@ -7,7 +7,7 @@ use kvorum_raft::store::Key;
 use super::{History, Linearizability, States};
 use crate::cluster::RequestId;
 
-/// How a state was reached: `()` for a judge that need not know, or an [`Order`].
+/// Records how a state was reached: `()` records nothing, [`Order`] the order of operations.
 pub trait Trail: Clone + Default {
     /// The trail extended by an operation.
     #[must_use]

@@ -13,7 +13,7 @@ use super::client::{Consistency, Operation};
 pub struct Workload {
     /// How many clients take part.
     pub clients: u32,
-    /// Over how many keys.
+    /// How many keys they use.
     pub keys: u32,
     /// How likely an operation is a write.
     pub writes: Chance,
@@ -29,9 +29,7 @@ const _: () = assert!(
 );
 
 impl Workload {
-    /// The most clients.
     pub const MAX_CLIENTS: u32 = 100;
-    /// The most keys.
     pub const MAX_KEYS: u32 = 1_000;
 
     /// One operation of one client; `number` makes what it writes unique.

@@ -9,7 +9,7 @@ use kvorum_raft::{
 
 use crate::counts::{counted, noun};
 
-/// `no entry` or `term 2, index 6`.
+/// `empty` or `term 2, index 6`.
 struct Last(Option<Position>);
 
 impl fmt::Display for Last {
