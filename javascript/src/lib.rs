@@ -1,7 +1,7 @@
 //! Runs the programs of nodes, written in JavaScript, natively and in WebAssembly alike.
 //!
-//! [`JavaScript`] is the [`Engine`] that `simulation::program` asks for. `docs/programs.md` has the rules as people who write
-//! programs see them.
+//! [`JavaScript`] is the [`Engine`] that `simulation::program` asks for. `docs/reference/programs.md` has the rules as
+//! people who write programs see them.
 //!
 //! # Design
 //!

@@ -154,10 +154,8 @@ fn a_trace_is_judged_with_the_facts_that_contradict_each_other() {
     // The document shows the whole report.
     let (status, text) = printed(replay(&[TWO_LEADERS]));
     assert_eq!(status, Some(1), "{text}");
-    assert!(
-        include_str!("../../docs/traces.md").contains(&format!("```text\n{text}```")),
-        "{text}"
-    );
+    let document = include_str!("../../docs/test-your-system/traces.md");
+    assert!(document.contains(&format!("```text\n{text}```")), "{text}");
 
     let (status, text) = printed(replay(&[TWO_LEADERS, "--json"]));
     let object: Value = serde_json::from_str(&text).expect("one JSON object");

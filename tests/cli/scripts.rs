@@ -154,10 +154,10 @@ fn every_lesson_and_challenge_passes_as_a_script_and_is_offered() {
     }
 }
 
-/// `docs/teaching.md` ends in the list of what there is.
+/// `docs/teach/course.md` ends with the list of all lessons and challenges.
 #[test]
 fn the_teachers_list_is_that_of_the_files() {
-    let path = format!("{}/docs/teaching.md", env!("CARGO_MANIFEST_DIR"));
+    let path = format!("{}/docs/teach/course.md", env!("CARGO_MANIFEST_DIR"));
     let text = fs::read_to_string(&path).expect("the page for teachers can be read");
     let (written, _) = text.split_once("-->\n").expect("the mark before the list");
     let rows = |entries: &[Entry]| {

@@ -56,16 +56,18 @@ fn without_a_command_it_serves_the_page_and_answers_a_terminal() {
     assert!(ask(host, "/").contains(r#"name="kvorum-hub" content="here""#));
 }
 
-/// The first block of this language in `docs/nodes.md`, as a file.
-fn from_document(language: &str, name: &str) -> String {
-    let text = include_str!("../../docs/nodes.md");
-    let (_, rest) = text.split_once(&format!("\n```{language}\n")).expect("a block");
+const NODES_DOCUMENT: &str = include_str!("../../docs/test-your-system/nodes.md");
+const FAULTS_DOCUMENT: &str = include_str!("../../docs/test-your-system/faults.md");
+
+/// Writes a document's first block in this language to a file, and returns its path.
+fn from_document(document: &str, language: &str, name: &str) -> String {
+    let (_, rest) = document.split_once(&format!("\n```{language}\n")).expect("a block");
     file(name, rest.split_once("\n```\n").expect("its end").0).display().to_string()
 }
 
 #[test]
 fn the_smallest_program_is_served_with_flags_before_and_after_it() {
-    let store = from_document("python", "smallest.py");
+    let store = from_document(NODES_DOCUMENT, "python", "smallest.py");
     let words = ["nodes", "--no-open", "python3", "-S", &store, "--nodes", "2", "--port=0"];
     let mut command = kvorum(&words);
     command.args(["--with-parent", "--page", page(), "--", "--nodes"]);
@@ -81,7 +83,8 @@ fn the_smallest_program_is_served_with_flags_before_and_after_it() {
     let script = file("misses.kvorum", "cluster 2\nset 1 2 via n1\nget 1 from n2");
     let (status, said) = done(&["run", "--on", &on, &script.display().to_string()]);
     assert!(status == Some(1) && said.contains("broke linearizability"), "{said}");
-    let (status, said) = done(&["run", "--on", "./nowhere", &from_document("text", "failover")]);
+    let failover = from_document(FAULTS_DOCUMENT, "text", "failover");
+    let (status, said) = done(&["run", "--on", "./nowhere", &failover]);
     assert!(status == Some(2) && said.contains("There is no program ./nowhere"), "{said}");
 }
 

@@ -2,8 +2,8 @@
 //!
 //! The [`Program`] runs once for each node, as a [`process`] that never outlives this one. `node.rs` reads and writes the
 //! lines of one process, and [`protocol`] knows what they mean. `post.rs` carries each message to its receiver: another node,
-//! a client, or one of Maelstrom's [`services`]. `actions.rs` does what the script language can say. `docs/nodes.md` has
-//! the rules as the authors of programs see them.
+//! a client, or one of Maelstrom's [`services`]. `actions.rs` does what the script language can say.
+//! `docs/test-your-system/nodes.md` has the rules as the authors of programs see them.
 
 mod actions;
 mod cluster;

@@ -94,7 +94,7 @@ fn explain(why: &Refused, order: &Order, logs: &[LogFile<'_>]) -> String {
             Some(log) => format!("{} is a trace already: judge it with `kvorum replay`.", log.name),
             None => format!(
                 "Nothing was imported: {why}. Kvorum knows the logs of etcd, of hashicorp/raft and of MIT's course; \
-                 for other lines, write a table for --patterns (docs/your-own-system.md)."
+                 for other lines, write a table for --patterns (docs/test-your-system/logs.md)."
             ),
         },
         (Refused::NoSuchRun(_), _) => format!("There is no such run: {why}."),

@@ -253,7 +253,7 @@ impl Node {
                 Ok(false)
             }
             Some("init_ok") => Err(
-                "has no `\"ticks\": true`, so the program runs only in real time (docs/ticks.md has what to add)"
+                "has no `\"ticks\": true`, so the program runs only in real time (docs/test-your-system/simulated-time.md has what to add)"
                     .into(),
             ),
             Some("done") if self.life.has_asked_for_ticks => {

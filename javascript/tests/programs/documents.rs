@@ -1,4 +1,4 @@
-//! `docs/programs.md`: its program does what the page says of it.
+//! `docs/reference/programs.md`: its example program passes its script and the storms.
 
 #![allow(clippy::unwrap_used, reason = "a test that fails says where")]
 
@@ -9,7 +9,7 @@ use kvorum::program::{Source, install};
 use kvorum::script::{Runner, Telling};
 use kvorum::swarm::Search;
 
-const PAGE: &str = include_str!("../../../docs/programs.md");
+const PAGE: &str = include_str!("../../../docs/reference/programs.md");
 
 /// The first block of this language.
 fn block(language: &str) -> &'static str {

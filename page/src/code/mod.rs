@@ -1,4 +1,4 @@
-//! The mode *Code*: an editor beside the stage, whose program the nodes run. `docs/code.md` describes it for users.
+//! The mode *Code*: an editor beside the stage, whose program the nodes run. `docs/learn/code.md` describes it for users.
 
 mod building;
 pub mod consent;

@@ -2,7 +2,7 @@
 //!
 //! A program handles one [`Event`] at a time, with its node's memory. It leaves a new memory behind, and [`Effect`]s: what
 //! it asks of the world, in its order. The world does that (`cluster/machine/hosted.rs`), as it does for our own nodes.
-//! `docs/programs.md` has the rules as people who write programs see them.
+//! `docs/reference/programs.md` has the rules as people who write programs see them.
 //!
 //! # Design
 //!

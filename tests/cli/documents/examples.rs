@@ -1,22 +1,16 @@
-//! Examples in the language: every block marked as `kvorum` passes as a script. A lesson can be played, a challenge is
-//! sound.
-
-use std::fs;
+//! Every `kvorum` block in the documents passes as a script. Its lessons have steps, and its challenges are solvable.
 
 use kvorum::course::{CourseFile, check_challenge};
 use kvorum::script::Runner;
 
-use super::made::{blocks, path};
+use super::links::documents;
+use super::made::blocks;
 
 #[test]
 fn every_example_in_the_language_passes() {
     kvorum::program::install(&javascript::JavaScript);
-    let folder = fs::read_dir(path("docs")).expect("the documents");
-    let files =
-        folder.map(|file| file.expect("a document").file_name().into_string().expect("a name"));
     let mut count = 0;
-    for document in files.filter(|name| name.ends_with(".md")) {
-        let document = format!("docs/{document}");
+    for document in documents() {
         for (_, text) in blocks(&document).iter().filter(|(language, _)| language == "kvorum") {
             let done = Runner::default().run_script(text);
             assert!(done.is_ok(), "{document}: {}\n{text}", done.unwrap_err());

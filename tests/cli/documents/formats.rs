@@ -1,5 +1,4 @@
-//! `docs/formats.md`: its examples are made by the program, and read again by readers that know only what the document
-//! says.
+//! `docs/reference/formats.md`: Kvorum generates its examples, and decoders that follow only the document read them back.
 
 use std::rc::Rc;
 
@@ -60,10 +59,10 @@ fn the_formats_document_has_examples_that_other_readers_can_read() {
         ("events", types(Written::Json, TRACE, &["What"])),
         ("parts of events", parts_of_events()),
     ];
-    assert_made("docs/formats.md", &parts);
+    assert_made("docs/reference/formats.md", &parts);
 }
 
-/// The text in a link, read as the document says.
+/// Unpacks a link by the document's instructions.
 fn unpack(link: &str, mark: &str) -> String {
     let packed = link.strip_prefix(mark).and_then(|rest| rest.strip_prefix("1.")).expect("a mark");
     let bytes = Base64UrlUnpadded::decode_vec(packed).expect("the URL-safe alphabet");
@@ -73,7 +72,7 @@ fn unpack(link: &str, mark: &str) -> String {
     String::from_utf8(text).expect("UTF-8")
 }
 
-/// Reads a link's text as the document says, and compares what comes out with what the program reads.
+/// Parses a link's text by the document's instructions, and compares the result with Kvorum's own parser.
 fn check_link(link: &str, text: &str) {
     let bookmark = Bookmark::parse(link).expect("a link");
     let number = |word: &str| word.parse::<u64>().expect("a number");
@@ -96,7 +95,7 @@ fn check_link(link: &str, text: &str) {
     assert_eq!(open(link).digest().0, digest, "it leads to the same state");
 }
 
-/// The same run with a second branch, in which another server is killed.
+/// The same run with a second branch, in which another node is killed.
 fn with_another_branch(mut playground: Playground) -> Playground {
     let killed = playground.recording().actions.last().expect("an action").when.at;
     go(&mut playground, Input::Seek(killed - Duration::from_millis(5)));
@@ -112,7 +111,7 @@ fn check_file(file: &str) {
     assert_eq!(checksum, format!("#: checksum {:016x}", xxh64(rest.as_bytes(), 0)));
     let archive = Archive::parse(file).expect("a file");
     assert_eq!((archive.branches.len(), archive.current), (2, 1));
-    let text = read("docs/formats.md");
+    let text = read("docs/reference/formats.md");
     let introduced = Archive { introduction: Introduction::new("a", "b"), ..archive }.to_string();
     let file = format!("{file}{introduced}");
     for word in file.lines().filter_map(|line| line.strip_prefix("#: ")?.split(' ').next()) {
@@ -133,7 +132,7 @@ fn assignment() -> Assignment {
     }
 }
 
-/// The answer that the solution of a challenge gives.
+/// The homework answer that a challenge's own solution produces.
 fn answer() -> Answer {
     let text = Entry::named("quiet-election").expect("a challenge").text;
     let challenge: Rc<Challenge> = Challenge::parse(text).map(Rc::new).expect("a challenge");

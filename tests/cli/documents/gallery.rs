@@ -1,5 +1,5 @@
-//! `docs/gallery.md`: links to situations. They are made here, read again from the document, and opened by what the page
-//! opens them with: each then shows what is said of it.
+//! `docs/learn/gallery.md`: generates its links, opens them as the page does, and checks that each shows the described
+//! situation.
 
 use kvorum::course::{CourseFile, Entry, Famous, Lesson, Player};
 use kvorum::format::address::{Beginning, parameter};
@@ -12,10 +12,10 @@ use super::made::{Part, assert_made, block, blocks, read};
 use super::played::{apply, go, open, play};
 use super::scripts::Incident;
 
-/// A link, and what must be so after it was opened: one expectation after the other comes true.
+/// A link, and the expectations that must come true, in order, after it is opened.
 struct Situation {
     title: String,
-    /// In a sentence or two.
+    /// The description, in a sentence or two.
     says: String,
     link: String,
     claims: Vec<String>,
@@ -25,7 +25,7 @@ struct Situation {
 const OF_THE_COURSE: [&str; 5] =
     ["split-vote", "partition-and-heal", "stale-read", "restart-from-disk", "figure-8"];
 
-/// Clusters that chance makes, by their addresses.
+/// Clusters that a seed determines: title, description, address and expectations.
 const BY_SEED: [(&str, &str, &str, &[&str]); 2] = [
     (
         "A term without a leader",
@@ -48,7 +48,7 @@ const BY_SEED: [(&str, &str, &str, &[&str]); 2] = [
     ),
 ];
 
-/// Stories of `tests/scripts`, each from shortly before this action. All rules are on.
+/// Scripts of `tests/scripts` with all rules on. Each link opens shortly before the named action.
 const BY_THE_RULES: [(&str, &str, &str, &[&str]); 5] = [
     (
         "Two leaders at once",
@@ -82,7 +82,7 @@ const BY_THE_RULES: [(&str, &str, &str, &[&str]); 5] = [
     ),
 ];
 
-/// Rules that are off, or on where they are no rules of Raft: the counterexample of each.
+/// The rules whose counterexamples the gallery shows.
 const WITHOUT_A_RULE: [Rule; 5] = [
     Rule::CurrentTermCommit,
     Rule::VoteOnDisk,
@@ -107,9 +107,9 @@ fn every_link_of_the_gallery_opens_and_shows_what_is_said() {
         situations.iter().map(told).collect()
     };
     let parts = sections.each_ref().map(|(name, situations)| -> Part { (name, told(situations)) });
-    assert_made("docs/gallery.md", &parts);
+    assert_made("docs/learn/gallery.md", &parts);
 
-    let written = blocks("docs/gallery.md");
+    let written = blocks("docs/learn/gallery.md");
     let links = written.iter().map(|(_, text)| text.trim_end());
     let situations: Vec<&Situation> = sections.iter().flat_map(|(_, all)| all).collect();
     assert_eq!(links.clone().count(), situations.len());
@@ -121,7 +121,7 @@ fn every_link_of_the_gallery_opens_and_shows_what_is_said() {
     }
 }
 
-/// Opens what stands behind the address of a page, as the page does.
+/// Opens an address's query or fragment, as the page does.
 fn open_address(address: &str) -> Playground {
     if address.contains(MARK) {
         return open(address);
@@ -140,7 +140,7 @@ fn open_address(address: &str) -> Playground {
             player.skip_to(step, &mut playground);
             let caption = player.caption(&playground);
             assert!(caption.asks(), "{address} leads to a question");
-            let text = read("docs/gallery.md");
+            let text = read("docs/learn/gallery.md");
             assert!(text.contains(&caption.sentence), "{address} asks “{}”", caption.sentence);
         }
         CourseFile::Challenge(challenge) => {
@@ -150,7 +150,7 @@ fn open_address(address: &str) -> Playground {
     playground
 }
 
-/// Goes on event by event until something is so.
+/// Steps through events until the expectation `claim` is met.
 fn wait_for(playground: &mut Playground, claim: &str, title: &str) {
     const MOST_EVENTS: usize = 30_000;
     for _ in 0..MOST_EVENTS {

@@ -1,5 +1,5 @@
-//! `docs/hub.md`: requests with the answers that they get, and limits. `hub/messages.md`: messages as their types
-//! have them.
+//! `docs/reference/http.md`: example requests with their real answers, and the limits.
+//! `docs/reference/hub-messages.md`: the messages, generated from their types.
 
 use std::fmt::Debug;
 
@@ -15,12 +15,12 @@ use super::made::{Part, assert_made, code, read, table};
 use super::played::apply;
 use super::source::{Written, limits, types};
 
-const MESSAGES: &str = "hub/messages.md";
+const MESSAGES: &str = "docs/reference/hub-messages.md";
 
 #[test]
 fn the_hubs_document_has_the_messages_of_the_code() {
     let [of_terminals, of_pages] = limits_of_the_hub();
-    assert_made("docs/hub.md", &[("terminal", terminal()), ("limits", of_terminals)]);
+    assert_made("docs/reference/http.md", &[("terminal", terminal()), ("limits", of_terminals)]);
     let parts: [Part; 8] = [
         ("bytes", bytes_of_a_message()),
         ("examples", examples()),
@@ -45,7 +45,7 @@ fn the_hubs_document_has_the_messages_of_the_code() {
     read_examples();
 }
 
-/// What a terminal asks one after the other, and is answered.
+/// A table of consecutive HTTP requests to a new cluster, with their answers.
 fn terminal() -> String {
     let mut playground = Playground::new(3, 1);
     apply(&mut playground, Input::Speed(Speed::new(1_000)));
@@ -84,7 +84,7 @@ fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().join(" ")
 }
 
-/// A message byte by byte.
+/// A table that explains one message byte by byte.
 fn bytes_of_a_message() -> String {
     let message =
         FromParticipant::Join { id: "7f3a".to_string(), name: "Ada".to_string(), client: None };
@@ -125,7 +125,7 @@ fn examples() -> String {
     table(&["type", "message", "bytes"], rows)
 }
 
-/// Reads the examples of the document with the types that the hub and the page read with.
+/// Decodes the document's examples with the types that the hub and the page use.
 fn read_examples() {
     let text = read(MESSAGES);
     let mut count = 0;
@@ -165,7 +165,7 @@ fn types_in_messages() -> String {
         + &types(Written::Bytes, "toolkit/src/class/state.rs", &of_class)
 }
 
-/// Those of terminals, which come first, and those of pages.
+/// Two tables: the limits of HTTP requests, and those of pages.
 fn limits_of_the_hub() -> [String; 2] {
     let Limits {
         request_bytes,

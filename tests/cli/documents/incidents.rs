@@ -1,4 +1,5 @@
-//! `incidents/` on our Raft, and `docs/incidents.md`: what a script says goes wrong is what does go wrong.
+//! Plays `incidents/` on our Raft, checks that each script fails as its header says, and generates the tables of
+//! `docs/learn/incidents.md`.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +17,7 @@ pub(crate) fn broken(runner: &Runner) -> Vec<&'static str> {
     runner.run().violations().iter().map(|(_, violation)| violation.property.name()).collect()
 }
 
-/// What goes wrong when it is played without its rules, in the words of the field `Goes wrong`.
+/// The incident's outcome without its rules, worded like the field `Goes wrong`.
 fn what_goes_wrong(incident: &Incident) -> String {
     let (runner, stop) = incident.play_without(&incident.rules());
     let broken: Vec<String> = broken(&runner).into_iter().map(code).collect();
@@ -27,7 +28,7 @@ fn what_goes_wrong(incident: &Incident) -> String {
     }
 }
 
-/// The sentences that introduce its link in the gallery.
+/// The sentences that introduce the incident's link in the gallery.
 pub(crate) fn summary(incident: &Incident) -> String {
     let rules: Vec<String> = incident.rules().iter().map(|rule| code(rule.about().name)).collect();
     let how = match rules.as_slice() {
@@ -35,7 +36,7 @@ pub(crate) fn summary(incident: &Incident) -> String {
         rules => format!("Without {}", rules.join(" and ")),
     };
     let [system, wrong] = ["System", "Goes wrong"].map(|name| field(incident, name));
-    format!("{system}. {how}, [the script](../incidents/{}.kvorum) {wrong}.", incident.name())
+    format!("{system}. {how}, [the script](../../incidents/{}.kvorum) {wrong}.", incident.name())
 }
 
 #[test]
@@ -87,7 +88,7 @@ fn without_its_rules_each_incident_goes_wrong_as_it_says() {
     assert!(wrong.is_empty(), "instead of what the heads say:\n{}", wrong.join("\n"));
 }
 
-/// Real engines play these, and their elections end as chance has it.
+/// Real engines have no seed, so their scripts must pass whichever node wins an election.
 #[test]
 fn an_incident_for_processes_passes_with_any_seed() {
     for incident in Incident::all().iter().filter(|incident| Engine::Python.plays(incident)) {
@@ -119,7 +120,7 @@ fn row(incident: &Incident) -> Vec<String> {
     vec![
         format!("[{}]({})", field(incident, "System"), field(incident, "Source")),
         format!(
-            "[{}](../incidents/{}.kvorum). {}",
+            "[{}](../../incidents/{}.kvorum). {}",
             incident.title(),
             incident.name(),
             field(incident, "Report")
@@ -158,5 +159,5 @@ fn the_document_lists_every_incident() {
         ("practices", list("what avoids it", "the script", by_practice)),
         ("engines", table(&["engine", "command", "incidents", "rules that it lacks"], engines)),
     ];
-    assert_made("docs/incidents.md", &parts);
+    assert_made("docs/learn/incidents.md", &parts);
 }

@@ -1,4 +1,4 @@
-//! `docs/judges.md`: the tables of the properties and of the rules, and what counts as modified.
+//! `docs/reference/judges.md`: the tables of properties, of rules, and of actions that mark a run as modified.
 
 use kvorum::check::Property;
 use kvorum::playground::Recording;
@@ -10,7 +10,7 @@ use super::made::{Part, assert_made, code, table};
 fn the_judges_document_has_the_tables_of_the_code() {
     let parts: [Part; 3] =
         [("properties", properties()), ("rules", rules()), ("modified", modified())];
-    assert_made("docs/judges.md", &parts);
+    assert_made("docs/reference/judges.md", &parts);
 }
 
 fn properties() -> String {
@@ -30,21 +30,21 @@ fn rules() -> String {
             true => code(about.name),
             false => format!("{} (off at first)", code(about.name)),
         };
-        let famous = format!("[{}](../famous/{}.kvorum)", code(about.falls), about.name);
+        let famous = format!("[{}](../../famous/{}.kvorum)", code(about.falls), about.name);
         let what = format!("**{}.** {}", about.title, sentence(about.guards));
         vec![name, what, about.section.to_string(), famous]
     };
     table(&["rule", "what it demands", "source", "what breaks"], Rule::TABLE.iter().map(row))
 }
 
-/// `no vote` as `No vote.`
+/// Turns `no vote` into `No vote.`
 fn sentence(text: &str) -> String {
     let mut letters = text.chars();
     let first = letters.next().map(|first| first.to_uppercase().to_string()).unwrap_or_default();
     format!("{first}{}.", letters.as_str())
 }
 
-/// Actions, each with what a recording with it is called.
+/// A table of actions, and whether each marks a recording as modified.
 fn modified() -> String {
     let lines = [
         "kill n1 torn",

@@ -1,4 +1,4 @@
-//! `docs/language.md`: the table of commands, and what stands in tables beside it.
+//! `docs/reference/language.md`: the commands and the other tables, generated from the grammar.
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;
@@ -51,7 +51,7 @@ const EXPECTATIONS: &[&str] = &[
     "count terms-with-leader at least 2",
 ];
 
-/// Something to wait for, of each kind.
+/// A wait of each kind.
 const WAITS: &[&str] = &[
     "wait 200ms",
     "wait leader",
@@ -86,13 +86,13 @@ fn the_languages_document_has_the_tables_of_the_code() {
         ("messages", messages()),
         ("questions", questions()),
     ];
-    assert_made("docs/language.md", &parts);
+    assert_made("docs/reference/language.md", &parts);
 }
 
-/// `examples.rs` plays the lesson and the challenge that show them.
+/// `examples.rs` plays the document's lesson and challenge, which use these directives.
 #[test]
 fn every_directive_of_a_lesson_is_explained() {
-    let text = read("docs/language.md");
+    let text = read("docs/reference/language.md");
     for name in names_of_table("toolkit/src/course/directives.rs", "DIRECTIVES") {
         assert!(text.contains(&format!("| `#{name}")), "#{name} is not explained");
     }
@@ -115,7 +115,7 @@ fn command(form: &Form) -> String {
     format!("### {}\n\n{}\n{what}{example}\n\n", form.name(), block("text", &forms))
 }
 
-/// The forms of a command, each on a line of its own: what ` | ` parts outside of brackets.
+/// Splits a command's syntax into its forms, at each ` | ` outside of brackets.
 fn alternatives(name: &str, syntax: &str) -> Vec<String> {
     let (mut forms, mut depth, mut form) = (Vec::new(), 0, String::new());
     for word in syntax.split(' ') {
@@ -141,7 +141,7 @@ fn variant(value: &impl Debug) -> String {
     format!("{value:?}").chars().take_while(|c| c.is_alphanumeric()).collect()
 }
 
-/// A row for each kind of thing that lines can say, with the lines that say it. `kind` reads a line.
+/// A row for each variant in `all`, with its example lines. `kind` parses a line and returns its variant's name.
 fn kinds(all: Vec<Item>, lines: &[&str], kind: impl Fn(&str) -> String) -> Vec<Vec<String>> {
     let known: BTreeSet<&str> = all.iter().map(|item| item.name.as_str()).collect();
     assert!(lines.iter().all(|line| known.contains(kind(line).as_str())), "each is of a kind");

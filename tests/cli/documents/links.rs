@@ -1,11 +1,11 @@
-//! Links between documents: each leads to a file and a heading that are there, and the index leads to all documents.
+//! Every link in the documents leads to an existing file and heading, and the index links to every document.
 
 use std::collections::BTreeSet;
 use std::fs;
 
 use super::made::{path, read};
 
-/// The targets of the links of a document.
+/// The targets of a document's links, outside of code blocks.
 fn targets(document: &str) -> Vec<String> {
     let text = read(document);
     let mut is_code = false;
@@ -20,7 +20,7 @@ fn targets(document: &str) -> Vec<String> {
     lines.flat_map(of_line).collect()
 }
 
-/// The headings of a document as hosts name them: `What is judged?` is `what-is-judged`.
+/// The anchors that GitHub gives a document's headings: `What is judged?` is `what-is-judged`.
 fn anchors(document: &str) -> BTreeSet<String> {
     let text = read(document);
     let headings = text.lines().filter(|line| line.starts_with('#'));
@@ -31,14 +31,22 @@ fn anchors(document: &str) -> BTreeSet<String> {
     headings.map(anchor).collect()
 }
 
+/// The Markdown files of the repository's root, and those of `docs/` with its subfolders.
 pub(super) fn documents() -> Vec<String> {
-    let in_folder = |folder: &str| -> Vec<String> {
-        let files = fs::read_dir(path(folder)).expect("a folder");
-        let names =
-            files.map(|file| file.expect("a file").file_name().into_string().expect("a name"));
-        names.filter(|name| name.ends_with(".md")).map(|name| format!("{folder}{name}")).collect()
-    };
-    [in_folder("docs/"), in_folder("./")].concat()
+    let mut documents = Vec::new();
+    let mut folders = vec![".".to_string(), "docs".to_string()];
+    while let Some(folder) = folders.pop() {
+        for file in fs::read_dir(path(&folder)).expect("a folder") {
+            let name = file.expect("a file").file_name().into_string().expect("a name");
+            let file = format!("{folder}/{name}");
+            if name.ends_with(".md") {
+                documents.push(file);
+            } else if folder != "." && path(&file).is_dir() {
+                folders.push(file);
+            }
+        }
+    }
+    documents
 }
 
 #[test]
@@ -62,10 +70,11 @@ fn every_link_leads_to_something() {
 fn the_index_leads_to_every_document() {
     let known = targets("docs/README.md");
     for document in documents() {
-        let (_, name) = document.rsplit_once('/').expect("a folder");
-        let is_index = name == "README.md";
-        let target =
-            if document.starts_with("docs/") { name.to_string() } else { format!("../{name}") };
+        let is_index = document == "docs/README.md";
+        let target = match document.strip_prefix("docs/") {
+            Some(inside) => inside.to_string(),
+            None => document.replacen("./", "../", 1),
+        };
         assert!(is_index || known.contains(&target), "docs/README.md does not lead to {target}");
     }
 }

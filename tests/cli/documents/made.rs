@@ -1,5 +1,5 @@
-//! The parts of documents that are made from the program. Each stands between two comments:
-//! `<!-- made: limits -->` and `<!-- end -->`.
+//! The generated parts of documents. Each is enclosed by two comments, such as `<!-- made: limits -->` and
+//! `<!-- end -->`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -8,7 +8,7 @@ use expect_test::expect_file;
 
 const END: &str = "<!-- end -->\n";
 
-/// A part's name, and what is to stand there.
+/// A generated part's name and its text.
 pub(crate) type Part = (&'static str, String);
 
 /// The path of a file of the repository.
@@ -20,7 +20,7 @@ pub(crate) fn read(file: &str) -> String {
     fs::read_to_string(path(file)).unwrap_or_else(|why| panic!("{file}: {why}"))
 }
 
-/// Asserts that the made parts of a document are these, in this order; with `UPDATE_EXPECT=1` writes them.
+/// Asserts that the generated parts of a document are these, in this order; with `UPDATE_EXPECT=1` writes them.
 pub(crate) fn assert_made(document: &str, parts: &[Part]) {
     let text = read(document);
     let (mut rest, mut made) = (text.as_str(), String::new());
@@ -38,7 +38,7 @@ pub(crate) fn assert_made(document: &str, parts: &[Part]) {
     expect_file![path(document)].assert_eq(&made);
 }
 
-/// A table. A `|` in a cell stays one, also in code.
+/// A Markdown table. Escapes each `|` in a cell, also inside code.
 pub(crate) fn table(head: &[&str], rows: impl IntoIterator<Item = Vec<String>>) -> String {
     let line = |cells: &[String]| {
         let cells: Vec<String> = cells.iter().map(|cell| cell.replace('|', "\\|")).collect();
@@ -58,12 +58,12 @@ pub(crate) fn block(language: &str, text: &str) -> String {
     format!("```{language}\n{}\n```\n", text.trim_end())
 }
 
-/// A text as code in a sentence.
+/// Formats a text as inline code.
 pub(crate) fn code(text: &str) -> String {
     if text.contains('`') { format!("`` {text} ``") } else { format!("`{text}`") }
 }
 
-/// The blocks of code of a document, each with what stands behind its first fence.
+/// A document's fenced code blocks, each as its language and its text.
 pub(crate) fn blocks(document: &str) -> Vec<(String, String)> {
     let (mut blocks, mut open) = (Vec::new(), None::<(String, String)>);
     for line in read(document).lines() {

@@ -1,7 +1,6 @@
-//! The documents say what the program does. What stands in tables of the code is made from them, examples are run,
-//! links are opened.
+//! Checks the documents against the code: generates their tables, runs their examples and follows their links.
 //!
-//! `UPDATE_EXPECT=1 cargo test --test cli documents` writes the made parts again; read the difference before you commit it.
+//! `UPDATE_EXPECT=1 cargo test --test cli documents` rewrites the generated parts; read the diff before you commit it.
 
 mod examples;
 mod formats;

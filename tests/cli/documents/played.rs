@@ -1,23 +1,23 @@
-//! Plays what documents show, in a playground as the page has one.
+//! Plays the documents' scripts and links in a `Playground`, as the page does.
 
 use kvorum::playground::{Bookmark, Input, Playground, RealTime, Speed};
 
-/// A playground in which a script was run to its end, whatever it breaks.
+/// Runs a script to its end in a new playground, even if properties break.
 pub(crate) fn play(script: &str) -> Playground {
     let mut playground = Playground::new(1, 1);
     apply(&mut playground, Input::Speed(Speed::UNBOUNDED));
-    // As it is before a script, it is after it.
+    // Pause first, so that the playground is paused again after the script.
     apply(&mut playground, Input::Pause);
     apply(&mut playground, Input::Console(script.to_string()));
     while playground.script_progress().is_some() {
-        // It pauses where a property breaks.
+        // The playground pauses when a property breaks; continue.
         apply(&mut playground, Input::Play);
         apply(&mut playground, Input::Advance(RealTime::from_millis(16)));
     }
     playground
 }
 
-/// A playground in which a link was opened, as the page does.
+/// Opens a link in a new playground.
 pub(crate) fn open(link: &str) -> Playground {
     let bookmark = Bookmark::parse(link).unwrap_or_else(|why| panic!("{link}: {why}"));
     let mut playground = Playground::new(1, 1);
@@ -25,7 +25,7 @@ pub(crate) fn open(link: &str) -> Playground {
     playground
 }
 
-/// Applies an input, and waits until what it begins is done.
+/// Applies an input, and waits for the job that it starts.
 pub(crate) fn go(playground: &mut Playground, input: Input) {
     apply(playground, input);
     while playground.progress().is_some() {

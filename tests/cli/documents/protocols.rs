@@ -1,4 +1,4 @@
-//! `docs/protocols.md`: its comparison is the one that the page measures.
+//! `docs/learn/protocols.md`: its tables come from the same experiments as the page's comparison.
 
 use kvorum::course::{Experiment, PROTOCOLS, Protocol};
 use kvorum::examples::Example;
@@ -23,5 +23,5 @@ fn the_comparison_is_measured() {
     let (costs, faults) = Experiment::ALL.split_at(2);
     let names = Example::names().map(code).collect::<Vec<_>>().join(", ");
     let parts = [("costs", results(costs)), ("faults", results(faults)), ("examples", names)];
-    assert_made("docs/protocols.md", &parts);
+    assert_made("docs/learn/protocols.md", &parts);
 }

@@ -38,7 +38,7 @@ fn the_first_screen_begins_with_the_two_commands() {
     assert!(!screen.contains("cargo install") && readme.contains("cargo install"));
 }
 
-/// The first word in capitals of a command, unless it is a variable or in the comment.
+/// The first word in capitals of a command, except for variables and the line's comment.
 fn placeholder(line: &str) -> Option<&str> {
     let command = line.split("# ").next()?;
     let is_command =

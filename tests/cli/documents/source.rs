@@ -1,4 +1,4 @@
-//! What the code says of its own types: names, fields and comments, as the documents repeat them.
+//! Reads the names, fields and doc comments of types from the source code, for the documents' tables.
 
 use syn::spanned::Spanned;
 
@@ -7,16 +7,16 @@ use super::made::{code, read, table};
 /// A variant of an enum, or a field of a struct.
 pub(crate) struct Item {
     pub(crate) name: String,
-    /// Its type, if it is a field; of a variant what it holds, as the code writes it.
+    /// A field's type, or a variant's fields, as written in the source.
     pub(crate) holds: String,
-    /// What the code says of it, in a sentence or more.
+    /// Its doc comment.
     pub(crate) about: String,
 }
 
-/// A type as the code has it.
+/// An enum or a struct, parsed from the source.
 struct Type {
     is_enum: bool,
-    /// Whether JSON has its variants as `not-found` in place of `NotFound`.
+    /// Whether JSON spells its variants like `not-found` instead of `NotFound`.
     is_hyphenated: bool,
     items: Vec<Item>,
 }
@@ -49,7 +49,7 @@ fn hyphenates(attribute: &syn::Attribute) -> bool {
     attribute.path().is_ident("serde") && text.contains("rename_all = \"kebab-case\"")
 }
 
-/// `NotFound` as `not-found`.
+/// Turns `NotFound` into `not-found`.
 fn hyphenated(name: &str) -> String {
     let letter = |(place, letter): (usize, char)| match letter.is_uppercase() && place > 0 {
         true => format!("-{}", letter.to_lowercase()),
@@ -59,7 +59,7 @@ fn hyphenated(name: &str) -> String {
 }
 
 fn variant(variant: &syn::Variant) -> Item {
-    // What its fields say is part of what it says.
+    // A variant's description includes the comments of its fields.
     let mut about = vec![comment(&variant.attrs)];
     for item in variant.fields.iter().map(field).filter(|item| !item.about.is_empty()) {
         about.push(format!("{}: {}", code(&item.name), item.about));
@@ -106,12 +106,12 @@ fn without_links(text: &str) -> String {
     plain + rest
 }
 
-/// How values of a type are written.
+/// The encoding that a table of types describes.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Written {
     /// As bytes: a variant by its number, and fields in their order.
     Bytes,
-    /// As JSON: all by their names.
+    /// As JSON: variants and fields by their names.
     Json,
 }
 
@@ -139,7 +139,7 @@ pub(crate) fn types(written: Written, file: &str, names: &[&str]) -> String {
     names.iter().map(described).collect()
 }
 
-/// A table of limits: their values, by name, with what the code says of them.
+/// A table of the fields of a file's `Limits`, each with its doc comment and its value.
 pub(crate) fn limits(file: &str, values: &[(&str, String)]) -> String {
     let items = items(file, "Limits");
     let names: Vec<&str> = items.iter().map(|item| item.name.as_str()).collect();
@@ -151,7 +151,7 @@ pub(crate) fn limits(file: &str, values: &[(&str, String)]) -> String {
     )
 }
 
-/// The names of a table of the code that is a constant: the first text of each of its rows.
+/// The first string of each tuple in a constant array.
 pub(crate) fn names_of_table(file: &str, constant: &str) -> Vec<String> {
     let parsed = syn::parse_file(&read(file)).expect("the code can be read");
     let value = parsed.items.iter().find_map(|item| match item {

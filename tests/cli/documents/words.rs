@@ -1,4 +1,4 @@
-//! `docs/README.md`: the words that the page explains.
+//! `docs/learn/glossary.md`: the words that the page explains.
 
 use kvorum::format::glossary::{Entry, GLOSSARY};
 
@@ -8,5 +8,5 @@ use super::made::{assert_made, table};
 fn the_words_of_the_page_are_listed() {
     let row = |entry: &Entry| vec![entry.word.to_string(), entry.line.to_string()];
     let words = table(&["word", "meaning"], GLOSSARY.iter().map(row));
-    assert_made("docs/README.md", &[("words", words)]);
+    assert_made("docs/learn/glossary.md", &[("words", words)]);
 }

@@ -10,7 +10,7 @@ mod simple;
 use kvorum::observed::Cluster;
 use kvorum::observed::readers::{Import, LogFile, Options, Refused, import};
 
-const DOCUMENT: &str = include_str!("../../../docs/your-own-system.md");
+const DOCUMENT: &str = include_str!("../../../docs/test-your-system/logs.md");
 
 /// The code blocks of the document in a language.
 fn blocks(language: &str) -> Vec<&'static str> {

@@ -49,7 +49,7 @@
 //! The hub sends everything that it observes as lines of a trace. The page sends lines of the script language. The
 //! types are in `toolkit/src/observed/trace.rs`.
 //!
-//! `hub/messages.md` lists every message, with its bytes.
+//! `docs/reference/hub-messages.md` lists every message, with its bytes.
 
 mod asked;
 mod batch;

@@ -143,8 +143,10 @@ fn native(
     };
     native.add_program(&program, &programs.join(&program), links)?;
     native.add("LICENSE", &toolbox.root().join("LICENSE"))?;
-    // README.txt names it.
-    native.add("docs/teaching.md", &toolbox.root().join("docs/teaching.md"))?;
+    // README.txt names the first page, which links to the others.
+    for page in ["docs/teach/class.md", "docs/teach/homework.md", "docs/teach/course.md"] {
+        native.add(page, &toolbox.root().join(page))?;
+    }
     let licences = licences::page(toolbox, &["kvorum"], target)?;
     native.add_text(licences::FILE, licences);
     native.add_text("README.txt", readme(target));

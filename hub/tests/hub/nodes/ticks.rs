@@ -9,7 +9,7 @@ use kvorum::observed::{Cluster, What, trace};
 use rustix::process::{Pid, test_kill_process};
 
 const RAFT: &str = include_str!("../../../../programs/nodes/raft.py");
-const DOCUMENT: &str = include_str!("../../../../docs/ticks.md");
+const DOCUMENT: &str = include_str!("../../../../docs/test-your-system/simulated-time.md");
 
 /// The command of the nodes. Python starts sooner without its packages, and without a wrapper such as pyenv's.
 static ON: LazyLock<String> = LazyLock::new(|| {

@@ -1,5 +1,5 @@
 //! Mixed clusters: translates between the messages of our Raft and the paper's messages as programs write them.
-//! `docs/programs.md` lists them.
+//! `docs/reference/programs.md` lists them.
 //!
 //! A message from or to one of our nodes travels in our form, and is translated on the machine of the program. An entry must
 //! mean the same after any number of translations, so the translation keeps no state:

@@ -1,4 +1,4 @@
-//! *Build it*: eight stages in which a student writes Raft. `docs/build.md` describes them for users.
+//! *Build it*: eight stages in which a student writes Raft. `docs/learn/build-it.md` describes them for users.
 //!
 //! A [`Stage`] has a program with gaps (`versions.rs` derives it and its solution from one source), and short storms that
 //! aim at what the gaps decide (`weather.rs`, played by `storm.rs`). A [`Trial`] plays them over a student's program and

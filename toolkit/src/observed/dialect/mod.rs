@@ -1,4 +1,4 @@
-//! Understands the JSON messages of any program where they look like Raft; `docs/messages.md` has the rules.
+//! Understands the JSON messages of any program where they look like Raft; `docs/reference/raft-messages.md` has the rules.
 //!
 //! The judges believe what is understood here, and a correct program must never be accused. So a message that has two
 //! readings gets the one that claims less, or none: it is then only drawn with its type.

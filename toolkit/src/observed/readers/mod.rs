@@ -1,5 +1,5 @@
 //! Reads what people already have as a trace: logs of etcd, of hashicorp/raft and of MIT's course, the trace of etcd's raft
-//! library, and a trace that any program can write in a few lines. `docs/your-own-system.md` describes them.
+//! library, and a trace that any program can write in a few lines. `docs/test-your-system/logs.md` describes them.
 //!
 //! A reader in `formats/` turns lines into statements (`statement.rs`). `story/` puts those of all nodes into one order,
 //! and makes the events of a trace of them.

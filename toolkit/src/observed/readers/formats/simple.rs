@@ -1,4 +1,4 @@
-//! Reads the trace that is easiest to write: a JSON object for each state or message. `docs/your-own-system.md` describes it.
+//! Reads the trace that is easiest to write: a JSON object for each state or message. `docs/test-your-system/logs.md` describes it.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! A table of patterns: each row says what a line means that has its pattern. `docs/your-own-system.md` describes its file.
+//! A table of patterns: each row says what a line means that has its pattern. `docs/test-your-system/logs.md` describes its file.
 
 use super::pattern::{Found, Hole, Line, Pattern};
 use crate::observed::Role;
