@@ -7,7 +7,7 @@
 //! # Design
 //!
 //! If the address, the hub or the tab asks for more than a new cluster to watch, the page starts with both modules
-//! (`begins_small` in `page/src/app/mod.rs`). If the first module calls a function that is not loaded yet, [`load_now`]
+//! (`begins_small` in `src/app/mod.rs`). If the first module calls a function that is not loaded yet, [`load_now`]
 //! loads the deferred one synchronously, which blocks the page. This is a safety net: a test checks that the page does
 //! not need it.
 
@@ -63,6 +63,7 @@ pub(crate) fn arrival() -> Arrival {
 }
 
 /// Makes the page render as if the deferred module were not loaded, for a release's prerendered first picture.
+#[cfg(all(test, not(target_arch = "wasm32")))]
 pub(crate) fn leave_out() {
     ARRIVAL.set(Some(Arrival::NotAsked));
 }

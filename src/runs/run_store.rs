@@ -2,7 +2,7 @@
 //!
 //! Every call may fail, since storage can be full, blocked, private or damaged; the page then says so and continues. A
 //! save never reads first, so a page that is unloading can issue the whole write before it ends.
-//! [`kvorum::playground::formats::entry`] ensures that two tabs never write under the same id.
+//! [`kvorum_playground::formats::entry`] ensures that two tabs never write under the same id.
 
 use std::rc::Rc;
 

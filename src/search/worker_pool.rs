@@ -1,8 +1,8 @@
 //! The search in the background, with as many workers as the machine has cores.
 //!
 //! The workers divide the seeds among them. The first to find a counterexample stops the others and shrinks it; the run
-//! is then opened, and plays until it breaks. [`kvorum::playground::search::shard`] has the search itself, and
-//! [`kvorum::playground::search::coordinator`] handles the workers' reports.
+//! is then opened, and plays until it breaks. [`kvorum_playground::search::shard`] has the search itself, and
+//! [`kvorum_playground::search::coordinator`] handles the workers' reports.
 
 use std::cell::{Cell, RefCell};
 use std::ops::Range;

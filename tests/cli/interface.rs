@@ -1,5 +1,5 @@
 //! The commands, flags and output fields that users have relied on since version 0.2.0 keep working. Nothing here is
-//! ever changed or removed. `hub/tests/hub/interface.rs` does the same for that version's binaries, `headless` and
+//! ever changed or removed. `crates/cli/tests/hub/interface.rs` does the same for that version's binaries, `headless` and
 //! `hub`.
 
 use std::collections::BTreeSet;

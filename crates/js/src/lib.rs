@@ -1,6 +1,6 @@
 //! Runs the programs of nodes, written in JavaScript, natively and in WebAssembly alike.
 //!
-//! [`JavaScript`] implements the [`Engine`] of `simulation::program`. `docs/programs.md` has the rules for authors of
+//! [`JavaScript`] implements the [`Engine`] of `kvorum_sim::program`. `docs/reference/programs.md` has the rules for authors of
 //! programs.
 //!
 //! # Design

@@ -2,7 +2,7 @@
 //!
 //! A separate thread plays the run, or hands it to a page ([`live_run`]). The server's tasks reach this thread through
 //! a channel: [`terminal`] answers HTTP requests, [`pages`] talks to pages that can play the run, and [`participants`]
-//! to those that follow it. [`kvorum::class`] defines and explains the messages. Nothing is written to disk.
+//! to those that follow it. [`kvorum_hub_protocol`] defines and explains the messages. Nothing is written to disk.
 //!
 //! Instead of the live run, the hub can serve a real cluster ([`live`]): processes of [`etcd`] or of any program
 //! ([`nodes`]).
@@ -109,7 +109,6 @@ pub async fn serve(listener: TcpListener, audience: Audience) -> Result<()> {
     axum::serve(Told(listener), service).await.context("The hub's server stopped with an error.")
 }
 
-/// Serves a page that shows a real etcd cluster, forever.
 /// Serves a page that shows a real cluster, forever.
 pub async fn serve_live(listener: TcpListener, site: Site, cluster: Arc<dyn Live>) -> Result<()> {
     let terminals = terminal::PATHS.into_iter();

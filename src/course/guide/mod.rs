@@ -1,6 +1,6 @@
 //! The guide of a visitor, which is a lesson, a challenge or the tour of the page.
 //!
-//! Lessons and challenges play on the session's playground ([`kvorum::course`]). The tour only highlights parts of the
+//! Lessons and challenges play on the session's playground ([`kvorum_course`]). The tour only highlights parts of the
 //! page, through an attribute that the CSS matches. The visitor can leave any of them at any step, and none locks
 //! anything on the page.
 

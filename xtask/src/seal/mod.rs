@@ -4,7 +4,7 @@
 //! A release gets its content security policy switched on. The policy is in `index.html` under a name that browsers
 //! ignore, because a development server inserts an inline script for reloading, which the policy would forbid. A
 //! release also gets its styles merged, its module split in two, the engine and the editor for programs (`code`), its
-//! first picture, its commit (for `page/src/browser/release.rs`), the licenses of its dependencies, and the list of
+//! first picture, its commit (for `src/browser/release.rs`), the licenses of its dependencies, and the list of
 //! files that a browser caches for offline use.
 //!
 //! Every page gets a tag that says whether a hub serves it. Probing for a hub instead would log an error in the console
@@ -103,7 +103,7 @@ pub(crate) fn release(root: &Path, folder: &Path, page: &str, shrinks: Shrinks) 
 }
 
 /// Adds the first state of the cluster, which a browser shows before the module arrives. The page's own components draw
-/// it, and a test keeps the file up to date (`page/tests/native/picture.rs`), so a release needs no native build of the
+/// it, and a test keeps the file up to date (`src/tests/markup/picture.rs`), so a release needs no native build of the
 /// page.
 fn with_first_picture(root: &Path, page: &str) -> Result<String> {
     let picture = fs::read_to_string(root.join("assets/picture.html"));

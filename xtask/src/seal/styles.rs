@@ -2,7 +2,7 @@
 //!
 //! A page whose module is split (`split`) starts with one file that has only the styles of the first part. The later
 //! files contain all styles, so that the rules keep their order, and replace the first
-//! (`page/src/browser/later_styles.rs`).
+//! (`src/browser/later_styles.rs`).
 
 use std::fs;
 use std::path::Path;

@@ -1,10 +1,10 @@
 //! Splits the WebAssembly module of a release in two: the code that draws the first cards, and the rest, which the page
-//! loads when it is idle or on demand (`page/src/browser/later.rs`).
+//! loads when it is idle or on demand (`src/browser/later.rs`).
 //!
 //! The second part consists of Rust modules that run only at the user's request, plus everything that only they refer
 //! to. The reference graph comes from the linker (`graph.rs`), so data can move, too. If the first part calls a
 //! function that is not loaded yet, a stub loads the rest synchronously. That is correct but blocks the page, so the
-//! page avoids it (`page/src/app/awaiting.rs`).
+//! page avoids it (`src/app/awaiting.rs`).
 //!
 //! `later.txt` lists the names of the functions that load later. The compiler merges a function that has only one
 //! caller into its caller, and then it can't load later: `#[inline(never)]` prevents that for the functions in the

@@ -1,4 +1,4 @@
-//! *Build it*: eight exercises ("stages" for users) in which a student writes Raft. `docs/build.md` describes them.
+//! *Build it*: eight exercises ("stages" for users) in which a student writes Raft. `docs/learn/build-it.md` describes them.
 //!
 //! A [`Stage`] has a program with gaps (`versions.rs` derives it and its solution from one source), and a scenario of
 //! faults that targets those gaps (`weather.rs`, played by `storm.rs`). A [`Trial`] runs a student's program through

@@ -1,4 +1,4 @@
-//! The example program in `docs/programs.md` behaves as the document says.
+//! The example program in `docs/reference/programs.md` behaves as the document says.
 
 #![allow(clippy::unwrap_used, reason = "a test that fails says where")]
 
@@ -9,7 +9,7 @@ use kvorum_sim::check::Property;
 use kvorum_sim::cluster::Action;
 use kvorum_sim::program::{Source, install};
 
-const PAGE: &str = include_str!("../../../../docs/programs.md");
+const PAGE: &str = include_str!("../../../../docs/reference/programs.md");
 
 /// The first block of this language.
 fn block(language: &str) -> &'static str {

@@ -2,7 +2,7 @@
 //!
 //! The [`Program`] runs once for each node, as a [`process`] that never outlives this one. `node.rs` reads and writes
 //! the lines of one process, and [`protocol`] interprets them. `post.rs` routes each message to its receiver: another
-//! node, a client, or one of Maelstrom's [`services`]. `actions.rs` performs script actions. `docs/nodes.md` has the
+//! node, a client, or one of Maelstrom's [`services`]. `actions.rs` performs script actions. `docs/test-your-system/nodes.md` has the
 //! rules for authors of programs.
 
 mod actions;

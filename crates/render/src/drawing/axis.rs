@@ -1,4 +1,4 @@
-//! The horizontal time axis, as in the page's diagrams (`page/src/canvas/axis.rs`).
+//! The horizontal time axis, as in the page's diagrams (`src/canvas/axis.rs`).
 
 use super::svg::{Svg, Type};
 use crate::format::clock::clock_text;

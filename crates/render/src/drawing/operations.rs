@@ -1,5 +1,5 @@
 //! The clients' operations as bars, with a line through them in a valid linearization order. This is the SVG version of
-//! the page's canvas (`page/src/views/clients.rs`).
+//! the page's canvas (`src/views/clients.rs`).
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::history::operation_history::{Bar, KeyHistory, OperationStatus, Operations};

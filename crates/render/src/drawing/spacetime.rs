@@ -1,4 +1,4 @@
-//! The space-time diagram: the SVG version of the page's canvas (`page/src/views/spacetime.rs`).
+//! The space-time diagram: the SVG version of the page's canvas (`src/views/spacetime.rs`).
 
 use kvorum_determinism::time::Duration;
 use kvorum_playground::history::message_trace::{Fate, LineState, MessageTrace, Spacetime};

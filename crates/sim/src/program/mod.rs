@@ -1,7 +1,7 @@
 //! Programs: user code that a node runs instead of the built-in Raft.
 //!
 //! A program handles one [`Event`] at a time. It gets the node's memory, and returns the new memory and an ordered list
-//! of [`Effect`]s, which the cluster carries out (`cluster/machine/hosted.rs`). `docs/programs.md` describes the rules
+//! of [`Effect`]s, which the cluster carries out (`cluster/machine/hosted.rs`). `docs/reference/programs.md` describes the rules
 //! for authors of programs.
 //!
 //! # Design

@@ -1,4 +1,4 @@
-//! Understands the JSON messages of any program where they look like Raft; `docs/messages.md` has the rules.
+//! Understands the JSON messages of any program where they look like Raft; `docs/reference/raft-messages.md` has the rules.
 //!
 //! The judges trust this interpretation, and a correct program must never be accused. So an ambiguous message gets the
 //! interpretation that claims less, or none: it is then only drawn with its type.

@@ -1,5 +1,5 @@
 //! Converts existing logs to a trace: logs of etcd, of hashicorp/raft and of MIT's course, the trace of etcd's raft
-//! library, and a simple format that any program can write with a few lines of code. `docs/your-own-system.md`
+//! library, and a simple format that any program can write with a few lines of code. `docs/test-your-system/logs.md`
 //! describes them.
 //!
 //! A reader in `formats/` turns lines into statements (`statement.rs`). `story/` merges the statements of all nodes

@@ -9,7 +9,7 @@ use kvorum_trace::{Cluster, What, trace};
 use rustix::process::{Pid, test_kill_process};
 
 const RAFT: &str = include_str!("../../../../../content/programs/nodes/raft.py");
-const DOCUMENT: &str = include_str!("../../../../../docs/ticks.md");
+const DOCUMENT: &str = include_str!("../../../../../docs/test-your-system/simulated-time.md");
 
 /// The command of the nodes. Python starts sooner without its packages, and without a wrapper such as pyenv's.
 static ON: LazyLock<String> = LazyLock::new(|| {
@@ -73,7 +73,7 @@ impl Desk {
     }
 }
 
-/// The first example program in `docs/ticks.md`.
+/// The first example program in `docs/test-your-system/simulated-time.md`.
 fn store() -> &'static str {
     let (_, rest) = DOCUMENT.split_once("```python\n").expect("an example");
     rest.split_once("```").expect("its end").0

@@ -1,4 +1,4 @@
-//! `programs/raft.js` in the simulated world, with every judge: it survives random faults, and they expose each mistake
+//! `content/programs/raft.js` in the simulated world, with every judge: it survives random faults, and they expose each mistake
 //! that is injected into it.
 
 #![allow(clippy::unwrap_used, reason = "a test that fails says where")]

@@ -1,4 +1,4 @@
-//! The exercises of *Build it*: starter code fails, solutions pass, and the mistakes of `programs/stages/mistakes.json`
+//! The exercises of *Build it*: starter code fails, solutions pass, and the mistakes of `content/programs/stages/mistakes.json`
 //! are named.
 //!
 //! `STORMS=10000 cargo test --test programs stages::solutions` runs more trials.

@@ -1,5 +1,5 @@
 //! Mixed clusters: translates between the messages of the built-in Raft and the paper's messages as programs write
-//! them. `docs/programs.md` lists them.
+//! them. `docs/reference/programs.md` lists them.
 //!
 //! A message from or to a built-in node travels in the built-in form, and is translated on the program's machine. An
 //! entry must mean the same after any number of translations, so the translation keeps no state:

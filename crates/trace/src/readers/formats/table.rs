@@ -1,4 +1,4 @@
-//! A table that maps line patterns to their meanings. `docs/your-own-system.md` describes the file format.
+//! A table that maps line patterns to their meanings. `docs/test-your-system/logs.md` describes the file format.
 
 use super::pattern::{Found, Hole, Line, Pattern};
 use crate::Role;
