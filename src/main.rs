@@ -51,11 +51,11 @@ fn main() {
     };
     let root = document.get_element_by_id("app").or_else(|| document.body().map(Element::from));
     let Some(root) = root else { return };
-    if !app::begins_small() {
-        browser::later::on_change(browser::later::say_if_missing);
-        browser::later_styles::need();
-        browser::later::ask();
-        return browser::later::when_here(|| mount(root));
+    if !app::starts_without_deferred() {
+        browser::deferred::on_change(browser::deferred::show_load_failure);
+        browser::deferred_styles::need();
+        browser::deferred::ask();
+        return browser::deferred::when_loaded(|| mount(root));
     }
     mount(root);
 }

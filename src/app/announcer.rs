@@ -19,9 +19,9 @@ pub(crate) struct Announcer {
 
 impl Announcer {
     /// The minimum time between two announcements.
-    pub(crate) const PAUSE_MS: f64 = 1_500.0;
+    pub(crate) const MIN_INTERVAL_MS: f64 = 1_500.0;
     /// The maximum number of sentences in one announcement. Older ones are dropped.
-    const MOST: usize = 3;
+    const MAX_SENTENCES: usize = 3;
 
     /// Queues new sentences, a change of leader, and new responses.
     pub(crate) fn listen(
@@ -33,7 +33,7 @@ impl Announcer {
         let first = self.next_sentence;
         for sentence in sentences.filter(|sentence| sentence.id >= first) {
             self.next_sentence = sentence.id + 1;
-            if Self::says(sentence.topic, sentence.detail) {
+            if Self::is_announced(sentence.topic, sentence.detail) {
                 self.waiting.push(sentence.text);
             }
         }
@@ -54,12 +54,12 @@ impl Announcer {
                 self.waiting.push(format!("{}: {}.", request_trace.line(), answer.text));
             }
         }
-        let too_many = self.waiting.len().saturating_sub(Self::MOST);
+        let too_many = self.waiting.len().saturating_sub(Self::MAX_SENTENCES);
         self.waiting.drain(..too_many);
     }
 
     /// Whether such a sentence is announced: only faults, repairs and membership changes are.
-    pub(crate) fn says(topic: Topic, is_detail: bool) -> bool {
+    pub(crate) fn is_announced(topic: Topic, is_detail: bool) -> bool {
         !is_detail && matches!(topic, Topic::Fault | Topic::Membership)
     }
 
@@ -75,13 +75,13 @@ impl Announcer {
     }
 
     /// The id of the first sentence that has not been processed.
-    pub(crate) fn wants(&self) -> u64 {
+    pub(crate) fn next_sentence_id(&self) -> u64 {
         self.next_sentence
     }
 
     /// Returns the text of the live region, after replacing it with the queued sentences if the pause is over.
     pub(crate) fn speak(&mut self, now_ms: f64) -> String {
-        if !self.waiting.is_empty() && now_ms - self.spoken_at >= Self::PAUSE_MS {
+        if !self.waiting.is_empty() && now_ms - self.spoken_at >= Self::MIN_INTERVAL_MS {
             self.spoken = self.waiting.drain(..).collect::<Vec<_>>().join(" ");
             self.spoken_at = now_ms;
         }

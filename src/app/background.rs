@@ -9,15 +9,15 @@ use wasm_bindgen_futures::spawn_local;
 use yew::html::Scope;
 use yew::prelude::Context;
 
-use crate::app::pace::Pace;
+use crate::app::detail_scheduler::DetailScheduler;
 use crate::app::painter::Painter;
-use crate::app::{App, Message, keyboard, projector, rehearsal};
-use crate::browser::frame::FrameLoop;
+use crate::app::{App, Message, keyboard, projector, warm_up};
+use crate::browser::frame_loop::FrameLoop;
 use crate::browser::page;
 use crate::browser::style_changes::StyleChanges;
 use crate::runs::autosave::Autosave;
 use crate::runs::files;
-use crate::state::frame_scheduler::{Due, FrameScheduler};
+use crate::state::frame_scheduler::{FrameScheduler, FrameTask};
 use crate::state::handles::Handles;
 use crate::state::pump::Pump;
 
@@ -52,19 +52,19 @@ fn start_frames(ctx: &Context<App>, handles: &Handles, styles: StyleChanges) -> 
     let (link, session) = (ctx.link().clone(), handles.session.clone());
     let painter = Painter::new(handles.clone(), styles).map(|it| Rc::new(RefCell::new(it)));
     if let Some(painter) = &painter {
-        spawn_local(rehearsal::rehearse(Rc::clone(painter)));
+        spawn_local(warm_up::warm_up(Rc::clone(painter)));
     }
     let mut scheduler = FrameScheduler::default();
-    let (mut pace, mut is_rendered) = (Pace::default(), false);
+    let (mut pace, mut is_rendered) = (DetailScheduler::default(), false);
     FrameLoop::start(move |now| {
         let is_playing = session.shown().is_playing();
         if let Some(painter) = &painter {
             painter.borrow_mut().frame(now, pace.frame(now, is_playing, is_rendered));
         }
         let message = match scheduler.frame(now, session.revision(), is_playing) {
-            Due::Feed => Some(Message::Feed),
-            Due::Refresh => Some(Message::Refresh),
-            Due::History => None,
+            FrameTask::Feed => Some(Message::Feed),
+            FrameTask::Refresh => Some(Message::Refresh),
+            FrameTask::History => None,
         };
         is_rendered = message.is_some();
         if let Some(message) = message {

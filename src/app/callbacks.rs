@@ -8,13 +8,13 @@ use yew::prelude::{Callback, Context};
 
 use crate::app::state::appearance::AppearanceMessage;
 use crate::app::{App, Message};
-use crate::class::ClassAsk;
+use crate::class::ClassIntent;
 use crate::runs::files;
-use crate::stage::data::StageCallbacks;
-use crate::state::ask::Ask;
+use crate::stage::props::StageCallbacks;
+use crate::state::guide_request::GuideRequest;
 use crate::state::homework::Homework;
 use crate::state::keys::Shortcut;
-use crate::state::page::middle::{MiddleMessage, Opened, ViewMode};
+use crate::state::page::middle::{MiddleMessage, Popup, ViewMode};
 use crate::state::page::panels::{Dialog, PanelMessage, Sheet, Tab};
 use crate::state::page::timeline::TimelineMessage;
 use crate::state::screen::Mode;
@@ -35,8 +35,8 @@ const DIALOGS: [Dialog; 9] = [
 
 /// One callback for each user action.
 pub(super) struct Callbacks {
-    pub(super) ask: Callback<Ask>,
-    pub(super) ask_class: Callback<ClassAsk>,
+    pub(super) ask: Callback<GuideRequest>,
+    pub(super) ask_class: Callback<ClassIntent>,
     pub(super) begun: Callback<()>,
     /// Closes the dialog that is open.
     pub(super) close: Callback<()>,
@@ -92,7 +92,7 @@ impl Callbacks {
             }),
             inspect: inspect.clone(),
             key: link.callback(Message::Key),
-            messages: link.callback(move |()| open(Some(Opened::Messages))),
+            messages: link.callback(move |()| open(Some(Popup::Messages))),
             mode: link.callback(|mode| Message::Appearance(AppearanceMessage::Mode(mode))),
             new: dialog(Dialog::New),
             on_stage: StageCallbacks {

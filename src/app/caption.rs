@@ -9,8 +9,8 @@ use kvorum_render::format::sentences::brief;
 use yew::prelude::{Html, html};
 
 use crate::app::App;
-use crate::course::guide::Shown;
-use crate::panels::invitations::{Deed, Invitations};
+use crate::course::guide::GuideContent;
+use crate::panels::suggestions::{SuggestedAction, Suggestions};
 use crate::state::screen::Mode;
 use crate::widgets::request_trace::RequestTrace;
 use crate::widgets::text::marked_text::text_with_marks;
@@ -25,7 +25,7 @@ impl App {
         }
         let words = brief(&self.handles.names.in_words(self.narrator.caption()));
         let request_trace = view.request_traces.first().filter(|_| screen.projector);
-        let is_tour = matches!(self.guide.shown(), Some(Shown::Tour(_)));
+        let is_tour = matches!(self.guide.shown(), Some(GuideContent::Tour(_)));
         let invites =
             is_tour || !screen.projector && matches!(screen.mode, Mode::Watch | Mode::Code);
         html! {
@@ -43,21 +43,26 @@ impl App {
 
     fn invitations(&self) -> Html {
         let offered = match self.guide.shown() {
-            Some(Shown::Tour(tour)) => match tour.act().1 {
+            Some(GuideContent::Tour(tour)) => match tour.act().1 {
                 _ if !tour.is_asking() => Vec::new(),
-                2 => vec![Deed::Write],
-                3 => vec![Deed::Kill],
-                4 => vec![Deed::Cut],
+                2 => vec![SuggestedAction::Write],
+                3 => vec![SuggestedAction::Kill],
+                4 => vec![SuggestedAction::Cut],
                 _ => Vec::new(),
             },
-            _ if self.handles.session.is_live() => possible_deeds(&*self.handles.session.shown()),
-            _ => vec![Deed::Write, Deed::Kill, Deed::Cut, Deed::Begin],
+            _ if self.handles.session.is_live() => possible_actions(&*self.handles.session.shown()),
+            _ => vec![
+                SuggestedAction::Write,
+                SuggestedAction::Kill,
+                SuggestedAction::Cut,
+                SuggestedAction::Begin,
+            ],
         };
         let is_down = |node: &&Rc<NodeView>| node.status == Status::Down;
         let down: Vec<NodeId> =
             self.snapshot.nodes.iter().filter(is_down).map(|node| node.id).collect();
         html! {
-            <Invitations session={self.handles.session.clone()} leader={self.snapshot.leader()} nodes={self.snapshot.node_ids()}
+            <Suggestions session={self.handles.session.clone()} leader={self.snapshot.leader()} nodes={self.snapshot.node_ids()}
                 {down} {offered} is_cut={!self.snapshot.view.cuts.is_empty()} on_note={self.callbacks.say.clone()} />
         }
     }
@@ -65,11 +70,15 @@ impl App {
 
 /// The suggested actions that a real cluster supports. Without roles it has no leader to kill.
 #[inline(never)]
-fn possible_deeds(shown: &dyn ViewSource) -> Vec<Deed> {
-    let all = [(Deed::Write, "set"), (Deed::Kill, "kill"), (Deed::Cut, "partition")];
-    let is_possible = |(deed, word): &(Deed, &str)| {
+fn possible_actions(shown: &dyn ViewSource) -> Vec<SuggestedAction> {
+    let all = [
+        (SuggestedAction::Write, "set"),
+        (SuggestedAction::Kill, "kill"),
+        (SuggestedAction::Cut, "partition"),
+    ];
+    let is_possible = |(deed, word): &(SuggestedAction, &str)| {
         shown.permission().is_none_or(|permission| permission.allows_line(word))
-            && (*deed != Deed::Kill || shown.parts().has(Part::Role))
+            && (*deed != SuggestedAction::Kill || shown.parts().has(Part::Role))
     };
     all.into_iter().filter(is_possible).map(|(deed, _)| deed).collect()
 }

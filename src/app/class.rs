@@ -9,75 +9,77 @@ use crate::app::App;
 use crate::app::state::appearance::AppearanceMessage;
 use crate::browser::page;
 use crate::class::bar::{ClassBar, HostQuestion};
-use crate::class::looking::Look;
+use crate::class::host_focus::HostFocus;
 use crate::class::panel::ClassPanel;
-use crate::class::{ClassAsk, ClassNews};
+use crate::class::{ClassEvent, ClassIntent};
 use crate::course::bar::GuideBar;
 use crate::course::guide;
-use crate::course::guide::Shown;
-use crate::state::ask::Ask;
+use crate::course::guide::GuideContent;
+use crate::state::guide_request::GuideRequest;
 use crate::state::keys::Shortcut;
 use crate::state::notice::Notice;
-use crate::state::page::middle::{MiddleMessage, Opened};
+use crate::state::page::middle::{MiddleMessage, Popup};
 use crate::state::page::panels::{Dialog, PanelMessage};
 use crate::state::screen::Mode;
 
 /// A narrower page has no room for the panels that the host may have open.
-const WIDE: f64 = 900.0;
+const MIN_WIDTH_FOR_PANELS: f64 = 900.0;
 
 impl App {
-    pub(super) fn hear_class(&mut self, news: ClassNews) {
+    pub(super) fn on_class_event(&mut self, news: ClassEvent) {
         match news {
-            ClassNews::Changed => self.handles.names.set(self.in_class.names()),
+            ClassEvent::Changed => self.handles.names.set(self.in_class.names()),
             // A phone has no room for both the question and the request form.
-            ClassNews::Asked
-                if page::width() < WIDE && self.middle.opened() == Some(Opened::Request) =>
+            ClassEvent::Asked
+                if page::width() < MIN_WIDTH_FOR_PANELS
+                    && self.middle.opened() == Some(Popup::Request) =>
             {
                 self.update_middle(MiddleMessage::Open(None));
             }
-            ClassNews::Asked => {}
-            ClassNews::Look(look) if self.in_class.follows() => self.look_there(*look),
-            ClassNews::Look(_) => {}
+            ClassEvent::Asked => {}
+            ClassEvent::Look(look) if self.in_class.follows() => self.follow_host(*look),
+            ClassEvent::Look(_) => {}
         }
     }
 
-    pub(super) fn ask_class(&mut self, ask: &ClassAsk) {
+    pub(super) fn ask_class(&mut self, ask: &ClassIntent) {
         match ask {
-            ClassAsk::Request => self.show_request(),
-            ask => self.in_class.obey(ask),
+            ClassIntent::Request => self.show_request(),
+            ask => self.in_class.handle(ask),
         }
     }
 
     /// Handles a request to the guide on a page that mirrors the host's cluster, where lessons can't start.
-    pub(super) fn ask_as_participant(&mut self, ask: &Ask) {
+    pub(super) fn ask_as_participant(&mut self, ask: &GuideRequest) {
         match ask {
-            Ask::Answer(Some(choice)) => {
+            GuideRequest::Answer(Some(choice)) => {
                 let put = self.in_class.participant().and_then(|view| view.class.question.clone());
                 let choice = u8::try_from(*choice).ok();
                 let is_one =
                     |choice: &u8| put.is_some_and(|put| usize::from(*choice) < put.choices.len());
                 choice.filter(is_one).into_iter().for_each(|choice| {
-                    self.in_class.obey(&ClassAsk::Answer(choice));
+                    self.in_class.handle(&ClassIntent::Answer(choice));
                 });
             }
-            Ask::Tour
-            | Ask::Build(_)
-            | Ask::Begin(_)
-            | Ask::TakeUp(..)
-            | Ask::Try(_)
-            | Ask::Take(..) => {
+            GuideRequest::Tour
+            | GuideRequest::Build(_)
+            | GuideRequest::Begin(_)
+            | GuideRequest::TakeUp(..)
+            | GuideRequest::Try(_)
+            | GuideRequest::Take(..) => {
                 let why = sentence(&Problem::IsMirror.to_string());
-                self.handles.session.tell(Notice::problem(why));
+                self.handles.session.show_notice(Notice::problem(why));
             }
             _ => {}
         }
     }
 
     /// Switches to the host's view, without moving the focus.
-    fn look_there(&mut self, look: Look) {
-        self.in_class.host_is_at(&look);
-        let Look { mode, view_mode, tab, inspected, pointed, .. } = look;
-        let has_panels = page::width() >= WIDE && !self.appearance.screen().projector;
+    fn follow_host(&mut self, look: HostFocus) {
+        self.in_class.set_host_focus(&look);
+        let HostFocus { mode, view_mode, tab, inspected, pointed, .. } = look;
+        let has_panels =
+            page::width() >= MIN_WIDTH_FOR_PANELS && !self.appearance.screen().projector;
         let studies = mode == Mode::Study && has_panels;
         let mode = if studies { Mode::Study } else { Mode::Lesson };
         self.appearance.update(AppearanceMessage::Mode(mode));
@@ -92,20 +94,20 @@ impl App {
     }
 
     /// The view and the cards that are open on this page, for its followers.
-    pub(super) fn look(&self) -> Look {
+    pub(super) fn look(&self) -> HostFocus {
         let shown = self.guide.shown();
         let opened = match self.middle.opened() {
-            Some(Opened::Menu(node) | Opened::Links(node)) => vec![node],
-            Some(Opened::Link(a, b)) => vec![a, b],
-            Some(Opened::Request | Opened::Messages | Opened::Message(_)) | None => Vec::new(),
+            Some(Popup::Menu(node) | Popup::Links(node)) => vec![node],
+            Some(Popup::Link(a, b)) => vec![a, b],
+            Some(Popup::Request | Popup::Messages | Popup::Message(_)) | None => Vec::new(),
         };
         let sentence = match shown {
-            Some(Shown::Lesson(caption)) => for_all(&caption.sentence),
-            Some(Shown::Challenge(view, ..)) => for_all(&view.challenge.task),
+            Some(GuideContent::Lesson(caption)) => for_all(&caption.sentence),
+            Some(GuideContent::Challenge(view, ..)) => for_all(&view.challenge.task),
             _ if !self.appearance.screen().has_caption() => String::new(),
             _ => self.handles.names.in_words(self.narrator.caption()).into_owned(),
         };
-        Look {
+        HostFocus {
             // Followers have no editor.
             mode: Some(self.appearance.screen().mode)
                 .filter(|it| *it != Mode::Code)
@@ -125,11 +127,11 @@ impl App {
     }
 
     /// Reveals the class's answers to the host's own question, if one is open. Returns whether it did.
-    pub(super) fn shows_answers_of_class(&self) -> bool {
-        let put = self.in_class.led().and_then(|led| led.class.question.clone());
+    pub(super) fn reveal_class_answers(&self) -> bool {
+        let put = self.in_class.hosted().and_then(|led| led.class.question.clone());
         let is_due = put.is_some_and(|put| !put.is_of_lesson && put.tally.is_none());
         if is_due {
-            self.in_class.obey(&ClassAsk::Command(Command::Reveal));
+            self.in_class.handle(&ClassIntent::Command(Command::Reveal));
         }
         is_due
     }
@@ -145,7 +147,7 @@ impl App {
                 html! { <ClassBar {view} {on_ask} /> }
             };
         }
-        let led = self.in_class.led().filter(|class| class.class.question.is_some());
+        let led = self.in_class.hosted().filter(|class| class.class.question.is_some());
         match (led, shown) {
             (Some(class), None) => html! { <HostQuestion {class} {on_ask} /> },
             (led, _) => html! {
@@ -156,7 +158,7 @@ impl App {
 
     /// The host's button, with the number of participants who are present or have answered.
     pub(super) fn class_button(&self) -> Html {
-        let Some(class) = self.in_class.led() else { return html! { <span hidden=true /> } };
+        let Some(class) = self.in_class.hosted() else { return html! { <span hidden=true /> } };
         let (here, answered) = class.counts();
         let is_open =
             class.class.question.as_ref().is_some_and(|question| question.tally.is_none());
@@ -171,7 +173,7 @@ impl App {
     pub(super) fn class_panel(&self) -> Html {
         let is_open = self.panels.is_open(Dialog::Class);
         html! {
-            <ClassPanel {is_open} session={self.handles.session.clone()} class={self.in_class.led()} on_ask={self.callbacks.ask_class.clone()} on_close={self.callbacks.closed(Dialog::Class)} />
+            <ClassPanel {is_open} session={self.handles.session.clone()} class={self.in_class.hosted()} on_ask={self.callbacks.ask_class.clone()} on_close={self.callbacks.closed(Dialog::Class)} />
         }
     }
 

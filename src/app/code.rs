@@ -11,16 +11,16 @@ use yew::prelude::{Callback, Html, html};
 use crate::app::App;
 use crate::app::state::appearance::AppearanceMessage;
 use crate::browser::page;
-use crate::code::consent::Consent;
-use crate::code::panel::Code;
-use crate::state::ask::Ask;
+use crate::code::consent::ConsentDialog;
+use crate::code::panel::CodePanel;
+use crate::state::guide_request::GuideRequest;
 use crate::state::keys::Shortcut;
 use crate::state::notice::Notice;
-use crate::state::page::stage;
+use crate::state::page::saved_exercise;
 use crate::state::screen::Mode;
 
 /// How long the cards of the nodes that a program change affected stay marked.
-const MARKED: Duration = Duration::from_millis(300);
+const MARK_DURATION: Duration = Duration::from_millis(300);
 
 impl App {
     /// Whether the page shows the user's own simulated cluster, outside of a lesson and not embedded.
@@ -40,15 +40,15 @@ impl App {
         }
         self.handles.session.take_dropped_program();
         let why = "Programs run on your own simulated cluster, outside of a lesson.";
-        self.handles.session.tell(Notice::refusal(why));
+        self.handles.session.show_notice(Notice::refusal(why));
     }
 
     /// Opens an exercise of *Build it*, leaving any lesson. `None` leaves the exercise.
     pub(super) fn build(&mut self, id: Option<&'static str>) {
         self.stage = id.map(Into::into);
-        stage::keep(id);
+        saved_exercise::keep(id);
         if id.is_some() {
-            self.guide.obey(&Ask::Leave);
+            self.guide.handle(&GuideRequest::Leave);
             self.appearance.end_lesson();
             self.open_code();
         }
@@ -59,7 +59,7 @@ impl App {
     #[inline(never)]
     pub(super) fn refute(&mut self, weakness: &Weakness) {
         self.build(None);
-        self.guide.obey(&Ask::Leave);
+        self.guide.handle(&GuideRequest::Leave);
         self.appearance.end_lesson();
         let source = Source::new(Example::program(weakness.example).unwrap_or_default());
         let program = Program { nodes: Vec::new(), source };
@@ -68,9 +68,9 @@ impl App {
         if let Err(why) =
             session.apply(restart).and_then(|()| session.apply(Input::Program(program.clone())))
         {
-            return session.tell(Notice::problem(why));
+            return session.show_notice(Notice::problem(why));
         }
-        self.begun();
+        self.reset_for_new_cluster();
         self.open_code();
         if self.can_code() {
             self.pool.begin_for_program(&program, &weakness.search());
@@ -81,7 +81,7 @@ impl App {
     #[inline(never)]
     pub(super) fn code(&self) -> Html {
         html! {
-            <Code session={self.handles.session.clone()} pool={self.pool.clone()} is_shown={self.shows_code()}
+            <CodePanel session={self.handles.session.clone()} pool={self.pool.clone()} is_shown={self.shows_code()}
                 follows={self.appearance.screen().projector} on_key={self.callbacks.key.clone()} stage={self.stage.clone()}
                 progress={self.guide.progress().clone()} solutions={self.guide.solutions().clone()} on_ask={self.callbacks.ask.clone()} />
         }
@@ -93,14 +93,15 @@ impl App {
             true => self.callbacks.key.reform(|()| Shortcut::Code),
             false => Callback::noop(),
         };
-        html! { <Consent session={self.handles.session.clone()} {on_run} /> }
+        html! { <ConsentDialog session={self.handles.session.clone()} {on_run} /> }
     }
 
-    /// The nodes that a program change affected, if it happened within `MARKED`.
+    /// The nodes that a program change affected, if it happened within `MARK_DURATION`.
     pub(super) fn changed_nodes(&self) -> Option<Vec<NodeId>> {
         let playground = self.handles.session.look();
-        let change =
-            playground.change().filter(|it| (it.at..it.at + MARKED).contains(&playground.now()))?;
+        let change = playground
+            .change()
+            .filter(|it| (it.at..it.at + MARK_DURATION).contains(&playground.now()))?;
         Some(change.nodes.iter().map(|(node, _)| *node).collect())
     }
 }

@@ -31,7 +31,7 @@ const PENALTY: u32 = 60;
 
 /// Tracks how well the device keeps up.
 #[derive(Debug, Default)]
-pub(crate) struct Pace {
+pub(crate) struct DetailScheduler {
     last_ms: f64,
     /// The number of punctual frames that are still needed to make up for the late ones.
     debt: u32,
@@ -39,7 +39,7 @@ pub(crate) struct Pace {
     takes_turns: bool,
 }
 
-impl Pace {
+impl DetailScheduler {
     /// The details to draw in the frame at `now_ms`. A frame that follows a render is busy enough and gets none.
     pub(crate) fn frame(
         &mut self,
@@ -71,7 +71,7 @@ mod tests {
     use super::*;
 
     /// Plays frames, and returns the details drawn within the last seven and those drawn after each of the seven.
-    fn play(pace: &mut Pace, frames: usize, gap_ms: f64) -> (Vec<Detail>, Vec<Detail>) {
+    fn play(pace: &mut DetailScheduler, frames: usize, gap_ms: f64) -> (Vec<Detail>, Vec<Detail>) {
         let frame = |_| (pace.frame(pace.last_ms + gap_ms, true, false), pace.after_frame());
         let (within, after): (Vec<_>, Vec<_>) = (0..frames).map(frame).unzip();
         (within[frames - 7..].concat(), after[frames - 7..].iter().flatten().copied().collect())
@@ -79,7 +79,7 @@ mod tests {
 
     #[test]
     fn details_take_turns_between_frames_only_while_frames_are_missed() {
-        let (mut pace, at_once) = (Pace::default(), (ALL.repeat(7), Vec::new()));
+        let (mut pace, at_once) = (DetailScheduler::default(), (ALL.repeat(7), Vec::new()));
         pace.frame(500.0, true, false);
         assert_eq!(play(&mut pace, 7, 16.7), at_once, "one late frame changes nothing");
         let (within, after) = play(&mut pace, 1_000, 33.3);
@@ -90,7 +90,7 @@ mod tests {
 
     #[test]
     fn a_pause_shows_every_detail_on_a_slow_device() {
-        let mut pace = Pace::default();
+        let mut pace = DetailScheduler::default();
         play(&mut pace, 10, 50.0);
         assert_eq!(pace.frame(550.0, false, true), []);
         assert_eq!(pace.frame(600.0, false, false), ALL);

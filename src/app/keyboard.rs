@@ -13,7 +13,7 @@ use crate::state::handles::Keys;
 use crate::state::keys::Focus;
 
 /// Selects the guide if keys may advance or leave it. Challenges are excluded, so that a stray key can't end one.
-const LEFT_BY_KEY: &str = ".guide:not([hidden], [data-kind=challenge])";
+const KEYBOARD_GUIDE_SELECTOR: &str = ".guide:not([hidden], [data-kind=challenge])";
 
 /// Turns keys into messages to the root component, until the listeners are dropped.
 pub(super) fn listen(ctx: &Context<App>, keys: &Keys) -> Vec<EventListener> {
@@ -67,13 +67,13 @@ fn listen_down(ctx: &Context<App>, keys: Keys) -> Option<EventListener> {
         } else if let Some(shortcut) = shortcut {
             event.prevent_default();
             link.send_message(Message::Key(shortcut));
-        } else if let Some(ask) =
-            guide::key(&event.key(), focus).filter(|_| !modified && page::has(LEFT_BY_KEY))
+        } else if let Some(ask) = guide::key(&event.key(), focus)
+            .filter(|_| !modified && page::has(KEYBOARD_GUIDE_SELECTOR))
         {
             event.prevent_default();
             link.send_message(Message::Guide(ask));
         } else if event.key() == "Escape" && !modified {
-            if focus == Focus::Text && !sheets::is_any_seen() {
+            if focus == Focus::Text && !sheets::covers_stage() {
                 // Leave the text field, so that shortcuts work again.
                 page::focus(".stage");
             } else {

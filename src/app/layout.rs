@@ -9,15 +9,15 @@ use yew::prelude::{Html, html};
 use crate::app::{App, projector};
 use crate::browser::offline;
 use crate::class::panel::ClassButton;
-use crate::course::comparison::Comparison;
-use crate::course::contents::Contents;
+use crate::course::comparison::ProtocolComparison;
+use crate::course::contents::CourseContents;
 use crate::course::guide;
-use crate::course::guide::Shown;
+use crate::course::guide::GuideContent;
 use crate::course::homework::{HomeworkDialogs, HomeworkMenu};
 use crate::observed::ObservedButtons;
-use crate::panels::commands::Commands;
+use crate::panels::commands::CommandPalette;
 use crate::panels::controls::Controls;
-use crate::panels::dialogs::{Help, NewCluster};
+use crate::panels::dialogs::{HelpDialog, NewCluster};
 use crate::panels::header::Header;
 use crate::panels::modes::{Drawers, ModeChoice};
 use crate::panels::notices::Notices;
@@ -25,16 +25,16 @@ use crate::panels::request::Request;
 use crate::panels::settings::Settings;
 use crate::panels::sheets::SheetButtons;
 use crate::panels::tabs::Tabs;
-use crate::runs::dialog::Runs;
+use crate::runs::dialog::RunsDialog;
 use crate::runs::share::Share;
 use crate::runs::share_trace::ShareTrace;
 use crate::state::keys::Shortcut;
 use crate::state::notice::{Notice, Offer};
 use crate::state::page::panels::{Dialog, Sheet, Tab};
 use crate::timeline::transport::Transport;
-use crate::views::frame::ViewModes;
+use crate::views::switcher::ViewModes;
 use crate::widgets::note::note;
-use crate::widgets::text::word::WordLines;
+use crate::widgets::text::glossary_term::GlossaryPopovers;
 
 impl App {
     pub(super) fn page(&self) -> Html {
@@ -43,26 +43,26 @@ impl App {
         let follows = self.in_class.follows();
         html! {
             <div class="page" data-sheet={self.panels.sheet().map(|_| "open")} data-projector={screen.projector.then_some("")}
-                data-mode={screen.mode_of_styles()} data-code={(self.has_code && self.shows_code()).then_some("")} data-view={self.middle.view_mode().is_stage().then_some("stage")} data-embed={screen.embed.clone()} data-guided={shown.map(Shown::kind).or(follows.then_some("class"))} data-tour={guide::act(shown)} data-follows={follows.then_some("")} data-observed={self.observed_key()}>
+                data-mode={screen.mode_of_styles()} data-code={(self.has_code && self.shows_code()).then_some("")} data-view={self.middle.view_mode().is_stage().then_some("stage")} data-embed={screen.embed.clone()} data-guided={shown.map(GuideContent::kind).or(follows.then_some("class"))} data-tour={guide::act(shown)} data-follows={follows.then_some("")} data-observed={self.observed_key()}>
                 { self.header() }
-                { if self.shows_panels() { self.controls() } else { self.awaited_controls() } }
+                { if self.shows_panels() { self.controls() } else { self.controls_placeholder() } }
                 if self.has_code { { self.code() } } else { <div hidden=true /> }
                 { self.bar() }
                 <ViewModes observed={self.handles.session.observed()} view_mode={self.middle.view_mode()} on_view_mode={callbacks.view_mode.clone()} />
                 { self.middle() }
                 { note(&self.handles.session, self.middle.note()) }
-                { if self.shows_panels() { self.side() } else { self.awaited_side() } }
+                { if self.shows_panels() { self.side() } else { self.side_placeholder() } }
                 <Drawers mode={screen.mode} on_mode={callbacks.mode.clone()} on_sheet={callbacks.show_sheet.clone()} />
                 <SheetButtons open={self.panels.sheet()} on_sheet={callbacks.sheet.clone()} mode={screen.mode} {with_lesson} on_mode={callbacks.mode.clone()} />
                 { self.caption() }
-                { projector::way_out(screen, shown.and_then(Shown::guided)) }
+                { projector::full_page_link(screen, shown.and_then(GuideContent::guided)) }
                 { projector::spotlight(screen) }
                 { self.transport() }
                 <Notices session={self.handles.session.clone()} notice={self.notice()} progress={self.snapshot.view.progress.filter(|_| !self.handles.session.asks_for_consent())} script={self.snapshot.view.script} is_waiting={self.handles.session.is_waiting() || self.shows_code() && !self.has_code} on_save={callbacks.save.clone()} on_key={callbacks.key.clone()} />
                 <p class="hidden" role="status" aria-live="polite">{ self.narrator.spoken() }</p>
-                { if self.shows_panels() { self.dialogs() } else { self.awaited_dialog() } }
+                { if self.shows_panels() { self.dialogs() } else { self.dialog_placeholder() } }
                 if self.handles.session.asks_for_consent() { { self.code_consent() } } else { <div hidden=true /> }
-                <WordLines />
+                <GlossaryPopovers />
             </div>
         }
     }
@@ -84,8 +84,10 @@ impl App {
 
     /// Whether a lesson, a challenge, the tour or a class is active, or others are watching the page.
     fn is_occupied(&self) -> bool {
-        let is_guided =
-            !matches!(self.guide.shown(), None | Some(Shown::Offer | Shown::AfterLesson(..)));
+        let is_guided = !matches!(
+            self.guide.shown(),
+            None | Some(GuideContent::Offer | GuideContent::AfterLesson(..))
+        );
         let in_class = self.in_class.is_watched() || self.in_class.participant().is_some();
         is_guided || in_class || self.appearance.screen().projector
     }
@@ -178,10 +180,10 @@ impl App {
         let is_open = self.panels.is_open(Dialog::Lessons);
         let progress = if is_open { self.guide.progress().get() } else { Progress::default() };
         html! {
-            <Contents {is_open} {progress} on_ask={self.callbacks.ask.clone()} on_close={self.callbacks.closed(Dialog::Lessons)}>
+            <CourseContents {is_open} {progress} on_ask={self.callbacks.ask.clone()} on_close={self.callbacks.closed(Dialog::Lessons)}>
                 <HomeworkMenu on_key={self.callbacks.key.clone()} />
                 <ClassButton on_key={self.callbacks.key.clone()} />
-            </Contents>
+            </CourseContents>
         }
     }
 
@@ -193,10 +195,10 @@ impl App {
         html! {
             <>
                 { self.contents() }
-                <Comparison is_open={is_open(Dialog::Protocols)} session={self.handles.session.clone()} on_ask={callbacks.ask.clone()}
+                <ProtocolComparison is_open={is_open(Dialog::Protocols)} session={self.handles.session.clone()} on_ask={callbacks.ask.clone()}
                     on_begun={callbacks.begun.clone()} on_close={callbacks.closed(Dialog::Protocols)} />
                 { self.class_panel() }
-                <Help is_open={is_open(Dialog::Help)} on_close={callbacks.closed(Dialog::Help)} keys={self.handles.keys.clone()} on_ask={callbacks.ask.clone()} on_key={callbacks.key.clone()} />
+                <HelpDialog is_open={is_open(Dialog::Help)} on_close={callbacks.closed(Dialog::Help)} keys={self.handles.keys.clone()} on_ask={callbacks.ask.clone()} on_key={callbacks.key.clone()} />
                 <Settings is_open={is_open(Dialog::Settings)} keys={self.handles.keys.clone()} on_change={callbacks.preferred.clone()} on_close={callbacks.closed(Dialog::Settings)} />
                 if self.handles.session.observed().is_some() {
                     <ShareTrace is_open={is_open(Dialog::Share)} handles={self.handles.clone()} on_close={callbacks.closed(Dialog::Share)} />
@@ -205,9 +207,9 @@ impl App {
                         mode={self.appearance.chosen_mode()} on_close={callbacks.closed(Dialog::Share)} />
                 }
                 if let Some(autosave) = self.kept_run.autosave() {
-                    <Runs is_open={is_open(Dialog::Runs)} handles={self.handles.clone()} autosave={autosave.clone()} on_close={callbacks.closed(Dialog::Runs)} />
+                    <RunsDialog is_open={is_open(Dialog::Runs)} handles={self.handles.clone()} autosave={autosave.clone()} on_close={callbacks.closed(Dialog::Runs)} />
                 }
-                <Commands is_open={commands} session={self.handles.session.clone()} keys={self.handles.keys.clone()} {nodes}
+                <CommandPalette is_open={commands} session={self.handles.session.clone()} keys={self.handles.keys.clone()} {nodes}
                     on_key={callbacks.key.clone()} on_close={callbacks.closed(Dialog::Commands)} />
                 <HomeworkDialogs open={self.panels.homework()} session={self.handles.session.clone()} progress={self.guide.progress().clone()} solutions={self.guide.solutions().clone()}
                     on_key={callbacks.key.clone()} on_ask={callbacks.ask.clone()} on_closed={callbacks.homework_closed.clone()} />

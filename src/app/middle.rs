@@ -4,29 +4,29 @@ use yew::prelude::{Html, html};
 
 use crate::app::App;
 use crate::app::state::snapshot::Snapshot;
-use crate::browser::{later, page};
+use crate::browser::{deferred, page};
 use crate::course::guide;
 use crate::search::laboratory::Laboratory;
 use crate::stage::area::Stage;
-use crate::stage::data::{Marked, Overlay, StageView};
+use crate::stage::props::{MarkedNodes, Overlay, StageView};
 use crate::stage::split_view::split_view;
 use crate::state::notice::Notice;
-use crate::state::page::middle::{MiddleMessage, Opened, ViewMode};
-use crate::views::charts::Diagrams;
+use crate::state::page::middle::{MiddleMessage, Popup, ViewMode};
+use crate::views::charts::ChartsView;
 use crate::views::clients::Clients;
 use crate::views::difference::Differences;
-use crate::views::frame;
 use crate::views::matrix::Matrix;
-use crate::views::spacetime::Diagram;
-use crate::widgets::awaited::awaited;
+use crate::views::spacetime::SpacetimeView;
+use crate::views::switcher;
+use crate::widgets::placeholder::placeholder;
 
 impl App {
     pub(super) fn middle(&self) -> Html {
         match self.middle.view_mode() {
             // Handled outside of `any_view`, so that the browser compiles the other views only when one is shown.
             ViewMode::Stage => self.stage(),
-            _ if later::is_here() => self.any_view(),
-            _ => self.view_of(awaited()),
+            _ if deferred::is_loaded() => self.any_view(),
+            _ => self.view_of(placeholder()),
         }
     }
 
@@ -43,12 +43,12 @@ impl App {
             ViewMode::Matrix => {
                 self.view_of(html! { <Matrix nodes={self.snapshot.nodes.clone()} /> })
             }
-            ViewMode::Spacetime => self.view_of(html! { <Diagram {handles} {feed} /> }),
+            ViewMode::Spacetime => self.view_of(html! { <SpacetimeView {handles} {feed} /> }),
             ViewMode::Clients => self.view_of(html! { <Clients {handles} {feed} /> }),
             ViewMode::Charts => {
                 let span = self.handles.frame.span();
                 self.view_of(
-                    html! { <Diagrams {session} pointer={handles.pointer} {span} {feed} /> },
+                    html! { <ChartsView {session} pointer={handles.pointer} {span} {feed} /> },
                 )
             }
             ViewMode::Difference => {
@@ -62,7 +62,7 @@ impl App {
     }
 
     fn view_of(&self, body: Html) -> Html {
-        frame::view(self.middle.view_mode(), &self.handles, body)
+        switcher::view(self.middle.view_mode(), &self.handles, body)
     }
 
     fn stage(&self) -> Html {
@@ -71,9 +71,9 @@ impl App {
         let named = host_names
             .or_else(|| self.changed_nodes())
             .unwrap_or_else(|| guide::named(self.guide.shown()));
-        let marked = Marked { selected: self.panels.inspected(), named };
+        let marked = MarkedNodes { selected: self.panels.inspected(), named };
         let (opened, session) = (self.middle.opened(), &self.handles.session);
-        let lists_messages = opened.is_some_and(Opened::wants_a_pause);
+        let lists_messages = opened.is_some_and(Popup::wants_a_pause);
         // Two stages side by side have no room for large cards.
         let is_large =
             self.appearance.screen().shows_large_cards() && self.middle.view_mode().is_stage();
@@ -82,8 +82,8 @@ impl App {
         html! {
             <Stage session={session.clone()} frame={self.handles.frame.clone()} unmeasured={self.unmeasured} view={StageView::new(view, nodes)}
                 {marked} {overlay} large={is_large} callbacks={self.callbacks.on_stage.clone()}>
-                if opened == Some(Opened::Request) && !self.appearance.screen().has_request_panel() {
-                    { if later::is_here() { self.request(true) } else { awaited() } }
+                if opened == Some(Popup::Request) && !self.appearance.screen().has_request_panel() {
+                    { if deferred::is_loaded() { self.request(true) } else { placeholder() } }
                 }
             </Stage>
         }
@@ -97,14 +97,14 @@ impl App {
     }
 
     /// Opens the counterexample of the rule at this index of the table, with both branches side by side.
-    pub(super) fn begin_famous(&mut self, place: usize) {
-        match self.handles.session.begin_famous(place) {
+    pub(super) fn open_counterexample(&mut self, place: usize) {
+        match self.handles.session.open_counterexample(place) {
             Ok(()) => {
                 self.middle.update(MiddleMessage::View(ViewMode::SplitView));
-                self.begun();
+                self.reset_for_new_cluster();
                 page::focus_soon(".stage");
             }
-            Err(problem) => self.handles.session.tell(Notice::problem(problem)),
+            Err(problem) => self.handles.session.show_notice(Notice::problem(problem)),
         }
     }
 }

@@ -5,21 +5,21 @@
 //! others. This file routes each message to its part, and handles those that concern several parts.
 
 pub(crate) mod announcer;
-mod awaiting;
 mod background;
 mod callbacks;
 mod caption;
 mod class;
 mod code;
+mod deferred_loading;
+pub(crate) mod detail_scheduler;
 mod keyboard;
+mod layout;
 mod middle;
-mod obey;
-pub(crate) mod pace;
 pub(crate) mod painter;
-mod parts;
 pub(crate) mod projector;
-mod rehearsal;
+mod shortcuts;
 pub(crate) mod state;
+mod warm_up;
 
 use std::rc::Rc;
 
@@ -32,31 +32,31 @@ use yew::prelude::{Component, Context, ContextProvider, Html, Properties, html};
 use crate::app::background::Background;
 use crate::app::callbacks::Callbacks;
 use crate::app::state::appearance::{Appearance, AppearanceMessage};
+use crate::app::state::class_state::ClassState;
 use crate::app::state::focus::FocusKeeper;
-use crate::app::state::in_class::InClass;
-use crate::app::state::kept_run::KeptRun;
 use crate::app::state::narrator::Narrator;
+use crate::app::state::saved_run::SavedRun;
 use crate::app::state::snapshot::Snapshot;
 use crate::app::state::sounds::Sounds;
-use crate::browser::page::Behind;
-use crate::browser::{later, offline, page};
-use crate::class::{ClassAsk, ClassNews, Part};
-use crate::course::guide::{Guide, Shown};
-use crate::observed::{Holding, Observer};
+use crate::browser::page::ServerKind;
+use crate::browser::{deferred, offline, page};
+use crate::class::{ClassEvent, ClassIntent, ClassRole};
+use crate::course::guide::{Guide, GuideContent};
+use crate::observed::{HeldMessages, Observer};
 use crate::runs::tab;
 use crate::search::worker_pool::WorkerPool;
-use crate::state::ask::Ask;
+use crate::state::guide_request::GuideRequest;
 use crate::state::handles::Handles;
 use crate::state::homework::Homework;
 use crate::state::keys::Shortcut;
 use crate::state::notice::Notice;
-use crate::state::page::middle::{Middle, MiddleMessage, Note, Opened, ViewMode};
+use crate::state::page::middle::{Middle, MiddleMessage, Note, Popup, ViewMode};
 use crate::state::page::panels::{Dialog, PanelMessage, Panels};
 use crate::state::page::timeline::{Timeline, TimelineMessage};
 use crate::state::playback::preferred_speed;
 use crate::state::screen::{Mode, Screen};
 use crate::state::session::Session;
-use crate::widgets::permit::Permitted;
+use crate::widgets::permit::PermissionContext;
 
 /// The messages of the root component.
 pub(crate) enum Message {
@@ -73,9 +73,9 @@ pub(crate) enum Message {
     Key(Shortcut),
     /// Escape was pressed: closes the topmost popup, sheet or notice.
     Close,
-    Guide(Ask),
-    AskClass(ClassAsk),
-    Class(ClassNews),
+    Guide(GuideRequest),
+    AskClass(ClassIntent),
+    Class(ClassEvent),
     /// Shows a hint in the caption below the stage.
     Say(String),
     /// Opens the counterexample of the rule at this index of the table.
@@ -109,9 +109,9 @@ pub(crate) struct App {
     sounds: Sounds,
     focus: FocusKeeper,
     guide: Guide,
-    kept_run: KeptRun,
+    kept_run: SavedRun,
     pool: WorkerPool,
-    in_class: InClass,
+    in_class: ClassState,
     /// The timer that shows the next caption.
     next_caption: Option<Timeout>,
     /// The title of the run, which is also the window's title.
@@ -119,7 +119,7 @@ pub(crate) struct App {
     /// The number of the last remark of the playground that was shown.
     remark: u64,
     /// The messages of a real cluster that are held so that the user can read them.
-    holding: Holding,
+    holding: HeldMessages,
     /// Observes the hub's real cluster, if it has one.
     _observer: Option<Observer>,
     /// Whether the panels were ever needed. From then on they are rendered.
@@ -141,18 +141,20 @@ impl Component for App {
         let beginning = page::beginning_here();
         let session = begin(beginning);
         session.on_change(ctx.link().callback(|()| Message::Changed));
-        session.on_file(ctx.link().callback(|file| Message::Guide(Ask::Take(Rc::new(file), 1))));
+        session.on_file(
+            ctx.link().callback(|file| Message::Guide(GuideRequest::Take(Rc::new(file), 1))),
+        );
         let handles = Handles::new(session.clone());
-        if page::behind() == Behind::Etcd {
+        if page::server_kind() == ServerKind::Etcd {
             // A real cluster is slower than a simulated one.
             handles.choices.change(|choices| choices.spacetime = Duration::from_secs(5));
         }
-        let (part, appearance) = (Part::here(), Appearance::here());
+        let (part, appearance) = (ClassRole::here(), Appearance::here());
         // Don't save a run that belongs to a class's host or to a real cluster.
-        let is_real = page::behind() == Behind::Etcd && page::trace_link().is_none();
-        let keeps = ctx.props().keeps && !matches!(part, Part::Participant(_)) && !is_real;
-        let kept_run = KeptRun::start(&session, keeps, appearance.is_embedded());
-        let offers_tour = kept_run.is_listed() && !page::is_asked_for();
+        let is_real = page::server_kind() == ServerKind::Etcd && page::trace_link().is_none();
+        let keeps = ctx.props().keeps && !matches!(part, ClassRole::Participant(_)) && !is_real;
+        let kept_run = SavedRun::start(&session, keeps, appearance.is_embedded());
+        let offers_tour = kept_run.is_listed() && !page::address_asks_for_content();
         let observer = is_real.then(|| Observer::start(&session));
         let guide = Guide::new(session.clone(), offers_tour, beginning.speed.is_some());
         let mut app = Self {
@@ -165,7 +167,7 @@ impl Component for App {
             sounds: Sounds::default(),
             focus: FocusKeeper::start(),
             pool: WorkerPool::new(session.clone()),
-            in_class: InClass::start(
+            in_class: ClassState::start(
                 part,
                 &handles,
                 &kept_run,
@@ -176,11 +178,11 @@ impl Component for App {
             next_caption: None,
             title: String::new(),
             remark: 0,
-            holding: Holding::default(),
+            holding: HeldMessages::default(),
             _observer: observer,
             has_panels: page::homework_link().is_some(),
             has_code: false,
-            stage: crate::state::page::stage::recall(),
+            stage: crate::state::page::saved_exercise::recall(),
             unmeasured: ctx.props().stage,
             background: Background::listen(ctx, &handles, kept_run.autosave()),
             appearance,
@@ -188,17 +190,17 @@ impl Component for App {
             handles,
         };
         let link = ctx.link().clone();
-        later::on_change(move || link.send_message(Message::Rest));
+        deferred::on_change(move || link.send_message(Message::Rest));
         if app.kept_run.is_listed() {
             let changed = ctx.link().callback(|()| Message::Refresh);
-            later::when_here(move || offline::begin(changed));
+            deferred::when_loaded(move || offline::begin(changed));
         }
         app.take_snapshot();
         app.pool.on_found(app.callbacks.stage.clone());
-        if later::is_here() {
-            app.guide.begin_what_is_due();
+        if deferred::is_loaded() {
+            app.guide.begin_on_load();
             app.take_snapshot();
-            app.load_the_rest();
+            app.load_deferred_if_needed();
         }
         if app.guide.has_lesson() {
             let asked = page::parameter("mode").as_deref().and_then(Mode::named);
@@ -208,7 +210,7 @@ impl Component for App {
     }
 
     fn update(&mut self, ctx: &Context<Self>, message: Message) -> bool {
-        let Some(message) = self.unless_awaited(ctx, message) else { return false };
+        let Some(message) = self.postpone_if_deferred(ctx, message) else { return false };
         let is_feed = matches!(message, Message::Feed);
         // `Changed` clears the note and follows the message that caused the change, so a remark must wait for it.
         let may_remark = matches!(message, Message::Changed | Message::Refresh);
@@ -217,7 +219,7 @@ impl Component for App {
         }
         match message {
             Message::Refresh => {}
-            Message::Rest => self.rest_has_changed(),
+            Message::Rest => self.on_deferred_change(),
             Message::Feed => self.feed(ctx),
             Message::Changed => {
                 // The note describes the last action. Several `Changed` messages may follow that action and must not
@@ -237,18 +239,18 @@ impl Component for App {
                 }
                 self.feed(ctx);
             }
-            Message::Begun => self.begun(),
-            Message::Key(shortcut) => self.obey_if_known(ctx, shortcut),
+            Message::Begun => self.reset_for_new_cluster(),
+            Message::Key(shortcut) => self.run_shortcut_if_supported(ctx, shortcut),
             Message::Close => self.close_top(),
             Message::Guide(ask) if self.in_class.follows() => self.ask_as_participant(&ask),
-            Message::Guide(Ask::Build(id)) => self.build(Some(id)),
-            Message::Guide(Ask::StopBuilding) => self.build(None),
-            Message::Guide(Ask::Refute(weakness)) => self.refute(weakness),
+            Message::Guide(GuideRequest::Build(id)) => self.build(Some(id)),
+            Message::Guide(GuideRequest::StopBuilding) => self.build(None),
+            Message::Guide(GuideRequest::Refute(weakness)) => self.refute(weakness),
             Message::Guide(ask) => self.ask_guide(&ask),
             Message::AskClass(ask) => self.ask_class(&ask),
-            Message::Class(news) => self.hear_class(news),
+            Message::Class(news) => self.on_class_event(news),
             Message::Say(text) => self.narrator.say_in_caption(text, page::now()),
-            Message::Famous(place) => self.begin_famous(place),
+            Message::Famous(place) => self.open_counterexample(place),
             Message::Panels(message) => self.update_panels(message),
             Message::Middle(message) => self.update_middle(message),
             Message::Timeline(message) => {
@@ -258,15 +260,15 @@ impl Component for App {
             Message::Appearance(message) => self.update_appearance(message),
         }
         if !is_feed {
-            self.load_the_rest();
+            self.load_deferred_if_needed();
             self.introduce_run();
             self.take_snapshot();
             self.show_caption(ctx);
             if may_remark {
-                self.tell_remark();
+                self.show_remark();
             }
             if self.in_class.is_watched() {
-                self.in_class.looks_at(self.look());
+                self.in_class.publish_focus(self.look());
             }
         }
         true
@@ -279,9 +281,9 @@ impl Component for App {
     }
 
     fn view(&self, _ctx: &Context<Self>) -> Html {
-        let permitted: Permitted = self.handles.session.shown().permission().cloned();
+        let permitted: PermissionContext = self.handles.session.shown().permission().cloned();
         html! {
-            <ContextProvider<Permitted> context={permitted}>{ self.page() }</ContextProvider<Permitted>>
+            <ContextProvider<PermissionContext> context={permitted}>{ self.page() }</ContextProvider<PermissionContext>>
         }
     }
 }
@@ -298,33 +300,34 @@ impl App {
         self.panels.update(message);
     }
 
-    fn ask_guide(&mut self, ask: &Ask) {
-        if *ask == Ask::Next && self.shows_answers_of_class() {
+    fn ask_guide(&mut self, ask: &GuideRequest) {
+        if *ask == GuideRequest::Next && self.reveal_class_answers() {
             return;
         }
         // A presenter's remote has only "next", so it also reveals the answer. The class has answered by then.
-        let asks = matches!(self.guide.shown(), Some(Shown::Lesson(caption)) if caption.asks());
-        let is_presented = self.in_class.led().is_some() || self.appearance.screen().projector;
-        let shows = *ask == Ask::Next && asks && is_presented;
-        let ask = if shows { &Ask::Answer(None) } else { ask };
-        if *ask == Ask::HandIn {
+        let asks =
+            matches!(self.guide.shown(), Some(GuideContent::Lesson(caption)) if caption.asks());
+        let is_presented = self.in_class.hosted().is_some() || self.appearance.screen().projector;
+        let shows = *ask == GuideRequest::Next && asks && is_presented;
+        let ask = if shows { &GuideRequest::Answer(None) } else { ask };
+        if *ask == GuideRequest::HandIn {
             self.update_panels(PanelMessage::OpenDialog(Dialog::Homework(Homework::Answer)));
         }
-        if *ask == Ask::CompareProtocols {
+        if *ask == GuideRequest::CompareProtocols {
             self.update_panels(PanelMessage::OpenDialog(Dialog::Protocols));
         }
-        if *ask == Ask::Tour {
+        if *ask == GuideRequest::Tour {
             // The tour uses the controls of the mode Watch.
             self.appearance.update(AppearanceMessage::Mode(Mode::Watch));
         }
-        if !self.guide.obey(ask) {
-            if *ask == Ask::PlayFreely {
+        if !self.guide.handle(ask) {
+            if *ask == GuideRequest::PlayFreely {
                 self.appearance.end_lesson();
                 self.appearance.update(AppearanceMessage::Mode(Mode::Play));
             }
             return;
         }
-        self.begun();
+        self.reset_for_new_cluster();
         self.guide.look();
         if self.guide.has_lesson() {
             self.appearance.begin_lesson(true);
@@ -336,14 +339,14 @@ impl App {
         if let MiddleMessage::View(view_mode) = message {
             let observed = self.handles.session.observed();
             if let Some(why) = observed.and_then(|it| view_mode.refuses(it.source, it.system)) {
-                return self.handles.session.tell(Notice::problem(why));
+                return self.handles.session.show_notice(Notice::problem(why));
             }
             if view_mode == ViewMode::SplitView {
                 self.handles.session.begin_twin();
             }
             self.handles.pointer.point(None);
         }
-        let opens = |opened: &Opened| opened.wants_a_pause();
+        let opens = |opened: &Popup| opened.wants_a_pause();
         let wants_a_pause =
             matches!(&message, MiddleMessage::Open(opened) if opened.as_ref().is_some_and(opens));
         let change = self.middle.update(message);
@@ -358,7 +361,7 @@ impl App {
     }
 
     /// Resets the UI state for a new cluster.
-    fn begun(&mut self) {
+    fn reset_for_new_cluster(&mut self) {
         self.panels.deselect();
         self.middle.forget_opened();
         self.narrator.reset();
@@ -370,7 +373,7 @@ impl App {
         let playground = self.handles.session.shown();
         self.narrator.listen(&*playground, &self.snapshot.view, page::now());
         drop(playground);
-        self.tell_caption(ctx);
+        self.update_caption(ctx);
     }
 
     /// Shows or hides the caption when the mode changes. The caption replaces a note that has no button.
@@ -380,12 +383,12 @@ impl App {
             if is_shown && self.middle.note().compare.is_none() {
                 self.middle.update(MiddleMessage::Note(Note::default()));
             }
-            self.tell_caption(ctx);
+            self.update_caption(ctx);
         }
     }
 
     /// Updates the caption, and sets a timer for its next sentence.
-    fn tell_caption(&mut self, ctx: &Context<Self>) {
+    fn update_caption(&mut self, ctx: &Context<Self>) {
         if !self.appearance.screen().has_caption() {
             self.next_caption = None;
             return self.narrator.hide_caption();
@@ -401,7 +404,7 @@ impl App {
 
     /// Shows the playground's remark on the user's last action: in the caption if there is one, else as a note over the
     /// stage. A remark that offers a branch to compare with is always a note.
-    fn tell_remark(&mut self) {
+    fn show_remark(&mut self) {
         let remark = self.handles.session.shown().remark().cloned();
         let number = remark.as_ref().map_or(0, |remark| remark.number);
         if std::mem::replace(&mut self.remark, number) == number {
@@ -424,7 +427,7 @@ impl App {
         let is_seen = self.handles.session.observed().is_none();
         let title = if is_seen { playground.introduction().title() } else { "" };
         if title != self.title {
-            page::name_window(title);
+            page::set_window_title(title);
             self.title = title.to_string();
         }
     }
@@ -443,7 +446,7 @@ impl App {
         } else if !follows && !self.guide.has_lesson() {
             self.appearance.end_lesson();
         }
-        self.has_code |= self.shows_code() && later::is_here();
+        self.has_code |= self.shows_code() && deferred::is_loaded();
         let clock = self.snapshot.view.clock;
         let span = self.timeline.span(clock.now, clock.end);
         let has_view = !self.middle.view_mode().is_stage();
@@ -458,16 +461,16 @@ impl App {
 }
 
 /// Whether the page starts by only showing a new cluster, which does not need the deferred module.
-pub(crate) fn begins_small() -> bool {
+pub(crate) fn starts_without_deferred() -> bool {
     let has = |name| page::has_parameter(&page::query(), name);
-    page::behind() == Behind::Nothing
-        && !page::is_asked_for()
+    page::server_kind() == ServerKind::Nothing
+        && !page::address_asks_for_content()
         && !["follow", "projector"].into_iter().any(has)
-        && !tab::keeps_a_run()
+        && !tab::has_saved_run()
         && Screen::here().mode == Mode::Watch
 }
 
-fn begin(beginning: page::Beginning) -> Session {
+fn begin(beginning: page::StartOptions) -> Session {
     let mut playground = Playground::new(beginning.nodes, beginning.seed);
     let speed = Input::Speed(beginning.speed.unwrap_or_else(preferred_speed));
     let pause = beginning.paused.then_some(Input::Pause);

@@ -11,19 +11,19 @@ use kvorum_render::format::clock::clock_text;
 use kvorum_render::geometry::span::Span;
 use web_sys::{Document, Node};
 
-use crate::app::pace::Detail;
+use crate::app::detail_scheduler::Detail;
 use crate::browser::preferences::wants_less_motion;
 use crate::browser::style_changes::StyleChanges;
-use crate::browser::{later, page};
+use crate::browser::{deferred, page};
 use crate::canvas::palette::{Palette, Probes};
-use crate::stage::renderer::{Brush, Interaction, OTHER, StageRenderer};
+use crate::stage::renderer::{DrawContext, Interaction, OTHER_STAGE_PREFIX, StageRenderer};
 use crate::state::handles::Handles;
 use crate::state::highlight::Marker;
-use crate::timeline::scrubber::Handle;
+use crate::timeline::scrubber::ScrubberThumb;
 use crate::timeline::strip;
 use crate::timeline::strip::Instants;
 use crate::views::charts::Veil;
-use crate::views::clients::Ruler;
+use crate::views::clients::OperationsRenderer;
 use crate::views::spacetime::SpaceTimeRenderer;
 
 /// The state that is kept from one frame to the next.
@@ -45,9 +45,9 @@ pub(crate) struct Painter {
     /// The motion of both stages in the last frame.
     motions: [Option<Rc<Motion>>; 2],
     strip: strip::Strip,
-    handle: Handle,
+    handle: ScrubberThumb,
     renderer: SpaceTimeRenderer,
-    ruler: Ruler,
+    ruler: OperationsRenderer,
     veil: Veil,
     marker: Marker,
 }
@@ -67,12 +67,12 @@ impl Painter {
             clock: None,
             shown_millis: None,
             stage: StageRenderer::new("stage-canvas", ""),
-            other: StageRenderer::new("other-canvas", OTHER),
+            other: StageRenderer::new("other-canvas", OTHER_STAGE_PREFIX),
             motions: [None, None],
             strip: strip::Strip::default(),
-            handle: Handle::default(),
+            handle: ScrubberThumb::default(),
             renderer: SpaceTimeRenderer::default(),
-            ruler: Ruler::default(),
+            ruler: OperationsRenderer::default(),
             veil: Veil::default(),
             marker: Marker::default(),
         })
@@ -93,7 +93,7 @@ impl Painter {
         let other =
             other.and_then(|layout| Some((layout, Rc::new(self.handles.session.other_motion()?))));
         // The canvases are measured before anything is written: a write before it would force a new layout.
-        let brush = Brush {
+        let brush = DrawContext {
             document: &self.document,
             palette: &self.palette,
             now_ms,
@@ -105,7 +105,7 @@ impl Painter {
             self.other.draw_messages(&brush, motion, layout, interaction);
         }
         self.motions = [Some(motion), other.map(|(_, motion)| motion)];
-        let has_view = self.handles.frame.look().has_view && later::is_here();
+        let has_view = self.handles.frame.look().has_view && deferred::is_loaded();
         if has_view {
             self.draw_views();
         }
@@ -117,10 +117,14 @@ impl Painter {
     }
 
     /// Warms up the drawing code with these messages, then draws the real ones before the browser paints.
-    pub(crate) fn rehearse(&mut self, motion: Motion) {
+    pub(crate) fn warm_up(&mut self, motion: Motion) {
         let (layout, now_ms) = (self.handles.frame.look().layout.clone(), page::now());
-        let brush =
-            Brush { document: &self.document, palette: &self.palette, now_ms, is_still: false };
+        let brush = DrawContext {
+            document: &self.document,
+            palette: &self.palette,
+            now_ms,
+            is_still: false,
+        };
         self.stage.draw_messages(&brush, &Rc::new(motion), &layout, Interaction::default());
         self.frame(now_ms, &[]);
     }
@@ -163,8 +167,8 @@ impl Painter {
         let Some(palette) = self.probes.as_ref().map(Probes::read) else { return };
         if *self.palette != palette {
             self.palette = Rc::new(palette);
-            self.stage.forget_colours();
-            self.other.forget_colours();
+            self.stage.forget_colors();
+            self.other.forget_colors();
         }
     }
 

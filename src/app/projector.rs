@@ -6,12 +6,12 @@ use web_sys::{HtmlElement, MouseEvent, UrlSearchParams};
 use yew::prelude::{Html, html};
 
 use crate::browser::page;
-use crate::course::guide::Guided;
+use crate::course::guide::CourseAddress;
 use crate::state::screen::Screen;
 
 /// The link from an embedded page to the full page. `guided` is the lesson with its current step, or the challenge,
 /// that the full page should open.
-pub(crate) fn way_out(screen: &Screen, guided: Option<Guided>) -> Html {
+pub(crate) fn full_page_link(screen: &Screen, guided: Option<CourseAddress>) -> Html {
     if screen.embed.is_none() {
         return html! { <span hidden=true /> };
     }

@@ -13,27 +13,27 @@ use crate::app::state::appearance::AppearanceMessage;
 use crate::app::{App, Message};
 use crate::browser::page;
 use crate::panels::{notices, sheets};
-use crate::state::ask::Ask;
+use crate::state::guide_request::GuideRequest;
 use crate::state::keys::Shortcut;
 use crate::state::notice::Notice;
-use crate::state::page::middle::{MiddleMessage, Opened, ViewMode};
+use crate::state::page::middle::{MiddleMessage, Popup, ViewMode};
 use crate::state::page::panels::{Dialog, PanelMessage, Sheet, Tab};
 use crate::state::page::timeline::TimelineMessage;
-use crate::state::playback::{change_speed, go_to};
+use crate::state::playback::{apply_or_notify, change_speed};
 
 impl App {
     /// Runs a command, or reports that it only works with a simulated cluster.
-    pub(super) fn obey_if_known(&mut self, ctx: &Context<Self>, shortcut: Shortcut) {
+    pub(super) fn run_shortcut_if_supported(&mut self, ctx: &Context<Self>, shortcut: Shortcut) {
         if self.handles.session.observed().is_none() || shortcut.is_for_observed() {
-            return self.obey(ctx, shortcut);
+            return self.run_shortcut(ctx, shortcut);
         }
         let why =
             "That only works with simulated clusters. “Save recording” keeps what you see here.";
-        self.handles.session.tell(Notice::problem(why));
+        self.handles.session.show_notice(Notice::problem(why));
     }
 
-    fn obey(&mut self, ctx: &Context<Self>, shortcut: Shortcut) {
-        let apply = |input| go_to(&self.handles.session, input);
+    fn run_shortcut(&mut self, ctx: &Context<Self>, shortcut: Shortcut) {
+        let apply = |input| apply_or_notify(&self.handles.session, input);
         let (playing, scale) =
             (self.handles.session.shown().is_playing(), self.handles.session.shown().time_scale());
         match shortcut {
@@ -49,7 +49,7 @@ impl App {
                 let next = self.handles.session.shown().next_node();
                 apply(Input::Act(Action::Add(next)));
             }
-            Shortcut::Messages => self.update_middle(MiddleMessage::Open(Some(Opened::Messages))),
+            Shortcut::Messages => self.update_middle(MiddleMessage::Open(Some(Popup::Messages))),
             Shortcut::Heal => apply(Input::Act(Action::Heal)),
             Shortcut::Key => self.show_request(),
             Shortcut::Console => self.go_to_tab(Tab::Console, "#console"),
@@ -84,8 +84,10 @@ impl App {
                 }
             }
             Shortcut::Pin => self.pin(),
-            Shortcut::Famous(place) => self.begin_famous(place),
-            Shortcut::Course(id) => ctx.link().send_message(Message::Guide(Ask::Begin(id))),
+            Shortcut::Famous(place) => self.open_counterexample(place),
+            Shortcut::Course(id) => {
+                ctx.link().send_message(Message::Guide(GuideRequest::Begin(id)))
+            }
             Shortcut::Lessons => self.update_panels(PanelMessage::OpenDialog(Dialog::Lessons)),
             Shortcut::Projector => self.appearance.update(AppearanceMessage::ToggleProjector),
             Shortcut::Mode => {
@@ -107,7 +109,7 @@ impl App {
     pub(super) fn update_appearance(&mut self, message: AppearanceMessage) {
         self.appearance.update(message);
         if self.appearance.screen().has_request_panel()
-            && self.middle.opened() == Some(Opened::Request)
+            && self.middle.opened() == Some(Popup::Request)
         {
             self.middle.forget_opened();
         }
@@ -119,7 +121,7 @@ impl App {
             self.update_panels(PanelMessage::ShowSheet(Sheet::Request));
         } else {
             self.update_middle(MiddleMessage::View(ViewMode::Stage));
-            self.update_middle(MiddleMessage::Open(Some(Opened::Request)));
+            self.update_middle(MiddleMessage::Open(Some(Popup::Request)));
         }
         page::focus_soon("#key");
     }
@@ -145,7 +147,7 @@ impl App {
     /// Closes the topmost of: a popup on the stage, a sheet on a phone, a notice.
     pub(super) fn close_top(&mut self) {
         if self.middle.opened().is_none() {
-            if let Some(sheet) = self.panels.sheet().filter(|_| sheets::is_any_seen()) {
+            if let Some(sheet) = self.panels.sheet().filter(|_| sheets::covers_stage()) {
                 return self.update_panels(PanelMessage::ToggleSheet(sheet));
             }
             if self.notice().is_some() {
@@ -158,7 +160,7 @@ impl App {
     /// Pins the current instant. A note confirms it, unless the view of differences shows the pin.
     fn pin(&mut self) {
         if let Err(problem) = self.handles.session.apply_quietly(Input::Pin(true)) {
-            self.handles.session.tell(Notice::problem(problem));
+            self.handles.session.show_notice(Notice::problem(problem));
         }
         let pin = self.handles.session.look().pin().filter(|pin| pin.is_shown);
         if let Some(pin) = pin.filter(|_| self.middle.view_mode() != ViewMode::Difference) {
@@ -172,7 +174,7 @@ impl App {
     fn restart_leader(&self) {
         if let Some(leader) = self.snapshot.leader() {
             let actions = vec![Action::Kill(leader), Action::Restart(leader)];
-            go_to(&self.handles.session, Input::Together(actions));
+            apply_or_notify(&self.handles.session, Input::Together(actions));
         }
     }
 
@@ -184,6 +186,6 @@ impl App {
             Status::Running => None,
         };
         let actions = self.snapshot.nodes.iter().filter_map(revive).collect();
-        go_to(&self.handles.session, Input::Together(actions));
+        apply_or_notify(&self.handles.session, Input::Together(actions));
     }
 }

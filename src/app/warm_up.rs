@@ -16,23 +16,24 @@ use crate::app::painter::Painter;
 use crate::browser::page;
 
 /// The first event of this cluster is a timeout, at which a node sends messages.
-const CAST: ClusterConfig = ClusterConfig { nodes: 2, seed: 0 };
+const WARM_UP_CLUSTER: ClusterConfig = ClusterConfig { nodes: 2, seed: 0 };
 
 /// Warms up the nodes, then the judges and the history, then the texts, then the drawing. The two small clusters are
 /// leaked, because their drop code is in the deferred module.
-pub(super) async fn rehearse(painter: Rc<RefCell<Painter>>) {
+pub(super) async fn warm_up(painter: Rc<RefCell<Painter>>) {
     page::next_task().await;
-    black_box(ManuallyDrop::new(Cluster::new(CAST)).step());
+    black_box(ManuallyDrop::new(Cluster::new(WARM_UP_CLUSTER)).step());
     page::next_task().await;
     let playground = first_event();
     page::next_task().await;
     black_box((playground.view(), playground.sentences(0).next_back()));
     page::next_task().await;
-    painter.borrow_mut().rehearse(playground.motion());
+    painter.borrow_mut().warm_up(playground.motion());
 }
 
 fn first_event() -> ManuallyDrop<Playground> {
-    let mut playground = ManuallyDrop::new(Playground::new(CAST.nodes, CAST.seed));
+    let mut playground =
+        ManuallyDrop::new(Playground::new(WARM_UP_CLUSTER.nodes, WARM_UP_CLUSTER.seed));
     // A new cluster always has a next event.
     let _ = playground.apply(Input::Step);
     playground

@@ -2,8 +2,8 @@
 
 use std::process::ExitCode;
 
-use kvorum_cli::{Name, main as carry_out};
+use kvorum_cli::{BinaryName, main as carry_out};
 
 fn main() -> ExitCode {
-    carry_out(Name::called(), include_bytes!(env!("KVORUM_PAGE")))
+    carry_out(BinaryName::called(), include_bytes!(env!("KVORUM_PAGE")))
 }

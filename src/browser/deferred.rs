@@ -19,11 +19,11 @@ use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{Blob, Response, UrlSearchParams, WorkerGlobalScope, XmlHttpRequest};
 
-use crate::browser::{later_styles, page};
+use crate::browser::{deferred_styles, page};
 
 /// The loading state of a WebAssembly module.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Arrival {
+pub(crate) enum LoadState {
     #[default]
     NotAsked,
     OnItsWay,
@@ -33,55 +33,55 @@ pub(crate) enum Arrival {
 }
 
 /// The name under which the deferred module imports from the first one; see `xtask/src/split/cut.rs`.
-const FIRST: &str = "0";
+const FIRST_MODULE: &str = "0";
 
 const RETRY_MS: u32 = 30_000;
 
-type Waiting = Vec<Box<dyn FnOnce()>>;
+type PendingCalls = Vec<Box<dyn FnOnce()>>;
 
 thread_local! {
-    static ARRIVAL: Cell<Option<Arrival>> = const { Cell::new(None) };
+    static LOAD_STATE: Cell<Option<LoadState>> = const { Cell::new(None) };
     static IS_LOADING: Cell<bool> = const { Cell::new(false) };
     static RETRY: RefCell<Option<Timeout>> = const { RefCell::new(None) };
     /// Callbacks that run once the module is loaded, however many attempts that takes.
-    static WAITING: RefCell<Waiting> = const { RefCell::new(Vec::new()) };
+    static ON_LOAD: RefCell<PendingCalls> = const { RefCell::new(Vec::new()) };
     /// User actions that wait for the module. They are dropped if loading fails.
-    static ASKED: RefCell<Waiting> = const { RefCell::new(Vec::new()) };
-    static CHANGED: RefCell<Option<Box<dyn Fn()>>> = const { RefCell::new(None) };
+    static PENDING_ACTIONS: RefCell<PendingCalls> = const { RefCell::new(Vec::new()) };
+    static ON_CHANGE: RefCell<Option<Box<dyn Fn()>>> = const { RefCell::new(None) };
 }
 
-pub(crate) fn arrival() -> Arrival {
-    let known = ARRIVAL.get();
+pub(crate) fn load_state() -> LoadState {
+    let known = LOAD_STATE.get();
     let arrival = known.unwrap_or_else(|| match () {
         // Native tests contain all the code.
-        () if cfg!(not(target_arch = "wasm32")) => Arrival::Here,
-        () if address().is_some() => Arrival::NotAsked,
-        () => Arrival::Here,
+        () if cfg!(not(target_arch = "wasm32")) => LoadState::Here,
+        () if address().is_some() => LoadState::NotAsked,
+        () => LoadState::Here,
     });
-    ARRIVAL.set(Some(arrival));
+    LOAD_STATE.set(Some(arrival));
     arrival
 }
 
 /// Makes the page render as if the deferred module were not loaded, for a release's prerendered first picture.
 #[cfg(all(test, not(target_arch = "wasm32")))]
-pub(crate) fn leave_out() {
-    ARRIVAL.set(Some(Arrival::NotAsked));
+pub(crate) fn pretend_not_loaded() {
+    LOAD_STATE.set(Some(LoadState::NotAsked));
 }
 
-pub(crate) fn is_here() -> bool {
-    arrival() == Arrival::Here
+pub(crate) fn is_loaded() -> bool {
+    load_state() == LoadState::Here
 }
 
 /// Sets the callback that runs when the deferred module has loaded or failed to load.
 pub(crate) fn on_change(changed: impl Fn() + 'static) {
-    CHANGED.set(Some(Box::new(changed)));
+    ON_CHANGE.set(Some(Box::new(changed)));
 }
 
 /// Replaces the boot message with an error if the deferred module has failed to load.
-pub(crate) fn say_if_missing() {
+pub(crate) fn show_load_failure() {
     let document = page::window().and_then(|window| window.document());
     let line = document.and_then(|document| document.get_element_by_id("boot"));
-    if let Some(line) = line.filter(|_| arrival() == Arrival::Failed) {
+    if let Some(line) = line.filter(|_| load_state() == LoadState::Failed) {
         line.set_text_content(Some(
             "Kvorum could not be loaded. Check the connection and reload the page.",
         ));
@@ -91,75 +91,75 @@ pub(crate) fn say_if_missing() {
 }
 
 /// Runs `does` once the deferred module is loaded, however many attempts that takes; at once if it already is.
-pub(crate) fn when_here(does: impl FnOnce() + 'static) {
-    if is_here() {
+pub(crate) fn when_loaded(does: impl FnOnce() + 'static) {
+    if is_loaded() {
         return does();
     }
-    WAITING.with_borrow_mut(|waiting| waiting.push(Box::new(does)));
+    ON_LOAD.with_borrow_mut(|waiting| waiting.push(Box::new(does)));
 }
 
 /// Loads the deferred module, and then runs a user's action. If loading fails, the action is dropped: the user gets a
 /// notice and can try again.
-pub(crate) fn ask_for(does: impl FnOnce() + 'static) {
-    if is_here() {
+pub(crate) fn load_then(does: impl FnOnce() + 'static) {
+    if is_loaded() {
         return does();
     }
-    ASKED.with_borrow_mut(|asked| asked.push(Box::new(does)));
-    ask_again();
+    PENDING_ACTIONS.with_borrow_mut(|asked| asked.push(Box::new(does)));
+    load_or_retry();
 }
 
 /// Loads the deferred module, unless it was requested before.
 pub(crate) fn ask() {
-    if arrival() == Arrival::NotAsked {
-        ask_again();
+    if load_state() == LoadState::NotAsked {
+        load_or_retry();
     }
 }
 
 /// Loads the deferred module, even if an earlier attempt has failed.
-pub(crate) fn ask_again() {
-    if !is_here() && arrival() != Arrival::OnItsWay {
-        ARRIVAL.set(Some(Arrival::OnItsWay));
+pub(crate) fn load_or_retry() {
+    if !is_loaded() && load_state() != LoadState::OnItsWay {
+        LOAD_STATE.set(Some(LoadState::OnItsWay));
         load();
     }
 }
 
 /// Loads the deferred module. After a failure it retries every `RETRY_MS`.
 fn load() {
-    let is_needed = !is_here() && !IS_LOADING.get();
+    let is_needed = !is_loaded() && !IS_LOADING.get();
     let Some(address) = address().filter(|_| is_needed) else { return };
     IS_LOADING.set(true);
     spawn_local(async move {
         // Yield between the steps: the calling task has to render, and so does the one that finishes loading.
         page::next_task().await;
-        let styles = later_styles::ask().await;
+        let styles = deferred_styles::ask().await;
         let module = fetch(&address).await;
         let module = styles.await.and(module);
         page::next_task().await;
         let linked = module.and_then(|module| link(&module));
         page::next_task().await;
         IS_LOADING.set(false);
-        if linked.is_ok() || is_here() {
-            ARRIVAL.set(Some(Arrival::Here));
+        if linked.is_ok() || is_loaded() {
+            LOAD_STATE.set(Some(LoadState::Here));
             return arrived();
         }
-        drop(ASKED.take());
-        let is_news = ARRIVAL.replace(Some(Arrival::Failed)) != Some(Arrival::Failed);
+        drop(PENDING_ACTIONS.take());
+        let is_news = LOAD_STATE.replace(Some(LoadState::Failed)) != Some(LoadState::Failed);
         RETRY.set(Some(Timeout::new(RETRY_MS, load)));
         if is_news {
-            tell();
+            notify_change();
         }
     });
 }
 
 /// Runs everything that waited for the deferred module.
 fn arrived() {
-    let (waiting, asked) = (WAITING.take(), ASKED.take());
+    let (waiting, asked) = (ON_LOAD.take(), PENDING_ACTIONS.take());
     waiting.into_iter().chain(asked).for_each(|does| does());
-    tell();
+    notify_change();
 }
 
-fn tell() {
-    CHANGED.with_borrow(|changed| changed.iter().for_each(|changed| changed()));
+fn notify_change() {
+    ON_CHANGE.with_borrow(|changed| changed.iter().for_each(|changed| changed()));
 }
 
 pub(super) async fn fetch(address: &str) -> Result<WebAssembly::Module, JsValue> {
@@ -177,9 +177,9 @@ pub(super) async fn fetch(address: &str) -> Result<WebAssembly::Module, JsValue>
 
 /// Instantiates the deferred module against the exports of the first one, once.
 fn link(module: &WebAssembly::Module) -> Result<(), JsValue> {
-    if !is_here() {
+    if !is_loaded() {
         let imports = Object::new();
-        Reflect::set(&imports, &FIRST.into(), &wasm_bindgen::exports())?;
+        Reflect::set(&imports, &FIRST_MODULE.into(), &wasm_bindgen::exports())?;
         WebAssembly::Instance::new(module, &imports)?;
     }
     Ok(())
@@ -193,12 +193,12 @@ fn link(module: &WebAssembly::Module) -> Result<(), JsValue> {
 /// If the module can't be loaded.
 #[inline(never)]
 pub(crate) fn load_now() {
-    let Some(address) = address().filter(|_| !is_here()) else { return };
+    let Some(address) = address().filter(|_| !is_loaded()) else { return };
     let linked = fetch_now(&address).and_then(|module| link(&module));
     assert!(linked.is_ok(), "the rest of the program can't be loaded");
-    ARRIVAL.set(Some(Arrival::Here));
+    LOAD_STATE.set(Some(LoadState::Here));
     spawn_local(async {
-        let styles = later_styles::ask().await;
+        let styles = deferred_styles::ask().await;
         drop(styles.await);
     });
     // Run the callbacks in a later task: the caller is in the middle of its own work.

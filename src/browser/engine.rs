@@ -9,10 +9,12 @@ use js_sys::WebAssembly::{Instance, Memory, Module};
 use js_sys::{Function, Object, Reflect, Uint8Array};
 use kvorum_determinism::time::RealTime;
 use kvorum_sim::program::remote::Caller;
-use kvorum_sim::program::{Context, Engine, Event, Failure, Plain, Source, Stepped, Way, install};
+use kvorum_sim::program::{
+    Context, Engine, Event, Failure, ProgramValue, Source, StepOutput, StepTrace, install,
+};
 use wasm_bindgen::{JsCast, JsValue};
 
-use crate::browser::{later, offline, page};
+use crate::browser::{deferred, offline, page};
 
 const CRASHED: &str = "the program needs too much memory";
 
@@ -22,18 +24,18 @@ thread_local! {
     static MODULE: RefCell<Option<Module>> = const { RefCell::new(None) };
     static CONNECTION: RefCell<Option<Connection>> = const { RefCell::new(None) };
     /// The milliseconds that steps have taken.
-    static SPENT: Cell<f64> = const { Cell::new(0.0) };
+    static SPENT_MS: Cell<f64> = const { Cell::new(0.0) };
 }
 
 /// Loads the engine, and resolves to whether that succeeded. Runs with programs can be opened as soon as this is
 /// called, but must not be played until it resolves.
 pub(crate) fn load() -> impl Future<Output = bool> {
-    install(&InModule);
+    install(&WasmEngine);
     async {
         let address = page::find("#kvorum-engine").and_then(|link| link.get_attribute("href"));
-        let Ok(module) = later::fetch(&address.unwrap_or_default()).await else { return false };
+        let Ok(module) = deferred::fetch(&address.unwrap_or_default()).await else { return false };
         take(module);
-        offline::keep_code();
+        offline::cache_engine_and_editor();
         true
     }
 }
@@ -45,13 +47,13 @@ pub(crate) fn module() -> Option<Module> {
 
 /// Runs programs with this compiled engine.
 pub(crate) fn take(module: Module) {
-    install(&InModule);
+    install(&WasmEngine);
     MODULE.set(Some(module));
 }
 
-struct InModule;
+struct WasmEngine;
 
-impl Engine for InModule {
+impl Engine for WasmEngine {
     fn check(&self, source: &Source) -> Result<(), Failure> {
         call(|caller| caller.check(source))
             .map_err(|why| Failure { place: None, why: why.into() })?
@@ -60,29 +62,29 @@ impl Engine for InModule {
     fn step(
         &self,
         source: &Source,
-        memory: Option<&Plain>,
+        memory: Option<&ProgramValue>,
         context: &Context,
         event: &Event,
-    ) -> Stepped {
+    ) -> StepOutput {
         // Whole milliseconds are right on average, and workers have this clock too.
         let began = js_sys::Date::now();
         let stepped = call(|caller| caller.step(source, memory, context, event));
-        SPENT.set(SPENT.get() + js_sys::Date::now() - began);
-        stepped.unwrap_or_else(Stepped::failed)
+        SPENT_MS.set(SPENT_MS.get() + js_sys::Date::now() - began);
+        stepped.unwrap_or_else(StepOutput::failed)
     }
 
     fn follow(
         &self,
         source: &Source,
-        memory: Option<&Plain>,
+        memory: Option<&ProgramValue>,
         context: &Context,
         event: &Event,
-    ) -> Way {
+    ) -> StepTrace {
         call(|caller| caller.follow(source, memory, context, event)).unwrap_or_default()
     }
 
     fn take_time(&self) -> RealTime {
-        RealTime::from_millis(SPENT.take() as u64)
+        RealTime::from_millis(SPENT_MS.take() as u64)
     }
 }
 

@@ -24,7 +24,7 @@ use web_sys::{ServiceWorkerContainer, ServiceWorkerRegistration};
 use yew::Callback;
 
 use crate::browser::page;
-use crate::browser::page::Behind;
+use crate::browser::page::ServerKind;
 
 const SCRIPT: &str = "./service-worker.js";
 
@@ -33,13 +33,13 @@ const TAKE_OVER: &str = "take over";
 
 /// How long a first visit lasts before the release is cached: the page itself loads first, and a brief visit needs no
 /// copy.
-const FIRST_MS: u32 = 20_000;
+const FIRST_VISIT_DELAY_MS: u32 = 20_000;
 
 /// How often an open page checks for a new version. The browser itself checks when a page is opened.
-const LOOK_MS: u32 = 3_600_000;
+const UPDATE_INTERVAL_MS: u32 = 3_600_000;
 
 /// How long to wait for the new version to take over before reloading anyway.
-const PATIENCE_MS: u32 = 5_000;
+const TAKE_OVER_TIMEOUT_MS: u32 = 5_000;
 
 thread_local! {
     static REGISTRATION: RefCell<Option<ServiceWorkerRegistration>> = const { RefCell::new(None) };
@@ -51,9 +51,10 @@ thread_local! {
 pub(crate) fn begin(changed: Callback<()>) {
     spawn_local(async move {
         page::next_task().await;
-        let build = page::release_build().filter(|_| page::behind() == Behind::Nothing);
+        let build = page::release_build().filter(|_| page::server_kind() == ServerKind::Nothing);
         let Some((build, container)) = build.zip(container()) else { return };
-        TimeoutFuture::new(if container.controller().is_some() { 0 } else { FIRST_MS }).await;
+        TimeoutFuture::new(if container.controller().is_some() { 0 } else { FIRST_VISIT_DELAY_MS })
+            .await;
         // If the browser refuses, the page just keeps needing its host.
         let _ = keep(&container, &build, changed).await;
     });
@@ -61,7 +62,7 @@ pub(crate) fn begin(changed: Callback<()>) {
 
 /// Also caches the JavaScript engine and the editor, as soon as the release is cached.
 #[inline(never)]
-pub(crate) fn keep_code() {
+pub(crate) fn cache_engine_and_editor() {
     let Some(ready) = container().and_then(|container| container.ready().ok()) else { return };
     spawn_local(async move {
         let registration = JsFuture::from(ready).await.map(ServiceWorkerRegistration::from);
@@ -77,7 +78,7 @@ pub(crate) fn has_new_version() -> bool {
 }
 
 /// Postpones the new version.
-pub(crate) fn put_off() {
+pub(crate) fn postpone_new_version() {
     HAS_NEW.set(false);
 }
 
@@ -89,7 +90,7 @@ pub(crate) fn take_new_version() {
     EventListener::once(&container, "controllerchange", |_| reload()).forget();
     // A text can always be sent.
     let _ = waiting.post_message(&TAKE_OVER.into());
-    Timeout::new(PATIENCE_MS, reload).forget();
+    Timeout::new(TAKE_OVER_TIMEOUT_MS, reload).forget();
 }
 
 fn reload() {
@@ -115,12 +116,12 @@ async fn keep(
         controller.post_message(&build.into())?;
     }
     REGISTRATION.set(Some(registration.clone()));
-    tell_if_waiting(&registration, &changed);
+    report_if_waiting(&registration, &changed);
     follow_installing(&registration, &changed);
     let found = registration.clone();
     EventListener::new(&registration, "updatefound", move |_| follow_installing(&found, &changed))
         .forget();
-    Interval::new(LOOK_MS, move || {
+    Interval::new(UPDATE_INTERVAL_MS, move || {
         let looked = registration.update();
         spawn_local(async move {
             if let Ok(looked) = looked {
@@ -138,13 +139,13 @@ fn follow_installing(registration: &ServiceWorkerRegistration, changed: &Callbac
     let Some(installing) = registration.installing() else { return };
     let (registration, changed) = (registration.clone(), changed.clone());
     EventListener::new(&installing, "statechange", move |_| {
-        tell_if_waiting(&registration, &changed);
+        report_if_waiting(&registration, &changed);
     })
     .forget();
 }
 
 /// Reports a waiting service worker as a new version, but only if another one controls this page.
-fn tell_if_waiting(registration: &ServiceWorkerRegistration, changed: &Callback<()>) {
+fn report_if_waiting(registration: &ServiceWorkerRegistration, changed: &Callback<()>) {
     let is_kept = container().is_some_and(|container| container.controller().is_some());
     if is_kept && registration.waiting().is_some() {
         HAS_NEW.set(true);

@@ -7,7 +7,7 @@ use std::cell::RefCell;
 
 use gloo_timers::future::TimeoutFuture;
 use kvorum_course::homework_in;
-use kvorum_playground::MARK;
+use kvorum_playground::RUN_MARK;
 use kvorum_render::format::address;
 use kvorum_trace::TRACE_MARK;
 use wasm_bindgen::prelude::Closure;
@@ -18,7 +18,7 @@ use web_sys::{
     Window,
 };
 
-pub(crate) use kvorum_render::format::address::{Beginning, MOST_NODES};
+pub(crate) use kvorum_render::format::address::{MAX_START_NODES, StartOptions};
 
 /// The window. There is none in a worker, and none where the page is rendered without a browser.
 pub(crate) fn window() -> Option<Window> {
@@ -26,7 +26,7 @@ pub(crate) fn window() -> Option<Window> {
 }
 
 /// Whether the address asks for specific content. Such a page does not offer the tour.
-pub(crate) fn is_asked_for() -> bool {
+pub(crate) fn address_asks_for_content() -> bool {
     let query = query();
     link().is_some()
         || homework_link().is_some()
@@ -36,24 +36,24 @@ pub(crate) fn is_asked_for() -> bool {
 }
 
 /// The initial cluster and speed that the address asks for.
-pub(crate) fn beginning_here() -> Beginning {
-    Beginning::asked_for(&query(), draw_seed)
+pub(crate) fn beginning_here() -> StartOptions {
+    StartOptions::asked_for(&query(), random_seed)
 }
 
 /// A random seed that is short enough to say aloud.
-pub(crate) fn draw_seed() -> u64 {
+pub(crate) fn random_seed() -> u64 {
     getrandom::u32().map_or(1, |seed| u64::from(seed % 1_000_000))
 }
 
 /// A random, unique id.
-pub(crate) fn draw_id() -> String {
+pub(crate) fn random_id() -> String {
     format!("{:016x}", getrandom::u64().unwrap_or_else(|_| now().to_bits()))
 }
 
 /// The link to a run or a trace in the address of this page, if there is one.
 pub(crate) fn link() -> Option<String> {
     let hash = window()?.location().hash().ok()?;
-    (hash.contains(MARK) || hash.contains(TRACE_MARK)).then_some(hash)
+    (hash.contains(RUN_MARK) || hash.contains(TRACE_MARK)).then_some(hash)
 }
 
 /// The link in the address, if it is a link to a trace.
@@ -62,7 +62,7 @@ pub(crate) fn trace_link() -> Option<String> {
 }
 
 /// Whether this page was opened by a reload, *Back* or *Forward*, rather than by a link or its address.
-pub(crate) fn is_loaded_again() -> bool {
+pub(crate) fn is_reloaded() -> bool {
     let performance = window().and_then(|window| window.performance());
     let entries = performance.map(|it| it.get_entries_by_type("navigation"));
     let kind = entries.and_then(|it| js_sys::Reflect::get(&it.get(0), &"type".into()).ok());
@@ -87,7 +87,7 @@ pub(crate) fn open_here(fragment: &str) {
 }
 
 /// Sets the window's title. An empty title leaves only "Kvorum".
-pub(crate) fn name_window(title: &str) {
+pub(crate) fn set_window_title(title: &str) {
     let name = if title.is_empty() { "Kvorum".to_string() } else { format!("{title} · Kvorum") };
     if let Some(document) = window().and_then(|window| window.document()) {
         document.set_title(&name);
@@ -121,7 +121,7 @@ pub(crate) fn address() -> String {
 
 /// The kind of server that serves this page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Behind {
+pub(crate) enum ServerKind {
     /// A static host.
     Nothing,
     /// A hub on this machine, whose live run any page can host.
@@ -133,12 +133,12 @@ pub(crate) enum Behind {
 }
 
 /// Reads the kind of server from the meta element that a hub adds. Without that element, the page contacts no hub.
-pub(crate) fn behind() -> Behind {
+pub(crate) fn server_kind() -> ServerKind {
     match () {
-        () if has("meta[name=kvorum-hub][content=here]") => Behind::Hub,
-        () if has("meta[name=kvorum-hub][content=class]") => Behind::Class,
-        () if has("meta[name=kvorum-hub][content=etcd]") => Behind::Etcd,
-        () => Behind::Nothing,
+        () if has("meta[name=kvorum-hub][content=here]") => ServerKind::Hub,
+        () if has("meta[name=kvorum-hub][content=class]") => ServerKind::Class,
+        () if has("meta[name=kvorum-hub][content=etcd]") => ServerKind::Etcd,
+        () => ServerKind::Nothing,
     }
 }
 
@@ -172,12 +172,12 @@ pub(crate) fn open_window(query: &str) -> bool {
 }
 
 /// Reads a value from the tab's session storage, which survives a reload.
-pub(crate) fn recall(name: &str) -> Option<String> {
+pub(crate) fn session_get(name: &str) -> Option<String> {
     window()?.session_storage().ok()??.get_item(name).ok()?
 }
 
 /// Writes a value to the tab's session storage, if possible.
-pub(crate) fn remember(name: &str, value: &str) {
+pub(crate) fn session_set(name: &str, value: &str) {
     let storage = window().and_then(|window| window.session_storage().ok().flatten());
     if let Some(storage) = storage {
         // If the storage is full or blocked, the value is just lost.
@@ -186,7 +186,7 @@ pub(crate) fn remember(name: &str, value: &str) {
 }
 
 /// Removes a value from the tab's session storage.
-pub(crate) fn forget(name: &str) {
+pub(crate) fn session_remove(name: &str) {
     let storage = window().and_then(|window| window.session_storage().ok().flatten());
     if let Some(storage) = storage {
         // An inaccessible storage has nothing to remove.
@@ -200,22 +200,22 @@ fn local_storage() -> Option<web_sys::Storage> {
 }
 
 /// Reads a value from local storage.
-pub(crate) fn kept(name: &str) -> Option<String> {
+pub(crate) fn local_get(name: &str) -> Option<String> {
     local_storage()?.get_item(name).ok()?
 }
 
 /// Writes a value to local storage. Returns `false` if the storage is full or blocked.
-pub(crate) fn keep(name: &str, value: &str) -> bool {
+pub(crate) fn local_set(name: &str, value: &str) -> bool {
     local_storage().is_some_and(|storage| storage.set_item(name, value).is_ok())
 }
 
 /// Records the visit, and returns whether it is the first. Without storage no visit is the first, so that nobody gets
 /// the same offer twice. Without a browser every visit is the first.
-pub(crate) fn is_first_visit() -> bool {
-    const MEMORY: &str = "kvorum-visited";
+pub(crate) fn record_first_visit() -> bool {
+    const VISITED_KEY: &str = "kvorum-visited";
     let Some(storage) = local_storage() else { return cfg!(not(target_arch = "wasm32")) };
-    let is_first = storage.get_item(MEMORY).is_ok_and(|visited| visited.is_none());
-    is_first && storage.set_item(MEMORY, "yes").is_ok()
+    let is_first = storage.get_item(VISITED_KEY).is_ok_and(|visited| visited.is_none());
+    is_first && storage.set_item(VISITED_KEY, "yes").is_ok()
 }
 
 /// Milliseconds since the page was opened.
@@ -281,7 +281,7 @@ pub(crate) fn place(element: &Element, event: &MouseEvent) -> (f64, f64) {
 }
 
 /// The size of the event's target and the pointer's position on it, both in the units of [`place`].
-pub(crate) fn spot(event: &MouseEvent) -> Option<((f64, f64), (f64, f64))> {
+pub(crate) fn pointer_on_target(event: &MouseEvent) -> Option<((f64, f64), (f64, f64))> {
     let element = event.target()?.dyn_into::<Element>().ok()?;
     let size = (f64::from(element.client_width()), f64::from(element.client_height()));
     Some((size, place(&element, event)))
@@ -306,7 +306,7 @@ pub(crate) fn focused() -> Option<HtmlElement> {
 }
 
 /// Gives the focus back to an element, or to the stage if that element is gone or can't have the focus.
-pub(crate) fn give_back(had_it: Option<HtmlElement>) {
+pub(crate) fn restore_focus(had_it: Option<HtmlElement>) {
     let is_back = had_it.is_some_and(|element| {
         // If the element is not focusable, the focus stays where it is.
         let _ = element.focus();
@@ -315,12 +315,12 @@ pub(crate) fn give_back(had_it: Option<HtmlElement>) {
     if !is_back {
         focus(".stage");
     }
-    was_moved();
+    note_focus_moved();
 }
 
 /// Records that the page, not the user, has moved the focus, so that a pending [`focus_soon`] is not canceled.
-pub(crate) fn was_moved() {
-    WISH.with_borrow_mut(|wish| wish.had_it = focused());
+pub(crate) fn note_focus_moved() {
+    FOCUS_REQUEST.with_borrow_mut(|wish| wish.had_it = focused());
 }
 
 /// Moves the focus to the first button of the modal dialog that is open, if one is: nothing outside of it can have
@@ -335,34 +335,35 @@ pub(crate) fn focus_in_dialog() -> bool {
 
 /// A pending request to focus an element that is not rendered yet.
 #[derive(Default)]
-struct Wish {
+struct FocusRequest {
     number: u32,
     /// The element that had the focus at the time of the request. If another one has it later, the user has moved it.
     had_it: Option<HtmlElement>,
 }
 
 thread_local! {
-    static WISH: RefCell<Wish> = RefCell::default();
+    static FOCUS_REQUEST: RefCell<FocusRequest> = RefCell::default();
 }
 
 /// Focuses an element as soon as it is rendered, which takes several frames on a slow machine. The request is canceled
 /// by a newer one, or if the user moves the focus meanwhile.
 pub(crate) fn focus_soon(selector: impl Into<String>) {
-    const MOST_FRAMES: u32 = 120;
+    const MAX_FRAMES: u32 = 120;
 
     let selector = selector.into();
-    let number = WISH.with_borrow_mut(|wish| {
-        *wish = Wish { number: wish.number.wrapping_add(1), had_it: focused() };
+    let number = FOCUS_REQUEST.with_borrow_mut(|wish| {
+        *wish = FocusRequest { number: wish.number.wrapping_add(1), had_it: focused() };
         wish.number
     });
     let is_given_up = move || {
         let has_it = focused();
         let is_on_stage = has_it.as_ref().is_none_or(|it| it.matches(".stage").unwrap_or(false));
-        WISH.with_borrow(|wish| wish.number != number || (has_it != wish.had_it && !is_on_stage))
+        FOCUS_REQUEST
+            .with_borrow(|wish| wish.number != number || (has_it != wish.had_it && !is_on_stage))
     };
     spawn_local(async move {
         TimeoutFuture::new(0).await;
-        for _ in 0..MOST_FRAMES {
+        for _ in 0..MAX_FRAMES {
             if is_given_up() {
                 return;
             }

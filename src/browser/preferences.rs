@@ -66,7 +66,7 @@ impl Preference {
     pub(crate) fn choose(&self, value: &str) -> bool {
         self.show(value);
         fit_viewport();
-        page::keep(self.memory, value)
+        page::local_set(self.memory, value)
     }
 
     /// Switches to the next choice, wrapping around.
@@ -90,7 +90,7 @@ impl Preference {
 /// Applies the choices of earlier visits.
 pub(crate) fn recall() {
     for preference in ALL {
-        preference.show(preference.known(page::kept(preference.memory).as_deref()));
+        preference.show(preference.known(page::local_get(preference.memory).as_deref()));
     }
     fit_viewport();
 }

@@ -15,23 +15,23 @@ pub(crate) const READY: &str = "ready";
 pub(crate) const NO_WORKERS: &str = "this browser can't start workers";
 
 /// More workers would make the page stutter.
-const MOST_WORKERS: u32 = 16;
+const MAX_WORKERS: u32 = 16;
 
 /// The number of workers to run in parallel.
 pub(crate) fn workers() -> u32 {
-    page::cores().min(MOST_WORKERS)
+    page::cores().min(MAX_WORKERS)
 }
 
 /// A worker and its listeners. Dropping it terminates the worker.
-pub(crate) struct Hand {
+pub(crate) struct WorkerHandle {
     worker: Worker,
     listeners: Vec<Closure<dyn FnMut(MessageEvent)>>,
 }
 
-impl Hand {
+impl WorkerHandle {
     /// Starts a worker, and sends it the job `order` once it is ready. `hear` gets its reports, or `failed` and a
     /// reason.
-    pub(crate) fn hire(order: String, hear: Callback<String>) -> Option<Self> {
+    pub(crate) fn spawn(order: String, hear: Callback<String>) -> Option<Self> {
         let options = WorkerOptions::new();
         options.set_type(WorkerType::Module);
         let worker = Worker::new_with_options(&address()?, &options).ok()?;
@@ -56,7 +56,7 @@ impl Hand {
     }
 }
 
-impl Drop for Hand {
+impl Drop for WorkerHandle {
     fn drop(&mut self) {
         self.worker.set_onmessage(None);
         self.worker.set_onerror(None);
@@ -76,6 +76,6 @@ fn address() -> Option<String> {
     let later = encoded("kvorum-later").unwrap_or_default();
     let searcher = href("kvorum-searcher")?;
     // WebKit lets only the first worker of a URL read the offline cache, so make each URL unique.
-    let id = page::draw_id();
+    let id = page::random_id();
     Some(format!("{searcher}?glue={glue}&program={program}&later={later}&id={id}"))
 }

@@ -9,10 +9,10 @@ use wasm_bindgen::JsValue;
 use web_sys::CanvasRenderingContext2d;
 
 use crate::canvas::palette::Palette;
-use crate::canvas::signs::{Look, draw_at};
+use crate::canvas::signs::{SignStyle, draw_at};
 
 /// The width of a tick's label, in pixels.
-const TIME: f64 = 56.0;
+const TICK_LABEL_WIDTH: f64 = 56.0;
 
 /// Draws along an axis.
 pub(crate) struct Pen<'a> {
@@ -46,7 +46,7 @@ impl Pen<'_> {
             ctx.set_global_alpha(0.2);
             ctx.fill_rect(x, top, 1.0, bottom - top);
             ctx.set_global_alpha(1.0);
-            let _ = ctx.fill_text(&clock_text(at), x.max(TIME / 2.0), bottom + 11.0);
+            let _ = ctx.fill_text(&clock_text(at), x.max(TICK_LABEL_WIDTH / 2.0), bottom + 11.0);
         }
     }
 
@@ -85,7 +85,7 @@ impl Pen<'_> {
 
     /// Draws a sign centered on `at`, in the color of this term.
     pub(crate) fn sign(&self, sign: Sign, term: u64, at: Point, scale: f64) {
-        let look = Look { palette: self.palette, term, label: "" };
+        let look = SignStyle { palette: self.palette, term, label: "" };
         draw_at(&self.ctx, self.ratio, sign, (at, scale), &look);
     }
 

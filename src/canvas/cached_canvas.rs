@@ -8,25 +8,25 @@ use crate::canvas::palette::Palette;
 use crate::canvas::surface::Surface;
 
 /// A canvas with the key of its content: `K` is everything that the picture depends on, apart from size and colors.
-pub(crate) struct Picture<K> {
+pub(crate) struct CachedCanvas<K> {
     /// The id of the canvas element.
     id: &'static str,
     surface: Surface,
     /// The maximum ratio of device pixels to CSS pixels.
     finest: f64,
-    shows: Option<Shown<K>>,
+    shows: Option<CanvasContent<K>>,
 }
 
 /// Width and height in CSS pixels, and the device pixel ratio.
 type Size = (f64, f64, f64);
 
-struct Shown<K> {
+struct CanvasContent<K> {
     size: Size,
     palette: Rc<Palette>,
     what: K,
 }
 
-impl<K: PartialEq> Picture<K> {
+impl<K: PartialEq> CachedCanvas<K> {
     /// For the canvas element with this id, which may come and go.
     pub(crate) fn new(id: &'static str) -> Self {
         Self { id, surface: Surface::default(), finest: 3.0, shows: None }
@@ -55,7 +55,7 @@ impl<K: PartialEq> Picture<K> {
             return None;
         }
         let begun = self.surface.begin(document, self.id, size)?;
-        self.shows = Some(Shown { size, palette: Rc::clone(palette), what });
+        self.shows = Some(CanvasContent { size, palette: Rc::clone(palette), what });
         Some(begun)
     }
 

@@ -1,8 +1,8 @@
 //! Canvas drawing: signs, sprites, colors and the time axis.
 
 pub(crate) mod axis;
+pub(crate) mod cached_canvas;
 pub(crate) mod palette;
-pub(crate) mod picture;
 pub(crate) mod signs;
 pub(crate) mod sprite_cache;
 pub(crate) mod surface;

@@ -15,13 +15,13 @@ use crate::canvas::surface::place;
 
 /// The colors and the label with which a sign is drawn.
 #[derive(Clone, Copy)]
-pub(crate) struct Look<'a> {
+pub(crate) struct SignStyle<'a> {
     pub(crate) palette: &'a Palette,
     pub(crate) term: u64,
     pub(crate) label: &'a str,
 }
 
-impl<'a> Look<'a> {
+impl<'a> SignStyle<'a> {
     /// The style of a mark, which has no term and no label.
     pub(crate) fn of_mark(palette: &'a Palette) -> Self {
         Self { palette, term: 0, label: "" }
@@ -35,7 +35,7 @@ thread_local! {
 }
 
 /// Draws a sign with its middle at the origin.
-pub(crate) fn draw(ctx: &CanvasRenderingContext2d, sign: Sign, look: &Look<'_>) {
+pub(crate) fn draw(ctx: &CanvasRenderingContext2d, sign: Sign, look: &SignStyle<'_>) {
     PATHS.with_borrow_mut(|paths| {
         for part in sign {
             let (data, ..) = part.drawn();
@@ -65,7 +65,7 @@ pub(crate) fn draw_at(
     ratio: f64,
     sign: Sign,
     ((x, y), scale): (Point, f64),
-    look: &Look<'_>,
+    look: &SignStyle<'_>,
 ) {
     ctx.save();
     place(ctx, x * ratio, y * ratio, scale * ratio);
@@ -78,7 +78,7 @@ pub(crate) fn draw_crowd(
     ctx: &CanvasRenderingContext2d,
     sign: Sign,
     places: &[(i32, i32)],
-    look: &Look<'_>,
+    look: &SignStyle<'_>,
 ) {
     ctx.save();
     for part in sign {
@@ -91,7 +91,7 @@ pub(crate) fn draw_crowd(
     ctx.restore();
 }
 
-fn paint(ctx: &CanvasRenderingContext2d, part: Part, path: &Path2d, look: &Look<'_>) {
+fn paint(ctx: &CanvasRenderingContext2d, part: Part, path: &Path2d, look: &SignStyle<'_>) {
     let (_, inside, line) = part.drawn();
     if let Some(color) = inside {
         ctx.set_fill_style_str(look.palette.of_sign(color, look.term));
@@ -109,7 +109,7 @@ fn paint(ctx: &CanvasRenderingContext2d, part: Part, path: &Path2d, look: &Look<
 /// A burst where a message was lost; `age` goes from 0 to 1.
 pub(crate) fn burst(ctx: &CanvasRenderingContext2d, palette: &Palette, age: f64) {
     ctx.set_global_alpha(1.0 - age);
-    draw(ctx, signs::mark(MarkKind::Fault), &Look::of_mark(palette));
+    draw(ctx, signs::mark(MarkKind::Fault), &SignStyle::of_mark(palette));
     // The rays reuse the stroke style of the cross.
     ctx.begin_path();
     for ray in 0..8 {

@@ -12,7 +12,7 @@ use web_sys::{CanvasRenderingContext2d, Document, HtmlCanvasElement};
 
 use crate::canvas::palette::{Palette, TERM_HUES};
 use crate::canvas::signs;
-use crate::canvas::signs::Look;
+use crate::canvas::signs::SignStyle;
 use crate::canvas::surface::place;
 
 /// The sprites of one palette at one scale.
@@ -20,7 +20,7 @@ use crate::canvas::surface::place;
 pub(crate) struct SpriteCache {
     scale: f64,
     /// By shape, color and size, and then by label.
-    kept: SortedMap<(Shape, u64, Size), SortedMap<String, Stamp>>,
+    kept: SortedMap<(Shape, u64, Size), SortedMap<String, Sprite>>,
     /// How many frames were drawn so far.
     frame: u64,
 }
@@ -33,7 +33,7 @@ type Size = (u32, u32);
 const IDLE_FRAMES: u64 = 8;
 
 /// A sprite on its own small canvas.
-struct Stamp {
+struct Sprite {
     canvas: HtmlCanvasElement,
     ctx: CanvasRenderingContext2d,
     /// The frame in which it was last used.
@@ -77,9 +77,9 @@ impl SpriteCache {
         let alike = self.kept.or_default((message.shape, hue, size));
         if !alike.contains_key(label) {
             let idle = take_idle(alike, self.frame);
-            let Some(stamp) = idle.or_else(|| Stamp::blank(document, size)) else { return };
-            let look = Look { palette, term: message.term, label };
-            stamp.cut(sign, &look, self.scale, middle);
+            let Some(stamp) = idle.or_else(|| Sprite::blank(document, size)) else { return };
+            let look = SignStyle { palette, term: message.term, label };
+            stamp.redraw(sign, &look, self.scale, middle);
             alike.insert(label.to_string(), stamp);
         }
         if let Some(stamp) = alike.get_mut(label) {
@@ -92,13 +92,13 @@ impl SpriteCache {
 }
 
 /// Removes and returns a sprite that was unused for `IDLE_FRAMES`.
-fn take_idle(alike: &mut SortedMap<String, Stamp>, frame: u64) -> Option<Stamp> {
-    let is_idle = |(_, stamp): &(&String, &Stamp)| stamp.put_at + IDLE_FRAMES < frame;
+fn take_idle(alike: &mut SortedMap<String, Sprite>, frame: u64) -> Option<Sprite> {
+    let is_idle = |(_, stamp): &(&String, &Sprite)| stamp.put_at + IDLE_FRAMES < frame;
     let label = alike.iter().find(is_idle)?.0.clone();
     alike.remove(&label)
 }
 
-impl Stamp {
+impl Sprite {
     fn blank(document: &Document, size: Size) -> Option<Self> {
         let canvas: HtmlCanvasElement = document.create_element("canvas").ok()?.dyn_into().ok()?;
         canvas.set_width(size.0);
@@ -108,7 +108,7 @@ impl Stamp {
     }
 
     /// Replaces the sprite's content with a sign.
-    fn cut(&self, sign: Sign, look: &Look<'_>, scale: f64, (x, y): Point) {
+    fn redraw(&self, sign: Sign, look: &SignStyle<'_>, scale: f64, (x, y): Point) {
         place(&self.ctx, 0.0, 0.0, 1.0);
         self.ctx.clear_rect(0.0, 0.0, x * 2.0, y * 2.0);
         place(&self.ctx, x, y, scale);

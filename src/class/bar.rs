@@ -2,14 +2,14 @@
 
 use std::rc::Rc;
 
-use kvorum_hub_protocol::{ClassQuestion, Command, HostView, LIMITS, MayAsk};
+use kvorum_hub_protocol::{ClassQuestion, Command, HostView, LIMITS, RequestPolicy};
 use kvorum_render::format::sentences::sentence;
 use web_sys::{HtmlInputElement, KeyboardEvent, SubmitEvent};
 use yew::prelude::{Callback, Html, Properties, component, html, use_node_ref};
 
 use crate::browser::page;
-use crate::class::ClassAsk;
-use crate::class::participant::{ParticipantView, Standing};
+use crate::class::ClassIntent;
+use crate::class::participant::{ConnectionState, ParticipantView};
 use crate::widgets::bar::{Parts, bar};
 use crate::widgets::question;
 use crate::widgets::text::marked_text::text_with_marks;
@@ -17,7 +17,7 @@ use crate::widgets::text::marked_text::text_with_marks;
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) view: Rc<ParticipantView>,
-    pub(crate) on_ask: Callback<ClassAsk>,
+    pub(crate) on_ask: Callback<ClassIntent>,
 }
 
 const NAME_ID: &str = "class-name";
@@ -33,7 +33,7 @@ pub(crate) fn ClassBar(props: &Props) -> Html {
         () if put.is_some() => "answered",
         () => "ready",
     };
-    let on_answer = on_ask.reform(ClassAsk::Answer);
+    let on_answer = on_ask.reform(ClassIntent::Answer);
     let parts = Parts {
         title: if view.is_window { String::new() } else { "Class".to_string() },
         beside_title: html! { <><span class="guide-step">{ standing(view, is_open && chosen.is_some()) }</span>{ name(props) }</> },
@@ -43,7 +43,7 @@ pub(crate) fn ClassBar(props: &Props) -> Html {
             None => Html::default(),
         },
         trouble: match &view.standing {
-            Standing::Refused(why) => Some(sentence(why)),
+            ConnectionState::Refused(why) => Some(sentence(why)),
             _ => None,
         },
         buttons: match put.filter(|_| is_open) {
@@ -59,45 +59,47 @@ pub(crate) fn ClassBar(props: &Props) -> Html {
 
 fn standing(view: &ParticipantView, has_answered: bool) -> &'static str {
     match &view.standing {
-        Standing::Over => "The class has ended",
+        ConnectionState::Over => "The class has ended",
         _ if view.has_copy => "Your own copy",
-        Standing::Joining => "Joining…",
-        Standing::Follows if view.is_window => "",
-        Standing::Follows if has_answered => "Answered. You can still change it.",
-        Standing::Follows if !view.class.has_host => "The host is away, and will be back.",
-        Standing::Follows => "You see what the host shows",
-        Standing::Lost => "The connection is lost. Trying again…",
-        Standing::Refused(_) => "Not connected",
+        ConnectionState::Joining => "Joining…",
+        ConnectionState::Follows if view.is_window => "",
+        ConnectionState::Follows if has_answered => "Answered. You can still change it.",
+        ConnectionState::Follows if !view.class.has_host => "The host is away, and will be back.",
+        ConnectionState::Follows => "You see what the host shows",
+        ConnectionState::Lost => "The connection is lost. Trying again…",
+        ConnectionState::Refused(_) => "Not connected",
     }
 }
 
 fn text(view: &ParticipantView) -> Html {
     let words = match view.standing {
-        Standing::Over => "This cluster is now yours. It continues from where the class was.",
+        ConnectionState::Over => {
+            "This cluster is now yours. It continues from where the class was."
+        }
         _ if view.has_copy && view.class.question.as_ref().is_some_and(|it| it.tally.is_none()) => {
             "The host has asked the class a question. Go back to answer."
         }
         _ if view.has_copy => "Try anything. The class does not see it.",
-        Standing::Joining => "Waiting for the host's cluster.",
+        ConnectionState::Joining => "Waiting for the host's cluster.",
         _ => return text_with_marks(&view.sentence, &[]),
     };
     html! { { words } }
 }
 
-fn buttons(view: &ParticipantView, on_ask: &Callback<ClassAsk>) -> Html {
-    let button = |ask: ClassAsk, words: &'static str, class: &'static str| {
+fn buttons(view: &ParticipantView, on_ask: &Callback<ClassIntent>) -> Html {
+    let button = |ask: ClassIntent, words: &'static str, class: &'static str| {
         let onclick = on_ask.reform(move |_: web_sys::MouseEvent| ask.clone());
         html! { <button key={words} type="button" {class} {onclick}>{ words }</button> }
     };
     let buttons = match &view.standing {
         _ if view.is_window => return html! { <div hidden=true /> },
-        Standing::Over => button(ClassAsk::Dismiss, "Play on", "button primary"),
-        Standing::Refused(_) => button(ClassAsk::GoBack, "Try again", "button primary"),
-        _ if view.has_copy => button(ClassAsk::GoBack, "Back to the class", "button primary"),
+        ConnectionState::Over => button(ClassIntent::Dismiss, "Play on", "button primary"),
+        ConnectionState::Refused(_) => button(ClassIntent::GoBack, "Try again", "button primary"),
+        _ if view.has_copy => button(ClassIntent::GoBack, "Back to the class", "button primary"),
         _ => html! {
             <>
-                { button(ClassAsk::TakeCopy, "Take my own copy", "button") }
-                if view.class.may_ask != MayAsk::Never && view.client.is_some() {
+                { button(ClassIntent::TakeCopy, "Take my own copy", "button") }
+                if view.class.may_ask != RequestPolicy::Never && view.client.is_some() {
                     { request_button(view, on_ask) }
                 }
             </>
@@ -106,20 +108,20 @@ fn buttons(view: &ParticipantView, on_ask: &Callback<ClassAsk>) -> Html {
     html! { <div class="guide-buttons">{ buttons }</div> }
 }
 
-fn request_button(view: &ParticipantView, on_ask: &Callback<ClassAsk>) -> Html {
+fn request_button(view: &ParticipantView, on_ask: &Callback<ClassIntent>) -> Html {
     let title = if view.refuses_requests {
         "Not now: the host has paused, shows the past, or is in a lesson"
     } else {
         "Your request goes to the host's cluster"
     };
-    let onclick = on_ask.reform(|_: web_sys::MouseEvent| ClassAsk::Request);
+    let onclick = on_ask.reform(|_: web_sys::MouseEvent| ClassIntent::Request);
     html! { <button key="request" type="button" class="button primary" disabled={view.refuses_requests} {title} {onclick}>{ "Set or get a key" }</button> }
 }
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct HostProps {
     pub(crate) class: Rc<HostView>,
-    pub(crate) on_ask: Callback<ClassAsk>,
+    pub(crate) on_ask: Callback<ClassIntent>,
 }
 
 /// Shows the host's own question on the host's page too, where the room can see it.
@@ -133,7 +135,7 @@ pub(crate) fn HostQuestion(props: &HostProps) -> Html {
         beside_title: html! { <span class="guide-step">{ format!("{answered} of {here} have answered") }</span> },
         text: text_with_marks(&put.text, &[]),
         outcome: question::answers(put, None, None),
-        buttons: html! { <div class="guide-buttons">{ question_buttons(put, &on_ask.reform(ClassAsk::Command)) }</div> },
+        buttons: html! { <div class="guide-buttons">{ question_buttons(put, &on_ask.reform(ClassIntent::Command)) }</div> },
         ..Parts::default()
     };
     bar("Question for the class", (Some("class"), "answered"), parts, Callback::noop())
@@ -158,7 +160,7 @@ pub(super) fn question_buttons(put: &ClassQuestion, on_command: &Callback<Comman
 /// The name under which the host sees this participant.
 fn name(props: &Props) -> Html {
     let Props { view, on_ask } = props;
-    if view.is_window || view.standing == Standing::Over {
+    if view.is_window || view.standing == ConnectionState::Over {
         return html! { <span hidden=true /> };
     }
     let words = if view.name.is_empty() { "Your name…".to_string() } else { view.name.clone() };
@@ -166,7 +168,7 @@ fn name(props: &Props) -> Html {
         <div class="guide-small">
             <button type="button" class="button" popovertarget={NAME_ID} title="Change the name that the class sees">{ words }</button>
             <div id={NAME_ID} class="guide-popover" popover="auto">
-                <NameForm name={view.name.clone()} on_name={on_ask.reform(ClassAsk::Rename)} />
+                <NameForm name={view.name.clone()} on_name={on_ask.reform(ClassIntent::Rename)} />
             </div>
         </div>
     }

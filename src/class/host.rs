@@ -10,8 +10,9 @@ use std::rc::{Rc, Weak};
 use gloo_events::EventListener;
 use gloo_timers::callback::{Interval, Timeout};
 use kvorum_hub_protocol::{
-    Asked, Brings, ClientRequest, Command, Extent, FromHub, FromPage, HostView, KeptAs, LIMITS,
-    LessonQuestions, LiveRun, NoRequest, Position, Teller, outside_answer, read, write,
+    ClientRequest, ClientRequestError, Command, Extent, FromHub, FromPage, HostView, LIMITS,
+    LessonQuestions, LiveRequest, LiveRun, OfferedRun, Position, StorageEntry, UpdateTracker,
+    outside_answer, read, write,
 };
 use kvorum_playground::{OutsideAnswer, Ticket};
 use kvorum_render::format::sentences::sentence;
@@ -20,30 +21,30 @@ use web_sys::EventTarget;
 use yew::Callback;
 
 use crate::browser::connection::{Connection, ConnectionEvent};
-use crate::browser::{building, page};
-use crate::class::ClassNews;
-use crate::class::looking::Looking;
+use crate::browser::{dev_server, page};
+use crate::class::ClassEvent;
+use crate::class::host_focus::HostFocusHandle;
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 
 const PATH: &str = "/hub/page";
 
 /// How often updates are sent to the hub, in milliseconds.
-const EVERY_MS: u32 = 100;
+const UPDATE_INTERVAL_MS: u32 = 100;
 
 /// The delay before reconnecting, in milliseconds.
-const AGAIN_MS: u32 = 3_000;
+const RECONNECT_DELAY_MS: u32 = 3_000;
 
 /// Marks the body until the hub's run is open. Input on the first picture waits for that (`assets/picture.js`).
-const JOINING: &str = "data-joining";
+const JOINING_ATTRIBUTE: &str = "data-joining";
 
 /// The callbacks through which the host opens a run and finds where it is saved.
 #[derive(Clone)]
-pub(crate) struct Keeper {
+pub(crate) struct HostCallbacks {
     /// Opens a run in place of the one that is shown.
     pub(crate) take: Callback<LiveRun>,
     /// Returns the storage entry of the shown run, or `None` if this browser doesn't save it.
-    pub(crate) kept_as: Rc<dyn Fn() -> Option<KeptAs>>,
+    pub(crate) kept_as: Rc<dyn Fn() -> Option<StorageEntry>>,
 }
 
 /// Offers to play the hub's live run, until it is dropped.
@@ -55,24 +56,24 @@ pub(crate) struct Host {
 
 struct Inner {
     session: Session,
-    keeper: Keeper,
-    looking: Looking,
+    keeper: HostCallbacks,
+    looking: HostFocusHandle,
     /// Empty where there is no class.
     token: String,
-    on_news: Callback<ClassNews>,
+    on_news: Callback<ClassEvent>,
     connection: RefCell<Option<Connection>>,
-    standing: RefCell<Standing>,
+    standing: RefCell<RunOwner>,
     /// The class, where there is one.
     class: RefCell<Option<Rc<HostView>>>,
     again: RefCell<Option<Timeout>>,
 }
 
 /// Which side plays the live run.
-enum Standing {
+enum RunOwner {
     /// Undecided: this page has sent this offer and awaits the hub's answer.
-    Offered(Brings),
+    Offered(OfferedRun),
     /// This page. Holds the state that the hub already knows.
-    Plays(Box<Told>),
+    Plays(Box<SentToHub>),
     /// The hub, because this page is hidden. The page left the run at this position.
     Left(Position),
     /// Another page.
@@ -80,18 +81,18 @@ enum Standing {
 }
 
 /// The state that was last sent to the hub.
-struct Told {
-    teller: Teller,
+struct SentToHub {
+    teller: UpdateTracker,
     /// `None` until the first update was sent.
-    kept_as: Option<Option<KeptAs>>,
+    kept_as: Option<Option<StorageEntry>>,
     look: Vec<u8>,
     questions: LessonQuestions,
 }
 
-impl Default for Told {
+impl Default for SentToHub {
     fn default() -> Self {
         Self {
-            teller: Teller::new(Extent::Run),
+            teller: UpdateTracker::new(Extent::Run),
             kept_as: None,
             look: Vec::new(),
             questions: LessonQuestions::default(),
@@ -104,10 +105,10 @@ impl Host {
     #[inline(never)]
     pub(crate) fn start(
         session: Session,
-        (brings, token): (Brings, String),
-        keeper: Keeper,
-        looking: Looking,
-        on_news: Callback<ClassNews>,
+        (brings, token): (OfferedRun, String),
+        keeper: HostCallbacks,
+        looking: HostFocusHandle,
+        on_news: Callback<ClassEvent>,
     ) -> Self {
         let inner = Rc::new(Inner {
             session,
@@ -116,15 +117,15 @@ impl Host {
             token,
             on_news,
             connection: RefCell::default(),
-            standing: Standing::Offered(brings).into(),
+            standing: RunOwner::Offered(brings).into(),
             class: RefCell::default(),
             again: RefCell::default(),
         });
         inner.connect();
         // Setting an attribute with a valid name never fails.
-        let _ = page::find("body").map(|body| body.set_attribute(JOINING, ""));
+        let _ = page::find("body").map(|body| body.set_attribute(JOINING_ATTRIBUTE, ""));
         let telling = Rc::downgrade(&inner);
-        let timer = Interval::new(EVERY_MS, move || {
+        let timer = Interval::new(UPDATE_INTERVAL_MS, move || {
             with(&telling, Inner::end_joining);
             with(&telling, Inner::tell);
         });
@@ -134,9 +135,13 @@ impl Host {
         };
         let window = page::window();
         let document = window.as_ref().and_then(|window| window.document());
-        let hidden = document.map(|document| on(&document, "visibilitychange", Inner::hide));
+        let hidden =
+            document.map(|document| on(&document, "visibilitychange", Inner::on_visibility_change));
         let left = window.map(|window| {
-            [on(&window, "pagehide", Inner::go), on(&window, "pageshow", Inner::come_back)]
+            [
+                on(&window, "pagehide", Inner::on_page_hide),
+                on(&window, "pageshow", Inner::on_page_show),
+            ]
         });
         let listeners = hidden.into_iter().chain(left.into_iter().flatten()).collect();
         Self { inner, _timer: timer, _listeners: listeners }
@@ -148,7 +153,7 @@ impl Host {
     }
 
     pub(crate) fn command(&self, command: Command) {
-        self.inner.say(&FromPage::Class(command));
+        self.inner.send(&FromPage::Class(command));
     }
 }
 
@@ -163,7 +168,7 @@ impl Inner {
         let inner = Rc::downgrade(self);
         let connection = Connection::to_hub(PATH, move |event| {
             if let Some(inner) = inner.upgrade() {
-                inner.hear(event);
+                inner.on_connection_event(event);
             }
         });
         *self.connection.borrow_mut() = Some(connection);
@@ -171,51 +176,51 @@ impl Inner {
 
     fn end_joining(self: &Rc<Self>) {
         let has_failed = self.again.borrow().is_some();
-        let awaits_answer = matches!(*self.standing.borrow(), Standing::Offered(_)) && !has_failed;
+        let awaits_answer = matches!(*self.standing.borrow(), RunOwner::Offered(_)) && !has_failed;
         if !awaits_answer && !self.session.is_opening() {
             // Removing an attribute never fails.
-            let _ = page::find("body").map(|body| body.remove_attribute(JOINING));
+            let _ = page::find("body").map(|body| body.remove_attribute(JOINING_ATTRIBUTE));
         }
     }
 
     /// Disconnects on `pagehide`. The browser may cache the page for *Back* with its connection open, and then no other
     /// page could become the host.
-    fn go(self: &Rc<Self>) {
+    fn on_page_hide(self: &Rc<Self>) {
         self.connection.take();
     }
 
     /// Reconnects when the browser restores the page from its cache.
-    fn come_back(self: &Rc<Self>) {
+    fn on_page_show(self: &Rc<Self>) {
         if self.connection.borrow().is_some() {
             return;
         }
         let mut standing = self.standing.borrow_mut();
-        if let Standing::Left(position) = *standing {
+        if let RunOwner::Left(position) = *standing {
             // The hub has played the run meanwhile.
-            *standing = Standing::Offered(Brings::Left(position));
+            *standing = RunOwner::Offered(OfferedRun::Left(position));
         }
         drop(standing);
-        self.connect_again();
+        self.reconnect_later();
     }
 
-    fn hear(self: &Rc<Self>, event: ConnectionEvent) {
+    fn on_connection_event(self: &Rc<Self>, event: ConnectionEvent) {
         match event {
             ConnectionEvent::Open => {
-                if let Standing::Offered(brings) = *self.standing.borrow() {
+                if let RunOwner::Offered(brings) = *self.standing.borrow() {
                     self.offer(brings);
                 }
             }
             ConnectionEvent::Message(bytes) => match read(&bytes, LIMITS.host_message_bytes) {
-                Ok(message) => self.obey(message),
-                Err(why) => self.session.tell(Notice::problem(sentence(&why.to_string()))),
+                Ok(message) => self.handle_message(message),
+                Err(why) => self.session.show_notice(Notice::problem(sentence(&why.to_string()))),
             },
             ConnectionEvent::Closed(Some(reason)) => {
                 // The hub has refused this page, and would do so again.
-                self.session.tell(Notice::problem(sentence(&reason)));
+                self.session.show_notice(Notice::problem(sentence(&reason)));
             }
             ConnectionEvent::Closed(None) => {
                 self.lose_class();
-                self.connect_again();
+                self.reconnect_later();
             }
         }
     }
@@ -224,80 +229,80 @@ impl Inner {
     fn lose_class(&self) {
         if self.class.take().is_some() {
             let words = "The class can't be reached: its program has ended, or the network is down. Trying again…";
-            self.session.tell(Notice::problem(words));
-            self.on_news.emit(ClassNews::Changed);
+            self.session.show_notice(Notice::problem(words));
+            self.on_news.emit(ClassEvent::Changed);
         }
     }
 
-    fn offer(&self, brings: Brings) {
-        self.say(&FromPage::Offer { brings, token: self.token.clone() });
+    fn offer(&self, brings: OfferedRun) {
+        self.send(&FromPage::Offer { brings, token: self.token.clone() });
     }
 
     /// Reconnects after a delay, since the hub may have restarted. The shown run continues meanwhile.
-    fn connect_again(self: &Rc<Self>) {
+    fn reconnect_later(self: &Rc<Self>) {
         let brings = match *self.standing.borrow() {
-            Standing::Offered(brings) => brings,
-            Standing::Plays(_) | Standing::Left(_) => Brings::Run,
-            Standing::Hosted => return,
+            RunOwner::Offered(brings) => brings,
+            RunOwner::Plays(_) | RunOwner::Left(_) => OfferedRun::Run,
+            RunOwner::Hosted => return,
         };
-        *self.standing.borrow_mut() = Standing::Offered(brings);
+        *self.standing.borrow_mut() = RunOwner::Offered(brings);
         let inner = Rc::downgrade(self);
-        let again = Timeout::new(AGAIN_MS, move || with(&inner, Self::connect));
+        let again = Timeout::new(RECONNECT_DELAY_MS, move || with(&inner, Self::connect));
         *self.again.borrow_mut() = Some(again);
     }
 
-    fn obey(self: &Rc<Self>, message: FromHub) {
+    fn handle_message(self: &Rc<Self>, message: FromHub) {
         match message {
             FromHub::Host(run) => {
-                *self.standing.borrow_mut() = Standing::Plays(Box::default());
+                *self.standing.borrow_mut() = RunOwner::Plays(Box::default());
                 run.into_iter().for_each(|run| self.keeper.take.emit(run));
-                if building::hub_comes_later() {
-                    building::report_joined();
+                if dev_server::hub_comes_later() {
+                    dev_server::report_joined();
                     // The page may have been hidden while it waited, and a hidden page can't play the run.
-                    self.hide();
+                    self.on_visibility_change();
                 }
             }
             FromHub::Hosted => {
-                *self.standing.borrow_mut() = Standing::Hosted;
+                *self.standing.borrow_mut() = RunOwner::Hosted;
                 if !self.token.is_empty() {
                     let words = "Another page leads this class, or the class was restarted: open the host's address \
                     that the terminal shows now.";
-                    self.session.tell(Notice::problem(words));
+                    self.session.show_notice(Notice::problem(words));
                 }
             }
             FromHub::Class(class) => {
                 *self.class.borrow_mut() = Some(class.into());
-                self.on_news.emit(ClassNews::Changed);
+                self.on_news.emit(ClassEvent::Changed);
             }
             FromHub::Ask { ticket, request } => self.ask(ticket, Ok(request.into())),
             FromHub::Request { ticket, line } => {
-                self.ask(ticket, ClientRequest::parse(&line).map(Asked::from));
+                self.ask(ticket, ClientRequest::parse(&line).map(LiveRequest::from));
             }
         }
     }
 
     /// Passes a request to the cluster, or declines it if this page doesn't play the run.
-    fn ask(&self, ticket: u64, request: Result<Asked, NoRequest>) {
-        if !matches!(*self.standing.borrow(), Standing::Plays(_)) {
-            return self.say(&FromPage::Declined { ticket });
+    fn ask(&self, ticket: u64, request: Result<LiveRequest, ClientRequestError>) {
+        if !matches!(*self.standing.borrow(), RunOwner::Plays(_)) {
+            return self.send(&FromPage::Declined { ticket });
         }
         let answer = match request {
             Ok(request) => self.session.ask_from_outside(ticket, &request),
             Err(why) => Some(CurlAnswer::bad_request(why.to_string())),
         };
-        answer.into_iter().for_each(|answer| self.say(&FromPage::answer(ticket, answer)));
+        answer.into_iter().for_each(|answer| self.send(&FromPage::answer(ticket, answer)));
     }
 
     /// Sends the hub the new answers and changes to the run and, in a class, the host's view and the lesson's
     /// questions.
     fn tell(self: &Rc<Self>) {
-        let Standing::Plays(told) = &mut *self.standing.borrow_mut() else { return };
-        self.tell_answers();
+        let RunOwner::Plays(told) = &mut *self.standing.borrow_mut() else { return };
+        self.send_answers();
         if let Some(news) = told.teller.news(&self.session.look()) {
-            self.say(&FromPage::Shows(news));
+            self.send(&FromPage::Shows(news));
             let kept_as = (self.keeper.kept_as)();
             if told.kept_as.as_ref() != Some(&kept_as) {
-                self.say(&FromPage::KeptAs(kept_as.clone()));
+                self.send(&FromPage::KeptAs(kept_as.clone()));
                 told.kept_as = Some(kept_as);
             }
         }
@@ -305,43 +310,43 @@ impl Inner {
             return;
         }
         if let Some(look) = self.looking.news(&mut told.look) {
-            self.say(&FromPage::Look(look));
+            self.send(&FromPage::Look(look));
         }
         let known = self.class.borrow().as_ref().and_then(|class| class.class.question.clone());
         let caption = self.session.caption();
         for command in told.questions.commands(caption.as_ref(), known.as_ref()) {
-            self.say(&FromPage::Class(command));
+            self.send(&FromPage::Class(command));
         }
     }
 
-    fn tell_answers(&self) {
+    fn send_answers(&self) {
         let tell = |(Ticket(ticket), answer): OutsideAnswer| {
-            self.say(&FromPage::answer(ticket, outside_answer(answer.as_ref())));
+            self.send(&FromPage::answer(ticket, outside_answer(answer.as_ref())));
         };
         self.session.take_outside_answers().into_iter().for_each(tell);
     }
 
     /// Hands the run to the hub when the page is hidden, and asks for it back when the page becomes visible.
-    fn hide(self: &Rc<Self>) {
+    fn on_visibility_change(self: &Rc<Self>) {
         let is_hidden = page::is_hidden();
-        let plays = matches!(*self.standing.borrow(), Standing::Plays(_));
+        let plays = matches!(*self.standing.borrow(), RunOwner::Plays(_));
         if plays && is_hidden && self.session.can_be_left() {
             self.session.finish_outside_requests();
             self.tell();
-            self.say(&FromPage::Leave);
+            self.send(&FromPage::Leave);
             let here = Position::of(&self.session.look());
-            *self.standing.borrow_mut() = Standing::Left(here);
+            *self.standing.borrow_mut() = RunOwner::Left(here);
             return;
         }
         let left = match *self.standing.borrow() {
-            Standing::Left(position) if !is_hidden => Brings::Left(position),
+            RunOwner::Left(position) if !is_hidden => OfferedRun::Left(position),
             _ => return,
         };
-        *self.standing.borrow_mut() = Standing::Offered(left);
+        *self.standing.borrow_mut() = RunOwner::Offered(left);
         self.offer(left);
     }
 
-    fn say(&self, message: &FromPage) {
+    fn send(&self, message: &FromPage) {
         if let Some(connection) = &*self.connection.borrow() {
             connection.send(&write(message));
         }

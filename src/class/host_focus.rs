@@ -13,7 +13,7 @@ use crate::state::page::panels::Tab;
 use crate::state::screen::Mode;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Look {
+pub(crate) struct HostFocus {
     pub(crate) mode: Mode,
     pub(crate) view_mode: ViewMode,
     pub(crate) tab: Tab,
@@ -28,29 +28,29 @@ pub(crate) struct Look {
     pub(crate) refuses_requests: bool,
 }
 
-impl Message for Look {}
+impl Message for HostFocus {}
 
-/// A handle to this page's current [`Look`]; clones share it.
+/// A handle to this page's current [`HostFocus`]; clones share it.
 #[derive(Clone)]
-pub(crate) struct Looking {
-    look: Rc<RefCell<Look>>,
+pub(crate) struct HostFocusHandle {
+    look: Rc<RefCell<HostFocus>>,
     pointer: Pointer,
 }
 
-impl Looking {
+impl HostFocusHandle {
     pub(crate) fn new(pointer: Pointer) -> Self {
         Self { look: Rc::default(), pointer }
     }
 
     /// Updates the look after a render. The pointer's highlight changes without a render, so it is read separately.
-    pub(crate) fn at(&self, look: Look) {
+    pub(crate) fn set(&self, look: HostFocus) {
         *self.look.borrow_mut() = look;
     }
 
     /// Returns the encoded look if it differs from the last one sent, `told`, and updates `told`.
     pub(crate) fn news(&self, told: &mut Vec<u8>) -> Option<Vec<u8>> {
         let pointed = self.pointer.highlight();
-        let look = write(&Look { pointed, ..self.look.borrow().clone() });
+        let look = write(&HostFocus { pointed, ..self.look.borrow().clone() });
         (*told != look).then(|| {
             told.clone_from(&look);
             look

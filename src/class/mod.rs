@@ -2,7 +2,7 @@
 
 pub(crate) mod bar;
 pub(crate) mod host;
-pub(crate) mod looking;
+pub(crate) mod host_focus;
 pub(crate) mod panel;
 pub(crate) mod participant;
 mod questions;
@@ -11,24 +11,24 @@ pub(crate) mod second_window;
 use kvorum_hub_protocol::Command;
 
 use crate::browser::page;
-use crate::browser::page::Behind;
-use crate::class::looking::Look;
+use crate::browser::page::ServerKind;
+use crate::class::host_focus::HostFocus;
 
 /// The role of this page in a class, decided at startup.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Part {
+pub(crate) enum ClassRole {
     /// Not connected to a hub or another window.
     Alone,
     /// Offers to play the hub's live run. In a class, the token makes the page the host; elsewhere the token is empty.
     /// `is_back` is true if the page was the host before a reload.
     Host { token: String, is_back: bool },
     /// Mirrors another page.
-    Participant(Whom),
+    Participant(FollowTarget),
 }
 
 /// The page that a participant follows.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Whom {
+pub(crate) enum FollowTarget {
     /// The host of the hub's class.
     Host,
     /// Another window of this browser, with this random id.
@@ -36,24 +36,24 @@ pub(crate) enum Whom {
 }
 
 /// The query parameter that makes a page a second window.
-const FOLLOW: &str = "follow";
+const FOLLOW_PARAMETER: &str = "follow";
 
-impl Part {
+impl ClassRole {
     /// Derives the role from the address and from the kind of server behind this page.
     pub(crate) fn here() -> Self {
-        if let Some(id) = page::parameter(FOLLOW) {
-            return Self::Participant(Whom::Window(id));
+        if let Some(id) = page::parameter(FOLLOW_PARAMETER) {
+            return Self::Participant(FollowTarget::Window(id));
         }
-        match page::behind() {
-            Behind::Nothing | Behind::Etcd => Self::Alone,
-            Behind::Hub => Self::Host { token: String::new(), is_back: false },
-            Behind::Class => {
+        match page::server_kind() {
+            ServerKind::Nothing | ServerKind::Etcd => Self::Alone,
+            ServerKind::Hub => Self::Host { token: String::new(), is_back: false },
+            ServerKind::Class => {
                 let given = page::take_fragment("host=");
-                given.iter().for_each(|token| page::remember(TOKEN, token));
+                given.iter().for_each(|token| page::session_set(TOKEN_KEY, token));
                 let is_back = given.is_none();
-                match page::recall(TOKEN) {
+                match page::session_get(TOKEN_KEY) {
                     Some(token) => Self::Host { token, is_back },
-                    None => Self::Participant(Whom::Host),
+                    None => Self::Participant(FollowTarget::Host),
                 }
             }
         }
@@ -61,22 +61,22 @@ impl Part {
 }
 
 /// The session storage key of the token, so that the host stays the host after a reload.
-const TOKEN: &str = "kvorum-host";
+const TOKEN_KEY: &str = "kvorum-host";
 
 /// Messages to the page about a class.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum ClassNews {
+pub(crate) enum ClassEvent {
     /// The state of the class has changed, so the page must render.
     Changed,
     /// The host has asked a question that this page can answer.
     Asked,
     /// The host's view has changed.
-    Look(Box<Look>),
+    Look(Box<HostFocus>),
 }
 
 /// Requests of the user in a class.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum ClassAsk {
+pub(crate) enum ClassIntent {
     /// The participant continues with a private copy of the cluster.
     TakeCopy,
     /// Dismisses the notice that the class has ended.

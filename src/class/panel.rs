@@ -2,18 +2,18 @@
 
 use std::rc::Rc;
 
-use kvorum_hub_protocol::{ClassQuestion, Command, HostView, MayAsk, Person};
+use kvorum_hub_protocol::{ClassQuestion, Command, HostView, Person, RequestPolicy};
 use kvorum_sim::counts::counted;
 use web_sys::{HtmlTextAreaElement, SubmitEvent};
 use yew::prelude::{Callback, Html, Properties, component, html, use_node_ref, use_state};
 
-use crate::class::ClassAsk;
+use crate::class::ClassIntent;
 use crate::class::bar::question_buttons;
 use crate::class::questions::{PreparedQuestions, TallyButtons, save_class, use_tallies};
 use crate::state::keys::Shortcut;
 use crate::state::session::Session;
 use crate::widgets::dialog::use_dialog;
-use crate::widgets::link::Code;
+use crate::widgets::link::QrDialog;
 use crate::widgets::question;
 use crate::widgets::text::marked_text::text_with_marks;
 
@@ -23,14 +23,14 @@ pub(crate) struct Props {
     pub(crate) session: Session,
     /// `None` if there is no class. A second window can be opened even then.
     pub(crate) class: Option<Rc<HostView>>,
-    pub(crate) on_ask: Callback<ClassAsk>,
+    pub(crate) on_ask: Callback<ClassIntent>,
     pub(crate) on_close: Callback<()>,
 }
 
 #[component]
 pub(crate) fn ClassPanel(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
-    let on_command = props.on_ask.reform(ClassAsk::Command);
+    let on_command = props.on_ask.reform(ClassIntent::Command);
     let tallies = use_tallies(&props.session, props.class.clone());
     let class = props.class.as_ref().filter(|_| props.is_open);
     let on_end = {
@@ -40,7 +40,7 @@ pub(crate) fn ClassPanel(props: &Props) -> Html {
             on_command.emit(end);
         })
     };
-    let on_window = props.on_ask.reform(|_: web_sys::MouseEvent| ClassAsk::SecondWindow);
+    let on_window = props.on_ask.reform(|_: web_sys::MouseEvent| ClassIntent::SecondWindow);
     html! {
         <dialog class="dialog class-panel" ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-labelledby="class-title">
             <div class="dialog-head">
@@ -56,7 +56,7 @@ pub(crate) fn ClassPanel(props: &Props) -> Html {
                 if let Some(put) = &class.class.question {
                     { put_question(put, class.counts(), &on_command) }
                 } else {
-                    <Ask on_command={on_command.clone()} />
+                    <QuestionForm on_command={on_command.clone()} />
                 }
             } else {
                 <p>{ "To let a class follow this page on phones and laptops, start the page with " }<code>{ "kvorum class" }</code>{ "." }</p>
@@ -68,7 +68,7 @@ pub(crate) fn ClassPanel(props: &Props) -> Html {
             <div class="row dialog-foot">
                 <button type="button" class="button" title="Shows the stage to the room, while your notes stay here" onclick={on_window}>{ "Second window for a projector" }</button>
                 if class.is_some_and(|class| !class.has_ended) {
-                    <End on_command={on_end} />
+                    <EndClassButton on_command={on_end} />
                 }
             </div>
         </dialog>
@@ -107,7 +107,7 @@ fn Address(props: &AddressProps) -> Html {
         <div class="class-address">
             <p><code>{ address.clone() }</code></p>
             <button type="button" class="button primary" onclick={toggle.reform(|_| ())}>{ "Show QR code" }</button>
-            if *shows_code { <Code link={address.clone()} on_close={toggle.clone()} /> }
+            if *shows_code { <QrDialog link={address.clone()} on_close={toggle.clone()} /> }
         </div>
     }
 }
@@ -127,9 +127,9 @@ fn people(people: &[Person]) -> Html {
     }
 }
 
-fn may_ask(now: MayAsk, on_command: &Callback<Command>) -> Html {
-    let slowly = format!("One every {} seconds each", MayAsk::REST_SECS);
-    let choice = |may_ask: MayAsk, words: &str| {
+fn may_ask(now: RequestPolicy, on_command: &Callback<Command>) -> Html {
+    let slowly = format!("One every {} seconds each", RequestPolicy::REST_SECS);
+    let choice = |may_ask: RequestPolicy, words: &str| {
         let onchange = on_command.reform(move |_: yew::Event| Command::MayAsk(may_ask));
         html! {
             <label class="choice"><input type="radio" name="may-ask" checked={now == may_ask} {onchange} /><span>{ words.to_string() }</span></label>
@@ -137,9 +137,9 @@ fn may_ask(now: MayAsk, on_command: &Callback<Command>) -> Html {
     };
     html! {
         <fieldset class="choices"><legend>{ "Their requests to the cluster" }</legend>
-            { choice(MayAsk::Freely, "As many as they like") }
-            { choice(MayAsk::Slowly, &slowly) }
-            { choice(MayAsk::Never, "None") }
+            { choice(RequestPolicy::Freely, "As many as they like") }
+            { choice(RequestPolicy::Slowly, &slowly) }
+            { choice(RequestPolicy::Never, "None") }
         </fieldset>
     }
 }
@@ -168,7 +168,7 @@ struct CommandProps {
 
 /// The form for a question of the host's own.
 #[component]
-fn Ask(props: &CommandProps) -> Html {
+fn QuestionForm(props: &CommandProps) -> Html {
     let (text, choices, problem) = (use_node_ref(), use_node_ref(), use_state(|| None::<&str>));
     let onsubmit = {
         let (text, choices, problem) = (text.clone(), choices.clone(), problem.setter());
@@ -197,7 +197,7 @@ fn Ask(props: &CommandProps) -> Html {
 
 /// Ends the class for everybody, if it is pressed twice.
 #[component]
-fn End(props: &CommandProps) -> Html {
+fn EndClassButton(props: &CommandProps) -> Html {
     let is_sure = use_state(|| false);
     let onclick = {
         let (is_sure, on_command) = (is_sure.clone(), props.on_command.clone());

@@ -6,43 +6,43 @@ use std::rc::{Rc, Weak};
 use gloo_events::EventListener;
 use gloo_timers::callback::{Interval, Timeout};
 use kvorum_hub_protocol::{
-    ClassQuestion, ClassView, ClientRequest, FromParticipant, LIMITS, News, ToParticipant, read,
-    tidy, write,
+    ClassQuestion, ClassView, ClientRequest, FromParticipant, LIMITS, RunUpdate, ToParticipant,
+    read, tidy, write,
 };
-use kvorum_playground::{Archive, Input, Mirror};
+use kvorum_playground::{Archive, Input, MirrorUpdate};
 use kvorum_raft::NodeId;
 use kvorum_render::format::sentences::sentence;
 use yew::Callback;
 
 use crate::browser::connection::{Connection, ConnectionEvent};
 use crate::browser::page;
-use crate::class::looking::Look;
-use crate::class::second_window::{SILENCE_MS, names};
-use crate::class::{ClassNews, Whom};
+use crate::class::host_focus::HostFocus;
+use crate::class::second_window::{HEARTBEAT_TIMEOUT_MS, channel_names};
+use crate::class::{ClassEvent, FollowTarget};
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 
 const PATH: &str = "/hub/class";
 
 /// The interval of reconnect attempts and of a second window's heartbeats, in milliseconds.
-const AGAIN_MS: u32 = 2_000;
+const RETRY_INTERVAL_MS: u32 = 2_000;
 
 /// The session storage key of the tab's random id, so that it is the same participant after a reload.
-const ID: &str = "kvorum-participant";
+const ID_KEY: &str = "kvorum-participant";
 
 /// The session storage keys of the last answer (a digit, then the question) and of the client number.
-const CHOSEN: &str = "kvorum-answered";
-const CLIENT: &str = "kvorum-client";
+const ANSWER_KEY: &str = "kvorum-answered";
+const CLIENT_KEY: &str = "kvorum-client";
 
 /// The session storage key of a participant's private copy of the cluster.
-const COPY: &str = "kvorum-copy";
+const COPY_KEY: &str = "kvorum-copy";
 
 /// The local storage key of the participant's name.
-const NAME: &str = "kvorum-name";
+const NAME_KEY: &str = "kvorum-name";
 
 /// The state of the connection to the host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Standing {
+pub(crate) enum ConnectionState {
     #[default]
     Joining,
     Follows,
@@ -57,7 +57,7 @@ pub(crate) enum Standing {
 /// The state that a participant's page renders.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct ParticipantView {
-    pub(crate) standing: Standing,
+    pub(crate) standing: ConnectionState,
     /// Whether the participant has switched to a private copy of the cluster.
     pub(crate) has_copy: bool,
     /// Whether this is a second window of the host.
@@ -81,7 +81,7 @@ pub(crate) struct ParticipantView {
 impl ParticipantView {
     /// Whether the page currently mirrors the host.
     pub(crate) fn follows(&self) -> bool {
-        !self.has_copy && self.standing != Standing::Over
+        !self.has_copy && self.standing != ConnectionState::Over
     }
 
     /// Whether a question is open for this participant.
@@ -110,9 +110,9 @@ pub(crate) struct Participant {
 
 struct Inner {
     session: Session,
-    whom: Whom,
+    whom: FollowTarget,
     id: String,
-    on_news: Callback<ClassNews>,
+    on_news: Callback<ClassEvent>,
     connection: RefCell<Option<Connection>>,
     /// Shared with the components that render it.
     view: RefCell<Rc<ParticipantView>>,
@@ -127,23 +127,28 @@ struct Inner {
 impl Participant {
     /// Joins the class. The page accepts no actions until the host's cluster has arrived.
     #[inline(never)]
-    pub(crate) fn start(session: Session, whom: Whom, on_news: Callback<ClassNews>) -> Self {
-        let is_window = whom != Whom::Host;
-        let has_copy = !is_window && takes_up_copy(&session);
+    pub(crate) fn start(
+        session: Session,
+        whom: FollowTarget,
+        on_news: Callback<ClassEvent>,
+    ) -> Self {
+        let is_window = whom != FollowTarget::Host;
+        let has_copy = !is_window && restore_copy(&session);
         if !has_copy {
             let (empty, behavior) = {
                 let playground = session.look();
                 (playground.recording().clone(), playground.behavior())
             };
             // The playground never refuses mirrored input.
-            let _ = session.apply_quietly(Input::Mirror(Mirror::Run(empty, behavior)));
+            let _ = session.apply_quietly(Input::Mirror(MirrorUpdate::Run(empty, behavior)));
         }
         // A second window takes a new id on each load, so that the host sends it the whole state.
-        let id = page::recall(ID).filter(|_| !is_window).unwrap_or_else(page::draw_id);
-        page::remember(ID, &id);
-        let name = page::kept(NAME).unwrap_or_default();
-        let client = page::recall(CLIENT).filter(|_| !is_window).and_then(|it| it.parse().ok());
-        let chosen = page::recall(CHOSEN).and_then(|kept| {
+        let id = page::session_get(ID_KEY).filter(|_| !is_window).unwrap_or_else(page::random_id);
+        page::session_set(ID_KEY, &id);
+        let name = page::local_get(NAME_KEY).unwrap_or_default();
+        let client =
+            page::session_get(CLIENT_KEY).filter(|_| !is_window).and_then(|it| it.parse().ok());
+        let chosen = page::session_get(ANSWER_KEY).and_then(|kept| {
             let (choice, question) = kept.split_at_checked(1)?;
             Some((question.to_string(), choice.parse().ok()?))
         });
@@ -171,7 +176,7 @@ impl Participant {
         inner
             .session
             .on_request(Callback::from(move |request| with(&asking, |it| it.ask(&request))));
-        let timer = Interval::new(AGAIN_MS, move || with(&trying, Inner::try_again));
+        let timer = Interval::new(RETRY_INTERVAL_MS, move || with(&trying, Inner::try_again));
         let document = page::window().and_then(|window| window.document());
         let listener = document.map(|document| {
             // A phone that wakes up reconnects at once.
@@ -181,7 +186,7 @@ impl Participant {
         });
         let window = page::window();
         let left = window.map(|window| {
-            EventListener::new(&window, "pagehide", move |_| with(&leaving, |it| it.keep_copy()))
+            EventListener::new(&window, "pagehide", move |_| with(&leaving, |it| it.save_copy()))
         });
         Self { inner, _timer: timer, _listeners: [listener, left] }
     }
@@ -191,7 +196,7 @@ impl Participant {
     }
 
     /// Adopts the host's caption, named nodes and refusal of requests.
-    pub(crate) fn host_is_at(&self, look: &Look) {
+    pub(crate) fn set_host_focus(&self, look: &HostFocus) {
         self.inner.change(|view| {
             view.sentence.clone_from(&look.sentence);
             view.named.clone_from(&look.named);
@@ -213,7 +218,8 @@ impl Participant {
 
     /// Mirrors the host again.
     pub(crate) fn go_back(&self) {
-        self.inner.change(|view| (view.has_copy, view.standing) = (false, Standing::Joining));
+        self.inner
+            .change(|view| (view.has_copy, view.standing) = (false, ConnectionState::Joining));
         // The hub sends the whole run on a new connection.
         self.inner.connect();
         self.inner.tell();
@@ -224,16 +230,16 @@ impl Participant {
         let put = self.inner.view.borrow().class.question.clone();
         if let Some(put) = put {
             let chosen = (key(&put), choice);
-            page::remember(CHOSEN, &format!("{choice}{}", chosen.0));
+            page::session_set(ANSWER_KEY, &format!("{choice}{}", chosen.0));
             self.inner.change(|view| view.chosen = Some(chosen));
-            self.inner.say(&FromParticipant::Answer { question: put.number, choice });
+            self.inner.send(&FromParticipant::Answer { question: put.number, choice });
             self.inner.tell();
         }
     }
 
     pub(crate) fn rename(&self, name: &str) {
         let name = tidy(name, LIMITS.name_letters).unwrap_or_default();
-        page::keep(NAME, &name);
+        page::local_set(NAME_KEY, &name);
         self.inner.change(|view| view.name = name);
         self.inner.join();
         self.inner.tell();
@@ -241,9 +247,9 @@ impl Participant {
 }
 
 /// Reopens the private copy that this tab had before a reload. Returns whether there was one.
-fn takes_up_copy(session: &Session) -> bool {
-    let kept = page::recall(COPY).and_then(|text| Archive::parse(&text).ok());
-    page::forget(COPY);
+fn restore_copy(session: &Session) -> bool {
+    let kept = page::session_get(COPY_KEY).and_then(|text| Archive::parse(&text).ok());
+    page::session_remove(COPY_KEY);
     kept.is_some_and(|run| session.apply_quietly(Input::Open(Box::new(run))).is_ok())
 }
 
@@ -256,11 +262,11 @@ fn with(inner: &Weak<Inner>, act: impl FnOnce(&Rc<Inner>)) {
 impl Inner {
     fn connect(self: &Rc<Self>) {
         let inner = Rc::downgrade(self);
-        let hear = move |event| with(&inner, |inner| inner.hear(event));
+        let hear = move |event| with(&inner, |inner| inner.on_connection_event(event));
         let connection = match &self.whom {
-            Whom::Host => Connection::to_hub(PATH, hear),
-            Whom::Window(id) => {
-                let (to_host, to_windows) = names(id);
+            FollowTarget::Host => Connection::to_hub(PATH, hear),
+            FollowTarget::Window(id) => {
+                let (to_host, to_windows) = channel_names(id);
                 Connection::to_windows(&to_windows, &to_host, hear)
             }
         };
@@ -269,45 +275,49 @@ impl Inner {
 
     /// Reconnects if the connection is lost. In a second window, sends a heartbeat instead.
     fn try_again(self: &Rc<Self>) {
-        let is_lost = self.view.borrow().standing == Standing::Lost;
+        let is_lost = self.view.borrow().standing == ConnectionState::Lost;
         match self.whom {
-            Whom::Host if is_lost => self.connect(),
-            Whom::Host => {}
-            Whom::Window(_) => {
+            FollowTarget::Host if is_lost => self.connect(),
+            FollowTarget::Host => {}
+            FollowTarget::Window(_) => {
                 self.join();
-                if page::now() - self.heard_at.get() > SILENCE_MS {
-                    self.stand(Standing::Lost);
+                if page::now() - self.heard_at.get() > HEARTBEAT_TIMEOUT_MS {
+                    self.set_connection_state(ConnectionState::Lost);
                 }
             }
         }
     }
 
-    fn hear(self: &Rc<Self>, event: ConnectionEvent) {
+    fn on_connection_event(self: &Rc<Self>, event: ConnectionEvent) {
         self.heard_at.set(page::now());
         match event {
             ConnectionEvent::Open => self.join(),
             ConnectionEvent::Message(bytes) => match read(&bytes, LIMITS.host_message_bytes) {
-                Ok(message) => self.obey(message),
-                Err(why) => self.stand(Standing::Refused(why.to_string())),
+                Ok(message) => self.handle_message(message),
+                Err(why) => self.set_connection_state(ConnectionState::Refused(why.to_string())),
             },
-            ConnectionEvent::Closed(Some(reason)) => self.stand(Standing::Refused(reason)),
+            ConnectionEvent::Closed(Some(reason)) => {
+                self.set_connection_state(ConnectionState::Refused(reason))
+            }
             ConnectionEvent::Closed(None) => {
-                if self.view.borrow().standing != Standing::Over && self.ending.borrow().is_none() {
-                    self.stand(Standing::Lost);
+                if self.view.borrow().standing != ConnectionState::Over
+                    && self.ending.borrow().is_none()
+                {
+                    self.set_connection_state(ConnectionState::Lost);
                 }
             }
         }
     }
 
-    fn obey(self: &Rc<Self>, message: ToParticipant) {
+    fn handle_message(self: &Rc<Self>, message: ToParticipant) {
         match message {
-            ToParticipant::Welcome { .. } if self.whom != Whom::Host => {
-                if self.view.borrow().standing == Standing::Lost {
-                    self.stand(Standing::Follows);
+            ToParticipant::Welcome { .. } if self.whom != FollowTarget::Host => {
+                if self.view.borrow().standing == ConnectionState::Lost {
+                    self.set_connection_state(ConnectionState::Follows);
                 }
             }
             ToParticipant::Welcome { client } => {
-                client.iter().for_each(|client| page::remember(CLIENT, &client.to_string()));
+                client.iter().for_each(|client| page::session_set(CLIENT_KEY, &client.to_string()));
                 self.change(|view| view.client = client);
                 self.own_client();
                 self.tell();
@@ -317,7 +327,7 @@ impl Inner {
                 // The look is unreadable if no host is watching, or if the host has another version. Use the default
                 // then.
                 let look = read(&bytes, LIMITS.look_bytes).unwrap_or_default();
-                self.on_news.emit(ClassNews::Look(Box::new(look)));
+                self.on_news.emit(ClassEvent::Look(Box::new(look)));
             }
             ToParticipant::Class(class) => {
                 let number = |class: &ClassView| class.question.as_ref().map(|put| put.number);
@@ -325,13 +335,13 @@ impl Inner {
                 self.change(|view| view.class = class);
                 self.tell();
                 if is_new && self.view.borrow().is_asked() {
-                    self.on_news.emit(ClassNews::Asked);
+                    self.on_news.emit(ClassEvent::Asked);
                 }
             }
             // These answers come from the cluster, and the mirrored run shows them already.
             ToParticipant::Answer { status: 200 | 404 | 412, .. } => {}
             ToParticipant::Answer { body, .. } => {
-                self.session.tell(Notice::problem(sentence(&body)));
+                self.session.show_notice(Notice::problem(sentence(&body)));
             }
             ToParticipant::Ended => self.end(),
         }
@@ -346,20 +356,20 @@ impl Inner {
             return;
         }
         let has_copy = self.view.borrow().has_copy;
-        self.stand(Standing::Over);
+        self.set_connection_state(ConnectionState::Over);
         if !has_copy {
             self.own_cluster();
         }
     }
 
     /// Saves the private copy on `pagehide`, so that a reload restores it.
-    fn keep_copy(&self) {
+    fn save_copy(&self) {
         if !self.view.borrow().follows() {
-            page::remember(COPY, &self.session.look().archive().to_string());
+            page::session_set(COPY_KEY, &self.session.look().archive().to_string());
         }
     }
 
-    fn follow(&self, news: &News) {
+    fn follow(&self, news: &RunUpdate) {
         if !self.view.borrow().follows() {
             return;
         }
@@ -369,14 +379,14 @@ impl Inner {
                 // The playground never refuses mirrored input.
                 let apply = |input| drop(self.session.apply_quietly(input));
                 inputs.into_iter().for_each(apply);
-                self.stand(Standing::Follows);
+                self.set_connection_state(ConnectionState::Follows);
             }
-            Err(why) => self.stand(Standing::Refused(why.to_string())),
+            Err(why) => self.set_connection_state(ConnectionState::Refused(why.to_string())),
         }
         if self.session.look().has_diverged() && !self.has_complained.replace(true) {
             let words = "This page's cluster differs from the host's, perhaps because the versions differ. Reload \
             the page.";
-            self.session.tell(Notice::problem(words));
+            self.session.show_notice(Notice::problem(words));
         }
     }
 
@@ -389,35 +399,35 @@ impl Inner {
     /// Stops mirroring, so that the user controls the cluster.
     fn own_cluster(&self) {
         self.own_client();
-        let _ = self.session.apply(Input::Mirror(Mirror::End));
+        let _ = self.session.apply(Input::Mirror(MirrorUpdate::End));
         self.tell();
     }
 
     fn ask(&self, request: &ClientRequest) {
         let message = FromParticipant::Request(request.to_string());
-        let words = if self.view.borrow().standing != Standing::Follows {
+        let words = if self.view.borrow().standing != ConnectionState::Follows {
             "The connection to the class is lost: the request was not sent."
         } else if write(&message).len() > LIMITS.participant_message_bytes {
             "The request was not sent: it is too long for a class."
         } else {
-            return self.say(&message);
+            return self.send(&message);
         };
-        self.session.tell(Notice::problem(words));
+        self.session.show_notice(Notice::problem(words));
     }
 
     fn join(&self) {
         let view = self.view.borrow();
         let (id, name, client) = (self.id.clone(), view.name.clone(), view.client);
-        self.say(&FromParticipant::Join { id, name, client });
+        self.send(&FromParticipant::Join { id, name, client });
     }
 
-    fn say(&self, message: &FromParticipant) {
+    fn send(&self, message: &FromParticipant) {
         if let Some(connection) = &*self.connection.borrow() {
             connection.send(&write(message));
         }
     }
 
-    fn stand(&self, standing: Standing) {
+    fn set_connection_state(&self, standing: ConnectionState) {
         if self.view.borrow().standing != standing {
             self.change(|view| view.standing = standing);
             self.tell();
@@ -429,6 +439,6 @@ impl Inner {
     }
 
     fn tell(&self) {
-        self.on_news.emit(ClassNews::Changed);
+        self.on_news.emit(ClassEvent::Changed);
     }
 }

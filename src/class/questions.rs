@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use kvorum_determinism::digest::Digest;
-use kvorum_hub_protocol::{Command, HostView, LONGEST_QUESTIONS, Prepared, Tallies};
+use kvorum_hub_protocol::{Command, HostView, MAX_QUESTIONS_CHARS, PreparedQuestion, Tallies};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, component, html};
@@ -11,14 +11,14 @@ use yew::{use_effect_with, use_memo, use_state_eq};
 
 use crate::browser::download::download;
 use crate::browser::page;
-use crate::class::TOKEN;
-use crate::state::kept::{Kept, Kind};
+use crate::class::TOKEN_KEY;
 use crate::state::session::Session;
+use crate::state::stored_value::{StorageSpec, StoredValue};
 use crate::widgets::fields::{area, open_file};
 use crate::widgets::text::marked_text::text_with_marks;
 
 /// The prepared questions, as they were typed.
-const QUESTIONS: Kind<String> = Kind {
+const QUESTIONS: StorageSpec<String> = StorageSpec {
     memory: "kvorum-questions",
     to_text: String::clone,
     parse: |text| Some(text.to_string()),
@@ -26,7 +26,7 @@ const QUESTIONS: Kind<String> = Kind {
     is_not_kept: "This browser does not store data for this page, or has no room left. Keep your questions in a file.",
 };
 
-const TALLIES: Kind<Tallies> = Kind {
+const TALLIES: StorageSpec<Tallies> = StorageSpec {
     memory: "kvorum-tallies",
     to_text: Tallies::to_text,
     parse: Tallies::parse,
@@ -39,13 +39,14 @@ const EXAMPLE: &str = "Of five nodes, how many may fail?\n- One\n* Two\n- Four\n
 
 /// Identifies the class that this page leads by the digest of its token.
 fn this_class() -> u64 {
-    Digest::of(page::recall(TOKEN).unwrap_or_default().as_bytes()).0
+    Digest::of(page::session_get(TOKEN_KEY).unwrap_or_default().as_bytes()).0
 }
 
 /// Records the class's answers, whether or not the dialog is open.
 #[yew::hook]
-pub(super) fn use_tallies(session: &Session, class: Option<Rc<HostView>>) -> Kept<Tallies> {
-    let tallies = Kept::clone(&use_memo((), |()| Kept::new(&TALLIES, session.clone())));
+pub(super) fn use_tallies(session: &Session, class: Option<Rc<HostView>>) -> StoredValue<Tallies> {
+    let tallies =
+        StoredValue::clone(&use_memo((), |()| StoredValue::new(&TALLIES, session.clone())));
     // A memo runs before the dialog renders the tallies; an effect would run after.
     use_memo(class.filter(|class| class.class.question.is_some()), |class| {
         if let Some(class) = class {
@@ -67,7 +68,7 @@ fn save(tallies: &Tallies) {
 }
 
 /// Offers the tallies as a file, if this class has answered a question.
-pub(super) fn save_class(tallies: &Kept<Tallies>) {
+pub(super) fn save_class(tallies: &StoredValue<Tallies>) {
     let tallies = tallies.get();
     if tallies.of_class(this_class()).next().is_some() {
         save(&tallies);
@@ -78,7 +79,7 @@ pub(super) fn save_class(tallies: &Kept<Tallies>) {
 pub(super) struct Props {
     pub(crate) session: Session,
     pub(crate) class: Option<Rc<HostView>>,
-    pub(crate) tallies: Kept<Tallies>,
+    pub(crate) tallies: StoredValue<Tallies>,
     pub(crate) on_command: Callback<Command>,
 }
 
@@ -86,9 +87,9 @@ pub(super) struct Props {
 /// is collapsed.
 #[component]
 pub(super) fn PreparedQuestions(props: &Props) -> Html {
-    let kept = use_memo((), |()| Kept::new(&QUESTIONS, props.session.clone()));
+    let kept = use_memo((), |()| StoredValue::new(&QUESTIONS, props.session.clone()));
     let (text, refusal) = (use_state_eq(|| kept.get()), use_state_eq(|| None::<String>));
-    let read = use_memo((*text).clone(), |text| Prepared::read_all(text));
+    let read = use_memo((*text).clone(), |text| PreparedQuestion::read_all(text));
     let on_typed = {
         let (text, refusal) = (text.setter(), refusal.setter());
         Callback::from(move |new: String| {
@@ -122,7 +123,7 @@ pub(super) fn PreparedQuestions(props: &Props) -> Html {
                 { area("Your questions, kept in this browser", &text, 8, on_typed) }
                 <div class="row">
                     // In UTF-8, a character has up to four bytes.
-                    { open_file("Replace them with a file…", 4 * LONGEST_QUESTIONS, on_file) }
+                    { open_file("Replace them with a file…", 4 * MAX_QUESTIONS_CHARS, on_file) }
                     <button type="button" class="button" disabled={text.is_empty()} onclick={on_save}>{ "Save them as a file" }</button>
                 </div>
             </details>
@@ -133,14 +134,14 @@ pub(super) fn PreparedQuestions(props: &Props) -> Html {
 
 /// Accepts a file's text only if it parses and has at least one question.
 fn checked(text: String) -> Result<String, String> {
-    match Prepared::read_all(&text) {
+    match PreparedQuestion::read_all(&text) {
         Ok(questions) if questions.is_empty() => Err("This file has no questions.".to_string()),
         Ok(_) => Ok(text),
         Err(why) => Err(format!("The file was not opened: {why}.")),
     }
 }
 
-fn question(props: &Props, tallies: &Tallies, question: &Prepared) -> Html {
+fn question(props: &Props, tallies: &Tallies, question: &PreparedQuestion) -> Html {
     let mut about = counted(question.choices.len() as u64, "answer", "answers");
     if question.right.is_none() {
         about += ", none marked as right";
@@ -171,7 +172,7 @@ fn question(props: &Props, tallies: &Tallies, question: &Prepared) -> Html {
 
 #[derive(Properties, PartialEq)]
 pub(super) struct TallyProps {
-    pub(crate) tallies: Kept<Tallies>,
+    pub(crate) tallies: StoredValue<Tallies>,
     /// Triggers a render, since the tallies change with the class.
     pub(crate) class: Option<Rc<HostView>>,
 }

@@ -6,28 +6,29 @@ use std::rc::Rc;
 
 use gloo_timers::callback::Interval;
 use kvorum_hub_protocol::{
-    ClassView, Extent, FromParticipant, LIMITS, Teller, ToParticipant, question_of, read, write,
+    ClassView, Extent, FromParticipant, LIMITS, ToParticipant, UpdateTracker, question_of, read,
+    write,
 };
 use yew::Callback;
 
 use crate::browser::connection::{Connection, ConnectionEvent};
 use crate::browser::page;
-use crate::class::looking::Looking;
-use crate::class::{ClassNews, FOLLOW};
+use crate::class::host_focus::HostFocusHandle;
+use crate::class::{ClassEvent, FOLLOW_PARAMETER};
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 
 /// How often updates are sent to the other window, in milliseconds.
-const EVERY_MS: u32 = 100;
+const UPDATE_INTERVAL_MS: u32 = 100;
 
 /// After this much silence, the other window counts as closed.
-pub(super) const SILENCE_MS: f64 = 7_000.0;
+pub(super) const HEARTBEAT_TIMEOUT_MS: f64 = 7_000.0;
 
 /// The session storage key of this tab's channel id, so that its windows keep following after a reload.
-const ID: &str = "kvorum-windows";
+const ID_KEY: &str = "kvorum-windows";
 
 /// The names of the two broadcast channels for this id: to the host, and to the windows.
-pub(super) fn names(id: &str) -> (String, String) {
+pub(super) fn channel_names(id: &str) -> (String, String) {
     (format!("kvorum-{id}-host"), format!("kvorum-{id}-windows"))
 }
 
@@ -39,27 +40,27 @@ pub(crate) struct SecondWindow {
 
 struct Inner {
     session: Session,
-    looking: Looking,
+    looking: HostFocusHandle,
     /// The class, where there is one.
     class: Rc<dyn Fn() -> Option<ClassView>>,
-    on_news: Callback<ClassNews>,
+    on_news: Callback<ClassEvent>,
     connection: RefCell<Option<Connection>>,
-    told: RefCell<Told>,
+    told: RefCell<SentToWindows>,
     /// The id of the window that sent the last heartbeat, and when it arrived.
     heard: RefCell<Option<(String, f64)>>,
     is_open: Cell<bool>,
 }
 
 /// The state that was last sent to the windows.
-struct Told {
-    teller: Teller,
+struct SentToWindows {
+    teller: UpdateTracker,
     look: Vec<u8>,
     class: Option<ClassView>,
 }
 
-impl Default for Told {
+impl Default for SentToWindows {
     fn default() -> Self {
-        Self { teller: Teller::new(Extent::Branch), look: Vec::new(), class: None }
+        Self { teller: UpdateTracker::new(Extent::Branch), look: Vec::new(), class: None }
     }
 }
 
@@ -69,9 +70,9 @@ impl SecondWindow {
     pub(crate) fn new(
         is_participant: bool,
         session: Session,
-        looking: Looking,
+        looking: HostFocusHandle,
         class: Rc<dyn Fn() -> Option<ClassView>>,
-        on_news: Callback<ClassNews>,
+        on_news: Callback<ClassEvent>,
     ) -> Self {
         let inner = Rc::new(Inner {
             session,
@@ -85,25 +86,25 @@ impl SecondWindow {
         });
         let windows = Self { inner, timer: RefCell::default() };
         if is_participant {
-            page::forget(ID);
+            page::session_remove(ID_KEY);
         }
-        page::recall(ID).iter().for_each(|id| windows.speak(id));
+        page::session_get(ID_KEY).iter().for_each(|id| windows.connect(id));
         windows
     }
 
     /// Opens another window.
     pub(crate) fn open(&self) {
-        let id = page::recall(ID).unwrap_or_else(|| {
-            let id = page::draw_id();
-            page::remember(ID, &id);
+        let id = page::session_get(ID_KEY).unwrap_or_else(|| {
+            let id = page::random_id();
+            page::session_set(ID_KEY, &id);
             id
         });
         if self.timer.borrow().is_none() {
-            self.speak(&id);
+            self.connect(&id);
         }
-        if !page::open_window(&format!("?{FOLLOW}={id}&projector")) {
+        if !page::open_window(&format!("?{FOLLOW_PARAMETER}={id}&projector")) {
             let words = "The browser has blocked the second window: allow this page to open one.";
-            self.inner.session.tell(Notice::problem(words));
+            self.inner.session.show_notice(Notice::problem(words));
         }
     }
 
@@ -112,24 +113,24 @@ impl SecondWindow {
         self.inner.is_open.get()
     }
 
-    fn speak(&self, id: &str) {
-        let (to_host, to_windows) = names(id);
+    fn connect(&self, id: &str) {
+        let (to_host, to_windows) = channel_names(id);
         let inner = Rc::downgrade(&self.inner);
         let hear = move |event| {
             if let (ConnectionEvent::Message(bytes), Some(inner)) = (event, inner.upgrade()) {
-                inner.hear(&bytes);
+                inner.on_heartbeat(&bytes);
             }
         };
         let connection = Connection::to_windows(&to_host, &to_windows, hear);
         *self.inner.connection.borrow_mut() = Some(connection);
         let inner = Rc::clone(&self.inner);
-        *self.timer.borrow_mut() = Some(Interval::new(EVERY_MS, move || inner.tell()));
+        *self.timer.borrow_mut() = Some(Interval::new(UPDATE_INTERVAL_MS, move || inner.tell()));
     }
 }
 
 impl Inner {
     /// Handles a window's heartbeat. A new window gets the whole state with the next update.
-    fn hear(&self, bytes: &[u8]) {
+    fn on_heartbeat(&self, bytes: &[u8]) {
         let Ok(FromParticipant::Join { id, .. }) = read(bytes, LIMITS.participant_message_bytes)
         else {
             return;
@@ -140,14 +141,14 @@ impl Inner {
         }
         *self.heard.borrow_mut() = Some((id, page::now()));
         // The reply shows the window that this page is alive.
-        self.say(&ToParticipant::Welcome { client: None });
+        self.send(&ToParticipant::Welcome { client: None });
     }
 
     fn tell(&self) {
         let since = self.heard.borrow().as_ref().map(|(_, at)| page::now() - at);
-        let is_open = since.is_some_and(|since| since < SILENCE_MS);
+        let is_open = since.is_some_and(|since| since < HEARTBEAT_TIMEOUT_MS);
         if self.is_open.replace(is_open) != is_open {
-            self.on_news.emit(ClassNews::Changed);
+            self.on_news.emit(ClassEvent::Changed);
         }
         if !is_open {
             self.heard.take();
@@ -155,22 +156,22 @@ impl Inner {
         }
         let mut told = self.told.borrow_mut();
         if let Some(news) = told.teller.news(&self.session.look()) {
-            self.say(&ToParticipant::Shows(news));
+            self.send(&ToParticipant::Shows(news));
         }
         if let Some(look) = self.looking.news(&mut told.look) {
-            self.say(&ToParticipant::Look(look));
+            self.send(&ToParticipant::Look(look));
         }
         let class = (self.class)().unwrap_or_else(|| ClassView {
             question: self.session.caption().as_ref().and_then(question_of),
             ..ClassView::default()
         });
         if told.class.as_ref() != Some(&class) {
-            self.say(&ToParticipant::Class(class.clone()));
+            self.send(&ToParticipant::Class(class.clone()));
             told.class = Some(class);
         }
     }
 
-    fn say(&self, message: &ToParticipant) {
+    fn send(&self, message: &ToParticipant) {
         if let Some(connection) = &*self.connection.borrow() {
             connection.send(&write(message));
         }

@@ -18,7 +18,7 @@ pub(crate) struct Props {
 }
 
 #[component]
-pub(crate) fn Consent(props: &Props) -> Html {
+pub(crate) fn ConsentDialog(props: &Props) -> Html {
     let dialog = use_dialog(true);
     let session = props.session.clone();
     let run = props.on_run.reform(move |_| session.consent());

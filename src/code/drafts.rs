@@ -9,10 +9,10 @@ use crate::browser::page;
 const SLOTS: usize = 20;
 
 /// The session storage key of the draft that this tab edits.
-const EDITED: &str = "kvorum-draft";
+const EDITED_DRAFT_KEY: &str = "kvorum-draft";
 
 /// The run is saved a moment later than the draft, so a draft remembers several of its versions.
-const VERSIONS: usize = 4;
+const MAX_VERSIONS: usize = 4;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Draft {
@@ -35,20 +35,21 @@ impl Draft {
 
     /// Switches to the saved draft with this text, or to a new one.
     pub(super) fn of(text: &str) -> Self {
-        page::forget(EDITED);
+        page::session_remove(EDITED_DRAFT_KEY);
         let known = Self::all().into_iter().find(|draft| draft.text == text);
         known.unwrap_or_else(|| Self { text: text.to_string(), ..Self::default() })
     }
 
     /// Whether this is the draft that the tab has edited last, and the program is one of its versions.
     pub(super) fn is_ahead_of(&self, source: &Source) -> bool {
-        page::recall(EDITED) == self.slot.map(key) && self.versions.contains(&source.digest().0)
+        page::session_get(EDITED_DRAFT_KEY) == self.slot.map(key)
+            && self.versions.contains(&source.digest().0)
     }
 
     pub(super) fn runs_as(&mut self, source: &Source) {
         self.versions.insert(0, source.digest().0);
         self.versions.dedup();
-        self.versions.truncate(VERSIONS);
+        self.versions.truncate(MAX_VERSIONS);
         if self.slot.is_some() {
             self.keep();
         }
@@ -70,16 +71,16 @@ impl Draft {
         let slot = own.or_else(|| (0..SLOTS).min_by_key(saved)).unwrap_or_default();
         let now = js_sys::Date::now() as u64;
         let versions: String = self.versions.iter().map(|digest| format!(" {digest}")).collect();
-        let is_kept = page::keep(&key(slot), &format!("{now}{versions}\n{}", self.text));
+        let is_kept = page::local_set(&key(slot), &format!("{now}{versions}\n{}", self.text));
         if is_kept {
             (self.slot, self.saved) = (Some(slot), now);
-            page::remember(EDITED, &key(slot));
+            page::session_set(EDITED_DRAFT_KEY, &key(slot));
         }
         is_kept
     }
 
     fn read(slot: usize) -> Option<Self> {
-        let kept = page::kept(&key(slot))?;
+        let kept = page::local_get(&key(slot))?;
         let (head, text) = kept.split_once('\n')?;
         let mut numbers = head.split(' ').filter_map(|number| number.parse().ok());
         let saved = numbers.next()?;
@@ -93,9 +94,9 @@ fn key(slot: usize) -> String {
 
 fn replaces_most(old: &[u8], new: &[u8]) -> bool {
     /// Losing fewer bytes than this is harmless: they are quickly typed again.
-    const LITTLE: usize = 80;
+    const SMALL_EDIT_BYTES: usize = 80;
     let is_same = |(old, new): &(&u8, &u8)| old == new;
     let front = old.iter().zip(new).take_while(is_same).count();
     let back = old[front..].iter().rev().zip(new[front..].iter().rev()).take_while(is_same).count();
-    old.len() - front - back > LITTLE.max(old.len() / 2)
+    old.len() - front - back > SMALL_EDIT_BYTES.max(old.len() / 2)
 }

@@ -13,12 +13,12 @@ use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::spawn_local;
 use yew::{Callback, NodeRef};
 
-use crate::browser::{building, page};
+use crate::browser::{dev_server, page};
 
 /// Loads the script, and reports whether it has arrived.
 pub(super) fn load(done: Callback<bool>) {
     spawn_local(async move {
-        building::await_engine(|| ()).await;
+        dev_server::await_engine(|| ()).await;
         if add_script(&done).is_none() {
             done.emit(false);
         }

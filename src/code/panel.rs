@@ -2,7 +2,7 @@
 //! and the program of another run or branch appears in the editor.
 
 use gloo_timers::callback::Timeout;
-use kvorum_course::{Clue, STAGES, Stage};
+use kvorum_course::{Clue, EXERCISES, Exercise};
 use kvorum_playground::{Input, Program, RunId};
 use kvorum_raft::NodeId;
 use kvorum_render::format::sentences::sentence;
@@ -13,26 +13,26 @@ use yew::prelude::{
     AttrValue, Callback, Component, Context, Html, KeyboardEvent, Properties, html,
 };
 
-use crate::browser::later::Arrival;
+use crate::browser::deferred::LoadState;
 use crate::browser::page;
-use crate::code::building::{Building, Step};
 use crate::code::drafts::Draft;
 use crate::code::editor::{self, Editor};
 use crate::code::examples;
+use crate::code::exercise::{ExerciseMessage, ExerciseState};
 use crate::code::report::{Report, explain};
 use crate::code::search::Search;
 use crate::code::toolbar::Toolbar;
-use crate::course::kept::{KeptProgress, KeptSolutions};
+use crate::course::storage::{StoredProgress, StoredSolutions};
 use crate::search::worker_pool::WorkerPool;
-use crate::state::ask::Ask;
+use crate::state::guide_request::GuideRequest;
 use crate::state::keys::Shortcut;
 use crate::state::notice::Notice;
-use crate::state::page::stage;
+use crate::state::page::saved_exercise;
 use crate::state::playback::preferred_speed;
 use crate::state::session::Session;
 
 /// How long after the last key the program runs, in milliseconds.
-const PAUSE_MS: u32 = 350;
+const DEBOUNCE_MS: u32 = 350;
 
 #[derive(Properties)]
 pub(crate) struct Props {
@@ -45,9 +45,9 @@ pub(crate) struct Props {
     pub(crate) on_key: Callback<Shortcut>,
     /// The id or the number of the requested exercise of *Build it*.
     pub(crate) stage: Option<AttrValue>,
-    pub(crate) progress: KeptProgress,
-    pub(crate) solutions: KeptSolutions,
-    pub(crate) on_ask: Callback<Ask>,
+    pub(crate) progress: StoredProgress,
+    pub(crate) solutions: StoredSolutions,
+    pub(crate) on_ask: Callback<GuideRequest>,
 }
 
 /// The panel reads the session directly, so it must render with the page whenever it is visible.
@@ -71,17 +71,17 @@ pub(crate) enum Message {
     GoTo(u32),
     /// Finds the facts that contradict each other where a property has broken.
     Explain,
-    Stage(Step),
+    Stage(ExerciseMessage),
 }
 
 #[derive(Default)]
-pub(crate) struct Code {
+pub(crate) struct CodePanel {
     editor: Editor,
-    script: Arrival,
+    script: LoadState,
     draft: Draft,
     /// The exercise that the props requested at the last sync, and the work on it.
     asked: Option<AttrValue>,
-    building: Option<Building>,
+    building: Option<ExerciseState>,
     /// A draft that could not run when another branch or run was shown, and the program that ran instead.
     unfinished: Option<(Source, Draft)>,
     /// Whether the editor shows the draft.
@@ -109,7 +109,7 @@ pub(crate) struct Code {
     is_new_stage: bool,
 }
 
-impl Component for Code {
+impl Component for CodePanel {
     type Message = Message;
     type Properties = Props;
 
@@ -128,20 +128,20 @@ impl Component for Code {
         match message {
             Message::Load => {
                 session.load_engine();
-                if matches!(self.script, Arrival::NotAsked | Arrival::Failed) {
-                    self.script = Arrival::OnItsWay;
+                if matches!(self.script, LoadState::NotAsked | LoadState::Failed) {
+                    self.script = LoadState::OnItsWay;
                     editor::load(ctx.link().callback(Message::Loaded));
                 }
             }
-            Message::Loaded(true) => self.script = Arrival::Here,
-            Message::Loaded(false) => self.script = Arrival::Failed,
+            Message::Loaded(true) => self.script = LoadState::Here,
+            Message::Loaded(false) => self.script = LoadState::Failed,
             Message::Typed => {
                 let Some(text) = self.editor.text() else { return false };
                 self.draft.edit(text);
                 self.is_unsaved = !(self.draft.keep() & self.note_edit(ctx));
                 let link = ctx.link().clone();
                 self.typing =
-                    Some(Timeout::new(PAUSE_MS, move || link.send_message(Message::Check)));
+                    Some(Timeout::new(DEBOUNCE_MS, move || link.send_message(Message::Check)));
             }
             Message::Check => self.run(session, false),
             Message::Run => self.run(session, true),
@@ -186,10 +186,11 @@ impl Component for Code {
 
     fn view(&self, ctx: &Context<Self>) -> Html {
         let parts = [self.script, ctx.props().session.engine()];
-        let has_failed = parts.contains(&Arrival::Failed) && !parts.contains(&Arrival::OnItsWay);
+        let has_failed =
+            parts.contains(&LoadState::Failed) && !parts.contains(&LoadState::OnItsWay);
         html! {
             <section class="workbench" aria-label="Code" hidden={!ctx.props().is_shown}>
-                if self.script == Arrival::Here && self.seen.is_some() {
+                if self.script == LoadState::Here && self.seen.is_some() {
                     { self.contents(ctx) }
                 } else if has_failed {
                     <div class="awaited">
@@ -206,7 +207,7 @@ impl Component for Code {
     }
 }
 
-impl Code {
+impl CodePanel {
     fn contents(&self, ctx: &Context<Self>) -> Html {
         let (Props { session, pool, on_key, on_ask, progress, .. }, link) =
             (ctx.props(), ctx.link());
@@ -216,15 +217,15 @@ impl Code {
         let progress = progress.clone();
         let on_build = on_ask.reform(move |()| {
             let done = progress.get().challenges;
-            let open = STAGES.iter().find(|stage| done.get(&stage.slug()).is_none());
-            Ask::Build(open.unwrap_or(&STAGES[0]).id)
+            let open = EXERCISES.iter().find(|stage| done.get(&stage.slug()).is_none());
+            GuideRequest::Build(open.unwrap_or(&EXERCISES[0]).id)
         });
         let weakness = examples::weakness(&self.draft.text).filter(|_| building.is_none());
         let report = Report {
             weakness,
-            clue: building.and_then(Building::clue),
-            verdict: building.and_then(|it| it.told(self.wrong.as_ref(), &on_step, on_ask)),
-            advice: building.map(Building::advice),
+            clue: building.and_then(ExerciseState::clue),
+            verdict: building.and_then(|it| it.verdict_view(self.wrong.as_ref(), &on_step, on_ask)),
+            advice: building.map(ExerciseState::advice),
             session,
             mistake: self.mistake.as_ref(),
             wrong: self.wrong.as_ref(),
@@ -280,13 +281,15 @@ impl Code {
         let speed = self.building.take().map(|_| Input::Speed(preferred_speed()));
         (self.asked, self.is_in_editor) = (name.clone(), false);
         let Some(name) = name else { return page::focus_soon(".workbench-search > :enabled") };
-        let Some(stage) = Stage::named(name) else {
-            session.tell(Notice::problem(format!("There is no stage “{name}”. Choose 1 to 8.")));
-            return on_ask.emit(Ask::StopBuilding);
+        let Some(stage) = Exercise::named(name) else {
+            session.show_notice(Notice::problem(format!(
+                "There is no stage “{name}”. Choose 1 to 8."
+            )));
+            return on_ask.emit(GuideRequest::StopBuilding);
         };
-        stage::keep(Some(stage.id));
+        saved_exercise::keep(Some(stage.id));
         pool.stop();
-        let (building, text) = Building::begin(stage, props);
+        let (building, text) = ExerciseState::begin(stage, props);
         self.is_new_stage = true;
         (self.building, self.nodes, self.unfinished) = (Some(building), Vec::new(), None);
         self.show(Draft::of(&text));
@@ -325,7 +328,7 @@ impl Code {
     fn look(&mut self, ctx: &Context<Self>) {
         let Props { session, is_shown, follows, .. } = ctx.props();
         let is_settled = !session.is_opening() && !session.expects_run();
-        if !is_shown || !is_settled || session.engine() != Arrival::Here {
+        if !is_shown || !is_settled || session.engine() != LoadState::Here {
             return;
         }
         if self.asked != ctx.props().stage {
@@ -344,7 +347,7 @@ impl Code {
                 // Another branch has another version of the exercise's program; another run may have any program.
                 if is_other_run {
                     self.building = None;
-                    ctx.props().on_ask.emit(Ask::StopBuilding);
+                    ctx.props().on_ask.emit(GuideRequest::StopBuilding);
                 }
                 self.note_edit(ctx);
             }
@@ -391,7 +394,7 @@ impl Code {
 
     /// Marks the mistake, or else the exercise's clue or the first wrong step, or else the lines that just ran.
     fn mark(&mut self, ran: &[u32], follows: bool) {
-        let clue = self.building.as_ref().and_then(Building::clue);
+        let clue = self.building.as_ref().and_then(ExerciseState::clue);
         let wrong = match (&self.mistake, &self.wrong) {
             (Some(mistake), _) => mistake.place.map(|(line, _)| (line, sentence(&mistake.why))),
             (None, _) if let Some(Clue { words, line: Some(line) }) = clue => {

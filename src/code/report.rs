@@ -3,13 +3,13 @@
 
 use kvorum_course::{Clue, Weakness};
 use kvorum_determinism::time::Time;
-use kvorum_playground::{Change, Input, Playground};
+use kvorum_playground::{Input, Playground, ProgramChange};
 use kvorum_raft::NodeId;
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::sentences::sentence;
 use kvorum_script::Question;
 use kvorum_script::examples::Example;
-use kvorum_script::recording::Timed;
+use kvorum_script::recording::TimedAction;
 use kvorum_sim::check::{Property, WrongStep};
 use kvorum_sim::cluster::Action;
 use kvorum_sim::counts::counted;
@@ -18,24 +18,24 @@ use yew::prelude::{Callback, Html, MouseEvent, html};
 
 use crate::state::keys::Shortcut;
 use crate::state::page::middle::ViewMode;
-use crate::state::playback::go_to;
+use crate::state::playback::apply_or_notify;
 use crate::state::session::Session;
 use crate::widgets::text::marked_text::text_with_marks;
 
 /// Limits on the listed actions, differences per node, and lines of `node.log`.
-const ACTIONS: usize = 30;
-const DIFFERENCES: usize = 4;
-const LOGGED: usize = 5;
+const MAX_ACTIONS: usize = 30;
+const MAX_DIFFERENCES: usize = 4;
+const MAX_LOG_LINES: usize = 5;
 
 /// The verdict of an exercise's test, which replaces the report's title.
-pub(super) struct Told {
+pub(super) struct ExerciseVerdictView {
     pub(super) is_fault: bool,
     pub(super) title: String,
     pub(super) body: Html,
 }
 
 pub(super) struct Report<'a> {
-    pub(super) verdict: Option<Told>,
+    pub(super) verdict: Option<ExerciseVerdictView>,
     /// The likely cause of the failed test. If it names a line, the wrong step is omitted, since it is only a symptom.
     pub(super) clue: Option<&'a Clue>,
     /// The text to show while nothing is wrong. `Some` only in an exercise.
@@ -62,7 +62,7 @@ impl Report<'_> {
             (Some(mistake), _) => {
                 (true, "This program can't run".into(), self.mistake(mistake, has_program))
             }
-            _ if let Some(Told { is_fault, title, body }) = &self.verdict => {
+            _ if let Some(ExerciseVerdictView { is_fault, title, body }) = &self.verdict => {
                 let step = self.wrong.filter(|_| *is_fault && self.is_running && !is_busy);
                 (*is_fault, title.clone(), html! { <>{ body.clone() }{ self.cause(step) }</> })
             }
@@ -127,7 +127,7 @@ impl Report<'_> {
     }
 
     /// Whether to report this change. An exercise begins at time zero, where no edit can make a difference.
-    fn shows(&self, change: &Change) -> bool {
+    fn shows(&self, change: &ProgramChange) -> bool {
         self.advice.is_none() || (self.verdict.is_none() && change.at > Time::ZERO)
     }
 
@@ -143,7 +143,7 @@ impl Report<'_> {
                     { "Change a line, and the run plays again up to this instant. Then let the search look for faults that break your version. Escape leaves the editor." }
                 </p>
                 if let Some((node, lines)) = ran {
-                    <p>{ format!("Last to act: {node}, in ") }{ for lines.iter().take(DIFFERENCES).enumerate().map(|(place, line)| html! { <>{ if place > 0 { ", " } else { "" } }{ self.line(*line) }</> }) }</p>
+                    <p>{ format!("Last to act: {node}, in ") }{ for lines.iter().take(MAX_DIFFERENCES).enumerate().map(|(place, line)| html! { <>{ if place > 0 { ", " } else { "" } }{ self.line(*line) }</> }) }</p>
                 }
             </>
         }
@@ -218,7 +218,7 @@ impl Report<'_> {
     /// The latest lines of `node.log`.
     fn logged(&self) -> Html {
         let playground = self.session.look();
-        let lines = playground.lines(0).rev().filter(|line| line.is_logged()).take(LOGGED);
+        let lines = playground.lines(0).rev().filter(|line| line.is_logged()).take(MAX_LOG_LINES);
         let lines: Vec<_> = lines.map(|line| line.sentence()).collect();
         lines
             .iter()
@@ -227,18 +227,18 @@ impl Report<'_> {
             .collect()
     }
 
-    fn change(&self, change: &Change) -> Html {
+    fn change(&self, change: &ProgramChange) -> Html {
         let at = clock_text(change.at);
         if change.nodes.is_empty() {
             return html! { <p>{ format!("Your last change makes no difference to the nodes' memory at {at}.") }</p> };
         }
         let node = |(node, how): &(NodeId, Vec<String>)| {
-            let more = if how.len() > DIFFERENCES { ", …" } else { "" };
-            html! { <li key={node.0}><b>{ node.to_string() }</b>{ " " }{ how[..how.len().min(DIFFERENCES)].join(", ") }{ more }</li> }
+            let more = if how.len() > MAX_DIFFERENCES { ", …" } else { "" };
+            html! { <li key={node.0}><b>{ node.to_string() }</b>{ " " }{ how[..how.len().min(MAX_DIFFERENCES)].join(", ") }{ more }</li> }
         };
         let (session, before) = (self.session.clone(), change.before);
         let compare = self.on_key.reform(move |_| {
-            go_to(&session, Input::Compare(Some(before)));
+            apply_or_notify(&session, Input::Compare(Some(before)));
             Shortcut::View(ViewMode::SplitView)
         });
         html! {
@@ -254,12 +254,12 @@ impl Report<'_> {
     fn story(&self) -> Html {
         let playground = self.session.look();
         let actions = playground.recording().actions.iter();
-        let actions: Vec<&Timed> =
+        let actions: Vec<&TimedAction> =
             actions.filter(|it| !matches!(it.action, Action::Program { .. })).collect();
         if actions.is_empty() {
             return Html::default();
         }
-        let row = |(place, timed): (usize, &&Timed)| {
+        let row = |(place, timed): (usize, &&TimedAction)| {
             let class = (timed.when > playground.instant()).then_some("quiet");
             html! { <li key={place} {class}>{ self.time(timed.when.at) }{ " " }<code>{ timed.action.to_string() }</code></li> }
         };
@@ -267,7 +267,7 @@ impl Report<'_> {
         let again = move |_| {
             [Input::Seek(Time::ZERO), Input::Play]
                 .into_iter()
-                .for_each(|input| go_to(&session, input))
+                .for_each(|input| apply_or_notify(&session, input))
         };
         html! {
             <>
@@ -275,7 +275,7 @@ impl Report<'_> {
                     <b>{ format!("This run has {}", counted(actions.len() as u64, "action", "actions")) }</b>
                     <button type="button" class="button" onclick={again}>{ "Play from the start" }</button>
                 </div>
-                <ol role="list">{ for actions.iter().enumerate().skip(actions.len().saturating_sub(ACTIONS)).map(row) }</ol>
+                <ol role="list">{ for actions.iter().enumerate().skip(actions.len().saturating_sub(MAX_ACTIONS)).map(row) }</ol>
             </>
         }
     }
@@ -286,7 +286,7 @@ impl Report<'_> {
 
     fn time(&self, at: Time) -> Html {
         let session = self.session.clone();
-        html! { <button type="button" class="place" title="Go to this instant" onclick={move |_| go_to(&session, Input::Seek(at))}>{ clock_text(at) }</button> }
+        html! { <button type="button" class="place" title="Go to this instant" onclick={move |_| apply_or_notify(&session, Input::Seek(at))}>{ clock_text(at) }</button> }
     }
 }
 

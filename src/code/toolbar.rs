@@ -51,7 +51,7 @@ pub(super) fn Toolbar(props: &Props) -> Html {
             <button type="button" class="button" onclick={save} title="Save the program as a file">{ "Save" }</button>
             <button type="button" class="button" onclick={props.on_build.reform(|_| ())} title="Write Raft yourself, in eight stages">{ "Build it" }</button>
             if *is_open {
-                <Open session={props.session.clone()} on_open={props.on_open.clone()} on_close={set_open.reform(|()| false)} />
+                <OpenProgramDialog session={props.session.clone()} on_open={props.on_open.clone()} on_close={set_open.reform(|()| false)} />
             }
         </div>
     }
@@ -95,7 +95,7 @@ struct OpenProps {
 
 /// The dialog with the examples, the drafts, and a file to choose.
 #[component]
-fn Open(props: &OpenProps) -> Html {
+fn OpenProgramDialog(props: &OpenProps) -> Html {
     let (dialog, drafts) = (use_dialog(true), Draft::all());
     let row = |name: String, about: String, text: &str| {
         let (text, on_open) = (text.to_string(), props.on_open.clone());

@@ -6,20 +6,20 @@ use web_sys::KeyboardEvent;
 use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::browser::page;
-use crate::course::challenge::ChallengePart;
-use crate::course::guide::Shown;
+use crate::course::challenge::ChallengeBar;
+use crate::course::guide::GuideContent;
 use crate::course::lesson;
-use crate::state::ask::Ask;
+use crate::state::guide_request::GuideRequest;
 use crate::state::session::Session;
 use crate::widgets::bar::{Parts, bar};
 use crate::widgets::question;
-use crate::widgets::text::word::text_with_words;
+use crate::widgets::text::glossary_term::text_with_words;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
-    pub(crate) shown: Option<Shown>,
+    pub(crate) shown: Option<GuideContent>,
     pub(crate) session: Session,
-    pub(crate) on_ask: Callback<Ask>,
+    pub(crate) on_ask: Callback<GuideRequest>,
     /// Whether another window shows the stage, so that only the teacher sees this one.
     pub(crate) has_second_window: bool,
     /// The class's answers, once the host has revealed them.
@@ -29,51 +29,51 @@ pub(crate) struct Props {
 #[component]
 pub(crate) fn GuideBar(props: &Props) -> Html {
     let Props { shown, session, on_ask, .. } = props;
-    if let Some(Shown::Challenge(view, best, onward)) = shown {
+    if let Some(GuideContent::Challenge(view, best, onward)) = shown {
         return html! {
-            <ChallengePart view={view.clone()} best={*best} onward={*onward} session={session.clone()} on_ask={on_ask.clone()} />
+            <ChallengeBar view={view.clone()} best={*best} onward={*onward} session={session.clone()} on_ask={on_ask.clone()} />
         };
     }
     let parts = match shown {
-        None | Some(Shown::Challenge(..)) => Parts::default(),
-        Some(Shown::Offer) => offer(on_ask),
-        Some(Shown::Tour(tour)) => of_tour(*tour, on_ask),
-        Some(Shown::Lesson(caption)) => lesson::step(caption, session, on_ask),
-        Some(Shown::AfterLesson(caption, onward)) => {
+        None | Some(GuideContent::Challenge(..)) => Parts::default(),
+        Some(GuideContent::Offer) => offer(on_ask),
+        Some(GuideContent::Tour(tour)) => of_tour(*tour, on_ask),
+        Some(GuideContent::Lesson(caption)) => lesson::step(caption, session, on_ask),
+        Some(GuideContent::AfterLesson(caption, onward)) => {
             lesson::after(caption, *onward, session, on_ask)
         }
     };
     let state = match shown {
-        Some(Shown::Lesson(caption)) if caption.is_waiting && caption.trouble.is_none() => {
+        Some(GuideContent::Lesson(caption)) if caption.is_waiting && caption.trouble.is_none() => {
             "waiting"
         }
-        Some(Shown::Lesson(caption)) if caption.asks() => "asking",
-        Some(Shown::Lesson(caption)) if caption.question.is_some() => "answered",
-        Some(Shown::Tour(tour)) if !tour.is_done() => "waiting",
+        Some(GuideContent::Lesson(caption)) if caption.asks() => "asking",
+        Some(GuideContent::Lesson(caption)) if caption.question.is_some() => "answered",
+        Some(GuideContent::Tour(tour)) if !tour.is_done() => "waiting",
         _ => "ready",
     };
     let tally = props.tally.as_ref().map(|put| question::answers(put, None, None));
     let outcome = html! { <>{ parts.outcome }{ tally }</> };
     let parts = Parts { aside: aside(props), outcome, ..parts };
-    bar("Guide", (shown.as_ref().map(Shown::kind), state), parts, keys(on_ask))
+    bar("Guide", (shown.as_ref().map(GuideContent::kind), state), parts, keys(on_ask))
 }
 
 /// The teacher's notes, while the class looks at another window.
 fn aside(props: &Props) -> Html {
     match &props.shown {
-        Some(Shown::Lesson(caption)) if props.has_second_window => lesson::aside(caption),
+        Some(GuideContent::Lesson(caption)) if props.has_second_window => lesson::aside(caption),
         _ => html! { <div hidden=true /> },
     }
 }
 
 /// The keys of the bar while the focus is in it.
-fn keys(on_ask: &Callback<Ask>) -> Callback<KeyboardEvent> {
+fn keys(on_ask: &Callback<GuideRequest>) -> Callback<KeyboardEvent> {
     let on_ask = on_ask.clone();
     Callback::from(move |event: KeyboardEvent| {
         let ask = match event.key().as_str() {
-            "ArrowRight" | "PageDown" => Ask::Next,
-            "ArrowLeft" | "PageUp" => Ask::Back,
-            "Escape" if !page::has(":popover-open") => Ask::Leave,
+            "ArrowRight" | "PageDown" => GuideRequest::Next,
+            "ArrowLeft" | "PageUp" => GuideRequest::Back,
+            "Escape" if !page::has(":popover-open") => GuideRequest::Leave,
             _ => return,
         };
         event.prevent_default();
@@ -84,8 +84,8 @@ fn keys(on_ask: &Callback<Ask>) -> Callback<KeyboardEvent> {
 
 /// A button that emits `ask`.
 pub(super) fn button(
-    on_ask: &Callback<Ask>,
-    ask: Ask,
+    on_ask: &Callback<GuideRequest>,
+    ask: GuideRequest,
     words: impl Into<String>,
     title: &'static str,
 ) -> Html {
@@ -94,27 +94,27 @@ pub(super) fn button(
 }
 
 /// The “Next” button. It stays the same element from step to step, so that it keeps the focus.
-pub(super) fn next_button(on_ask: &Callback<Ask>, words: &'static str) -> Html {
-    let onclick = on_ask.reform(|_: web_sys::MouseEvent| Ask::Next);
+pub(super) fn next_button(on_ask: &Callback<GuideRequest>, words: &'static str) -> Html {
+    let onclick = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Next);
     html! { <button key="next" type="button" id="guide-next" class="button primary" title="Enter or PgDn" {onclick}>{ words }</button> }
 }
 
-fn offer(on_ask: &Callback<Ask>) -> Parts {
-    let onclick = |ask: Ask| on_ask.reform(move |_: web_sys::MouseEvent| ask.clone());
+fn offer(on_ask: &Callback<GuideRequest>) -> Parts {
+    let onclick = |ask: GuideRequest| on_ask.reform(move |_: web_sys::MouseEvent| ask.clone());
     Parts {
         title: "New here?".to_string(),
         text: html! { { "These nodes keep the same data. See how they agree, even when one of them dies, in four short steps." } },
         buttons: html! {
             <div class="guide-buttons">
-                <button type="button" class="button primary" onclick={onclick(Ask::Tour)}>{ "Take the tour" }</button>
-                { button(on_ask, Ask::Leave, "Not now", "You can also find the tour under Lessons") }
+                <button type="button" class="button primary" onclick={onclick(GuideRequest::Tour)}>{ "Take the tour" }</button>
+                { button(on_ask, GuideRequest::Leave, "Not now", "You can also find the tour under Lessons") }
             </div>
         },
         ..Parts::default()
     }
 }
 
-fn of_tour(tour: Tour, on_ask: &Callback<Ask>) -> Parts {
+fn of_tour(tour: Tour, on_ask: &Callback<GuideRequest>) -> Parts {
     let (act, number) = tour.act();
     let next = match tour {
         _ if tour.is_last() => "First lesson",
@@ -129,14 +129,14 @@ fn of_tour(tour: Tour, on_ask: &Callback<Ask>) -> Parts {
             <div class="guide-buttons">
                 { back_button(on_ask, number == 1) }
                 { next_button(on_ask, next) }
-                { button(on_ask, Ask::Leave, "Leave", "The cluster stays as it is (Esc)") }
+                { button(on_ask, GuideRequest::Leave, "Leave", "The cluster stays as it is (Esc)") }
             </div>
         },
         ..Parts::default()
     }
 }
 
-pub(super) fn back_button(on_ask: &Callback<Ask>, disabled: bool) -> Html {
-    let onclick = on_ask.reform(|_: web_sys::MouseEvent| Ask::Back);
+pub(super) fn back_button(on_ask: &Callback<GuideRequest>, disabled: bool) -> Html {
+    let onclick = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Back);
     html! { <button key="back" type="button" class="button" title="Back to the previous step (PgUp)" {disabled} {onclick}>{ "Back" }</button> }
 }

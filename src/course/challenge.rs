@@ -1,6 +1,6 @@
 //! A challenge in the guide's bar: the task, the goals, the remaining limits, hints, and where to go once it is solved.
 
-use kvorum_course::{Best, Challenge, ChallengeView, Goal, Solved, When};
+use kvorum_course::{BestResult, Challenge, ChallengeView, Goal, GoalTiming, SolutionPoint};
 use kvorum_playground::Permission;
 use kvorum_render::format::durations::span;
 use kvorum_script::GRAMMAR;
@@ -10,13 +10,13 @@ use yew::{UseStateHandle, use_effect_with, use_state_eq};
 
 use crate::browser::page;
 use crate::course::bar::button;
-use crate::course::guide::Onward;
+use crate::course::guide::NextLinks;
 use crate::course::homework::is_locked;
 use crate::course::lesson::{onward_buttons, remember};
-use crate::state::ask::Ask;
+use crate::state::guide_request::GuideRequest;
 use crate::state::session::Session;
+use crate::widgets::text::glossary_term::{GLOSSARY_ID, text_with_words};
 use crate::widgets::text::marked_text::text_with_marks;
-use crate::widgets::text::word::{GLOSSARY_ID, text_with_words};
 
 const NOTES_ID: &str = "teachers-notes";
 const COMMANDS_ID: &str = "allowed-commands";
@@ -25,14 +25,14 @@ const COMMANDS_ID: &str = "allowed-commands";
 pub(crate) struct Props {
     pub(crate) view: ChallengeView,
     /// The visitor's best solution so far.
-    pub(crate) best: Option<Best>,
-    pub(crate) onward: Onward,
+    pub(crate) best: Option<BestResult>,
+    pub(crate) onward: NextLinks,
     pub(crate) session: Session,
-    pub(crate) on_ask: Callback<Ask>,
+    pub(crate) on_ask: Callback<GuideRequest>,
 }
 
 #[component]
-pub(crate) fn ChallengePart(props: &Props) -> Html {
+pub(crate) fn ChallengeBar(props: &Props) -> Html {
     let Props { view, on_ask, .. } = props;
     let is_asked = use_state_eq(|| false);
     // Another challenge or another attempt resets the confirmation for the solution.
@@ -48,7 +48,7 @@ pub(crate) fn ChallengePart(props: &Props) -> Html {
         }
     });
     let said = match view.solved {
-        Some(solved) => is_solved(view, solved, props.best),
+        Some(solved) => success_message(view, solved, props.best),
         None => task(view),
     };
     let state = if view.solved.is_some() { "solved" } else { "ready" };
@@ -63,7 +63,7 @@ pub(crate) fn ChallengePart(props: &Props) -> Html {
             if view.solved.is_some() {
                 { after_buttons(props) }
             } else {
-                { standing(view, on_ask) }
+                { limits_and_hints(view, on_ask) }
             }
         </section>
     }
@@ -73,14 +73,14 @@ fn small_buttons(
     view: &ChallengeView,
     is_locked: bool,
     is_asked: &UseStateHandle<bool>,
-    on_ask: &Callback<Ask>,
+    on_ask: &Callback<GuideRequest>,
 ) -> Html {
     let set = |wanted: bool| {
         let is_asked = is_asked.setter();
         Callback::from(move |_: web_sys::MouseEvent| is_asked.set(wanted))
     };
     if **is_asked && !is_locked {
-        let on_show = on_ask.reform(|_: web_sys::MouseEvent| Ask::ShowSolution);
+        let on_show = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::ShowSolution);
         return html! {
             <div key="sure" class="guide-small" role="group" aria-label="Show the solution?">
                 <span>{ "Start over and play the solution?" }</span>
@@ -96,8 +96,8 @@ fn small_buttons(
             <button type="button" class="button" popovertarget={NOTES_ID} hidden={notes.is_empty()}>{ "Teacher's notes" }</button>
             <button type="button" class="button" disabled={view.was_shown || is_locked} onclick={set(true)}
                 title={is_locked.then_some("Your assignment locks the solution until you have solved the challenge")}>{ if is_locked { "Solution locked" } else { "Show the solution" } }</button>
-            { button(on_ask, Ask::BeginAgain, "Begin again", "What you did is kept as a branch") }
-            { button(on_ask, Ask::Leave, "Leave", "The cluster stays as it is") }
+            { button(on_ask, GuideRequest::BeginAgain, "Begin again", "What you did is kept as a branch") }
+            { button(on_ask, GuideRequest::Leave, "Leave", "The cluster stays as it is") }
             <div id={NOTES_ID} class="guide-popover" popover="auto" role="note" aria-label="Teacher's notes">
                 <p><b>{ "Teacher's notes" }</b></p>
                 { for notes.iter().map(|note| html! { <p>{ text_with_marks(note, &[]) }</p> }) }
@@ -117,7 +117,7 @@ fn task(view: &ChallengeView) -> Html {
             <div class="hints" role="status">
                 { for challenge.hints.iter().take(*hints).map(|hint| html! { <p key={hint.clone()}><b>{ "Hint: " }</b>{ text_with_marks(hint, &[]) }</p> }) }
             </div>
-            <p class="guide-trouble" role="alert">{ too_much(view) }</p>
+            <p class="guide-trouble" role="alert">{ limit_warning(view) }</p>
             if view.was_shown {
                 { remember(&challenge.heading.after, &[]) }
             }
@@ -127,12 +127,12 @@ fn task(view: &ChallengeView) -> Html {
 
 fn goal(goal: &Goal, is_met: bool) -> Html {
     let (sign, words) = match (is_met, goal.when) {
-        (true, When::Never) => ("✓", "so far"),
-        (false, When::Never) => ("✕", "broken: begin again, or undo"),
-        (true, When::Once) => ("✓", "done"),
-        (false, When::Once) => ("○", "once is enough"),
-        (true, When::Now) => ("✓", "true now"),
-        (false, When::Now) => ("○", "not yet"),
+        (true, GoalTiming::Never) => ("✓", "so far"),
+        (false, GoalTiming::Never) => ("✕", "broken: begin again, or undo"),
+        (true, GoalTiming::Once) => ("✓", "done"),
+        (false, GoalTiming::Once) => ("○", "once is enough"),
+        (true, GoalTiming::Now) => ("✓", "true now"),
+        (false, GoalTiming::Now) => ("○", "not yet"),
     };
     let state = if is_met { "met" } else { "open" };
     html! {
@@ -141,7 +141,7 @@ fn goal(goal: &Goal, is_met: bool) -> Html {
 }
 
 /// A warning if the attempt has exceeded a limit.
-fn too_much(view: &ChallengeView) -> Option<String> {
+fn limit_warning(view: &ChallengeView) -> Option<String> {
     let ChallengeView { challenge, grade, was_shown, .. } = view;
     let by = if challenge.limit.is_some_and(|most| grade.actions > most) {
         "more actions"
@@ -154,7 +154,7 @@ fn too_much(view: &ChallengeView) -> Option<String> {
 }
 
 /// The actions and time used so far, the allowed commands, and the hint button.
-fn standing(view: &ChallengeView, on_ask: &Callback<Ask>) -> Html {
+fn limits_and_hints(view: &ChallengeView, on_ask: &Callback<GuideRequest>) -> Html {
     let ChallengeView { challenge, grade, hints, .. } = view;
     let actions = match challenge.limit {
         Some(most) => format!("{} of {most} actions", grade.actions),
@@ -162,7 +162,7 @@ fn standing(view: &ChallengeView, on_ask: &Callback<Ask>) -> Html {
     };
     let time = challenge.within.map(|most| format!("{} of {}", span(grade.time), span(most)));
     let left = challenge.hints.len() - hints;
-    let on_hint = on_ask.reform(|_: web_sys::MouseEvent| Ask::Hint);
+    let on_hint = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Hint);
     html! {
         <div class="guide-buttons standing">
             <p class="limits" aria-label="Used so far"><b>{ actions }</b>{ time.map(|time| html! { <b>{ time }</b> }) }</p>
@@ -199,7 +199,7 @@ fn commands(challenge: &Challenge) -> Html {
 }
 
 /// The success message: the score against par and the visitor's best, and the takeaways.
-fn is_solved(view: &ChallengeView, solved: Solved, best: Option<Best>) -> Html {
+fn success_message(view: &ChallengeView, solved: SolutionPoint, best: Option<BestResult>) -> Html {
     let par = view.challenge.par;
     let actions = counted(solved.actions as u64, "action", "actions");
     let against = match solved.actions {
@@ -222,7 +222,7 @@ fn is_solved(view: &ChallengeView, solved: Solved, best: Option<Best>) -> Html {
 }
 
 fn after_buttons(props: &Props) -> Html {
-    let onclick = props.on_ask.reform(|_: web_sys::MouseEvent| Ask::HandIn);
+    let onclick = props.on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::HandIn);
     let hand_in = html! { <button key="hand-in" type="button" class="button" {onclick}>{ "Hand in…" }</button> };
     onward_buttons(hand_in, props.onward, &props.on_ask)
 }

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use gloo_timers::future::TimeoutFuture;
-use kvorum_course::{Experiment, Measured, PROTOCOLS, Protocol, Service};
+use kvorum_course::{Experiment, ExperimentResult, PROTOCOLS, Protocol, Service};
 use kvorum_playground::Input;
 use kvorum_render::format::sentences::sentence;
 use wasm_bindgen_futures::spawn_local;
@@ -11,7 +11,7 @@ use yew::prelude::{Callback, Html, Properties, UseStateSetter, component, html};
 use yew::{use_effect_with, use_state};
 
 use crate::browser::page;
-use crate::state::ask::Ask;
+use crate::state::guide_request::GuideRequest;
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 use crate::widgets::dialog::use_dialog;
@@ -20,17 +20,17 @@ use crate::widgets::dialog::use_dialog;
 pub(crate) struct Props {
     pub(crate) is_open: bool,
     pub(crate) session: Session,
-    pub(crate) on_ask: Callback<Ask>,
+    pub(crate) on_ask: Callback<GuideRequest>,
     /// Called when a result has opened its run.
     pub(crate) on_begun: Callback<()>,
     pub(crate) on_close: Callback<()>,
 }
 
 /// The results so far, row by row, or why there are none. `None` until the dialog is opened.
-type Results = Option<Result<Vec<Rc<Measured>>, String>>;
+type Results = Option<Result<Vec<Rc<ExperimentResult>>, String>>;
 
 #[component]
-pub(crate) fn Comparison(props: &Props) -> Html {
+pub(crate) fn ProtocolComparison(props: &Props) -> Html {
     let (dialog, results) = (use_dialog(props.is_open), use_state(|| Results::None));
     {
         let (session, results) = (props.session.clone(), results.clone());
@@ -111,7 +111,7 @@ async fn measure(session: Session, results: UseStateSetter<Results>) {
 
 fn row(
     protocol: &'static Protocol,
-    done: &[Rc<Measured>],
+    done: &[Rc<ExperimentResult>],
     props: &Props,
     close: &Callback<()>,
 ) -> Html {
@@ -125,7 +125,7 @@ fn row(
         let close = close.clone();
         let onclick = move |_| {
             close.emit(());
-            on_ask.emit(Ask::Refute(weakness));
+            on_ask.emit(GuideRequest::Refute(weakness));
         };
         html! { <button type="button" class="button" {onclick}>{ format!("Find {}", weakness.words) }</button> }
     });
@@ -139,7 +139,12 @@ fn row(
 }
 
 /// A result, as a button that opens its run.
-fn result(measured: &Rc<Measured>, title: &str, props: &Props, close: &Callback<()>) -> Html {
+fn result(
+    measured: &Rc<ExperimentResult>,
+    title: &str,
+    props: &Props,
+    close: &Callback<()>,
+) -> Html {
     let tone = measured.service.map(|service| match service {
         Service::Full => "good",
         Service::ReadsOnly | Service::Blocked => "limited",
@@ -154,9 +159,9 @@ fn result(measured: &Rc<Measured>, title: &str, props: &Props, close: &Callback<
             match session.apply(Input::Open(Box::new(measured.archive.clone()))) {
                 Ok(()) => {
                     on_begun.emit(());
-                    session.tell(Notice::news(words.clone()));
+                    session.show_notice(Notice::news(words.clone()));
                 }
-                Err(why) => session.tell(Notice::problem(why)),
+                Err(why) => session.show_notice(Notice::problem(why)),
             }
             page::focus_soon(".stage");
         }

@@ -1,18 +1,19 @@
 //! The course's table of contents: chapters, lessons and challenges, with the visitor's progress.
 
 use kvorum_course::{
-    Best, CHALLENGES, Entry, LESSONS, LessonProgress, Progress, Protocol, STAGES, Slug, Stage,
+    BestResult, CHALLENGES, EXERCISES, Entry, Exercise, LESSONS, LessonProgress, Progress,
+    Protocol, Slug,
 };
 use yew::prelude::{Callback, Html, Properties, component, html};
 
-use crate::state::ask::Ask;
+use crate::state::guide_request::GuideRequest;
 use crate::widgets::dialog::use_dialog;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) is_open: bool,
     pub(crate) progress: Progress,
-    pub(crate) on_ask: Callback<Ask>,
+    pub(crate) on_ask: Callback<GuideRequest>,
     pub(crate) on_close: Callback<()>,
     /// Further controls for the dialog's footer.
     #[prop_or_default]
@@ -20,7 +21,7 @@ pub(crate) struct Props {
 }
 
 #[component]
-pub(crate) fn Contents(props: &Props) -> Html {
+pub(crate) fn CourseContents(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
     let on_close = props.on_close.reform(|_: yew::Event| ());
     let on_ask = {
@@ -35,7 +36,7 @@ pub(crate) fn Contents(props: &Props) -> Html {
             on_ask.emit(ask);
         })
     };
-    let on_tour = on_ask.reform(|_: web_sys::MouseEvent| Ask::Tour);
+    let on_tour = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Tour);
     let chapters = if props.is_open { chapters() } else { Vec::new() };
     html! {
         <dialog class="dialog contents" ref={dialog} onclose={on_close} aria-labelledby="contents-title">
@@ -71,11 +72,11 @@ fn done_words(progress: &Progress) -> String {
         "Done: {lessons} of {} lessons, {challenges} of {} challenges, {stages} of {} stages.",
         LESSONS.len(),
         CHALLENGES.len(),
-        STAGES.len()
+        EXERCISES.len()
     )
 }
 
-fn chapter(name: &'static str, progress: &Progress, on_ask: &Callback<Ask>) -> Html {
+fn chapter(name: &'static str, progress: &Progress, on_ask: &Callback<GuideRequest>) -> Html {
     let title = Slug::new(name).map_or_else(|| name.to_string(), |slug| slug.as_heading());
     let of_it = |entry: &&Entry| entry.chapter() == name;
     let lessons = LESSONS.iter().enumerate().filter(|(_, entry)| of_it(entry));
@@ -90,7 +91,7 @@ fn chapter(name: &'static str, progress: &Progress, on_ask: &Callback<Ask>) -> H
     let has_protocols = LESSONS.iter().filter(of_it).any(|it| Protocol::named(it.id).is_some());
     let comparison = has_protocols.then(|| {
         let about = "What a write costs in each, and what happens when a node or a link fails.";
-        let onclick = on_ask.reform(|_: web_sys::MouseEvent| Ask::CompareProtocols);
+        let onclick = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::CompareProtocols);
         html! { <li key="comparison">{ item("=", "Compare them with Raft", ("", about), "", onclick) }</li> }
     });
     html! {
@@ -102,11 +103,11 @@ fn chapter(name: &'static str, progress: &Progress, on_ask: &Callback<Ask>) -> H
 }
 
 /// The last chapter, in which the visitor writes programs.
-fn stages(progress: &Progress, on_ask: &Callback<Ask>) -> Html {
-    let stage = |stage: &'static Stage| {
+fn stages(progress: &Progress, on_ask: &Callback<GuideRequest>) -> Html {
+    let stage = |stage: &'static Exercise| {
         let is_done = progress.challenges.get(&stage.slug()).is_some();
         let state = format!("{}{}", stage.effort(), if is_done { " · ✓ passed" } else { "" });
-        let onclick = on_ask.reform(|_: web_sys::MouseEvent| Ask::Build(stage.id));
+        let onclick = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Build(stage.id));
         html! {
             <li key={stage.id} data-is={is_done.then_some("done")}>
                 { item(&stage.number.to_string(), stage.title, ("Stage: ", stage.missing), &state, onclick) }
@@ -116,7 +117,7 @@ fn stages(progress: &Progress, on_ask: &Callback<Ask>) -> Html {
     html! {
         <section key="build" class="chapter" aria-label="Build it">
             <h3>{ "Build it: write Raft in JavaScript" }</h3>
-            <ul role="list">{ for STAGES.iter().map(stage) }</ul>
+            <ul role="list">{ for EXERCISES.iter().map(stage) }</ul>
         </section>
     }
 }
@@ -125,7 +126,7 @@ fn lesson(
     number: usize,
     entry: &'static Entry,
     known: Option<LessonProgress>,
-    on_ask: &Callback<Ask>,
+    on_ask: &Callback<GuideRequest>,
 ) -> Html {
     // A lesson that was left at its first step has nothing to resume.
     let left = known.filter(|known| !known.done && known.step > 1).map(|known| known.step);
@@ -134,11 +135,12 @@ fn lesson(
         _ => left.map_or_else(String::new, |step| format!("at step {step}")),
     };
     let anew = left.map(|_| {
-        let onclick = on_ask.reform(|_: web_sys::MouseEvent| Ask::Begin(entry.id));
+        let onclick = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Begin(entry.id));
         let label = format!("Restart “{}”", entry.title());
         html! { <button type="button" class="button" aria-label={label} {onclick}>{ "Restart" }</button> }
     });
-    let ask = left.map_or(Ask::Begin(entry.id), |step| Ask::TakeUp(entry.id, step));
+    let ask =
+        left.map_or(GuideRequest::Begin(entry.id), |step| GuideRequest::TakeUp(entry.id, step));
     html! {
         <li key={entry.id} data-is={known.is_some_and(|known| known.done).then_some("done")}>
             { begin(entry, ask, &format!("{number}"), &state, on_ask) }{ anew }
@@ -146,17 +148,27 @@ fn lesson(
     }
 }
 
-fn challenge(entry: &'static Entry, best: Option<Best>, on_ask: &Callback<Ask>) -> Html {
+fn challenge(
+    entry: &'static Entry,
+    best: Option<BestResult>,
+    on_ask: &Callback<GuideRequest>,
+) -> Html {
     let state = best.map_or_else(String::new, |best| {
         let mark = if best.without_hints { ", without hints" } else { "" };
         format!("✓ best: {}{mark}", best.actions)
     });
     html! {
-        <li key={entry.id} data-is={best.map(|_| "done")}>{ begin(entry, Ask::Begin(entry.id), "★", &state, on_ask) }</li>
+        <li key={entry.id} data-is={best.map(|_| "done")}>{ begin(entry, GuideRequest::Begin(entry.id), "★", &state, on_ask) }</li>
     }
 }
 
-fn begin(entry: &'static Entry, ask: Ask, sign: &str, state: &str, on_ask: &Callback<Ask>) -> Html {
+fn begin(
+    entry: &'static Entry,
+    ask: GuideRequest,
+    sign: &str,
+    state: &str,
+    on_ask: &Callback<GuideRequest>,
+) -> Html {
     let onclick = on_ask.reform(move |_: web_sys::MouseEvent| ask.clone());
     let kind = if entry.is_challenge() { "Challenge: " } else { "" };
     let time = entry.effort().to_string();

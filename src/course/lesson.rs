@@ -1,18 +1,18 @@
 //! A lesson in the guide's bar: a sentence or a question, the outcome of the answer, and the takeaways.
 
-use kvorum_course::{Caption, Entry, Outcome, Prediction, Protocol, Question, Trouble};
+use kvorum_course::{Caption, Entry, Outcome, Prediction, Protocol, Question, StepProblem};
 use kvorum_playground::view::Sentence;
 use kvorum_render::format::glossary::RAFT_ONLY;
 use kvorum_render::format::sentences::sentence;
 use yew::prelude::{Callback, Html, html};
 
 use crate::course::bar::{back_button, button, next_button};
-use crate::course::guide::{Onward, is_over};
-use crate::state::ask::Ask;
+use crate::course::guide::{NextLinks, is_over};
+use crate::state::guide_request::GuideRequest;
 use crate::state::session::Session;
 use crate::widgets::bar::Parts;
+use crate::widgets::text::glossary_term::{GLOSSARY_ID, text_with_new_words};
 use crate::widgets::text::marked_text::text_with_marks;
-use crate::widgets::text::word::{GLOSSARY_ID, text_with_new_words};
 use crate::widgets::time_buttons::moment;
 
 const NOTES_ID: &str = "teachers-notes";
@@ -20,7 +20,7 @@ const EVENTS_ID: &str = "since-the-question";
 
 /// The bar's content for one step.
 #[inline(never)]
-pub(super) fn step(caption: &Caption, session: &Session, on_ask: &Callback<Ask>) -> Parts {
+pub(super) fn step(caption: &Caption, session: &Session, on_ask: &Callback<GuideRequest>) -> Parts {
     let prediction = caption
         .question
         .as_ref()
@@ -46,11 +46,11 @@ fn unexplained(session: &Session) -> Vec<&'static str> {
 }
 
 /// The step counter, and the buttons for the glossary, the teacher's notes, auto-advance and leaving.
-fn beside_title(caption: &Caption, on_ask: &Callback<Ask>) -> Html {
+fn beside_title(caption: &Caption, on_ask: &Callback<GuideRequest>) -> Html {
     // Says so if the cluster has not yet done what the sentence describes.
     let state = match caption {
         _ if caption.asks() => ": time is paused",
-        _ if matches!(caption.trouble, Some(Trouble::Broken(_))) => ": a property is broken",
+        _ if matches!(caption.trouble, Some(StepProblem::Broken(_))) => ": a property is broken",
         _ if caption.is_waiting => ", under way…",
         _ => "",
     };
@@ -58,7 +58,7 @@ fn beside_title(caption: &Caption, on_ask: &Callback<Ask>) -> Html {
         html! { <i key={number} data-is={if number <= caption.number { "done" } else { "ahead" }} /> }
     });
     let on = caption.goes_on_by_itself;
-    let on_auto = on_ask.reform(move |_: web_sys::MouseEvent| Ask::ByItself(!on));
+    let on_auto = on_ask.reform(move |_: web_sys::MouseEvent| GuideRequest::ByItself(!on));
     html! {
         <>
             <span class="guide-dots" aria-hidden="true">{ for dots }</span>
@@ -69,7 +69,7 @@ fn beside_title(caption: &Caption, on_ask: &Callback<Ask>) -> Html {
                 <button type="button" class="button" popovertarget={NOTES_ID} hidden={caption.notes.is_empty()}>{ "Teacher's notes" }</button>
                 <button type="button" class="button guide-auto" aria-pressed={on.to_string()} title="Continues by itself after enough time to read, until the next question"
                     onclick={on_auto}>{ "Continue by itself" }</button>
-                { button(on_ask, Ask::Leave, "Leave", "You keep the cluster, without the faults of the lesson (Esc)") }
+                { button(on_ask, GuideRequest::Leave, "Leave", "You keep the cluster, without the faults of the lesson (Esc)") }
             </div>
             <div id={NOTES_ID} class="guide-popover" popover="auto" role="note" aria-label="Teacher's notes">
                 <p><b>{ "Teacher's notes" }</b></p>
@@ -96,13 +96,13 @@ pub(super) fn aside(caption: &Caption) -> Html {
     }
 }
 
-fn buttons(caption: &Caption, on_ask: &Callback<Ask>) -> Html {
-    if caption.trouble == Some(Trouble::Disturbed) {
-        let on_resume = on_ask.reform(|_: web_sys::MouseEvent| Ask::Resume);
+fn buttons(caption: &Caption, on_ask: &Callback<GuideRequest>) -> Html {
+    if caption.trouble == Some(StepProblem::Disturbed) {
+        let on_resume = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Resume);
         return html! {
             <div class="guide-buttons">
                 <button key="resume" type="button" class="button primary" title="Back to where this step began" onclick={on_resume}>{ "Back to it" }</button>
-                { button(on_ask, Ask::Leave, "Go on exploring", "You keep the cluster, without the faults of the lesson (Esc)") }
+                { button(on_ask, GuideRequest::Leave, "Go on exploring", "You keep the cluster, without the faults of the lesson (Esc)") }
             </div>
         };
     }
@@ -115,14 +115,15 @@ fn buttons(caption: &Caption, on_ask: &Callback<Ask>) -> Html {
 }
 
 /// The answer buttons. Their numbers are keyboard shortcuts.
-fn answers(question: &Question, on_ask: &Callback<Ask>) -> Html {
+fn answers(question: &Question, on_ask: &Callback<GuideRequest>) -> Html {
     let answer = |(place, label): (usize, &String)| {
-        let onclick = on_ask.reform(move |_: web_sys::MouseEvent| Ask::Answer(Some(place)));
+        let onclick =
+            on_ask.reform(move |_: web_sys::MouseEvent| GuideRequest::Answer(Some(place)));
         html! {
             <button key={place} type="button" class="answer" {onclick}><span aria-hidden="true">{ place + 1 }</span>{ label.clone() }</button>
         }
     };
-    let on_show = on_ask.reform(|_: web_sys::MouseEvent| Ask::Answer(None));
+    let on_show = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Answer(None));
     html! {
         <div class="guide-buttons answers" role="group" aria-label="Answers" tabindex="-1">
             { for question.choices.iter().enumerate().map(answer) }
@@ -183,22 +184,22 @@ fn because(question: &Question, outcome: &Outcome, session: &Session) -> Html {
     }
 }
 
-fn trouble(trouble: &Trouble) -> String {
+fn trouble(trouble: &StepProblem) -> String {
     match trouble {
-        Trouble::Refused(why) => format!(
+        StepProblem::Refused(why) => format!(
             "This step is no longer possible: {} Go back a step, continue anyway, or leave.",
             sentence(why)
         ),
-        Trouble::Disturbed => {
+        StepProblem::Disturbed => {
             "You changed this run, so the next steps may not match it. What you did is kept as a \
         branch."
                 .to_string()
         }
-        Trouble::Broken(how) => format!(
+        StepProblem::Broken(how) => format!(
             "A property broke here, so the cluster has paused: {} “Next” continues.",
             sentence(how)
         ),
-        Trouble::Late(what) => format!(
+        StepProblem::Late(what) => format!(
             "This step has been waiting for a long time ({what}). Go back a step, continue anyway, or leave."
         ),
     }
@@ -208,9 +209,9 @@ fn trouble(trouble: &Trouble) -> String {
 #[inline(never)]
 pub(super) fn after(
     caption: &Caption,
-    onward: Onward,
+    onward: NextLinks,
     session: &Session,
-    on_ask: &Callback<Ask>,
+    on_ask: &Callback<GuideRequest>,
 ) -> Parts {
     Parts {
         title: caption.title.clone(),
@@ -221,7 +222,7 @@ pub(super) fn after(
                 <div class="guide-small">
                     <button type="button" class="button" popovertarget={GLOSSARY_ID}>{ "Words" }</button>
                     { back_button(on_ask, false) }
-                    { button(on_ask, Ask::Leave, "Leave", "You keep the cluster, without the faults of the lesson (Esc)") }
+                    { button(on_ask, GuideRequest::Leave, "Leave", "You keep the cluster, without the faults of the lesson (Esc)") }
                 </div>
             </>
         },
@@ -232,10 +233,10 @@ pub(super) fn after(
 }
 
 /// In a protocol's lesson, the button that opens its program and searches for its classic failure.
-fn failure_button(caption: &Caption, on_ask: &Callback<Ask>) -> Html {
+fn failure_button(caption: &Caption, on_ask: &Callback<GuideRequest>) -> Html {
     let weakness = Protocol::named(caption.id.as_str()).and_then(|it| it.weakness.as_ref());
     let Some(weakness) = weakness else { return Html::default() };
-    let onclick = on_ask.reform(|_: web_sys::MouseEvent| Ask::Refute(weakness));
+    let onclick = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Refute(weakness));
     html! {
         <button key="failure" type="button" class="button onward" title="Opens the program, and searches random storms for this failure" {onclick}>
             <small>{ "Its code " }</small>{ format!("Find {}", weakness.words) }
@@ -251,14 +252,18 @@ pub(super) fn remember(after: &[String], unexplained: &[&'static str]) -> Html {
 }
 
 /// The buttons that lead to the next lesson or challenge; `first` comes before them.
-pub(super) fn onward_buttons(first: Html, onward: Onward, on_ask: &Callback<Ask>) -> Html {
+pub(super) fn onward_buttons(
+    first: Html,
+    onward: NextLinks,
+    on_ask: &Callback<GuideRequest>,
+) -> Html {
     let to = |entry: Option<&'static Entry>, kind: &'static str, class: &'static str| {
         let Some(entry) = entry else { return html! { <span key={kind} hidden=true /> } };
-        let onclick = on_ask.reform(|_: web_sys::MouseEvent| Ask::Begin(entry.id));
+        let onclick = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::Begin(entry.id));
         html! { <button key={kind} type="button" {class} {onclick}><small>{ kind }{ " " }</small>{ entry.title() }</button> }
     };
-    let on_compare = on_ask.reform(|_: web_sys::MouseEvent| Ask::CompareProtocols);
-    let on_free = on_ask.reform(|_: web_sys::MouseEvent| Ask::PlayFreely);
+    let on_compare = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::CompareProtocols);
+    let on_free = on_ask.reform(|_: web_sys::MouseEvent| GuideRequest::PlayFreely);
     html! {
         <div class="guide-buttons guide-onward">
             { first }

@@ -6,5 +6,5 @@ pub(crate) mod comparison;
 pub(crate) mod contents;
 pub(crate) mod guide;
 pub(crate) mod homework;
-pub(crate) mod kept;
 pub(crate) mod lesson;
+pub(crate) mod storage;

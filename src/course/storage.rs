@@ -2,9 +2,9 @@
 
 use kvorum_course::{Draft, Progress, Solutions};
 
-pub(crate) use crate::state::kept::{Kept, Kind};
+pub(crate) use crate::state::stored_value::{StorageSpec, StoredValue};
 
-pub(crate) const PROGRESS: Kind<Progress> = Kind {
+pub(crate) const PROGRESS: StorageSpec<Progress> = StorageSpec {
     memory: "kvorum-progress",
     to_text: Progress::to_text,
     parse: Progress::parse,
@@ -15,7 +15,7 @@ pub(crate) const PROGRESS: Kind<Progress> = Kind {
 };
 
 /// The solutions that can be handed in.
-pub(crate) const SOLUTIONS: Kind<Solutions> = Kind {
+pub(crate) const SOLUTIONS: StorageSpec<Solutions> = StorageSpec {
     memory: "kvorum-solutions",
     to_text: Solutions::to_text,
     parse: Solutions::parse,
@@ -26,7 +26,7 @@ pub(crate) const SOLUTIONS: Kind<Solutions> = Kind {
 };
 
 /// The draft in the challenge builder.
-pub(crate) const DRAFT: Kind<Draft> = Kind {
+pub(crate) const DRAFT: StorageSpec<Draft> = StorageSpec {
     memory: "kvorum-draft",
     to_text: Draft::to_text,
     parse: Draft::parse,
@@ -35,6 +35,6 @@ pub(crate) const DRAFT: Kind<Draft> = Kind {
     close the page.",
 };
 
-pub(crate) type KeptProgress = Kept<Progress>;
-pub(crate) type KeptSolutions = Kept<Solutions>;
-pub(crate) type KeptDraft = Kept<Draft>;
+pub(crate) type StoredProgress = StoredValue<Progress>;
+pub(crate) type StoredSolutions = StoredValue<Solutions>;
+pub(crate) type StoredDraft = StoredValue<Draft>;

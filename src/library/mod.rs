@@ -15,34 +15,42 @@ pub use aliases::ui;
 /// The judges of a run.
 pub mod check {
     pub use kvorum_sim::check::{
-        CatchUp, Changes, Clients, Counted, Evidence, Invariants, Linearizability, Liveness,
-        Observation, Order, Property, Run, SLOW, Servers, Tally, Violation, WrongStep, conflict,
+        CatchUp, Changes, Clients, Evidence, Invariants, Linearizability, Linearization, Liveness,
+        Metric, Observation, Property, Run, SLOW_WRITE_THRESHOLD, Servers, Tally, Violation,
+        WrongStep, conflict,
     };
+
+    pub use crate::aliases::check::*;
 }
 
 /// The messages between pages and the hub.
 pub mod class {
     pub use kvorum_hub_protocol::{
-        Asked, BadQuestions, Brings, ClassQuestion, ClassView, ClientRequest, Command, Extent,
-        FromHub, FromPage, FromParticipant, HostView, KeptAs, LIMITS, LONGEST_QUESTIONS,
-        LessonQuestions, Limits, LiveRun, MayAsk, Message, News, NoRequest, Person, Position,
-        Prepared, StoreRequest, Tallies, Teller, ToParticipant, Unreadable, VERSION, add, for_all,
-        observed_state, outside_answer, question_of, read, split, tidy, write,
+        BadQuestions, ClassQuestion, ClassView, ClientRequest, ClientRequestError, Command, Extent,
+        FromHub, FromPage, FromParticipant, HostView, LIMITS, LessonQuestions, Limits, LiveRequest,
+        LiveRun, MAX_QUESTIONS_CHARS, Message, MessageError, OfferedRun, Person, Position,
+        PreparedQuestion, RequestPolicy, RunUpdate, StorageEntry, StoreRequest, Tallies,
+        ToParticipant, UpdateTracker, VERSION, add, for_all, observed_state, outside_answer,
+        question_of, read, split, tidy, write,
     };
+
+    pub use crate::aliases::class::*;
 }
 
 /// The simulated network, disks, clocks and clients.
 pub mod cluster {
     pub use kvorum_sim::cluster::{
-        Action, Answer, Awaited, Blocked, BlockedOn, Body, CLIENT_PATIENCE, CallEvent,
-        ClientAnswer, Clock, ClockChange, Cluster, ClusterConfig, Consistency, Disk, DiskState,
-        Endpoint, Fact, Fault, FaultKind, FaultMix, Field, FieldValue, Flight, Handling, Hop, Link,
-        LinkChange, Loss, MAX_NODES, MailKind, MessageId, Network, Obstacle, ObstacleKind, Offset,
-        Operation, Postponement, ProgramStep, Rate, Recovered, Refused, Reply, RequestId,
-        RequestTrace, Server, ServerEvent, Shift, Shown, Snapshots, Stance, Status, Timing, Topic,
-        Touched, Unreadable, Upcoming, What, Which, Workload, YOU, decode_write, drift,
-        later_fault, what,
+        Action, ActionError, Answer, Blockage, BlockedOn, Body, CLIENT_TIMEOUT, CallEvent,
+        ClientAnswer, Clock, ClockChange, Cluster, ClusterConfig, Consistency, Disk, DiskRecovery,
+        DiskState, DiskWaiter, Endpoint, Fact, FactKind, Fault, FaultKind, FaultMix, Field,
+        FieldValue, Flight, Hop, Link, LinkChange, Loss, MAX_NODES, MailKind, MessageAction,
+        MessageId, MessageRef, Network, NextEvent, Obstacle, ObstacleKind, Offset, Operation,
+        Postponement, ProgramStep, RaftChange, RaftFields, Rate, RecordError, Reply, RequestId,
+        RequestTrace, RoleKind, Server, ServerEvent, SnapshotPolicy, Status, Timing, Topic,
+        TouchedNodes, Workload, YOU, decode_write, drift, later_fault, what,
     };
+
+    pub use crate::aliases::cluster::*;
 }
 
 /// Numbers with their nouns.
@@ -53,17 +61,21 @@ pub mod counts {
 /// Lessons, challenges, exercises and grading.
 pub mod course {
     pub use kvorum_course::{
-        ACTS, ANSWER_MARK, ASSIGNMENT_MARK, Act, Answer, Assignment, Attempt, BadHomework,
-        Beginning, Best, CHALLENGES, Caption, Challenge, ChallengeView, Choice, Clue, Collected,
-        Commands, CourseFile, Draft, DraftGoal, Effort, Entry, Experiment, FAMOUS, Fact, Failed,
-        Famous, Goal, Grade, Grader, Grading, HandedIn, Heading, Hurdle, Judge, Judging, LESSONS,
-        Lesson, LessonProgress, LessonStep, Looked, MOST_COLLECTED, MOST_PARTS, Mark, Measured,
-        NoAnswer, Outcome, Overview, PROTOCOLS, Part, Player, Prediction, Preparation, Progress,
-        Protocol, Question, Row, STAGES, STORMS, Script, Service, Sheet, SheetQuestion, Slug,
-        Solutions, Solved, Stage, Start, Stopwatch, Student, TIME_LIMIT, Task, Tour, Trial,
-        Trouble, Unfinished, Ungradable, Unplayable, Unsound, Verdict, Weakness, When,
-        check_challenge, facts, grade, grades_as_csv, homework_in, is_early_enough, try_solution,
+        ACTS, ANSWER_MARK, ASSIGNMENT_MARK, Act, Answer, AnswerGrading, Assignment, Attempt,
+        BadHomework, BestResult, CHALLENGES, COUNTEREXAMPLES, Caption, Challenge, ChallengeView,
+        Choice, ClassGrader, Clue, Commands, CourseError, CourseFile, Draft, DraftError, DraftGoal,
+        DraftStart, EXERCISES, Effort, Entry, Exercise, ExerciseFailure, ExerciseProgram,
+        Experiment, ExperimentResult, Fact, Goal, GoalTiming, Grade, GradeRow, Grader, Grading,
+        GradingError, GradingStatus, HardTask, Heading, LESSONS, Lesson, LessonProgress,
+        LessonStep, MAX_ASSIGNMENT_PARTS, MAX_SUBMISSION_BYTES, Mark, NoAnswer, Outcome, Overview,
+        PROTOCOLS, Part, Player, Prediction, Preparation, Progress, Protocol, Question,
+        RuleCounterexample, Script, Service, Slug, SolutionPoint, Solutions, SoundnessError, Start,
+        StepProblem, Stopwatch, Student, Submission, Submissions, TIME_LIMIT, TRIALS_PER_EXERCISE,
+        Task, Tour, Verdict, Weakness, Worksheet, WorksheetQuestion, check_challenge, facts, grade,
+        grades_as_csv, homework_in, is_early_enough, try_solution,
     };
+
+    pub use crate::aliases::course::*;
 }
 
 /// One number for a piece of state.
@@ -84,7 +96,9 @@ pub mod drawing {
     }
 
     pub mod picture {
-        pub use kvorum_render::drawing::picture::{Chosen, Picture};
+        pub use kvorum_render::drawing::picture::{Picture, PictureOptions};
+
+        pub use crate::aliases::drawing_picture::*;
     }
 
     pub mod sheet {
@@ -109,7 +123,9 @@ pub mod examples {
 pub mod format {
 
     pub mod address {
-        pub use kvorum_render::format::address::{Beginning, MOST_NODES, parameter};
+        pub use kvorum_render::format::address::{MAX_START_NODES, StartOptions, parameter};
+
+        pub use crate::aliases::format_address::*;
     }
 
     pub mod clock {
@@ -129,7 +145,9 @@ pub mod format {
     }
 
     pub mod sentences {
-        pub use kvorum_render::format::sentences::{Piece, brief, found, pieces, sentence};
+        pub use kvorum_render::format::sentences::{Piece, brief, find_matches, pieces, sentence};
+
+        pub use crate::aliases::format_sentences::*;
     }
 
     pub mod words {
@@ -153,16 +171,20 @@ pub mod geometry {
 
     pub mod message_path {
         pub use kvorum_render::geometry::message_path::{
-            MessagePath, Point, barrier, closest, far, lines, link, link_at, link_signs,
-            message_at, opacity, pairs, position, shown_progress, sign_scale,
+            MessagePath, Point, barrier, closest, distance_between, lines, link, link_at,
+            link_signs, message_at, opacity, pairs, position, shown_progress, sign_scale,
         };
+
+        pub use crate::aliases::geometry_message_path::*;
     }
 
     pub mod operations {
         pub use kvorum_render::geometry::operations::{
-            BOTTOM, Chart, GAP, LEFT, RIGHT, ROW, THICK, TITLE, TOP, height, known_span,
+            BAR_HEIGHT, BOTTOM, Chart, GAP, LEFT, RIGHT, ROW, TITLE, TOP, height, known_span,
             room_beside, shortened,
         };
+
+        pub use crate::aliases::geometry_operations::*;
     }
 
     pub mod partition_outline {
@@ -177,8 +199,10 @@ pub mod geometry {
 
     pub mod scale {
         pub use kvorum_render::geometry::scale::{
-            ChartStep, Decades, HEIGHT, most, nearest, round_up,
+            ChartStep, Decades, HEIGHT, nearest, round_up, scale_max,
         };
+
+        pub use crate::aliases::geometry_scale::*;
     }
 
     pub mod signs {
@@ -189,7 +213,11 @@ pub mod geometry {
     }
 
     pub mod spacetime {
-        pub use kvorum_render::geometry::spacetime::{BOTTOM, Chart, LEFT, RIGHT, SHOWN, TOP};
+        pub use kvorum_render::geometry::spacetime::{
+            BOTTOM, Chart, DEFAULT_SPAN, LEFT, RIGHT, TOP,
+        };
+
+        pub use crate::aliases::geometry_spacetime::*;
     }
 
     pub mod span {
@@ -200,22 +228,29 @@ pub mod geometry {
 /// Real clusters and their logs.
 pub mod observed {
     pub use kvorum_trace::{
-        Cluster, Dialect, Entry, FromObserver, FromPage, HELD, Interpreter, Kind, LET_GO,
-        Observation, Order, RaftMessage, Report, Role, Source, TRACE_MARK, TraceEvent, Unable,
-        Unreadable, What, begin_twin, check_action, check_command, read_raft_trace,
+        Cluster, Dialect, Entry, FromObserver, FromPage, HELD, HubCommand, Interpreter, Kind,
+        Observation, RELEASE_DELAY, RaftMessage, Report, Role, Source, TRACE_MARK, TraceError,
+        TraceEvent, TraceEventKind, UnsupportedCommand, begin_twin, check_action, check_command,
+        read_raft_trace,
     };
+
+    pub use crate::aliases::observed::*;
 
     pub mod readers {
         pub use kvorum_trace::readers::{
-            Import, LogFile, Options, Patterns, Refused, import, import_dropped, is_log, read,
+            Import, ImportError, LogFile, Options, Patterns, import, import_dropped, is_log, read,
         };
+
+        pub use crate::aliases::observed_readers::*;
     }
 
     pub mod trace {
         pub use kvorum_trace::trace::{
-            About, Fate, FromObserver, FromPage, Health, MOST_BYTES, Mail, Status, System, Told,
-            TraceEvent, Unreadable, What, is_trace, read, write,
+            Fate, FromObserver, FromPage, Health, MAX_TRACE_BYTES, Mail, Status, System,
+            SystemInfo, TraceAnswer, TraceError, TraceEvent, TraceEventKind, is_trace, read, write,
         };
+
+        pub use crate::aliases::observed_trace::*;
     }
 }
 
@@ -224,28 +259,34 @@ pub mod playground {
     pub use kvorum_determinism::rng::Chance;
     pub use kvorum_determinism::time::{Duration, RealTime, Time};
     pub use kvorum_playground::{
-        Archive, ArchivedBranch, BadLink, Bookmark, Change, Export, Exportable, Film, Format,
-        Input, Introduction, Landmark, Limit, LinkStart, LogLine, MARK, MOST_BYTES, Mirror,
-        OutsideAnswer, Permission, Playground, Problem, Program, RunId, Sketch, Speed, Spot,
-        Ticket, TimeScale, ViewSource, With, tidy,
+        Archive, ArchivedBranch, BadLink, Bookmark, DiffBase, Export, Exportable, Film, Format,
+        Input, Introduction, Landmark, Limit, LinkStart, LogLine, MAX_ARCHIVE_BYTES, MirrorUpdate,
+        OutsideAnswer, Permission, Playground, Problem, Program, ProgramChange, RUN_MARK, RunId,
+        Speed, Spot, StoryboardJob, Ticket, TimeScale, ViewSource, tidy,
     };
     pub use kvorum_raft::store::{ClientId, Command, Key, LimitError, Value};
     pub use kvorum_raft::{Behavior, NodeId};
     pub use kvorum_script::Question;
-    pub use kvorum_script::recording::{Instant, Recording, Timed, Unusable};
+    pub use kvorum_script::recording::{Instant, Recording, RecordingError, TimedAction};
     pub use kvorum_sim::cluster::{
-        Action, ClockChange, ClusterConfig, Consistency, DiskState, Handling, LinkChange,
-        MessageId, Operation, Rate, Timing, Topic, Which, Workload,
+        Action, ClockChange, ClusterConfig, Consistency, DiskState, LinkChange, MessageAction,
+        MessageId, MessageRef, Operation, Rate, Timing, Topic, Workload,
     };
+
+    pub use crate::aliases::playground::*;
 
     pub mod formats {
         pub use kvorum_playground::formats::{
-            Archive, ArchivedBranch, BadLink, Bookmark, Format, LinkStart, MARK, MOST_BYTES,
-            MOST_EXPORTED, SHIVIZ_PARSER, TooLong,
+            Archive, ArchivedBranch, BadLink, Bookmark, Format, LinkStart, MAX_ARCHIVE_BYTES,
+            MAX_EXPORT_BYTES, RUN_MARK, SHIVIZ_PARSER, TooLong,
         };
 
+        pub use crate::aliases::playground_formats::*;
+
         pub mod entry {
-            pub use kvorum_playground::formats::entry::{Entry, Keeping};
+            pub use kvorum_playground::formats::entry::{Entry, StorageEntries};
+
+            pub use crate::aliases::playground_formats_entry::*;
         }
     }
 
@@ -258,8 +299,10 @@ pub mod playground {
 
         pub mod message_trace {
             pub use kvorum_playground::history::message_trace::{
-                Fate, LineState, MessageTrace, Spacetime, Turn,
+                Fate, LineChange, LineState, MessageTrace, Spacetime,
             };
+
+            pub use crate::aliases::playground_history_message_trace::*;
         }
 
         pub mod operation_history {
@@ -274,7 +317,9 @@ pub mod playground {
     }
 
     pub mod projection {
-        pub use kvorum_playground::projection::With;
+        pub use kvorum_playground::projection::DiffBase;
+
+        pub use crate::aliases::playground_projection::*;
 
         pub mod rules {
             pub use kvorum_playground::projection::rules::{RuleView, properties};
@@ -285,43 +330,53 @@ pub mod playground {
 
         pub mod coordinator {
             pub use kvorum_playground::search::coordinator::{
-                Coordinator, News, Stage, Status, WorkerId,
+                Coordinator, SearchUpdate, Stage, Status, WorkerId,
             };
+
+            pub use crate::aliases::playground_search_coordinator::*;
         }
 
         pub mod order {
-            pub use kvorum_playground::search::order::Order;
+            pub use kvorum_playground::search::order::WorkerTask;
+
+            pub use crate::aliases::playground_search_order::*;
         }
 
         pub mod shard {
             pub use kvorum_playground::search::shard::{
-                FaultKind, Find, MOST_NODES, Search, Shard, Size, WorkerReport, search,
+                FaultKind, MAX_SWARM_NODES, Search, SearchHit, Shard, Size, WorkerReport, search,
             };
+
+            pub use crate::aliases::playground_search_shard::*;
         }
     }
 
     pub mod view {
         pub use kvorum_playground::view::{
-            AnswerKind, AnswerView, Awaited, Blocked, BlockedOn, BranchView, Broken, CauseKind,
-            CauseView, ClockView, Committed, ComparisonView, ConsoleKind, ConsoleLine,
-            Contradiction, ContraryFact, DiskState, EntryText, EntryView, Explanation,
-            FollowerView, Frame, HopView, JobProgress, KeyInstant, Landmark, LinkView, MarkKind,
-            MarkView, MessageDetail, MessageEnd, MessageView, Modified, Motion, NetworkView,
-            NodeDifference, NodeNumber, NodeView, Part, Parting, PartingStep, Parts, PinView,
-            ProcessView, ProgramView, ProgressStateView, Remark, RequestTraceView, RoleView, RunId,
-            Safety, ScriptProgress, Sentence, Shape, Speed, Spot, Status, StoreHead, Storyboard,
-            Summary, TermView, TimeScale, Timeline, Topic, TurningPoint, Verdict, View, WireText,
-            excerpt, fields,
+            AnswerKind, AnswerView, Blockage, BlockedOn, BranchDivergence, BranchView, CauseKind,
+            CauseView, ClockView, CommittedData, ComparisonView, ConsoleKind, ConsoleLine,
+            Contradiction, ContraryFact, DiskState, DiskWaiter, DivergentStep, EntryText,
+            EntryView, Explanation, FollowerView, Frame, HopView, JobProgress, KeyInstant,
+            Landmark, LinkView, MarkKind, MarkView, MessageDetail, MessageEnd, MessageView, Motion,
+            NetworkView, NodeDifference, NodeView, Part, Parts, PinView, ProcessView, ProgramView,
+            ProgressStateView, RaftDeviation, Remark, RequestTraceView, RoleView, RunId, Safety,
+            ScriptProgress, Sentence, Shape, Speed, Spot, Status, StoreHead, Storyboard, Summary,
+            TermView, TimeScale, Timeline, Topic, TurningPoint, Verdict, View, ViolationSummary,
+            WireText, excerpt, fields,
         };
+
+        pub use crate::aliases::playground_view::*;
     }
 }
 
 /// The interface of a user's program for a node.
 pub mod program {
     pub use kvorum_sim::program::{
-        Context, Does, Effect, Engine, Event, Failure, Plain, Source, Stepped, Wanted, Way, engine,
-        install,
+        ClientOp, Context, Effect, EffectKind, Engine, Event, Failure, ProgramValue, Source,
+        StepOutput, StepTrace, engine, install,
     };
+
+    pub use crate::aliases::program::*;
 
     pub mod remote {
         pub use kvorum_sim::program::remote::{Callee, Caller};
@@ -331,20 +386,24 @@ pub mod program {
 /// One node's consensus, without I/O or a clock.
 pub mod raft {
     pub use kvorum_raft::{
-        About, Accepted, Agreement, Appended, Behavior, ByNode, Certainty, Change, Config, Data,
-        Durable, Effects, Entry, Envelope, GivenUp, Half, Index, Input, Lapses, Leader, Log,
-        Message, MessageKind, Node, NodeId, Note, Payload, Position, Progress, ProgressState,
-        ReadAnswer, ReadId, ReadMode, Refusal, RefusedVote, Role, Rule, Rules, Settings,
-        SharedEntries, Snapshot, SnapshotInfo, StepDown, Term, Ticket, Transfer, TransferEnd,
-        UnknownBehavior, Write, count, majority,
+        Agreement, AppendResult, Behavior, ByNode, Change, ChangeProgress, Config, Data,
+        DurableState, Effects, Entry, Envelope, Index, Input, Lapses, Leader, Log, Message,
+        MessageKind, Node, NodeId, Note, Payload, Position, Progress, ProgressState, QuorumCount,
+        ReadAnswer, ReadId, ReadMode, ReadProof, Refusal, RefusedVote, Role, Rule, RuleInfo, Rules,
+        Settings, SharedEntries, Snapshot, SnapshotAbort, SnapshotInfo, StepDown, Term, Ticket,
+        Transfer, TransferEnd, UnknownBehavior, Write, count, majority,
     };
+
+    pub use crate::aliases::raft::*;
 }
 
 /// The configuration and the timed actions that reproduce a run.
 pub mod recording {
     pub use kvorum_script::recording::{
-        Instant, LIMITS, Limits, Recording, RunPosition, Timed, Unusable,
+        Instant, LIMITS, Limits, Recording, RecordingError, RunPosition, TimedAction,
     };
+
+    pub use crate::aliases::recording::*;
 }
 
 /// Seeded random numbers.
@@ -355,10 +414,13 @@ pub mod rng {
 /// The command language.
 pub mod script {
     pub use kvorum_script::{
-        Answers, Bound, Claim, Command, Condition, Curl, CurlAnswer, Done, Expect, ExpectedAnswer,
-        Failure, Form, GRAMMAR, InVain, Mistake, Nobody, Question, Repeat, Runner, Scope, Standing,
-        Telling, Unmet, Unresolved, Wait, complete, has_program, parse_line, parse_script, spin,
+        AliasError, Answers, Bound, Claim, Command, Condition, Curl, CurlAnswer, Expect,
+        ExpectedAnswer, Failure, Form, GRAMMAR, Mistake, NodeCondition, PerformedAction, Question,
+        Repeat, Runner, Scope, UnmetExpectation, UnresolvedCommand, Verbosity, Wait, WaitTimeout,
+        complete, has_program, parse_line, parse_script, spin,
     };
+
+    pub use crate::aliases::script::*;
 }
 
 /// Small ordered maps and sets.
@@ -369,16 +431,20 @@ pub mod sorted {
 /// The replicated key-value state machine.
 pub mod store {
     pub use kvorum_raft::store::{
-        ClientId, Command, Damaged, Key, LimitError, Outcome, Request, Seq, SessionId, Stamp,
+        ClientId, Command, Key, LimitError, Outcome, Request, Seq, SessionId, SnapshotError, Stamp,
         Store, Value, Word,
     };
+
+    pub use crate::aliases::store::*;
 }
 
 /// Random faults that search for counterexamples.
 pub mod swarm {
     pub use kvorum_search::{
-        Effort, Finding, MOST_NODES, Replay, Report, Search, Shrunk, Size, shrink,
+        Effort, Finding, MAX_SWARM_NODES, Replay, Report, Search, ShrunkRun, Size, shrink,
     };
+
+    pub use crate::aliases::swarm::*;
 }
 
 /// Decoding of text files.

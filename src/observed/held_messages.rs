@@ -2,16 +2,16 @@
 //! messages, or the one whose card is open, are released when the popup closes.
 
 use crate::browser::page;
-use crate::state::page::middle::Opened;
+use crate::state::page::middle::Popup;
 use crate::state::session::Session;
 use crate::state::session::observed::Hold;
 
 /// The maximum number of messages that are held at once.
-const MOST: usize = 40;
+const MAX_HELD: usize = 40;
 
 #[derive(Default)]
-pub(crate) struct Holding {
-    opened: Option<Opened>,
+pub(crate) struct HeldMessages {
+    opened: Option<Popup>,
     /// The messages that the hub was asked to hold.
     asked: Vec<u64>,
     /// Whether the hub has held a listed message. Fast messages arrive before it can; it is then asked for the next
@@ -19,10 +19,10 @@ pub(crate) struct Holding {
     has_caught: bool,
 }
 
-impl Holding {
+impl HeldMessages {
     /// Holds the messages that the open popup shows, and releases the others.
     #[inline(never)]
-    pub(crate) fn follow(&mut self, session: &Session, opened: Option<Opened>) {
+    pub(crate) fn follow(&mut self, session: &Session, opened: Option<Popup>) {
         let is_same = std::mem::replace(&mut self.opened, opened) == opened;
         let flying: Vec<_> = self
             .asked
@@ -32,19 +32,19 @@ impl Holding {
             .collect();
         let had_caught = self.has_caught;
         self.has_caught = is_same && (had_caught || flying.iter().any(|it| it.is_held()));
-        let is_list = opened == Some(Opened::Messages);
+        let is_list = opened == Some(Popup::Messages);
         session.set_catching(is_list && !self.has_caught);
         if self.has_caught && is_list && (!had_caught || page::has(".stage:focus")) {
             // The list was empty, or the message that had the focus has arrived. The held ones are the oldest, and come first.
             page::focus(".message-list button");
         }
         let (read, hold) = match opened {
-            Some(Opened::Messages) if !is_same || (!self.has_caught && flying.is_empty()) => {
-                let (messages, _) = session.shown().messages(MOST);
+            Some(Popup::Messages) if !is_same || (!self.has_caught && flying.is_empty()) => {
+                let (messages, _) = session.shown().messages(MAX_HELD);
                 (messages.iter().map(|message| message.id).collect(), Hold::Listed)
             }
             _ if is_same => return,
-            Some(Opened::Message(id)) => (vec![id], Hold::Read),
+            Some(Popup::Message(id)) => (vec![id], Hold::Read),
             _ => (Vec::new(), Hold::No),
         };
         let before = std::mem::replace(&mut self.asked, read);

@@ -1,32 +1,32 @@
 //! The page's side of a real cluster: the connection to the hub that observes it, and its buttons in the header.
 
-mod holding;
+mod held_messages;
 
 use std::cell::RefCell;
 use std::rc::Rc;
 
 use gloo_timers::callback::Timeout;
 use kvorum_hub_protocol::LIMITS;
-use kvorum_trace::{FromPage, Observation, Order, Source};
+use kvorum_trace::{FromPage, HubCommand, Observation, Source};
 use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::browser::connection::{Connection, ConnectionEvent};
 use crate::state::notice::Notice;
 use crate::state::session::Session;
-use crate::state::session::observed::Observed;
+use crate::state::session::observed::ObservedCluster;
 
-pub(crate) use self::holding::Holding;
+pub(crate) use self::held_messages::HeldMessages;
 
 /// The delay before reconnecting to a lost hub.
-const AGAIN_MS: u32 = 1_000;
+const RECONNECT_DELAY_MS: u32 = 1_000;
 
 /// Observes the hub's real cluster until it is dropped.
 pub(crate) struct Observer {
-    line: Rc<RefCell<Line>>,
+    line: Rc<RefCell<HubLink>>,
 }
 
 #[derive(Default)]
-struct Line {
+struct HubLink {
     connection: Option<Connection>,
     next: Option<Timeout>,
     /// Whether the user was told that the hub is gone.
@@ -41,9 +41,9 @@ impl Observer {
         let line = Rc::clone(&observer.line);
         session.on_order(Callback::from(move |order| {
             let asked = match order {
-                Order::Do(lines) => FromPage::Do(lines.join("\n")),
-                Order::Try(line) => FromPage::Try(line),
-                Order::Type(text) => FromPage::Type(text),
+                HubCommand::Do(lines) => FromPage::Do(lines.join("\n")),
+                HubCommand::Try(line) => FromPage::Try(line),
+                HubCommand::Type(text) => FromPage::Type(text),
             };
             line.borrow()
                 .connection
@@ -56,11 +56,11 @@ impl Observer {
 
 impl Drop for Observer {
     fn drop(&mut self) {
-        *self.line.borrow_mut() = Line::default();
+        *self.line.borrow_mut() = HubLink::default();
     }
 }
 
-fn connect(line: &Rc<RefCell<Line>>, session: &Session) {
+fn connect(line: &Rc<RefCell<HubLink>>, session: &Session) {
     let (of_events, session) = (Rc::downgrade(line), session.clone());
     let connection = Connection::to_hub("/hub/etcd", move |event| {
         let Some(line) = of_events.upgrade() else { return };
@@ -74,7 +74,7 @@ fn connect(line: &Rc<RefCell<Line>>, session: &Session) {
             ConnectionEvent::Message(bytes) => {
                 match kvorum_hub_protocol::read(&bytes, LIMITS.host_message_bytes) {
                     Ok(told) => session.hear(told),
-                    Err(why) => session.tell(Notice::problem(why.to_string())),
+                    Err(why) => session.show_notice(Notice::problem(why.to_string())),
                 }
             }
             ConnectionEvent::Closed(reason) => {
@@ -82,11 +82,12 @@ fn connect(line: &Rc<RefCell<Line>>, session: &Session) {
                     session.set_lost(true);
                     let gone = "The program that runs the real cluster has ended. What was seen is still here: save it as a \
                                 recording before you start the program again.";
-                    session.tell(Notice::problem(reason.unwrap_or_else(|| gone.to_string())));
+                    session
+                        .show_notice(Notice::problem(reason.unwrap_or_else(|| gone.to_string())));
                 }
                 let again = {
                     let (line, session) = (Rc::downgrade(&line), session.clone());
-                    Timeout::new(AGAIN_MS, move || {
+                    Timeout::new(RECONNECT_DELAY_MS, move || {
                         line.upgrade().iter().for_each(|line| connect(line, &session));
                     })
                 };
@@ -100,7 +101,7 @@ fn connect(line: &Rc<RefCell<Line>>, session: &Session) {
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) session: Session,
-    pub(crate) observed: Observed,
+    pub(crate) observed: ObservedCluster,
 }
 
 /// The part of the header that replaces the controls for simulated clusters.

@@ -6,7 +6,7 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use kvorum_course::{CHALLENGES, FAMOUS, LESSONS};
+use kvorum_course::{CHALLENGES, COUNTEREXAMPLES, LESSONS};
 use kvorum_playground::view::{DiskState, NodeView, RoleView, Status};
 use kvorum_playground::{Input, Landmark};
 use kvorum_render::format::sentences::sentence;
@@ -43,11 +43,11 @@ pub(crate) struct Command {
     pub(crate) words: String,
     /// The text beside the row: its key, or the line that does the same.
     pub(crate) hint: String,
-    pub(crate) does: Does,
+    pub(crate) does: CommandAction,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Does {
+pub(crate) enum CommandAction {
     Key(Shortcut),
     Go(Landmark, bool),
     /// A line of the script language.
@@ -56,38 +56,38 @@ pub(crate) enum Does {
     Complete(String),
 }
 
-const MOST: usize = 60;
+const MAX_ROWS: usize = 60;
 
 /// The field's text, the selected row, and the last error.
 #[derive(Clone, Default)]
-struct Draft {
+struct PaletteState {
     text: String,
     row: usize,
     problem: Option<String>,
 }
 
 /// A `RefCell` instead of a Yew state, since fast typing outruns the rendering.
-type Kept = Rc<RefCell<Draft>>;
+type SharedPaletteState = Rc<RefCell<PaletteState>>;
 
 /// Replaces the palette's state, and renders it.
-type Set = Callback<Draft>;
+type SetPaletteState = Callback<PaletteState>;
 
 #[component]
-pub(crate) fn Commands(props: &Props) -> Html {
+pub(crate) fn CommandPalette(props: &Props) -> Html {
     let (dialog, field) = (use_dialog(props.is_open), use_node_ref());
-    let (draft, render) = (use_mut_ref(Draft::default), use_force_update());
-    let set: Set = {
+    let (draft, render) = (use_mut_ref(PaletteState::default), use_force_update());
+    let set: SetPaletteState = {
         let draft = Rc::clone(&draft);
-        Callback::from(move |new: Draft| {
+        Callback::from(move |new: PaletteState| {
             draft.replace(new);
             render.force_update();
         })
     };
     use_effect_with(props.is_open, {
         let set = set.clone();
-        move |_| set.emit(Draft::default())
+        move |_| set.emit(PaletteState::default())
     });
-    let Draft { text, row, problem } = draft.borrow().clone();
+    let PaletteState { text, row, problem } = draft.borrow().clone();
     let rows = if props.is_open { rows(props, &text) } else { Vec::new() };
     let problem = problem.or_else(|| mistake(props, &text).filter(|_| rows.is_empty()));
     let chosen = row.min(rows.len().saturating_sub(1));
@@ -97,7 +97,7 @@ pub(crate) fn Commands(props: &Props) -> Html {
         let set = set.clone();
         Callback::from(move |event: InputEvent| {
             if let Some(input) = event.target_dyn_into::<HtmlInputElement>() {
-                set.emit(Draft { text: input.value(), ..Draft::default() });
+                set.emit(PaletteState { text: input.value(), ..PaletteState::default() });
             }
         })
     };
@@ -136,7 +136,7 @@ fn option(number: usize, command: &Command, is_chosen: bool, choose: &Callback<C
 /// Executes a row and closes the dialog, or shows why the row was refused.
 fn choose(
     props: &Props,
-    (draft, set): (&Kept, &Set),
+    (draft, set): (&SharedPaletteState, &SetPaletteState),
     (dialog, field): (&NodeRef, &NodeRef),
 ) -> Callback<Command> {
     let (session, draft, set) = (props.session.clone(), Rc::clone(draft), set.clone());
@@ -144,14 +144,14 @@ fn choose(
     let (on_key, on_close) = (props.on_key.clone(), props.on_close.clone());
     Callback::from(move |command: Command| {
         let done = match command.does {
-            Does::Complete(text) => {
-                set.emit(Draft { text, ..Draft::default() });
+            CommandAction::Complete(text) => {
+                set.emit(PaletteState { text, ..PaletteState::default() });
                 if let Some(field) = field.cast::<HtmlInputElement>() {
                     let _ = field.focus();
                 }
                 return;
             }
-            Does::Key(shortcut) => {
+            CommandAction::Key(shortcut) => {
                 // The dialog closes at once, so that what the row opens remembers the element that had the focus
                 // before.
                 if let Some(dialog) = dialog.cast::<HtmlDialogElement>() {
@@ -161,22 +161,26 @@ fn choose(
                 on_key.emit(shortcut);
                 return;
             }
-            Does::Go(landmark, true) => session.apply(Input::Next(landmark)),
-            Does::Go(landmark, false) => session.apply(Input::Previous(landmark)),
-            Does::Line(line) => session.apply(Input::Console(line)),
+            CommandAction::Go(landmark, true) => session.apply(Input::Next(landmark)),
+            CommandAction::Go(landmark, false) => session.apply(Input::Previous(landmark)),
+            CommandAction::Line(line) => session.apply(Input::Console(line)),
         };
         match done {
             Ok(()) => on_close.emit(()),
             Err(problem) => {
                 let draft = draft.borrow().clone();
-                set.emit(Draft { problem: Some(problem), ..draft });
+                set.emit(PaletteState { problem: Some(problem), ..draft });
             }
         }
     })
 }
 
 /// Moves the selection with the arrow keys.
-fn walk(props: &Props, draft: &Kept, set: &Set) -> Callback<KeyboardEvent> {
+fn walk(
+    props: &Props,
+    draft: &SharedPaletteState,
+    set: &SetPaletteState,
+) -> Callback<KeyboardEvent> {
     let (props, draft, set) = (props.clone(), Rc::clone(draft), set.clone());
     Callback::from(move |event: KeyboardEvent| {
         let draft = draft.borrow().clone();
@@ -188,16 +192,20 @@ fn walk(props: &Props, draft: &Kept, set: &Set) -> Callback<KeyboardEvent> {
             _ => return,
         };
         event.prevent_default();
-        set.emit(Draft { row, ..draft });
+        set.emit(PaletteState { row, ..draft });
     })
 }
 
 /// Enter executes the selected row.
-fn submit(props: &Props, draft: &Kept, choose: &Callback<Command>) -> Callback<SubmitEvent> {
+fn submit(
+    props: &Props,
+    draft: &SharedPaletteState,
+    choose: &Callback<Command>,
+) -> Callback<SubmitEvent> {
     let (props, draft, choose) = (props.clone(), Rc::clone(draft), choose.clone());
     Callback::from(move |event: SubmitEvent| {
         event.prevent_default();
-        let Draft { text, row, .. } = draft.borrow().clone();
+        let PaletteState { text, row, .. } = draft.borrow().clone();
         let mut rows = rows(&props, &text);
         let row = row.min(rows.len().saturating_sub(1));
         if !rows.is_empty() {
@@ -241,16 +249,16 @@ fn rows(props: &Props, text: &str) -> Vec<Command> {
     if props.session.observed().is_some() {
         let shown = props.session.shown();
         all.retain(|command| match &command.does {
-            Does::Key(shortcut) => shortcut.is_for_observed(),
-            Does::Line(line) => shown.permission().is_none_or(|it| it.allows_line(line)),
-            Does::Go(..) | Does::Complete(_) => true,
+            CommandAction::Key(shortcut) => shortcut.is_for_observed(),
+            CommandAction::Line(line) => shown.permission().is_none_or(|it| it.allows_line(line)),
+            CommandAction::Go(..) | CommandAction::Complete(_) => true,
         });
     }
-    rows.extend(fitting(all, text));
+    rows.extend(matching_commands(all, text));
     if !text.trim().is_empty() {
-        rows.extend(longer(text, props.session.shown().completions(text)));
+        rows.extend(completion_rows(text, props.session.shown().completions(text)));
     }
-    rows.truncate(MOST);
+    rows.truncate(MAX_ROWS);
     rows
 }
 
@@ -261,12 +269,15 @@ fn mistake(props: &Props, text: &str) -> Option<String> {
 }
 
 /// The commands that contain every typed word.
-pub(crate) fn fitting(commands: Vec<Command>, text: &str) -> Vec<Command> {
+pub(crate) fn matching_commands(commands: Vec<Command>, text: &str) -> Vec<Command> {
     let text = text.to_lowercase();
     let fits = |command: &Command| {
         // “famous” is an alias that also finds the counterexamples.
-        let also =
-            if matches!(command.does, Does::Key(Shortcut::Famous(_))) { "famous" } else { "" };
+        let also = if matches!(command.does, CommandAction::Key(Shortcut::Famous(_))) {
+            "famous"
+        } else {
+            ""
+        };
         let words = format!("{} {} {also}", command.words, command.hint).to_lowercase();
         text.split_whitespace().all(|word| words.contains(word))
     };
@@ -276,16 +287,16 @@ pub(crate) fn fitting(commands: Vec<Command>, text: &str) -> Vec<Command> {
 /// A row that runs the typed line.
 fn line(text: &str) -> Command {
     let line = text.trim().to_string();
-    Command { words: line.clone(), hint: "run".to_string(), does: Does::Line(line) }
+    Command { words: line.clone(), hint: "run".to_string(), does: CommandAction::Line(line) }
 }
 
 /// A row for each completion of the line's last word.
-pub(crate) fn longer(text: &str, completions: Vec<String>) -> Vec<Command> {
+pub(crate) fn completion_rows(text: &str, completions: Vec<String>) -> Vec<Command> {
     let begun = text.rfind(char::is_whitespace).map_or(0, |space| space + 1);
     let head = &text[..begun];
     let go_on = completions.into_iter().map(|word| {
         let longer = format!("{head}{word}");
-        let does = Does::Complete(format!("{longer} "));
+        let does = CommandAction::Complete(format!("{longer} "));
         Command { words: format!("{longer} …"), hint: "line".to_string(), does }
     });
     go_on.collect()
@@ -297,14 +308,14 @@ pub(crate) fn commands(nodes: &[Rc<NodeView>], keymap: &Keymap) -> Vec<Command> 
     for (place, (_, _, shortcut, what)) in KEYS.into_iter().enumerate() {
         if !matches!(shortcut, Shortcut::Commands | Shortcut::Node(_)) {
             let (words, hint) = (what.to_string(), keymap.written(place).to_string());
-            all.push(Command { words, hint, does: Does::Key(shortcut) });
+            all.push(Command { words, hint, does: CommandAction::Key(shortcut) });
         }
     }
     for landmark in Landmark::ALL {
         for (word, forth) in [("next", true), ("previous", false)] {
             let hint = if forth { "]" } else { "[" }.to_string();
             let words = format!("To the {word} {landmark}");
-            all.push(Command { words, hint, does: Does::Go(landmark, forth) });
+            all.push(Command { words, hint, does: CommandAction::Go(landmark, forth) });
         }
     }
     all.extend(of_network(nodes));
@@ -312,25 +323,25 @@ pub(crate) fn commands(nodes: &[Rc<NodeView>], keymap: &Keymap) -> Vec<Command> 
     for entry in LESSONS.iter().chain(CHALLENGES) {
         let kind = if entry.is_challenge() { "Challenge" } else { "Lesson" };
         let words = format!("{kind}: {}", entry.title());
-        let does = Does::Key(Shortcut::Course(entry.id));
+        let does = CommandAction::Key(Shortcut::Course(entry.id));
         all.push(Command { words, hint: kind.to_lowercase(), does });
     }
     all.push(Command {
         words: "Class: see who takes part, ask a question, open a second window for a projector"
             .to_string(),
         hint: "class".to_string(),
-        does: Does::Key(Shortcut::Class),
+        does: CommandAction::Key(Shortcut::Class),
     });
     let words = "Code: write the protocol yourself, in JavaScript".to_string();
-    all.push(Command { words, hint: "mode".to_string(), does: Does::Key(Shortcut::Code) });
+    all.push(Command { words, hint: "mode".to_string(), does: CommandAction::Key(Shortcut::Code) });
     for (homework, words, about) in Homework::MENU {
-        let does = Does::Key(Shortcut::Homework(homework));
+        let does = CommandAction::Key(Shortcut::Homework(homework));
         let words = format!("{words}: {about}");
         all.push(Command { words, hint: "homework".to_string(), does });
     }
-    for (place, famous) in FAMOUS.iter().enumerate() {
+    for (place, famous) in COUNTEREXAMPLES.iter().enumerate() {
         let words = format!("Counterexample: {}", famous.title());
-        let does = Does::Key(Shortcut::Famous(place));
+        let does = CommandAction::Key(Shortcut::Famous(place));
         all.push(Command { words, hint: famous.rule.to_string(), does });
     }
     all
@@ -342,8 +353,11 @@ fn of_network(nodes: &[Rc<NodeView>]) -> Vec<Command> {
     if few.is_empty() {
         return Vec::new();
     }
-    let split =
-        |words: String, line: String| Command { words, hint: line.clone(), does: Does::Line(line) };
+    let split = |words: String, line: String| Command {
+        words,
+        hint: line.clone(),
+        does: CommandAction::Line(line),
+    };
     let names = |side: &[Rc<NodeView>]| {
         side.iter().map(|node| node.id.to_string()).collect::<Vec<_>>().join(" ")
     };
@@ -373,12 +387,16 @@ fn of_node(node: &NodeView, nodes: &[Rc<NodeView>]) -> Vec<Command> {
     let id = node.id;
     let line = |words: &str, line: &str| {
         let line = format!("{line} {id}");
-        Command { words: format!("{words} {id}"), hint: line.clone(), does: Does::Line(line) }
+        Command {
+            words: format!("{words} {id}"),
+            hint: line.clone(),
+            does: CommandAction::Line(line),
+        }
     };
     let mut all = vec![Command {
         words: format!("Go to {id}"),
         hint: id.0.to_string(),
-        does: Does::Key(Shortcut::Node(id)),
+        does: CommandAction::Key(Shortcut::Node(id)),
     }];
     all.push(match node.status {
         Status::Down => line("Restart", "restart"),
@@ -421,6 +439,10 @@ fn of_disk(node: &NodeView) -> impl Iterator<Item = Command> {
             DiskState::Lying => "Use a lying disk for",
         };
         let line = format!("disk {id} {state}");
-        Command { words: format!("{words} {id}"), hint: line.clone(), does: Does::Line(line) }
+        Command {
+            words: format!("{words} {id}"),
+            hint: line.clone(),
+            does: CommandAction::Line(line),
+        }
     })
 }

@@ -10,16 +10,16 @@ use yew::{TargetCast, UseStateHandle, use_effect_with, use_state, use_state_eq};
 
 use crate::browser::page;
 use crate::browser::release::Release;
-use crate::state::ask::Ask;
+use crate::state::guide_request::GuideRequest;
 use crate::state::handles::Keys;
 use crate::state::keys::keymap::key_name;
-use crate::state::keys::{KEYS, NODE_KEYS, Shortcut, Usual};
+use crate::state::keys::{DefaultBinding, KEYS, NODE_KEYS, Shortcut};
 use crate::state::session::Session;
 use crate::widgets::dialog::use_dialog;
 use crate::widgets::icons;
 
 /// The size of a sign in the legend.
-const SIGN: (i32, i32) = (32, 28);
+const SIGN_SIZE: (i32, i32) = (32, 28);
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct HelpProps {
@@ -27,19 +27,19 @@ pub(crate) struct HelpProps {
     pub(crate) on_close: Callback<()>,
     /// The user's own keys are listed beside the usual ones.
     pub(crate) keys: Keys,
-    pub(crate) on_ask: Callback<Ask>,
+    pub(crate) on_ask: Callback<GuideRequest>,
     pub(crate) on_key: Callback<Shortcut>,
 }
 
 #[component]
-pub(crate) fn Help(props: &HelpProps) -> Html {
+pub(crate) fn HelpDialog(props: &HelpProps) -> Html {
     let dialog = use_dialog(props.is_open);
     let on_close = props.on_close.reform(|_: yew::Event| ());
     let on_tour = {
         let (on_close, on_ask) = (props.on_close.clone(), props.on_ask.clone());
         Callback::from(move |_| {
             on_close.emit(());
-            on_ask.emit(Ask::Tour);
+            on_ask.emit(GuideRequest::Tour);
         })
     };
     let on_settings = {
@@ -50,10 +50,10 @@ pub(crate) fn Help(props: &HelpProps) -> Html {
         })
     };
     let keymap = props.keys.look();
-    let key = |(place, (_, keys, _, what)): (usize, &Usual)| {
+    let key = |(place, (_, keys, _, what)): (usize, &DefaultBinding)| {
         let own =
             keymap.chosen(place).map(|own| html! { <>{ " " }<kbd>{ key_name(own) }</kbd></> });
-        let usual = keymap.has_usual().then(|| html! { <kbd>{ *keys }</kbd> });
+        let usual = keymap.has_defaults().then(|| html! { <kbd>{ *keys }</kbd> });
         html! { <div key={place}><dt>{ usual }{ own }</dt><dd>{ *what }</dd></div> }
     };
     html! {
@@ -127,7 +127,7 @@ fn marks() -> Html {
         (MarkKind::Repair, "The end of a fault"),
         (MarkKind::Violation, "A property was violated"),
     ];
-    let row = |(mark, words)| html! { <div key={words}><dt>{ icons::picture(signs::mark(mark), SIGN, "") }</dt><dd>{ words }</dd></div> };
+    let row = |(mark, words)| html! { <div key={words}><dt>{ icons::picture(signs::mark(mark), SIGN_SIZE, "") }</dt><dd>{ words }</dd></div> };
     html! { <dl class="legend">{ for rows.into_iter().map(row) }</dl> }
 }
 
@@ -136,7 +136,7 @@ fn messages() -> Html {
     let row = |(shape, words)| {
         let label = if let Shape::Append | Shape::Snapshot = shape { "8" } else { "" };
         html! {
-            <div key={words}><dt data-hue="3">{ icons::picture(signs::message(shape), SIGN, label) }</dt><dd>{ words }</dd></div>
+            <div key={words}><dt data-hue="3">{ icons::picture(signs::message(shape), SIGN_SIZE, label) }</dt><dd>{ words }</dd></div>
         }
     };
     // The legend leaves out the generic sign for a program's messages.
@@ -165,7 +165,7 @@ pub(crate) fn NewCluster(props: &NewProps) -> Html {
         use_effect_with(props.is_open, move |is_open| {
             if *is_open {
                 nodes.set(session.view().nodes.len().to_string());
-                seed.set(page::draw_seed().to_string());
+                seed.set(page::random_seed().to_string());
                 problem.set(None);
             }
         });
@@ -198,7 +198,7 @@ pub(crate) fn NewCluster(props: &NewProps) -> Html {
                 <div class="dialog-head"><h2 id="new-title">{ "New cluster" }</h2></div>
                 <p class="quiet">{ "This ends the current cluster. The same number of nodes and the same seed give the same run again." }</p>
                 <div class="field">
-                    <label for="new-nodes">{ format!("Nodes, 1 to {}", page::MOST_NODES) }</label>
+                    <label for="new-nodes">{ format!("Nodes, 1 to {}", page::MAX_START_NODES) }</label>
                     <div class="row">
                         { for ["3", "5", "7"].iter().map(|count| preset(count)) }
                         <input id="new-nodes" type="text" inputmode="numeric" value={(*nodes).clone()} oninput={typed(&nodes)} autocomplete="off" />
@@ -229,9 +229,10 @@ fn typed(text: &UseStateHandle<String>) -> Callback<InputEvent> {
 }
 
 fn read(nodes: &str, seed: &str) -> Result<(u32, u64), String> {
-    let nodes = nodes.trim().parse().ok().filter(|nodes| (1..=page::MOST_NODES).contains(nodes));
+    let nodes =
+        nodes.trim().parse().ok().filter(|nodes| (1..=page::MAX_START_NODES).contains(nodes));
     let nodes = nodes.ok_or_else(|| {
-        format!("The number of nodes must be between 1 and {}.", page::MOST_NODES)
+        format!("The number of nodes must be between 1 and {}.", page::MAX_START_NODES)
     })?;
     let seed = seed.trim().parse();
     let seed = seed.map_err(|_| format!("The seed must be a whole number up to {}.", u64::MAX))?;

@@ -1,14 +1,14 @@
 //! The header: the cluster's current status, and the page's own buttons.
 
 use kvorum_determinism::time::Time;
-use kvorum_playground::view::{Broken, Modified, Part, Summary};
+use kvorum_playground::view::{Part, RaftDeviation, Summary, ViolationSummary};
 use kvorum_raft::NodeId;
 use kvorum_render::format::clock::clock_text;
 use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::state::keys::Shortcut;
 use crate::widgets::icons;
-use crate::widgets::text::word::word;
+use crate::widgets::text::glossary_term::glossary_term;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -53,7 +53,7 @@ pub(crate) fn Header(props: &Props) -> Html {
                     { leader_chip(*leader, rivals) }
                 }
                 if parts.has(Part::Term) && (*term > 0 || props.engine.is_none()) {
-                    <li class="chip chip-term">{ word("Term", "term") }{ " " }<b>{ term }</b></li>
+                    <li class="chip chip-term">{ glossary_term("Term", "term") }{ " " }<b>{ term }</b></li>
                 }
                 // A protocol without votes may need no majority.
                 if parts.has(Part::Vote) && !is_only_asked {
@@ -61,7 +61,7 @@ pub(crate) fn Header(props: &Props) -> Html {
                 } else {
                     <li class="chip"><b>{ running }</b>{ format!(" of {members} {}", if is_only_asked { "answer" } else { "running" }) }</li>
                 }
-                { if *modified == Modified::No { html! { <li hidden=true /> } } else { modified_chip(modified) } }
+                { if *modified == RaftDeviation::No { html! { <li hidden=true /> } } else { modified_chip(modified) } }
                 { fault_chips(&props.sides, props.chaos) }
                 { verdict_chip(violation.as_ref(), props, props.has_verdicts.then(|| props.on_key.reform(|_| Shortcut::Verdicts))) }
                 { past_chip(props.past) }
@@ -104,7 +104,7 @@ fn quorum_chip(quorum: usize, running: usize, members: usize) -> Html {
         };
     }
     html! {
-        <li class="chip" {title}><span class="chip-word">{ word("Quorum", "quorum") }{ " " }</span><b>{ quorum }</b>{ format!(" of {members}") }</li>
+        <li class="chip" {title}><span class="chip-word">{ glossary_term("Quorum", "quorum") }{ " " }</span><b>{ quorum }</b>{ format!(" of {members}") }</li>
     }
 }
 
@@ -127,11 +127,11 @@ fn leader_chip(leader: Option<NodeId>, rivals: &[NodeId]) -> Html {
 
 /// Says that rules of Raft are switched off in this run.
 #[inline(never)]
-fn modified_chip(modified: &Modified) -> Html {
-    let is_past = matches!(modified, Modified::Before);
+fn modified_chip(modified: &RaftDeviation) -> Html {
+    let is_past = matches!(modified, RaftDeviation::Before);
     let (title, words) = match modified {
-        Modified::No => return Html::default(),
-        Modified::Rules(rules) => (
+        RaftDeviation::No => return Html::default(),
+        RaftDeviation::Rules(rules) => (
             format!("Deviations from Raft: {rules}"),
             html! {
                 <>
@@ -141,7 +141,7 @@ fn modified_chip(modified: &Modified) -> Html {
                 </>
             },
         ),
-        Modified::Before => (
+        RaftDeviation::Before => (
             "Earlier in this run, a rule was changed, or a disk was wiped or lied".to_string(),
             html! { <span>{ "Modified" }<span class="long">{ " earlier" }</span></span> },
         ),
@@ -178,7 +178,7 @@ fn past_chip(end: Option<Time>) -> Html {
 /// The broken property in few words, so that the header stays one line. The whole sentence is announced, and is in the
 /// event log. `on_open` shows the verdicts, where the page has them.
 fn verdict_chip(
-    violation: Option<&Broken>,
+    violation: Option<&ViolationSummary>,
     props: &Props,
     on_open: Option<Callback<yew::MouseEvent>>,
 ) -> Html {
@@ -203,8 +203,8 @@ fn verdict_chip(
 }
 
 #[inline(never)]
-fn broken_chip(broken: &Broken, on_open: Option<Callback<yew::MouseEvent>>) -> Html {
-    let Broken { what, sentence } = broken;
+fn broken_chip(broken: &ViolationSummary, on_open: Option<Callback<yew::MouseEvent>>) -> Html {
+    let ViolationSummary { what, sentence } = broken;
     let words =
         html! { <>{ "✕ " }<span class="broken-what">{ what.clone() }{ " " }</span>{ "broken" }</> };
     let title = sentence.clone();

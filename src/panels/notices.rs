@@ -16,7 +16,7 @@ use yew::use_mut_ref;
 use crate::browser::{offline, page};
 use crate::state::keys::Shortcut;
 use crate::state::notice::{Notice, Offer};
-use crate::state::playback::go_to;
+use crate::state::playback::apply_or_notify;
 use crate::state::session::Session;
 
 #[derive(Properties, PartialEq)]
@@ -42,7 +42,7 @@ pub(crate) fn Notices(props: &Props) -> Html {
         let session = props.session.clone();
         Callback::from(move |does: fn(&Session)| {
             if page::has(".notices :focus") {
-                page::give_back(came_from.borrow_mut().take());
+                page::restore_focus(came_from.borrow_mut().take());
             }
             does(&session);
         })
@@ -135,7 +135,7 @@ fn is_here(element: &HtmlElement) -> bool {
 pub(crate) fn read(session: &Session) {
     // The notice of a new version appears only when there is no other, so that is the one being dismissed.
     if session.notice().is_none() {
-        offline::put_off();
+        offline::postpone_new_version();
     }
     session.forget_notice();
 }
@@ -147,12 +147,12 @@ fn give_up(session: &Session) {
 
 fn from_the_start(session: &Session) {
     session.forget_notice();
-    go_to(session, Input::Seek(Time::ZERO));
-    go_to(session, Input::Play);
+    apply_or_notify(session, Input::Seek(Time::ZERO));
+    apply_or_notify(session, Input::Play);
 }
 
 fn at_the_last_action(session: &Session) {
     session.forget_notice();
     let spot = session.look().before_last_action();
-    spot.into_iter().for_each(|spot| go_to(session, Input::Return(spot)));
+    spot.into_iter().for_each(|spot| apply_or_notify(session, Input::Return(spot)));
 }

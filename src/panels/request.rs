@@ -57,7 +57,7 @@ enum Verb {
     Cas,
 }
 
-const SHOWN: usize = 2;
+const MAX_TRACES: usize = 2;
 
 impl Default for Draft {
     fn default() -> Self {
@@ -131,7 +131,7 @@ pub(crate) fn Request(props: &Props) -> Html {
                 <p class="problem" role="alert">{ problem(Field::Form) }</p>
             </form>
             <div class="journeys">
-                { for props.request_traces.iter().take(SHOWN).map(|request_trace| html! { <RequestTrace key={request_trace.id} request_trace={request_trace.clone()} /> }) }
+                { for props.request_traces.iter().take(MAX_TRACES).map(|request_trace| html! { <RequestTrace key={request_trace.id} request_trace={request_trace.clone()} /> }) }
                 if props.request_traces.is_empty() {
                     <p class="quiet">{ invitation(&props.session) }</p>
                 }
@@ -182,10 +182,11 @@ fn field(
 }
 
 /// The number of named clients in the form; the console accepts more.
-const NAMED: u32 = 5;
+const NAMED_CLIENTS: u32 = 5;
 
 fn client_choice(draft: &UseStateHandle<Draft>) -> Html {
-    let all = || std::iter::once(ClientId::YOU).chain((1..=NAMED).filter_map(ClientId::named));
+    let all =
+        || std::iter::once(ClientId::YOU).chain((1..=NAMED_CLIENTS).filter_map(ClientId::named));
     let onchange = {
         let draft = draft.clone();
         Callback::from(move |event: yew::Event| {

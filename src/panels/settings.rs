@@ -7,8 +7,8 @@ use yew::{TargetCast, use_state};
 use crate::browser::preferences::{ALL, Preference, SOUNDS};
 use crate::browser::tone;
 use crate::state::handles::Keys;
-use crate::state::keys::keymap::{NotFree, key_name};
-use crate::state::keys::{KEYS, Shortcut, Usual};
+use crate::state::keys::keymap::{BindError, key_name};
+use crate::state::keys::{DefaultBinding, KEYS, Shortcut};
 use crate::widgets::dialog::use_dialog;
 
 #[derive(Properties, PartialEq)]
@@ -78,7 +78,8 @@ fn keys(keys: &Keys, say: &Callback<String>) -> Html {
         let (keys, say) = (keys.clone(), say.clone());
         Callback::from(move |event: yew::Event| {
             if let Some(input) = event.target_dyn_into::<HtmlInputElement>() {
-                let theirs = keys.change(|keymap| keymap.use_usual(input.checked())).join(", ");
+                let theirs =
+                    keys.change(|keymap| keymap.enable_defaults(input.checked())).join(", ");
                 let said = format!(
                     "The default keys are back, including {theirs}, which you had chosen for \
                 something else."
@@ -87,7 +88,7 @@ fn keys(keys: &Keys, say: &Callback<String>) -> Html {
             }
         })
     };
-    let row = |(place, (_, usual, _, what)): (usize, &Usual)| {
+    let row = |(place, (_, usual, _, what)): (usize, &DefaultBinding)| {
         let chosen = keys.look().chosen(place).map_or("", key_name).to_string();
         html! {
             <li key={place}>
@@ -100,7 +101,7 @@ fn keys(keys: &Keys, say: &Callback<String>) -> Html {
     html! {
         <details class="own-keys">
             <summary>{ "Keys" }</summary>
-            <label class="choice"><input type="checkbox" checked={keys.look().has_usual()} onchange={on_usual} /><span>{ "The default keys" }</span></label>
+            <label class="choice"><input type="checkbox" checked={keys.look().has_defaults()} onchange={on_usual} /><span>{ "The default keys" }</span></label>
             <p class="quiet">{ "Without the default keys, only the keys you chose work, whatever a button shows. Ctrl+K lists everything. Press a key in a field to choose it, Backspace to remove it." }</p>
             <ul role="list">{ for rows.map(row) }</ul>
         </details>
@@ -124,8 +125,8 @@ fn take_key(keys: &Keys, place: usize, say: &Callback<String>) -> Callback<Keybo
         };
         match done {
             // The key is needed to move the focus or to close the dialog.
-            Err(NotFree::Needed) => return,
-            Err(NotFree::Taken(taken)) => {
+            Err(BindError::Needed) => return,
+            Err(BindError::Taken(taken)) => {
                 say.emit(format!("{} is taken: {taken}.", key_name(&key)))
             }
             Ok(()) => say.emit(String::new()),

@@ -11,7 +11,7 @@ const REQUEST: (Sheet, &str, &str) = (Sheet::Request, "request", "Request");
 const LOG: (Sheet, &str, &str) = (Sheet::Log, "log", "Events");
 
 /// Whether a sheet covers the stage. Never true if the panels fit beside it.
-pub(crate) fn is_any_seen() -> bool {
+pub(crate) fn covers_stage() -> bool {
     page::is_seen(".sheet-buttons [aria-expanded=true]")
 }
 

@@ -12,7 +12,7 @@ use crate::state::session::Session;
 
 /// The tour offers one of these at a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Deed {
+pub(crate) enum SuggestedAction {
     Write,
     Kill,
     Cut,
@@ -32,13 +32,13 @@ pub(crate) struct Props {
     /// Whether the network is cut now.
     pub(crate) is_cut: bool,
     /// The actions that are enabled. The other buttons keep their places.
-    pub(crate) offered: Vec<Deed>,
+    pub(crate) offered: Vec<SuggestedAction>,
     /// Writes a note about what was done.
     pub(crate) on_note: Callback<String>,
 }
 
 #[component]
-pub(crate) fn Invitations(props: &Props) -> Html {
+pub(crate) fn Suggestions(props: &Props) -> Html {
     let written = use_state_eq(|| 0_usize);
     let city = CITIES[*written % CITIES.len()];
     let on_write = {
@@ -50,7 +50,7 @@ pub(crate) fn Invitations(props: &Props) -> Html {
     };
     html! {
         <div class="invitations" role="group" aria-label="Try this">
-            { invitation(props, Deed::Write, format!("Write city = {city}"), true, on_write) }
+            { invitation(props, SuggestedAction::Write, format!("Write city = {city}"), true, on_write) }
             { kill(props) }
             { cut(props) }
             { begin(props) }
@@ -60,7 +60,7 @@ pub(crate) fn Invitations(props: &Props) -> Html {
 
 fn invitation(
     props: &Props,
-    deed: Deed,
+    deed: SuggestedAction,
     words: String,
     is_possible: bool,
     onclick: Callback<web_sys::MouseEvent>,
@@ -91,14 +91,14 @@ fn kill(props: &Props) -> Html {
     };
     let is_possible = !actions.is_empty();
     let onclick = send(props, move || Some(Input::Together(actions.clone())));
-    invitation(props, Deed::Kill, words, is_possible, onclick)
+    invitation(props, SuggestedAction::Kill, words, is_possible, onclick)
 }
 
 /// Cuts off the leader, or another node while there is none; or heals the network.
 fn cut(props: &Props) -> Html {
     if props.is_cut {
         let onclick = send(props, || Some(Input::Act(Action::Heal)));
-        return invitation(props, Deed::Cut, "Heal".to_string(), true, onclick);
+        return invitation(props, SuggestedAction::Cut, "Heal".to_string(), true, onclick);
     }
     let alone = props.leader.or(props.nodes.first().copied());
     let others = props.nodes.iter().copied().filter(|node| Some(*node) != alone);
@@ -112,14 +112,14 @@ fn cut(props: &Props) -> Html {
         on_note.emit(how.to_string());
     });
     let words = alone.map_or("Cut the network".to_string(), |alone| format!("Cut off {alone}"));
-    invitation(props, Deed::Cut, words, is_possible, onclick)
+    invitation(props, SuggestedAction::Cut, words, is_possible, onclick)
 }
 
 /// Starts another cluster of the same size. The previous one stays among the saved runs.
 fn begin(props: &Props) -> Html {
     let nodes = u32::try_from(props.nodes.len().max(1)).unwrap_or(5);
-    let onclick = send(props, move || Some(Input::Restart { nodes, seed: page::draw_seed() }));
-    invitation(props, Deed::Begin, "New cluster".to_string(), true, onclick)
+    let onclick = send(props, move || Some(Input::Restart { nodes, seed: page::random_seed() }));
+    invitation(props, SuggestedAction::Begin, "New cluster".to_string(), true, onclick)
 }
 
 /// Applies the input and resumes playback so that its effect is visible, or reports the refusal. Ignores the second
@@ -134,7 +134,7 @@ fn send(
             && let Some(input) = input()
             && let Err(problem) = session.apply(input).and_then(|()| session.apply(Input::Play))
         {
-            session.tell(Notice::problem(problem));
+            session.show_notice(Notice::problem(problem));
         }
     })
 }

@@ -12,8 +12,8 @@ use gloo_events::EventListener;
 use gloo_timers::callback::{Interval, Timeout};
 use gloo_timers::future::TimeoutFuture;
 use kvorum_determinism::time::Time;
-use kvorum_hub_protocol::{KeptAs, LiveRun};
-use kvorum_playground::formats::entry::{Entry, Keeping};
+use kvorum_hub_protocol::{LiveRun, StorageEntry};
+use kvorum_playground::formats::entry::{Entry, StorageEntries};
 use kvorum_playground::{Archive, Bookmark, Input, RunId};
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::sentences::sentence;
@@ -24,25 +24,25 @@ use wasm_bindgen::JsValue;
 use wasm_bindgen_futures::spawn_local;
 use yew::Callback;
 
-use crate::browser::{later, page};
-use crate::runs::run_store::{Failed, MOST_KEPT, RunStore, Stored, StoredRun};
+use crate::browser::{deferred, page};
+use crate::runs::run_store::{MAX_RUN_BYTES, RunStore, StorageError, StoreEntry, StoredRun};
 use crate::runs::{run_store, tab};
 use crate::state::notice::{Notice, Offer};
 use crate::state::session::Session;
 
 /// How often the run is saved while it changes, in milliseconds.
-const EVERY_MS: u32 = 1_000;
+const SAVE_INTERVAL_MS: u32 = 1_000;
 
 /// The delay between an action and its save, so that actions in quick succession are saved together.
-const SOON_MS: u32 = 100;
+const DEBOUNCE_MS: u32 = 100;
 
 /// Session storage keys, besides those in `tab.rs`: the link that this tab opened last, and the backup of its last
 /// save.
-const LINK: &str = "kvorum-link";
-const LAST: &str = "kvorum-last";
+const LINK_KEY: &str = "kvorum-link";
+const BACKUP_KEY: &str = "kvorum-last";
 
 /// The size limit of the backup: session storage holds only a few megabytes.
-const MOST_LAST: usize = 1_000_000;
+const MAX_BACKUP_BYTES: usize = 1_000_000;
 
 /// Saves the run until the last clone is dropped.
 #[derive(Clone)]
@@ -51,7 +51,7 @@ pub(crate) struct Autosave(Rc<Inner>);
 struct Inner {
     session: Session,
     store: RefCell<Option<RunStore>>,
-    keeping: RefCell<Keeping>,
+    keeping: RefCell<StorageEntries>,
     /// The link that is being opened, and the run that it will be.
     link: RefCell<Option<(RunId, String)>>,
     /// Whether the page is embedded in another. It then opens the run in its address, and saves nothing.
@@ -82,8 +82,9 @@ impl PartialEq for Autosave {
 impl Autosave {
     /// Opens the run that the address names, or else this tab's run from before the reload, and starts saving.
     pub(crate) fn start(session: Session, is_guest: bool) -> Self {
-        let is_back =
-            |link: &String| page::is_loaded_again() && page::recall(LINK).as_ref() == Some(link);
+        let is_back = |link: &String| {
+            page::is_reloaded() && page::session_get(LINK_KEY).as_ref() == Some(link)
+        };
         let is_new = |link: &String| is_guest || !is_back(link);
         let link = page::link().filter(is_new);
         let kept = tab::run().filter(|_| link.is_none() && !is_guest);
@@ -93,7 +94,7 @@ impl Autosave {
             keeping: RefCell::default(),
             link: RefCell::default(),
             is_guest,
-            is_looking: Cell::new(kept.is_some() || !later::is_here()),
+            is_looking: Cell::new(kept.is_some() || !deferred::is_loaded()),
             has_opened: Cell::new(false),
             is_storage_known: Cell::new(is_guest),
             is_busy: Cell::new(false),
@@ -108,7 +109,7 @@ impl Autosave {
         if waits {
             let _ = autosave.0.session.apply_quietly(Input::Pause);
         }
-        if tab::has_lost_actions() {
+        if tab::take_lost_actions_flag() {
             let words =
                 "What you did before the reload was not saved, because the page was still loading.";
             autosave.tell_later(Notice::problem(words));
@@ -117,7 +118,7 @@ impl Autosave {
             autosave.open_link(link);
         }
         let starting = autosave.clone();
-        later::when_here(move || spawn_local(starting.look_for(kept, waits)));
+        deferred::when_loaded(move || spawn_local(starting.look_for(kept, waits)));
         autosave.listen();
         autosave
     }
@@ -131,7 +132,7 @@ impl Autosave {
         }
         self.0.is_looking.set(false);
         while self.0.session.is_opening() {
-            TimeoutFuture::new(SOON_MS).await;
+            TimeoutFuture::new(DEBOUNCE_MS).await;
         }
         self.0.session.expect_run(false);
         let store = self.0.store.borrow().clone();
@@ -141,7 +142,7 @@ impl Autosave {
             page::next_task().await;
             std::hint::black_box(self.0.session.look().archive().to_string());
             page::next_task().await;
-            store.rehearse().await;
+            store.warm_up().await;
         }
     }
 
@@ -164,13 +165,13 @@ impl Autosave {
             ));
             return false;
         };
-        put_back(&store).await;
+        restore_backup(&store).await;
         *self.0.store.borrow_mut() = Some(store);
         match kept {
             Some((id, line)) if self.0.session.has_lesson() => {
                 // The lesson was resumed at its step in a new run, which replaces the saved one.
                 let playground = self.0.session.look();
-                let entry = Entry::of_kept(page::draw_id(), playground.title(), &id, &line);
+                let entry = Entry::of_kept(page::random_id(), playground.title(), &id, &line);
                 self.0.keeping.borrow_mut().expect(playground.run_id(), entry);
                 false
             }
@@ -193,7 +194,9 @@ impl Autosave {
         let document = window.as_ref().and_then(|window| window.document());
         if let (Some(window), Some(document)) = (window, document) {
             let listeners = [
-                EventListener::new(&window, "pagehide", move |_| with(&going, Self::save_last)),
+                EventListener::new(&window, "pagehide", move |_| {
+                    with(&going, Self::save_with_backup)
+                }),
                 // The page is back from the browser's cache, and this tab may have saved another run meanwhile.
                 EventListener::new(&window, "pageshow", move |_| {
                     with(&coming, Self::remember_shown)
@@ -201,11 +204,12 @@ impl Autosave {
                 // The browser may end a hidden page without another event.
                 EventListener::new(&document, "visibilitychange", move |_| {
                     if page::is_hidden() {
-                        with(&hiding, Self::save_last);
+                        with(&hiding, Self::save_with_backup);
                     }
                 }),
             ];
-            let interval = Interval::new(EVERY_MS, move || with(&ticking, Self::save_in_turn));
+            let interval =
+                Interval::new(SAVE_INTERVAL_MS, move || with(&ticking, Self::save_unless_busy));
             *self.0.timers.borrow_mut() = Some((interval, listeners));
         }
     }
@@ -215,18 +219,18 @@ impl Autosave {
         let mut soon = self.0.soon.borrow_mut();
         if soon.is_none() {
             let autosave = Rc::downgrade(&self.0);
-            *soon = Some(Timeout::new(SOON_MS, move || {
+            *soon = Some(Timeout::new(DEBOUNCE_MS, move || {
                 if let Some(inner) = autosave.upgrade() {
                     // The timer has fired and is no longer needed.
                     inner.soon.borrow_mut().take().map(Timeout::forget);
-                    Autosave(inner).save_in_turn();
+                    Autosave(inner).save_unless_busy();
                 }
             }));
         }
     }
 
     /// Saves the run if it has changed, unless a write is in progress; the next tick catches up then.
-    fn save_in_turn(&self) {
+    fn save_unless_busy(&self) {
         if !self.0.is_busy.get() {
             self.save();
         }
@@ -241,15 +245,15 @@ impl Autosave {
     }
 
     /// Saves the run and writes the backup, since the page may be about to end.
-    fn save_last(&self) {
-        if !later::is_here() && self.0.session.look().before_last_action().is_some() {
+    fn save_with_backup(&self) {
+        if !deferred::is_loaded() && self.0.session.look().before_last_action().is_some() {
             tab::remember_unsaved();
         }
         let Some(kept) = self.next() else { return };
-        let is_short = kept.text.len() <= MOST_LAST;
+        let is_short = kept.text.len() <= MAX_BACKUP_BYTES;
         match run_store::to_text(&kept).filter(|_| is_short) {
-            Some(text) => page::remember(LAST, &text),
-            None => page::forget(LAST),
+            Some(text) => page::session_set(BACKUP_KEY, &text),
+            None => page::session_remove(BACKUP_KEY),
         }
         self.0.last.set(kept.saved);
         self.remember(&kept);
@@ -264,7 +268,7 @@ impl Autosave {
         tab::remember_run(&kept.id, &kept.line);
         let run = self.0.session.look().run_id();
         if let Some((_, link)) = self.0.link.borrow_mut().take_if(|(of, _)| *of == run) {
-            page::remember(LINK, &link);
+            page::session_set(LINK_KEY, &link);
         }
     }
 
@@ -290,7 +294,12 @@ impl Autosave {
         });
     }
 
-    async fn finish_writing(&self, store: &RunStore, kept: &StoredRun, result: Result<(), Failed>) {
+    async fn finish_writing(
+        &self,
+        store: &RunStore,
+        kept: &StoredRun,
+        result: Result<(), StorageError>,
+    ) {
         if result.is_err() {
             self.0.keeping.borrow_mut().mark_unsaved(&kept.id);
             self.tell_once(
@@ -304,7 +313,7 @@ impl Autosave {
         }
         self.0.is_told.set(false);
         if kept.saved >= self.0.last.get() {
-            page::forget(LAST);
+            page::session_remove(BACKUP_KEY);
         }
         if self.0.keeping.borrow_mut().mark_saved(&kept.id) {
             // If tidying fails, it is done again when the next run is saved.
@@ -319,7 +328,7 @@ impl Autosave {
         }
         let playground = self.0.session.look();
         let mut keeping = self.0.keeping.borrow_mut();
-        let fresh = || Entry::new(page::draw_id(), playground.title());
+        let fresh = || Entry::new(page::random_id(), playground.title());
         let entry = keeping.entry(playground.run_id(), fresh);
         if !entry.take_up((playground.revision(), playground.now())) {
             return None;
@@ -334,7 +343,7 @@ impl Autosave {
             return None;
         }
         let text = archive.to_string();
-        if text.len() > MOST_KEPT {
+        if text.len() > MAX_RUN_BYTES {
             let notice = "This run is now too long to keep in this browser: what you do from now on is lost when you \
             close the page. Save the run as a file, which you can open later.";
             self.tell_later(Notice::problem(notice).offering(Offer::Save));
@@ -356,7 +365,7 @@ impl Autosave {
 
     fn tell_once(&self, notice: Notice) {
         if !self.0.is_told.replace(true) {
-            self.0.session.tell(notice);
+            self.0.session.show_notice(notice);
         }
     }
 
@@ -369,17 +378,19 @@ impl Autosave {
     /// Opens a saved run, and keeps saving it. Returns whether it is being opened.
     pub(crate) async fn reopen(&self, id: &str, line: &str) -> bool {
         let Some(store) = self.0.store.borrow().clone() else { return false };
-        let standing = self.0.session.standing();
+        let standing = self.0.session.run_ids();
         let found = store.find(id, line).await;
-        if self.0.session.standing() != standing {
+        if self.0.session.run_ids() != standing {
             // Something else was opened or begun meanwhile.
             return false;
         }
         match found {
             Ok(Some(kept)) => self.open_kept(kept),
             Ok(None) => false,
-            Err(Failed) => {
-                self.0.session.tell(Notice::problem("The run that was kept here can't be read."));
+            Err(StorageError) => {
+                self.0
+                    .session
+                    .show_notice(Notice::problem("The run that was kept here can't be read."));
                 false
             }
         }
@@ -387,7 +398,7 @@ impl Autosave {
 
     fn open_kept(&self, kept: StoredRun) -> bool {
         let StoredRun { text, id, line, name, .. } = kept;
-        self.open_run(&LiveRun { text, kept_as: Some(KeptAs { id, line, name }) })
+        self.open_run(&LiveRun { text, kept_as: Some(StorageEntry { id, line, name }) })
     }
 
     /// Opens a run from the database or the hub, and keeps saving it. Returns whether it is being opened.
@@ -396,7 +407,7 @@ impl Autosave {
             Ok(archive) => archive,
             Err(why) => {
                 let words = format!("The run that was kept here can't be opened: {why}.");
-                self.0.session.tell(Notice::problem(words));
+                self.0.session.show_notice(Notice::problem(words));
                 return false;
             }
         };
@@ -404,8 +415,8 @@ impl Autosave {
         let is_begun = self.0.session.apply(Input::Open(Box::new(archive))).is_ok();
         self.0.has_opened.set(is_begun);
         let opening = self.0.session.look().opening_id().filter(|_| is_begun);
-        if let (Some(opening), Some(KeptAs { id, line, name })) = (opening, &run.kept_as) {
-            let entry = Entry::of_kept(page::draw_id(), name.clone(), id, line);
+        if let (Some(opening), Some(StorageEntry { id, line, name })) = (opening, &run.kept_as) {
+            let entry = Entry::of_kept(page::random_id(), name.clone(), id, line);
             self.0.keeping.borrow_mut().expect(opening, entry);
         }
         is_begun
@@ -422,15 +433,15 @@ impl Autosave {
                 let run = self.0.session.look().opening_id();
                 *self.0.link.borrow_mut() = run.map(|run| (run, link.to_string()));
             }
-            Err(why) => self.0.session.tell(Notice::problem(sentence(&why.to_string()))),
+            Err(why) => self.0.session.show_notice(Notice::problem(sentence(&why.to_string()))),
         }
     }
 
     /// All stored entries, the newest first; `None` if storage is unavailable.
-    pub(crate) async fn list(&self) -> Option<Vec<Stored>> {
-        later::ask();
+    pub(crate) async fn list(&self) -> Option<Vec<StoreEntry>> {
+        deferred::ask();
         while !self.0.is_storage_known.get() {
-            TimeoutFuture::new(SOON_MS).await;
+            TimeoutFuture::new(DEBOUNCE_MS).await;
         }
         let store = self.0.store.borrow().clone()?;
         store.list().await.ok()
@@ -441,7 +452,7 @@ impl Autosave {
         if let Some(store) = store
             && store.delete(key).await.is_err()
         {
-            self.0.session.tell(Notice::problem("The run can't be deleted."));
+            self.0.session.show_notice(Notice::problem("The run can't be deleted."));
         }
     }
 
@@ -451,7 +462,7 @@ impl Autosave {
         if !name.is_empty() {
             let playground = self.0.session.look();
             let mut keeping = self.0.keeping.borrow_mut();
-            let fresh = || Entry::new(page::draw_id(), playground.title());
+            let fresh = || Entry::new(page::random_id(), playground.title());
             keeping.entry(playground.run_id(), fresh).rename(name);
         }
     }
@@ -465,21 +476,21 @@ impl Autosave {
 
 /// The backup that this tab wrote when it was last hidden or unloaded.
 fn last() -> Option<StoredRun> {
-    run_store::from_text(&page::recall(LAST)?)
+    run_store::from_text(&page::session_get(BACKUP_KEY)?)
 }
 
 /// Moves the backup into the database, unless that already has the same or a newer state, perhaps from another tab.
-async fn put_back(store: &RunStore) {
+async fn restore_backup(store: &RunStore) {
     let Some(last) = last() else { return };
     let Ok(known) = store.find(&last.id, &last.line).await else { return };
     let is_newer = known.is_none_or(|known| known.saved < last.saved);
     let is_lost = is_newer
         && match store.keep(&last) {
             Ok(end) => end.await.is_err(),
-            Err(Failed) => true,
+            Err(StorageError) => true,
         };
     if !is_lost {
-        page::forget(LAST);
+        page::session_remove(BACKUP_KEY);
     }
 }
 

@@ -8,7 +8,7 @@ use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{TargetCast, use_effect_with, use_state};
 
 use crate::runs::autosave::Autosave;
-use crate::runs::run_store::{MOST_RUNS, Stored, StoredRun, key_words};
+use crate::runs::run_store::{MAX_RUNS, StoreEntry, StoredRun, key_words};
 use crate::runs::save_as::SaveAs;
 use crate::runs::share::OpenFile;
 use crate::state::handles::Handles;
@@ -22,24 +22,24 @@ pub(crate) struct Props {
     pub(crate) on_close: Callback<()>,
 }
 
-enum Found {
+enum RunList {
     /// The list is still loading.
     NotYet,
     /// Storage is unavailable.
     Nowhere,
-    Runs(Vec<Stored>),
+    Runs(Vec<StoreEntry>),
 }
 
 #[component]
-pub(crate) fn Runs(props: &Props) -> Html {
+pub(crate) fn RunsDialog(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
-    let runs = use_state(|| Found::NotYet);
+    let runs = use_state(|| RunList::NotYet);
     let reload = {
         let (autosave, runs) = (props.autosave.clone(), runs.setter());
         Callback::from(move |()| {
             let (autosave, runs) = (autosave.clone(), runs.clone());
             spawn_local(async move {
-                runs.set(autosave.list().await.map_or(Found::Nowhere, Found::Runs));
+                runs.set(autosave.list().await.map_or(RunList::Nowhere, RunList::Runs));
             });
         })
     };
@@ -67,9 +67,9 @@ pub(crate) fn Runs(props: &Props) -> Html {
         })
     };
     let is_earlier = |kept: &StoredRun| !is_current(kept) && !kept.is_idle;
-    let all = if let Found::Runs(all) = &*runs { all.as_slice() } else { &[] };
-    let is_shown = |stored: &&Stored| stored.kept.as_ref().is_none_or(is_earlier);
-    let earlier: Vec<&Stored> = all.iter().filter(is_shown).collect();
+    let all = if let RunList::Runs(all) = &*runs { all.as_slice() } else { &[] };
+    let is_shown = |stored: &&StoreEntry| stored.kept.as_ref().is_none_or(is_earlier);
+    let earlier: Vec<&StoreEntry> = all.iter().filter(is_shown).collect();
     let name = current.as_ref().map_or(String::new(), |entry| entry.name.clone());
     html! {
         <dialog class="dialog runs" ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-labelledby="runs-title">
@@ -83,21 +83,21 @@ pub(crate) fn Runs(props: &Props) -> Html {
             <h3>{ "Earlier runs" }</h3>
             if earlier.is_empty() {
                 <p class="quiet">{ match *runs {
-                    Found::NotYet => "Looking for earlier runs…",
-                    Found::Nowhere => "This browser does not store data for this page.",
-                    Found::Runs(_) => "There are no runs yet. What you do is saved as you go.",
+                    RunList::NotYet => "Looking for earlier runs…",
+                    RunList::Nowhere => "This browser does not store data for this page.",
+                    RunList::Runs(_) => "There are no runs yet. What you do is saved as you go.",
                 } }</p>
             } else {
                 <ul role="list" class="run-list">{ for earlier.into_iter().enumerate().map(|numbered| row(props, numbered, &reload)) }</ul>
             }
-            <p class="quiet">{ format!("The last {MOST_RUNS} are kept, in this browser only. A file can be kept anywhere.") }</p>
+            <p class="quiet">{ format!("The last {MAX_RUNS} are kept, in this browser only. A file can be kept anywhere.") }</p>
             if props.is_open { <SaveAs handles={props.handles.clone()} name={name.clone()} /> } else { <div hidden=true /> }
             <div class="row"><OpenFile session={props.handles.session.clone()} on_chosen={props.on_close.clone()} /></div>
         </dialog>
     }
 }
 
-fn row(props: &Props, (place, stored): (usize, &Stored), reload: &Callback<()>) -> Html {
+fn row(props: &Props, (place, stored): (usize, &StoreEntry), reload: &Callback<()>) -> Html {
     let words = key_words(&stored.key);
     // Two database keys may have the same text.
     let key = format!("{place}: {words}");

@@ -2,8 +2,8 @@
 
 use gloo_events::{EventListener, EventListenerOptions};
 use gloo_file::Blob;
-use kvorum_course::{ANSWER_MARK, Collected, CourseFile, homework_in};
-use kvorum_playground::{Archive, Bookmark, Input, MARK};
+use kvorum_course::{ANSWER_MARK, CourseFile, Submissions, homework_in};
+use kvorum_playground::{Archive, Bookmark, Input, RUN_MARK};
 use kvorum_render::format::sentences::sentence;
 use kvorum_script::text::decode;
 use kvorum_trace::trace::is_trace;
@@ -13,10 +13,10 @@ use wasm_bindgen_futures::spawn_local;
 use web_sys::DragEvent;
 
 use crate::browser::download::download;
-use crate::browser::{later, page};
+use crate::browser::{deferred, page};
 use crate::runs::autosave::Autosave;
 use crate::runs::logs;
-use crate::state::collecting::{files_of, grade};
+use crate::state::answer_files::{files_of, grade};
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 
@@ -49,17 +49,17 @@ pub(super) fn open_all(session: Session, mut files: Vec<web_sys::File>) {
 /// Opens a file according to its kind: a saved run, a trace, a link, a program, a lesson or challenge, a script to run,
 /// or answers to grade.
 pub(crate) fn open(session: Session, file: web_sys::File) {
-    if file.size() > trace::MOST_BYTES as f64 {
-        session.tell(Notice::problem("This file is too large to be a run."));
+    if file.size() > trace::MAX_TRACE_BYTES as f64 {
+        session.show_notice(Notice::problem("This file is too large to be a run."));
         return;
     }
     let name = file.name();
     let blob = Blob::from(web_sys::Blob::from(file));
-    let standing = session.standing();
+    let standing = session.run_ids();
     spawn_local(async move {
         match gloo_file::futures::read_as_bytes(&blob).await {
             // Something else was opened or begun meanwhile.
-            Ok(_) if session.standing() != standing => {}
+            Ok(_) if session.run_ids() != standing => {}
             Ok(bytes) if name.to_ascii_lowercase().ends_with(".js") => {
                 open_program(&session, &bytes)
             }
@@ -67,29 +67,29 @@ pub(crate) fn open(session: Session, file: web_sys::File) {
                 Some(collected) => grade(&session, collected),
                 None => open_text(&session, &decode(&bytes).0),
             },
-            Err(_) => session.tell(Notice::problem("This file can't be read.")),
+            Err(_) => session.show_notice(Notice::problem("This file can't be read.")),
         }
     });
 }
 
 /// Shows a program in the editor, which also explains what is wrong with it.
 fn open_program(session: &Session, bytes: &[u8]) {
-    const MOST_BYTES: usize = 1_000_000;
+    const MAX_PROGRAM_BYTES: usize = 1_000_000;
     match bytes.len() {
-        ..=MOST_BYTES => session.drop_program(&decode(bytes).0),
-        _ => session.tell(Notice::problem("This file is too large to be a program.")),
+        ..=MAX_PROGRAM_BYTES => session.set_dropped_program(&decode(bytes).0),
+        _ => session.show_notice(Notice::problem("This file is too large to be a program.")),
     }
 }
 
 /// The answers in a file, if it has several, is an archive, or adds to a class that is being graded.
-fn answers(name: &str, bytes: &[u8]) -> Option<Collected> {
-    let is_archive = Collected::is_archive(bytes);
+fn answers(name: &str, bytes: &[u8]) -> Option<Submissions> {
+    let is_archive = Submissions::is_archive(bytes);
     let has_answer =
         || homework_in(&decode(bytes).0).is_some_and(|link| link.starts_with(ANSWER_MARK));
     if !is_archive && !has_answer() {
         return None;
     }
-    let mut collected = Collected::default();
+    let mut collected = Submissions::default();
     collected.add(name, bytes);
     (is_archive || collected.answers.len() > 1 || page::has("[data-desk]")).then_some(collected)
 }
@@ -98,7 +98,7 @@ fn open_text(session: &Session, text: &str) {
     if is_trace(text) {
         return match Observation::of_file(text) {
             Ok(observation) => session.open_recording(observation),
-            Err(why) => session.tell(Notice::problem(sentence(&why.to_string()))),
+            Err(why) => session.show_notice(Notice::problem(sentence(&why.to_string()))),
         };
     }
     let is_run = Archive::is_meant(text);
@@ -108,7 +108,7 @@ fn open_text(session: &Session, text: &str) {
     if !is_run && CourseFile::is_meant(text) {
         return match CourseFile::parse(text) {
             Ok(file) => session.take_file(file),
-            Err(why) => session.tell(Notice::problem(sentence(&why.to_string()))),
+            Err(why) => session.show_notice(Notice::problem(sentence(&why.to_string()))),
         };
     }
     if !is_run && Observation::has_link(text) && session.look().mistake_in(text).is_some() {
@@ -116,7 +116,7 @@ fn open_text(session: &Session, text: &str) {
     }
     let archive = if is_run {
         Archive::parse(text).map_err(|why| why.to_string())
-    } else if text.contains(MARK) && session.look().mistake_in(text).is_some() {
+    } else if text.contains(RUN_MARK) && session.look().mistake_in(text).is_some() {
         let bookmark = Bookmark::parse(text.trim());
         bookmark.map(Archive::from).map_err(|why| why.to_string())
     } else {
@@ -128,14 +128,14 @@ fn open_text(session: &Session, text: &str) {
             drop(session.apply(Input::Open(Box::new(archive))));
         }
         Ok(archive) => session.open_shared(archive),
-        Err(why) => session.tell(Notice::problem(sentence(&why))),
+        Err(why) => session.show_notice(Notice::problem(sentence(&why))),
     }
 }
 
 /// Runs a script in the console, which shows the result of each line.
 fn run_script(session: &Session, text: &str) {
     if let Err(why) = session.apply(Input::Console(text.to_string())) {
-        session.tell(Notice::problem(why));
+        session.show_notice(Notice::problem(why));
     }
 }
 
@@ -166,7 +166,7 @@ pub(crate) fn listen(session: &Session, autosave: Option<Autosave>) -> Vec<Event
         event.prevent_default();
         let files = event.data_transfer().and_then(|transfer| transfer.files());
         let (session, files) = (dropping.clone(), files.as_ref().map(files_of).unwrap_or_default());
-        later::ask_for(move || open_all(session, files));
+        deferred::load_then(move || open_all(session, files));
     });
     let session = session.clone();
     let linked = EventListener::new(&window, "hashchange", move |_| {
@@ -175,7 +175,7 @@ pub(crate) fn listen(session: &Session, autosave: Option<Autosave>) -> Vec<Event
         }
         let Some(link) = page::link() else { return };
         let (session, autosave) = (session.clone(), autosave.clone());
-        later::ask_for(move || open_link(&session, autosave.as_ref(), &link));
+        deferred::load_then(move || open_link(&session, autosave.as_ref(), &link));
     });
     vec![over, drop, linked]
 }

@@ -15,11 +15,11 @@ use yew::{TargetCast, UseStateHandle, UseStateSetter, use_effect_with, use_mut_r
 
 use crate::browser::download::download;
 use crate::runs::files::file_name;
-use crate::runs::pictures::{Props, drawn};
+use crate::runs::pictures::{Props, rasterize};
 
 /// The durations on offer, in seconds, and the frames per second.
-const LASTS: [u32; 4] = [3, 5, 10, 20];
-const FRAMES: u32 = 10;
+const DURATIONS_SECS: [u32; 4] = [3, 5, 10, 20];
+const FRAMES_PER_SECOND: u32 = 10;
 
 /// The row of the film in the list of what a run can be saved as.
 #[component]
@@ -28,7 +28,7 @@ pub(super) fn FilmRow(props: &Props) -> Html {
     let now = session.now();
     let from = use_state(|| seconds(now - Duration::from_millis(500)));
     let to = use_state(|| seconds(now));
-    let lasts = use_state(|| LASTS[2]);
+    let lasts = use_state(|| DURATIONS_SECS[2]);
     let (is_making, goes_on) = (use_state(|| false), use_mut_ref(|| false));
     {
         // Closing the dialog cancels the export.
@@ -43,12 +43,12 @@ pub(super) fn FilmRow(props: &Props) -> Html {
         let lasts = lasts.setter();
         Callback::from(move |event: yew::Event| {
             let chosen = event.target_dyn_into::<HtmlSelectElement>().map(|select| select.value());
-            lasts.set(chosen.and_then(|chosen| chosen.parse().ok()).unwrap_or(LASTS[2]));
+            lasts.set(chosen.and_then(|chosen| chosen.parse().ok()).unwrap_or(DURATIONS_SECS[2]));
         })
     };
     let onclick = {
         let (session, name, said) = (session.clone(), props.name.clone(), props.said.clone());
-        let (from, to, frames) = (time(&from), time(&to), *lasts * FRAMES);
+        let (from, to, frames) = (time(&from), time(&to), *lasts * FRAMES_PER_SECOND);
         let (is_making, goes_on) = (is_making.clone(), Rc::clone(&goes_on));
         Callback::from(move |_: MouseEvent| {
             // One at a time; the same button stops it.
@@ -85,7 +85,7 @@ pub(super) fn FilmRow(props: &Props) -> Html {
         <li>
             <div>
                 <span><b>{ "Film from " }</b>{ field("From, in seconds", &from) }{ " to " }{ field("To, in seconds", &to) }{ " s" }</span>
-                <small><label>{ "The stage as an animated GIF of " }<select onchange={on_lasts}>{ for LASTS.iter().map(length) }</select></label></small>
+                <small><label>{ "The stage as an animated GIF of " }<select onchange={on_lasts}>{ for DURATIONS_SECS.iter().map(length) }</select></label></small>
             </div>
             <button type="button" class="button" {onclick} aria-label={name}>{ words }</button>
         </li>
@@ -133,14 +133,14 @@ async fn save(film: Film, file: &str, said: &UseStateSetter<String>, goes_on: &R
 /// Encodes the film, and reports the progress in percent. `None` if it was cancelled or the browser can't draw it.
 async fn make(mut film: Film, goes_on: &RefCell<bool>, told: impl Fn(u32)) -> Option<Vec<u8>> {
     // In hundredths of a second.
-    let delay = u16::try_from(100 / FRAMES).ok()?;
+    let delay = u16::try_from(100 / FRAMES_PER_SECOND).ok()?;
     let mut animation = Animation::new(delay).ok()?;
     while !film.is_whole() {
         if !*goes_on.borrow() {
             return None;
         }
         if let Some(frame) = film.go_on() {
-            let (_, ctx) = drawn(&film::frame(&frame), 1.0).await.ok()?;
+            let (_, ctx) = rasterize(&film::frame(&frame), 1.0).await.ok()?;
             let (width, height) = (f64::from(film::SIZE.0), f64::from(film::SIZE.1));
             let pixels = ctx.get_image_data(0.0, 0.0, width, height).ok()?.data();
             animation.add(pixels.0, film.is_whole()).ok()?;

@@ -1,34 +1,34 @@
 //! Several files at once: the logs of a cluster's nodes become one recording.
 
 use gloo_file::Blob;
-use kvorum_course::Collected;
+use kvorum_course::Submissions;
 use kvorum_script::text::decode;
 use kvorum_trace::Observation;
 use kvorum_trace::readers::{LogFile, import_dropped};
-use kvorum_trace::trace::MOST_BYTES;
+use kvorum_trace::trace::MAX_TRACE_BYTES;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::File;
 
-use crate::state::collecting::collect;
+use crate::state::answer_files::collect;
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 
 /// Merges the files if they are logs, and else grades the answers in them.
 pub(super) fn open_several(session: Session, files: Vec<File>) {
-    if files.iter().map(|file| file.size()).sum::<f64>() > MOST_BYTES as f64 {
+    if files.iter().map(|file| file.size()).sum::<f64>() > MAX_TRACE_BYTES as f64 {
         if files.iter().any(|file| file.name().contains(".log")) {
             let why = "These logs are too large for the page: merge them with `kvorum import`.";
-            return session.tell(Notice::problem(why));
+            return session.show_notice(Notice::problem(why));
         }
         return collect(session, files);
     }
-    let standing = session.standing();
+    let standing = session.run_ids();
     spawn_local(async move {
         let mut texts = Vec::new();
         for file in &files {
             let blob = Blob::from(web_sys::Blob::from(file.clone()));
             let bytes = gloo_file::futures::read_as_bytes(&blob).await.ok();
-            let bytes = bytes.filter(|bytes| !Collected::is_archive(bytes));
+            let bytes = bytes.filter(|bytes| !Submissions::is_archive(bytes));
             texts.extend(bytes.map(|bytes| (file.name(), decode(&bytes).0.into_owned())));
         }
         let logs: Vec<_> = texts.iter().map(|(name, text)| LogFile { name, text }).collect();
@@ -37,10 +37,10 @@ pub(super) fn open_several(session: Session, files: Vec<File>) {
         match merged {
             None => collect(session, files),
             // Something else was opened or begun meanwhile.
-            Some(_) if session.standing() != standing => {}
+            Some(_) if session.run_ids() != standing => {}
             Some(Ok(recording)) => session.open_recording(recording),
             Some(Err(why)) => {
-                session.tell(Notice::problem(format!("These files can't be merged: {why}.")))
+                session.show_notice(Notice::problem(format!("These files can't be merged: {why}.")))
             }
         }
     });

@@ -1,7 +1,7 @@
 //! Exports the views as SVG or PNG.
 
-use kvorum_playground::With;
-use kvorum_render::drawing::picture::{Chosen, Picture};
+use kvorum_playground::DiffBase;
+use kvorum_render::drawing::picture::{Picture, PictureOptions};
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{
@@ -77,17 +77,17 @@ pub(super) fn Pictures(props: &Props) -> Html {
 }
 
 /// The options that the user has chosen in the views.
-fn chosen(handles: &Handles) -> Chosen {
+fn chosen(handles: &Handles) -> PictureOptions {
     let Choices { spacetime, operations, compared } = handles.choices.get();
-    let with = compared.with.map_or(With::Pin, With::Node);
+    let with = compared.with.map_or(DiffBase::Pin, DiffBase::Node);
     let charts = Some(handles.frame.span());
-    Chosen { spacetime, operations, charts, compared: (compared.who, with) }
+    PictureOptions { spacetime, operations, charts, compared: (compared.who, with) }
 }
 
 async fn save_pixels(svg: String, file: String, said: UseStateSetter<String>) {
     /// Double resolution, so that the picture is sharp on a projector.
     const SCALE: f64 = 2.0;
-    let url = match drawn(&svg, SCALE).await {
+    let url = match rasterize(&svg, SCALE).await {
         Ok((canvas, _)) => canvas.to_data_url(),
         Err(why) => Err(why),
     };
@@ -101,7 +101,7 @@ async fn save_pixels(svg: String, file: String, said: UseStateSetter<String>) {
 }
 
 /// Draws an SVG on a new canvas at this scale. Fails with the browser's error if it can't.
-pub(super) async fn drawn(
+pub(super) async fn rasterize(
     svg: &str,
     scale: f64,
 ) -> Result<(HtmlCanvasElement, CanvasRenderingContext2d), JsValue> {

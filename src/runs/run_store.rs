@@ -14,10 +14,10 @@ use js_sys::{JSON, Object, Reflect};
 use wasm_bindgen::JsValue;
 
 /// Beyond this many runs, the oldest is deleted.
-pub(crate) const MOST_RUNS: usize = 12;
+pub(crate) const MAX_RUNS: usize = 12;
 
 /// The size limit for the text of a run.
-pub(crate) const MOST_KEPT: usize = 4_000_000;
+pub(crate) const MAX_RUN_BYTES: usize = 4_000_000;
 
 const DATABASE: &str = "kvorum";
 const STORE: &str = "runs";
@@ -42,7 +42,7 @@ pub(crate) struct StoredRun {
 
 /// An entry of the storage.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Stored {
+pub(crate) struct StoreEntry {
     /// The key, of any kind.
     pub(crate) key: JsValue,
     /// `None` if the entry can't be read, as when other software wrote it.
@@ -50,9 +50,9 @@ pub(crate) struct Stored {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Failed;
+pub(crate) struct StorageError;
 
-impl From<Error> for Failed {
+impl From<Error> for StorageError {
     fn from(_: Error) -> Self {
         Self
     }
@@ -65,7 +65,7 @@ pub(crate) struct RunStore(Rc<Database>);
 impl RunStore {
     /// Opens the database, and creates it if needed. Fails if it is damaged or the browser has no storage for this
     /// page, as in some private windows.
-    pub(crate) async fn open() -> Result<Self, Failed> {
+    pub(crate) async fn open() -> Result<Self, StorageError> {
         // Without the crate's builder, whose migrations a slow phone would have to compile for this one store.
         let mut request = Factory::new()?.open(DATABASE, Some(1))?;
         request.on_upgrade_needed(|event| {
@@ -78,7 +78,7 @@ impl RunStore {
     }
 
     /// Runs an empty transaction as a warm-up: the first one costs the browser more than later ones.
-    pub(crate) async fn rehearse(&self) {
+    pub(crate) async fn warm_up(&self) {
         let Ok(transaction) = self.0.transaction(&[STORE], TransactionMode::ReadOnly) else {
             return;
         };
@@ -94,7 +94,7 @@ impl RunStore {
     pub(crate) fn keep(
         &self,
         kept: &StoredRun,
-    ) -> Result<impl Future<Output = Result<(), Failed>> + use<>, Failed> {
+    ) -> Result<impl Future<Output = Result<(), StorageError>> + use<>, StorageError> {
         let transaction = self.0.transaction(&[STORE], TransactionMode::ReadWrite)?;
         let store = transaction.object_store(STORE)?;
         // The transaction's outcome covers both requests.
@@ -105,31 +105,35 @@ impl RunStore {
         Ok(end(transaction.commit()?))
     }
 
-    /// Deletes the idle runs and those beyond [`MOST_RUNS`], but never `new`. After a failure, some may be deleted
+    /// Deletes the idle runs and those beyond [`MAX_RUNS`], but never `new`. After a failure, some may be deleted
     /// already.
-    pub(crate) async fn tidy(&self, new: &str) -> Result<(), Failed> {
+    pub(crate) async fn tidy(&self, new: &str) -> Result<(), StorageError> {
         let all = self.list().await?.into_iter().filter_map(|stored| stored.kept).collect();
-        for old in too_many(all, new) {
+        for old in runs_to_evict(all, new) {
             self.delete(&JsValue::from_str(&old)).await?;
         }
         Ok(())
     }
 
     /// All entries, the newest first.
-    pub(crate) async fn list(&self) -> Result<Vec<Stored>, Failed> {
+    pub(crate) async fn list(&self) -> Result<Vec<StoreEntry>, StorageError> {
         let transaction = self.0.transaction(&[STORE], TransactionMode::ReadOnly)?;
         let store = transaction.object_store(STORE)?;
         let (keys, values) = (store.get_all_keys(None, None)?, store.get_all(None, None)?);
         let (keys, values) = (keys.await?, values.await?);
-        let stored = |(key, value)| Stored { key, kept: read(&value) };
-        let mut all: Vec<Stored> = keys.into_iter().zip(values).map(stored).collect();
-        let saved = |stored: &Stored| stored.kept.as_ref().map_or(f64::MIN, |kept| kept.saved);
+        let stored = |(key, value)| StoreEntry { key, kept: read(&value) };
+        let mut all: Vec<StoreEntry> = keys.into_iter().zip(values).map(stored).collect();
+        let saved = |stored: &StoreEntry| stored.kept.as_ref().map_or(f64::MIN, |kept| kept.saved);
         all.sort_by(|one, other| saved(other).total_cmp(&saved(one)));
         Ok(all)
     }
 
     /// Finds the run with this id, or else one with the same `line`: another tab may have reopened it under a new id.
-    pub(crate) async fn find(&self, id: &str, line: &str) -> Result<Option<StoredRun>, Failed> {
+    pub(crate) async fn find(
+        &self,
+        id: &str,
+        line: &str,
+    ) -> Result<Option<StoredRun>, StorageError> {
         let transaction = self.0.transaction(&[STORE], TransactionMode::ReadOnly)?;
         let value = transaction.object_store(STORE)?.get(Query::Key(JsValue::from_str(id)))?;
         if let Some(value) = value.await? {
@@ -139,7 +143,7 @@ impl RunStore {
         Ok(all.find(|kept| kept.line == line))
     }
 
-    pub(crate) async fn delete(&self, key: &JsValue) -> Result<(), Failed> {
+    pub(crate) async fn delete(&self, key: &JsValue) -> Result<(), StorageError> {
         let transaction = self.0.transaction(&[STORE], TransactionMode::ReadWrite)?;
         transaction.object_store(STORE)?.delete(Query::Key(key.clone()))?;
         end(transaction.commit()?).await
@@ -147,18 +151,18 @@ impl RunStore {
 }
 
 /// Subscribes to the transaction's outcome now, not only when the future is first polled.
-fn end(transaction: Transaction) -> impl Future<Output = Result<(), Failed>> {
+fn end(transaction: Transaction) -> impl Future<Output = Result<(), StorageError>> {
     let end = transaction.into_future();
-    async move { if end.await?.is_committed() { Ok(()) } else { Err(Failed) } }
+    async move { if end.await?.is_committed() { Ok(()) } else { Err(StorageError) } }
 }
 
-/// The ids to delete after `new` was saved: the idle runs, and the oldest beyond [`MOST_RUNS`].
-fn too_many(mut all: Vec<StoredRun>, new: &str) -> Vec<String> {
+/// The ids to delete after `new` was saved: the idle runs, and the oldest beyond [`MAX_RUNS`].
+fn runs_to_evict(mut all: Vec<StoredRun>, new: &str) -> Vec<String> {
     all.retain(|kept| kept.id != new);
     all.sort_by(|one, other| other.saved.total_cmp(&one.saved));
     let (idle, others): (Vec<StoredRun>, Vec<StoredRun>) =
         all.into_iter().partition(|kept| kept.is_idle);
-    let old = others.into_iter().skip(MOST_RUNS - 1);
+    let old = others.into_iter().skip(MAX_RUNS - 1);
     idle.into_iter().chain(old).map(|kept| kept.id).collect()
 }
 

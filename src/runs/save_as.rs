@@ -23,12 +23,12 @@ pub(crate) struct Props {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Form {
+enum SaveFormat {
     Text(Format),
     Storyboard,
 }
 
-impl Form {
+impl SaveFormat {
     /// The format's title, purpose and file extension.
     fn about(self) -> (&'static str, &'static str, &'static str) {
         match self {
@@ -48,7 +48,7 @@ pub(crate) fn SaveAs(props: &Props) -> Html {
     let said = use_state(String::new);
     let session = &props.handles.session;
     let title = if props.name.is_empty() { session.exported().title() } else { props.name.clone() };
-    let row = |form: Form| {
+    let row = |form: SaveFormat| {
         let (what, purpose, _) = form.about();
         let onclick = {
             let (session, name, said) = (session.clone(), title.clone(), said.setter());
@@ -61,8 +61,8 @@ pub(crate) fn SaveAs(props: &Props) -> Html {
             </li>
         }
     };
-    let forms = Format::ALL.map(Form::Text).into_iter();
-    let forms = forms.chain([Form::Storyboard]);
+    let forms = Format::ALL.map(SaveFormat::Text).into_iter();
+    let forms = forms.chain([SaveFormat::Storyboard]);
     let what = if session.observed().is_some() { "the recording" } else { "this branch" };
     html! {
         <details class="save-as">
@@ -75,7 +75,7 @@ pub(crate) fn SaveAs(props: &Props) -> Html {
 }
 
 /// The progress of an export, which is written in slices because a long run takes a while.
-enum Written {
+enum ExportProgress {
     /// In percent.
     Partly(u64),
     /// The finished files: for each, a suffix for its name, and its text.
@@ -83,31 +83,31 @@ enum Written {
 }
 
 /// Writes the file, and offers it.
-fn save(session: &Session, name: &str, form: Form, said: UseStateSetter<String>) {
+fn save(session: &Session, name: &str, form: SaveFormat, said: UseStateSetter<String>) {
     let (name, extension) = (name.to_string(), form.about().2);
     let file = {
         let name = name.clone();
         move |part: &str| file_name(&format!("{name} {part}"), extension)
     };
     match form {
-        Form::Text(format) => {
+        SaveFormat::Text(format) => {
             let mut export = session.exported().export(format);
             spawn_local(write(file, said, move || {
                 let text = export.go_on().map_err(|too_long| too_long.to_string())?;
-                let Some(text) = text else { return Ok(Written::Partly(export.percent())) };
+                let Some(text) = text else { return Ok(ExportProgress::Partly(export.percent())) };
                 let files = format.files(&text);
                 let named = |(part, text): &(String, &str)| (part.clone(), (*text).to_string());
-                Ok(Written::Whole(files.iter().map(named).collect()))
+                Ok(ExportProgress::Whole(files.iter().map(named).collect()))
             }));
         }
-        Form::Storyboard => {
+        SaveFormat::Storyboard => {
             let mut sketch = session.exported().storyboard();
             spawn_local(write(file, said, move || {
                 Ok(match sketch.go_on() {
                     Some(instants) => {
-                        Written::Whole(vec![(String::new(), storyboard(&name, &instants))])
+                        ExportProgress::Whole(vec![(String::new(), storyboard(&name, &instants))])
                     }
-                    None => Written::Partly(sketch.percent()),
+                    None => ExportProgress::Partly(sketch.percent()),
                 })
             }));
         }
@@ -117,15 +117,17 @@ fn save(session: &Session, name: &str, form: Form, said: UseStateSetter<String>)
 async fn write(
     file: impl Fn(&str) -> String,
     said: UseStateSetter<String>,
-    mut go_on: impl FnMut() -> Result<Written, String>,
+    mut go_on: impl FnMut() -> Result<ExportProgress, String>,
 ) {
     loop {
         match go_on() {
-            Ok(Written::Partly(percent)) => said.set(format!("Writing {}: {percent} %", file(""))),
-            Ok(Written::Whole(files)) if files.is_empty() => {
+            Ok(ExportProgress::Partly(percent)) => {
+                said.set(format!("Writing {}: {percent} %", file("")))
+            }
+            Ok(ExportProgress::Whole(files)) if files.is_empty() => {
                 return said.set("No client has sent a request yet.".to_string());
             }
-            Ok(Written::Whole(files)) => {
+            Ok(ExportProgress::Whole(files)) => {
                 let names: Vec<String> = files.iter().map(|(part, _)| file(part)).collect();
                 names.iter().zip(&files).for_each(|(name, (_, text))| download(name, text));
                 return said.set(format!("Saved as {}.", names.join(", ")));

@@ -13,11 +13,11 @@ use crate::browser::page;
 use crate::runs::embed::Embed;
 use crate::runs::files;
 use crate::runs::introduction::IntroductionFields;
-use crate::state::collecting::files_of;
+use crate::state::answer_files::files_of;
 use crate::state::screen::Mode;
 use crate::state::session::Session;
 use crate::widgets::dialog::use_dialog;
-use crate::widgets::link::{Code, LONGEST_LINK, copy, select_all};
+use crate::widgets::link::{MAX_LINK_BYTES, QrDialog, copy, select_all};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -115,7 +115,7 @@ pub(crate) fn Share(props: &Props) -> Html {
         let start = target.start;
         on_target.reform(move |step| Target { step, start })
     };
-    let is_short = link.len() <= LONGEST_LINK;
+    let is_short = link.len() <= MAX_LINK_BYTES;
     let copy = {
         let (field, link, said) = (field.clone(), (*link).clone(), said.setter());
         Callback::from(move |_| copy("link", link.clone(), field.clone(), said.clone()))
@@ -172,7 +172,7 @@ pub(crate) fn Share(props: &Props) -> Html {
                 <OpenFile session={props.session.clone()} on_chosen={props.on_close.clone()} />
             </div>
             <p role="status" class="share-said">{ (*said).clone() }</p>
-            if *shows_code { <Code link={(*link).clone()} on_close={toggle} /> }
+            if *shows_code { <QrDialog link={(*link).clone()} on_close={toggle} /> }
             if *shows_frame { <Embed session={props.session.clone()} start={target.start} on_close={toggle_frame} /> }
         </dialog>
     }

@@ -11,7 +11,7 @@ use crate::runs::save_as::SaveAs;
 use crate::runs::share::OpenFile;
 use crate::state::handles::Handles;
 use crate::widgets::dialog::use_dialog;
-use crate::widgets::link::{LONGEST_LINK, Link};
+use crate::widgets::link::{Link, MAX_LINK_BYTES};
 
 #[derive(Clone, Properties, PartialEq)]
 pub(crate) struct Props {
@@ -29,19 +29,19 @@ pub(crate) fn ShareTrace(props: &Props) -> Html {
                 <h2 id="share-title">{ "Share this recording" }</h2>
                 <button type="button" class="button" onclick={props.on_close.reform(|_| ())}>{ "Close" }</button>
             </div>
-            if props.is_open { <Ways ..props.clone() /> } else { <div hidden=true /> }
+            if props.is_open { <ShareOptions ..props.clone() /> } else { <div hidden=true /> }
         </dialog>
     }
 }
 
 /// The dialog's body. The link is made only once, when the dialog opens, since a live cluster keeps changing.
 #[component]
-fn Ways(props: &Props) -> Html {
+fn ShareOptions(props: &Props) -> Html {
     let session = &props.handles.session;
     let made = use_memo((), |()| {
         let link =
             session.trace_fragment().map(|fragment| format!("{}#{fragment}", page::address()));
-        (link.filter(|link| link.len() <= LONGEST_LINK), session.now())
+        (link.filter(|link| link.len() <= MAX_LINK_BYTES), session.now())
     });
     let (link, now) = &*made;
     let name = session.exported().title();
@@ -56,7 +56,7 @@ fn Ways(props: &Props) -> Html {
                 <p>{ format!("The link contains everything that was seen of {name}, with all keys, values and printed lines. It opens at this instant, {}, and needs no cluster.", clock_text(*now)) }</p>
                 <Link id="link" label="Link" link={link.clone()} file={file_name(&name, "txt")} />
             } else {
-                <p class="problem">{ format!("This recording is too long for a link: that would have more than {} characters, and many programs cut off long links. Save the recording as a file instead.", grouped(LONGEST_LINK as u64)) }</p>
+                <p class="problem">{ format!("This recording is too long for a link: that would have more than {} characters, and many programs cut off long links. Save the recording as a file instead.", grouped(MAX_LINK_BYTES as u64)) }</p>
             }
             <div class="row">
                 <button type="button" class={classes!("button", link.is_none().then_some("primary"))} onclick={save}>{ "Save recording" }</button>

@@ -2,34 +2,34 @@
 
 use crate::browser::page;
 
-const RUN: &str = "kvorum-run";
-const UNSAVED: &str = "kvorum-unsaved";
+const RUN_KEY: &str = "kvorum-run";
+const UNSAVED_KEY: &str = "kvorum-unsaved";
 
 pub(super) fn remember_run(id: &str, line: &str) {
-    page::remember(RUN, &format!("{id} {line} {}", page::query()));
-    page::forget(UNSAVED);
+    page::session_set(RUN_KEY, &format!("{id} {line} {}", page::query()));
+    page::session_remove(UNSAVED_KEY);
 }
 
 /// Records that the page may unload with unsaved actions: the code for saving is loaded lazily, and isn't here yet.
 pub(super) fn remember_unsaved() {
-    page::remember(UNSAVED, "");
+    page::session_set(UNSAVED_KEY, "");
 }
 
 /// Whether a reload has lost such actions. Clears the flag.
-pub(super) fn has_lost_actions() -> bool {
-    let were_unsaved = page::recall(UNSAVED).is_some();
-    page::forget(UNSAVED);
-    were_unsaved && page::is_loaded_again()
+pub(super) fn take_lost_actions_flag() -> bool {
+    let were_unsaved = page::session_get(UNSAVED_KEY).is_some();
+    page::session_remove(UNSAVED_KEY);
+    were_unsaved && page::is_reloaded()
 }
 
 /// Whether this tab has a saved run to restore.
-pub(crate) fn keeps_a_run() -> bool {
+pub(crate) fn has_saved_run() -> bool {
     run().is_some()
 }
 
 /// The id and the `line` of this tab's saved run.
 pub(super) fn run() -> Option<(String, String)> {
-    run_of_tab(&page::recall(RUN)?, &page::query())
+    run_of_tab(&page::session_get(RUN_KEY)?, &page::query())
 }
 
 /// Parses the stored id and `line`. `None` if the query has changed, since it then asks for another cluster.

@@ -3,11 +3,11 @@
 
 use std::rc::Rc;
 
-use kvorum_course::Famous;
+use kvorum_course::RuleCounterexample;
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::projection::rules::{RuleView, properties};
 use kvorum_playground::search::coordinator::{Stage, Status};
-use kvorum_playground::search::shard::{FaultKind, Find, MOST_NODES, Size, search};
+use kvorum_playground::search::shard::{FaultKind, MAX_SWARM_NODES, SearchHit, Size, search};
 use kvorum_render::format::clock::clock_text;
 use kvorum_sim::counts::{counted, grouped};
 use web_sys::{HtmlInputElement, HtmlSelectElement};
@@ -32,7 +32,7 @@ pub(crate) struct Props {
 
 /// The settings of a search, apart from the rules.
 #[derive(Clone, Debug, PartialEq)]
-struct Question {
+struct SearchSettings {
     /// The property to break; `None` for the one that the switched rule guards.
     property: Option<String>,
     most_nodes: u32,
@@ -42,7 +42,7 @@ struct Question {
     runs: u64,
 }
 
-impl Default for Question {
+impl Default for SearchSettings {
     fn default() -> Self {
         let faults = FaultKind::first();
         Self { property: None, most_nodes: 5, faults, first: "0".to_string(), runs: 20_000 }
@@ -66,13 +66,13 @@ pub(crate) fn Laboratory(props: &Props) -> Html {
             if is_searched {
                 return pool.stop();
             }
-            let question = Question::default();
+            let question = SearchSettings::default();
             let search = search(&[rule], Some(rule.falls), question.most_nodes, question.faults);
             let first = pool.first_seed(&search, 0);
             pool.begin_and_show(&search, first..first.saturating_add(question.runs));
         })
     };
-    let breaks = Breaks { rule: *broken, status: status.clone(), on_break };
+    let breaks = RuleSearch { rule: *broken, status: status.clone(), on_break };
     let on_switch = {
         let (session, problem) = (props.session.clone(), problem.setter());
         Callback::from(move |(rule, on): (RuleView, bool)| {
@@ -82,7 +82,7 @@ pub(crate) fn Laboratory(props: &Props) -> Html {
     html! {
         <div class="laboratory" role="group" aria-label="Laboratory" tabindex="-1">
             <p class="problem" hidden={props.session.look().program().is_none()}>{ "These rules and this search are for Kvorum's own Raft. The mode Code has the search for your program." }</p>
-            <Finder pool={props.pool.clone()} {status} switched={Rc::new(switched(&rules))} on_show={props.on_show.clone()} />
+            <SearchForm pool={props.pool.clone()} {status} switched={Rc::new(switched(&rules))} on_show={props.on_show.clone()} />
             <section class="rules" aria-labelledby="rules-title">
                 <h3 id="rules-title">{ "The rules of the protocol" }</h3>
                 <p class="quiet">{ "A switch changes all nodes at once, from this instant on. A run with a changed rule stays marked as modified." }</p>
@@ -94,7 +94,7 @@ pub(crate) fn Laboratory(props: &Props) -> Html {
 }
 
 /// The search that a rule's *Break it* button has started.
-struct Breaks {
+struct RuleSearch {
     /// The rule's name.
     rule: Option<&'static str>,
     status: Status,
@@ -124,12 +124,12 @@ fn row(
     rule: RuleView,
     on_switch: &Callback<(RuleView, bool)>,
     on_famous: Callback<yew::MouseEvent>,
-    breaks: &Breaks,
+    breaks: &RuleSearch,
 ) -> Html {
     let is_asked = breaks.rule == Some(rule.name);
     let is_searched = is_asked && breaks.status.is_busy();
     let said = if is_asked { short_words(&breaks.status) } else { String::new() };
-    let famous = Famous::of(rule.rule());
+    let famous = RuleCounterexample::of(rule.rule());
     let onchange = on_switch.reform(move |event: yew::Event| {
         let input = event.target_dyn_into::<HtmlInputElement>();
         (rule, input.is_some_and(|input| input.checked()))
@@ -159,7 +159,7 @@ fn row(
 }
 
 #[derive(Properties, PartialEq)]
-struct FinderProps {
+struct SearchFormProps {
     pool: WorkerPool,
     status: Status,
     /// The rules that are switched from their default.
@@ -169,11 +169,11 @@ struct FinderProps {
 
 /// The search form and its result.
 #[component]
-fn Finder(props: &FinderProps) -> Html {
-    let question = use_state(Question::default);
+fn SearchForm(props: &SearchFormProps) -> Html {
+    let question = use_state(SearchSettings::default);
     let problem = use_state(|| None::<&'static str>);
     let status = &props.status;
-    let ask = |change: fn(&mut Question, &str)| {
+    let ask = |change: fn(&mut SearchSettings, &str)| {
         let question = question.clone();
         Callback::from(move |event: yew::Event| {
             let select = event.target_dyn_into::<HtmlSelectElement>().map(|select| select.value());
@@ -192,7 +192,7 @@ fn Finder(props: &FinderProps) -> Html {
                 { property_choice(&question, &ask(|question, value| {
                     question.property = (!value.is_empty()).then(|| value.to_string());
                 })) }
-                { number_choice("Maximum nodes", &(3..=MOST_NODES).map(u64::from).collect::<Vec<_>>(), u64::from(question.most_nodes),
+                { number_choice("Maximum nodes", &(3..=MAX_SWARM_NODES).map(u64::from).collect::<Vec<_>>(), u64::from(question.most_nodes),
                     &ask(|question, value| question.most_nodes = value.parse().unwrap_or(5))) }
                 { number_choice("Maximum runs", &[100, 1_000, 20_000, 200_000, 1_000_000], question.runs,
                     &ask(|question, value| question.runs = value.parse().unwrap_or(20_000))) }
@@ -217,8 +217,8 @@ fn Finder(props: &FinderProps) -> Html {
 
 /// Begins the search, or stops the one that runs.
 fn on_find(
-    props: &FinderProps,
-    question: &UseStateHandle<Question>,
+    props: &SearchFormProps,
+    question: &UseStateHandle<SearchSettings>,
     problem: UseStateSetter<Option<&'static str>>,
 ) -> Callback<yew::MouseEvent> {
     let (pool, question) = (props.pool.clone(), question.clone());
@@ -233,7 +233,7 @@ fn on_find(
             return;
         };
         problem.set(None);
-        let property = wanted(&asked, &switched);
+        let property = target_property(&asked, &switched);
         let search = search(&switched, property, asked.most_nodes, asked.faults.clone());
         let first = pool.first_seed(&search, first);
         asked.first = first.to_string();
@@ -244,7 +244,7 @@ fn on_find(
 }
 
 /// The property that is searched for; `None` for any.
-fn wanted<'a>(question: &'a Question, switched: &[RuleView]) -> Option<&'a str> {
+fn target_property<'a>(question: &'a SearchSettings, switched: &[RuleView]) -> Option<&'a str> {
     match question.property.as_deref() {
         Some(ANY) => None,
         Some(property) => Some(property),
@@ -257,21 +257,22 @@ fn wanted<'a>(question: &'a Question, switched: &[RuleView]) -> Option<&'a str> 
 }
 
 /// Describes the search in a sentence.
-fn aim(question: &Question, switched: &[RuleView]) -> String {
+fn aim(question: &SearchSettings, switched: &[RuleView]) -> String {
     let rules: Vec<&str> = switched.iter().map(|rule| rule.name).collect();
     let world = match (rules.as_slice(), switched.first()) {
         ([], _) => "With all rules of Raft in force".to_string(),
         ([rule], Some(view)) if !view.on_by_default => format!("With {rule}"),
         _ => format!("Without {}", rules.join(", ")),
     };
-    let what = wanted(question, switched).map_or("any property".to_string(), str::to_string);
+    let what =
+        target_property(question, switched).map_or("any property".to_string(), str::to_string);
     format!(
         "{world}, the search runs random clusters with random faults until one breaks {what}. It then shrinks that \
         run and plays it here."
     )
 }
 
-fn property_choice(question: &Question, onchange: &Callback<yew::Event>) -> Html {
+fn property_choice(question: &SearchSettings, onchange: &Callback<yew::Event>) -> Html {
     let option = |name: &'static str| {
         html! { <option key={name} value={name} selected={question.property.as_deref() == Some(name)}>{ name }</option> }
     };
@@ -299,7 +300,7 @@ fn number_choice(
     }
 }
 
-fn faults(question: &Question, onchange: &Callback<yew::Event>) -> Html {
+fn faults(question: &SearchSettings, onchange: &Callback<yew::Event>) -> Html {
     let all = FaultKind::ALL.len();
     let words = match question.faults.len() {
         count if count == all => "Faults: all kinds".to_string(),
@@ -406,8 +407,8 @@ fn outcome(status: &Status, on_watch: Callback<yew::MouseEvent>) -> Html {
     }
 }
 
-fn found_words(find: &Find, status: &Status) -> String {
-    let Find { seed, property, at, before, after, .. } = find;
+fn found_words(find: &SearchHit, status: &Status) -> String {
+    let SearchHit { seed, property, at, before, after, .. } = find;
     format!(
         "Seed {seed} breaks {property}, {} after the start. Found in {} with {}; shrunk in {} to {}. “Find” \
         continues the search.",

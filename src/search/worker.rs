@@ -2,39 +2,39 @@
 //!
 //! The worker sends `ready`, receives the JavaScript engine if the page has loaded it, receives one job, and then
 //! reports until the page terminates it. A job is a search or the trials of an exercise ([`trials`]). The page's side
-//! is [`crate::browser::hand`].
+//! is [`crate::browser::worker_handle`].
 
-use kvorum_playground::search::order::Order;
+use kvorum_playground::search::order::WorkerTask;
 use wasm_bindgen::prelude::Closure;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
 
-use crate::browser::hand::READY;
-use crate::browser::{engine, later};
+use crate::browser::worker_handle::READY;
+use crate::browser::{deferred, engine};
 use crate::state::session::trials;
 
 /// Waits for a job and runs it.
 pub(crate) fn serve() {
     let Ok(scope) = js_sys::global().dyn_into::<DedicatedWorkerGlobalScope>() else { return };
-    later::load_now();
+    deferred::load_now();
     let listener = scope.clone();
     let on_message = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
         if let Ok(module) = event.data().dyn_into() {
             return engine::take(module);
         }
         let text = event.data().as_string().unwrap_or_default();
-        match Order::parse(&text) {
-            Some(order) => order.run(&mut |told| tell(&listener, &told.to_string())),
-            None => drop(trials::serve(&text, &|told| tell(&listener, told))),
+        match WorkerTask::parse(&text) {
+            Some(order) => order.run(&mut |told| post(&listener, &told.to_string())),
+            None => drop(trials::serve(&text, &|told| post(&listener, told))),
         }
     });
     scope.set_onmessage(Some(on_message.as_ref().unchecked_ref()));
     // The listener lives as long as the worker.
     on_message.forget();
-    tell(&scope, READY);
+    post(&scope, READY);
 }
 
 /// Sends a line to the page, which can't fail for a string.
-fn tell(scope: &DedicatedWorkerGlobalScope, line: &str) {
+fn post(scope: &DedicatedWorkerGlobalScope, line: &str) {
     let _ = scope.post_message(&JsValue::from_str(line));
 }

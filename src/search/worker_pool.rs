@@ -9,13 +9,13 @@ use std::ops::Range;
 use std::rc::Rc;
 
 use kvorum_determinism::time::{RealTime, Time};
-use kvorum_playground::search::coordinator::{Coordinator, News, Stage, Status, WorkerId};
+use kvorum_playground::search::coordinator::{Coordinator, SearchUpdate, Stage, Status, WorkerId};
 use kvorum_playground::search::shard::Search;
 use kvorum_playground::{Archive, Bookmark, Input, Program, RunId};
 use yew::{Callback, use_effect_with, use_force_update};
 
-use crate::browser::hand::{Hand, NO_WORKERS, workers};
 use crate::browser::page;
+use crate::browser::worker_handle::{NO_WORKERS, WorkerHandle, workers};
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 
@@ -26,7 +26,7 @@ pub(crate) struct WorkerPool(Rc<Shared>);
 struct Shared {
     session: Session,
     coordinator: RefCell<Coordinator>,
-    hands: RefCell<Vec<(WorkerId, Hand)>>,
+    hands: RefCell<Vec<(WorkerId, WorkerHandle)>>,
     /// Callbacks that render the components that show the status.
     changed: RefCell<Vec<Callback<()>>>,
     /// Runs when a search finds a run, if `shows` is set.
@@ -82,41 +82,41 @@ impl WorkerPool {
 
     /// Starts to search a program with random trials, and shows the instant at which it breaks.
     pub(crate) fn begin_for_program(&self, program: &Program, search: &Search) {
-        const STORMS: u64 = 1_000;
+        const TRIALS: u64 = 1_000;
         self.0.coordinator.borrow_mut().set_program(Some(program.clone()));
         let first = self.first_seed(search, 0);
-        self.share_out(search, first..first + STORMS);
+        self.start_workers(search, first..first + TRIALS);
         self.0.shows.set(true);
     }
 
     /// Begins to search these seeds with Kvorum's own Raft.
     pub(crate) fn begin(&self, search: &Search, seeds: Range<u64>) {
         self.0.coordinator.borrow_mut().set_program(None);
-        self.share_out(search, seeds);
+        self.start_workers(search, seeds);
     }
 
     /// Starts a worker on each core.
-    fn share_out(&self, search: &Search, seeds: Range<u64>) {
+    fn start_workers(&self, search: &Search, seeds: Range<u64>) {
         self.0.shows.set(false);
         let workers = u64::from(workers());
         let shares = self.0.coordinator.borrow_mut().begin(search, seeds, workers, now());
-        self.end_the_idle();
+        self.stop_idle_workers();
         for (worker_id, shard) in shares {
             let order = self.0.coordinator.borrow().order(shard);
             let pool = self.clone();
             let hear = Callback::from(move |text: String| pool.hear(worker_id, &text));
-            match Hand::hire(order.to_string(), hear) {
+            match WorkerHandle::spawn(order.to_string(), hear) {
                 Some(hand) => self.0.hands.borrow_mut().push((worker_id, hand)),
                 None => return self.fail(worker_id, NO_WORKERS),
             }
         }
-        self.ring();
+        self.notify_change();
     }
 
     pub(crate) fn stop(&self) {
         self.0.coordinator.borrow_mut().stop(now());
-        self.end_the_idle();
-        self.ring();
+        self.stop_idle_workers();
+        self.notify_change();
     }
 
     /// Plays the run that was found from its beginning.
@@ -146,20 +146,20 @@ impl WorkerPool {
 
     fn hear(&self, worker_id: WorkerId, text: &str) {
         let news = self.0.coordinator.borrow_mut().hear(worker_id, text, now());
-        self.take_in(news);
+        self.handle_news(news);
     }
 
     fn fail(&self, worker_id: WorkerId, why: &str) {
         let news = self.0.coordinator.borrow_mut().fail(worker_id, why);
-        self.take_in(news);
+        self.handle_news(news);
     }
 
-    fn take_in(&self, news: News) {
-        self.end_the_idle();
-        self.ring();
+    fn handle_news(&self, news: SearchUpdate) {
+        self.stop_idle_workers();
+        self.notify_change();
         match news {
-            News::Progress => {}
-            News::Opens(archive) => {
+            SearchUpdate::Progress => {}
+            SearchUpdate::Opens(archive) => {
                 // Open a program's run where it breaks, so that its author reads the report first.
                 let broken = self.broken().filter(|run| !run.programs().is_empty());
                 self.open(broken.map_or(archive, Box::new));
@@ -168,20 +168,20 @@ impl WorkerPool {
                     found.emit(());
                 }
             }
-            News::Fails(why) => {
-                self.0.session.tell(Notice::problem(format!("The search stopped: {why}.")));
+            SearchUpdate::Fails(why) => {
+                self.0.session.show_notice(Notice::problem(format!("The search stopped: {why}.")));
             }
         }
     }
 
-    fn ring(&self) {
+    fn notify_change(&self) {
         // The callbacks are not borrowed while they run, so that they may use the pool.
         let changed = self.0.changed.borrow().clone();
         changed.iter().for_each(|changed| changed.emit(()));
     }
 
     /// Ends the workers that are no longer needed.
-    fn end_the_idle(&self) {
+    fn stop_idle_workers(&self) {
         let coordinator = self.0.coordinator.borrow();
         self.0.hands.borrow_mut().retain(|(worker_id, _)| coordinator.is_at_work(*worker_id));
     }

@@ -6,7 +6,7 @@
 use std::rc::Rc;
 
 use gloo_timers::callback::Timeout;
-use kvorum_playground::view::{Committed, NodeView};
+use kvorum_playground::view::{CommittedData, NodeView};
 use kvorum_raft::NodeId;
 use kvorum_render::format::words::{committed_words, side_letter};
 use kvorum_render::geometry::layout::{Layout, Rect};
@@ -15,31 +15,31 @@ use yew::prelude::{Callback, Html, NodeRef, Properties, UseStateSetter, componen
 use yew::{use_callback, use_effect_with, use_memo, use_node_ref, use_state, use_state_eq};
 
 use crate::stage::card::Card;
-use crate::stage::data::{Marked, Overlay, StageCallbacks, StageView};
-use crate::stage::gestures::{Drawn, Gesture, use_gestures};
-use crate::stage::link_card::{LinkCard, LinkList, way_of};
+use crate::stage::gestures::{Gesture, StageContent, use_gestures};
+use crate::stage::link_card::{LinkCard, LinkList, direction_of};
 use crate::stage::links::Links;
 use crate::stage::menu::Menu;
 use crate::stage::message_card::{MessageCard, MessageList};
+use crate::stage::props::{MarkedNodes, Overlay, StageCallbacks, StageView};
 use crate::state::frame_context::FrameContext;
-use crate::state::page::middle::Opened;
+use crate::state::page::middle::Popup;
 use crate::state::session::Session;
 use crate::widgets::icons;
 use crate::widgets::popup::{beside, keys};
 use crate::widgets::size::use_size;
 
 /// How long the reason for a refused action stays visible.
-const READ_MS: u32 = 10_000;
+const PROBLEM_SHOWN_MS: u32 = 10_000;
 
 /// The width and the maximum height of the form for requests, in pixels.
-const REQUEST: (f64, f64) = (320.0, 330.0);
+const REQUEST_FORM_SIZE: (f64, f64) = (320.0, 330.0);
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) session: Session,
     pub(crate) frame: FrameContext,
     pub(crate) view: StageView,
-    pub(crate) marked: Marked,
+    pub(crate) marked: MarkedNodes,
     pub(crate) overlay: Overlay,
     pub(crate) callbacks: StageCallbacks,
     /// Whether the cards are enlarged for reading from afar.
@@ -58,7 +58,7 @@ pub(crate) fn Stage(props: &Props) -> Html {
     let forget = problem.setter();
     use_effect_with((*problem).clone(), move |problem| {
         let forget = move || forget.set(None);
-        let timer = problem.as_ref().map(|_| Timeout::new(READ_MS, forget));
+        let timer = problem.as_ref().map(|_| Timeout::new(PROBLEM_SHOWN_MS, forget));
         move || drop(timer)
     });
     let layout = use_layout(&stage, &view.nodes, props.unmeasured);
@@ -72,14 +72,15 @@ pub(crate) fn Stage(props: &Props) -> Html {
     // Recreate the callback only when the popup changes, since a new callback makes every card render again.
     let on_menu =
         use_callback((overlay.opened, callbacks.on_open.clone()), |node, (open, on_open)| {
-            let menu = Some(Opened::Menu(node));
+            let menu = Some(Popup::Menu(node));
             on_open.emit(if *open == menu { None } else { menu });
         });
     let lines = view.lines(&layout);
     let gestures = {
         let on_gesture = on_gesture(callbacks, &on_act, problem.setter());
         let (session, frame) = (session.clone(), frame.clone());
-        let drawn = Drawn { session, frame, layout: Rc::clone(&layout), links: lines.clone() };
+        let drawn =
+            StageContent { session, frame, layout: Rc::clone(&layout), links: lines.clone() };
         use_gestures(&stage, drawn, on_gesture)
     };
     // While a line is drawn, the stage shows the partition that it would make.
@@ -87,7 +88,7 @@ pub(crate) fn Stage(props: &Props) -> Html {
     let is_preview = preview.is_some();
     let sides = preview.map_or_else(|| view.sides.clone(), Vec::from);
     let opened_link = match overlay.opened {
-        Some(Opened::Link(a, b)) => Some((a, b)),
+        Some(Popup::Link(a, b)) => Some((a, b)),
         _ => None,
     };
     html! {
@@ -98,7 +99,7 @@ pub(crate) fn Stage(props: &Props) -> Html {
                 sides={sides.clone()} {is_preview} down={view.down()} {lines} opened={opened_link} />
             if layout.width > 0.0 {
                 if view.has_store() {
-                    <Centre layout={Rc::clone(&layout)} committed={view.committed.clone()} name="What is committed" />
+                    <CommittedPanel layout={Rc::clone(&layout)} committed={view.committed.clone()} name="What is committed" />
                 }
                 <Clients layout={Rc::clone(&layout)} are_others={view.network.has_other_clients()} on_request={Some(callbacks.on_request.clone())} />
             }
@@ -118,28 +119,28 @@ fn opened(props: &Props, layout: &Rc<Layout>, on_act: &Callback<Action>) -> Html
     let nothing = || html! { <div hidden=true /> };
     match overlay.opened {
         None => nothing(),
-        Some(Opened::Menu(id)) => match view.node(id) {
+        Some(Popup::Menu(id)) => match view.node(id) {
             None => nothing(),
             Some(node) => html! {
                 <Menu node={Rc::clone(node)} {layout} {on_act} on_inspect={callbacks.on_inspect.clone()} {on_open} {on_close} />
             },
         },
-        Some(Opened::Links(node)) => html! {
+        Some(Popup::Links(node)) => html! {
             <LinkList {layout} {node} cuts={view.cuts.clone()} links={view.links.clone()} {on_open} />
         },
-        Some(Opened::Link(a, b)) => {
+        Some(Popup::Link(a, b)) => {
             let way = |(from, to)| {
                 let is_cut = view.cuts.contains(&(from, to));
-                (way_of(&view.links, &view.network, from, to), is_cut)
+                (direction_of(&view.links, &view.network, from, to), is_cut)
             };
             let ways = [(a, b), (b, a)].map(way);
             html! { <LinkCard {layout} {ways} network={view.network} {on_act} {on_close} /> }
         }
-        Some(Opened::Request) => request(props, &layout, &on_close),
-        Some(Opened::Messages) => html! {
+        Some(Popup::Request) => request(props, &layout, &on_close),
+        Some(Popup::Messages) => html! {
             <MessageList session={session.clone()} revision={overlay.revision} {on_open} />
         },
-        Some(Opened::Message(id)) => match session.shown().message(id) {
+        Some(Popup::Message(id)) => match session.shown().message(id) {
             None => nothing(),
             Some(message) => html! {
                 <MessageCard session={session.clone()} frame={frame.clone()} {layout} {message} {on_act} {on_close} />
@@ -149,14 +150,14 @@ fn opened(props: &Props, layout: &Rc<Layout>, on_act: &Callback<Action>) -> Html
 }
 
 /// On a stage that is wider than this, the form for requests has a corner of its own.
-const WIDE: f64 = 900.0;
+const MIN_WIDTH_FOR_CORNER: f64 = 900.0;
 
 /// The form for requests: in a corner if there is room, so that the request's path stays visible, else beside "You".
 fn request(props: &Props, layout: &Layout, on_close: &Callback<()>) -> Html {
-    let style = if layout.width > WIDE {
-        format!("right:4px;bottom:4px;width:{}px;--edge:4px", REQUEST.0)
+    let style = if layout.width > MIN_WIDTH_FOR_CORNER {
+        format!("right:4px;bottom:4px;width:{}px;--edge:4px", REQUEST_FORM_SIZE.0)
     } else {
-        beside(layout, &layout.you, REQUEST).0
+        beside(layout, &layout.you, REQUEST_FORM_SIZE).0
     };
     html! {
         <section class="menu request-popup" role="dialog" aria-label="Your request" {style} onkeydown={keys(on_close)}>
@@ -177,8 +178,8 @@ fn on_gesture(
     Callback::from(move |gesture| {
         problem.set(None);
         match gesture {
-            Gesture::Message(id) => on_open.emit(Some(Opened::Message(id))),
-            Gesture::Link(a, b) => on_open.emit(Some(Opened::Link(a, b))),
+            Gesture::Message(id) => on_open.emit(Some(Popup::Message(id))),
+            Gesture::Link(a, b) => on_open.emit(Some(Popup::Link(a, b))),
             Gesture::Nothing => on_open.emit(None),
             Gesture::Line(sides) if sides.iter().any(Vec::is_empty) => {
                 on_note.emit(nobody.to_string());
@@ -205,23 +206,23 @@ fn cards<'a>(
         Some(html! {
             <Card key={node.id.0} node={Rc::clone(node)} {place} density={layout.density} large={props.large}
                 side={side.map(side_letter)} selected={marked.selected == Some(node.id)} named={marked.named.contains(&node.id)}
-                menu_open={overlay.opened == Some(Opened::Menu(node.id))} on_act={on_act.clone()} on_menu={on_menu.clone()}
+                menu_open={overlay.opened == Some(Popup::Menu(node.id))} on_act={on_act.clone()} on_menu={on_menu.clone()}
                 on_inspect={callbacks.on_inspect.clone()} />
         })
     })
 }
 
 #[derive(Properties, PartialEq)]
-pub(crate) struct CentreProps {
+pub(crate) struct CommittedPanelProps {
     pub(crate) layout: Rc<Layout>,
-    pub(crate) committed: Option<Committed>,
+    pub(crate) committed: Option<CommittedData>,
     pub(crate) name: &'static str,
 }
 
 /// The committed data, and the nodes that lag behind it.
 #[component]
-pub(crate) fn Centre(props: &CentreProps) -> Html {
-    let CentreProps { layout, committed, name } = props;
+pub(crate) fn CommittedPanel(props: &CommittedPanelProps) -> Html {
+    let CommittedPanelProps { layout, committed, name } = props;
     let rows = layout.centre_rows;
     if rows == 0 || layout.nodes.is_empty() {
         return html! { <div hidden=true /> };

@@ -18,8 +18,8 @@ use yew::prelude::{AttrValue, Callback, Html, Properties, classes, component, ht
 use yew::{MouseEvent, TargetCast, use_memo, use_mut_ref};
 
 use crate::canvas::palette::hue;
-use crate::stage::blocks::{Room, log};
-use crate::stage::renderer::{OTHER, RING_LENGTH};
+use crate::stage::log_blocks::{LogSpace, log};
+use crate::stage::renderer::{OTHER_STAGE_PREFIX, RING_LENGTH};
 use crate::stage::{process, program};
 use crate::state::keys::{NodeKey, node_key};
 use crate::state::page::slots::Slots;
@@ -62,9 +62,9 @@ impl Props {
         self.looked_at.as_ref().map_or(id.to_string(), |branch| format!("{id} in {branch}"))
     }
 
-    fn room(&self) -> Room {
+    fn room(&self) -> LogSpace {
         let is_small = self.density.is_small();
-        Room { width: self.place.width, is_small, is_large: self.large && !is_small }
+        LogSpace { width: self.place.width, is_small, is_large: self.large && !is_small }
     }
 }
 
@@ -275,7 +275,8 @@ fn Head(props: &HeadProps) -> Html {
 /// The election timer around the sign of the role. The ring is empty until the painter turns it.
 fn badge(props: &HeadProps) -> Html {
     let (node, length) = (&props.node, RING_LENGTH.to_string());
-    let (stage, radius) = (if props.is_mine { "" } else { OTHER }, signs::RING.to_string());
+    let (stage, radius) =
+        (if props.is_mine { "" } else { OTHER_STAGE_PREFIX }, signs::RING.to_string());
     // With a gap as long as the ring, the next dash would show as a line where an empty ring ends.
     let dashes = format!("{length} {}", RING_LENGTH + 1.0);
     html! {

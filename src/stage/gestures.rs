@@ -18,7 +18,7 @@ use yew::{use_effect_with, use_mut_ref, use_state_eq};
 
 use crate::browser::page;
 use crate::browser::preferences::wants_less_motion;
-use crate::stage::data::Ends;
+use crate::stage::props::Ends;
 use crate::state::frame_context::FrameContext;
 use crate::state::session::Session;
 
@@ -55,16 +55,16 @@ struct Press {
 }
 
 /// The maximum distance that a pointer moves during a click, in pixels.
-const STEADY: f64 = 8.0;
+const MAX_CLICK_DISTANCE: f64 = 8.0;
 
 /// How far a mouse may be from its target, and how far a finger, in pixels.
 const REACH: (f64, f64) = (16.0, 26.0);
 
 /// The elements that have clicks of their own.
-const OCCUPIED: &str = ".card, .menu, .menu-back, button";
+const CLICKABLE_SELECTOR: &str = ".card, .menu, .menu-back, button";
 
 /// The stage's content for hit testing, and the handle through which the frame loop gets the line.
-pub(crate) struct Drawn {
+pub(crate) struct StageContent {
     pub(crate) session: Session,
     pub(crate) frame: FrameContext,
     pub(crate) layout: Rc<Layout>,
@@ -75,12 +75,13 @@ pub(crate) struct Drawn {
 #[yew::hook]
 pub(crate) fn use_gestures(
     stage: &NodeRef,
-    drawn: Drawn,
+    drawn: StageContent,
     on_gesture: Callback<Gesture>,
 ) -> Gestures {
     let press = use_mut_ref(|| None::<Press>);
     let preview = use_state_eq(|| None::<Sides>);
-    let ground = Rc::new(Ground { stage: stage.clone(), drawn, press, preview: preview.setter() });
+    let ground =
+        Rc::new(GestureTracker { stage: stage.clone(), drawn, press, preview: preview.setter() });
     use_effect_with(preview.is_some(), {
         let ground = Rc::clone(&ground);
         move |draws| {
@@ -88,7 +89,7 @@ pub(crate) fn use_gestures(
             move || drop(listener)
         }
     });
-    let listen = |does: fn(&Ground, &PointerEvent)| {
+    let listen = |does: fn(&GestureTracker, &PointerEvent)| {
         let ground = Rc::clone(&ground);
         Callback::from(move |event: PointerEvent| does(&ground, &event))
     };
@@ -99,8 +100,8 @@ pub(crate) fn use_gestures(
         })
     };
     Gestures {
-        on_down: listen(Ground::press),
-        on_move: listen(Ground::drag),
+        on_down: listen(GestureTracker::press),
+        on_move: listen(GestureTracker::drag),
         on_up,
         on_cancel: listen(|ground, _| ground.cancel()),
         preview: (*preview).clone(),
@@ -108,14 +109,14 @@ pub(crate) fn use_gestures(
 }
 
 /// Tracks the pressed pointer on the stage.
-struct Ground {
+struct GestureTracker {
     stage: NodeRef,
-    drawn: Drawn,
+    drawn: StageContent,
     press: Rc<RefCell<Option<Press>>>,
     preview: UseStateSetter<Option<Sides>>,
 }
 
-impl Ground {
+impl GestureTracker {
     fn cancel(&self) {
         *self.press.borrow_mut() = None;
         self.drawn.frame.change(|rendered| rendered.line = None);
@@ -128,7 +129,8 @@ impl Ground {
             return self.cancel();
         }
         let target = event.target().and_then(|target| target.dyn_into::<Element>().ok());
-        let free = target.is_some_and(|target| matches!(target.closest(OCCUPIED), Ok(None)));
+        let free =
+            target.is_some_and(|target| matches!(target.closest(CLICKABLE_SELECTOR), Ok(None)));
         if let Some(start) = self.point(event).filter(|_| free && event.button() == 0) {
             if let Some(stage) = self.stage.cast::<Element>() {
                 // Without the capture a line ends at the edge of the stage.
@@ -146,7 +148,7 @@ impl Ground {
         let (Some(press), Some(at)) = (press, self.point(event)) else {
             return;
         };
-        press.draws |= message_path::far(press.start, at) > STEADY;
+        press.draws |= message_path::distance_between(press.start, at) > MAX_CLICK_DISTANCE;
         if press.draws {
             let start = press.start;
             self.drawn.frame.change(|rendered| rendered.line = Some((start, at)));
@@ -169,7 +171,7 @@ impl Ground {
 
     /// Finds the target of a click. Messages take precedence over links.
     fn click(&self, at: Point, reach: f64) -> Gesture {
-        let Drawn { session, layout, links, .. } = &self.drawn;
+        let StageContent { session, layout, links, .. } = &self.drawn;
         let motion = session.motion();
         let still = wants_less_motion();
         if let Some(message) = message_path::message_at(&motion.messages, layout, still, at, reach)
@@ -186,7 +188,7 @@ impl Ground {
     }
 }
 
-fn listen_for_escape(ground: Rc<Ground>) -> Option<EventListener> {
+fn listen_for_escape(ground: Rc<GestureTracker>) -> Option<EventListener> {
     let document = page::window()?.document()?;
     Some(EventListener::new(&document, "keydown", move |event| {
         if event.dyn_ref::<KeyboardEvent>().is_some_and(|event| event.key() == "Escape") {

@@ -14,7 +14,7 @@ use kvorum_sim::cluster::{Action, LinkChange};
 use yew::prelude::{Callback, Html, Properties, component, html, use_effect_with};
 
 use crate::browser::page;
-use crate::state::page::middle::Opened;
+use crate::state::page::middle::Popup;
 use crate::widgets::permit::Permit;
 use crate::widgets::popup::{PLACE, beside, keys};
 use crate::widgets::settings::{CHANCES, LATENCIES, chance, percent, single, span};
@@ -33,7 +33,7 @@ pub(crate) struct Props {
 const SIZE: (f64, f64) = (268.0, 330.0);
 
 /// One direction of a link: its own settings, or else the network's defaults.
-pub(crate) fn way_of(
+pub(crate) fn direction_of(
     links: &[LinkView],
     network: &NetworkView,
     from: NodeId,
@@ -138,7 +138,7 @@ pub(crate) struct ListProps {
     pub(crate) node: NodeId,
     pub(crate) cuts: Vec<(NodeId, NodeId)>,
     pub(crate) links: Vec<LinkView>,
-    pub(crate) on_open: Callback<Option<Opened>>,
+    pub(crate) on_open: Callback<Option<Popup>>,
 }
 
 /// The links of a node as a list.
@@ -161,7 +161,7 @@ pub(crate) fn LinkList(props: &ListProps) -> Html {
             }
             [false, false] => "normal",
         };
-        let opened = Opened::Link(node.min(other), node.max(other));
+        let opened = Popup::Link(node.min(other), node.max(other));
         html! {
             <button key={other.0} type="button" class="menu-item" onclick={on_open.reform(move |_| Some(opened))}>
                 { format!("Link to {other}") }<small>{ state }</small>

@@ -60,7 +60,7 @@ pub(crate) fn Links(props: &Props) -> Html {
             (false, false) => None,
         };
         let marks = |link: Option<&LinkView>, start, end| {
-            link.map(|link| peculiarities(link, props.latency, start, end))
+            link.map(|link| fault_marks(link, props.latency, start, end))
         };
         Some(html! {
             <g key={format!("{a}-{b}")} class="link" data-state={state} data-opened={is_opened.then_some("true")}>
@@ -85,7 +85,7 @@ fn px(value: f64) -> String {
 
 /// The first half of a line, dashed for a slow direction and dotted for a lossy one, with a clock or a drop.
 #[inline(never)]
-fn peculiarities(link: &LinkView, latency: Duration, start: Point, end: Point) -> Html {
+fn fault_marks(link: &LinkView, latency: Duration, start: Point, end: Point) -> Html {
     let middle = (start.0.midpoint(end.0), start.1.midpoint(end.1));
     let state = match (link.latency.1 > latency, link.loss > 0) {
         (_, true) => "lossy",

@@ -14,7 +14,7 @@ use crate::state::page::slots::Slots;
 
 /// The space for log entries on a card.
 #[derive(Clone, Copy)]
-pub(crate) struct Room {
+pub(crate) struct LogSpace {
     /// The card's width, in pixels.
     pub(crate) width: f64,
     pub(crate) is_small: bool,
@@ -22,7 +22,7 @@ pub(crate) struct Room {
     pub(crate) is_large: bool,
 }
 
-impl Room {
+impl LogSpace {
     /// The number of blocks that fit; `last` is the index of the last entry.
     fn blocks(self, last: u64) -> usize {
         let digits = last.max(1).ilog10() + 1;
@@ -36,7 +36,7 @@ impl Room {
 }
 
 /// Renders the end of a node's log. `slots` recycles the blocks' elements, and `name` is the card's accessible name.
-pub(crate) fn log(node: &Rc<NodeView>, name: &str, room: Room, slots: &mut Slots) -> Html {
+pub(crate) fn log(node: &Rc<NodeView>, name: &str, room: LogSpace, slots: &mut Slots) -> Html {
     let hidden = node.log.len().saturating_sub(room.blocks(node.log_len));
     let is_cut = node.log_len > node.log.len() as u64 || hidden > 0;
     let newest: Vec<_> = node.log.iter().skip(hidden).rev().collect();
@@ -45,7 +45,7 @@ pub(crate) fn log(node: &Rc<NodeView>, name: &str, room: Room, slots: &mut Slots
     // The entries are in a list of their own, since Yew ignores keys in a list where some elements have none.
     let blocks: Html = newest.iter().zip(slots).rev().map(block).collect();
     html! {
-        <ol role="list" class="blocks" aria-label={format!("Log of {name}: {}", counted(node.log_len, "entry", "entries"))} onmouseover={tell_entry(node)}>
+        <ol role="list" class="blocks" aria-label={format!("Log of {name}: {}", counted(node.log_len, "entry", "entries"))} onmouseover={entry_tooltip(node)}>
             if node.log.is_empty() {
                 <li class="blocks-empty">{ if !room.is_small { empty_log_words(node) } else if node.process.is_some() { "unseen" } else { "empty" } }</li>
             } else if is_cut && !room.is_small {
@@ -57,7 +57,7 @@ pub(crate) fn log(node: &Rc<NodeView>, name: &str, room: Room, slots: &mut Slots
 }
 
 /// Sets an entry's tooltip only when the user points at it: a fast run has hundreds of entries a second.
-fn tell_entry(node: &Rc<NodeView>) -> Callback<MouseEvent> {
+fn entry_tooltip(node: &Rc<NodeView>) -> Callback<MouseEvent> {
     let node = Rc::clone(node);
     Callback::from(move |event: MouseEvent| {
         let Some(block) = event.target_dyn_into::<Element>() else { return };

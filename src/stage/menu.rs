@@ -11,8 +11,8 @@ use kvorum_sim::cluster::Action;
 use yew::prelude::{Callback, Html, Properties, component, html, use_context, use_effect_with};
 
 use crate::browser::page;
-use crate::state::page::middle::Opened;
-use crate::widgets::permit::{Permit, Permitted};
+use crate::state::page::middle::Popup;
+use crate::widgets::permit::{PermissionContext, Permit};
 use crate::widgets::popup::{beside, keys};
 
 #[derive(Properties, PartialEq)]
@@ -21,7 +21,7 @@ pub(crate) struct Props {
     pub(crate) layout: Rc<Layout>,
     pub(crate) on_act: Callback<Action>,
     pub(crate) on_inspect: Callback<NodeId>,
-    pub(crate) on_open: Callback<Option<Opened>>,
+    pub(crate) on_open: Callback<Option<Popup>>,
     pub(crate) on_close: Callback<()>,
 }
 
@@ -32,7 +32,7 @@ const ITEM: f64 = 46.0;
 #[component]
 pub(crate) fn Menu(props: &Props) -> Html {
     let id = props.node.id;
-    let permission = use_context::<Permitted>().flatten();
+    let permission = use_context::<PermissionContext>().flatten();
     use_effect_with(id, move |_| page::focus(".menu button"));
     let Some(card) = props.layout.node(id).copied() else {
         return html! { <div hidden=true /> };
@@ -57,7 +57,7 @@ pub(crate) fn Menu(props: &Props) -> Html {
         "what led to its role, term, vote, log or keys"
     };
     let on_key = keys(&props.on_close);
-    let on_links = props.on_open.reform(move |_| Some(Opened::Links(id)));
+    let on_links = props.on_open.reform(move |_| Some(Popup::Links(id)));
     let on_inspect = {
         let (on_inspect, on_close) = (props.on_inspect.clone(), props.on_close.clone());
         Callback::from(move |()| {

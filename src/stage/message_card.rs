@@ -12,7 +12,7 @@ use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::durations::span;
 use kvorum_render::geometry::layout::{Layout, Rect};
 use kvorum_render::geometry::message_path;
-use kvorum_sim::cluster::{Action, Handling, MessageId, Which};
+use kvorum_sim::cluster::{Action, MessageAction, MessageId, MessageRef};
 use web_sys::HtmlInputElement;
 use yew::prelude::{Callback, Html, NodeRef, Properties, component, html};
 use yew::{use_effect_with, use_memo, use_node_ref};
@@ -20,7 +20,7 @@ use yew::{use_effect_with, use_memo, use_node_ref};
 use crate::browser::page;
 use crate::browser::preferences::wants_less_motion;
 use crate::state::frame_context::{FrameContext, Mark};
-use crate::state::page::middle::Opened;
+use crate::state::page::middle::Popup;
 use crate::state::session::Session;
 use crate::widgets::permit::Permit;
 use crate::widgets::popup::{PLACE, beside, keys};
@@ -42,7 +42,7 @@ const SIZE: (f64, f64) = (288.0, 366.0);
 const DELAY: Duration = Duration::from_millis(50);
 
 /// The maximum number of messages in the list.
-const LISTED: usize = 40;
+const MAX_LISTED: usize = 40;
 
 #[component]
 pub(crate) fn MessageCard(props: &Props) -> Html {
@@ -109,7 +109,7 @@ fn buttons(props: &Props, delay: &NodeRef) -> Html {
         return html! { <div class="fault-buttons">{ close }</div> };
     }
     let id = MessageId(props.message.id);
-    let mail = move |handling| Action::Mail { which: Which::Numbered(id), handling };
+    let mail = move |handling| Action::Mail { which: MessageRef::Numbered(id), handling };
     let button = |name: &'static str, hint: &'static str, handling| {
         let onclick = props.on_act.reform(move |_| mail(handling));
         html! {
@@ -123,15 +123,15 @@ fn buttons(props: &Props, delay: &NodeRef) -> Html {
             let typed = typed.and_then(|typed| typed.trim().parse().ok());
             let delay = typed.map_or(DELAY, Duration::from_millis);
             let delay = delay.clamp(Duration::from_millis(1), Duration::from_secs(600));
-            on_act.emit(mail(Handling::Delay(delay)));
+            on_act.emit(mail(MessageAction::Delay(delay)));
         })
     };
     html! {
         <div class="fault-buttons">
-            { button("Drop", "It never arrives", Handling::Drop) }
-            { button("Deliver now", "It arrives at once, even if it would have been lost", Handling::Deliver) }
-            { button("Duplicate", "Sends a copy of it now", Handling::Duplicate) }
-            <Permit action={mail(Handling::Delay(DELAY))}>
+            { button("Drop", "It never arrives", MessageAction::Drop) }
+            { button("Deliver now", "It arrives at once, even if it would have been lost", MessageAction::Deliver) }
+            { button("Duplicate", "Sends a copy of it now", MessageAction::Duplicate) }
+            <Permit action={mail(MessageAction::Delay(DELAY))}>
                 <span class="delay">
                     <button type="button" class="button" title="It arrives this much later" onclick={on_delay}>{ "Delay" }</button>
                     <label>
@@ -150,7 +150,7 @@ pub(crate) struct ListProps {
     pub(crate) session: Session,
     /// The playground's revision, so that the list is rendered again when the messages may have changed.
     pub(crate) revision: u64,
-    pub(crate) on_open: Callback<Option<Opened>>,
+    pub(crate) on_open: Callback<Option<Popup>>,
 }
 
 /// The messages in flight as a list, the oldest first.
@@ -158,11 +158,11 @@ pub(crate) struct ListProps {
 pub(crate) fn MessageList(props: &ListProps) -> Html {
     use_effect_with((), |()| page::focus(&format!("{PLACE} button")));
     let (playground, on_open) = (props.session.shown(), &props.on_open);
-    let (messages, count) = playground.messages(LISTED);
+    let (messages, count) = playground.messages(MAX_LISTED);
     let now = props.session.now();
     let item = |message: &MessageDetail| {
         let MessageDetail { id, from, to, arrives_at, .. } = message;
-        let opened = Opened::Message(*id);
+        let opened = Popup::Message(*id);
         let there = span(arrives_at.since(now));
         let arrival = match message.is_held() {
             true => format!("m{id}, held; released in {there} at the latest"),
@@ -176,7 +176,7 @@ pub(crate) fn MessageList(props: &ListProps) -> Html {
     };
     let words = match count {
         0 => "No message is in flight.".to_string(),
-        count if count > LISTED => format!("{count} in flight; these are the oldest."),
+        count if count > MAX_LISTED => format!("{count} in flight; these are the oldest."),
         count => format!("{count} in flight, the oldest first."),
     };
     let on_close = on_open.reform(|()| None);

@@ -1,16 +1,16 @@
 //! The stage: cards, links, messages and their popups.
 
 pub(crate) mod area;
-pub(crate) mod blocks;
 pub(crate) mod card;
-pub(crate) mod data;
 pub(crate) mod gestures;
 pub(crate) mod link_card;
 pub(crate) mod links;
+pub(crate) mod log_blocks;
 pub(crate) mod menu;
 pub(crate) mod message_card;
 pub(crate) mod partition_drawing;
 mod process;
 mod program;
+pub(crate) mod props;
 pub(crate) mod renderer;
 pub(crate) mod split_view;

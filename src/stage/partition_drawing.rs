@@ -3,7 +3,7 @@
 use kvorum_raft::NodeId;
 use kvorum_render::format::words::side_letter;
 use kvorum_render::geometry::layout::Layout;
-use kvorum_render::geometry::message_path::{Point, far};
+use kvorum_render::geometry::message_path::{Point, distance_between};
 use kvorum_render::geometry::partition_outline;
 use kvorum_render::geometry::partition_outline::{between, enclosure};
 use yew::prelude::{Html, html};
@@ -63,7 +63,7 @@ fn ground(layout: &Layout, sides: &[Vec<NodeId>], number: usize) -> Html {
 
 /// Two courses of bricks along a line, each shifted by half a brick.
 fn bricks((from, to): (Point, Point)) -> Html {
-    let length = far(from, to).max(1.0);
+    let length = distance_between(from, to).max(1.0);
     let across = (-(to.1 - from.1) / length, (to.0 - from.0) / length);
     let course = |name: &'static str, shift: f64| {
         let (dx, dy) = (across.0 * shift, across.1 * shift);

@@ -2,13 +2,13 @@
 
 use std::rc::Rc;
 
-use kvorum_playground::view::{Committed, LinkView, NetworkView, NodeView, Part, Status, View};
+use kvorum_playground::view::{CommittedData, LinkView, NetworkView, NodeView, Part, Status, View};
 use kvorum_raft::NodeId;
 use kvorum_render::geometry::layout::Layout;
 use kvorum_render::geometry::message_path;
 use yew::prelude::Callback;
 
-use crate::state::page::middle::Opened;
+use crate::state::page::middle::Popup;
 
 /// The two ends of a link.
 pub(crate) type Ends = (NodeId, NodeId);
@@ -21,7 +21,7 @@ pub(crate) struct StageView {
     pub(crate) links: Vec<LinkView>,
     pub(crate) network: NetworkView,
     pub(crate) sides: Vec<Vec<NodeId>>,
-    pub(crate) committed: Option<Committed>,
+    pub(crate) committed: Option<CommittedData>,
     pub(crate) leader: Option<NodeId>,
 }
 
@@ -64,7 +64,7 @@ impl StageView {
 
 /// The highlighted nodes.
 #[derive(Clone, Default, PartialEq, Eq)]
-pub(crate) struct Marked {
+pub(crate) struct MarkedNodes {
     /// The node that the inspector shows.
     pub(crate) selected: Option<NodeId>,
     /// The nodes that the sentence of a lesson names.
@@ -74,7 +74,7 @@ pub(crate) struct Marked {
 /// The card or menu that is open over the stage.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub(crate) struct Overlay {
-    pub(crate) opened: Option<Opened>,
+    pub(crate) opened: Option<Popup>,
     /// The playground's revision while messages in flight are shown, so that they are rendered again; otherwise 0.
     pub(crate) revision: u64,
 }
@@ -83,7 +83,7 @@ pub(crate) struct Overlay {
 #[derive(Clone, PartialEq)]
 pub(crate) struct StageCallbacks {
     pub(crate) on_inspect: Callback<NodeId>,
-    pub(crate) on_open: Callback<Option<Opened>>,
+    pub(crate) on_open: Callback<Option<Popup>>,
     pub(crate) on_note: Callback<String>,
     /// The user wants to send a request.
     pub(crate) on_request: Callback<()>,

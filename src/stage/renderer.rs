@@ -16,10 +16,10 @@ use kvorum_render::geometry::{message_path, partition_outline};
 use wasm_bindgen::JsValue;
 use web_sys::{CanvasRenderingContext2d, CanvasWindingRule, Document, Element};
 
+use crate::canvas::cached_canvas::CachedCanvas;
 use crate::canvas::palette::Palette;
-use crate::canvas::picture::Picture;
 use crate::canvas::signs;
-use crate::canvas::signs::Look;
+use crate::canvas::signs::SignStyle;
 use crate::canvas::sprite_cache::SpriteCache;
 use crate::canvas::surface::place;
 use crate::state::frame_context::Mark;
@@ -29,13 +29,13 @@ use crate::state::highlight::Highlight;
 pub(crate) const RING_LENGTH: f64 = 100.0;
 
 /// The prefix of the rings' names on the read-only second stage.
-pub(crate) const OTHER: &str = "other-";
+pub(crate) const OTHER_STAGE_PREFIX: &str = "other-";
 
 /// Animates one stage, and keeps its state from one frame to the next.
 pub(crate) struct StageRenderer {
     /// The prefix of the names of this stage's rings.
     rings_of: &'static str,
-    picture: Picture<Scene>,
+    picture: CachedCanvas<Scene>,
     sprites: SpriteCache,
     rings: SortedMap<NodeId, TimerRing>,
     /// The lost messages that were in flight in the previous frame, with the points where they end.
@@ -45,7 +45,7 @@ pub(crate) struct StageRenderer {
 }
 
 /// The context for drawing one frame.
-pub(crate) struct Brush<'a> {
+pub(crate) struct DrawContext<'a> {
     pub(crate) document: &'a Document,
     pub(crate) palette: &'a Rc<Palette>,
     pub(crate) now_ms: f64,
@@ -104,7 +104,7 @@ impl StageRenderer {
     pub(crate) fn new(canvas: &'static str, rings_of: &'static str) -> Self {
         Self {
             rings_of,
-            picture: Picture::moving(canvas),
+            picture: CachedCanvas::moving(canvas),
             sprites: SpriteCache::default(),
             rings: SortedMap::new(),
             doomed: SortedMap::new(),
@@ -114,14 +114,14 @@ impl StageRenderer {
     }
 
     /// Discards the sprites after a change of colors.
-    pub(crate) fn forget_colours(&mut self) {
+    pub(crate) fn forget_colors(&mut self) {
         self.sprites.forget();
     }
 
     /// Draws the messages, the line that the user draws, and the mark of an open message, if anything of it has changed.
     pub(crate) fn draw_messages(
         &mut self,
-        brush: &Brush<'_>,
+        brush: &DrawContext<'_>,
         motion: &Rc<Motion>,
         layout: &Rc<Layout>,
         interaction: Interaction,
@@ -141,7 +141,7 @@ impl StageRenderer {
         let mut doomed = SortedMap::new();
         let shown = |message| message_path::shown_progress(message, brush.is_still);
         let messages = motion.messages.iter();
-        let drawn: Vec<Drawn<'_>> = messages
+        let drawn: Vec<PlacedMessage<'_>> = messages
             .filter_map(|message| {
                 Some((message, MessagePath::of(message, layout)?, shown(message)))
             })
@@ -168,7 +168,7 @@ impl StageRenderer {
             if interaction.lit == Some(Highlight::Message(message.id)) {
                 place(&ctx, x * ratio, y * ratio, scale * 1.6 * ratio);
                 let (sign, label) = sign_of(message);
-                let look = Look { palette: brush.palette, term: message.term, label };
+                let look = SignStyle { palette: brush.palette, term: message.term, label };
                 signs::draw(&ctx, sign, &look);
                 place(&ctx, 0.0, 0.0, 1.0);
             } else {
@@ -245,7 +245,7 @@ impl CardBar {
 }
 
 /// A message, its path, and the fraction of the path that it has traveled.
-type Drawn<'a> = (&'a MessageView, MessagePath, f64);
+type PlacedMessage<'a> = (&'a MessageView, MessagePath, f64);
 
 /// Clips the canvas so that messages, which are drawn above the cards, don't cover the nodes' names.
 fn spare_names(ctx: &CanvasRenderingContext2d, layout: &Layout, ratio: f64) {
@@ -259,7 +259,12 @@ fn spare_names(ctx: &CanvasRenderingContext2d, layout: &Layout, ratio: f64) {
 }
 
 /// Draws the tails of all messages, with one stroke for each color and opacity.
-fn draw_tails(ctx: &CanvasRenderingContext2d, palette: &Palette, drawn: &[Drawn<'_>], ratio: f64) {
+fn draw_tails(
+    ctx: &CanvasRenderingContext2d,
+    palette: &Palette,
+    drawn: &[PlacedMessage<'_>],
+    ratio: f64,
+) {
     let mut alike = SortedMap::<(&str, u8), Vec<(Point, Point)>>::new();
     for (message, way, progress) in drawn {
         let color =

@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use kvorum_determinism::time::Time;
 use kvorum_playground::Input;
-use kvorum_playground::view::{BranchView, NodeView, Parting, PartingStep, View};
+use kvorum_playground::view::{BranchDivergence, BranchView, DivergentStep, NodeView, View};
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::words::side_letter;
 use kvorum_render::geometry::layout::Layout;
@@ -15,18 +15,18 @@ use yew::prelude::{AttrValue, Html, NodeRef, Properties, component, html};
 use yew::{use_effect_with, use_node_ref};
 
 use crate::stage::area;
-use crate::stage::area::{Centre, Clients};
+use crate::stage::area::{Clients, CommittedPanel};
 use crate::stage::card::Card;
-use crate::stage::data::StageView;
 use crate::stage::links::Links;
+use crate::stage::props::StageView;
 use crate::state::frame_context::FrameContext;
-use crate::state::playback::go_to;
+use crate::state::playback::apply_or_notify;
 use crate::state::session::Session;
 use crate::widgets::text::marked_text::text_with_marks;
 
 /// A snapshot of the second stage's branch. The view's nodes are moved to `nodes`.
 #[derive(Clone, Default, PartialEq)]
-pub(crate) struct Other {
+pub(crate) struct OtherBranch {
     pub(crate) view: View,
     pub(crate) nodes: Vec<Rc<NodeView>>,
 }
@@ -36,7 +36,7 @@ pub(crate) fn split_view(
     stage: Html,
     (session, frame): (&Session, &FrameContext),
     view: &View,
-    other: Option<&Other>,
+    other: Option<&OtherBranch>,
 ) -> Html {
     let compared = view.comparison.as_ref();
     let name = |place: Option<usize>| {
@@ -63,7 +63,7 @@ pub(crate) fn split_view(
             { stage }
             if let Some(other) = other.filter(|_| is_beside) {
                 { heading(&theirs, &other.view, if real.is_some() { other.view.clock.now } else { view.clock.now }) }
-                <Onlooker frame={frame.clone()} name={theirs} other={other.clone()} />
+                <ReadOnlyStage frame={frame.clone()} name={theirs} other={other.clone()} />
             } else {
                 { invitation(session, view) }
             }
@@ -72,16 +72,22 @@ pub(crate) fn split_view(
 }
 
 /// The bar that says when the branches diverge, and by which steps.
-fn bar(session: &Session, (ours, theirs): (&str, &str), parting: Option<&Parting>) -> Html {
+fn bar(
+    session: &Session,
+    (ours, theirs): (&str, &str),
+    parting: Option<&BranchDivergence>,
+) -> Html {
     let words = match parting {
         None => "Looking for the first event that differs…".to_string(),
-        Some(Parting::Nowhere) => "As far as both were played, they are the same.".to_string(),
-        Some(Parting::At { .. }) => "They first differ at ".to_string(),
+        Some(BranchDivergence::Nowhere) => {
+            "As far as both were played, they are the same.".to_string()
+        }
+        Some(BranchDivergence::At { .. }) => "They first differ at ".to_string(),
     };
-    let at = parting.and_then(Parting::at);
+    let at = parting.and_then(BranchDivergence::at);
     let go = |at: Time| {
         let session = session.clone();
-        move |_: yew::MouseEvent| go_to(&session, Input::Seek(at))
+        move |_: yew::MouseEvent| apply_or_notify(&session, Input::Seek(at))
     };
     html! {
         <section class="split-view-bar" aria-label="Where they differ">
@@ -89,7 +95,7 @@ fn bar(session: &Session, (ours, theirs): (&str, &str), parting: Option<&Parting
             if let Some(at) = at {
                 <button type="button" class="button" title="To the first event that differs" onclick={go(at)}>{ "Go there" }</button>
             }
-            if let Some(Parting::At { ours: mine, theirs: other }) = parting {
+            if let Some(BranchDivergence::At { ours: mine, theirs: other }) = parting {
                 { steps((ours, mine.as_ref()), (theirs, other.as_ref())) }
             }
         </section>
@@ -99,10 +105,10 @@ fn bar(session: &Session, (ours, theirs): (&str, &str), parting: Option<&Parting
 /// The first differing step of each branch. Both may have the same text, as for a vote that only one of them writes to
 /// disk before sending it.
 fn steps(
-    (ours, mine): (&str, Option<&PartingStep>),
-    (theirs, other): (&str, Option<&PartingStep>),
+    (ours, mine): (&str, Option<&DivergentStep>),
+    (theirs, other): (&str, Option<&DivergentStep>),
 ) -> Html {
-    let text = |step: Option<&PartingStep>| match step {
+    let text = |step: Option<&DivergentStep>| match step {
         None => "This branch has ended.".to_string(),
         Some(step) => step.text.clone().unwrap_or("It has no effect here.".to_string()),
     };
@@ -146,7 +152,8 @@ fn invitation(session: &Session, view: &View) -> Html {
     let others: Vec<_> = others.filter(|(_, branch)| !branch.current && !branch.is_gone).collect();
     let button = |(place, branch): (usize, &BranchView)| {
         let session = session.clone();
-        let onclick = move |_: yew::MouseEvent| go_to(&session, Input::Compare(Some(place)));
+        let onclick =
+            move |_: yew::MouseEvent| apply_or_notify(&session, Input::Compare(Some(place)));
         let words = format!("Compare with {}", branch.name);
         html! { <button key={place} type="button" class="button" {onclick}>{ words }</button> }
     };
@@ -169,14 +176,14 @@ struct Props {
     frame: FrameContext,
     /// The branch's name.
     name: AttrValue,
-    other: Other,
+    other: OtherBranch,
 }
 
 /// The read-only second stage.
 #[component]
-fn Onlooker(props: &Props) -> Html {
+fn ReadOnlyStage(props: &Props) -> Html {
     let stage = use_node_ref();
-    let Other { view, nodes } = &props.other;
+    let OtherBranch { view, nodes } = &props.other;
     let view = StageView::new(view, nodes);
     let layout = area::use_layout(&stage, nodes, (0, 0));
     props.frame.change(|rendered| rendered.other = Some(Rc::clone(&layout)));
@@ -188,7 +195,7 @@ fn Onlooker(props: &Props) -> Html {
                 sides={view.sides.clone()} is_preview={false} down={view.down()} {lines} opened={None} />
             if layout.width > 0.0 {
                 if view.has_store() {
-                    <Centre layout={Rc::clone(&layout)} committed={view.committed.clone()} name="What is committed in the other branch" />
+                    <CommittedPanel layout={Rc::clone(&layout)} committed={view.committed.clone()} name="What is committed in the other branch" />
                 }
                 <Clients layout={Rc::clone(&layout)} are_others={view.network.has_other_clients()} />
             }

@@ -1,7 +1,7 @@
 //! Collects a class's homework answers from files that the user opens or drops.
 
 use gloo_file::Blob;
-use kvorum_course::{Collected, MOST_COLLECTED};
+use kvorum_course::{MAX_SUBMISSION_BYTES, Submissions};
 use wasm_bindgen_futures::spawn_local;
 use web_sys::{File, FileList};
 
@@ -15,12 +15,13 @@ pub(crate) fn files_of(list: &FileList) -> Vec<File> {
 /// Reads files, finds the answers in them, and passes these on to be graded.
 pub(crate) fn collect(session: Session, files: Vec<File>) {
     let length: f64 = files.iter().map(|file| file.size()).sum();
-    if length > MOST_COLLECTED as f64 {
-        return session
-            .tell(Notice::problem("These files are too large to be the answers of a class."));
+    if length > MAX_SUBMISSION_BYTES as f64 {
+        return session.show_notice(Notice::problem(
+            "These files are too large to be the answers of a class.",
+        ));
     }
     spawn_local(async move {
-        let mut collected = Collected::default();
+        let mut collected = Submissions::default();
         for file in files {
             let name = file.name();
             match gloo_file::futures::read_as_bytes(&Blob::from(web_sys::Blob::from(file))).await {
@@ -33,12 +34,12 @@ pub(crate) fn collect(session: Session, files: Vec<File>) {
 }
 
 /// Passes answers on to be graded, or says why there are none.
-pub(crate) fn grade(session: &Session, mut collected: Collected) {
+pub(crate) fn grade(session: &Session, mut collected: Submissions) {
     collected.complete();
     if !collected.answers.is_empty() {
         return session.take_answers(collected);
     }
     let passed_over = collected.skipped.first().map(|(file, why)| format!("{file}: {why}."));
     let why = passed_over.unwrap_or_else(|| "There is no answer in these files.".to_string());
-    session.tell(Notice::problem(why));
+    session.show_notice(Notice::problem(why));
 }

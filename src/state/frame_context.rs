@@ -9,10 +9,10 @@ use kvorum_render::geometry::span::Span;
 
 /// A shared handle to the data: renders write it, and the frame loop reads it.
 #[derive(Clone, Default)]
-pub(crate) struct FrameContext(Rc<RefCell<Rendered>>);
+pub(crate) struct FrameContext(Rc<RefCell<RenderOutput>>);
 
 #[derive(Clone, Default)]
-pub(crate) struct Rendered {
+pub(crate) struct RenderOutput {
     pub(crate) layout: Rc<Layout>,
     /// The layout of the second stage, if there is one.
     pub(crate) other: Option<Rc<Layout>>,
@@ -34,11 +34,11 @@ pub(crate) struct Mark {
 }
 
 impl FrameContext {
-    pub(crate) fn look(&self) -> Ref<'_, Rendered> {
+    pub(crate) fn look(&self) -> Ref<'_, RenderOutput> {
         self.0.borrow()
     }
 
-    pub(crate) fn change(&self, change: impl FnOnce(&mut Rendered)) {
+    pub(crate) fn change(&self, change: impl FnOnce(&mut RenderOutput)) {
         change(&mut self.0.borrow_mut());
     }
 

@@ -8,7 +8,7 @@
 
 /// The work that is due in a frame.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Due {
+pub(crate) enum FrameTask {
     /// Updates the event log and other append-only content.
     Feed,
     /// Renders the rest of the page.
@@ -20,7 +20,7 @@ pub(crate) enum Due {
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct FrameScheduler {
-    last: Due,
+    last: FrameTask,
     /// The revisions of the last feed and of the last rendering.
     fed: u64,
     rendered: u64,
@@ -33,7 +33,7 @@ pub(crate) struct FrameScheduler {
 impl Default for FrameScheduler {
     fn default() -> Self {
         Self {
-            last: Due::default(),
+            last: FrameTask::default(),
             fed: u64::MAX,
             rendered: u64::MAX,
             fed_at: 0.0,
@@ -51,7 +51,7 @@ impl FrameScheduler {
     pub(crate) const REFRESH_MS: f64 = 40.0;
 
     /// Picks the work for the frame at `now_ms`. `revision` is the playground's.
-    pub(crate) fn frame(&mut self, now_ms: f64, revision: u64, is_playing: bool) -> Due {
+    pub(crate) fn frame(&mut self, now_ms: f64, revision: u64, is_playing: bool) -> FrameTask {
         self.has_stopped |= std::mem::replace(&mut self.was_playing, is_playing) && !is_playing;
         let is_feed_due =
             self.fed != revision && (self.has_stopped || now_ms - self.fed_at >= Self::FEED_MS);
@@ -60,16 +60,16 @@ impl FrameScheduler {
         // When frames are slow, both are due in every frame, so they take turns.
         let is_turn_of_refresh =
             is_refresh_due && !self.has_stopped && self.rendered_at < self.fed_at;
-        self.last = if self.last != Due::History {
-            Due::History
+        self.last = if self.last != FrameTask::History {
+            FrameTask::History
         } else if is_feed_due && !is_turn_of_refresh {
             (self.fed, self.fed_at, self.has_stopped) = (revision, now_ms, false);
-            Due::Feed
+            FrameTask::Feed
         } else if is_refresh_due {
             (self.rendered, self.rendered_at) = (revision, now_ms);
-            Due::Refresh
+            FrameTask::Refresh
         } else {
-            Due::History
+            FrameTask::History
         };
         self.last
     }

@@ -6,7 +6,7 @@ use kvorum_course::{Challenge, CourseFile, Weakness};
 
 /// A request to the guide.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Ask {
+pub(crate) enum GuideRequest {
     Tour,
     /// Starts the course's lesson or challenge with this id.
     Begin(&'static str),

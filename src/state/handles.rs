@@ -21,14 +21,14 @@ pub(crate) struct Handles {
     pub(crate) pointer: Pointer,
     pub(crate) choices: ViewChoices,
     pub(crate) names: ClientNames,
-    pub(crate) operations: FoundOperations,
+    pub(crate) operations: OperationsCache,
     pub(crate) keys: Keys,
 }
 
 impl Handles {
     pub(crate) fn new(session: Session) -> Self {
         Self {
-            operations: FoundOperations::new(session.clone()),
+            operations: OperationsCache::new(session.clone()),
             session,
             frame: FrameContext::default(),
             pointer: Pointer::default(),
@@ -44,10 +44,10 @@ impl Handles {
 pub(crate) struct Keys(Rc<RefCell<Keymap>>);
 
 impl Keys {
-    const MEMORY: &str = "kvorum-keys";
+    const STORAGE_KEY: &str = "kvorum-keys";
 
     fn recall() -> Self {
-        let kept = page::kept(Self::MEMORY).unwrap_or_default();
+        let kept = page::local_get(Self::STORAGE_KEY).unwrap_or_default();
         Self(Rc::new(RefCell::new(Keymap::parse(&kept))))
     }
 
@@ -58,7 +58,7 @@ impl Keys {
     /// Changes the keymap, and saves it for the next visit if possible.
     pub(crate) fn change<T>(&self, change: impl FnOnce(&mut Keymap) -> T) -> T {
         let changed = change(&mut self.0.borrow_mut());
-        page::keep(Self::MEMORY, &self.look().to_string());
+        page::local_set(Self::STORAGE_KEY, &self.look().to_string());
         changed
     }
 }
@@ -71,15 +71,15 @@ impl PartialEq for Keys {
 
 /// Caches the clients' operations, so that the search for a linearization runs once per version and not in every frame.
 #[derive(Clone)]
-pub(crate) struct FoundOperations {
+pub(crate) struct OperationsCache {
     session: Session,
-    known: Rc<RefCell<Option<Found>>>,
+    known: Rc<RefCell<Option<VersionedOperations>>>,
 }
 
 /// The cached operations and their version.
-type Found = (Version, Rc<Operations>);
+type VersionedOperations = (Version, Rc<Operations>);
 
-impl FoundOperations {
+impl OperationsCache {
     fn new(session: Session) -> Self {
         Self { session, known: Rc::default() }
     }
@@ -98,7 +98,7 @@ impl FoundOperations {
     }
 }
 
-impl PartialEq for FoundOperations {
+impl PartialEq for OperationsCache {
     fn eq(&self, other: &Self) -> bool {
         Rc::ptr_eq(&self.known, &other.known)
     }

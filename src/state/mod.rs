@@ -1,14 +1,13 @@
 //! State that modules of the page share: the session, the marked item, keys, the frame scheduler, the mode of the page.
 
-pub(crate) mod ask;
+pub(crate) mod answer_files;
 pub(crate) mod client_names;
-pub(crate) mod collecting;
 pub(crate) mod frame_context;
 pub(crate) mod frame_scheduler;
+pub(crate) mod guide_request;
 pub(crate) mod handles;
 pub(crate) mod highlight;
 pub(crate) mod homework;
-pub(crate) mod kept;
 pub(crate) mod keys;
 pub(crate) mod notice;
 pub(crate) mod page;
@@ -16,4 +15,5 @@ pub(crate) mod playback;
 pub(crate) mod pump;
 pub(crate) mod screen;
 pub(crate) mod session;
+pub(crate) mod stored_value;
 pub(crate) mod view_choices;

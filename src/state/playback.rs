@@ -17,10 +17,10 @@ pub(crate) const SPEEDS: &[u64] = &[
 const UNBOUNDED: u64 = TimeScale::UNBOUNDED.get() as u64;
 
 /// Applies an input, and tells the user why if it is refused.
-pub(crate) fn go_to(session: &Session, input: Input) {
+pub(crate) fn apply_or_notify(session: &Session, input: Input) {
     match session.apply(input) {
         Ok(()) => session.forget_refusal(),
-        Err(problem) => session.tell(Notice::refusal(problem)),
+        Err(problem) => session.show_notice(Notice::refusal(problem)),
     }
 }
 

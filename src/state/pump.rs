@@ -16,7 +16,7 @@ pub(crate) struct Pacer {
 
 impl Pacer {
     /// A tick that comes later than this after the one before counts as one frame.
-    pub(crate) const LONGEST_GAP_MS: f64 = 250.0;
+    pub(crate) const MAX_GAP_MS: f64 = 250.0;
     /// One frame.
     pub(crate) const FRAME: RealTime = RealTime::from_micros(16_667);
 
@@ -30,7 +30,7 @@ impl Pacer {
         if passed <= 0.0 {
             return None;
         }
-        if passed > Self::LONGEST_GAP_MS {
+        if passed > Self::MAX_GAP_MS {
             return Some(Self::FRAME);
         }
         // Between 0 and 250,000, so the cast is safe.
@@ -72,8 +72,9 @@ impl Pump {
             while session.is_busy() && crate::browser::page::now() - began < most {
                 session.advance(passed);
             }
-            while session.go_on_preparing() && crate::browser::page::now() - began < Self::BUSY_MS {
-            }
+            while session.continue_preparing()
+                && crate::browser::page::now() - began < Self::BUSY_MS
+            {}
         };
         Self { _interval: Interval::new(Self::INTERVAL_MS, tick) }
     }
@@ -81,7 +82,7 @@ impl Pump {
 
 impl Session {
     fn advance(&self, real: RealTime) {
-        self.pass(real);
+        self.advance_clock(real);
         self.advance_activity(real);
     }
 }

@@ -50,7 +50,7 @@ impl Mode {
         [if with_lesson { Self::Lesson } else { Self::Watch }, Self::Play, Self::Study]
     }
 
-    const MEMORY: &str = "kvorum-mode";
+    const STORAGE_KEY: &str = "kvorum-mode";
 
     /// As in the address: `watch`, `play`, `study`.
     pub(crate) fn name(self) -> &'static str {
@@ -95,7 +95,7 @@ impl Mode {
 
     /// The last mode that was chosen in this browser.
     fn recall() -> Option<Self> {
-        page::kept(Self::MEMORY).as_deref().and_then(Self::named)
+        page::local_get(Self::STORAGE_KEY).as_deref().and_then(Self::named)
     }
 
     /// Whether the address or an earlier visit chose a mode.
@@ -105,7 +105,7 @@ impl Mode {
 
     /// Saves the mode in local storage, if possible.
     pub(crate) fn keep(self) {
-        page::keep(Self::MEMORY, self.name());
+        page::local_set(Self::STORAGE_KEY, self.name());
     }
 }
 

@@ -11,7 +11,7 @@ use crate::state::notice::Notice;
 use crate::state::session::Session;
 
 /// Describes how a value is stored.
-pub(crate) struct Kind<T> {
+pub(crate) struct StorageSpec<T> {
     /// The key in local storage.
     pub(crate) memory: &'static str,
     pub(crate) to_text: fn(&T) -> String,
@@ -23,44 +23,44 @@ pub(crate) struct Kind<T> {
 }
 
 /// A handle to a stored value; clones share it.
-pub(crate) struct Kept<T: 'static>(Rc<Shared<T>>);
+pub(crate) struct StoredValue<T: 'static>(Rc<Shared<T>>);
 
 struct Shared<T: 'static> {
-    kind: &'static Kind<T>,
+    kind: &'static StorageSpec<T>,
     session: Session,
     known: RefCell<T>,
     /// Whether the user has had a notice about the storage.
     is_told: Cell<bool>,
 }
 
-impl<T: 'static> Clone for Kept<T> {
+impl<T: 'static> Clone for StoredValue<T> {
     fn clone(&self) -> Self {
         Self(Rc::clone(&self.0))
     }
 }
 
-impl<T: 'static> PartialEq for Kept<T> {
+impl<T: 'static> PartialEq for StoredValue<T> {
     fn eq(&self, other: &Self) -> bool {
         Rc::ptr_eq(&self.0, &other.0)
     }
 }
 
-impl<T: Clone + Default + PartialEq> Kept<T> {
-    pub(crate) fn new(kind: &'static Kind<T>, session: Session) -> Self {
+impl<T: Clone + Default + PartialEq> StoredValue<T> {
+    pub(crate) fn new(kind: &'static StorageSpec<T>, session: Session) -> Self {
         let (known, is_told) = (RefCell::default(), Cell::new(false));
         Self(Rc::new(Shared { kind, session, known, is_told }))
     }
 
     /// Reads the value from the storage, since another tab may have changed it.
     pub(crate) fn get(&self) -> T {
-        let Kind { memory, to_text, parse, is_unreadable, .. } = self.0.kind;
-        if let Some(text) = page::kept(memory) {
+        let StorageSpec { memory, to_text, parse, is_unreadable, .. } = self.0.kind;
+        if let Some(text) = page::local_get(memory) {
             match parse(&text) {
                 Some(kept) => *self.0.known.borrow_mut() = kept,
                 None => {
                     // Back the text up: a newer version may have written it.
-                    page::keep(&format!("{memory}-unreadable"), &text);
-                    page::keep(memory, &to_text(&self.0.known.borrow()));
+                    page::local_set(&format!("{memory}-unreadable"), &text);
+                    page::local_set(memory, &to_text(&self.0.known.borrow()));
                     self.tell_once(is_unreadable);
                 }
             }
@@ -80,7 +80,7 @@ impl<T: Clone + Default + PartialEq> Kept<T> {
 
     /// Replaces and saves the value.
     pub(crate) fn set(&self, new: T) {
-        let is_kept = page::keep(self.0.kind.memory, &(self.0.kind.to_text)(&new));
+        let is_kept = page::local_set(self.0.kind.memory, &(self.0.kind.to_text)(&new));
         *self.0.known.borrow_mut() = new;
         if !is_kept {
             self.tell_once(self.0.kind.is_not_kept);
@@ -89,7 +89,7 @@ impl<T: Clone + Default + PartialEq> Kept<T> {
 
     fn tell_once(&self, words: &str) {
         if !self.0.is_told.replace(true) {
-            self.0.session.tell(Notice::problem(words));
+            self.0.session.show_notice(Notice::problem(words));
         }
     }
 }

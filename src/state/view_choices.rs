@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use kvorum_determinism::time::Duration;
 use kvorum_raft::NodeId;
-use kvorum_render::geometry::spacetime::SHOWN;
+use kvorum_render::geometry::spacetime::DEFAULT_SPAN;
 
 /// A handle to the choices; clones share it.
 #[derive(Clone, Default)]
@@ -18,18 +18,18 @@ pub(crate) struct Choices {
     /// How much time the view of the clients' operations shows; `None` for the whole run.
     pub(crate) operations: Option<Duration>,
     /// Which states the view of differences compares.
-    pub(crate) compared: Compared,
+    pub(crate) compared: ComparedNodes,
 }
 
 impl Default for Choices {
     fn default() -> Self {
-        Self { spacetime: SHOWN, operations: None, compared: Compared::default() }
+        Self { spacetime: DEFAULT_SPAN, operations: None, compared: ComparedNodes::default() }
     }
 }
 
 /// Which nodes are compared, and with what.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Compared {
+pub(crate) struct ComparedNodes {
     /// `None` for all.
     pub(crate) who: Option<NodeId>,
     /// `None` for the instant that is pinned.

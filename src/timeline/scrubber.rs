@@ -66,15 +66,15 @@ pub(crate) fn Scrubber(props: &Props) -> Html {
 
 /// Moves the slider's thumb, and skips writes that would change nothing.
 #[derive(Default)]
-pub(crate) struct Handle {
+pub(crate) struct ScrubberThumb {
     input: Option<HtmlInputElement>,
     words: Option<Node>,
-    shown: Option<Shown>,
+    shown: Option<ThumbKey>,
     told: Option<TextKey>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-struct Shown {
+struct ThumbKey {
     /// The playground's revision: the thumb moves only when something happens, or the browser would lay it out in every
     /// frame.
     revision: u64,
@@ -94,7 +94,7 @@ struct TextKey {
     parting: Option<Time>,
 }
 
-impl Handle {
+impl ScrubberThumb {
     /// Moves the thumb to the current instant, and updates the text alternative.
     pub(crate) fn follow(&mut self, document: &Document, playground: &dyn ViewSource, span: Span) {
         if self.input.as_ref().is_none_or(|input| !input.is_connected()) {
@@ -104,7 +104,7 @@ impl Handle {
             *self = Self { input, words, ..Self::default() };
         }
         let (now, end) = (playground.now(), playground.end());
-        let shown = Some(Shown { revision: playground.revision(), span });
+        let shown = Some(ThumbKey { revision: playground.revision(), span });
         if let Some(input) = self.input.as_ref().filter(|_| self.shown != shown) {
             if self.shown.is_none_or(|before| before.span.from != span.from) {
                 input.set_min(&span.from.as_micros().to_string());

@@ -13,18 +13,18 @@ use kvorum_render::geometry::signs::Color;
 use kvorum_render::geometry::span::Span;
 use web_sys::{CanvasRenderingContext2d, Document};
 
+use crate::canvas::cached_canvas::CachedCanvas;
 use crate::canvas::palette::Palette;
-use crate::canvas::picture::Picture;
-use crate::canvas::signs::{Look, draw_at, draw_crowd};
+use crate::canvas::signs::{SignStyle, draw_at, draw_crowd};
 
 /// Draws the strip.
 pub(crate) struct Strip {
-    picture: Picture<Drawn>,
+    picture: CachedCanvas<StripKey>,
 }
 
 impl Default for Strip {
     fn default() -> Self {
-        Self { picture: Picture::new("timeline-canvas") }
+        Self { picture: CachedCanvas::new("timeline-canvas") }
     }
 }
 
@@ -41,7 +41,7 @@ pub(crate) struct Instants {
 
 /// The values that the picture depends on. `now` and `end` are in half pixels.
 #[derive(PartialEq)]
-struct Drawn {
+struct StripKey {
     now: i64,
     end: i64,
     span: Span,
@@ -65,7 +65,7 @@ impl Strip {
     ) {
         let end = end.max(now);
         let scale = |size: (f64, f64)| size.0 / to_f64(span.width).max(1.0);
-        let wanted = |size| Drawn {
+        let wanted = |size| StripKey {
             // In half pixels; at most a few thousand, so the casts are safe.
             now: (to_f64(now.since(Time::ZERO)) * scale(size) * 2.0) as i64,
             end: (to_f64(end.since(Time::ZERO)) * scale(size) * 2.0) as i64,
@@ -78,7 +78,7 @@ impl Strip {
         let size = self.picture.size();
         let scale = scale(size);
         let _ = ctx.set_transform(ratio, 0.0, 0.0, ratio, 0.0, 0.0);
-        let sheet = Sheet { ctx, ratio, palette, scale, span, now, end, width: size.0 };
+        let sheet = StripPainter { ctx, ratio, palette, scale, span, now, end, width: size.0 };
         sheet.draw_axis();
         sheet.draw_terms(timeline);
         sheet.draw_marks(timeline);
@@ -96,7 +96,7 @@ fn to_f64(span: Duration) -> f64 {
     span.as_micros() as f64
 }
 
-struct Sheet<'a> {
+struct StripPainter<'a> {
     ctx: CanvasRenderingContext2d,
     /// Device pixels per CSS pixel.
     ratio: f64,
@@ -108,7 +108,7 @@ struct Sheet<'a> {
     width: f64,
 }
 
-impl Sheet<'_> {
+impl StripPainter<'_> {
     fn x(&self, at: Time) -> f64 {
         (to_f64(at.since(self.span.from)) * self.scale).min(self.width)
     }
@@ -165,7 +165,7 @@ impl Sheet<'_> {
         let first = timeline.marks().partition_point(|mark| mark.at < self.span.from);
         let beyond = timeline.marks().partition_point(|mark| mark.at <= self.span.to());
         let marks = || timeline.marks().range(first..beyond);
-        let (look, mut commits) = (Look::of_mark(self.palette), Vec::new());
+        let (look, mut commits) = (SignStyle::of_mark(self.palette), Vec::new());
         for mark in marks().filter(|mark| mark.kind == MarkKind::Commit) {
             // Commits come in dense runs, so one mark every four pixels is enough. The cast is safe for a pixel
             // position.

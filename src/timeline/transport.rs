@@ -10,7 +10,7 @@ use yew::TargetCast;
 use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::state::page::timeline::TimelineMessage;
-use crate::state::playback::{SPEEDS, go_to, set_speed};
+use crate::state::playback::{SPEEDS, apply_or_notify, set_speed};
 use crate::state::session::Session;
 use crate::timeline::scrubber::Scrubber;
 use crate::widgets::icons;
@@ -37,7 +37,7 @@ pub(crate) struct Props {
 pub(crate) fn Transport(props: &Props) -> Html {
     let send = |input: fn() -> Input| {
         let session = props.session.clone();
-        Callback::from(move |_: yew::MouseEvent| go_to(&session, input()))
+        Callback::from(move |_: yew::MouseEvent| apply_or_notify(&session, input()))
     };
     let on_speed = {
         let session = props.session.clone();
@@ -95,7 +95,7 @@ pub(crate) fn Transport(props: &Props) -> Html {
 fn landmarks(props: &Props) -> Html {
     let go = |make: fn(Landmark) -> Input| {
         let (session, landmark) = (props.session.clone(), props.landmark);
-        Callback::from(move |_: yew::MouseEvent| go_to(&session, make(landmark)))
+        Callback::from(move |_: yew::MouseEvent| apply_or_notify(&session, make(landmark)))
     };
     let onchange = props.on_timeline.reform(|event: yew::Event| {
         let select = event.target_dyn_into::<HtmlSelectElement>();

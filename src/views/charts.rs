@@ -13,7 +13,7 @@ use kvorum_render::format::clock::{clock_text, seconds};
 use kvorum_render::format::decimals::{decimal, percent};
 use kvorum_render::format::durations::span as took;
 use kvorum_render::geometry::plots::{BANDS, Plots, WIDTH, along};
-use kvorum_render::geometry::scale::{Decades, HEIGHT, most};
+use kvorum_render::geometry::scale::{Decades, HEIGHT, scale_max};
 use kvorum_render::geometry::signs;
 use kvorum_render::geometry::span::Span;
 use kvorum_sim::counts::counted;
@@ -25,13 +25,13 @@ use yew::{TargetCast, use_state, use_state_eq};
 use crate::browser::page;
 use crate::canvas::palette::{TERM_HUES, hue};
 use crate::state::highlight::{Highlight, Pointer};
-use crate::state::playback::go_to;
+use crate::state::playback::apply_or_notify;
 use crate::state::session::Session;
 use crate::widgets::icons;
 use crate::widgets::time_buttons::moment;
 
 /// The maximum number of intervals in the table.
-const ROWS: usize = 30;
+const MAX_ROWS: usize = 30;
 
 /// Marks are grouped into this many columns, and equal ones in a column are drawn once.
 const COLUMNS: u64 = 120;
@@ -47,7 +47,7 @@ pub(crate) struct Props {
 }
 
 #[component]
-pub(crate) fn Diagrams(props: &Props) -> Html {
+pub(crate) fn ChartsView(props: &Props) -> Html {
     let Props { session, span, .. } = props;
     let pointed = use_state_eq(|| None::<Time>);
     let is_table_open = use_state(|| false);
@@ -75,7 +75,7 @@ pub(crate) fn Diagrams(props: &Props) -> Html {
         let (session, span) = (session.clone(), *span);
         Callback::from(move |event: yew::MouseEvent| {
             if let Some(at) = time(span, &event) {
-                go_to(&session, Input::Seek(at));
+                apply_or_notify(&session, Input::Seek(at));
             }
         })
     };
@@ -113,7 +113,7 @@ pub(crate) fn Diagrams(props: &Props) -> Html {
 
 /// The time under the pointer.
 fn time(span: Span, event: &yew::MouseEvent) -> Option<Time> {
-    let ((width, _), (x, _)) = page::spot(event)?;
+    let ((width, _), (x, _)) = page::pointer_on_target(event)?;
     let part = x / width.max(1.0);
     let since = part.clamp(0.0, 1.0) * span.width.as_micros() as f64;
     Some(span.from + Duration::from_micros(since as u64))
@@ -149,7 +149,7 @@ fn throughput(plots: &Plots, interval: Option<&Interval>, has_commits: bool) -> 
         [("solid", "answered", now(&answers)), ("dashed", "committed entries", now(&commits))];
     let (answers, commits) =
         (plots.steps(answers), if has_commits { plots.steps(commits) } else { Vec::new() });
-    let most = most([&answers, &commits], 1_000);
+    let most = scale_max([&answers, &commits], 1_000);
     let area = plots.bars(&answers, most, HEIGHT);
     let y = |rate| HEIGHT - rate * HEIGHT / most;
     let lines = html! {
@@ -194,7 +194,7 @@ fn latency(plots: &Plots, interval: Option<&Interval>) -> Html {
 
 fn elections(plots: &Plots, interval: Option<&Interval>, at: Time) -> Html {
     let candidacies = plots.steps(|interval| Some(interval.candidacies));
-    let most = most([&candidacies, &[]], 1).max(2);
+    let most = scale_max([&candidacies, &[]], 1).max(2);
     let (line, leader) = match plots.charts.reign(at) {
         Some(reign) if reign.term == 0 => ("band", format!("{} leads", reign.node)),
         Some(reign) => ("band", format!("{} leads in term {}", reign.node, reign.term)),
@@ -373,7 +373,7 @@ fn table(session: &Session, charts: &Charts, (has_commits, has_elections): (bool
     html! {
         <table aria-label="The latest intervals">
             <thead><tr>{ for heads.map(|name| html! { <th key={name} scope="col">{ name }</th> }) }</tr></thead>
-            <tbody>{ for charts.intervals.iter().rev().filter(is_busy).take(ROWS).map(row) }</tbody>
+            <tbody>{ for charts.intervals.iter().rev().filter(is_busy).take(MAX_ROWS).map(row) }</tbody>
         </table>
     }
 }

@@ -16,7 +16,7 @@ use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::durations::span;
 use kvorum_render::geometry::axis::zoomed;
 use kvorum_render::geometry::operations::{
-    BOTTOM, Chart, LEFT, ROW, THICK, TITLE, TOP, height, known_span, room_beside, shortened,
+    BAR_HEIGHT, BOTTOM, Chart, LEFT, ROW, TITLE, TOP, height, known_span, room_beside, shortened,
 };
 use kvorum_render::geometry::signs;
 use kvorum_render::geometry::signs::Color;
@@ -27,18 +27,18 @@ use yew::use_state_eq;
 
 use crate::browser::page;
 use crate::canvas::axis::Pen;
+use crate::canvas::cached_canvas::CachedCanvas;
 use crate::canvas::palette::Palette;
-use crate::canvas::picture::Picture;
 use crate::state::client_names::ClientNames;
 use crate::state::handles::Handles;
 use crate::state::highlight::Highlight;
-use crate::state::playback::go_to;
+use crate::state::playback::apply_or_notify;
 use crate::state::session::Session;
 use crate::widgets::text::marked_text::text_with_marks;
 use crate::widgets::time_buttons::{moment, zoom_buttons};
 
 /// How many operations the table has.
-const ROWS: usize = 40;
+const MAX_ROWS: usize = 40;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -67,7 +67,7 @@ pub(crate) fn Clients(props: &Props) -> Html {
         let handles = handles.clone();
         Callback::from(move |event: yew::MouseEvent| {
             if let Some((bar, at)) = under(&handles, &event) {
-                go_to(&handles.session, Input::Seek(bar.map_or(at, |bar| bar.began)));
+                apply_or_notify(&handles.session, Input::Seek(bar.map_or(at, |bar| bar.began)));
             }
         })
     };
@@ -154,7 +154,7 @@ fn contradiction(handles: &Handles, history: &KeyHistory, bars: &[usize]) -> Htm
         let bar = &history.bars[*place];
         html! {
             <li key={bar.id.to_string()} data-request={bar.id.to_string()}>
-                { moment(&handles.session, bar.began) }{ " " }{ text_with_marks(&told(&handles.names, bar), &[]) }
+                { moment(&handles.session, bar.began) }{ " " }{ text_with_marks(&describe_operation(&handles.names, bar), &[]) }
             </li>
         }
     };
@@ -172,7 +172,7 @@ fn contradiction(handles: &Handles, history: &KeyHistory, bars: &[usize]) -> Htm
 }
 
 /// One operation in a sentence.
-fn told(names: &ClientNames, bar: &Bar) -> String {
+fn describe_operation(names: &ClientNames, bar: &Bar) -> String {
     let Bar { client, operation, began, ended, answer, .. } = bar;
     let client = names.of(*client);
     match (ended, answer) {
@@ -197,7 +197,7 @@ fn words(handles: &Handles, operations: &Operations, pointed: Option<u64>) -> St
     format!(
         "At {}, {} {}",
         clock_text(bar.began),
-        told(&handles.names, bar),
+        describe_operation(&handles.names, bar),
         place_words(history, place)
     )
 }
@@ -260,7 +260,7 @@ fn table(handles: &Handles, operations: &Operations) -> Html {
     html! {
         <table aria-label="The latest operations">
             <thead><tr>{ for names.map(|name| html! { <th key={name} scope="col">{ name }</th> }) }</tr></thead>
-            <tbody>{ for all.iter().rev().take(ROWS).map(row) }</tbody>
+            <tbody>{ for all.iter().rev().take(MAX_ROWS).map(row) }</tbody>
         </table>
     }
 }
@@ -272,7 +272,7 @@ fn chart(handles: &Handles, operations: &Operations, size: (f64, f64)) -> Chart 
 
 /// The bar under the pointer, if there is one, and the instant.
 fn under(handles: &Handles, event: &yew::MouseEvent) -> Option<(Option<Bar>, Time)> {
-    let (size, (x, y)) = page::spot(event)?;
+    let (size, (x, y)) = page::pointer_on_target(event)?;
     let operations = handles.operations.get();
     let chart = chart(handles, &operations, size);
     let is_there = |top: f64, bar: &Bar| {
@@ -286,28 +286,28 @@ fn under(handles: &Handles, event: &yew::MouseEvent) -> Option<(Option<Bar>, Tim
 }
 
 /// Draws the bars while this view is shown.
-pub(crate) struct Ruler {
-    picture: Picture<Drawn>,
+pub(crate) struct OperationsRenderer {
+    picture: CachedCanvas<OperationsKey>,
 }
 
 /// The data that the picture depends on. It is drawn again when they change.
 #[derive(PartialEq)]
-struct Drawn {
+struct OperationsKey {
     version: Version,
     now: Time,
     span: Duration,
     pointed: Option<Highlight>,
 }
 
-impl Default for Ruler {
+impl Default for OperationsRenderer {
     fn default() -> Self {
-        Self { picture: Picture::new("clients-canvas") }
+        Self { picture: CachedCanvas::new("clients-canvas") }
     }
 }
 
-impl Ruler {
+impl OperationsRenderer {
     pub(crate) fn draw(&mut self, document: &Document, palette: &Rc<Palette>, handles: &Handles) {
-        let wanted = |_| Drawn {
+        let wanted = |_| OperationsKey {
             version: handles.session.shown().operations_version(),
             now: handles.session.now(),
             span: shown_span(handles, &handles.operations.get()),
@@ -319,7 +319,7 @@ impl Ruler {
         let heights = (TOP - 12.0, chart.height - BOTTOM + 4.0);
         let pen = Pen { ctx, ratio, palette, axis: chart.axis, heights };
         let pointed = handles.pointer.highlight();
-        let drawing = Drawing { pen, chart: &chart, names: &handles.names, pointed };
+        let drawing = OperationsPainter { pen, chart: &chart, names: &handles.names, pointed };
         drawing.pen.begin();
         drawing.pen.marks();
         drawing.pen.instants(pointed.and_then(Highlight::instant));
@@ -329,14 +329,14 @@ impl Ruler {
     }
 }
 
-struct Drawing<'a> {
+struct OperationsPainter<'a> {
     pen: Pen<'a>,
     chart: &'a Chart,
     names: &'a ClientNames,
     pointed: Option<Highlight>,
 }
 
-impl Drawing<'_> {
+impl OperationsPainter<'_> {
     fn key(&self, top: f64, history: &KeyHistory) {
         let (ctx, palette) = (&self.pen.ctx, self.pen.palette);
         let (contrary, order) = match &history.status {
@@ -366,12 +366,12 @@ impl Drawing<'_> {
     fn bar(&self, top: f64, bar: &Bar, is_contrary: bool) {
         let (ctx, palette) = (&self.pen.ctx, self.pen.palette);
         let (left, right, middle) = self.chart.bar(top, bar);
-        let (width, upper) = (right - left, middle - THICK / 2.0);
+        let (width, upper) = (right - left, middle - BAR_HEIGHT / 2.0);
         let color =
             if is_contrary { palette.get(Color::Fault) } else { palette.get(Color::Client) };
         ctx.begin_path();
         // If the browser refuses the rectangle, the bar is just not drawn.
-        let _ = ctx.round_rect_with_f64(left, upper, width, THICK, 5.0);
+        let _ = ctx.round_rect_with_f64(left, upper, width, BAR_HEIGHT, 5.0);
         ctx.set_fill_style_str(if bar.is_write { color } else { palette.get(Color::Surface) });
         ctx.set_global_alpha(if bar.ended.is_none() { 0.6 } else { 1.0 });
         ctx.fill();

@@ -4,7 +4,7 @@
 //! stage.
 
 use kvorum_playground::view::{NodeDifference, PinView};
-use kvorum_playground::{Input, With};
+use kvorum_playground::{DiffBase, Input};
 use kvorum_raft::NodeId;
 use kvorum_render::format::clock::clock_text;
 use kvorum_sim::counts::counted;
@@ -12,9 +12,9 @@ use web_sys::HtmlSelectElement;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{TargetCast, use_force_update};
 
-use crate::state::playback::go_to;
+use crate::state::playback::apply_or_notify;
 use crate::state::session::Session;
-use crate::state::view_choices::{Compared, ViewChoices};
+use crate::state::view_choices::{ComparedNodes, ViewChoices};
 use crate::widgets::difference_table::difference;
 
 #[derive(Properties, PartialEq)]
@@ -31,7 +31,7 @@ pub(crate) fn Differences(props: &Props) -> Html {
     let Props { session, choices, nodes, .. } = props;
     let update = use_force_update();
     let on_choice = Callback::from(move |()| update.force_update());
-    let Compared { who, with } = choices.get().compared;
+    let ComparedNodes { who, with } = choices.get().compared;
     let known = |id: &NodeId| nodes.contains(id);
     let (who, with) = (who.filter(known), with.filter(known));
     let pin = session.look().pin();
@@ -56,7 +56,7 @@ fn chooser(
     nodes: &[NodeId],
     (name, first, chosen): (&'static str, &'static str, Option<NodeId>),
     on_choice: &Callback<()>,
-    set: fn(&mut Compared, Option<NodeId>),
+    set: fn(&mut ComparedNodes, Option<NodeId>),
 ) -> Html {
     let onchange = {
         let (choices, on_choice) = (choices.clone(), on_choice.clone());
@@ -84,7 +84,7 @@ fn chooser(
 fn pinning(session: &Session, pin: Option<&PinView>) -> Html {
     let send = |input: Input| {
         let session = session.clone();
-        Callback::from(move |_: yew::MouseEvent| go_to(&session, input.clone()))
+        Callback::from(move |_: yew::MouseEvent| apply_or_notify(&session, input.clone()))
     };
     let is_shown = pin.is_some_and(|pin| pin.is_shown);
     html! {
@@ -107,20 +107,20 @@ fn result(
 ) -> Html {
     let now = clock_text(session.now());
     let (with, other) = match (with, pin) {
-        (Some(node), _) => (With::Node(node), node.to_string()),
-        (None, Some(pin)) => (With::Pin, format!("pinned, {}", clock_text(pin.at))),
+        (Some(node), _) => (DiffBase::Node(node), node.to_string()),
+        (None, Some(pin)) => (DiffBase::Pin, format!("pinned, {}", clock_text(pin.at))),
         (None, None) => {
             return html! { <p class="differences-words">{ "No instant is pinned. Pin this one and go to another to see what differs, or compare two nodes." }</p> };
         }
     };
     let nodes = session.look().differences(who, with);
     let whose = who.map_or("any node".to_string(), |who| who.to_string());
-    let words = match (nodes.len(), pin.filter(|_| with == With::Pin)) {
+    let words = match (nodes.len(), pin.filter(|_| with == DiffBase::Pin)) {
         (0, Some(pin)) if pin.is_shown => {
             format!("Nothing differs: {now} is the pinned instant. Go to another instant.")
         }
         (0, Some(_)) => format!("Nothing differs in {whose} ({other}; shown, {now})."),
-        (0, None) if who.is_some_and(|who| with == With::Node(who)) => {
+        (0, None) if who.is_some_and(|who| with == DiffBase::Node(who)) => {
             format!("Nothing differs: {whose} is compared with itself.")
         }
         (0, None) => format!("Nothing differs between {whose} and {other} at {now}."),
@@ -131,8 +131,8 @@ fn result(
     };
     let table = |node: &NodeDifference| {
         let shown = match with {
-            With::Pin => format!("shown, {now}"),
-            With::Node(_) => node.id.to_string(),
+            DiffBase::Pin => format!("shown, {now}"),
+            DiffBase::Node(_) => node.id.to_string(),
         };
         difference(node, &other, &shown)
     };

@@ -34,13 +34,13 @@ pub(crate) struct Props {
 }
 
 /// The height of a row in pixels; must match the CSS.
-const ROW: f64 = 52.0;
+const ROW_HEIGHT: f64 = 52.0;
 
 /// The number of rows rendered above and below the visible ones, so that the arrow keys can move into them.
-const BESIDE: usize = 3;
+const OVERSCAN_ROWS: usize = 3;
 
 /// Up to this many rows, all are rendered.
-const FEW: usize = 12;
+const MAX_ROWS_ALL_RENDERED: usize = 12;
 
 #[component]
 pub(crate) fn Matrix(props: &Props) -> Html {
@@ -54,7 +54,7 @@ pub(crate) fn Matrix(props: &Props) -> Html {
             if let Some(scroller) = event.target_dyn_into::<Element>() {
                 // The position is counted in whole rows, so that the view is rendered only when another row comes into
                 // sight.
-                top.set((f64::from(scroller.scroll_top()).max(0.0) / ROW) as usize);
+                top.set((f64::from(scroller.scroll_top()).max(0.0) / ROW_HEIGHT) as usize);
             }
         })
     };
@@ -73,7 +73,7 @@ pub(crate) fn Matrix(props: &Props) -> Html {
     };
     let words = (*pointed).and_then(|pointed| pointed_words(&props.nodes, pointed));
     let height = f64::from(size.1).max(0.0);
-    let seen = seen(props.nodes.len(), *top, (height / ROW) as usize + 1);
+    let seen = seen(props.nodes.len(), *top, (height / ROW_HEIGHT) as usize + 1);
     let row_of = |id| props.nodes.iter().position(|node| node.id == id);
     let pointed_row = pointed.and_then(|(node, _)| row_of(node));
     // Also render the neighbors, so that the next arrow key finds its row before the scroll event arrives.
@@ -128,7 +128,7 @@ fn rows(nodes: &[Rc<NodeView>], shown: &[bool], indexes: &RangeInclusive<u64>) -
             html! { <Row key={node.id.0} node={Rc::clone(node)} {follower} {first} {beyond} number={place + 2} /> }
         }
         Part::Gap(before, rows) => {
-            let height = format!("height:{}px", ROW * rows as f64);
+            let height = format!("height:{}px", ROW_HEIGHT * rows as f64);
             html! { <tr key={format!("gap-{before}")} class="matrix-gap" aria-hidden="true"><td style={height} /></tr> }
         }
     };
@@ -152,10 +152,10 @@ fn pointer(sign: Sign) -> Html {
 
 /// The range of rows that are visible or nearly so.
 fn seen(all: usize, top: usize, fit: usize) -> Range<usize> {
-    if all <= FEW {
+    if all <= MAX_ROWS_ALL_RENDERED {
         return 0..all;
     }
-    top.saturating_sub(BESIDE)..(top + fit + BESIDE).min(all)
+    top.saturating_sub(OVERSCAN_ROWS)..(top + fit + OVERSCAN_ROWS).min(all)
 }
 
 /// A part of the table: the row with this index, or a gap with its first row and its number of rows.

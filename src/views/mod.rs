@@ -3,6 +3,6 @@
 pub(crate) mod charts;
 pub(crate) mod clients;
 pub(crate) mod difference;
-pub(crate) mod frame;
 pub(crate) mod matrix;
 pub(crate) mod spacetime;
+pub(crate) mod switcher;

@@ -24,20 +24,20 @@ use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::browser::page;
 use crate::canvas::axis::Pen;
+use crate::canvas::cached_canvas::CachedCanvas;
 use crate::canvas::palette::Palette;
-use crate::canvas::picture::Picture;
 use crate::state::handles::Handles;
 use crate::state::highlight::Highlight;
-use crate::state::playback::go_to;
+use crate::state::playback::apply_or_notify;
 use crate::state::session::Session;
 use crate::state::view_choices::ViewChoices;
 use crate::widgets::time_buttons::{moment, zoom_buttons};
 
 /// How many messages the table has.
-const ROWS: usize = 30;
+const MAX_ROWS: usize = 30;
 
 /// The maximum distance at which the pointer selects a message, in pixels.
-const NEAR: f64 = 8.0;
+const HIT_DISTANCE: f64 = 8.0;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -47,7 +47,7 @@ pub(crate) struct Props {
 }
 
 #[component]
-pub(crate) fn Diagram(props: &Props) -> Html {
+pub(crate) fn SpacetimeView(props: &Props) -> Html {
     let handles = &props.handles;
     let session = &handles.session;
     let diagram = session.shown().spacetime();
@@ -61,7 +61,7 @@ pub(crate) fn Diagram(props: &Props) -> Html {
         let handles = handles.clone();
         Callback::from(move |event: yew::MouseEvent| {
             if let Some(at) = chart(&handles, &event).map(|(chart, _, (x, _))| chart.axis.time(x)) {
-                go_to(&handles.session, Input::Seek(at));
+                apply_or_notify(&handles.session, Input::Seek(at));
             }
         })
     };
@@ -120,7 +120,7 @@ fn table(session: &Session, diagram: &Spacetime) -> Html {
     html! {
         <table aria-label="The latest messages">
             <thead><tr>{ for ["Sent", "From", "To", "Message", "Outcome"].map(|name| html! { <th key={name} scope="col">{ name }</th> }) }</tr></thead>
-            <tbody>{ for diagram.traces.iter().rev().take(ROWS).map(row) }</tbody>
+            <tbody>{ for diagram.traces.iter().rev().take(MAX_ROWS).map(row) }</tbody>
         </table>
     }
 }
@@ -143,7 +143,7 @@ fn fate_words(trace: &MessageTrace) -> String {
 
 /// The layout and the data of the diagram, and the pointer's position on it.
 fn chart(handles: &Handles, event: &yew::MouseEvent) -> Option<(Chart, Spacetime, Point)> {
-    let (size, at) = page::spot(event)?;
+    let (size, at) = page::pointer_on_target(event)?;
     let diagram = handles.session.shown().spacetime();
     let chart = Chart::new(&diagram, handles.choices.get().spacetime, size);
     Some((chart, diagram, at))
@@ -154,14 +154,14 @@ fn pointed(handles: &Handles, event: &yew::MouseEvent) -> Option<Highlight> {
     let (chart, diagram, (x, y)) = chart(handles, event)?;
     let near = diagram.traces.iter().filter_map(|trace| {
         let distance = distance(chart.line(trace)?, x, y);
-        (distance < NEAR).then_some((distance, trace.id))
+        (distance < HIT_DISTANCE).then_some((distance, trace.id))
     });
     let nearest = near.min_by(|one, other| one.0.total_cmp(&other.0));
     let message = nearest.map(|(_, id)| Highlight::Message(id));
     let name = || {
         let mut lanes = chart.lanes.iter().flatten();
         let is_near = |node: &&NodeId| {
-            chart.y(MessageEnd::Node(**node)).is_some_and(|lane| (lane - y).abs() < NEAR)
+            chart.y(MessageEnd::Node(**node)).is_some_and(|lane| (lane - y).abs() < HIT_DISTANCE)
         };
         lanes.find(is_near).map(|node| Highlight::Node(*node))
     };
@@ -179,12 +179,12 @@ fn distance([x1, y1, x2, y2]: [f64; 4], x: f64, y: f64) -> f64 {
 
 /// Draws the diagram while this view is shown.
 pub(crate) struct SpaceTimeRenderer {
-    picture: Picture<Drawn>,
+    picture: CachedCanvas<SpacetimeKey>,
 }
 
 /// The data that the picture depends on. It is drawn again when they change.
 #[derive(PartialEq)]
-struct Drawn {
+struct SpacetimeKey {
     revision: u64,
     now: Time,
     width: Duration,
@@ -193,14 +193,14 @@ struct Drawn {
 
 impl Default for SpaceTimeRenderer {
     fn default() -> Self {
-        Self { picture: Picture::new("spacetime-canvas") }
+        Self { picture: CachedCanvas::new("spacetime-canvas") }
     }
 }
 
 impl SpaceTimeRenderer {
     pub(crate) fn draw(&mut self, document: &Document, palette: &Rc<Palette>, handles: &Handles) {
         let session = &handles.session;
-        let wanted = |_| Drawn {
+        let wanted = |_| SpacetimeKey {
             revision: session.revision(),
             now: session.now(),
             width: handles.choices.get().spacetime,
@@ -212,7 +212,7 @@ impl SpaceTimeRenderer {
         let (pointed, axis) = (handles.pointer.highlight(), chart.axis);
         let heights = (TOP - 12.0, chart.height - BOTTOM + 6.0);
         let pen = Pen { ctx, ratio, palette, axis, heights };
-        let weaver = Weaver { pen, chart: &chart, pointed };
+        let weaver = SpacetimePainter { pen, chart: &chart, pointed };
         weaver.pen.begin();
         weaver.pen.marks();
         weaver.lines(&diagram);
@@ -225,13 +225,13 @@ impl SpaceTimeRenderer {
     }
 }
 
-struct Weaver<'a> {
+struct SpacetimePainter<'a> {
     pen: Pen<'a>,
     chart: &'a Chart,
     pointed: Option<Highlight>,
 }
 
-impl Weaver<'_> {
+impl SpacetimePainter<'_> {
     fn lines(&self, diagram: &Spacetime) {
         for lane in &self.chart.lanes {
             let Some(node) = lane else {

@@ -9,15 +9,15 @@ use crate::browser::page;
 use crate::state::handles::Handles;
 use crate::state::highlight::Highlight;
 use crate::state::page::middle::ViewMode;
-use crate::state::session::observed::Observed;
+use crate::state::session::observed::ObservedCluster;
 
-/// The views that have their own button, each with its name and description. `OTHERS` are in a drop-down list.
-const NAMED: [(ViewMode, &str, &str); 3] = [
+/// The views that have their own button, each with its name and description. `MORE_VIEWS` are in a drop-down list.
+const MAIN_VIEWS: [(ViewMode, &str, &str); 3] = [
     (ViewMode::Stage, "Stage", "The cluster (v)"),
     (ViewMode::Matrix, "Logs", "All logs, index by index (w)"),
     (ViewMode::Spacetime, "Space-time", "All recent messages (d)"),
 ];
-const OTHERS: [(ViewMode, &str, &str); 5] = [
+const MORE_VIEWS: [(ViewMode, &str, &str); 5] = [
     (ViewMode::SplitView, "Two branches", "side by side, at the same instant (y)"),
     (ViewMode::Clients, "Clients", "their operations, and an order that explains the answers (o)"),
     (ViewMode::Charts, "Charts", "throughput, latency and elections over time (Shift+c)"),
@@ -29,21 +29,21 @@ const OTHERS: [(ViewMode, &str, &str); 5] = [
     (ViewMode::Rules, "Rules", "switch one off, and find a counterexample (x)"),
 ];
 
-/// Replaces `OTHERS` for an observed cluster.
-const OBSERVED: [(ViewMode, &str, &str); 3] = [
+/// Replaces `MORE_VIEWS` for an observed cluster.
+const MORE_OBSERVED_VIEWS: [(ViewMode, &str, &str); 3] = [
     (
         ViewMode::SplitView,
         "Side by side",
         "with a simulated cluster that gets the same commands (y)",
     ),
-    OTHERS[1],
-    OTHERS[2],
+    MORE_VIEWS[1],
+    MORE_VIEWS[2],
 ];
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     /// The observed cluster, if there is one.
-    pub(crate) observed: Option<Observed>,
+    pub(crate) observed: Option<ObservedCluster>,
     pub(crate) view_mode: ViewMode,
     pub(crate) on_view_mode: Callback<ViewMode>,
 }
@@ -62,14 +62,15 @@ pub(crate) fn ViewModes(props: &Props) -> Html {
     };
     html! {
         <nav class="view-modes" aria-label="Views">
-            <fieldset><legend class="hidden">{ "View" }</legend>{ for NAMED.iter().map(radio) }{ others(props) }</fieldset>
+            <fieldset><legend class="hidden">{ "View" }</legend>{ for MAIN_VIEWS.iter().map(radio) }{ others(props) }</fieldset>
         </nav>
     }
 }
 
 /// The drop-down list of the other views. When closed, it names the current view through a hidden first option.
 fn others(props: &Props) -> Html {
-    let others: &'static [_] = if props.observed.is_some() { &OBSERVED } else { &OTHERS };
+    let others: &'static [_] =
+        if props.observed.is_some() { &MORE_OBSERVED_VIEWS } else { &MORE_VIEWS };
     let shown = others.iter().find(|(of, ..)| *of == props.view_mode);
     let on_view_mode = props.on_view_mode.clone();
     let onchange = Callback::from(move |event: Event| {
@@ -125,7 +126,7 @@ pub(crate) fn view(view_mode: ViewMode, handles: &Handles, body: Html) -> Html {
         let pointer = pointer.clone();
         Callback::from(move |_: yew::MouseEvent| pointer.point(None))
     };
-    let mut all = NAMED.iter().chain(&OTHERS);
+    let mut all = MAIN_VIEWS.iter().chain(&MORE_VIEWS);
     let name = all.find(|(of, ..)| *of == view_mode).map_or("", |(_, name, _)| *name);
     html! {
         <main class="stage view" aria-label={name} tabindex="-1" onmouseover={on_point.reform(Event::from)}

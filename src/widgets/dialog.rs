@@ -32,5 +32,5 @@ pub(crate) fn use_dialog(is_open: bool) -> NodeRef {
 /// Closes the dialog. The browser returns the focus to the element that had it before.
 fn close(dialog: &HtmlDialogElement) {
     dialog.close();
-    page::was_moved();
+    page::note_focus_moved();
 }

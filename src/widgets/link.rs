@@ -13,10 +13,10 @@ use crate::browser::page;
 use crate::widgets::dialog::use_dialog;
 
 /// Too many applications truncate longer links.
-pub(crate) const LONGEST_LINK: usize = 16_000;
+pub(crate) const MAX_LINK_BYTES: usize = 16_000;
 
 /// The longest text that fits into a QR code, in bytes.
-const LONGEST_CODE: usize = 2_953;
+const MAX_QR_BYTES: usize = 2_953;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -38,7 +38,7 @@ pub(crate) fn Link(props: &Props) -> Html {
         let said = said.setter();
         use_effect_with(props.link.clone(), move |_| said.set(String::new()));
     }
-    let is_short = props.link.len() <= LONGEST_LINK;
+    let is_short = props.link.len() <= MAX_LINK_BYTES;
     let onclick = {
         let (field, link, said) = (field.clone(), props.link.clone(), said.setter());
         Callback::from(move |_| copy("link", link.clone(), field.clone(), said.clone()))
@@ -68,13 +68,13 @@ pub(crate) fn Link(props: &Props) -> Html {
                 if is_short {
                     <button type="button" class="button primary" {onclick}>{ "Copy link" }</button>
                 }
-                if props.link.len() <= LONGEST_CODE {
+                if props.link.len() <= MAX_QR_BYTES {
                     <button type="button" class="button" onclick={toggle.reform(|_| ())}>{ "Show QR code" }</button>
                 }
                 <button type="button" class="button" onclick={save}>{ "Save as file" }</button>
             </div>
             <p role="status" class="share-said">{ (*said).clone() }</p>
-            if *shows_code { <Code link={props.link.clone()} on_close={toggle.clone()} /> }
+            if *shows_code { <QrDialog link={props.link.clone()} on_close={toggle.clone()} /> }
         </div>
     }
 }
@@ -124,17 +124,17 @@ fn copy_selected(field: &NodeRef) -> bool {
 }
 
 /// A shorter link is printed below its QR code, so that people can type it.
-const LONGEST_READ: usize = 60;
+const MAX_TYPED_LINK_BYTES: usize = 60;
 
 #[derive(Properties, PartialEq)]
-pub(crate) struct CodeProps {
+pub(crate) struct QrDialogProps {
     pub(crate) link: String,
     pub(crate) on_close: Callback<()>,
 }
 
 /// The link as a QR code over the whole screen.
 #[component]
-pub(crate) fn Code(props: &CodeProps) -> Html {
+pub(crate) fn QrDialog(props: &QrDialogProps) -> Html {
     let dialog = use_dialog(true);
     let onclick = props.on_close.reform(|_| ());
     let code = QrCode::encode_text(&props.link, QrCodeEcc::Low).ok();
@@ -143,7 +143,7 @@ pub(crate) fn Code(props: &CodeProps) -> Html {
             <button type="button" class="button" {onclick}>{ "Close" }</button>
             if let Some(code) = code {
                 { squares(&code) }
-                if props.link.len() < LONGEST_READ {
+                if props.link.len() < MAX_TYPED_LINK_BYTES {
                     <p class="code-address">{ props.link.clone() }</p>
                 }
             } else {

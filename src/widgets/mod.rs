@@ -1,7 +1,6 @@
 //! Widgets that several parts of the page use: the guide's bar, sliders, icons, popups, dialogs and marked-up
 //! sentences.
 
-pub(crate) mod awaited;
 pub(crate) mod bar;
 pub(crate) mod dialog;
 pub(crate) mod difference_table;
@@ -10,6 +9,7 @@ pub(crate) mod icons;
 pub(crate) mod link;
 pub(crate) mod note;
 pub(crate) mod permit;
+pub(crate) mod placeholder;
 pub(crate) mod popup;
 pub(crate) mod question;
 pub(crate) mod request_trace;

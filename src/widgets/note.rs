@@ -5,7 +5,7 @@ use kvorum_playground::Input;
 use yew::prelude::{Callback, Html, html};
 
 use crate::state::page::middle::Note;
-use crate::state::playback::go_to;
+use crate::state::playback::apply_or_notify;
 use crate::state::session::Session;
 use crate::widgets::text::marked_text::text_with_marks;
 
@@ -13,7 +13,7 @@ pub(crate) fn note(session: &Session, note: &Note) -> Html {
     let compare = note.compare.map(|branch| {
         let session = session.clone();
         let onclick = Callback::from(move |_: web_sys::MouseEvent| {
-            go_to(&session, Input::Compare(Some(branch)));
+            apply_or_notify(&session, Input::Compare(Some(branch)));
         });
         html! { <button type="button" class="button" {onclick}>{ "Compare" }</button> }
     });

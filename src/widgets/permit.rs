@@ -9,7 +9,7 @@ use kvorum_sim::cluster::Action;
 use yew::prelude::{Html, Properties, component, html, use_context};
 
 /// The permission of the shown run; `None` if everything is allowed.
-pub(crate) type Permitted = Option<Permission>;
+pub(crate) type PermissionContext = Option<Permission>;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -20,7 +20,7 @@ pub(crate) struct Props {
 
 #[component]
 pub(crate) fn Permit(props: &Props) -> Html {
-    let permission = use_context::<Permitted>().flatten();
+    let permission = use_context::<PermissionContext>().flatten();
     let refuses = |permission: &Permission| {
         props.action.as_ref().is_some_and(|action| !permission.allows(action))
     };

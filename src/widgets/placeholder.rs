@@ -1,17 +1,17 @@
-//! Placeholders for the parts of the page that are in the deferred module ([`later`]).
+//! Placeholders for the parts of the page that are in the deferred module ([`deferred`]).
 
 use yew::prelude::{Callback, Html, Properties, component, html};
 
-use crate::browser::later;
-use crate::browser::later::Arrival;
+use crate::browser::deferred;
+use crate::browser::deferred::LoadState;
 use crate::widgets::dialog::use_dialog;
 
 /// Says that a part is loading, or that it failed to load, with a button to retry.
-pub(crate) fn awaited() -> Html {
-    if later::arrival() != Arrival::Failed {
+pub(crate) fn placeholder() -> Html {
+    if deferred::load_state() != LoadState::Failed {
         return html! { <p class="awaited" role="status">{ "One moment: this part of the page is loading." }</p> };
     }
-    let onclick = |_: web_sys::MouseEvent| later::ask_again();
+    let onclick = |_: web_sys::MouseEvent| deferred::load_or_retry();
     html! {
         <div class="awaited" role="alert">
             <p>{ "This part of the page could not be loaded. The cluster keeps running." }</p>
@@ -23,17 +23,17 @@ pub(crate) fn awaited() -> Html {
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) is_open: bool,
-    pub(crate) arrival: Arrival,
+    pub(crate) arrival: LoadState,
     pub(crate) on_close: Callback<()>,
 }
 
 /// The placeholder for any dialog.
 #[component]
-pub(crate) fn AwaitedDialog(props: &Props) -> Html {
+pub(crate) fn PlaceholderDialog(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
     html! {
         <dialog class="dialog small" ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-label="Loading">
-            { awaited() }
+            { placeholder() }
             <div class="row dialog-foot">
                 <button type="button" class="button" onclick={props.on_close.reform(|_| ())}>{ "Close" }</button>
             </div>

@@ -9,7 +9,7 @@ use yew::prelude::Callback;
 use crate::browser::page;
 
 /// The minimum height of a popup that scrolls.
-const LEAST: f64 = 120.0;
+const MIN_HEIGHT: f64 = 120.0;
 
 /// Places a popup below `thing` if there is room, else above or beside it, so as not to cover it. If the popup fits
 /// nowhere, it scrolls on the side with the most room; it covers `thing` only if no side has usable room. Returns its
@@ -38,11 +38,12 @@ pub(crate) fn beside(
         let top = (layout.height - height - 4.0).clamp(4.0, thing.top().max(4.0));
         return (from_top(left, top), (edge, thing.y.max(top)));
     }
-    if below > above && below >= LEAST {
+    if below > above && below >= MIN_HEIGHT {
         return (from_top(left, end + GAP), (x, end + GAP));
     }
     let bottom = layout.height - thing.top() + GAP;
-    let bottom = if above >= LEAST { bottom } else { bottom.min(layout.height - height).max(4.0) };
+    let bottom =
+        if above >= MIN_HEIGHT { bottom } else { bottom.min(layout.height - height).max(4.0) };
     let style = format!("left:{left}px;bottom:{bottom}px;width:{width}px;--edge:{bottom}px");
     (style, (x, layout.height - bottom))
 }

@@ -10,7 +10,7 @@ pub(crate) struct Props {
 }
 
 /// More hops are listed vertically.
-const MOST_IN_A_ROW: usize = 6;
+const MAX_HOPS_IN_A_ROW: usize = 6;
 
 #[component]
 pub(crate) fn RequestTrace(props: &Props) -> Html {
@@ -20,7 +20,7 @@ pub(crate) fn RequestTrace(props: &Props) -> Html {
         None => ("waiting", "on its way".to_string()),
         Some(answer) => (tone(answer.kind), answer.text.clone()),
     };
-    let layout = if hops.len() > MOST_IN_A_ROW { "list" } else { "line" };
+    let layout = if hops.len() > MAX_HOPS_IN_A_ROW { "list" } else { "line" };
     html! {
         <article class="journey" data-request={id.to_string()} aria-label={format!("Request {line}")} data-tone={tone}>
             <p class="journey-head">

@@ -5,13 +5,14 @@ use kvorum_playground::Input;
 use kvorum_render::format::clock::clock_text;
 use yew::prelude::{Callback, Html, html};
 
-use crate::state::playback::go_to;
+use crate::state::playback::apply_or_notify;
 use crate::state::session::Session;
 
 /// A button that shows a time and seeks to it.
 pub(crate) fn moment(session: &Session, at: Time) -> Html {
     let session = session.clone();
-    let onclick = Callback::from(move |_: yew::MouseEvent| go_to(&session, Input::Seek(at)));
+    let onclick =
+        Callback::from(move |_: yew::MouseEvent| apply_or_notify(&session, Input::Seek(at)));
     html! { <button type="button" class="moment" title="Go to this instant" {onclick}>{ clock_text(at) }</button> }
 }
 

@@ -9,7 +9,8 @@ use std::rc::Rc;
 
 use expect_test::expect_file;
 use kvorum_course::{
-    Answer, Assignment, CHALLENGES, Challenge, Part, STAGES, Stage, Trial, try_solution,
+    Answer, Assignment, CHALLENGES, Challenge, EXERCISES, Exercise, ExerciseProgram, Part,
+    try_solution,
 };
 use kvorum_determinism::time::Duration;
 use kvorum_script::{Command as Line, parse_line};
@@ -150,14 +151,14 @@ fn a_class_is_graded_and_what_is_wrong_is_named() {
     assert!(csv.contains(",'=1+1,"), "it is no formula: {csv}");
 }
 
-fn built(stage: &'static Stage, name: &str, program: &str) -> String {
-    let answer = Answer::for_stage(&Trial { stage, source: Source::new(program) });
+fn built(stage: &'static Exercise, name: &str, program: &str) -> String {
+    let answer = Answer::for_stage(&ExerciseProgram { stage, source: Source::new(program) });
     link(&Answer { name: name.to_string(), ..answer })
 }
 
 #[test]
 fn programs_are_run_again_and_copies_are_named_but_not_the_usual_solution() {
-    let (store, vote) = (&STAGES[0], &STAGES[3]);
+    let (store, vote) = (&EXERCISES[0], &EXERCISES[3]);
     let own = store.start().replace(
         "or null.\n",
         "or null.\nconst had = this.store.has(op.key);\nconst old = had ? this.store.get(op.key) : null;\n\
@@ -193,7 +194,7 @@ fn programs_are_run_again_and_copies_are_named_but_not_the_usual_solution() {
     let golden = format!("{}/tests/recorded/graded-programs.txt", env!("CARGO_MANIFEST_DIR"));
     expect_file![golden].assert_eq(&table);
 
-    let parts = vec![Part::Known(store.slug()), Part::Known(STAGES[1].slug())];
+    let parts = vec![Part::Known(store.slug()), Part::Known(EXERCISES[1].slug())];
     let given = format!("#{}", Assignment { parts, ..assignment() }.to_fragment());
     let csv =
         String::from_utf8(grade(&folder, &["--csv", "--assignment", &given]).stdout).expect("text");
@@ -213,8 +214,8 @@ fn thirty_different_programs_are_graded() {
     let name = std::env::var("STAGE").unwrap_or("1".into());
     let answer = |number: usize| {
         let stage = match &*name {
-            "all" => &STAGES[number % STAGES.len()],
-            name => Stage::named(name).expect("a stage"),
+            "all" => &EXERCISES[number % EXERCISES.len()],
+            name => Exercise::named(name).expect("a stage"),
         };
         built(stage, "", &format!("// {number}\n{}", stage.solution()))
     };

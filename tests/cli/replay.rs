@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-use kvorum_course::FAMOUS;
+use kvorum_course::COUNTEREXAMPLES;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::{Input, Playground, Speed};
 use kvorum_trace::Observation;
@@ -61,8 +61,9 @@ fn a_link_and_a_file_are_played_to_the_same_digest() {
 /// A counterexample ends where its property breaks.
 #[test]
 fn a_broken_run_is_told_with_the_microsecond_at_which_it_broke() {
-    let archive = FAMOUS[0].archive().expect("it is a famous run's script");
-    let (at, property) = (archive.branches[0].played.at.as_micros(), FAMOUS[0].rule.about().falls);
+    let archive = COUNTEREXAMPLES[0].archive().expect("it is a famous run's script");
+    let (at, property) =
+        (archive.branches[0].played.at.as_micros(), COUNTEREXAMPLES[0].rule.about().falls);
     let kept = file("broken.kvorum", &archive.to_string());
     let output = replay(&[&kept.to_string_lossy(), "--end"]);
     assert_eq!(output.status.code(), Some(1));

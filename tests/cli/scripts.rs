@@ -9,9 +9,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use expect_test::expect_file;
-use kvorum_course::{CHALLENGES, CourseFile, Entry, FAMOUS, LESSONS};
+use kvorum_course::{CHALLENGES, COUNTEREXAMPLES, CourseFile, Entry, LESSONS};
 use kvorum_raft::NodeId;
-use kvorum_script::{Failure, Runner, Telling};
+use kvorum_script::{Failure, Runner, Verbosity};
 use kvorum_sim::cluster::Server;
 use serde_json::Value;
 
@@ -73,7 +73,8 @@ fn every_golden_file_has_its_script() {
 
 #[test]
 fn every_famous_run_has_its_golden_output_and_is_offered() {
-    let mut offered: Vec<&str> = FAMOUS.iter().map(|famous| famous.rule.about().name).collect();
+    let mut offered: Vec<&str> =
+        COUNTEREXAMPLES.iter().map(|famous| famous.rule.about().name).collect();
     offered.sort_unstable();
     let files = scripts("content/counterexamples");
     assert_eq!(files.iter().map(|file| name(file)).collect::<Vec<_>>(), offered);
@@ -313,7 +314,7 @@ fn run_exits_by_what_the_scripts_expect() {
 /// the messages sent.
 #[test]
 fn a_trace_has_every_event_and_every_message_with_its_fields() {
-    let mut runner = Runner::new(Telling::Events);
+    let mut runner = Runner::new(Verbosity::Events);
     let script = "cluster 3 seed 1\nwait leader\nset color blue\nkill n1\nwait leader\n";
     assert_eq!(runner.run_script(script), Ok(()));
     let lines: Vec<Value> = runner

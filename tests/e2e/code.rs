@@ -1,7 +1,7 @@
 //! The mode *Code*: editing, the search, sharing, and programs that misbehave.
 
 use driver::code::{RAFT, VOTE_RULE, native_digest, without_vote_rule};
-use driver::{Held, Outcome, Page, Site, Window, stories};
+use driver::{HoldMode, Outcome, Page, Site, Window, stories};
 use thirtyfour::Key;
 
 use crate::looks::MEASURE;
@@ -33,7 +33,7 @@ async fn a_newcomer_deletes_the_vote_rule_sees_two_leaders_and_puts_it_back() ->
             keys.send_keys("k").key_up(Key::Shift).key_up(Key::Control).perform().await?;
             page.has_program(&without_vote_rule()).await?;
             page.press(Key::Escape + "").await?;
-            page.is_focused("button", "Find a counterexample").await?;
+            page.wait_for_focus("button", "Find a counterexample").await?;
             page.press(Key::Enter + "").await?;
             page.click("button", "Find two leaders").await?;
             page.shows("list", "The cluster now", "Leaders").await?;
@@ -77,7 +77,7 @@ async fn a_shared_program_waits_for_a_click_and_a_kept_one_does_not() -> Outcome
             let unfinished = format!("if (\n{text}");
             page.go_to_line(1).await?;
             page.paste_program(&unfinished).await?;
-            stories::is_kept(page, &digest).await?;
+            stories::wait_until_saved(page, &digest).await?;
             page.reload().await?;
             page.has_program(&unfinished).await?;
             page.reports("This program can't run").await?;
@@ -135,7 +135,7 @@ async fn a_program_that_misbehaves_stops_its_node_with_a_sentence() -> Outcome {
 
 #[tokio::test]
 async fn the_editor_and_the_engine_come_only_with_the_mode() -> Outcome {
-    let site = Site::open_holding("code-", Held::Back).await;
+    let site = Site::open_holding("code-", HoldMode::Back).await;
     Window { notes_requests: true, ..Window::FIRST }
         .visit(&format!("{}?seed=5&speed=1000&mode=study", site.url()), async |page| {
             page.press_on(page.leader(&[]).await?, "Kill").await?;
@@ -144,9 +144,9 @@ async fn the_editor_and_the_engine_come_only_with_the_mode() -> Outcome {
             assert!(!requests.iter().any(|it| it.contains("/code-")), "{requests:?}");
             page.click("radio", "Code").await?;
             page.sees("Loading the editor and the JavaScript engine").await?;
-            site.hold(Held::Missing);
+            site.hold(HoldMode::Missing);
             page.sees("The editor could not be loaded.").await?;
-            site.hold(Held::Not);
+            site.hold(HoldMode::Not);
             page.click("button", "Try again").await?;
             // The user has worked on this run, so the program does not replace it unasked.
             page.click("button", "Run the program on a new cluster").await?;

@@ -3,16 +3,16 @@
 use driver::code::native_verdict;
 use driver::states::{TEST, class_table};
 use driver::{Outcome, Page};
-use kvorum_course::{STAGES, Trial};
+use kvorum_course::{EXERCISES, ExerciseProgram};
 use kvorum_sim::program::Source;
 
 /// The starter code fails after as many trials as it does natively, and the solution passes.
 pub(crate) async fn stage(page: &Page) -> Outcome {
-    let stage = &STAGES[1];
+    let stage = &EXERCISES[1];
     page.go("?seed=8&mode=code&stage=2").await?;
     page.has_program(&stage.start()).await?;
     page.click("button", TEST).await?;
-    let verdict = native_verdict(&Trial { stage, source: Source::new(stage.start()) });
+    let verdict = native_verdict(&ExerciseProgram { stage, source: Source::new(stage.start()) });
     page.reports(&format!("only {} of 200 storms passed", verdict.storms)).await?;
     page.marks_line("wrong", "node.reply(id, before)").await?;
     page.paste_program(&stage.solution()).await?;
@@ -28,7 +28,7 @@ pub(crate) async fn desk(page: &Page) -> Outcome {
     page.drop_files(&[("week-3.csv", &class_table())]).await?;
     page.sees("3 of 8 answers passed").await?;
     page.shows("group", "Students", "31 min, 3 hints").await?;
-    page.click("button", &format!("Show this mistake: {}", STAGES[3].heading())).await?;
+    page.click("button", &format!("Show this mistake: {}", EXERCISES[3].heading())).await?;
     page.click("button", "Run the program").await?;
     page.reports("has already voted for").await?;
     Ok(())

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use driver::room::{CUT_OFF, fits};
+use driver::layout::{CUT_OFF, fits};
 use driver::{Outcome, Page, Site};
 use serde_json::{Value, json};
 use thirtyfour::error::WebDriverResult;
@@ -13,7 +13,7 @@ const SIZES: [(u32, u32); 2] = [(1440, 900), (PHONE, 844)];
 const PHONE: u32 = 390;
 
 /// The number of retries before a misplaced part fails the test.
-const LOOKS: u32 = 20;
+const MAX_LAYOUT_CHECKS: u32 = 20;
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// A frame in an empty document: a window can be neither as narrow as a phone nor exactly as high as
@@ -103,7 +103,7 @@ async fn is_in_order(page: &Page, context: &str) -> Outcome {
     .await?;
     // Sheets may still be moving after a resize.
     let mut misplaced = json!(null);
-    for _ in 0..LOOKS {
+    for _ in 0..MAX_LAYOUT_CHECKS {
         misplaced = page.script(MISPLACED).await?;
         if misplaced == json!([]) {
             return Ok(());

@@ -21,9 +21,9 @@ use kvorum_raft::Rule;
 use tokio::time::timeout;
 
 /// The timeout for one story, enough for a busy machine with two cores.
-const LONGEST: Duration = Duration::from_secs(150);
+const STORY_TIMEOUT: Duration = Duration::from_secs(150);
 /// The timeout for a screenshot of a page that has failed.
-const LOOK: Duration = Duration::from_secs(20);
+const SCREENSHOT_TIMEOUT: Duration = Duration::from_secs(20);
 
 #[tokio::test]
 async fn firefox_plays_the_main_stories() -> Outcome {
@@ -39,7 +39,7 @@ async fn play(engine: Engine) -> Outcome {
     let site = Site::open().await;
     let running = engine.start().await;
     let play = async |page: &Page| {
-        let told = Told { engine, page };
+        let told = StoryRunner { engine, page };
         told.story("early input", stories::early_input(page)).await;
         told.story("a first visit", looks::first_visit(page)).await;
         told.story("the main journey", main_journey(page)).await;
@@ -81,12 +81,12 @@ async fn reload(page: &Page) -> Outcome {
 }
 
 /// Plays stories in one browser engine, and prints their progress.
-struct Told<'a> {
+struct StoryRunner<'a> {
     engine: Engine,
     page: &'a Page,
 }
 
-impl Told<'_> {
+impl StoryRunner<'_> {
     /// Plays a story to its end, and prints how long it took.
     ///
     /// # Panics
@@ -94,13 +94,13 @@ impl Told<'_> {
     async fn story(&self, name: &str, story: impl Future<Output = Outcome>) {
         let Self { engine, page } = self;
         let started = Instant::now();
-        let failure = match timeout(LONGEST, story).await {
+        let failure = match timeout(STORY_TIMEOUT, story).await {
             Ok(Ok(())) => None,
             Ok(Err(error)) => Some(error.to_string()),
-            Err(_) => Some(format!("it has not ended after {LONGEST:?}")),
+            Err(_) => Some(format!("it has not ended after {STORY_TIMEOUT:?}")),
         };
         if let Some(failure) = failure {
-            let seen = timeout(LOOK, page.state()).await;
+            let seen = timeout(SCREENSHOT_TIMEOUT, page.state()).await;
             let seen = seen.unwrap_or_else(|_| "the browser does not answer".to_owned());
             panic!("{engine:?}, {name}: {failure}; {seen}");
         }

@@ -6,13 +6,13 @@
 use std::rc::Rc;
 
 use base64ct::{Base64UrlUnpadded, Encoding};
-use kvorum_course::{Answer, CHALLENGES, Challenge, Grader, Solved};
+use kvorum_course::{Answer, CHALLENGES, Challenge, Grader, SolutionPoint};
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::{Duration, RealTime};
-use kvorum_hub_protocol::{Extent, Teller};
+use kvorum_hub_protocol::{Extent, UpdateTracker};
 use kvorum_playground::{Archive, BadLink, Bookmark, Format, Input, Playground, Problem, Speed};
 use kvorum_raft::Behavior;
-use kvorum_script::recording::{Instant, Recording, RunPosition, Unusable};
+use kvorum_script::recording::{Instant, Recording, RecordingError, RunPosition};
 use kvorum_script::{Question, Runner};
 use miniz_oxide::deflate::compress_to_vec;
 use miniz_oxide::inflate::decompress_to_vec;
@@ -142,7 +142,7 @@ fn a_behavior_of_a_newer_version_is_refused_with_what_to_do() {
     let run = a_run(Behavior::TRIAL);
     let text = text_of(&run).replace("behavior 0", "behavior 900");
     let refused = Archive::parse(&text).unwrap_err();
-    assert!(matches!(refused, Unusable::Newer(_)), "{refused:?}");
+    assert!(matches!(refused, RecordingError::Newer(_)), "{refused:?}");
     let link = unpacked(&run.bookmark().to_fragment()).replace("behavior 0", "behavior 900");
     let bad = Bookmark::parse(&packed(&link)).unwrap_err();
     assert!(matches!(bad, BadLink::Newer(_)), "{bad:?}");
@@ -151,7 +151,7 @@ fn a_behavior_of_a_newer_version_is_refused_with_what_to_do() {
         assert!(told.contains("reload the page, or install the new version"), "{told}");
     }
     let mixed = text_of(&run).replacen("behavior 0", "behavior 1", 1);
-    assert_eq!(Archive::parse(&mixed), Err(Unusable::Damaged), "one run has one behavior");
+    assert_eq!(Archive::parse(&mixed), Err(RecordingError::Damaged), "one run has one behavior");
     let failed = Runner::default().run_script("cluster 3 seed 7 behavior 900").unwrap_err();
     assert!(failed.to_string().contains("a newer one may have more"), "{failed}");
 }
@@ -189,7 +189,7 @@ fn questions_exports_and_those_who_follow_see_the_same_run() {
     let last = run.sentences(0).rfind(|sentence| !sentence.detail).unwrap();
     assert!(exported.contains(&last.text), "{} is not in:\n{exported}", last.text);
 
-    let news = Teller::new(Extent::Branch).news(&run).unwrap();
+    let news = UpdateTracker::new(Extent::Branch).news(&run).unwrap();
     let mut mirror = Playground::new(5, 1);
     for input in news.for_mirror(&mirror).unwrap() {
         go(&mut mirror, input).unwrap();
@@ -201,7 +201,7 @@ fn questions_exports_and_those_who_follow_see_the_same_run() {
 }
 
 /// The solution of a challenge, played with a behavior.
-fn solution(challenge: &Rc<Challenge>, behavior: Behavior) -> Option<(Recording, Solved)> {
+fn solution(challenge: &Rc<Challenge>, behavior: Behavior) -> Option<(Recording, SolutionPoint)> {
     let mut playground = Playground::with_behavior(1, 1, behavior);
     let start = challenge.play_set_up(&mut playground).expect("it can be done");
     let mut grader = Grader::new(Rc::clone(challenge), &start);

@@ -2,18 +2,18 @@
 //! rule in force break nothing, both in a script and on the page, where both are branches of one
 //! run.
 
-use kvorum_course::{FAMOUS, Famous};
+use kvorum_course::{COUNTEREXAMPLES, RuleCounterexample};
 use kvorum_determinism::time::{RealTime, Time};
-use kvorum_playground::view::{Parting, Verdict};
+use kvorum_playground::view::{BranchDivergence, Verdict};
 use kvorum_playground::{Archive, Input, Playground, Speed};
 use kvorum_raft::Rule;
 use kvorum_script::{Failure, Runner};
 
 #[test]
 fn every_rule_has_one_famous_run_with_a_title_and_a_description() {
-    assert_eq!(FAMOUS.map(|famous| famous.rule), Rule::TABLE.map(|about| about.rule));
+    assert_eq!(COUNTEREXAMPLES.map(|famous| famous.rule), Rule::TABLE.map(|about| about.rule));
     for about in &Rule::TABLE {
-        let famous = Famous::of(about.rule);
+        let famous = RuleCounterexample::of(about.rule);
         assert_eq!(famous.rule, about.rule);
         assert!(!famous.title().is_empty() && famous.title().len() < 60, "{}", about.name);
         let description = famous.description();
@@ -34,7 +34,7 @@ fn every_rule_has_one_famous_run_with_a_title_and_a_description() {
 }
 
 /// The script up to the wait for the break, without the line that switches the rule.
-fn with_the_rule(famous: &Famous, lasts: u64) -> String {
+fn with_the_rule(famous: &RuleCounterexample, lasts: u64) -> String {
     let switch = format!("at 0ms rule {} ", famous.rule);
     let lines = famous.text.lines().take_while(|line| !line.starts_with("wait"));
     let lines = lines.filter(|line| !line.starts_with(&switch));
@@ -44,7 +44,7 @@ fn with_the_rule(famous: &Famous, lasts: u64) -> String {
 
 #[test]
 fn with_its_rule_in_force_no_famous_run_breaks_anything() {
-    for famous in &FAMOUS {
+    for famous in &COUNTEREXAMPLES {
         // Twice as long as it takes without the rule, and a while longer.
         let mut runner = Runner::default();
         assert_eq!(runner.run_script(famous.text), Ok(()), "{}", famous.rule);
@@ -63,7 +63,7 @@ fn with_its_rule_in_force_no_famous_run_breaks_anything() {
 /// The test above can fail: with the line the same script breaks something.
 #[test]
 fn with_its_rule_switched_the_same_script_does_not_hold() {
-    for famous in &FAMOUS {
+    for famous in &COUNTEREXAMPLES {
         let switch = format!("at 0ms rule {} ", famous.rule);
         let line = famous.text.lines().find(|line| line.starts_with(&switch)).unwrap_or_default();
         let script = with_the_rule(famous, 10_000_000);
@@ -77,7 +77,7 @@ fn with_its_rule_switched_the_same_script_does_not_hold() {
 
 #[test]
 fn a_famous_run_is_small() {
-    for famous in &FAMOUS {
+    for famous in &COUNTEREXAMPLES {
         let archive = archive(famous);
         let [broken, sound] = archive.branches.as_slice() else { panic!("two branches") };
         assert!(broken.recording.cluster_config.nodes <= 5, "{}", famous.rule);
@@ -92,12 +92,12 @@ fn a_famous_run_is_small() {
     }
 }
 
-fn archive(famous: &Famous) -> Archive {
+fn archive(famous: &RuleCounterexample) -> Archive {
     famous.archive().expect("it is a famous run's script")
 }
 
 /// A playground in which the counterexample was opened.
-fn opened(famous: &Famous) -> Playground {
+fn opened(famous: &RuleCounterexample) -> Playground {
     let mut playground = Playground::new(1, 0);
     playground.apply(Input::Open(Box::new(archive(famous)))).expect("it can be opened");
     while playground.progress().is_some() {
@@ -115,7 +115,7 @@ fn broken(playground: &Playground) -> Vec<&'static str> {
 
 #[test]
 fn an_opened_famous_run_plays_from_its_beginning_and_pauses_at_the_break() {
-    for famous in &FAMOUS {
+    for famous in &COUNTEREXAMPLES {
         let mut playground = opened(famous);
         let end = playground.end();
         assert!(playground.is_playing() && playground.now() == Time::ZERO, "{}", famous.rule);
@@ -151,14 +151,14 @@ fn an_opened_famous_run_plays_from_its_beginning_and_pauses_at_the_break() {
 #[test]
 fn its_two_branches_diverge_where_the_rule_has_an_effect() {
     let mut told = 0;
-    for famous in &FAMOUS {
+    for famous in &COUNTEREXAMPLES {
         let mut playground = opened(famous);
         playground.apply(Input::Compare(Some(1))).expect("there is another branch");
         while playground.view().comparison.is_some_and(|comparison| comparison.parting.is_none()) {
             playground.apply(Input::Advance(RealTime::from_micros(1))).expect("it is looked for");
         }
         let parting = playground.view().comparison.and_then(|comparison| comparison.parting);
-        let Some(Parting::At { ours: Some(ours), theirs }) = parting else {
+        let Some(BranchDivergence::At { ours: Some(ours), theirs }) = parting else {
             panic!("{}: {parting:?}", famous.rule)
         };
         // With the original store's election rule timers differ at once.
@@ -167,5 +167,5 @@ fn its_two_branches_diverge_where_the_rule_has_an_effect() {
         let theirs = theirs.and_then(|theirs| theirs.text);
         told += usize::from(ours.text != theirs);
     }
-    assert!(told > FAMOUS.len() / 2, "{told}");
+    assert!(told > COUNTEREXAMPLES.len() / 2, "{told}");
 }

@@ -70,13 +70,13 @@ impl Layers {
 }
 
 /// A forbidden import.
-struct Wrong {
+struct ForbiddenImport {
     file: PathBuf,
     line: usize,
     what: String,
 }
 
-impl fmt::Display for Wrong {
+impl fmt::Display for ForbiddenImport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}:{}: {}", self.file.display(), self.line, self.what)
     }
@@ -90,7 +90,7 @@ struct Reader<'a> {
     module: Module,
     /// Whether the visitor is inside test-only code.
     in_tests: bool,
-    wrong: Vec<Wrong>,
+    wrong: Vec<ForbiddenImport>,
 }
 
 impl Reader<'_> {
@@ -101,7 +101,7 @@ impl Reader<'_> {
         let from = if self.in_tests { &self.module[..1] } else { &self.module[..] };
         if let Some(fault) = self.layers.fault(from, &to) {
             let what = format!("{} {fault}", path.join("::"));
-            self.wrong.push(Wrong { file: self.file.to_owned(), line, what });
+            self.wrong.push(ForbiddenImport { file: self.file.to_owned(), line, what });
         }
     }
 
@@ -255,7 +255,7 @@ fn wrong(roots: &[PathBuf], map: &str) -> Vec<String> {
             wrong: Vec::new(),
         };
         reader.visit_file(&tree);
-        wrong.extend(reader.wrong.iter().map(Wrong::to_string));
+        wrong.extend(reader.wrong.iter().map(ForbiddenImport::to_string));
     }
     wrong
 }

@@ -3,8 +3,8 @@
 //! No test here may install an engine, because it would stay for the whole process (`without_engine.rs`).
 
 mod behaviors;
+mod counterexamples;
 mod digests;
-mod famous;
 mod layers;
 #[rustfmt::skip]
 #[allow(clippy::all, reason = "a generated list of paths")]

@@ -3,7 +3,7 @@
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Bookmark, Input, Playground};
 use kvorum_raft::Rule;
-use kvorum_search::{Effort, Finding, Search, Shrunk, shrink};
+use kvorum_search::{Effort, Finding, Search, ShrunkRun, shrink};
 use kvorum_sim::check::Property;
 use kvorum_sim::cluster::FaultKind;
 
@@ -52,7 +52,7 @@ fn copies_of_messages_do_not_beget_more() {
 
 /// For each rule, the seed of a run of at most five servers that breaks the named property without
 /// it.
-const BROKEN: &[(Rule, u64, Property)] = &[
+const BREAKING_SEEDS: &[(Rule, u64, Property)] = &[
     (Rule::ElectionRestriction, 2, Property::LeaderCompleteness),
     (Rule::VoteOnDisk, 1295, Property::ElectionSafety),
     (Rule::LogOnDisk, 73, Property::LeaderCompleteness),
@@ -83,12 +83,12 @@ fn without(rule: Rule) -> Search {
 
 #[test]
 fn without_a_rule_its_property_falls() {
-    let mut rules: Vec<Rule> = BROKEN.iter().map(|(rule, ..)| *rule).collect();
+    let mut rules: Vec<Rule> = BREAKING_SEEDS.iter().map(|(rule, ..)| *rule).collect();
     rules.sort();
     let mut all: Vec<Rule> = Rule::TABLE.iter().map(|about| about.rule).collect();
     all.sort();
     assert_eq!(rules, all, "each rule has its seed");
-    for (rule, seed, property) in BROKEN {
+    for (rule, seed, property) in BREAKING_SEEDS {
         let line = line(*rule, *seed);
         assert_eq!(rule.about().falls, property.name());
         let Some(Finding::Broken(_, violation)) = without(*rule).run(*seed).finding else {
@@ -157,18 +157,18 @@ fn line(rule: Rule, seed: u64) -> String {
 /// A finding is shrunk, and the shrunk run breaks the same property when its link is opened.
 #[test]
 fn a_find_is_shrunk_and_its_link_breaks_the_same_property() {
-    for (rule, seed, property) in BROKEN {
+    for (rule, seed, property) in BREAKING_SEEDS {
         let line = line(*rule, *seed);
         let (_, recording) = without(*rule).record(*seed);
         let mut sizes = Vec::new();
         let small = shrink(&recording, *property, Effort(1_000_000), |size| sizes.push(size));
         let small = small.unwrap_or_else(|| panic!("{line} breaks when it is played again"));
-        let Shrunk { before, after, .. } = small;
+        let ShrunkRun { before, after, .. } = small;
         println!("| {rule} | {seed} | {before:?} | {after:?} | {} |", small.tries);
         assert!(after.nodes <= 5 && after.actions <= 30, "{line}: {after:?}");
         assert!((after.nodes, after.actions) <= (before.nodes, before.actions), "{line}");
         assert!(sizes.iter().is_sorted_by(|a, b| (a.nodes, a.actions) >= (b.nodes, b.actions)));
-        let is_off = |timed: &kvorum_script::recording::Timed| {
+        let is_off = |timed: &kvorum_script::recording::TimedAction| {
             timed.action.to_string().starts_with(&format!("rule {rule} "))
         };
         assert!(small.recording.actions.iter().any(is_off), "{line}: still without the rule");
@@ -182,8 +182,8 @@ fn a_find_is_shrunk_and_its_link_breaks_the_same_property() {
 }
 
 /// A playground in which the finding's link was opened.
-fn opened(small: &Shrunk) -> Playground {
-    let Shrunk { recording, shown, digest, .. } = small.clone();
+fn opened(small: &ShrunkRun) -> Playground {
+    let ShrunkRun { recording, shown, digest, .. } = small.clone();
     let bookmark = Bookmark { digest: Some(digest), ..Bookmark::new(recording, shown) };
     let read = Bookmark::parse(&bookmark.to_fragment()).expect("it is a link");
     let mut playground = Playground::new(1, 0);

@@ -2,14 +2,14 @@
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::view::{
-    Committed, MarkKind, MessageEnd, MessageView, RoleView, Shape, Status,
+    CommittedData, MarkKind, MessageEnd, MessageView, RoleView, Shape, Status,
 };
 use kvorum_raft::NodeId;
 use kvorum_render::drawing::colors::Colors;
 use kvorum_render::format::clock::{clock_text, seconds};
 use kvorum_render::format::durations::{latency_words, millis, round_span, span};
 use kvorum_render::format::glossary::{GLOSSARY, words_in};
-use kvorum_render::format::sentences::{Piece, found, pieces, sentence};
+use kvorum_render::format::sentences::{Piece, find_matches, pieces, sentence};
 use kvorum_render::format::words::{MESSAGES, committed_words};
 use kvorum_render::geometry::layout::{Density, Layout, Rect};
 use kvorum_render::geometry::message_path::{link, link_at, message_at, pairs, position};
@@ -189,9 +189,9 @@ fn corridors_connect_all_of_a_side_and_are_short() {
 
 #[test]
 fn search_ignores_case() {
-    assert_eq!(found("n3 votes for N3.", "n3"), [0..2, 13..15]);
-    assert_eq!(found("Ärger mit n3", "n3").first(), Some(&(11..13)), "in bytes");
-    assert!(found("n3 votes", "n4").is_empty());
+    assert_eq!(find_matches("n3 votes for N3.", "n3"), [0..2, 13..15]);
+    assert_eq!(find_matches("Ärger mit n3", "n3").first(), Some(&(11..13)), "in bytes");
+    assert!(find_matches("n3 votes", "n4").is_empty());
 }
 
 #[test]
@@ -249,7 +249,7 @@ fn above_what_is_committed_stands_who_lags() {
     let words_of = |lagging: &[u32], differing: &[u32], len| {
         let ids = |nodes: &[u32]| nodes.iter().copied().map(NodeId).collect();
         let (lagging, differing) = (ids(lagging), ids(differing));
-        committed_words(Some(&Committed { lagging, differing, entries: [].into(), len }))
+        committed_words(Some(&CommittedData { lagging, differing, entries: [].into(), len }))
     };
     let words = |lagging: &[u32], differing: &[u32]| words_of(lagging, differing, 1);
     assert_eq!(words_of(&[3], &[], 0), "Committed data", "there is nothing that it could lack");

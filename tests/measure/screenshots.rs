@@ -6,7 +6,7 @@
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
-use driver::states::{STATES, Shown, Size, fit, paint, picture};
+use driver::states::{DisplayMode, STATES, Size, fit, paint, picture};
 use driver::{Hub, Outcome, Page, Scheme, Window, files};
 use thirtyfour::error::WebDriverResult;
 
@@ -28,7 +28,7 @@ pub(crate) async fn run() -> Outcome {
                 }
                 let is_projected =
                     matches!(state.name, "projector" | "the spotlight" | "no spotlight");
-                let shown = if is_projected { Shown::Projector } else { Shown::Study };
+                let shown = if is_projected { DisplayMode::Projector } else { DisplayMode::Study };
                 state.show(page, shown).await?;
                 take(page, &folder, |size, scheme| state.picture(size, scheme)).await?;
             }

@@ -17,18 +17,18 @@ use std::process::Command;
 use std::time::Instant;
 use std::{env, fs};
 
-use driver::serve::{GET, SET, SUCCESS, Serve, VALUE, typed};
+use driver::serve::{DevServer, GET, SET, SUCCESS, VALUE, typed};
 use driver::{Outcome, Page, Window, files};
 use serde_json::json;
 
 const ADDRESS: &str = "http://localhost:8080/?speed=1000";
 
 pub(crate) async fn run() -> Outcome {
-    let folder = files::kept("first-serve");
+    let folder = files::output_path("first-serve");
     let mut command = fresh_command(&folder)?;
     let started = Instant::now();
     let seconds = |since: Instant| since.elapsed().as_secs_f64().round();
-    let mut serve = Serve::start(&mut command, "first-serve");
+    let mut serve = DevServer::start(&mut command, "first-serve");
     serve.says("The page is ready", 1).await;
     let measure = async |page: &Page| {
         page.leader(&[]).await?;

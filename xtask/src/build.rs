@@ -13,13 +13,13 @@ use anyhow::{Context, Result};
 use time::OffsetDateTime;
 use wasm_bindgen_cli_support::Bindgen;
 
-use crate::bundle::{Program, bundle};
-use crate::changes::last_change;
+use crate::bundle::{BoundModule, bundle};
+use crate::output_prefix::{PrefixedOutput, Verbosity};
+use crate::postprocess::{self, Minification, offline};
 use crate::release::archive::Archive;
-use crate::seal::{self, Shrinks, offline};
 use crate::split;
-use crate::tools::{Toolbox, WASM_TARGET, needs, run as run_command};
-use crate::voice::{Shown, Voice};
+use crate::tools::{Toolbox, WASM_TARGET, prerequisites, run as run_command};
+use crate::watcher::last_change;
 
 /// The cargo profile of a release page.
 pub(crate) const RELEASE_PROFILE: &str = "web";
@@ -28,7 +28,7 @@ pub(crate) const RELEASE_PROFILE: &str = "web";
 pub(crate) const PAGE: [&str; 6] = ["--package", "kvorum", "--bin", "page", "--features", "page"];
 
 /// The inputs of a release page, besides the sources of its module.
-const MADE_OF: [&str; 10] = [
+const RELEASE_INPUTS: [&str; 10] = [
     "Cargo.lock",
     "Cargo.toml",
     "Trunk.toml",
@@ -45,15 +45,15 @@ const MADE_OF: [&str; 10] = [
 const ZIP_EPOCH: i64 = 315_532_800;
 
 pub(crate) fn run(root: &Path) -> Result<()> {
-    release_page(&needs::to_build(root)?)?;
+    release_page(&prerequisites::to_build(root)?)?;
     println!("built dist/, ready for any static host");
     Ok(())
 }
 
 /// Builds the release page into dist/.
 pub(crate) fn release_page(toolbox: &Toolbox) -> Result<()> {
-    Voice::of("page").run(&mut compile(toolbox, RELEASE_PROFILE)?, Shown::All)?;
-    release(toolbox, &toolbox.root().join("dist"), Shrinks::Yes)
+    PrefixedOutput::of("page").run(&mut compile(toolbox, RELEASE_PROFILE)?, Verbosity::All)?;
+    release(toolbox, &toolbox.root().join("dist"), Minification::Yes)
 }
 
 /// Builds the release page with Rust alone, and packs it into a zip file. `build.rs` of the package kvorum calls this.
@@ -61,7 +61,7 @@ pub(crate) fn packed_page(root: &Path, into: &Path) -> Result<()> {
     let toolbox = Toolbox::of(root, [].iter())?;
     run_command(&mut compile(&toolbox, RELEASE_PROFILE)?)?;
     let folder = toolbox.target()?.join("packed");
-    release(&toolbox, &folder, Shrinks::No)?;
+    release(&toolbox, &folder, Minification::No)?;
     let mut archive = Archive::default();
     archive.add_folder("", &folder)?;
     let packed = archive.zip(OffsetDateTime::from_unix_timestamp(ZIP_EPOCH)?)?;
@@ -69,7 +69,7 @@ pub(crate) fn packed_page(root: &Path, into: &Path) -> Result<()> {
 }
 
 /// Makes a release of the compiled page. `index.html` is written last, so an interrupted build leaves no page.
-fn release(toolbox: &Toolbox, folder: &Path, shrinks: Shrinks) -> Result<()> {
+fn release(toolbox: &Toolbox, folder: &Path, shrinks: Minification) -> Result<()> {
     let root = toolbox.root();
     let (page, files) = bundle(root, &bind(&compiled(toolbox, RELEASE_PROFILE)?)?)?;
     if folder.exists() {
@@ -81,8 +81,8 @@ fn release(toolbox: &Toolbox, folder: &Path, shrinks: Shrinks) -> Result<()> {
         fs::write(folder.join(&name), content)
             .with_context(|| format!("{name} can't be written."))?;
     }
-    let page = seal::release(root, folder, &page, shrinks)?;
-    let page = offline::listed(folder, &page)?;
+    let page = postprocess::release(root, folder, &page, shrinks)?;
+    let page = offline::list_files(folder, &page)?;
     fs::write(folder.join("index.html"), page).context("index.html can't be written.")
 }
 
@@ -91,7 +91,7 @@ pub(crate) fn compile(toolbox: &Toolbox, profile: &str) -> Result<Command> {
     let mut command = toolbox.cargo(&["build", "--locked"])?;
     command.args(PAGE).args(["--profile", profile, "--target", WASM_TARGET]);
     if profile == RELEASE_PROFILE {
-        like_a_release(&mut command);
+        set_release_flags(&mut command);
     }
     Ok(command)
 }
@@ -103,16 +103,16 @@ pub(crate) fn compiled(toolbox: &Toolbox, profile: &str) -> Result<PathBuf> {
 }
 
 /// Runs wasm-bindgen on the compiled page.
-pub(crate) fn bind(compiled: &Path) -> Result<Program> {
+pub(crate) fn bind(compiled: &Path) -> Result<BoundModule> {
     let (mut bindgen, bound) = (Bindgen::new(), compiled.with_file_name("bound"));
     bindgen.input_path(compiled).web(true)?.typescript(false).demangle(false);
     bindgen.generate(&bound).context("wasm-bindgen can't read the page.")?;
     let script = fs::read_to_string(bound.join("page.js"))?;
-    Ok(Program { script, wasm: fs::read(bound.join("page_bg.wasm"))? })
+    Ok(BoundModule { script, wasm: fs::read(bound.join("page_bg.wasm"))? })
 }
 
 /// Sets the compiler flags of a release page. A command with other flags would compile all its libraries again.
-pub(crate) fn like_a_release(command: &mut Command) -> &mut Command {
+pub(crate) fn set_release_flags(command: &mut Command) -> &mut Command {
     command.env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUSTFLAGS", split::FLAGS)
 }
 
@@ -120,7 +120,7 @@ pub(crate) fn like_a_release(command: &mut Command) -> &mut Command {
 pub(crate) fn is_outdated(toolbox: &Toolbox) -> Result<bool> {
     let root = toolbox.root();
     let page = root.join("dist/index.html");
-    if !fs::read_to_string(&page).is_ok_and(|page| page.contains(seal::SEALED)) {
+    if !fs::read_to_string(&page).is_ok_and(|page| page.contains(postprocess::ACTIVE_CSP)) {
         return Ok(true);
     }
     // Cargo lists the module's sources in a dep-info file beside it: `page.wasm: /a/main.rs /a/lib.rs`.
@@ -128,7 +128,7 @@ pub(crate) fn is_outdated(toolbox: &Toolbox) -> Result<bool> {
     let Ok(list) = fs::read_to_string(list) else { return Ok(true) };
     let sources =
         list.lines().filter_map(|line| line.split_once(": ")).flat_map(|(_, rest)| rest.split(' '));
-    let made_of = MADE_OF.iter().map(|name| root.join(name));
+    let made_of = RELEASE_INPUTS.iter().map(|name| root.join(name));
     let built = fs::metadata(&page)?.modified()?;
     let mut inputs = sources.map(PathBuf::from).chain(made_of);
     Ok(inputs.any(|path| last_change(&path).is_none_or(|changed| changed > built)))

@@ -7,10 +7,10 @@ use std::path::Path;
 
 use anyhow::{Context, Result, bail};
 
-use crate::seal::fingerprint;
+use crate::postprocess::fingerprint;
 
 /// The page's module and its JavaScript glue, as wasm-bindgen has written them.
-pub(crate) struct Program {
+pub(crate) struct BoundModule {
     pub(crate) script: String,
     pub(crate) wasm: Vec<u8>,
 }
@@ -19,7 +19,7 @@ pub(crate) struct Program {
 pub(crate) type Files = BTreeMap<String, Vec<u8>>;
 
 /// Returns the text of the page, and the files that it names.
-pub(crate) fn bundle(root: &Path, program: &Program) -> Result<(String, Files)> {
+pub(crate) fn bundle(root: &Path, program: &BoundModule) -> Result<(String, Files)> {
     let page = fs::read_to_string(root.join("index.html")).context("index.html is missing.")?;
     let settings = fs::read_to_string(root.join("Trunk.toml")).context("Trunk.toml is missing.")?;
     let (mut bundled, mut files) = (String::new(), Files::new());
@@ -44,7 +44,7 @@ fn element(
     line: &str,
     settings: &str,
     root: &Path,
-    program: &Program,
+    program: &BoundModule,
     files: &mut Files,
 ) -> Result<String> {
     let named = attribute(line, "href").or(attribute(line, "src"));
@@ -100,7 +100,7 @@ mod tests {
     /// Bundles this repository's page with a dummy module.
     #[test]
     fn the_page_names_its_files_and_nothing_is_left_for_trunk() {
-        let program = Program { script: "start()".to_owned(), wasm: b"\0asm".to_vec() };
+        let program = BoundModule { script: "start()".to_owned(), wasm: b"\0asm".to_vec() };
         let (page, files) = bundle(&crate::repository().unwrap(), &program).unwrap();
         assert!(!page.lines().any(is_for_trunk), "{page}");
         let named = page.split("\"./").skip(1).filter_map(|rest| rest.split('"').next());

@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 
 use crate::build::release_page;
 use crate::serve;
-use crate::tools::needs;
+use crate::tools::prerequisites;
 
 pub(crate) fn run(root: &Path, listen: SocketAddr) -> Result<()> {
     let free = TcpListener::bind(listen).with_context(|| {
@@ -18,10 +18,10 @@ pub(crate) fn run(root: &Path, listen: SocketAddr) -> Result<()> {
         )
     })?;
     drop(free);
-    let toolbox = needs::to_build(root)?;
+    let toolbox = prerequisites::to_build(root)?;
     println!("building the page for the class (a few minutes the first time)");
     release_page(&toolbox)?;
     let mut hub = serve::hub(&toolbox)?;
     hub.arg("--class").arg(root.join("dist")).args(["--listen", &listen.to_string()]);
-    serve::become_it(&mut hub)
+    serve::exec_server(&mut hub)
 }

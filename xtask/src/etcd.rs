@@ -7,7 +7,7 @@ use anyhow::{Result, ensure};
 
 use crate::build::release_page;
 use crate::serve;
-use crate::tools::needs;
+use crate::tools::prerequisites;
 
 /// The options of the cluster.
 #[derive(clap::Args)]
@@ -35,7 +35,7 @@ pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
         "Port {port} is in use by another program. Use another: cargo xtask etcd --port {other}"
     );
     drop(free);
-    let toolbox = needs::to_watch_etcd(root)?;
+    let toolbox = prerequisites::to_watch_etcd(root)?;
     println!("building the page (a few minutes the first time)");
     release_page(&toolbox)?;
     let mut hub = serve::hub(&toolbox)?;
@@ -43,5 +43,5 @@ pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
     hub.arg("--data").arg(root.join("target/etcd"));
     hub.args(["--members", &members.to_string(), "--listen", &format!("127.0.0.1:{port}")]);
     hub.args(fast.then_some("--fast")).args(new.then_some("--new"));
-    serve::become_it(&mut hub)
+    serve::exec_server(&mut hub)
 }

@@ -6,7 +6,7 @@ use std::path::Path;
 use anyhow::Result;
 
 use crate::steps::Steps;
-use crate::tools::{needs, run as run_command};
+use crate::tools::{prerequisites, run as run_command};
 
 /// The targets of xtask/fuzz/Cargo.toml.
 const TARGETS: [&str; 8] =
@@ -14,7 +14,7 @@ const TARGETS: [&str; 8] =
 
 pub(crate) fn run(root: &Path, seconds: u32) -> Result<()> {
     let steps = Steps::new(1 + TARGETS.len());
-    let toolbox = steps.run("tools", || needs::to_fuzz(root))?;
+    let toolbox = steps.run("tools", || prerequisites::to_fuzz(root))?;
     for target in TARGETS {
         steps.run(&format!("{target}: {seconds} s"), || {
             // No sanitizer: sanitizers need a nightly compiler, and there is no unsafe code.

@@ -6,21 +6,21 @@
 mod bench;
 mod build;
 mod bundle;
-mod changes;
 mod class;
 mod etcd;
 mod fuzz;
 mod monkey;
+mod output_prefix;
+mod postprocess;
 mod release;
 mod screenshots;
-mod seal;
 mod serve;
 mod split;
 mod steps;
 mod test;
 mod times;
 mod tools;
-mod voice;
+mod watcher;
 mod windows;
 
 use std::net::SocketAddr;
@@ -170,8 +170,8 @@ fn run(command: Command) -> Result<()> {
             monkey::run(&root, no_build, &play)
         }
         Command::Screenshots { no_build, accept } => screenshots::run(&root, no_build, accept),
-        Command::Seal => seal::run(),
-        Command::Engine => seal::code::deliver(&root),
+        Command::Seal => postprocess::run(),
+        Command::Engine => postprocess::code::deliver(&root),
         Command::Page { into } => build::packed_page(&root, &into),
     }
 }

@@ -8,7 +8,7 @@ use anyhow::Result;
 use crate::build::release_page;
 use crate::steps::Steps;
 use crate::test::commands::{driven, measurement};
-use crate::tools::{needs, run as run_command};
+use crate::tools::{prerequisites, run as run_command};
 
 /// The seeds or the file to play.
 pub(crate) enum Play {
@@ -27,7 +27,7 @@ pub(crate) enum Limit {
 
 pub(crate) fn run(root: &Path, no_build: bool, play: &Play) -> Result<()> {
     let steps = Steps::new(if no_build { 2 } else { 3 });
-    let (toolbox, browser) = steps.run("tools", || needs::to_drive(root))?;
+    let (toolbox, browser) = steps.run("tools", || prerequisites::to_drive(root))?;
     if !no_build {
         steps.run("page: release build into dist/", || release_page(&toolbox))?;
     }

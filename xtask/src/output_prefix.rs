@@ -6,11 +6,11 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
 
-use crate::tools::shown;
+use crate::tools::command_line;
 
 /// Which lines of a command are shown while it runs.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Shown {
+pub(crate) enum Verbosity {
     All,
     /// Only cargo's progress; if the command fails, also its last lines.
     Progress,
@@ -19,13 +19,13 @@ pub(crate) enum Shown {
 /// The number of progress lines of a whole build.
 const REPORTS: usize = 10;
 /// The number of last lines of a failed command that are shown.
-const LAST: usize = 60;
+const TAIL_LINES: usize = 60;
 
-pub(crate) struct Voice {
+pub(crate) struct PrefixedOutput {
     name: String,
 }
 
-impl Voice {
+impl PrefixedOutput {
     pub(crate) fn of(name: &str) -> Self {
         Self { name: name.to_owned() }
     }
@@ -35,10 +35,10 @@ impl Voice {
     }
 
     /// Runs a command to its end.
-    pub(crate) fn run(&self, command: &mut Command, which: Shown) -> Result<()> {
+    pub(crate) fn run(&self, command: &mut Command, which: Verbosity) -> Result<()> {
         let mut last = VecDeque::new();
         let mut reported = 0;
-        if which == Shown::Progress {
+        if which == Verbosity::Progress {
             // Only cargo's progress bar knows the total.
             command
                 .env("CARGO_TERM_PROGRESS_WHEN", "always")
@@ -53,15 +53,15 @@ impl Voice {
             }
             // A terminal would show only the text after the last carriage return.
             let line = line.rsplit('\r').next().unwrap_or_default().trim_start_matches("\x1b[K");
-            if which == Shown::All {
+            if which == Verbosity::All {
                 self.say(line);
             }
-            if last.len() == LAST {
+            if last.len() == TAIL_LINES {
                 last.pop_front();
             }
             last.push_back(line.to_owned());
         });
-        if result.is_err() && which == Shown::Progress {
+        if result.is_err() && which == Verbosity::Progress {
             last.iter().for_each(|line| self.say(line));
         }
         result
@@ -85,17 +85,17 @@ pub(crate) fn hear(command: &mut Command, mut each: impl FnMut(&str)) -> Result<
         .stdout(writer)
         .stderr(errors)
         .spawn()
-        .with_context(|| format!("`{}` did not start.", shown(command)))?;
+        .with_context(|| format!("`{}` did not start.", command_line(command)))?;
     // Drop our copies of the write end: the reader sees the end only when all are closed.
     command.stdout(Stdio::null()).stderr(Stdio::null());
     for line in BufReader::new(reader).split(b'\n') {
-        let line =
-            line.with_context(|| format!("The output of `{}` can't be read.", shown(command)))?;
+        let line = line
+            .with_context(|| format!("The output of `{}` can't be read.", command_line(command)))?;
         each(String::from_utf8_lossy(&line).trim_end());
     }
     let status =
-        child.wait().with_context(|| format!("Waiting for `{}` failed.", shown(command)))?;
-    ensure!(status.success(), "`{}` failed ({status}).", shown(command));
+        child.wait().with_context(|| format!("Waiting for `{}` failed.", command_line(command)))?;
+    ensure!(status.success(), "`{}` failed ({status}).", command_line(command));
     Ok(())
 }
 
@@ -126,7 +126,8 @@ mod tests {
 
     #[test]
     fn a_failure_names_the_command() {
-        let error = Voice::of("test").run(&mut shell("exit 3"), Shown::Progress).unwrap_err();
+        let error =
+            PrefixedOutput::of("test").run(&mut shell("exit 3"), Verbosity::Progress).unwrap_err();
         assert!(error.to_string().contains("`sh -c exit 3` failed"), "{error}");
     }
 }

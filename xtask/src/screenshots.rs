@@ -10,7 +10,7 @@ use anyhow::{Context, Result};
 use crate::build::release_page;
 use crate::steps::Steps;
 use crate::test::commands::{driven, measurement};
-use crate::tools::{needs, run as run_command};
+use crate::tools::{prerequisites, run as run_command};
 
 /// The README's pictures: their names in target/screenshots/ and in docs/.
 const README: [(&str, &str); 3] = [
@@ -21,7 +21,7 @@ const README: [(&str, &str); 3] = [
 
 pub(crate) fn run(root: &Path, no_build: bool, accept: bool) -> Result<()> {
     let steps = Steps::new(if no_build { 2 } else { 3 });
-    let (toolbox, browser) = steps.run("tools", || needs::to_drive(root))?;
+    let (toolbox, browser) = steps.run("tools", || prerequisites::to_drive(root))?;
     if !no_build {
         steps.run("page: release build into dist/", || release_page(&toolbox))?;
     }

@@ -21,15 +21,15 @@ pub(crate) struct Steps {
 
 /// The error of a step that did not begin because a parallel one failed.
 #[derive(Debug)]
-pub(crate) struct NotBegun;
+pub(crate) struct StepSkipped;
 
-impl fmt::Display for NotBegun {
+impl fmt::Display for StepSkipped {
     fn fmt(&self, out: &mut fmt::Formatter) -> fmt::Result {
         out.write_str("This step did not start, because another one failed.")
     }
 }
 
-impl std::error::Error for NotBegun {}
+impl std::error::Error for StepSkipped {}
 
 impl Steps {
     pub(crate) fn new(total: usize) -> Self {
@@ -39,7 +39,7 @@ impl Steps {
 
     /// Runs a step, announced as `[2/9] title`. Other steps may run at the same time.
     pub(crate) fn run<T>(&self, title: &str, work: impl FnOnce() -> Result<T>) -> Result<T> {
-        ensure!(!self.has_failed.load(Ordering::SeqCst), NotBegun);
+        ensure!(!self.has_failed.load(Ordering::SeqCst), StepSkipped);
         let place = format!("[{}/{}]", self.begun.fetch_add(1, Ordering::SeqCst) + 1, self.total);
         println!("{place} {title}");
         let started = Instant::now();
@@ -67,7 +67,7 @@ impl Steps {
 /// The result of two parallel steps: success of both, or the first real failure.
 pub(crate) fn both(one: Result<()>, other: Result<()>) -> Result<()> {
     match (one, other) {
-        (Err(error), Err(reason)) if error.is::<NotBegun>() => Err(reason),
+        (Err(error), Err(reason)) if error.is::<StepSkipped>() => Err(reason),
         (one, other) => one.and(other),
     }
 }

@@ -16,9 +16,9 @@ use anyhow::{Context, Result, bail, ensure};
 
 use self::cases::{CASES, REFUSED, SERVERS};
 use self::wine::Wine;
-use crate::release::installed::{Server, ask};
+use crate::release::installed::{Server, http_get};
 use crate::steps::Steps;
-use crate::tools::{Toolbox, needs, run as run_command};
+use crate::tools::{Toolbox, prerequisites, run as run_command};
 
 pub(crate) const TARGET: &str = "x86_64-pc-windows-gnu";
 
@@ -46,7 +46,7 @@ pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
         fs::canonicalize(file).with_context(|| format!("There is no program {}.", file.display()))
     });
     let given = given.transpose()?;
-    let toolbox = needs::to_run_wine(root)?;
+    let toolbox = prerequisites::to_run_wine(root)?;
     let folder = toolbox.target()?.join("windows");
     let steps = Steps::new(if given.is_some() { 4 } else { 5 });
     steps.run("lint for Windows", || run_command(&mut check(&toolbox)?))?;
@@ -122,7 +122,8 @@ impl<'a> Runner<'a> {
             .map_while(Result::ok)
             .find_map(|line| Some(line.split_once("http://")?.1.split('/').next()?.to_owned()));
         let host = host.with_context(|| format!("`kvorum {line}` printed no address."))?;
-        let responses = paths.iter().map(|path| ask(&host, path)).collect::<Result<String>>()?;
+        let responses =
+            paths.iter().map(|path| http_get(&host, path)).collect::<Result<String>>()?;
         let is_dated = |line: &str| {
             ["date:", "last-modified:", "etag:"].iter().any(|name| line.starts_with(name))
         };

@@ -9,9 +9,9 @@ use clap_complete::Shell;
 use kvorum_process::nodes::Program;
 use kvorum_process::platform;
 
-use super::real::{Save, etcd, nodes};
-use super::serve::{self, to_the_end, with_parent};
-use super::{CAN_NOT, Name, bench, export, grade, import, replay, run, storm, swarm};
+use super::real::{SaveTarget, etcd, nodes};
+use super::serve::{self, run_blocking, with_parent};
+use super::{BinaryName, EXIT_ERROR, bench, export, grade, import, replay, run, storm, swarm};
 
 const STATUSES: &str = "Exit status: 0 if all is well, 1 if what was judged has failed (a script, a run, an answer), 2 if the \
     command can't be carried out";
@@ -41,7 +41,7 @@ pub(super) struct Kvorum {
 #[command(name = "headless", version, after_help = STATUSES)]
 pub(super) struct Headless {
     #[command(subcommand)]
-    command: Judging,
+    command: HeadlessCommand,
 }
 
 #[derive(Subcommand)]
@@ -70,7 +70,7 @@ Etcd itself is the one on the PATH, or the program that the variable ETCD names.
         #[arg(default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=9))]
         members: u32,
         #[command(flatten)]
-        manner: etcd::Manner,
+        manner: etcd::EtcdArgs,
         /// The folder for the cluster's data; by default, kvorum/etcd below ~/.local/share
         #[arg(long, value_name = "FOLDER")]
         data: Option<PathBuf>,
@@ -80,9 +80,9 @@ Etcd itself is the one on the PATH, or the program that the variable ETCD names.
         #[command(flatten)]
         options: serve::Options,
         #[command(flatten)]
-        storm: storm::Asked,
+        storm: storm::StormArgs,
         #[command(flatten)]
-        existing: etcd::Existing,
+        existing: etcd::EndpointArgs,
     },
     /// Run your own program as a cluster, and show its nodes and their messages on the page
     ///
@@ -98,7 +98,7 @@ Etcd itself is the one on the PATH, or the program that the variable ETCD names.
         #[arg(required = true, value_name = "PROGRAM")]
         command: Vec<String>,
         #[command(flatten)]
-        setup: nodes::Setup,
+        setup: nodes::ProcessArgs,
         /// Keep the nodes' folders here, also for the next start; by default they are temporary
         #[arg(long, value_name = "FOLDER")]
         data: Option<PathBuf>,
@@ -108,10 +108,10 @@ Etcd itself is the one on the PATH, or the program that the variable ETCD names.
         #[command(flatten)]
         options: serve::Options,
         #[command(flatten)]
-        storm: storm::Asked,
+        storm: storm::StormArgs,
     },
     #[command(flatten)]
-    Judging(Judging),
+    Judging(HeadlessCommand),
     /// Print completions for a shell
     #[command(after_help = "Examples:
   kvorum completions bash > ~/.local/share/bash-completion/completions/kvorum
@@ -121,7 +121,7 @@ Etcd itself is the one on the PATH, or the program that the variable ETCD names.
 
 /// The commands that need neither a browser nor a server.
 #[derive(Subcommand)]
-enum Judging {
+enum HeadlessCommand {
     /// Run scripts, and say what they expected in vain; or search for bugs of real processes with a storm
     #[command(after_help = "Examples:
   kvorum run story.kvorum
@@ -146,7 +146,7 @@ enum Judging {
         #[arg(long, requires = "on", conflicts_with_all = ["nodes", "latency", "patience"])]
         simulated: bool,
         #[command(flatten)]
-        setup: nodes::Setup,
+        setup: nodes::ProcessArgs,
         /// Print one JSON object per script instead of text
         #[arg(long, conflicts_with = "on")]
         json: bool,
@@ -160,7 +160,7 @@ enum Judging {
         #[arg(long, value_name = "FILE")]
         save: Option<PathBuf>,
         #[command(flatten)]
-        storm: storm::Asked,
+        storm: storm::StormArgs,
     },
     /// Replay a shared or saved run up to the instant at which it was left, or judge a trace
     ///
@@ -190,7 +190,7 @@ enum Judging {
         /// pictures of the key instants; `stage`, `logs`, `space-time`, `clients`, `charts`, `states` or `branches` for a
         /// picture of that view at the last instant
         #[arg(value_parser = export::form)]
-        format: export::Form,
+        format: export::ExportFormat,
         /// A link from the page, a file that contains one, a run saved by the page, a script, or a trace
         run: String,
         /// Export the run up to its end instead
@@ -207,7 +207,7 @@ enum Judging {
     #[command(after_help = "Examples:
   kvorum import etcd1.log etcd2.log etcd3.log
   kvorum import --patterns my.patterns output.log --save run.trace")]
-    Import(import::Order),
+    Import(import::ImportArgs),
     /// Grade a class's answers by replaying each run
     #[command(after_help = "Examples:
   kvorum grade answers/
@@ -245,9 +245,9 @@ enum Judging {
   kvorum swarm --on \"python3 raft.py\" --shrink --save found.trace")]
     Swarm {
         #[command(flatten)]
-        asked: swarm::Asked,
+        asked: swarm::SearchArgs,
         #[command(flatten)]
-        order: swarm::Order,
+        order: swarm::FindingArgs,
     },
     /// Measure the core's speed on this machine
     #[command(after_help = "Examples:
@@ -276,11 +276,12 @@ impl Kvorum {
         let Self { command, port, options } = self;
         match command {
             None => {
-                to_the_end(with_parent(options.with_parent, serve::own(port, &options, inside)))
+                run_blocking(with_parent(options.with_parent, serve::own(port, &options, inside)))
             }
-            Some(Command::Class { listen, options }) => {
-                to_the_end(with_parent(options.with_parent, serve::class(listen, &options, inside)))
-            }
+            Some(Command::Class { listen, options }) => run_blocking(with_parent(
+                options.with_parent,
+                serve::class(listen, &options, inside),
+            )),
             Some(Command::Etcd { members, manner, data, port, options, storm, existing }) => {
                 let work = async {
                     if !existing.endpoints.is_empty() {
@@ -289,11 +290,15 @@ impl Kvorum {
                     platform::check_processes()?;
                     let data = data.map_or_else(etcd::usual_data, Ok)?;
                     let program = etcd::program()?;
-                    let order =
-                        etcd::Order { program, data, members, manner: manner.for_storm(&storm) };
+                    let order = etcd::EtcdConfig {
+                        program,
+                        data,
+                        members,
+                        manner: manner.for_storm(&storm),
+                    };
                     serve::etcd(port, &order, &storm, &options, inside).await
                 };
-                to_the_end(with_parent(options.with_parent, work))
+                run_blocking(with_parent(options.with_parent, work))
             }
             Some(Command::Nodes { command, setup, data, port, options, storm }) => {
                 let work = async {
@@ -301,7 +306,7 @@ impl Kvorum {
                     let order = (&Program::new(&command)?, &setup, data.as_deref());
                     serve::nodes(port, order, &storm, &options, inside).await
                 };
-                to_the_end(with_parent(options.with_parent, work))
+                run_blocking(with_parent(options.with_parent, work))
             }
             Some(Command::Completions { shell }) => {
                 clap_complete::generate(
@@ -312,18 +317,18 @@ impl Kvorum {
                 );
                 ExitCode::SUCCESS
             }
-            Some(Command::Judging(command)) => command.carry_out(Name::Kvorum),
+            Some(Command::Judging(command)) => command.carry_out(BinaryName::Kvorum),
         }
     }
 }
 
 impl Headless {
     pub(super) fn carry_out(self) -> ExitCode {
-        self.command.carry_out(Name::Headless)
+        self.command.carry_out(BinaryName::Headless)
     }
 }
 
-impl Judging {
+impl HeadlessCommand {
     fn starts_processes(&self) -> bool {
         let engine = match self {
             Self::Run { on, .. } => on.as_deref(),
@@ -333,7 +338,7 @@ impl Judging {
         engine.is_some_and(|engine| engine != "kvorum")
     }
 
-    fn carry_out(self, name: Name) -> ExitCode {
+    fn carry_out(self, name: BinaryName) -> ExitCode {
         if self.starts_processes()
             && let Err(error) = platform::check_processes()
         {
@@ -351,16 +356,16 @@ impl Judging {
             }
             Self::Run { files, on, simulated: true, setup, save, .. } => run::run(
                 &files,
-                &run::Order { on, mapping: setup.mapping, save, ..Default::default() },
+                &run::RunOptions { on, mapping: setup.mapping, save, ..Default::default() },
             ),
             Self::Run { on, setup, save, storm, .. } if storm.is_given() => {
-                to_the_end(storm::run(on.as_deref(), &setup, &storm, save.as_deref()))
+                run_blocking(storm::run(on.as_deref(), &setup, &storm, save.as_deref()))
             }
             Self::Run { files, on: Some(on), setup, save, .. } if on != "kvorum" => {
-                let save = save.as_deref().map_or(Save::Nowhere, Save::File);
+                let save = save.as_deref().map_or(SaveTarget::Nowhere, SaveTarget::File);
                 match on.as_str() {
-                    "etcd" => to_the_end(etcd::run(&setup, &files, save)),
-                    command => to_the_end(nodes::run(command, &setup, &files, save)),
+                    "etcd" => run_blocking(etcd::run(&setup, &files, save)),
+                    command => run_blocking(nodes::run(command, &setup, &files, save)),
                 }
             }
             Self::Run { setup, .. } if setup.is_given() => refuse(
@@ -368,7 +373,7 @@ impl Judging {
             ),
             Self::Run { files, program, json, details, link, save, .. } => run::run(
                 &files,
-                &run::Order { program, json, details, link, save, ..Default::default() },
+                &run::RunOptions { program, json, details, link, save, ..Default::default() },
             ),
             Self::Replay { run, end, json } => replay::replay(&run, end, json),
             Self::Export { format, run, end, into } => {
@@ -377,9 +382,9 @@ impl Judging {
             Self::Import(order) => import::import(&order),
             Self::Grade { answers, challenges, assignment, csv, json } => {
                 let form = match (csv, json) {
-                    (true, _) => grade::Form::Csv,
-                    (_, true) => grade::Form::Json,
-                    (false, false) => grade::Form::Words,
+                    (true, _) => grade::GradeFormat::Csv,
+                    (_, true) => grade::GradeFormat::Json,
+                    (false, false) => grade::GradeFormat::Words,
                 };
                 grade::grade(&answers, &challenges, assignment.as_deref(), form)
             }
@@ -392,5 +397,5 @@ impl Judging {
 
 fn refuse(why: &str) -> ExitCode {
     eprintln!("{why}");
-    ExitCode::from(CAN_NOT)
+    ExitCode::from(EXIT_ERROR)
 }

@@ -108,7 +108,7 @@ fn events_until_found(rule: Rule, first: u64) -> u64 {
 /// The number of characters of a link's fragment after ten minutes of cluster time with an action
 /// every ten seconds.
 fn link() -> Result<usize, String> {
-    const DONE: [&str; 10] = [
+    const ACTIONS: [&str; 10] = [
         "set color blue",
         "kill n2",
         "set shape round via n3",
@@ -122,7 +122,7 @@ fn link() -> Result<usize, String> {
     ];
     let mut playground = Playground::new(5, 482_913);
     let mut inputs = vec![Input::Speed(Speed::new(1_000)), Input::Play];
-    for line in DONE.iter().cycle().take(60) {
+    for line in ACTIONS.iter().cycle().take(60) {
         // Not at round times: a user is not that exact.
         inputs.extend(vec![Input::Advance(RealTime::from_micros(16_667)); 599]);
         inputs.push(Input::Console((*line).to_string()));

@@ -6,14 +6,14 @@ use std::{fs, io};
 
 use kvorum_playground::{Exportable, Format};
 use kvorum_process::platform;
-use kvorum_render::drawing::picture::{Chosen, Picture};
+use kvorum_render::drawing::picture::{Picture, PictureOptions};
 use kvorum_render::drawing::storyboard::storyboard;
 
 use super::output::print;
-use super::replay::{Played, difference, open};
+use super::replay::{OpenedRun, difference, open};
 
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Form {
+pub(super) enum ExportFormat {
     Text(Format),
     /// The key instants, as HTML.
     Storyboard,
@@ -21,24 +21,25 @@ pub(super) enum Form {
     Picture(Picture),
 }
 
-pub(super) fn form(name: &str) -> Result<Form, String> {
-    let format = Format::ALL.into_iter().find(|format| format.name() == name).map(Form::Text);
+pub(super) fn form(name: &str) -> Result<ExportFormat, String> {
+    let format =
+        Format::ALL.into_iter().find(|format| format.name() == name).map(ExportFormat::Text);
     let picture = Picture::ALL.into_iter().find(|picture| picture.name() == name);
-    let storyboard = (name == "storyboard").then_some(Form::Storyboard);
-    format.or(storyboard).or(picture.map(Form::Picture)).ok_or_else(|| {
+    let storyboard = (name == "storyboard").then_some(ExportFormat::Storyboard);
+    format.or(storyboard).or(picture.map(ExportFormat::Picture)).ok_or_else(|| {
         let (formats, pictures) = (Format::ALL.map(Format::name), Picture::ALL.map(Picture::name));
         format!("use one of {}, storyboard, {}", formats.join(", "), pictures.join(", "))
     })
 }
 
 /// Plays the run and prints it, or writes it into a folder. Exits with 2 on failure.
-pub(super) fn export(form: Form, run: &str, end: bool, into: Option<&Path>) -> ExitCode {
+pub(super) fn export(form: ExportFormat, run: &str, end: bool, into: Option<&Path>) -> ExitCode {
     let text = open(run, end).and_then(|played| match played {
-        Played::Run(playground) => {
+        OpenedRun::Run(playground) => {
             difference(&playground).into_iter().for_each(|told| eprintln!("{told}"));
             write(form, &*playground)
         }
-        Played::Trace(observation) => write(form, &*observation),
+        OpenedRun::Trace(observation) => write(form, &*observation),
     });
     let written = text.and_then(|text| match into {
         Some(folder) => {
@@ -63,11 +64,11 @@ pub(super) fn export(form: Form, run: &str, end: bool, into: Option<&Path>) -> E
 }
 
 /// Writes an export as one or more files, and prints their names.
-fn save(form: Form, text: &str, folder: &Path) -> io::Result<()> {
+fn save(form: ExportFormat, text: &str, folder: &Path) -> io::Result<()> {
     let (files, extension) = match form {
-        Form::Text(format) => (format.files(text), format.extension()),
-        Form::Storyboard => (vec![("storyboard".to_string(), text)], "html"),
-        Form::Picture(picture) => (vec![(picture.name().to_string(), text)], "svg"),
+        ExportFormat::Text(format) => (format.files(text), format.extension()),
+        ExportFormat::Storyboard => (vec![("storyboard".to_string(), text)], "html"),
+        ExportFormat::Picture(picture) => (vec![(picture.name().to_string(), text)], "svg"),
     };
     fs::create_dir_all(folder)?;
     for (place, (part, text)) in files.iter().enumerate() {
@@ -87,17 +88,17 @@ fn save(form: Form, text: &str, folder: &Path) -> io::Result<()> {
     Ok(())
 }
 
-fn write(form: Form, source: &dyn Exportable) -> Result<String, String> {
+fn write(form: ExportFormat, source: &dyn Exportable) -> Result<String, String> {
     let title = source.title();
     match form {
-        Form::Text(format) => {
+        ExportFormat::Text(format) => {
             // The page's size limit does not apply to the CLI.
             let export = source.export(format).at_most(usize::MAX);
             export.finish().map_err(|too_long| too_long.to_string())
         }
-        Form::Storyboard => Ok(storyboard(&title, &source.storyboard().finish())),
-        Form::Picture(picture) => {
-            picture.draw(source, &Chosen::default(), &title).map_err(ToString::to_string)
+        ExportFormat::Storyboard => Ok(storyboard(&title, &source.storyboard().finish())),
+        ExportFormat::Picture(picture) => {
+            picture.draw(source, &PictureOptions::default(), &title).map_err(ToString::to_string)
         }
     }
 }

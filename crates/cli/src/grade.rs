@@ -9,8 +9,9 @@ use std::time::Instant;
 use std::{io, thread};
 
 use kvorum_course::{
-    ANSWER_MARK, ASSIGNMENT_MARK, Assignment, Challenge, Collected, Judge, MOST_COLLECTED, Part,
-    Row, STORMS, TIME_LIMIT, Trial, Verdict, grades_as_csv,
+    ANSWER_MARK, ASSIGNMENT_MARK, Assignment, Challenge, ClassGrader, ExerciseProgram, GradeRow,
+    MAX_SUBMISSION_BYTES, Part, Submissions, TIME_LIMIT, TRIALS_PER_EXERCISE, Verdict,
+    grades_as_csv,
 };
 use kvorum_process::platform;
 use kvorum_sim::counts::counted;
@@ -20,7 +21,7 @@ use super::files;
 use super::output::{Progress, print};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Form {
+pub(super) enum GradeFormat {
     Words,
     Csv,
     Json,
@@ -31,7 +32,7 @@ pub(super) fn grade(
     sources: &[String],
     own: &[PathBuf],
     assignment: Option<&str>,
-    form: Form,
+    form: GradeFormat,
 ) -> ExitCode {
     let read = collect(sources).and_then(|collected| Ok((collected, judge(own, assignment)?)));
     let (collected, mut judge) = match read {
@@ -59,13 +60,13 @@ pub(super) fn grade(
         progress.say(format_args!("grading answer {number} of {all}"));
         judge.begin(handed).finish()
     });
-    let mut rows: Vec<Row> = rows.collect();
+    let mut rows: Vec<GradeRow> = rows.collect();
     drop(progress);
     rows.extend(judge.missing(&rows));
     let text = match form {
-        Form::Json => in_json(&rows, &collected.columns),
-        Form::Csv => grades_as_csv(&rows, &collected),
-        Form::Words => in_words(&rows),
+        GradeFormat::Json => in_json(&rows, &collected.columns),
+        GradeFormat::Csv => grades_as_csv(&rows, &collected),
+        GradeFormat::Words => in_words(&rows),
     };
     print(format_args!("{text}"));
     if rows.iter().all(|row| row.passed) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
@@ -73,7 +74,7 @@ pub(super) fn grade(
 
 /// Runs the trials of the submitted programs on all cores.
 #[expect(clippy::disallowed_methods, reason = "the clock only ends the wait for a slow program")]
-fn play(trials: &[Trial], progress: &Progress) -> Vec<(Trial, Verdict)> {
+fn play(trials: &[ExerciseProgram], progress: &Progress) -> Vec<(ExerciseProgram, Verdict)> {
     let (waiting, done) = (Mutex::new(trials.iter().zip(1..)), Mutex::new(Vec::new()));
     let next = || waiting.lock().ok()?.next();
     let work = || {
@@ -82,7 +83,7 @@ fn play(trials: &[Trial], progress: &Progress) -> Vec<(Trial, Verdict)> {
                 .say(format_args!("playing the storms of program {number} of {}", trials.len()));
             let began = Instant::now();
             let is_in_time = |_| began.elapsed().as_micros() < TIME_LIMIT.as_micros();
-            let verdict = trial.play(STORMS, &is_in_time);
+            let verdict = trial.play(TRIALS_PER_EXERCISE, &is_in_time);
             done.lock().iter_mut().for_each(|done| done.push((trial.clone(), verdict.clone())));
         }
     };
@@ -98,8 +99,8 @@ fn play(trials: &[Trial], progress: &Progress) -> Vec<(Trial, Verdict)> {
 }
 
 /// Collects answers from links, files and, recursively, folders.
-fn collect(sources: &[String]) -> Result<Collected, String> {
-    let mut collected = Collected::default();
+fn collect(sources: &[String]) -> Result<Submissions, String> {
+    let mut collected = Submissions::default();
     for (number, source) in (1..).zip(sources) {
         if [ANSWER_MARK, ASSIGNMENT_MARK].iter().any(|mark| source.contains(mark)) {
             collected.add_link(&format!("link {number}"), source);
@@ -111,7 +112,7 @@ fn collect(sources: &[String]) -> Result<Collected, String> {
     Ok(collected)
 }
 
-fn add(collected: &mut Collected, path: &Path) -> Result<(), String> {
+fn add(collected: &mut Submissions, path: &Path) -> Result<(), String> {
     let name = path.display().to_string();
     let failed = |error: io::Error| format!("{name}: {error}");
     if path.is_dir() {
@@ -123,7 +124,7 @@ fn add(collected: &mut Collected, path: &Path) -> Result<(), String> {
         inside.retain(|path| !(path.is_symlink() && path.is_dir()));
         return inside.iter().try_for_each(|path| add(collected, path));
     }
-    if path.metadata().map_err(failed)?.len() > MOST_COLLECTED {
+    if path.metadata().map_err(failed)?.len() > MAX_SUBMISSION_BYTES {
         let why = "it is too large for a class's answers";
         collected.skipped.push((name, why.to_string()));
         return Ok(());
@@ -133,9 +134,9 @@ fn add(collected: &mut Collected, path: &Path) -> Result<(), String> {
 }
 
 /// Builds the grader from an assignment, or else from the answers' own challenges; both with the challenges in `own`.
-fn judge(own: &[PathBuf], assignment: Option<&str>) -> Result<Judge, String> {
+fn judge(own: &[PathBuf], assignment: Option<&str>) -> Result<ClassGrader, String> {
     let own = own.iter().map(|file| challenge(file)).collect::<Result<Vec<_>, _>>()?;
-    let Some(given) = assignment else { return Ok(Judge::new(own)) };
+    let Some(given) = assignment else { return Ok(ClassGrader::new(own)) };
     let text = match given.contains(ASSIGNMENT_MARK) || given.contains(ANSWER_MARK) {
         true => given.to_string(),
         false => files::read(given.as_ref()).map_err(|why| format!("{given}: {why}"))?,
@@ -150,7 +151,7 @@ fn judge(own: &[PathBuf], assignment: Option<&str>) -> Result<Judge, String> {
         false => Assignment { parts: vec![Part::Own(text)], ..Assignment::default() },
     };
     assignment.parts.extend(own.iter().map(|challenge| Part::Own(challenge.text.clone())));
-    Judge::of(&assignment).map_err(|why| failed(&why))
+    ClassGrader::of(&assignment).map_err(|why| failed(&why))
 }
 
 fn challenge(file: &Path) -> Result<Rc<Challenge>, String> {
@@ -159,8 +160,8 @@ fn challenge(file: &Path) -> Result<Rc<Challenge>, String> {
     Challenge::parse(&text).map(Rc::new).map_err(|why| failed(&why))
 }
 
-fn in_json(rows: &[Row], columns: &[String]) -> String {
-    let row = |row: &Row| {
+fn in_json(rows: &[GradeRow], columns: &[String]) -> String {
+    let row = |row: &GradeRow| {
         let mut value = json!(row);
         let cells = columns.iter().zip(&row.cells).filter(|(_, cell)| !cell.is_empty());
         let cells: BTreeMap<&String, &String> = cells.collect();
@@ -173,7 +174,7 @@ fn in_json(rows: &[Row], columns: &[String]) -> String {
     serde_json::to_string_pretty(&rows).unwrap_or_default() + "\n"
 }
 
-fn in_words(rows: &[Row]) -> String {
+fn in_words(rows: &[GradeRow]) -> String {
     let number =
         |number: Option<usize>| number.map_or("-".to_string(), |number| number.to_string());
     let mut table = vec![
@@ -210,7 +211,8 @@ fn in_words(rows: &[Row]) -> String {
             number(row.hints),
             row.seconds.map_or("-".to_string(), |seconds| format!("{seconds:.3} s")),
             number(row.stage),
-            row.storms.map_or("-".to_string(), |storms| format!("{storms} of {STORMS}")),
+            row.storms
+                .map_or("-".to_string(), |storms| format!("{storms} of {TRIALS_PER_EXERCISE}")),
             number(row.lines),
         ]);
     }

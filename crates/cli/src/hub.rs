@@ -9,7 +9,7 @@ use clap::{Args, Parser};
 use kvorum_process::platform;
 use kvorum_server::{Audience, Token};
 
-use super::real::{Save, etcd};
+use super::real::{SaveTarget, etcd};
 use super::serve;
 
 #[derive(Parser)]
@@ -25,7 +25,7 @@ pub(super) struct Arguments {
     #[arg(long, value_name = "PROGRAM", conflicts_with = "class")]
     etcd: Option<PathBuf>,
     #[command(flatten)]
-    of_etcd: OfEtcd,
+    of_etcd: HubEtcdArgs,
     /// End when the parent process ends
     #[arg(long)]
     with_parent: bool,
@@ -33,7 +33,7 @@ pub(super) struct Arguments {
 
 /// The options of a real cluster.
 #[derive(Args)]
-struct OfEtcd {
+struct HubEtcdArgs {
     /// The folder of the release page that shows the cluster; by default, the page that came with this program
     #[arg(long, value_name = "FOLDER")]
     page: Option<PathBuf>,
@@ -44,7 +44,7 @@ struct OfEtcd {
     #[arg(long, default_value_t = 3)]
     members: u32,
     #[command(flatten)]
-    manner: etcd::Manner,
+    manner: etcd::EtcdArgs,
     /// Run these scripts, each on a new cluster, instead of serving a page
     #[arg(long, value_name = "FILE", num_args = 1.., requires = "etcd")]
     run: Vec<PathBuf>,
@@ -66,7 +66,7 @@ impl Arguments {
         if let Some(order) = &order
             && !self.of_etcd.run.is_empty()
         {
-            let save = self.of_etcd.save.as_deref().map_or(Save::Nowhere, Save::Folder);
+            let save = self.of_etcd.save.as_deref().map_or(SaveTarget::Nowhere, SaveTarget::Folder);
             return etcd::run_scripts(order, &self.of_etcd.run, save).await;
         }
         let address = self.listen.unwrap_or(match self.class {
@@ -81,7 +81,7 @@ impl Arguments {
             kvorum_server::serve_live(listener, site, cluster).await?;
         } else if let Some(page) = &self.class {
             let site = serve::site(page.as_deref(), inside)?;
-            let class = serve::announced(listener.local_addr()?, site, Token::draw()?);
+            let class = serve::announced(listener.local_addr()?, site, Token::generate()?);
             kvorum_server::serve(listener, Audience::Class(class)).await?;
         } else {
             println!("the hub listens on http://{}", listener.local_addr()?);
@@ -91,8 +91,13 @@ impl Arguments {
     }
 }
 
-impl OfEtcd {
-    fn order(&self, program: PathBuf) -> etcd::Order {
-        etcd::Order { program, data: self.data.clone(), members: self.members, manner: self.manner }
+impl HubEtcdArgs {
+    fn order(&self, program: PathBuf) -> etcd::EtcdConfig {
+        etcd::EtcdConfig {
+            program,
+            data: self.data.clone(),
+            members: self.members,
+            manner: self.manner,
+        }
     }
 }

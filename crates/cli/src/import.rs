@@ -6,17 +6,17 @@ use std::process::ExitCode;
 
 use clap::Args;
 use kvorum_sim::counts::{counted, grouped};
-use kvorum_trace::readers::{Import, LogFile, Options, Patterns, Refused};
-use kvorum_trace::trace::MOST_BYTES;
+use kvorum_trace::readers::{Import, ImportError, LogFile, Options, Patterns};
+use kvorum_trace::trace::MAX_TRACE_BYTES;
 use kvorum_trace::{Dialect, Observation, readers, trace};
 
 use super::output::{print, say};
 use super::replay::Report;
-use super::{CAN_NOT, files};
+use super::{EXIT_ERROR, files};
 
 /// The arguments of `kvorum import`.
 #[derive(Args)]
-pub(super) struct Order {
+pub(super) struct ImportArgs {
     /// The logs or traces of one cluster: one file for each node, or files in which they are mixed
     #[arg(required = true)]
     files: Vec<PathBuf>,
@@ -35,19 +35,19 @@ pub(super) struct Order {
 }
 
 /// Saves the trace and prints a summary. The exit status reflects the judges' verdicts.
-pub(super) fn import(order: &Order) -> ExitCode {
+pub(super) fn import(order: &ImportArgs) -> ExitCode {
     match carry_out(order) {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(why) => {
             eprintln!("{why}");
-            ExitCode::from(CAN_NOT)
+            ExitCode::from(EXIT_ERROR)
         }
     }
 }
 
 /// Returns whether all properties hold.
-fn carry_out(order: &Order) -> Result<bool, String> {
+fn carry_out(order: &ImportArgs) -> Result<bool, String> {
     let patterns = order.patterns.as_deref().map(|file| parsed(file, Patterns::parse));
     let dialect = order.mapping.as_deref().map(|file| parsed(file, Dialect::read));
     let (patterns, dialect) = (patterns.transpose()?, dialect.transpose()?.unwrap_or_default());
@@ -64,7 +64,7 @@ fn carry_out(order: &Order) -> Result<bool, String> {
     let logs: Vec<_> = texts.iter().map(|(name, text)| LogFile { name, text }).collect();
     let import = readers::import(&logs, &Options { patterns, dialect, run: order.run });
     let import = import.map_err(|why| explain(&why, order, &logs))?;
-    tell(&import, &logs);
+    print_summary(&import, &logs);
     drop(texts);
     save(&import, &order.save)?;
     let trace = Observation::of_events(import.events).map_err(|why| why.to_string())?;
@@ -84,25 +84,25 @@ fn parsed<T>(file: &Path, parse: fn(&str) -> Result<T, String>) -> Result<T, Str
     parse(&text_of(file)?).map_err(|why| format!("{}: {why}", file.display()))
 }
 
-fn explain(why: &Refused, order: &Order, logs: &[LogFile<'_>]) -> String {
+fn explain(why: &ImportError, order: &ImportArgs, logs: &[LogFile<'_>]) -> String {
     let own = || logs.iter().find(|log| trace::is_trace(log.text));
     match (why, &order.patterns) {
-        (Refused::Unknown, Some(table)) => {
+        (ImportError::Unknown, Some(table)) => {
             format!("No pattern of {} fits a line that a node has written.", table.display())
         }
-        (Refused::Unknown, None) => match own() {
+        (ImportError::Unknown, None) => match own() {
             Some(log) => format!("{} is a trace already: judge it with `kvorum replay`.", log.name),
             None => format!(
                 "Nothing was imported: {why}. Kvorum knows the logs of etcd, of hashicorp/raft and of MIT's course; \
                  for other lines, write a table for --patterns (docs/test-your-system/logs.md)."
             ),
         },
-        (Refused::NoSuchRun(_), _) => format!("There is no such run: {why}."),
-        (Refused::Line { .. }, _) => why.to_string(),
+        (ImportError::NoSuchRun(_), _) => format!("There is no such run: {why}."),
+        (ImportError::Line { .. }, _) => why.to_string(),
     }
 }
 
-fn tell(import: &Import, logs: &[LogFile<'_>]) {
+fn print_summary(import: &Import, logs: &[LogFile<'_>]) {
     say!("Read as {}.", import.format);
     for (log, understood) in logs.iter().zip(&import.understood) {
         let lines = counted(log.text.lines().count() as u64, "line", "lines");
@@ -120,10 +120,10 @@ fn save(import: &Import, file: &Path) -> Result<(), String> {
     let (text, name) = (import.events.iter().map(trace::write).collect::<String>(), file.display());
     fs::write(file, &text).map_err(|error| format!("{name} can't be written: {error}"))?;
     match text.len() {
-        ..=MOST_BYTES => say!("Saved {name}: drop it on the page."),
+        ..=MAX_TRACE_BYTES => say!("Saved {name}: drop it on the page."),
         _ => say!(
             "Saved {name}. The page opens up to {} MB, so import a shorter part to look at it.",
-            MOST_BYTES >> 20
+            MAX_TRACE_BYTES >> 20
         ),
     }
     Ok(())

@@ -30,23 +30,23 @@ use std::process::ExitCode;
 
 use clap::Parser;
 use kvorum_process::platform;
-use kvorum_process::ticks::Programs;
+use kvorum_process::ticks::CliEngine;
 use kvorum_sim::program::install;
 
 use self::arguments::{Headless, Kvorum};
 
 /// The exit status of a command that could not be carried out.
-const CAN_NOT: u8 = 2;
+const EXIT_ERROR: u8 = 2;
 
 /// The name under which the binary runs. It selects the set of arguments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Name {
+pub enum BinaryName {
     Kvorum,
     Hub,
     Headless,
 }
 
-impl Name {
+impl BinaryName {
     /// The name by which this process was started.
     pub fn called() -> Self {
         env::args_os().next().map_or(Self::Kvorum, |path| Self::of(Path::new(&path)))
@@ -70,12 +70,12 @@ impl Name {
 }
 
 /// Runs the CLI. `inside` is the embedded page as a zip archive; it is empty if the binary has none.
-pub fn main(name: Name, inside: &'static [u8]) -> ExitCode {
-    install(&Programs);
+pub fn main(name: BinaryName, inside: &'static [u8]) -> ExitCode {
+    install(&CliEngine);
     platform::run_main(|| match name {
-        Name::Kvorum => Kvorum::typed().carry_out(inside),
-        Name::Headless => Headless::parse().carry_out(),
-        Name::Hub => serve::to_the_end(hub::Arguments::parse().carry_out(inside)),
+        BinaryName::Kvorum => Kvorum::typed().carry_out(inside),
+        BinaryName::Headless => Headless::parse().carry_out(),
+        BinaryName::Hub => serve::run_blocking(hub::Arguments::parse().carry_out(inside)),
     })
 }
 
@@ -87,10 +87,10 @@ mod tests {
 
     #[test]
     fn a_link_to_the_program_has_the_earlier_arguments() {
-        assert_eq!(Name::of(Path::new("/opt/kvorum/hub")), Name::Hub);
-        assert_eq!(Name::of(Path::new("./headless")), Name::Headless);
+        assert_eq!(BinaryName::of(Path::new("/opt/kvorum/hub")), BinaryName::Hub);
+        assert_eq!(BinaryName::of(Path::new("./headless")), BinaryName::Headless);
         for other in ["kvorum", "/usr/bin/kvorum-0.3", ""] {
-            assert_eq!(Name::of(Path::new(other)), Name::Kvorum, "{other}");
+            assert_eq!(BinaryName::of(Path::new(other)), BinaryName::Kvorum, "{other}");
         }
     }
 

@@ -19,7 +19,7 @@ pub(super) fn print(text: Arguments<'_>) {
         Err(error) if error.kind() == ErrorKind::BrokenPipe => process::exit(0),
         Err(error) => {
             eprintln!("The output can't be written: {error}");
-            process::exit(super::CAN_NOT.into())
+            process::exit(super::EXIT_ERROR.into())
         }
         Ok(()) => {}
     }

@@ -8,9 +8,9 @@ use kvorum_course::{ANSWER_MARK, Answer};
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::history::operation_history::Bar;
 use kvorum_playground::view::{
-    Contradiction, ContraryFact, Modified, NodeView, Part, Status, Verdict,
+    Contradiction, ContraryFact, NodeView, Part, RaftDeviation, Status, Verdict,
 };
-use kvorum_playground::{Archive, BadLink, Bookmark, Input, MARK, Playground, ViewSource};
+use kvorum_playground::{Archive, BadLink, Bookmark, Input, Playground, RUN_MARK, ViewSource};
 use kvorum_script::{Failure, Runner, parse_script};
 use kvorum_sim::counts::{counted, grouped};
 use kvorum_trace::Observation;
@@ -22,7 +22,7 @@ use super::run::bookmark;
 use super::{files, wrong_step};
 
 /// A run or a trace, played up to the requested instant.
-pub(super) enum Played {
+pub(super) enum OpenedRun {
     Run(Box<Playground>),
     Trace(Box<Observation>),
 }
@@ -30,12 +30,12 @@ pub(super) enum Played {
 /// Plays the run or the trace, and prints the result. The exit status reflects the judges' verdicts.
 pub(super) fn replay(run: &str, end: bool, json: bool) -> ExitCode {
     let (words, object, is_sound) = match open(run, end) {
-        Ok(Played::Run(playground)) => {
-            (words(&playground), object(&playground), is_sound(&*playground))
+        Ok(OpenedRun::Run(playground)) => {
+            (to_text(&playground), to_json(&playground), is_sound(&*playground))
         }
-        Ok(Played::Trace(observation)) => {
+        Ok(OpenedRun::Trace(observation)) => {
             let report = Report::new(*observation);
-            (report.to_string(), report.object(), report.is_sound())
+            (report.to_string(), report.to_json(), report.is_sound())
         }
         Err(why) => {
             eprintln!("{why}");
@@ -53,14 +53,15 @@ pub(super) fn replay(run: &str, end: bool, json: bool) -> ExitCode {
 const IS_ANSWER: &str = "this is an answer: grade it with `kvorum grade`";
 
 /// Opens a link or a file, and plays it up to the instant that it names, or to its end.
-pub(super) fn open(run: &str, end: bool) -> Result<Played, String> {
-    let of_run = |archive| play(archive, end).map(|playground| Played::Run(Box::new(playground)));
+pub(super) fn open(run: &str, end: bool) -> Result<OpenedRun, String> {
+    let of_run =
+        |archive| play(archive, end).map(|playground| OpenedRun::Run(Box::new(playground)));
     let of_trace =
-        |trace: Observation| Played::Trace(Box::new(if end { trace.at_end() } else { trace }));
+        |trace: Observation| OpenedRun::Trace(Box::new(if end { trace.at_end() } else { trace }));
     if run.contains(ANSWER_MARK) {
         return Err(IS_ANSWER.to_string());
     }
-    if run.contains(MARK) {
+    if run.contains(RUN_MARK) {
         return of_run(Bookmark::parse(run).map_err(|bad| bad.to_string())?.into());
     }
     if Observation::has_link(run) {
@@ -155,11 +156,11 @@ fn state(source: &dyn ViewSource) -> Value {
     })
 }
 
-fn object(playground: &Playground) -> Value {
+fn to_json(playground: &Playground) -> Value {
     let mut object = state(playground);
     object["digest"] = json!(playground.digest().to_string());
     object["modified"] = json!(playground.view().summary.modified.to_string());
-    object["wrong_step"] = json!(playground.wrong_step().as_ref().map(wrong_step::object));
+    object["wrong_step"] = json!(playground.wrong_step().as_ref().map(wrong_step::to_json));
     if let Some(event) = playground.differs_from() {
         object["differs_from_event"] = json!(event);
     }
@@ -174,16 +175,16 @@ pub(super) fn difference(playground: &Playground) -> Option<String> {
     ))
 }
 
-fn words(playground: &Playground) -> String {
+fn to_text(playground: &Playground) -> String {
     let view = playground.view();
     let mut text = format!("{}\ndigest {}\n", instant(playground), playground.digest());
     text.extend(difference(playground).map(|told| format!("{told}\n")));
-    if view.summary.modified != Modified::No {
+    if view.summary.modified != RaftDeviation::No {
         text += &format!("modified: {}\n", view.summary.modified);
     }
     text.extend(view.nodes.iter().map(|node| node_line(node, true)));
     text.extend(playground.verdicts().iter().map(verdict_line));
-    text + &playground.wrong_step().as_ref().map(wrong_step::words).unwrap_or_default()
+    text + &playground.wrong_step().as_ref().map(wrong_step::to_text).unwrap_or_default()
 }
 
 /// `at 1.500000 s, after 12 events`.
@@ -247,7 +248,7 @@ impl Report {
     }
 
     /// The report as JSON.
-    pub(super) fn object(&self) -> Value {
+    pub(super) fn to_json(&self) -> Value {
         let fact = |ContraryFact { title, made_by }: &ContraryFact| {
             let (at, node) = (made_by.at.as_micros(), made_by.node.map(|node| node.to_string()));
             json!({ "at_us": at, "event": made_by.events, "node": node, "fact": title, "seen": made_by.text })

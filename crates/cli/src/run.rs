@@ -8,7 +8,7 @@ use kvorum_playground::{Archive, Bookmark};
 use kvorum_process::nodes::Program;
 use kvorum_process::ticks;
 use kvorum_script::recording::{Instant, Recording};
-use kvorum_script::{Runner, Telling};
+use kvorum_script::{Runner, Verbosity};
 use kvorum_sim::check::WrongStep;
 use kvorum_sim::program::Source;
 use serde_json::{Value, json};
@@ -16,11 +16,11 @@ use serde_json::{Value, json};
 use super::files::{program, read};
 use super::output::{bad, good, say};
 use super::real::nodes;
-use super::{CAN_NOT, wrong_step};
+use super::{EXIT_ERROR, wrong_step};
 
 /// The options of `kvorum run` for a simulated cluster.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Order {
+pub(super) struct RunOptions {
     /// A JavaScript program that the nodes run instead of Raft.
     pub(super) program: Option<PathBuf>,
     /// Alternatively, the command that starts a node's process. `mapping` is the file with its dialect.
@@ -35,23 +35,23 @@ pub(super) struct Order {
 }
 
 /// Executes scripts.
-pub(super) fn run(files: &[PathBuf], order: &Order) -> ExitCode {
+pub(super) fn run(files: &[PathBuf], order: &RunOptions) -> ExitCode {
     let status = run_all(files, order).unwrap_or_else(|why| {
         eprintln!("{why}");
-        ExitCode::from(CAN_NOT)
+        ExitCode::from(EXIT_ERROR)
     });
     ticks::end_processes();
     status
 }
 
-fn run_all(files: &[PathBuf], order: &Order) -> Result<ExitCode, String> {
+fn run_all(files: &[PathBuf], order: &RunOptions) -> Result<ExitCode, String> {
     let program = match &order.on {
         Some(command) => Some(process(command, order.mapping.as_deref())?),
         None => order.program.as_deref().map(program).transpose()?,
     };
     let (mut failed, mut unread) = (0, 0);
     for file in files {
-        let telling = if order.details { Telling::Details } else { Telling::Summary };
+        let telling = if order.details { Verbosity::Details } else { Verbosity::Summary };
         let mut runner = match &program {
             Some(program) => Runner::with_program(telling, program.clone()),
             None => Runner::new(telling),
@@ -60,8 +60,9 @@ fn run_all(files: &[PathBuf], order: &Order) -> Result<ExitCode, String> {
         unread += usize::from(text.is_err());
         let result =
             text.and_then(|text| runner.run_script(&text).map_err(|failure| failure.to_string()));
-        let troubled =
-            || ticks::trouble().map_or(Ok(()), |why| Err(format!("{}: {why}", file.display())));
+        let troubled = || {
+            ticks::protocol_error().map_or(Ok(()), |why| Err(format!("{}: {why}", file.display())))
+        };
         troubled()?;
         let story = runner.take_story();
         failed += usize::from(result.is_err());
@@ -72,7 +73,7 @@ fn run_all(files: &[PathBuf], order: &Order) -> Result<ExitCode, String> {
             say!("{}", file.display());
             story.iter().for_each(|line| say!("  {line}"));
             if let Some(step) = wrong_step(&runner) {
-                wrong_step::words(&step).lines().for_each(|line| say!("  {line}"));
+                wrong_step::to_text(&step).lines().for_each(|line| say!("  {line}"));
             }
             match result {
                 Ok(()) => say!("  {}: ended at {}", good("ok"), runner.now()),
@@ -100,7 +101,7 @@ fn run_all(files: &[PathBuf], order: &Order) -> Result<ExitCode, String> {
     Ok(match (unread, failed) {
         (0, 0) => ExitCode::SUCCESS,
         (0, _) => ExitCode::FAILURE,
-        _ => ExitCode::from(CAN_NOT),
+        _ => ExitCode::from(EXIT_ERROR),
     })
 }
 
@@ -111,7 +112,7 @@ pub(super) fn process(command: &str, mapping: Option<&Path>) -> Result<Source, S
             "`--on {command}` has no ticks. Name a program that asks for them, such as \"python3 raft.py\"."
         ));
     }
-    let named = || anyhow::Ok(ticks::name(&Program::parse(command)?, nodes::dialect(mapping)?));
+    let named = || anyhow::Ok(ticks::register(&Program::parse(command)?, nodes::dialect(mapping)?));
     named().map_err(|why| format!("{why:#}"))
 }
 
@@ -157,7 +158,7 @@ fn report(
         "events": cluster.events(),
         "digest": cluster.digest().to_string(),
         "violation": runner.run().violation().map(|(_, violation)| violation.to_string()),
-        "wrong_step": wrong_step(runner).as_ref().map(wrong_step::object),
+        "wrong_step": wrong_step(runner).as_ref().map(wrong_step::to_json),
         "story": story,
     });
     if let (Value::Object(fields), Some(link)) = (&mut report, link) {
@@ -168,12 +169,12 @@ fn report(
 
 /// Prints every event of a script.
 pub(super) fn trace(file: &Path) -> ExitCode {
-    let mut runner = Runner::new(Telling::Events);
+    let mut runner = Runner::new(Verbosity::Events);
     let text = match read(file) {
         Ok(text) => text,
         Err(why) => {
             eprintln!("{}: {why}", file.display());
-            return ExitCode::from(CAN_NOT);
+            return ExitCode::from(EXIT_ERROR);
         }
     };
     let result = runner.run_script(&text);

@@ -19,7 +19,7 @@ use kvorum_trace::trace::System;
 use tokio::net::TcpListener;
 
 use super::real::{etcd, nodes};
-use super::{CAN_NOT, storm};
+use super::{EXIT_ERROR, storm};
 
 /// The options that all serving commands share.
 #[derive(Args)]
@@ -36,12 +36,12 @@ pub(super) struct Options {
 }
 
 /// Runs `work` on a new runtime, and prints its error, if any.
-pub(super) fn to_the_end(work: impl Future<Output = Result<ExitCode>>) -> ExitCode {
+pub(super) fn run_blocking(work: impl Future<Output = Result<ExitCode>>) -> ExitCode {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let done = runtime.context("This machine refuses to start the server.");
     done.and_then(|runtime| runtime.block_on(work)).unwrap_or_else(|error| {
         eprintln!("error: {error:#}");
-        ExitCode::from(CAN_NOT)
+        ExitCode::from(EXIT_ERROR)
     })
 }
 
@@ -128,7 +128,7 @@ pub(super) async fn class(
     let site = site(options.page.as_deref(), inside)?;
     let other = SocketAddr::new(address.ip(), other_than(address.port()));
     let listener = listen(address, &format!("kvorum class --listen {other}")).await?;
-    let (token, listens) = (Token::draw()?, listener.local_addr()?);
+    let (token, listens) = (Token::generate()?, listener.local_addr()?);
     let own = addresses::of_host(listens, token.digits());
     let class = announced(listens, site, token);
     open(&own, options);
@@ -169,13 +169,13 @@ fn announce(listens: SocketAddr, token: &Token, addresses: &[String]) {
 }
 
 /// The site and port for a real cluster's page. Set up before the cluster starts, since the port may be taken.
-struct Stage {
+struct PageServer {
     site: Site,
     listener: TcpListener,
     address: String,
 }
 
-impl Stage {
+impl PageServer {
     /// `command` is what the user has typed after `kvorum`, without the port.
     async fn take(port: u16, command: &str, options: &Options, inside: &[u8]) -> Result<Self> {
         let site = site(options.page.as_deref(), inside)?;
@@ -196,27 +196,27 @@ impl Stage {
 /// `kvorum etcd`: a real cluster.
 pub(super) async fn etcd(
     port: u16,
-    order: &etcd::Order,
-    storm: &storm::Asked,
+    order: &etcd::EtcdConfig,
+    storm: &storm::StormArgs,
     options: &Options,
     inside: &'static [u8],
 ) -> Result<ExitCode> {
-    let storm = storm::Order::new(storm, System::Etcd, !order.manner.new)?;
-    let stage = Stage::take(port, "etcd", options, inside).await?;
+    let storm = storm::StormJob::new(storm, System::Etcd, !order.manner.new)?;
+    let stage = PageServer::take(port, "etcd", options, inside).await?;
     let cluster = etcd::started(order, &stage.listener).await?;
-    storm::beside(stage.show(cluster.clone(), options), storm, cluster.into()).await
+    storm::run_beside_page(stage.show(cluster.clone(), options), storm, cluster.into()).await
 }
 
 /// `kvorum etcd --endpoints`: a cluster that exists.
 pub(super) async fn endpoints(
     port: u16,
-    existing: &etcd::Existing,
+    existing: &etcd::EndpointArgs,
     options: &Options,
     inside: &'static [u8],
 ) -> Result<ExitCode> {
-    let etcd::Existing { endpoints, write, credentials } = existing;
+    let etcd::EndpointArgs { endpoints, write, credentials } = existing;
     let command = format!("etcd --endpoints {}", endpoints.join(","));
-    let stage = Stage::take(port, &command, options, inside).await?;
+    let stage = PageServer::take(port, &command, options, inside).await?;
     let cluster = Endpoints::connect(endpoints, credentials, *write).await?;
     println!("Kvorum shows the cluster at {}", stage.address);
     cluster.introduction().iter().for_each(|line| println!("  {line}"));
@@ -228,18 +228,18 @@ pub(super) async fn endpoints(
 /// `kvorum nodes`: processes of any program. Without `data`, their folders are temporary.
 pub(super) async fn nodes(
     port: u16,
-    (program, setup, data): (&Program, &nodes::Setup, Option<&Path>),
-    storm: &storm::Asked,
+    (program, setup, data): (&Program, &nodes::ProcessArgs, Option<&Path>),
+    storm: &storm::StormArgs,
     options: &Options,
     inside: &'static [u8],
 ) -> Result<ExitCode> {
-    let storm = storm::Order::new(storm, System::Program, data.is_some())?;
-    let stage = Stage::take(port, &format!("nodes {program}"), options, inside).await?;
+    let storm = storm::StormJob::new(storm, System::Program, data.is_some())?;
+    let stage = PageServer::take(port, &format!("nodes {program}"), options, inside).await?;
     let scratch = Scratch::new()?;
     let data = data.unwrap_or(scratch.path());
     let cluster = nodes::started(program, setup, data).await?;
     println!("`{program}` runs as a cluster of {}, at {}", cluster.options().nodes, stage.address);
     println!("From a terminal: curl \"{}/set?key=1&value=2\"", stage.address);
     println!("The nodes' folders are in {}. Ctrl-C ends all processes.", data.display());
-    storm::beside(stage.show(cluster.clone(), options), storm, cluster.into()).await
+    storm::run_beside_page(stage.show(cluster.clone(), options), storm, cluster.into()).await
 }

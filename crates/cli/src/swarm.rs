@@ -14,18 +14,18 @@ use kvorum_playground::Bookmark;
 use kvorum_process::{platform, ticks};
 use kvorum_raft::{Behavior, Rule};
 use kvorum_script::recording::Instant;
-use kvorum_search::{Effort, Finding, MOST_NODES, Report, Search, Shrunk, Size, shrink};
+use kvorum_search::{Effort, Finding, MAX_SWARM_NODES, Report, Search, ShrunkRun, Size, shrink};
 use kvorum_sim::check::Property;
 use kvorum_sim::cluster::{Action, FaultKind};
 use kvorum_sim::counts::counted;
 use serde_json::{Value, json};
 
 use super::output::{Progress, print, say};
-use super::{CAN_NOT, Name, files, run, wrong_step};
+use super::{BinaryName, EXIT_ERROR, files, run, wrong_step};
 
 /// The flags that control how findings are reported.
 #[derive(Args, Clone, Copy)]
-pub(super) struct Order {
+pub(super) struct FindingArgs {
     /// Stop at the first finding
     #[arg(long)]
     first: bool,
@@ -40,7 +40,7 @@ pub(super) struct Order {
     json: bool,
 }
 
-impl Order {
+impl FindingArgs {
     /// Whether the search ends with its first finding.
     const fn is_about_one(self) -> bool {
         self.first || self.shrink || self.link
@@ -49,7 +49,7 @@ impl Order {
 
 /// The search as given on the command line.
 #[derive(Args)]
-pub(super) struct Asked {
+pub(super) struct SearchArgs {
     /// The range of seeds; the end is not included
     #[arg(long, default_value = "0..1000")]
     seeds: String,
@@ -76,7 +76,7 @@ pub(super) struct Asked {
     #[arg(long, value_name = "NAME")]
     property: Option<String>,
     /// The largest number of nodes that a cluster can start with, from 3 to 7
-    #[arg(long, alias = "nodes", default_value_t = MOST_NODES, value_parser = clap::value_parser!(u32).range(3..=7))]
+    #[arg(long, alias = "nodes", default_value_t = MAX_SWARM_NODES, value_parser = clap::value_parser!(u32).range(3..=7))]
     most_nodes: u32,
     /// The kinds of faults, separated by commas; `no-kill` leaves one out. By default all; with `--rule-off`, all except disk, ask and demote;
     /// with `--on`, all except ask.
@@ -92,7 +92,7 @@ struct Plan {
     first: Vec<Action>,
 }
 
-impl Asked {
+impl SearchArgs {
     /// Validates the arguments.
     fn read(&self) -> Result<Plan, String> {
         let seeds = parse(&self.seeds).ok_or_else(|| {
@@ -150,7 +150,7 @@ impl Asked {
     }
 
     /// The command that runs this seed again.
-    fn line(&self, name: Name, seed: u64) -> String {
+    fn line(&self, name: BinaryName, seed: u64) -> String {
         let mut line = format!("{} swarm --seeds {seed}..{}", name.typed(), seed + 1);
         if let Some(subject) = self.subject() {
             line += &format!(" {subject}");
@@ -164,7 +164,7 @@ impl Asked {
         if let Some(property) = &self.property {
             line += &format!(" --property {property}");
         }
-        if self.most_nodes != MOST_NODES {
+        if self.most_nodes != MAX_SWARM_NODES {
             line += &format!(" --most-nodes {}", self.most_nodes);
         }
         if !self.faults.is_empty() {
@@ -180,31 +180,31 @@ fn unknown<'a>(what: &str, name: &str, known: impl Iterator<Item = &'a str>) -> 
 }
 
 /// The result of a search.
-struct Found {
+struct SwarmResult {
     total: Total,
     findings: Vec<Report>,
     /// The first finding after shrinking, with its link (none for processes). `None` unless a flag requests it;
     /// `Some(None)` if the finding breaks no property.
-    small: Option<Option<(Option<String>, Shrunk)>>,
+    small: Option<Option<(Option<String>, ShrunkRun)>>,
 }
 
 /// Runs the seeds and prints the findings.
-pub(super) fn swarm(asked: &Asked, order: Order, name: Name) -> ExitCode {
+pub(super) fn swarm(asked: &SearchArgs, order: FindingArgs, name: BinaryName) -> ExitCode {
     let found = search(asked, order, name);
     ticks::end_processes();
     let found = match found {
         Ok(found) => found,
         Err(why) => {
             eprintln!("{why}");
-            return ExitCode::from(CAN_NOT);
+            return ExitCode::from(EXIT_ERROR);
         }
     };
     if order.json {
         say!("{}", in_json(&found, |seed| asked.line(name, seed)));
     } else {
-        tell_all(&found, |seed| asked.line(name, seed));
+        print_findings(&found, |seed| asked.line(name, seed));
         match &found.small {
-            Some(Some((link, small))) => tell(small, order, link.as_deref(), asked),
+            Some(Some((link, small))) => print_shrunk(small, order, link.as_deref(), asked),
             Some(None) => {
                 say!("Nothing to shrink or link: the nodes do not agree, but no property breaks.")
             }
@@ -215,18 +215,18 @@ pub(super) fn swarm(asked: &Asked, order: Order, name: Name) -> ExitCode {
 }
 
 /// Searches, shrinks and saves.
-fn search(asked: &Asked, order: Order, name: Name) -> Result<Found, String> {
+fn search(asked: &SearchArgs, order: FindingArgs, name: BinaryName) -> Result<SwarmResult, String> {
     let plan = asked.read()?;
     let (total, findings) = run_all(&plan, order.is_about_one());
     let first = findings.first().or(total.first.as_ref());
     let seed = total.troubled.or(first.map(|report| report.seed)).unwrap_or(plan.seeds.start);
-    let troubled = || match ticks::trouble() {
+    let troubled = || match ticks::protocol_error() {
         Some(why) => Err(format!("{why}\nIt happened in: {}", asked.line(name, seed))),
         None => Ok(()),
     };
     troubled()?;
     if let Some(report) = first.filter(|_| asked.on.is_some()) {
-        let is_repeated = is_repeated(&plan, report);
+        let is_repeated = is_reproducible(&plan, report);
         troubled()?;
         if !is_repeated {
             let line = asked.line(name, seed);
@@ -252,33 +252,33 @@ fn search(asked: &Asked, order: Order, name: Name) -> Result<Found, String> {
         troubled()?;
         run::save(file, &trace)?;
     }
-    Ok(Found { total, findings, small })
+    Ok(SwarmResult { total, findings, small })
 }
 
 /// Whether a run of processes is reproducible: in fresh processes, in reused ones, and in fresh ones again. Meanwhile
 /// `ticks` compares their output, and reports any difference as a protocol error.
-fn is_repeated(plan: &Plan, report: &Report) -> bool {
+fn is_reproducible(plan: &Plan, report: &Report) -> bool {
     let events = || plan.search.record_after(report.seed, &plan.first).0.events;
     let (new, used) = (events(), events());
     ticks::end_processes();
     [new, used, events()] == [report.events; 3]
 }
 
-fn in_json(found: &Found, replay: impl Fn(u64) -> String) -> Value {
-    let Found { total, findings, small } = found;
+fn in_json(found: &SwarmResult, replay: impl Fn(u64) -> String) -> Value {
+    let SwarmResult { total, findings, small } = found;
     let report = |report: &Report| {
         let finding = report.finding.map(|finding| finding.to_string());
         json!({
             "seed": report.seed,
             "finding": finding,
-            "wrong_step": report.wrong_step.as_ref().map(wrong_step::object),
+            "wrong_step": report.wrong_step.as_ref().map(wrong_step::to_json),
             "replay": replay(report.seed),
         })
     };
     let small = small.iter().flatten().map(|(link, small)| {
         json!({
             "violation": small.violation.to_string(),
-            "wrong_step": small.wrong_step.as_ref().map(wrong_step::object),
+            "wrong_step": small.wrong_step.as_ref().map(wrong_step::to_json),
             "at_us": small.shown.at.as_micros(),
             "digest": small.digest.to_string(),
             "before": size(small.before),
@@ -297,15 +297,15 @@ fn in_json(found: &Found, replay: impl Fn(u64) -> String) -> Value {
     })
 }
 
-fn tell_all(found: &Found, replay: impl Fn(u64) -> String) {
-    let Found { total, findings, small } = found;
+fn print_findings(found: &SwarmResult, replay: impl Fn(u64) -> String) {
+    let SwarmResult { total, findings, small } = found;
     for report in findings {
         if let Some(finding) = report.finding {
             say!("{}\n  {finding}", replay(report.seed));
         }
         // If there is a shrunk case, its wrong step is printed below instead.
         if let Some(step) = report.wrong_step.as_ref().filter(|_| small.is_none()) {
-            print(format_args!("{}", wrong_step::words(step)));
+            print(format_args!("{}", wrong_step::to_text(step)));
         }
     }
     say!(
@@ -318,12 +318,12 @@ fn tell_all(found: &Found, replay: impl Fn(u64) -> String) {
     let warning = total.warning.as_ref().filter(|_| findings.is_empty());
     if let Some((report, step)) = warning.and_then(|it| Some((it, it.wrong_step.as_ref()?))) {
         say!("No property broke, but Raft forbids a step of this run:\n{}", replay(report.seed));
-        print(format_args!("{}", wrong_step::words(step)));
+        print(format_args!("{}", wrong_step::to_text(step)));
     }
 }
 
 /// Shrinks a finding if `is_wanted`, or else only replays it. `None` if the replay breaks no property.
-fn shrink_first(plan: &Plan, report: &Report, is_wanted: bool) -> Option<Shrunk> {
+fn shrink_first(plan: &Plan, report: &Report, is_wanted: bool) -> Option<ShrunkRun> {
     let Some(Finding::Broken(_, violation)) = report.finding else { return None };
     let (_, recording) = plan.search.record_after(report.seed, &plan.first);
     let effort = match (is_wanted, plan.first.is_empty()) {
@@ -339,8 +339,8 @@ fn shrink_first(plan: &Plan, report: &Report, is_wanted: bool) -> Option<Shrunk>
 }
 
 /// The fragment of a link to where the property breaks.
-fn fragment(small: &Shrunk) -> String {
-    let Shrunk { recording, shown, digest, .. } = small.clone();
+fn fragment(small: &ShrunkRun) -> String {
+    let ShrunkRun { recording, shown, digest, .. } = small.clone();
     Bookmark { digest: Some(digest), ..Bookmark::new(recording, shown) }.to_fragment()
 }
 
@@ -354,7 +354,7 @@ fn size(Size { nodes, actions, events }: Size) -> Value {
     json!({ "nodes": nodes, "actions": actions, "events": events })
 }
 
-fn tell(small: &Shrunk, order: Order, link: Option<&str>, asked: &Asked) {
+fn print_shrunk(small: &ShrunkRun, order: FindingArgs, link: Option<&str>, asked: &SearchArgs) {
     if order.shrink {
         let tries = counted(small.tries.into(), "try", "tries");
         say!("\nshrunk in {tries} to {}", in_words(small.after));
@@ -363,7 +363,7 @@ fn tell(small: &Shrunk, order: Order, link: Option<&str>, asked: &Asked) {
         print(format_args!("\n{script}# at {}: {}\n", small.shown.at, small.violation));
     }
     if let Some(step) = &small.wrong_step {
-        print(format_args!("\n{}", wrong_step::words(step)));
+        print(format_args!("\n{}", wrong_step::to_text(step)));
     }
     if let Some(link) = link.filter(|_| order.link) {
         say!("\nhttp://127.0.0.1:8080/#{link}");
@@ -372,7 +372,7 @@ fn tell(small: &Shrunk, order: Order, link: Option<&str>, asked: &Asked) {
 
 /// Formats a recording as a script that fails until the program is fixed. Instead of the program's source, it contains
 /// a comment with the command that runs it.
-fn in_script(small: &Shrunk, asked: &Asked) -> String {
+fn in_script(small: &ShrunkRun, asked: &SearchArgs) -> String {
     let Some(subject) = asked.subject() else { return small.recording.to_string() };
     let mut small = small.clone();
     small.recording.actions.retain(|timed| !matches!(timed.action, Action::Program { .. }));
@@ -421,7 +421,7 @@ fn run_all(plan: &Plan, is_first_enough: bool) -> (Total, Vec<Report>) {
             let work = || {
                 loop {
                     let seed = next.fetch_add(1, Ordering::Relaxed);
-                    if seed >= seeds.end || ticks::trouble().is_some() {
+                    if seed >= seeds.end || ticks::protocol_error().is_some() {
                         break;
                     }
                     let (report, _) = search.record_after(seed, first);
@@ -448,7 +448,7 @@ impl Total {
         self.events += report.events;
         self.lasted = self.lasted + report.lasted;
         self.done += 1;
-        if ticks::has_caused_trouble() {
+        if ticks::has_caused_protocol_error() {
             self.troubled = Some(report.seed);
         }
         if report.seed == seeds.start {

@@ -4,7 +4,7 @@ use kvorum_sim::check::WrongStep;
 use serde_json::{Value, json};
 
 /// The step as text: a sentence, the offending line of the program and its callers, the event, and the node's memory.
-pub(super) fn words(step: &WrongStep) -> String {
+pub(super) fn to_text(step: &WrongStep) -> String {
     let mut text = format!("first wrong step, at {}: {step}\n", step.at);
     let width = lines(step).map(|(line, _)| line.to_string().len()).max().unwrap_or(0);
     for (place, (line, code)) in lines(step).enumerate() {
@@ -19,7 +19,7 @@ pub(super) fn words(step: &WrongStep) -> String {
     text
 }
 
-pub(super) fn object(step: &WrongStep) -> Value {
+pub(super) fn to_json(step: &WrongStep) -> Value {
     let line = |(line, code): &(u32, String)| json!({ "line": line, "text": code });
     let known = |(field, value): &(String, String)| json!({ "field": field, "value": value });
     json!({

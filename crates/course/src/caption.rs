@@ -26,7 +26,7 @@ pub struct Outcome {
 
 /// Why a step does not continue.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Trouble {
+pub enum StepProblem {
     /// An input was refused, since the user has changed something.
     Refused(String),
     /// The step has waited too long for a condition.
@@ -48,7 +48,7 @@ pub struct Caption {
     pub of: usize,
     /// Whether time passes until a condition is met.
     pub is_waiting: bool,
-    pub trouble: Option<Trouble>,
+    pub trouble: Option<StepProblem>,
     pub goes_on_by_itself: bool,
     /// The question that the step asks, if it asks one.
     pub question: Option<Question>,

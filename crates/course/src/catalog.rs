@@ -1,7 +1,7 @@
 //! The course: its lessons and challenges, in their order.
 
-use crate::desk::effort::reading_minutes;
 use crate::file::heading;
+use crate::teacher::effort::reading_minutes;
 
 /// A file of the course.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

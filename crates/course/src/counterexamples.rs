@@ -16,18 +16,18 @@ use kvorum_search::Replay;
 use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::{Action, ClusterConfig};
 
-use crate::file::{Unplayable, heading};
+use crate::file::{CourseError, heading};
 
 /// The real time that it takes to watch a counterexample.
-const WATCHED: RealTime = RealTime::from_secs(20);
+const PLAYBACK_TIME: RealTime = RealTime::from_secs(20);
 
 /// The maximum cluster time to wait for the violation after the last action. Exceeds the timeout of the liveness check.
-const LATEST: Duration = Duration::from_secs(20);
+const VIOLATION_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The shortest known run that breaks a property without a rule (with it, if it is not a rule of
 /// Raft).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Famous {
+pub struct RuleCounterexample {
     pub rule: Rule,
     /// Its script.
     pub text: &'static str,
@@ -35,7 +35,7 @@ pub struct Famous {
 
 macro_rules! famous {
     ($($rule:ident $name:literal),* $(,)?) => {
-        [$(Famous {
+        [$(RuleCounterexample {
             rule: Rule::$rule,
             text: include_str!(concat!("../../../content/counterexamples/", $name, ".kvorum")),
         }),*]
@@ -43,7 +43,7 @@ macro_rules! famous {
 }
 
 /// One for each rule, in the order of [`Rule::TABLE`].
-pub const FAMOUS: [Famous; Rule::TABLE.len()] = famous![
+pub const COUNTEREXAMPLES: [RuleCounterexample; Rule::TABLE.len()] = famous![
     ElectionRestriction "election-restriction",
     VoteOnDisk "vote-on-disk",
     LogOnDisk "log-on-disk",
@@ -67,10 +67,10 @@ pub const FAMOUS: [Famous; Rule::TABLE.len()] = famous![
     FirstNodeLeads "first-node-leads",
 ];
 
-impl Famous {
+impl RuleCounterexample {
     /// The counterexample of a rule.
     pub fn of(rule: Rule) -> &'static Self {
-        &FAMOUS[rule as usize]
+        &COUNTEREXAMPLES[rule as usize]
     }
 
     pub fn title(&self) -> &'static str {
@@ -87,8 +87,8 @@ impl Famous {
     /// end at the time of the violation. The run opens at the beginning of the first.
     ///
     /// Fails if the script is not a valid counterexample. A test parses all built-in ones.
-    pub fn archive(&self) -> Result<Archive, Unplayable> {
-        let script = Script::parse(self.text)?;
+    pub fn archive(&self) -> Result<Archive, CourseError> {
+        let script = CounterexampleScript::parse(self.text)?;
         let broken = script.play(|_| true, None);
         let end = broken.end.at;
         let is_switch =
@@ -100,24 +100,24 @@ impl Famous {
             broken.into_branch(format!("{first} {}", self.rule)),
             sound.into_branch(format!("{second} {}", self.rule)),
         ];
-        let speed = Speed::passing(end.since(Time::ZERO), WATCHED);
+        let speed = Speed::passing(end.since(Time::ZERO), PLAYBACK_TIME);
         Ok(Archive { branches, speed, playing: true, ..Archive::default() })
     }
 }
 
 /// The parsed script of a counterexample.
 #[derive(Debug)]
-struct Script {
+struct CounterexampleScript {
     cluster_config: ClusterConfig,
     actions: Vec<(Time, Action)>,
     /// The property that breaks.
     property: Property,
 }
 
-impl Script {
-    fn parse(text: &str) -> Result<Self, Unplayable> {
+impl CounterexampleScript {
+    fn parse(text: &str) -> Result<Self, CourseError> {
         let (mut cluster_config, mut actions, mut falls) = (None, Vec::new(), None);
-        for (number, command) in parse_script(text).map_err(Unplayable::Mistake)? {
+        for (number, command) in parse_script(text).map_err(CourseError::Mistake)? {
             match command {
                 Command::Cluster(new, None) if cluster_config.is_none() => {
                     cluster_config = Some(new);
@@ -126,7 +126,7 @@ impl Script {
                 Command::Wait(_) => {}
                 Command::Expect(Expect::Violates(property)) => falls = Some(property),
                 _ => {
-                    return Err(Unplayable::Misplaced(
+                    return Err(CourseError::Misplaced(
                         number,
                         "a counterexample can't have this line",
                     ));
@@ -137,35 +137,35 @@ impl Script {
             (Some(cluster_config), Some(property)) => {
                 Ok(Self { cluster_config, actions, property })
             }
-            _ => Err(Unplayable::Lacks("`cluster` line, or no property that breaks")),
+            _ => Err(CourseError::Lacks("`cluster` line, or no property that breaks")),
         }
     }
 
     /// Plays the actions that `is_wanted` accepts, up to `until`, or else until the property breaks.
-    fn play(&self, is_wanted: impl Fn(&Action) -> bool, until: Option<Time>) -> Played {
+    fn play(&self, is_wanted: impl Fn(&Action) -> bool, until: Option<Time>) -> PlayedBranch {
         let mut replay = Replay::new(self.cluster_config);
         let goes_on = |run: &Run| until.is_some() || run.violation_of(self.property).is_none();
         for (at, action) in self.actions.iter().filter(|(_, action)| is_wanted(action)) {
             replay.pass(*at, goes_on);
             replay.act(*at, action);
         }
-        replay.pass(until.unwrap_or(replay.instant().at + LATEST), goes_on);
+        replay.pass(until.unwrap_or(replay.instant().at + VIOLATION_TIMEOUT), goes_on);
         let Instant { events, at } = replay.instant();
         let end = Instant { events, at: until.unwrap_or(at) };
         let recording =
             Recording { cluster_config: self.cluster_config, actions: replay.into_actions() };
-        Played { recording, end }
+        PlayedBranch { recording, end }
     }
 }
 
 /// A branch that was played.
 #[derive(Debug)]
-struct Played {
+struct PlayedBranch {
     recording: Recording,
     end: Instant,
 }
 
-impl Played {
+impl PlayedBranch {
     /// The branch, shown at its beginning.
     fn into_branch(self, name: String) -> ArchivedBranch {
         let Self { recording, end } = self;

@@ -7,13 +7,13 @@ use kvorum_determinism::time::Duration;
 use kvorum_playground::Permission;
 use kvorum_script::{Claim, Command, GRAMMAR, Mistake, Wait, nearest, parse_line};
 
-use crate::{Choice, Goal, Slug, When};
+use crate::{Choice, Goal, GoalTiming, Slug};
 
 /// The separator between a choice and its expectation, and between the text of a goal and the goal.
-const PARTING: &str = " :: ";
+const SEPARATOR: &str = " :: ";
 
 /// The maximum length of a text, in characters.
-const LONGEST_TEXT: usize = 600;
+const MAX_TEXT_CHARS: usize = 600;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Directive {
@@ -48,9 +48,9 @@ pub(super) enum Directive {
 }
 
 /// Parses the text after a directive's name.
-type Read = fn(&str) -> Result<Directive, Mistake>;
+type DirectiveParser = fn(&str) -> Result<Directive, Mistake>;
 
-const DIRECTIVES: &[(&str, Read)] = &[
+const DIRECTIVES: &[(&str, DirectiveParser)] = &[
     ("id", |text| slug(text).map(Directive::Id)),
     ("chapter", |text| slug(text).map(Directive::Chapter)),
     ("seeds", |text| match text {
@@ -73,11 +73,11 @@ const DIRECTIVES: &[(&str, Read)] = &[
 ];
 
 /// Directive names that can also begin an ordinary comment, as in `# note that n1 leads`.
-const ALSO_WORDS: [&str; 5] = ["after", "because", "hint", "note", "predict"];
+const AMBIGUOUS_NAMES: [&str; 5] = ["after", "because", "hint", "note", "predict"];
 
 /// Recognizes a directive with a space after its `#`, so that a challenge's rule is never ignored, even if it is
 /// malformed. Returns the line without the space, and the number of characters removed, to correct error columns.
-fn spaced(line: &str) -> Option<(String, usize)> {
+fn normalize_spaced_directive(line: &str) -> Option<(String, usize)> {
     let comment = line.trim_start().strip_prefix('#')?;
     if !comment.starts_with(char::is_whitespace) {
         return None;
@@ -93,19 +93,19 @@ fn spaced(line: &str) -> Option<(String, usize)> {
     let is_known = DIRECTIVES.iter().any(|(known, _)| *known == name);
     // `# Challenge` is a heading.
     let is_heading = comment == word && word.starts_with(char::is_uppercase);
-    let is_meant = is_known && !is_heading && !ALSO_WORDS.contains(&&*name);
+    let is_meant = is_known && !is_heading && !AMBIGUOUS_NAMES.contains(&&*name);
     is_meant.then(|| (format!("#{name}{}", &comment[word.len()..]), more))
 }
 
 /// Parses a line; `None` for a command, a plain comment or an empty line.
 pub(super) fn directive(line: &str) -> Result<Option<Directive>, Mistake> {
-    if let Some((meant, more)) = spaced(line) {
+    if let Some((meant, more)) = normalize_spaced_directive(line) {
         return directive(&meant)
             .map_err(|mistake| Mistake { column: mistake.column + more, ..mistake });
     }
     if let Some(sentence) = line.trim_start().strip_prefix("#:") {
         let read = words(sentence.trim()).map(Directive::Sentence);
-        return read.map(Some).map_err(|mistake| moved(mistake, line, sentence.trim()));
+        return read.map(Some).map_err(|mistake| shift_column(mistake, line, sentence.trim()));
     }
     let Some(rest) =
         line.trim_start().strip_prefix('#').filter(|rest| rest.starts_with(char::is_alphabetic))
@@ -120,11 +120,11 @@ pub(super) fn directive(line: &str) -> Result<Option<Directive>, Mistake> {
         let meant = nearest(name, &names).map(|near| format!("#{near}"));
         return Err(Mistake { meant, ..expected(what, &format!("#{name}")) });
     };
-    read(text).map(Some).map_err(|mistake| moved(mistake, line, text))
+    read(text).map(Some).map_err(|mistake| shift_column(mistake, line, text))
 }
 
 /// Converts a mistake's column from `part` to `line`. `part` must be a subslice of `line`.
-fn moved(mistake: Mistake, line: &str, part: &str) -> Mistake {
+fn shift_column(mistake: Mistake, line: &str, part: &str) -> Mistake {
     let before = part.as_ptr().addr().saturating_sub(line.as_ptr().addr()).min(line.len());
     // An empty part may point anywhere, so report it as missing at the end of the line.
     let before = if part.is_empty() { line.len() } else { before };
@@ -145,8 +145,8 @@ fn nothing(text: &str, directive: Directive) -> Result<Directive, Mistake> {
 fn words(text: &str) -> Result<String, Mistake> {
     match text.chars().count() {
         0 => Err(expected("a sentence", text)),
-        length if length > LONGEST_TEXT => {
-            Err(expected(&format!("at most {LONGEST_TEXT} characters"), text))
+        length if length > MAX_TEXT_CHARS => {
+            Err(expected(&format!("at most {MAX_TEXT_CHARS} characters"), text))
         }
         _ => Ok(text.to_string()),
     }
@@ -156,9 +156,9 @@ fn slug(text: &str) -> Result<Slug, Mistake> {
     Slug::new(text).ok_or_else(|| expected("up to 60 lowercase letters, digits and `-`", text))
 }
 
-/// Splits at [`PARTING`], with any kind of whitespace around it.
-fn parted(text: &str) -> Option<(&str, &str)> {
-    let sign = PARTING.trim();
+/// Splits at [`SEPARATOR`], with any kind of whitespace around it.
+fn split_at_separator(text: &str) -> Option<(&str, &str)> {
+    let sign = SEPARATOR.trim();
     let sides = text.match_indices(sign).map(|(at, _)| (&text[..at], &text[at + sign.len()..]));
     let is_meant = |(before, behind): &(&str, &str)| {
         before.ends_with(char::is_whitespace) && behind.starts_with(char::is_whitespace)
@@ -168,28 +168,28 @@ fn parted(text: &str) -> Option<(&str, &str)> {
 
 /// `n2 :: leader n2`
 fn choice(text: &str) -> Result<Directive, Mistake> {
-    let Some((label, claim)) = parted(text) else {
+    let Some((label, claim)) = split_at_separator(text) else {
         return Err(expected("an answer, ` :: ` and what must be true if it is right", text));
     };
-    let read = Claim::parse(claim).map_err(|mistake| moved(mistake, text, claim.trim()))?;
+    let read = Claim::parse(claim).map_err(|mistake| shift_column(mistake, text, claim.trim()))?;
     Ok(Directive::Choice(Choice { label: words(label.trim())?, claim: read }))
 }
 
 /// `once violates election-safety`, optionally after a description: `Two lead one term :: once ...`
 fn goal(text: &str) -> Result<Directive, Mistake> {
-    let (told, rest) = match parted(text) {
+    let (told, rest) = match split_at_separator(text) {
         Some((told, rest)) => (Some(words(told.trim())?), rest.trim()),
         None => (None, text),
     };
     let word = rest.split_whitespace().next().unwrap_or_default();
     let when = match word {
-        "now" => When::Now,
-        "once" => When::Once,
-        "never" => When::Never,
-        _ => return Err(moved(expected("`now`, `once` or `never`", rest), text, rest)),
+        "now" => GoalTiming::Now,
+        "once" => GoalTiming::Once,
+        "never" => GoalTiming::Never,
+        _ => return Err(shift_column(expected("`now`, `once` or `never`", rest), text, rest)),
     };
     let claim = rest[word.len()..].trim();
-    let read = Claim::parse(claim).map_err(|mistake| moved(mistake, text, claim))?;
+    let read = Claim::parse(claim).map_err(|mistake| shift_column(mistake, text, claim))?;
     let told = told.unwrap_or_else(|| format!("{word} {read}"));
     Ok(Directive::Goal(Goal { told, when, claim: read }))
 }
@@ -205,7 +205,7 @@ fn commands(text: &str) -> Result<Vec<String>, Mistake> {
         true => Ok(word.to_string()),
         false => {
             let meant = nearest(word, &names).map(str::to_string);
-            Err(moved(Mistake { meant, ..expected(what, word) }, text, word))
+            Err(shift_column(Mistake { meant, ..expected(what, word) }, text, word))
         }
     };
     // `split_whitespace` yields subslices, from which the columns are computed.

@@ -11,12 +11,12 @@ use crate::directives::{Directive, directive};
 use crate::{Challenge, Heading, Lesson, LessonStep};
 
 /// The maximum size of a file in bytes, and its maximum number of steps.
-const LONGEST_FILE: usize = 65_536;
-const MOST_STEPS: usize = 200;
+const MAX_FILE_BYTES: usize = 65_536;
+const MAX_STEPS: usize = 200;
 
 /// The maximum number of conditions in a file. Each may scan the whole cluster, and conditions that already hold are
 /// checked back to back, without yielding.
-const MOST_CONDITIONS: usize = 200;
+const MAX_CONDITIONS: usize = 200;
 
 /// A parsed file of the course.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,7 +27,7 @@ pub enum CourseFile {
 
 /// Why a script is not a lesson, a challenge or a counterexample.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Unplayable {
+pub enum CourseError {
     /// A line can't be read.
     Mistake(Mistake),
     /// The line with this number (from 1) is not allowed there, for this reason.
@@ -42,7 +42,7 @@ pub enum Unplayable {
     Solution(String),
 }
 
-impl fmt::Display for Unplayable {
+impl fmt::Display for CourseError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Mistake(mistake) => mistake.fmt(f),
@@ -55,7 +55,7 @@ impl fmt::Display for Unplayable {
     }
 }
 
-impl std::error::Error for Unplayable {}
+impl std::error::Error for CourseError {}
 
 /// A line that is neither empty nor a plain comment.
 enum Line<'a> {
@@ -79,9 +79,9 @@ impl CourseFile {
     /// Reads a file.
     ///
     /// Fails at the first malformed or misplaced line, or if a required part is missing.
-    pub fn parse(text: &str) -> Result<Self, Unplayable> {
-        if text.len() > LONGEST_FILE {
-            return Err(Unplayable::TooLong);
+    pub fn parse(text: &str) -> Result<Self, CourseError> {
+        if text.len() > MAX_FILE_BYTES {
+            return Err(CourseError::TooLong);
         }
         let lines = lines(text)?;
         let is_challenge =
@@ -100,10 +100,10 @@ impl CourseFile {
     }
 }
 
-fn lines(text: &str) -> Result<Vec<(usize, Line<'_>)>, Unplayable> {
+fn lines(text: &str) -> Result<Vec<(usize, Line<'_>)>, CourseError> {
     let (mut lines, mut asked) = (Vec::new(), 0);
     for (number, line) in (1..).zip(text.lines()) {
-        let at_line = |mistake| Unplayable::Mistake(Mistake { line: number, ..mistake });
+        let at_line = |mistake| CourseError::Mistake(Mistake { line: number, ..mistake });
         // The first two lines are the title and the summary, even if they begin like a directive.
         let is_heading = number <= 2 && line.trim_start().starts_with("# ");
         let read = if is_heading { None } else { directive(line).map_err(at_line)? };
@@ -111,8 +111,8 @@ fn lines(text: &str) -> Result<Vec<(usize, Line<'_>)>, Unplayable> {
             lines.push((number, Line::Directive(directive)));
         } else if let Some(command) = parse_line(line).map_err(at_line)? {
             asked += conditions(&command);
-            if asked > MOST_CONDITIONS {
-                return Err(Unplayable::Misplaced(
+            if asked > MAX_CONDITIONS {
+                return Err(CourseError::Misplaced(
                     number,
                     "there are too many conditions before this line",
                 ));
@@ -134,7 +134,7 @@ pub(super) fn heading(text: &str, line: usize) -> &str {
 fn read_head<'a>(
     text: &str,
     lines: Vec<(usize, Line<'a>)>,
-) -> Result<(Heading, ClusterConfig, Vec<(usize, Line<'a>)>), Unplayable> {
+) -> Result<(Heading, ClusterConfig, Vec<(usize, Line<'a>)>), CourseError> {
     let (mut id, mut chapter, mut any_seed) = (None, None, false);
     let (mut cluster_config, mut after, mut rest) = (None, Vec::new(), Vec::new());
     for (number, line) in lines {
@@ -149,12 +149,12 @@ fn read_head<'a>(
             Line::Command(Command::Cluster(_, Some(_)), _) => {
                 let why =
                     "a lesson or a challenge plays with the newest behavior: leave out `behavior`";
-                return Err(Unplayable::Misplaced(number, why));
+                return Err(CourseError::Misplaced(number, why));
             }
             Line::Command(Command::Cluster(new, None), _) => cluster_config.replace(new).is_none(),
             Line::Command(..) if cluster_config.is_none() => {
                 let why = "the `cluster` line must come before the other commands";
-                return Err(Unplayable::Misplaced(number, why));
+                return Err(CourseError::Misplaced(number, why));
             }
             line => {
                 rest.push((number, line));
@@ -162,37 +162,37 @@ fn read_head<'a>(
             }
         };
         if !is_new {
-            return Err(Unplayable::Misplaced(number, "this line can appear only once"));
+            return Err(CourseError::Misplaced(number, "this line can appear only once"));
         }
     }
     let title = heading(text, 0);
     if title.is_empty() || !text.trim_start().starts_with("# ") {
-        return Err(Unplayable::Lacks("title: a first line such as `# Stale read`"));
+        return Err(CourseError::Lacks("title: a first line such as `# Stale read`"));
     }
     let heading = Heading {
         title: title.to_string(),
         about: heading(text, 1).to_string(),
-        id: id.ok_or(Unplayable::Lacks("`#id`"))?,
-        chapter: chapter.ok_or(Unplayable::Lacks("`#chapter`"))?,
+        id: id.ok_or(CourseError::Lacks("`#id`"))?,
+        chapter: chapter.ok_or(CourseError::Lacks("`#chapter`"))?,
         any_seed,
         after,
     };
-    let cluster_config = cluster_config.ok_or(Unplayable::Lacks("`cluster` line"))?;
+    let cluster_config = cluster_config.ok_or(CourseError::Lacks("`cluster` line"))?;
     Ok((heading, cluster_config, rest))
 }
 
-fn read_lesson(text: &str, lines: Vec<(usize, Line<'_>)>) -> Result<Lesson, Unplayable> {
+fn read_lesson(text: &str, lines: Vec<(usize, Line<'_>)>) -> Result<Lesson, CourseError> {
     let (heading, cluster_config, lines) = read_head(text, lines)?;
     let mut steps = Vec::new();
     for (number, line) in lines {
         take_into_steps(&mut steps, number, line)
-            .map_err(|why| Unplayable::Misplaced(number, why))?;
+            .map_err(|why| CourseError::Misplaced(number, why))?;
     }
     if steps.is_empty() {
-        return Err(Unplayable::Lacks("step: a line that begins with `#:`"));
+        return Err(CourseError::Lacks("step: a line that begins with `#:`"));
     }
-    if steps.len() > MOST_STEPS {
-        return Err(Unplayable::TooLong);
+    if steps.len() > MAX_STEPS {
+        return Err(CourseError::TooLong);
     }
     let is_open = |step: &LessonStep| {
         let choices = step.choices.as_ref();
@@ -201,7 +201,7 @@ fn read_lesson(text: &str, lines: Vec<(usize, Line<'_>)>) -> Result<Lesson, Unpl
     if let Some((number, _)) = steps.iter().find(|(_, step)| is_open(step)) {
         let why =
             "a question needs at least two choices, and commands below them that decide the answer";
-        return Err(Unplayable::Misplaced(*number, why));
+        return Err(CourseError::Misplaced(*number, why));
     }
     let steps = steps.into_iter().map(|(_, step)| step).collect();
     Ok(Lesson { heading, cluster_config, steps })
@@ -275,12 +275,12 @@ fn is_playable(command: &Command) -> bool {
     }
 }
 
-fn read_challenge(text: &str, lines: Vec<(usize, Line<'_>)>) -> Result<Challenge, Unplayable> {
+fn read_challenge(text: &str, lines: Vec<(usize, Line<'_>)>) -> Result<Challenge, CourseError> {
     let (heading, cluster_config, lines) = read_head(text, lines)?;
     let mut challenge = Challenge::new(text, heading, cluster_config);
     let mut is_solution = false;
     for (number, line) in lines {
-        let misplaced = |why| Unplayable::Misplaced(number, why);
+        let misplaced = |why| CourseError::Misplaced(number, why);
         match line {
             Line::Command(command, _) if !can_set_up(&command) => {
                 return Err(misplaced("a challenge can't have this command here"));
@@ -296,10 +296,10 @@ fn read_challenge(text: &str, lines: Vec<(usize, Line<'_>)>) -> Result<Challenge
         }
     }
     if challenge.goals.is_empty() {
-        return Err(Unplayable::Lacks("`#goal`"));
+        return Err(CourseError::Lacks("`#goal`"));
     }
     if challenge.task.is_empty() {
-        return Err(Unplayable::Lacks("task: a line that begins with `#:`"));
+        return Err(CourseError::Lacks("task: a line that begins with `#:`"));
     }
     Ok(challenge)
 }

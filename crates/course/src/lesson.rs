@@ -7,7 +7,7 @@ use kvorum_script::Claim;
 use kvorum_sim::cluster::ClusterConfig;
 use serde::{Deserialize, Serialize};
 
-use crate::file::{CourseFile, Unplayable};
+use crate::file::{CourseError, CourseFile};
 
 /// The stable id of a lesson, a challenge or a chapter: lowercase letters, digits and hyphens. Progress, URLs and
 /// homework refer to it, so the order of the course can change.
@@ -16,12 +16,12 @@ use crate::file::{CourseFile, Unplayable};
 pub struct Slug(String);
 
 impl Slug {
-    const LONGEST: usize = 60;
+    const MAX_LEN: usize = 60;
 
     /// `None` if the text has other characters, or is empty or too long.
     pub fn new(text: &str) -> Option<Self> {
         let is_fine = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
-        let fits = (1..=Self::LONGEST).contains(&text.len());
+        let fits = (1..=Self::MAX_LEN).contains(&text.len());
         (fits && text.chars().all(is_fine)).then(|| Self(text.to_string()))
     }
 
@@ -85,10 +85,10 @@ impl Lesson {
     /// Reads a lesson's file.
     ///
     /// Fails like [`CourseFile::parse`], and if the file is a challenge.
-    pub fn parse(text: &str) -> Result<Self, Unplayable> {
+    pub fn parse(text: &str) -> Result<Self, CourseError> {
         match CourseFile::parse(text)? {
             CourseFile::Lesson(lesson) => Ok(lesson),
-            CourseFile::Challenge(_) => Err(Unplayable::Lacks("steps: it is a challenge")),
+            CourseFile::Challenge(_) => Err(CourseError::Lacks("steps: it is a challenge")),
         }
     }
 

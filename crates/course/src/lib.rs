@@ -8,18 +8,17 @@
 //!
 //! [`Player`] plays a lesson. [`Attempt`] is a visitor's attempt at a challenge, and [`grade`] grades a recording of
 //! it. [`Assignment`] and [`Answer`] are the two links of homework. The browser stores [`Progress`] and [`Solutions`].
-//! [`Collected`] finds the answers of a class in its files, and a [`Judge`] grades them. A teacher writes a challenge
-//! as a [`Draft`]; [`check_challenge`] validates it, like the built-in ones. A [`Famous`] opens as a run of two
-//! branches. In a [`Stage`], the student writes a program. A [`Protocol`] is Raft or an alternative to it, as a
+//! [`Submissions`] finds the answers of a class in its files, and a [`ClassGrader`] grades them. A teacher writes a challenge
+//! as a [`Draft`]; [`check_challenge`] validates it, like the built-in ones. A [`RuleCounterexample`] opens as a run of two
+//! branches. In a [`Exercise`], the student writes a program. A [`Protocol`] is Raft or an alternative to it, as a
 //! program. Nothing here depends on a browser.
 
 mod caption;
 mod catalog;
 mod challenge;
-mod collected;
-mod desk;
+mod counterexamples;
 mod directives;
-mod famous;
+mod exercises;
 mod file;
 mod homework;
 mod lesson;
@@ -27,38 +26,43 @@ mod player;
 mod playthrough;
 mod progress;
 mod protocols;
-mod stages;
+mod submissions;
+mod teacher;
 mod tour;
 
-pub use crate::caption::{Caption, Outcome, Prediction, Question, Trouble};
+pub use crate::caption::{Caption, Outcome, Prediction, Question, StepProblem};
 pub use crate::catalog::{CHALLENGES, Entry, LESSONS};
-pub use crate::challenge::attempt::{Attempt, ChallengeView, Looked, try_solution};
+pub use crate::challenge::attempt::{Attempt, ChallengeView, GradingStatus, try_solution};
 pub use crate::challenge::builder::{
-    Beginning, Commands, Draft, DraftGoal, Unfinished, is_early_enough,
+    Commands, Draft, DraftError, DraftGoal, DraftStart, is_early_enough,
 };
 pub use crate::challenge::facts::{Fact, facts};
-pub use crate::challenge::grading::{Grade, Grader, Grading, Solved, Ungradable, grade};
+pub use crate::challenge::grading::{Grade, Grader, Grading, GradingError, SolutionPoint, grade};
 pub use crate::challenge::preparation::Preparation;
-pub use crate::challenge::soundness::{Unsound, check_challenge};
-pub use crate::challenge::{Challenge, Goal, Script, Start, When};
-pub use crate::collected::report::{Judge, Judging, Row, grades_as_csv};
-pub use crate::collected::{Collected, HandedIn, MOST_COLLECTED, NoAnswer};
-pub use crate::desk::effort::Effort;
-pub use crate::desk::overview::{Hurdle, Mark, Overview, Student, Task};
-pub use crate::desk::sheet::{Sheet, SheetQuestion};
-pub use crate::desk::spreadsheet::{as_csv, cell};
-pub use crate::desk::stopwatch::Stopwatch;
-pub use crate::famous::{FAMOUS, Famous};
-pub use crate::file::{CourseFile, Unplayable};
+pub use crate::challenge::soundness::{SoundnessError, check_challenge};
+pub use crate::challenge::{Challenge, Goal, GoalTiming, Script, Start};
+pub use crate::counterexamples::{COUNTEREXAMPLES, RuleCounterexample};
+pub use crate::exercises::{
+    Clue, EXERCISES, Exercise, ExerciseFailure, ExerciseProgram, TIME_LIMIT, TRIALS_PER_EXERCISE,
+    Verdict,
+};
+pub use crate::file::{CourseError, CourseFile};
 pub use crate::homework::solutions::Solutions;
 pub use crate::homework::{
-    ANSWER_MARK, ASSIGNMENT_MARK, Answer, Assignment, BadHomework, MOST_PARTS, Part, homework_in,
+    ANSWER_MARK, ASSIGNMENT_MARK, Answer, Assignment, BadHomework, MAX_ASSIGNMENT_PARTS, Part,
+    homework_in,
 };
 pub use crate::lesson::{Choice, Heading, Lesson, LessonStep, Slug};
 pub use crate::player::Player;
-pub use crate::progress::{Best, LessonProgress, Progress};
-pub use crate::protocols::{Experiment, Measured, PROTOCOLS, Protocol, Service, Weakness};
-pub use crate::stages::{Clue, Failed, STAGES, STORMS, Stage, TIME_LIMIT, Trial, Verdict};
+pub use crate::progress::{BestResult, LessonProgress, Progress};
+pub use crate::protocols::{Experiment, ExperimentResult, PROTOCOLS, Protocol, Service, Weakness};
+pub use crate::submissions::report::{AnswerGrading, ClassGrader, GradeRow, grades_as_csv};
+pub use crate::submissions::{MAX_SUBMISSION_BYTES, NoAnswer, Submission, Submissions};
+pub use crate::teacher::effort::Effort;
+pub use crate::teacher::overview::{HardTask, Mark, Overview, Student, Task};
+pub use crate::teacher::spreadsheet::{as_csv, cell};
+pub use crate::teacher::stopwatch::Stopwatch;
+pub use crate::teacher::worksheet::{Worksheet, WorksheetQuestion};
 pub use crate::tour::{ACTS, Act, Tour};
 
 #[cfg(test)]

@@ -15,14 +15,14 @@ use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::view::JobProgress;
 use kvorum_playground::{Input, Playground, RunId, Speed, Spot};
 
-use crate::caption::{Caption, Outcome, Prediction, Question, Trouble};
+use crate::caption::{Caption, Outcome, Prediction, Question, StepProblem};
 use crate::playthrough::Playthrough;
 use crate::{Heading, Lesson, LessonStep};
 
 /// How long a sentence is shown when the lesson advances automatically: a base, and an addition for
 /// each character.
-const STANDS: RealTime = RealTime::from_millis(1_500);
-const STANDS_PER_LETTER: RealTime = RealTime::from_millis(45);
+const BASE_READING_TIME: RealTime = RealTime::from_millis(1_500);
+const READING_TIME_PER_CHAR: RealTime = RealTime::from_millis(45);
 
 /// A lesson that is being played.
 #[derive(Debug)]
@@ -37,7 +37,7 @@ pub struct Player {
     done: usize,
     /// Where the current step ended.
     end: Option<Spot>,
-    trouble: Option<Trouble>,
+    trouble: Option<StepProblem>,
     goes_on_by_itself: bool,
     /// How long the step has been paused.
     stood: RealTime,
@@ -120,7 +120,7 @@ impl Player {
     /// Answers the current question with the index of a choice, or with `None` to just watch, and continues the step.
     /// Does nothing if there is no open question or no such choice.
     pub fn answer(&mut self, chosen: Option<usize>, playground: &mut Playground) {
-        if !self.asks() || !self.can_go_on(playground) {
+        if !self.asks() || !self.check_can_continue(playground) {
             return;
         }
         let choices = self.step().choices.as_ref().map_or(0, Vec::len);
@@ -135,36 +135,38 @@ impl Player {
     }
 
     /// Whether the next input can be applied.
-    fn can_go_on(&mut self, playground: &Playground) -> bool {
-        !is_away(playground) && self.is_on(playground) && !self.is_disturbed(playground)
+    fn check_can_continue(&mut self, playground: &Playground) -> bool {
+        !is_seeking_or_opening(playground)
+            && self.is_on(playground)
+            && !self.detect_disturbance(playground)
     }
 
     /// Why the current step does not continue, if it does not.
-    pub fn trouble(&self) -> Option<&Trouble> {
+    pub fn trouble(&self) -> Option<&StepProblem> {
         self.trouble.as_ref()
     }
 
     /// Continues after real time has passed, and cluster time with it: applies the inputs whose
     /// conditions are met.
     pub fn advance(&mut self, playground: &mut Playground, real: RealTime) {
-        if !self.is_on(playground) || self.is_disturbed(playground) {
+        if !self.is_on(playground) || self.detect_disturbance(playground) {
             return;
         }
-        if self.asks() && playground.is_playing() && !is_away(playground) {
+        if self.asks() && playground.is_playing() && !is_seeking_or_opening(playground) {
             // Time stays paused until there is an answer. This input can't be refused.
             let _ = playground.apply(Input::Pause);
         }
         self.go_on(playground);
         let waits = playground.waits_since();
         if playground.waits_too_long() {
-            self.trouble = playground.what_is_missing().map(Trouble::Late);
+            self.trouble = playground.what_is_missing().map(StepProblem::Late);
         }
-        self.look_for_a_break(playground);
+        self.detect_violation(playground);
         let is_free = waits.is_none() && self.trouble.is_none() && !self.asks();
         if is_free && self.goes_on_by_itself {
             self.stood += real;
             let letters = u32::try_from(self.step().sentence.chars().count()).unwrap_or(u32::MAX);
-            if self.stood > STANDS + STANDS_PER_LETTER * letters {
+            if self.stood > BASE_READING_TIME + READING_TIME_PER_CHAR * letters {
                 self.next(playground);
             }
         }
@@ -173,10 +175,10 @@ impl Player {
     /// Finishes a wait at once; without a wait, begins the next step. A step in trouble is given
     /// up.
     pub fn next(&mut self, playground: &mut Playground) {
-        if !self.can_go_on(playground) || self.asks() {
+        if !self.check_can_continue(playground) || self.asks() {
             return;
         }
-        if matches!(self.trouble, Some(Trouble::Broken(_))) {
+        if matches!(self.trouble, Some(StepProblem::Broken(_))) {
             self.trouble = None;
             // This input can't be refused.
             let _ = playground.apply(Input::Play);
@@ -244,21 +246,21 @@ impl Player {
     }
 
     /// Whether the user has acted since the lesson's last input. If so, the lesson waits until it is resumed or left.
-    fn is_disturbed(&mut self, playground: &Playground) -> bool {
-        if !is_away(playground) {
-            let acts = acts(playground);
+    fn detect_disturbance(&mut self, playground: &Playground) -> bool {
+        if !is_seeking_or_opening(playground) {
+            let acts = branch_and_action_count(playground);
             if *self.left_at.get_or_insert(acts) != acts {
-                self.trouble = Some(Trouble::Disturbed);
+                self.trouble = Some(StepProblem::Disturbed);
             }
         }
-        self.trouble == Some(Trouble::Disturbed)
+        self.trouble == Some(StepProblem::Disturbed)
     }
 
     /// Detects that a broken property has paused the run during a wait. The user then decides when to continue.
-    fn look_for_a_break(&mut self, playground: &Playground) {
+    fn detect_violation(&mut self, playground: &Playground) {
         let has_paused = playground.waits_since().is_some() && !playground.is_playing();
         if !has_paused {
-            if matches!(self.trouble, Some(Trouble::Broken(_))) {
+            if matches!(self.trouble, Some(StepProblem::Broken(_))) {
                 self.trouble = None;
             }
             return;
@@ -266,7 +268,7 @@ impl Player {
         let broken = broken(playground);
         if std::mem::replace(&mut self.broken, broken.len()) < broken.len() {
             let last = broken.into_iter().max();
-            self.trouble = last.map(|(_, how)| Trouble::Broken(how));
+            self.trouble = last.map(|(_, how)| StepProblem::Broken(how));
         }
     }
 
@@ -295,7 +297,7 @@ impl Player {
 
     /// Forks a branch without the user's actions, if `forks` is set, and moves the saved positions to it.
     fn leave_disturbed_branch(&mut self, playground: &mut Playground) {
-        if !self.forks || is_away(playground) {
+        if !self.forks || is_seeking_or_opening(playground) {
             return;
         }
         let disturbed = playground.branch();
@@ -307,7 +309,7 @@ impl Player {
             }
             Err(problem) => {
                 self.done = self.step().inputs.len();
-                self.trouble = Some(Trouble::Refused(problem.to_string()));
+                self.trouble = Some(StepProblem::Refused(problem.to_string()));
             }
         }
     }
@@ -318,8 +320,8 @@ impl Player {
             return;
         }
         self.leave_disturbed_branch(playground);
-        while playground.waits_since().is_none() && !is_away(playground) {
-            if matches!(self.trouble, Some(Trouble::Late(_))) {
+        while playground.waits_since().is_none() && !is_seeking_or_opening(playground) {
+            if matches!(self.trouble, Some(StepProblem::Late(_))) {
                 // The condition was met after all.
                 self.trouble = None;
             }
@@ -335,7 +337,7 @@ impl Player {
             self.left_at = None;
             if let Err(problem) = result {
                 self.done = self.step().inputs.len();
-                self.trouble = Some(Trouble::Refused(problem.to_string()));
+                self.trouble = Some(StepProblem::Refused(problem.to_string()));
             }
             if self.done == self.step().inputs.len() && playground.waits_since().is_none() {
                 // This input can't be refused.
@@ -406,7 +408,7 @@ fn broken(playground: &Playground) -> Vec<(Time, String)> {
 }
 
 /// The branch that is shown, and how many actions it has.
-fn acts(playground: &Playground) -> (usize, usize) {
+fn branch_and_action_count(playground: &Playground) -> (usize, usize) {
     (playground.branch(), playground.recording().actions.len())
 }
 
@@ -420,6 +422,6 @@ fn return_from_past(to: Spot, playground: &mut Playground) {
 }
 
 /// Whether a seek or the opening of another run is in progress; then no input can be applied.
-fn is_away(playground: &Playground) -> bool {
+fn is_seeking_or_opening(playground: &Playground) -> bool {
     matches!(playground.progress(), Some(JobProgress::Seeking(_) | JobProgress::Opening(_)))
 }

@@ -7,8 +7,8 @@ use kvorum_playground::history::playback::Playback;
 use kvorum_playground::view::Sentence;
 use kvorum_raft::Behavior;
 use kvorum_script::recording::{Recording, RunPosition};
-use kvorum_script::{Answers, Claim, Unmet};
-use kvorum_sim::check::Counted;
+use kvorum_script::{Answers, Claim, UnmetExpectation};
+use kvorum_sim::check::Metric;
 
 /// A recording, played up to a position.
 #[derive(Clone, Debug)]
@@ -75,12 +75,12 @@ impl Playthrough {
     /// Checks that a claim holds now.
     ///
     /// The error describes the actual state.
-    pub(super) fn check(&mut self, claim: &Claim) -> Result<(), Unmet> {
+    pub(super) fn check(&mut self, claim: &Claim) -> Result<(), UnmetExpectation> {
         claim.check(&mut self.playback.run, self.answers.of_last_asker())
     }
 
     /// The current value of a counter.
-    pub(super) fn count(&self, counted: Counted) -> u64 {
+    pub(super) fn count(&self, counted: Metric) -> u64 {
         self.playback.run.count(counted)
     }
 

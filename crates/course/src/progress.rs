@@ -4,22 +4,22 @@ use kvorum_determinism::sorted::SortedMap;
 use kvorum_determinism::time::Duration;
 use serde::{Deserialize, Serialize};
 
-use crate::challenge::grading::Solved;
+use crate::challenge::grading::SolutionPoint;
+use crate::exercises::Exercise;
 use crate::lesson::Slug;
-use crate::stages::Stage;
 
 /// The version of the storage format; other versions are refused.
 const VERSION: u32 = 1;
 
 /// The maximum size of the stored text, in bytes.
-const LONGEST: usize = 262_144;
+const MAX_BYTES: usize = 262_144;
 
 /// A visitor's progress in lessons, challenges and exercises.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Progress {
     pub lessons: SortedMap<Slug, LessonProgress>,
     /// The best solution of each challenge and exercise. For an exercise, `actions` counts the changed lines.
-    pub challenges: SortedMap<Slug, Best>,
+    pub challenges: SortedMap<Slug, BestResult>,
     /// The challenges whose solutions were shown.
     pub watched: Vec<Slug>,
     /// How long the visitor has worked on each task, in seconds.
@@ -37,7 +37,7 @@ pub struct LessonProgress {
 
 /// A solution of a challenge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Best {
+pub struct BestResult {
     pub actions: usize,
     /// Cluster time.
     pub time: Duration,
@@ -47,10 +47,10 @@ pub struct Best {
 
 /// The storage format.
 #[derive(Serialize, Deserialize)]
-struct Kept {
+struct ProgressFile {
     kvorum_progress: u32,
     lessons: SortedMap<Slug, LessonProgress>,
-    challenges: SortedMap<Slug, Best>,
+    challenges: SortedMap<Slug, BestResult>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     watched: Vec<Slug>,
     #[serde(default, skip_serializing_if = "SortedMap::is_empty")]
@@ -84,8 +84,9 @@ impl Progress {
     }
 
     /// Notes a solution: fewer actions are better, then less time.
-    pub fn solved(&mut self, challenge: &Slug, solved: Solved, hints: usize) {
-        let new = Best { actions: solved.actions, time: solved.time, without_hints: hints == 0 };
+    pub fn solved(&mut self, challenge: &Slug, solved: SolutionPoint, hints: usize) {
+        let new =
+            BestResult { actions: solved.actions, time: solved.time, without_hints: hints == 0 };
         self.improve(challenge, new);
     }
 
@@ -93,17 +94,17 @@ impl Progress {
     pub fn built(&mut self, stage: &Slug, lines: usize, hints: usize) {
         self.improve(
             stage,
-            Best { actions: lines, time: Duration::ZERO, without_hints: hints == 0 },
+            BestResult { actions: lines, time: Duration::ZERO, without_hints: hints == 0 },
         );
     }
 
     /// The numbers of solved challenges and of solved exercises.
     pub fn solved_and_built(&self) -> (usize, usize) {
-        let built = self.challenges.keys().filter_map(Stage::of).count();
+        let built = self.challenges.keys().filter_map(Exercise::of).count();
         (self.challenges.len() - built, built)
     }
 
-    fn improve(&mut self, challenge: &Slug, new: Best) {
+    fn improve(&mut self, challenge: &Slug, new: BestResult) {
         let known = self.challenges.or_insert_with(challenge.clone(), || new);
         let without_hints = known.without_hints || new.without_hints;
         if (new.actions, new.time) < (known.actions, known.time) {
@@ -138,14 +139,15 @@ impl Progress {
     /// Serializes the progress for the browser's storage or a file.
     pub fn to_text(&self) -> String {
         let Self { lessons, challenges, watched, worked } = self.clone();
-        let kept = Kept { kvorum_progress: VERSION, lessons, challenges, watched, worked };
+        let kept = ProgressFile { kvorum_progress: VERSION, lessons, challenges, watched, worked };
         serde_json::to_string(&kept).unwrap_or_default()
     }
 
     /// Parses the output of [`Progress::to_text`]; `None` if it is damaged, too long or of another version.
     pub fn parse(text: &str) -> Option<Self> {
-        let kept: Kept = serde_json::from_str(text.get(..LONGEST).map_or(text, |_| "")).ok()?;
-        let Kept { kvorum_progress, lessons, challenges, watched, worked } = kept;
+        let kept: ProgressFile =
+            serde_json::from_str(text.get(..MAX_BYTES).map_or(text, |_| "")).ok()?;
+        let ProgressFile { kvorum_progress, lessons, challenges, watched, worked } = kept;
         (kvorum_progress == VERSION).then_some(Self { lessons, challenges, watched, worked })
     }
 }
@@ -154,11 +156,11 @@ impl Progress {
 mod tests {
     use kvorum_determinism::time::Duration;
 
-    use super::{Best, Progress};
+    use super::{BestResult, Progress};
     use crate::Slug;
 
-    fn best(actions: usize, secs: u64, without_hints: bool) -> Best {
-        Best { actions, time: Duration::from_secs(secs), without_hints }
+    fn best(actions: usize, secs: u64, without_hints: bool) -> BestResult {
+        BestResult { actions, time: Duration::from_secs(secs), without_hints }
     }
 
     #[test]

@@ -2,11 +2,11 @@
 
 mod builder;
 mod challenges;
-mod collected;
-mod hostile;
 mod naming;
 mod predictions;
 mod random;
+mod submissions;
+mod untrusted_files;
 mod waiting;
 
 use kvorum_determinism::time::{RealTime, Time};
@@ -105,7 +105,7 @@ fn a_lesson_names_the_leader_repeats_and_limits_its_waits() {
         playground.apply(Input::Advance(FRAME)).unwrap();
         player.advance(&mut playground, FRAME);
     }
-    let late = Some(Trouble::Late("a leader".to_string()));
+    let late = Some(StepProblem::Late("a leader".to_string()));
     assert_eq!(player.caption(&playground).trouble, late);
     let lasted = playground.now().since(began).as_micros();
     assert!((1_000_000..1_100_000).contains(&lasted), "{lasted}");
@@ -182,7 +182,7 @@ fn a_user_who_interferes_is_told_at_once_and_can_return_or_leave() {
         playground.apply(doing.clone()).unwrap();
         settle(&mut player, &mut playground);
         let caption = player.caption(&playground);
-        assert_eq!(caption.trouble, Some(Trouble::Disturbed), "{doing:?}");
+        assert_eq!(caption.trouble, Some(StepProblem::Disturbed), "{doing:?}");
         // The lesson may be wrong from here on, so it does not continue, not even automatically.
         player.go_on_by_itself(true);
         player.next(&mut playground);
@@ -268,7 +268,7 @@ fn a_late_condition_is_reported_and_may_be_given_up() {
         player.advance(&mut playground, FRAME);
     }
     let trouble = player.caption(&playground).trouble;
-    assert_eq!(trouble, Some(Trouble::Late("a leader".to_string())));
+    assert_eq!(trouble, Some(StepProblem::Late("a leader".to_string())));
     player.next(&mut playground);
     assert_eq!(player.caption(&playground).sentence, "two");
 }
@@ -292,7 +292,7 @@ fn a_property_that_breaks_is_told_and_the_lesson_goes_on_when_it_is_asked_to() {
     };
     let caption = plays(&mut player, &mut playground);
     let how = "election-safety: n1 and n3 have both led term 1".to_string();
-    assert_eq!((caption.trouble, caption.is_waiting), (Some(Trouble::Broken(how)), true));
+    assert_eq!((caption.trouble, caption.is_waiting), (Some(StepProblem::Broken(how)), true));
     assert!(!playground.is_playing());
     player.next(&mut playground);
     let caption = plays(&mut player, &mut playground);
@@ -361,11 +361,11 @@ fn a_script_that_is_no_lesson_is_refused_with_its_line_and_column() {
     );
     let without =
         |line: &str| Lesson::parse(&format!("{HEAD}cluster 3\n#: a\n").replace(line, "#\n"));
-    assert_eq!(without("#id t\n"), Err(Unplayable::Lacks("`#id`")));
-    assert_eq!(without("#chapter t\n"), Err(Unplayable::Lacks("`#chapter`")));
-    assert!(matches!(without("# T\n"), Err(Unplayable::Lacks(_))));
+    assert_eq!(without("#id t\n"), Err(CourseError::Lacks("`#id`")));
+    assert_eq!(without("#chapter t\n"), Err(CourseError::Lacks("`#chapter`")));
+    assert!(matches!(without("# T\n"), Err(CourseError::Lacks(_))));
     let long = format!("{HEAD}cluster 3\n#: a\n{}", "heal\n".repeat(20_000));
-    assert_eq!(Lesson::parse(&long), Err(Unplayable::TooLong));
+    assert_eq!(Lesson::parse(&long), Err(CourseError::TooLong));
 }
 
 #[test]

@@ -12,7 +12,7 @@ use kvorum_sim::cluster::{Action, Operation};
 use super::limits::LIMITS;
 
 /// The longest line: the limit of a participant's message, plus room for the client's name.
-const MOST_BYTES: usize = LIMITS.participant_message_bytes + 16;
+const MAX_LINE_BYTES: usize = LIMITS.participant_message_bytes + 16;
 
 /// A client's request about a key. Its `Display` is the line that [`ClientRequest::parse`] reads: `cas city Oslo Rome`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,7 +25,7 @@ pub struct ClientRequest {
 
 /// Why a line is not the request of a participant.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum NoRequest {
+pub enum ClientRequestError {
     TooLong,
     SeveralLines,
     /// The line does not parse.
@@ -36,7 +36,7 @@ pub enum NoRequest {
     NamesClient,
 }
 
-impl fmt::Display for NoRequest {
+impl fmt::Display for ClientRequestError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::TooLong => write!(f, "this request is too long"),
@@ -52,7 +52,7 @@ impl fmt::Display for NoRequest {
     }
 }
 
-impl std::error::Error for NoRequest {}
+impl std::error::Error for ClientRequestError {}
 
 impl ClientRequest {
     /// The request for an operation; `None` for a change of the members, which is no request about a key.
@@ -62,27 +62,27 @@ impl ClientRequest {
     }
 
     /// Parses a line. Fails if it is too long (checked before parsing), has a syntax error, or is another command.
-    pub fn parse(line: &str) -> Result<Self, NoRequest> {
-        if line.len() > MOST_BYTES {
-            return Err(NoRequest::TooLong);
+    pub fn parse(line: &str) -> Result<Self, ClientRequestError> {
+        if line.len() > MAX_LINE_BYTES {
+            return Err(ClientRequestError::TooLong);
         }
         if line.contains(['\n', '\r']) {
-            return Err(NoRequest::SeveralLines);
+            return Err(ClientRequestError::SeveralLines);
         }
-        match parse_line(line).map_err(NoRequest::Mistake)? {
+        match parse_line(line).map_err(ClientRequestError::Mistake)? {
             Some(Command::Act { action: Action::Request { client, operation, via }, .. }) => {
-                let request = Self::new(&operation, via).ok_or(NoRequest::Other)?;
+                let request = Self::new(&operation, via).ok_or(ClientRequestError::Other)?;
                 Ok(Self { client, ..request })
             }
-            _ => Err(NoRequest::Other),
+            _ => Err(ClientRequestError::Other),
         }
     }
 
     /// The same request, sent by a participant's client. Fails if the line already names a client.
-    pub fn sent_by(self, client: ClientId) -> Result<Self, NoRequest> {
+    pub fn sent_by(self, client: ClientId) -> Result<Self, ClientRequestError> {
         match self.client {
             ClientId::YOU => Ok(Self { client, ..self }),
-            _ => Err(NoRequest::NamesClient),
+            _ => Err(ClientRequestError::NamesClient),
         }
     }
 
@@ -180,9 +180,9 @@ mod tests {
         assert_eq!(refused("set city Oslo\nkill n1"), "a request is a single line");
         assert_eq!(refused("set city\r Oslo"), "a request is a single line");
         assert!(refused("set city").starts_with("line 1, column 9: expected"));
-        let long = format!("set city {}", "x".repeat(MOST_BYTES));
+        let long = format!("set city {}", "x".repeat(MAX_LINE_BYTES));
         assert_eq!(refused(&long), "this request is too long");
         let other = ClientRequest::parse("as c7 set city Oslo").unwrap();
-        assert_eq!(other.sent_by(ClientId(1)), Err(NoRequest::NamesClient));
+        assert_eq!(other.sent_by(ClientId(1)), Err(ClientRequestError::NamesClient));
     }
 }

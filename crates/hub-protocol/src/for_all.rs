@@ -1,7 +1,7 @@
 //! Rewrites a lesson's sentences from "you" to "we", for a class that watches its host take the lesson.
 
 /// After these words, "you" is an object and becomes "us".
-const TO_WHOM: [&str; 4] = ["answers", "redirects", "tells", "to"];
+const WORDS_BEFORE_OBJECT: [&str; 4] = ["answers", "redirects", "tells", "to"];
 
 /// `You write city = Rome` is `We write city = Rome`.
 pub fn for_all(sentence: &str) -> String {
@@ -15,7 +15,7 @@ pub fn for_all(sentence: &str) -> String {
             "your" => "our",
             // One node says this to another: "would you ...".
             "you" if before == "would" => "you",
-            "you" if TO_WHOM.contains(&before) => "us",
+            "you" if WORDS_BEFORE_OBJECT.contains(&before) => "us",
             "you" => "we",
             _ => bare,
         };

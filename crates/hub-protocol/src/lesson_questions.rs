@@ -24,13 +24,13 @@ pub fn question_of(caption: &Caption) -> Option<ClassQuestion> {
 /// outcome, so the class's answers are revealed at that point.
 #[derive(Debug, Default)]
 pub struct LessonQuestions {
-    put: Option<Put>,
+    put: Option<OpenQuestion>,
     /// Whether a lesson was running at the last call.
     had_lesson: Option<bool>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Put {
+struct OpenQuestion {
     lesson: String,
     question: ClassQuestion,
     is_answered: bool,
@@ -52,7 +52,7 @@ impl LessonQuestions {
         {
             // The host's page was reloaded, and the class has answered meanwhile.
             let lesson = caption.id.to_string();
-            self.put = Some(Put { lesson, question, is_answered: false });
+            self.put = Some(OpenQuestion { lesson, question, is_answered: false });
             return Vec::new();
         }
         let is_stale = known.is_some_and(|known| match had_lesson {
@@ -66,9 +66,9 @@ impl LessonQuestions {
     fn of_lesson(&mut self, caption: Option<&Caption>) -> Vec<Command> {
         let now = caption.and_then(|caption| {
             let (lesson, question) = (caption.id.to_string(), question_of(caption)?);
-            Some(Put { lesson, question, is_answered: !caption.asks() })
+            Some(OpenQuestion { lesson, question, is_answered: !caption.asks() })
         });
-        let same = |put: &Put, now: &Put| {
+        let same = |put: &OpenQuestion, now: &OpenQuestion| {
             (&put.lesson, put.question.number) == (&now.lesson, now.question.number)
                 && put.is_answered <= now.is_answered
         };

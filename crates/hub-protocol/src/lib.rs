@@ -2,7 +2,7 @@
 //! module does no I/O. The server is in the package `hub`, the page's side in `src/class`.
 //!
 //! The hub holds one *live run*. A page that plays it is its *host*. Without a host, the hub plays the run itself. The
-//! player answers requests to the cluster ([`Asked`]) and reports changes of the run ([`News`]).
+//! player answers requests to the cluster ([`LiveRequest`]) and reports changes of the run ([`RunUpdate`]).
 //!
 //! A *class* is a live run with participants. They follow the host's page, send requests to its cluster, and answer its
 //! questions.
@@ -19,7 +19,7 @@
 //!
 //! Each binary frame holds one message; `message.rs` explains its bytes. If the hub ends a connection because of a
 //! message from the page, the closing frame gives the reason as a sentence. Where a network blocks WebSockets, pages of
-//! the first two kinds poll over HTTP instead (`crates/server/src/polls.rs`).
+//! the first two kinds poll over HTTP instead (`crates/server/src/polling.rs`).
 //!
 //! # A page that can play the run
 //!
@@ -51,33 +51,34 @@
 //!
 //! `docs/reference/hub-messages.md` lists every message, with its bytes.
 
-mod asked;
 mod batch;
 mod client_request;
 mod for_all;
 mod lesson_questions;
 mod limits;
+mod live_request;
 mod message;
 mod news;
 mod participant;
-mod prepared;
+mod prepared_questions;
 mod state;
 mod store_request;
 mod tallies;
 
-pub use asked::Asked;
 pub use batch::{add, split};
-pub use client_request::{ClientRequest, NoRequest};
+pub use client_request::{ClientRequest, ClientRequestError};
 pub use for_all::for_all;
 pub use kvorum_playground::tidy;
 pub use lesson_questions::{LessonQuestions, question_of};
 pub use limits::{LIMITS, Limits};
+pub use live_request::LiveRequest;
 pub use message::{
-    Brings, FromHub, FromPage, KeptAs, LiveRun, Message, Position, Unreadable, VERSION, read, write,
+    FromHub, FromPage, LiveRun, Message, MessageError, OfferedRun, Position, StorageEntry, VERSION,
+    read, write,
 };
-pub use news::{Extent, News, Teller};
+pub use news::{Extent, RunUpdate, UpdateTracker};
 pub use participant::{FromParticipant, ToParticipant};
-pub use prepared::{BadQuestions, LONGEST_QUESTIONS, Prepared};
-pub use state::{ClassQuestion, ClassView, Command, HostView, MayAsk, Person};
+pub use prepared_questions::{BadQuestions, MAX_QUESTIONS_CHARS, PreparedQuestion};
+pub use state::{ClassQuestion, ClassView, Command, HostView, Person, RequestPolicy};
 pub use store_request::{StoreRequest, observed_state, outside_answer};
 pub use tallies::Tallies;

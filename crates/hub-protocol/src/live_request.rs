@@ -10,14 +10,14 @@ use super::store_request::StoreRequest;
 
 /// A request to the live run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Asked {
+pub enum LiveRequest {
     /// An HTTP request from a terminal. Pages of version 2 use this for participants, too.
     Store(StoreRequest),
     /// As a line of the script language.
     Client(ClientRequest),
 }
 
-impl Asked {
+impl LiveRequest {
     /// The same request, sent by a participant's client. Fails with a 403 answer if participants may not send it.
     pub fn sent_by(self, client: u32) -> Result<Self, CurlAnswer> {
         let refuse = |body: String| CurlAnswer { status: 403, body };
@@ -52,13 +52,13 @@ impl Asked {
     }
 }
 
-impl From<StoreRequest> for Asked {
+impl From<StoreRequest> for LiveRequest {
     fn from(request: StoreRequest) -> Self {
         Self::Store(request)
     }
 }
 
-impl From<ClientRequest> for Asked {
+impl From<ClientRequest> for LiveRequest {
     fn from(request: ClientRequest) -> Self {
         Self::Client(request)
     }

@@ -26,7 +26,7 @@ use kvorum_trace::trace;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::news::News;
+use super::news::RunUpdate;
 use super::participant::{FromParticipant, ToParticipant};
 use super::state::{Command, HostView};
 use super::store_request::StoreRequest;
@@ -35,13 +35,13 @@ use super::store_request::StoreRequest;
 pub const VERSION: u16 = 3;
 
 /// The oldest version that can be read.
-const OLDEST: u16 = 2;
+const MIN_VERSION: u16 = 2;
 
 /// A message between a page and the hub.
 pub trait Message: Serialize {
     /// The version that introduced it.
     fn since(&self) -> u16 {
-        OLDEST
+        MIN_VERSION
     }
 }
 
@@ -49,13 +49,13 @@ impl Message for FromPage {}
 
 impl Message for FromHub {
     fn since(&self) -> u16 {
-        if matches!(self, Self::Request { .. }) { 3 } else { OLDEST }
+        if matches!(self, Self::Request { .. }) { 3 } else { MIN_VERSION }
     }
 }
 
 impl Message for FromParticipant {
     fn since(&self) -> u16 {
-        if matches!(self, Self::Request(_)) { 3 } else { OLDEST }
+        if matches!(self, Self::Request(_)) { 3 } else { MIN_VERSION }
     }
 }
 
@@ -70,11 +70,11 @@ impl Message for trace::FromObserver {}
 pub enum FromPage {
     /// The page can play the live run. The hub answers with [`FromHub::Host`] or [`FromHub::Hosted`]. The token proves
     /// that the page may lead the class; it is empty if there is no class.
-    Offer { brings: Brings, token: String },
+    Offer { brings: OfferedRun, token: String },
     /// Changes in the run that the host shows.
-    Shows(News),
+    Shows(RunUpdate),
     /// The entry in which the host's browser saves the run, if it does.
-    KeptAs(Option<KeptAs>),
+    KeptAs(Option<StorageEntry>),
     /// The host's current view, for the pages that follow it. The hub forwards it without reading it.
     Look(Vec<u8>),
     /// A command from the host for its class.
@@ -89,7 +89,7 @@ pub enum FromPage {
 
 /// The run that a page has when it offers to host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Brings {
+pub enum OfferedRun {
     /// No run worth keeping.
     Nothing,
     /// A run that the page's browser saved. It replaces the live run only if nobody has used that.
@@ -123,12 +123,12 @@ pub struct LiveRun {
     /// The text of its [`Archive`].
     pub text: String,
     /// The entry in which a browser saves it, if one does.
-    pub kept_as: Option<KeptAs>,
+    pub kept_as: Option<StorageEntry>,
 }
 
 /// An entry of a browser's storage.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct KeptAs {
+pub struct StorageEntry {
     pub id: String,
     pub line: String,
     pub name: String,
@@ -186,7 +186,7 @@ impl FromPage {
 
 /// Why a message can't be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Unreadable {
+pub enum MessageError {
     /// It exceeds the size limit.
     TooLong,
     /// It has this unsupported version.
@@ -196,7 +196,7 @@ pub enum Unreadable {
 }
 
 /// Short enough for the reason in a WebSocket close frame, which is limited to 123 bytes.
-impl fmt::Display for Unreadable {
+impl fmt::Display for MessageError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::TooLong => write!(f, "the message is too long"),
@@ -209,7 +209,7 @@ impl fmt::Display for Unreadable {
     }
 }
 
-impl std::error::Error for Unreadable {}
+impl std::error::Error for MessageError {}
 
 /// Writes a message.
 pub fn write<T: Message>(message: &T) -> Vec<u8> {
@@ -219,18 +219,18 @@ pub fn write<T: Message>(message: &T) -> Vec<u8> {
 }
 
 /// Reads exactly one message of at most `most` bytes. The length is checked before anything is parsed.
-pub fn read<T: DeserializeOwned>(bytes: &[u8], most: usize) -> Result<T, Unreadable> {
+pub fn read<T: DeserializeOwned>(bytes: &[u8], most: usize) -> Result<T, MessageError> {
     if bytes.len() > most {
-        return Err(Unreadable::TooLong);
+        return Err(MessageError::TooLong);
     }
-    let (version, content) = bytes.split_first_chunk().ok_or(Unreadable::Damaged)?;
+    let (version, content) = bytes.split_first_chunk().ok_or(MessageError::Damaged)?;
     match u16::from_le_bytes(*version) {
-        OLDEST..=VERSION => {}
-        other => return Err(Unreadable::Version(other)),
+        MIN_VERSION..=VERSION => {}
+        other => return Err(MessageError::Version(other)),
     }
     match postcard::take_from_bytes(content) {
         Ok((message, [])) => Ok(message),
-        Ok(_) | Err(_) => Err(Unreadable::Damaged),
+        Ok(_) | Err(_) => Err(MessageError::Damaged),
     }
 }
 
@@ -249,17 +249,17 @@ mod tests {
     #[test]
     fn a_message_is_read_as_it_was_written() {
         assert_eq!(read(&write(&ask()), 100), Ok(ask()));
-        assert_eq!(read::<FromHub>(&write(&ask()), 10), Err(Unreadable::TooLong));
+        assert_eq!(read::<FromHub>(&write(&ask()), 10), Err(MessageError::TooLong));
     }
 
     #[test]
     fn a_damaged_message_is_refused() {
         let whole = write(&ask());
         for length in 0..whole.len() {
-            assert_eq!(read::<FromHub>(&whole[..length], 100), Err(Unreadable::Damaged));
+            assert_eq!(read::<FromHub>(&whole[..length], 100), Err(MessageError::Damaged));
         }
         let more = [&whole[..], &[0]].concat();
-        assert_eq!(read::<FromHub>(&more, 100), Err(Unreadable::Damaged));
+        assert_eq!(read::<FromHub>(&more, 100), Err(MessageError::Damaged));
     }
 
     /// The bytes are those of version 2.
@@ -290,7 +290,7 @@ mod tests {
         let mut bytes = write(&ask());
         bytes[0] = 99;
         let unreadable = read::<FromHub>(&bytes, 100).unwrap_err();
-        assert_eq!(unreadable, Unreadable::Version(99));
+        assert_eq!(unreadable, MessageError::Version(99));
         let sentence =
             "page and hub have different versions (99, 3): reload the page, or restart the hub";
         assert_eq!(unreadable.to_string(), sentence);

@@ -2,16 +2,16 @@
 
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::Time;
-use kvorum_playground::{Archive, Input, Mirror, Playground, RunId, Speed};
+use kvorum_playground::{Archive, Input, MirrorUpdate, Playground, RunId, Speed};
 use kvorum_raft::Behavior;
-use kvorum_script::recording::{Instant, Timed, Unusable};
+use kvorum_script::recording::{Instant, RecordingError, TimedAction};
 use serde::{Deserialize, Serialize};
 
 use super::message::Position;
 
 /// The changes since the last update.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct News {
+pub struct RunUpdate {
     /// The text of an [`Archive`], if the host now shows another run or another branch.
     pub run: Option<String>,
     /// The actions that were added to the branch that is shown, as lines of a recording.
@@ -19,9 +19,9 @@ pub struct News {
     pub position: Position,
 }
 
-impl News {
+impl RunUpdate {
     /// Applies the changes to an archive, without playing the run. Fails if the run or the lines don't parse.
-    pub fn note_in(&self, archive: &mut Archive) -> Result<(), Unusable> {
+    pub fn note_in(&self, archive: &mut Archive) -> Result<(), RecordingError> {
         if let Some(text) = &self.run {
             *archive = Archive::parse(text)?;
         }
@@ -35,7 +35,7 @@ impl News {
 
     /// The inputs that apply the changes to a playground that mirrors the run. Fails if the run or the lines don't
     /// parse.
-    pub fn for_mirror(&self, mirror: &Playground) -> Result<Vec<Input>, Unusable> {
+    pub fn for_mirror(&self, mirror: &Playground) -> Result<Vec<Input>, RecordingError> {
         let mut told = Vec::new();
         if let Some(text) = &self.run {
             let Archive { behavior, mut branches, current, .. } = Archive::parse(text)?;
@@ -43,12 +43,12 @@ impl News {
             let mut recording = branches.swap_remove(current).recording;
             recording.actions.extend(recording.parse_more(&self.lines)?);
             // The sender omits the behavior only if it is the first.
-            told.push(Mirror::Run(recording, behavior.unwrap_or(Behavior::FIRST)));
+            told.push(MirrorUpdate::Run(recording, behavior.unwrap_or(Behavior::FIRST)));
         } else if !self.lines.is_empty() {
-            told.push(Mirror::Actions(mirror.recording().parse_more(&self.lines)?));
+            told.push(MirrorUpdate::Actions(mirror.recording().parse_more(&self.lines)?));
         }
         let Position { events, at, done, digest, playing, speed } = self.position;
-        told.push(Mirror::Position {
+        told.push(MirrorUpdate::Position {
             instant: Instant { events, at: Time::from_micros(at) },
             done: done.and_then(|done| usize::try_from(done).ok()),
             digest: Digest(digest),
@@ -70,23 +70,23 @@ pub enum Extent {
 
 /// Tracks a playground, and produces an update for each change.
 #[derive(Debug)]
-pub struct Teller {
+pub struct UpdateTracker {
     extent: Extent,
-    told: Option<Told>,
+    told: Option<LastUpdate>,
 }
 
 /// The state at the last update.
 #[derive(Debug)]
-struct Told {
+struct LastUpdate {
     run: RunId,
     branch: usize,
     branches: usize,
     actions: usize,
-    last_action: Option<Timed>,
+    last_action: Option<TimedAction>,
     position: Position,
 }
 
-impl Teller {
+impl UpdateTracker {
     pub fn new(extent: Extent) -> Self {
         Self { extent, told: None }
     }
@@ -97,12 +97,12 @@ impl Teller {
     }
 
     /// The changes since the last call; `None` if there are none, or while another run is being opened.
-    pub fn news(&mut self, playground: &Playground) -> Option<News> {
+    pub fn news(&mut self, playground: &Playground) -> Option<RunUpdate> {
         if playground.opening_id().is_some() {
             return None;
         }
         let actions = &playground.recording().actions;
-        let now = Told {
+        let now = LastUpdate {
             run: playground.run_id(),
             branch: playground.branch(),
             branches: playground.ends().len(),
@@ -132,7 +132,7 @@ impl Teller {
         };
         let position = now.position;
         self.told = Some(now);
-        Some(News { run, lines, position })
+        Some(RunUpdate { run, lines, position })
     }
 }
 

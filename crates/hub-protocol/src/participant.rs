@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::news::News;
+use super::news::RunUpdate;
 use super::state::ClassView;
 use super::store_request::StoreRequest;
 
@@ -30,7 +30,7 @@ pub enum ToParticipant {
         client: Option<u32>,
     },
     /// Changes in the run that the host shows.
-    Shows(News),
+    Shows(RunUpdate),
     /// The host's current view, exactly as the host's page sent it.
     Look(Vec<u8>),
     Class(ClassView),

@@ -18,7 +18,7 @@ use super::LIMITS;
 use super::state::{ClassQuestion, Command};
 
 /// The greatest length of the text, in characters.
-pub const LONGEST_QUESTIONS: usize = 20_000;
+pub const MAX_QUESTIONS_CHARS: usize = 20_000;
 
 /// The bullets that can begin an answer, and whether each marks it as right. A star has its own rules.
 const BULLETS: [(&str, bool); 14] = [
@@ -44,7 +44,7 @@ const ENDINGS: [&str; 5] = [" *", "✓", "✔", "(right)", "(correct)"];
 
 /// A question that is ready to be asked.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Prepared {
+pub struct PreparedQuestion {
     pub text: String,
     pub choices: Vec<String>,
     /// From 0; `None` for a poll.
@@ -73,23 +73,23 @@ impl std::error::Error for BadQuestions {}
 
 /// A parsed question, before validation.
 #[derive(Default)]
-struct Written {
+struct RawQuestion {
     line: usize,
     text: String,
-    choices: Vec<WrittenChoice>,
+    choices: Vec<RawChoice>,
     /// The text after `Answer:`.
     answer: Option<String>,
     because: Option<String>,
 }
 
 #[derive(Default)]
-struct WrittenChoice {
+struct RawChoice {
     label: String,
     has_star: bool,
     is_marked: bool,
 }
 
-impl Prepared {
+impl PreparedQuestion {
     /// Reads all questions of a text. Fails at the first invalid question, or if the text is too long or not plain
     /// text.
     pub fn read_all(text: &str) -> Result<Vec<Self>, BadQuestions> {
@@ -97,10 +97,12 @@ impl Prepared {
         if text.contains('\0') || ["{\\rtf", "%PDF"].iter().any(|mark| text.starts_with(mark)) {
             return whole("this is not plain text: save the questions as a .txt file".to_string());
         }
-        if text.chars().count() > LONGEST_QUESTIONS {
-            return whole(format!("the questions are longer than {LONGEST_QUESTIONS} characters"));
+        if text.chars().count() > MAX_QUESTIONS_CHARS {
+            return whole(format!(
+                "the questions are longer than {MAX_QUESTIONS_CHARS} characters"
+            ));
         }
-        let finish = |written: Written| {
+        let finish = |written: RawQuestion| {
             let line = Some(written.line);
             written.finish().map_err(|why| BadQuestions { line, why })
         };
@@ -120,8 +122,8 @@ impl Prepared {
     }
 }
 
-fn written(text: &str) -> Result<Vec<Written>, BadQuestions> {
-    let mut questions: Vec<Written> = Vec::new();
+fn written(text: &str) -> Result<Vec<RawQuestion>, BadQuestions> {
+    let mut questions: Vec<RawQuestion> = Vec::new();
     let mut follows_gap = true;
     for (number, whole) in (1..).zip(text.lines()) {
         let line = tidy(whole.trim_start_matches('\u{feff}'), usize::MAX).unwrap_or_default();
@@ -149,7 +151,7 @@ fn written(text: &str) -> Result<Vec<Written>, BadQuestions> {
             }
             _ => {
                 let text = unnumbered(&line).to_string();
-                questions.push(Written { line: number, text, ..Written::default() });
+                questions.push(RawQuestion { line: number, text, ..RawQuestion::default() });
             }
         }
     }
@@ -187,8 +189,8 @@ fn lettered(line: &str) -> Option<(usize, &str)> {
 }
 
 /// Parses a line as an answer, if it begins like one.
-fn choice(line: &str) -> Option<WrittenChoice> {
-    let (mut rest, mut choice) = (line, WrittenChoice::default());
+fn choice(line: &str) -> Option<RawChoice> {
+    let (mut rest, mut choice) = (line, RawChoice::default());
     let mut has_letter = false;
     loop {
         let bullet = BULLETS.iter().find_map(|(it, marks)| Some((rest.strip_prefix(it)?, *marks)));
@@ -217,8 +219,8 @@ fn choice(line: &str) -> Option<WrittenChoice> {
     (rest != line).then_some(choice)
 }
 
-impl Written {
-    fn finish(mut self) -> Result<Prepared, String> {
+impl RawQuestion {
+    fn finish(mut self) -> Result<PreparedQuestion, String> {
         for choice in &mut self.choices {
             if let Some(label) = ENDINGS.iter().find_map(|end| choice.label.strip_suffix(end)) {
                 (choice.label, choice.is_marked) = (label.trim_end().to_string(), true);
@@ -247,21 +249,21 @@ impl Written {
         if because.is_some() && right.is_none() {
             return Err("this question has a reason, but no right answer: mark one with *".into());
         }
-        Ok(Prepared { text: self.text, choices, right, because })
+        Ok(PreparedQuestion { text: self.text, choices, right, because })
     }
 
     fn right(&self) -> Result<Option<usize>, String> {
         // In Markdown every answer may begin with a star.
         let are_bullets = self.choices.iter().all(|choice| choice.has_star);
         let named = self.answer.as_ref().map(|answer| {
-            let same = |it: &WrittenChoice| it.label.to_lowercase() == answer.to_lowercase();
+            let same = |it: &RawChoice| it.label.to_lowercase() == answer.to_lowercase();
             let by_letter = lettered(answer).map(|(place, _)| place);
             let place = self.choices.iter().position(same).or(by_letter);
             let place = place.filter(|place| *place < self.choices.len());
             place.ok_or_else(|| format!("“{answer}” is none of this question's answers"))
         });
         let named = named.transpose()?;
-        let is_right = |(place, it): &(usize, &WrittenChoice)| {
+        let is_right = |(place, it): &(usize, &RawChoice)| {
             it.is_marked || (it.has_star && !are_bullets) || named == Some(*place)
         };
         let mut right = self.choices.iter().enumerate().filter(is_right);

@@ -7,16 +7,16 @@ use super::LIMITS;
 
 /// Whether participants may send requests to the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum MayAsk {
+pub enum RequestPolicy {
     #[default]
     Freely,
-    /// One request from each participant every [`MayAsk::REST_SECS`] seconds.
+    /// One request from each participant every [`RequestPolicy::REST_SECS`] seconds.
     Slowly,
     Never,
 }
 
-impl MayAsk {
-    /// The minimum time between a participant's requests under [`MayAsk::Slowly`].
+impl RequestPolicy {
+    /// The minimum time between a participant's requests under [`RequestPolicy::Slowly`].
     pub const REST_SECS: u64 = 10;
 }
 
@@ -48,7 +48,7 @@ impl ClassQuestion {
 /// The class as everybody sees it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClassView {
-    pub may_ask: MayAsk,
+    pub may_ask: RequestPolicy,
     /// Whether the host's page is connected. Without it, the hub runs the cluster.
     pub has_host: bool,
     pub question: Option<ClassQuestion>,
@@ -90,7 +90,7 @@ impl HostView {
 /// A command from the host for its class.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Command {
-    MayAsk(MayAsk),
+    MayAsk(RequestPolicy),
     /// Asks everybody a question, in place of the previous one.
     Put {
         text: String,

@@ -6,7 +6,7 @@ use kvorum_playground::{Input, Playground, Ticket};
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{ClientId, Command};
 use kvorum_script::{Curl, CurlAnswer};
-use kvorum_sim::cluster::{Answer, CLIENT_PATIENCE, Operation};
+use kvorum_sim::cluster::{Answer, CLIENT_TIMEOUT, Operation};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -78,7 +78,7 @@ pub fn outside_answer(answer: Option<&Answer>) -> CurlAnswer {
     match answer {
         None => gone(),
         Some(Answer::Unknown | Answer::Unread) => CurlAnswer::unavailable(format!(
-            "no answer within {CLIENT_PATIENCE} of cluster time: a write may or may not have happened; /cluster \
+            "no answer within {CLIENT_TIMEOUT} of cluster time: a write may or may not have happened; /cluster \
             shows which node leads"
         )),
         Some(answer) => CurlAnswer::from_answer(answer),

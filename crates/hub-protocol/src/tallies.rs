@@ -10,7 +10,7 @@ use super::state::{ClassQuestion, HostView};
 const VERSION: u32 = 1;
 
 /// The greatest number of questions that are kept. The oldest goes first.
-const MOST: usize = 500;
+const MAX_QUESTIONS: usize = 500;
 
 /// The questions that were asked, the oldest first.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -29,7 +29,7 @@ struct Tally {
 
 /// The stored form.
 #[derive(Serialize, Deserialize)]
-struct Kept {
+struct SavedTallies {
     kvorum_tallies: u32,
     tallies: Vec<Tally>,
 }
@@ -45,7 +45,7 @@ impl Tallies {
             None if answered == 0 => {}
             None => self.0.push(Tally { class, asked: now.to_string(), question, answered }),
         }
-        self.0.drain(..self.0.len().saturating_sub(MOST));
+        self.0.drain(..self.0.len().saturating_sub(MAX_QUESTIONS));
     }
 
     /// The number of questions.
@@ -76,13 +76,13 @@ impl Tallies {
 
     /// Serializes the tallies for the browser's storage.
     pub fn to_text(&self) -> String {
-        let kept = Kept { kvorum_tallies: VERSION, tallies: self.0.clone() };
+        let kept = SavedTallies { kvorum_tallies: VERSION, tallies: self.0.clone() };
         serde_json::to_string(&kept).unwrap_or_default()
     }
 
     /// Reads what [`Tallies::to_text`] has written; `None` where it is damaged or of another version.
     pub fn parse(text: &str) -> Option<Self> {
-        let Kept { kvorum_tallies, tallies } = serde_json::from_str(text).ok()?;
+        let SavedTallies { kvorum_tallies, tallies } = serde_json::from_str(text).ok()?;
         (kvorum_tallies == VERSION).then_some(Self(tallies))
     }
 }

@@ -14,7 +14,7 @@ use kvorum_sim::program::{Source, install};
 
 use self::mistakes::Mistake;
 
-const MOST_STORMS: u64 = 200;
+const MAX_TRIALS: u64 = 200;
 
 fn main() {
     install(&JavaScript);
@@ -30,7 +30,7 @@ fn row(mistake: &Mistake) -> Option<String> {
     let first = [Action::Program { nodes: Vec::new(), source: Source::new(&*mistake.program) }];
     let mut events = 0;
     let (found, search) = timed(|| {
-        (0..MOST_STORMS).find_map(|seed| {
+        (0..MAX_TRIALS).find_map(|seed| {
             let (report, recording) = Search::for_programs().record_after(seed, &first);
             events += report.events;
             let Finding::Broken(_, violation) = report.finding? else { return None };

@@ -8,7 +8,7 @@ use kvorum_js::JavaScript;
 use kvorum_raft::{ByNode, NodeId};
 use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{Action, ClusterConfig, Consistency, ProgramStep, Server, Workload};
-use kvorum_sim::program::{Engine, Plain, Source, install};
+use kvorum_sim::program::{Engine, ProgramValue, Source, install};
 
 const STEPS: usize = 5_000;
 
@@ -52,7 +52,7 @@ fn steps(entries: usize) -> Vec<ProgramStep> {
 
 /// The mean time of a step. Each step continues from the memory that its node's previous step left.
 fn micros(steps: &[ProgramStep]) -> f64 {
-    let mut memories: ByNode<Plain> = ByNode::new();
+    let mut memories: ByNode<ProgramValue> = ByNode::new();
     #[expect(clippy::disallowed_methods, reason = "it measures")]
     let begin = Instant::now();
     for step in steps {

@@ -4,10 +4,10 @@ use boa_engine::error::{EngineError, RuntimeLimitError};
 use boa_engine::{Context as Engine, JsError};
 use kvorum_sim::program::Failure;
 
-use crate::memory::Refused;
+use crate::analysis::Probe;
+use crate::memory::ValueError;
 use crate::node;
-use crate::reading::Mark;
-use crate::realm::{DEEPEST_CALL, MOST_ROUNDS};
+use crate::sandbox::{MAX_CALL_DEPTH, MAX_LOOP_ITERATIONS};
 
 /// The resource limit that a step has exceeded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,14 +40,14 @@ pub(crate) fn limit(limit: Limit) -> Failure {
 }
 
 fn limit_words(limit: Limit) -> String {
-    let rounds = thousands(MOST_ROUNDS);
+    let rounds = thousands(MAX_LOOP_ITERATIONS);
     match limit {
         Limit::Rounds => {
             format!("the loops of a function have gone around {rounds} times in one step")
         }
         Limit::Depth => {
             format!(
-                "functions have called each other {DEEPEST_CALL} levels deep: the recursion has no end"
+                "functions have called each other {MAX_CALL_DEPTH} levels deep: the recursion has no end"
             )
         }
         Limit::Text => "a text grows without end, or is larger than 5 MB".to_owned(),
@@ -74,7 +74,7 @@ pub(crate) fn unready(error: &JsError) -> Failure {
 }
 
 /// The memory is not plain data. Points to where the program assigns the offending field.
-pub(crate) fn memory(refused: &Refused, text: &str) -> Failure {
+pub(crate) fn memory(refused: &ValueError, text: &str) -> Failure {
     let place = refused.field().and_then(|field| assignment(text, field));
     at(place, refused.sentence("this"))
 }
@@ -106,7 +106,7 @@ pub(crate) fn position(text: &str, start: usize) -> (u32, u32) {
 pub(crate) fn explain(
     error: &JsError,
     text: &str,
-    mark: Option<&Mark>,
+    mark: Option<&Probe>,
     engine: &mut Engine,
 ) -> Failure {
     let place = match mark {
@@ -124,7 +124,7 @@ pub(crate) fn explain(
             return at(place.map(|place| named(text, place, name)), unknown(name));
         }
         let about = match mark {
-            Some(mark) => Around { before: mark.object.clone(), after: String::new() },
+            Some(mark) => Surroundings { before: mark.object.clone(), after: String::new() },
             None => around(text, place),
         };
         return at(place, words(message, &about));
@@ -175,12 +175,12 @@ fn named(text: &str, (line, column): (u32, u32), name: &str) -> (u32, u32) {
 }
 
 /// The expressions before and after a position.
-struct Around {
+struct Surroundings {
     before: String,
     after: String,
 }
 
-fn around(text: &str, place: Option<(u32, u32)>) -> Around {
+fn around(text: &str, place: Option<(u32, u32)>) -> Surroundings {
     let (line, column) = place.unwrap_or((1, 1));
     let index = |from_one: u32| usize::try_from(from_one).unwrap_or(1).saturating_sub(1);
     let line: Vec<char> = text.lines().nth(index(line)).unwrap_or_default().chars().collect();
@@ -190,11 +190,11 @@ fn around(text: &str, place: Option<(u32, u32)>) -> Around {
     start.reverse();
     let before = start.into_iter().collect::<String>();
     let before = before.trim_end_matches(['.', '?', '[']).to_owned();
-    Around { before, after: after.iter().take_while(is_part).collect() }
+    Surroundings { before, after: after.iter().take_while(is_part).collect() }
 }
 
 /// Rewords the engine's messages that students see most often.
-fn words(message: &str, around: &Around) -> String {
+fn words(message: &str, around: &Surroundings) -> String {
     let quoted = |start: &str, end: &str| message.strip_prefix(start)?.strip_suffix(end);
     if message.contains("not iterable") && !around.before.is_empty() {
         return format!("`{}` is no list here", around.before);

@@ -13,19 +13,21 @@
 //! A failed step is repeated on a fresh machine, whose result counts (`program.rs`). So a failure, too, depends only on
 //! the source, the memory, the context and the event.
 
+mod analysis;
 mod failure;
 mod machine;
 mod memory;
 mod node;
 mod program;
-mod reading;
-mod realm;
-mod walk;
+mod sandbox;
+mod step_trace;
 
 use std::cell::RefCell;
 use std::mem::ManuallyDrop;
 
-use kvorum_sim::program::{Context, Engine, Event, Failure, Plain, Source, Stepped, Way};
+use kvorum_sim::program::{
+    Context, Engine, Event, Failure, ProgramValue, Source, StepOutput, StepTrace,
+};
 
 use crate::program::Program;
 
@@ -34,7 +36,7 @@ use crate::program::Program;
 pub struct JavaScript;
 
 /// How many programs a thread caches: those of a mixed cluster, and a few that are being compared.
-const READY: usize = 4;
+const MAX_CACHED_PROGRAMS: usize = 4;
 
 thread_local! {
     /// This thread's programs, the most recently used last. They are leaked when the thread ends, because the engine's
@@ -51,20 +53,20 @@ impl Engine for JavaScript {
     fn step(
         &self,
         source: &Source,
-        memory: Option<&Plain>,
+        memory: Option<&ProgramValue>,
         context: &Context,
         event: &Event,
-    ) -> Stepped {
+    ) -> StepOutput {
         with(source, |program| program.step(memory, context, event))
     }
 
     fn follow(
         &self,
         source: &Source,
-        memory: Option<&Plain>,
+        memory: Option<&ProgramValue>,
         context: &Context,
         event: &Event,
-    ) -> Way {
+    ) -> StepTrace {
         with(source, |program| program.follow(memory, context, event))
     }
 }
@@ -78,7 +80,7 @@ fn with<T>(source: &Source, work: impl FnOnce(&mut Program) -> T) -> T {
             None => Program::new(source.clone()),
         };
         let result = work(&mut program);
-        if programs.len() == READY {
+        if programs.len() == MAX_CACHED_PROGRAMS {
             programs.remove(0);
         }
         programs.push(program);

@@ -4,24 +4,24 @@ use std::rc::Rc;
 
 use boa_engine::property::PropertyDescriptor;
 use boa_engine::{Context as Engine, JsObject, JsResult, JsValue, js_string};
-use kvorum_sim::program::{Context, Effect, Event, Failure, Plain, Stepped, Way};
+use kvorum_sim::program::{Context, Effect, Event, Failure, ProgramValue, StepOutput, StepTrace};
 
+use crate::analysis::{InstrumentedSource, Outline, Probe};
 use crate::failure::{self, Limit};
-use crate::memory::{self, Kept, Kinds, write};
-use crate::node::{self, Now};
-use crate::reading::{Mark, Outline, Traced};
-use crate::realm::{self, freeze};
-use crate::walk;
+use crate::memory::{self, CachedMemory, Prototypes, write};
+use crate::node::{self, StepState};
+use crate::sandbox::{self, freeze};
+use crate::step_trace;
 
 /// How many memories a machine caches: more than a cluster has nodes.
-const KEPT: usize = 32;
+const MAX_CACHED_MEMORIES: usize = 32;
 
 /// The names of a program's event handlers.
-const EVENTS: [&str; 4] = ["start", "timer", "receive", "request"];
+const HANDLERS: [&str; 4] = ["start", "timer", "receive", "request"];
 
 /// The input of one step.
 pub(crate) struct Step<'a> {
-    pub(crate) memory: Option<&'a Plain>,
+    pub(crate) memory: Option<&'a ProgramValue>,
     pub(crate) context: &'a Context,
     pub(crate) event: &'a Event,
 }
@@ -41,15 +41,15 @@ pub(crate) struct Machine {
     text: Rc<str>,
     keeps_lists: bool,
     /// The source positions of the probes in an instrumented program.
-    marks: Rc<[Mark]>,
+    marks: Rc<[Probe]>,
     /// The engine's own message for the last error.
     problem: String,
     /// The `node` object that is passed to the handlers.
     node: JsValue,
-    kinds: Rc<Kinds>,
-    first: Plain,
+    kinds: Rc<Prototypes>,
+    first: ProgramValue,
     /// The memories that recent steps have left, the newest last.
-    kept: Vec<Kept>,
+    kept: Vec<CachedMemory>,
     /// The maximum number of instructions per step.
     most: usize,
     /// The limit that has interrupted the engine, if any.
@@ -60,25 +60,25 @@ impl Machine {
     /// Evaluates the source, which creates the program's object.
     pub(crate) fn new(
         outline: &Outline,
-        traced: Option<Traced>,
+        traced: Option<InstrumentedSource>,
         budget: Budget,
     ) -> Result<Self, Failure> {
         let text = &*outline.text;
         let unready = |error| failure::unready(&error);
-        let (mut engine, node) = realm::new(budget.machine, budget.rounds).map_err(unready)?;
+        let (mut engine, node) = sandbox::new(budget.machine, budget.rounds).map_err(unready)?;
         if traced.is_some() {
-            realm::take_notes(&mut engine).map_err(unready)?;
+            sandbox::register_probe(&mut engine).map_err(unready)?;
         }
-        let object = realm::run(&mut engine, traced.as_ref().map_or(text, |traced| &traced.text))
+        let object = sandbox::run(&mut engine, traced.as_ref().map_or(text, |traced| &traced.text))
             .map_err(|error| failure::explain(&error, text, None, &mut engine))?;
         let object = object.as_object().ok_or_else(failure::no_object)?;
         let program = JsObject::with_object_proto(engine.intrinsics());
-        let kinds = Rc::new(Kinds::new(&engine, program.clone()));
+        let kinds = Rc::new(Prototypes::new(&engine, program.clone()));
         separate(&object, &program, &mut engine).map_err(unready)?;
-        let constants = realm::constants(&mut engine, outline).map_err(unready)?;
+        let constants = sandbox::constants(&mut engine, outline).map_err(unready)?;
         let first = memory::read(&object, &kinds, &mut engine)
             .map_err(|refused| failure::memory(&refused, text))?;
-        if let Some(name) = EVENTS.iter().find(|name| first.get(name).is_some()) {
+        if let Some(name) = HANDLERS.iter().find(|name| first.get(name).is_some()) {
             return Err(failure::at(
                 None,
                 format!("`{name}` must be a function: {name}(node) {{ … }}"),
@@ -88,7 +88,7 @@ impl Machine {
         freeze(outside, &mut engine).map_err(unready)?;
         engine.insert_data(Rc::clone(&kinds));
 
-        let marks: Rc<[Mark]> = traced.map(|traced| traced.marks).unwrap_or_default().into();
+        let marks: Rc<[Probe]> = traced.map(|traced| traced.marks).unwrap_or_default().into();
         engine.insert_data(Rc::clone(&marks));
 
         let used = budget.machine - engine.instructions_remaining();
@@ -125,16 +125,16 @@ impl Machine {
     }
 
     /// A node's memory before its first step.
-    pub(crate) fn first_memory(&self) -> Plain {
+    pub(crate) fn first_memory(&self) -> ProgramValue {
         self.first.clone()
     }
 
     /// Takes the effects of the last step, even if it failed.
     pub(crate) fn take_effects(&mut self) -> Vec<Effect> {
-        self.engine.remove_data::<Now>().map(|now| now.effects).unwrap_or_default()
+        self.engine.remove_data::<StepState>().map(|now| now.effects).unwrap_or_default()
     }
 
-    pub(crate) fn run(&mut self, step: &Step) -> Result<Stepped, Failure> {
+    pub(crate) fn run(&mut self, step: &Step) -> Result<StepOutput, Failure> {
         self.run_and(step, |_, _| ())
     }
 
@@ -143,12 +143,12 @@ impl Machine {
         &mut self,
         step: &Step,
         begin: fn(&JsObject, &mut Engine),
-    ) -> Result<Stepped, Failure> {
+    ) -> Result<StepOutput, Failure> {
         let before = step.memory.unwrap_or(&self.first).clone();
         let (name, given) = self.call(step).map_err(|error| self.explain(&error))?;
         let handler = self.handler(name)?;
         let Some(handler) = handler else {
-            return Ok(Stepped { memory: before, effects: Vec::new(), failed: None });
+            return Ok(StepOutput { memory: before, effects: Vec::new(), failed: None });
         };
         let mut kept = self.memory(before).map_err(|error| self.explain(&error))?;
         begin(&kept.object, &mut self.engine);
@@ -170,29 +170,29 @@ impl Machine {
             .map_err(|refused| failure::memory(&refused, &self.text))?;
         let memory = kept.plain.clone();
         if is_whole {
-            if self.kept.len() == KEPT {
+            if self.kept.len() == MAX_CACHED_MEMORIES {
                 self.kept.remove(0);
             }
             self.kept.push(kept);
         }
-        Ok(Stepped { memory, effects: self.take_effects(), failed: None })
+        Ok(StepOutput { memory, effects: self.take_effects(), failed: None })
     }
 
     /// Runs a step of an instrumented program, and returns only its trace.
-    pub(crate) fn follow(&mut self, step: &Step) -> Option<Way> {
-        self.run_and(step, walk::begin).ok()?;
-        walk::end(&mut self.engine)
+    pub(crate) fn follow(&mut self, step: &Step) -> Option<StepTrace> {
+        self.run_and(step, step_trace::begin).ok()?;
+        step_trace::end(&mut self.engine)
     }
 
     /// The name and the arguments of the handler for an event.
     fn call(&mut self, step: &Step) -> JsResult<(&'static str, Vec<JsValue>)> {
         let engine = &mut self.engine;
         let mut now =
-            Now::new(step.context, engine.instructions_remaining().saturating_sub(self.most));
+            StepState::new(step.context, engine.instructions_remaining().saturating_sub(self.most));
         let mut given = vec![self.node.clone()];
         let name = match step.event {
             Event::Start { saved } => {
-                now.saved = Some(write(saved.as_ref().unwrap_or(&Plain::Null), engine)?);
+                now.saved = Some(write(saved.as_ref().unwrap_or(&ProgramValue::Null), engine)?);
                 "start"
             }
             Event::Timer { name } => {
@@ -222,10 +222,10 @@ impl Machine {
     }
 
     /// The memory as an object: the cached one from the previous step, or a new one.
-    fn memory(&mut self, plain: Plain) -> JsResult<Kept> {
+    fn memory(&mut self, plain: ProgramValue) -> JsResult<CachedMemory> {
         match self.kept.iter().rposition(|kept| kept.is_of(&plain)) {
             Some(place) => Ok(self.kept.remove(place)),
-            None => Kept::new(plain, &self.kinds, &mut self.engine),
+            None => CachedMemory::new(plain, &self.kinds, &mut self.engine),
         }
     }
 
@@ -235,7 +235,7 @@ impl Machine {
             Some(native) => native.message().to_owned(),
             None => error.to_string().lines().next().unwrap_or_default().to_owned(),
         };
-        let mark = realm::last_note(&self.engine).and_then(|note| self.marks.get(note));
+        let mark = sandbox::last_probe(&self.engine).and_then(|note| self.marks.get(note));
         failure::explain(error, &self.text, mark, &mut self.engine)
     }
 }

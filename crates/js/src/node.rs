@@ -14,24 +14,24 @@ use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::NodeId;
 use kvorum_raft::store::Value;
-use kvorum_sim::program::{Context, Does, Effect, Plain, Wanted};
+use kvorum_sim::program::{ClientOp, Context, Effect, EffectKind, ProgramValue};
 
 use crate::failure::Limit;
-use crate::memory::{Kinds, Largest, read_value, text_of, write};
-use crate::realm::spend;
-use crate::walk;
+use crate::memory::{Prototypes, SizeLimit, read_value, text_of, write};
+use crate::sandbox::spend;
+use crate::step_trace;
 
 /// The maximum number of effects in one step.
-const MOST_EFFECTS: usize = 10_000;
+const MAX_EFFECTS: usize = 10_000;
 
 /// The maximum length of a `node.log` line or a timer's name, in characters.
-const LONGEST_SENTENCE: usize = 1_000;
+const MAX_TEXT_CHARS: usize = 1_000;
 
 /// The maximum delay of a timer in milliseconds: about thirty years, which can't overflow a clock.
-const LONGEST_TIMER: f64 = 1e12;
+const MAX_TIMER_MS: f64 = 1e12;
 
 /// The inputs of the running step, and the effects that it has recorded.
-pub(crate) struct Now {
+pub(crate) struct StepState {
     id: NodeId,
     peers: Vec<NodeId>,
     time: Time,
@@ -49,7 +49,7 @@ pub(crate) struct Now {
     pub(crate) rewritten: BTreeSet<usize>,
 }
 
-impl Now {
+impl StepState {
     pub(crate) fn new(context: &Context, end: usize) -> Self {
         let Context { id, peers, now, seed } = context;
         let rng = Rng::new(*seed, 0);
@@ -71,12 +71,13 @@ impl Now {
 }
 
 /// A client's operation, as a program gets it.
-pub(crate) fn operation(wanted: &Wanted) -> Plain {
+pub(crate) fn operation(wanted: &ClientOp) -> ProgramValue {
     match wanted {
-        Wanted::Read(key) => {
-            Plain::record([("type", Plain::text("get")), ("key", Plain::text(key.as_str()))])
-        }
-        Wanted::Write(command) => command.into(),
+        ClientOp::Read(key) => ProgramValue::record([
+            ("type", ProgramValue::text("get")),
+            ("key", ProgramValue::text(key.as_str())),
+        ]),
+        ClientOp::Write(command) => command.into(),
     }
 }
 
@@ -88,7 +89,7 @@ pub(crate) fn number(whole: u64) -> JsValue {
 
 type Native = fn(&JsValue, &[JsValue], &mut Engine) -> JsResult<JsValue>;
 
-/// The functions from which `realm/prelude.js` builds `node`.
+/// The functions from which `sandbox/prelude.js` builds `node`.
 pub(crate) const FUNCTIONS: [(&str, Native); 13] = [
     ("id", |_, _, engine| {
         let id = now(engine)?.id;
@@ -112,19 +113,19 @@ pub(crate) const FUNCTIONS: [(&str, Native); 13] = [
     }),
     ("send", send),
     ("save", |_, given, engine| {
-        let data = plain(given, 0, "data", Largest::Memory, engine)?;
-        ask(Does::Save(data), engine)
+        let data = plain(given, 0, "data", SizeLimit::Memory, engine)?;
+        record_effect(EffectKind::Save(data), engine)
     }),
     ("setTimer", set_timer),
     ("stopTimer", |_, given, engine| {
         let name = timer_name(given)?;
-        ask(Does::StopTimer { name }, engine)
+        record_effect(EffectKind::StopTimer { name }, engine)
     }),
     ("reply", reply),
     ("redirect", redirect),
     ("log", log),
     ("copy", |_, given, engine| {
-        let data = plain(given, 0, "value", Largest::Memory, engine)?;
+        let data = plain(given, 0, "value", SizeLimit::Memory, engine)?;
         write(&data, engine)
     }),
 ];
@@ -151,8 +152,8 @@ fn peers(_: &JsValue, _: &[JsValue], engine: &mut Engine) -> JsResult<JsValue> {
 
 fn send(_: &JsValue, given: &[JsValue], engine: &mut Engine) -> JsResult<JsValue> {
     let to = node_id(given.get_or_undefined(0), engine)?;
-    let message = plain(given, 1, "msg", Largest::Message, engine)?;
-    ask(Does::Send { to, message }, engine)
+    let message = plain(given, 1, "msg", SizeLimit::Message, engine)?;
+    record_effect(EffectKind::Send { to, message }, engine)
 }
 
 fn set_timer(_: &JsValue, given: &[JsValue], engine: &mut Engine) -> JsResult<JsValue> {
@@ -169,8 +170,8 @@ fn set_timer(_: &JsValue, given: &[JsValue], engine: &mut Engine) -> JsResult<Js
         return Err(wrong(format!("the time of the timer \"{name}\" is {hint}")));
     };
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "checked above")]
-    let after = Duration::from_micros((millis.min(LONGEST_TIMER) * 1_000.0).round() as u64);
-    ask(Does::SetTimer { name, after }, engine)
+    let after = Duration::from_micros((millis.min(MAX_TIMER_MS) * 1_000.0).round() as u64);
+    record_effect(EffectKind::SetTimer { name, after }, engine)
 }
 
 fn reply(_: &JsValue, given: &[JsValue], engine: &mut Engine) -> JsResult<JsValue> {
@@ -190,51 +191,51 @@ fn reply(_: &JsValue, given: &[JsValue], engine: &mut Engine) -> JsResult<JsValu
             return Err(wrong(format!("a client is answered with a text or null, not a {kind}")));
         }
     };
-    ask(Does::Reply { id, before }, engine)
+    record_effect(EffectKind::Reply { id, before }, engine)
 }
 
 fn redirect(_: &JsValue, given: &[JsValue], engine: &mut Engine) -> JsResult<JsValue> {
     let id = request(given)?;
     let to = given.get_or_undefined(1);
     let to = if to.is_null_or_undefined() { None } else { Some(node_id(to, engine)?) };
-    ask(Does::Redirect { id, to }, engine)
+    record_effect(EffectKind::Redirect { id, to }, engine)
 }
 
 fn log(_: &JsValue, given: &[JsValue], engine: &mut Engine) -> JsResult<JsValue> {
     let mut words = Vec::with_capacity(given.len());
     for value in given {
         let kinds = kinds(engine)?;
-        let (read, bytes) = read_value(value, &kinds, Largest::Message, engine);
+        let (read, bytes) = read_value(value, &kinds, SizeLimit::Message, engine);
         spend(bytes, engine)?;
         words.push(match read {
             _ if value.is_undefined() => "undefined".to_owned(),
-            Ok(Plain::Text(text)) => text.to_string(),
+            Ok(ProgramValue::Text(text)) => text.to_string(),
             Ok(plain) => plain.to_string(),
             Err(refused) => refused.kind().to_owned(),
         });
     }
     let mut sentence = words.join(" ");
-    if let Some((end, _)) = sentence.char_indices().nth(LONGEST_SENTENCE) {
+    if let Some((end, _)) = sentence.char_indices().nth(MAX_TEXT_CHARS) {
         sentence.truncate(end);
         sentence.push('…');
     }
-    ask(Does::Log(sentence.into()), engine)
+    record_effect(EffectKind::Log(sentence.into()), engine)
 }
 
 /// Records an effect with its source line.
-fn ask(does: Does, engine: &mut Engine) -> JsResult<JsValue> {
+fn record_effect(does: EffectKind, engine: &mut Engine) -> JsResult<JsValue> {
     let line = place(engine).map_or(1, |(line, _)| line);
     let left = engine.instructions_remaining();
     let now = now(engine)?;
     if left <= now.end {
         return Err(Limit::Long.raise(engine));
     }
-    if now.effects.len() == MOST_EFFECTS {
-        let why = format!("one step asks for more than {MOST_EFFECTS} things of its node");
+    if now.effects.len() == MAX_EFFECTS {
+        let why = format!("one step asks for more than {MAX_EFFECTS} things of its node");
         return Err(JsNativeError::range().with_message(why).into());
     }
     now.effects.push(Effect { line, does });
-    walk::asked(engine);
+    step_trace::record_effect_lines(engine);
     Ok(JsValue::undefined())
 }
 
@@ -247,22 +248,22 @@ pub(crate) fn place(engine: &Engine) -> Option<(u32, u32)> {
     })
 }
 
-pub(crate) fn now(engine: &mut Engine) -> JsResult<&mut Now> {
-    let now = engine.host_defined_mut().get_mut::<Now>();
+pub(crate) fn now(engine: &mut Engine) -> JsResult<&mut StepState> {
+    let now = engine.host_defined_mut().get_mut::<StepState>();
     now.ok_or_else(|| wrong("this can't be used before the node starts"))
 }
 
-fn kinds(engine: &Engine) -> JsResult<Rc<Kinds>> {
-    engine.get_data::<Rc<Kinds>>().cloned().ok_or_else(|| wrong("the program is not ready"))
+fn kinds(engine: &Engine) -> JsResult<Rc<Prototypes>> {
+    engine.get_data::<Rc<Prototypes>>().cloned().ok_or_else(|| wrong("the program is not ready"))
 }
 
 fn plain(
     given: &[JsValue],
     place: usize,
     name: &'static str,
-    largest: Largest,
+    largest: SizeLimit,
     engine: &mut Engine,
-) -> JsResult<Plain> {
+) -> JsResult<ProgramValue> {
     let kinds = kinds(engine)?;
     let (read, bytes) = read_value(given.get_or_undefined(place), &kinds, largest, engine);
     let plain = read.map_err(|refused| wrong(refused.sentence(name)))?;
@@ -274,14 +275,14 @@ fn timer_name(given: &[JsValue]) -> JsResult<Arc<str>> {
     let name = given.get_or_undefined(0).as_string();
     let name = name
         .ok_or_else(|| wrong("a timer's name comes first, and is a text such as \"election\""))?;
-    if name.len() > LONGEST_SENTENCE {
-        return Err(wrong(format!("the name of a timer has more than {LONGEST_SENTENCE} letters")));
+    if name.len() > MAX_TEXT_CHARS {
+        return Err(wrong(format!("the name of a timer has more than {MAX_TEXT_CHARS} letters")));
     }
     text_of(&name).map_err(wrong)
 }
 
 fn request(given: &[JsValue]) -> JsResult<u64> {
-    let id = given.get_or_undefined(0).as_number().map(Plain::Number);
+    let id = given.get_or_undefined(0).as_number().map(ProgramValue::Number);
     let id = id.and_then(|id| id.as_whole());
     id.ok_or_else(|| wrong("the first argument must be the `id` of a request"))
 }

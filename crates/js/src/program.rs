@@ -1,33 +1,44 @@
 //! A program with the machines that run it.
 
-use kvorum_sim::program::{Context, Does, Event, Failure, Plain, Source, Stepped, Way};
+use kvorum_sim::program::{
+    Context, EffectKind, Event, Failure, ProgramValue, Source, StepOutput, StepTrace,
+};
 
+use crate::analysis::{self, Outline, restore, trace};
 use crate::failure::Limit;
 use crate::machine::{Budget, Machine, Step};
-use crate::reading::{self, Outline, restore, trace};
-use crate::realm::MOST_ROUNDS;
+use crate::sandbox::MAX_LOOP_ITERATIONS;
 
 /// The maximum number of instructions for one step plus the top-level code: a few hundredths of a second.
-const STEP: usize = 2_000_000;
+const MAX_STEP_INSTRUCTIONS: usize = 2_000_000;
 
 /// For the machine that is reused across steps. The engine can only count down, so an endless step uses up all that is
 /// left.
-const LASTING: Budget = Budget { machine: 3 * STEP, step: STEP, rounds: MOST_ROUNDS };
+const REUSED_BUDGET: Budget = Budget {
+    machine: 3 * MAX_STEP_INSTRUCTIONS,
+    step: MAX_STEP_INSTRUCTIONS,
+    rounds: MAX_LOOP_ITERATIONS,
+};
 
 /// A smaller budget for a program that is new or has just failed, whose next step is more likely to be endless.
-const WARY: Budget = Budget { machine: STEP + STEP / 4, ..LASTING };
+const CAUTIOUS_BUDGET: Budget =
+    Budget { machine: MAX_STEP_INSTRUCTIONS + MAX_STEP_INSTRUCTIONS / 4, ..REUSED_BUDGET };
 
 /// For a machine that runs one step.
-const SINGLE: Budget = Budget { machine: STEP, ..LASTING };
+const SINGLE_STEP_BUDGET: Budget = Budget { machine: MAX_STEP_INSTRUCTIONS, ..REUSED_BUDGET };
 
 /// For an instrumented step, whose probes cost extra instructions.
-const TRACED: Budget = Budget { step: LASTING.machine, ..LASTING };
+const TRACING_BUDGET: Budget = Budget { step: REUSED_BUDGET.machine, ..REUSED_BUDGET };
 
 /// For a step that is known to be endless: just enough to see where it is stuck.
-const GLANCE: Budget = Budget { machine: STEP / 8, step: STEP / 8, rounds: MOST_ROUNDS / 20 };
+const ENDLESS_STEP_BUDGET: Budget = Budget {
+    machine: MAX_STEP_INSTRUCTIONS / 8,
+    step: MAX_STEP_INSTRUCTIONS / 8,
+    rounds: MAX_LOOP_ITERATIONS / 20,
+};
 
 /// The most lines of `node.log` that a failed step reports.
-const MOST_LOGGED: usize = 100;
+const MAX_LOG_LINES: usize = 100;
 
 pub(crate) struct Program {
     source: Source,
@@ -37,7 +48,7 @@ pub(crate) struct Program {
 
 impl Program {
     pub(crate) fn new(source: Source) -> Self {
-        let outline = reading::read(source.text());
+        let outline = analysis::read(source.text());
         Self { source, outline, machine: None }
     }
 
@@ -52,10 +63,10 @@ impl Program {
 
     pub(crate) fn step(
         &mut self,
-        memory: Option<&Plain>,
+        memory: Option<&ProgramValue>,
         context: &Context,
         event: &Event,
-    ) -> Stepped {
+    ) -> StepOutput {
         let step = Step { memory, context, event };
         let failure = match self.ready().and_then(|machine| machine.run(&step)) {
             Ok(stepped) => return stepped,
@@ -69,8 +80,13 @@ impl Program {
     }
 
     /// Repeats a step with instrumentation and returns its trace, which is empty if that fails.
-    pub(crate) fn follow(&self, memory: Option<&Plain>, context: &Context, event: &Event) -> Way {
-        let machine = self.traced(TRACED);
+    pub(crate) fn follow(
+        &self,
+        memory: Option<&ProgramValue>,
+        context: &Context,
+        event: &Event,
+    ) -> StepTrace {
+        let machine = self.traced(TRACING_BUDGET);
         machine.and_then(|mut it| it.follow(&Step { memory, context, event })).unwrap_or_default()
     }
 
@@ -82,12 +98,12 @@ impl Program {
 
     /// Repeats a failed step on a fresh machine, whose result counts. It succeeds if the failure was caused only by the
     /// frozen objects in the previous machine's cache.
-    fn step_anew(&mut self, step: &Step) -> Stepped {
-        let mut machine = match self.machine(SINGLE) {
+    fn step_anew(&mut self, step: &Step) -> StepOutput {
+        let mut machine = match self.machine(SINGLE_STEP_BUDGET) {
             Ok(machine) => machine,
             Err(failure) => {
                 let memory = step.memory.cloned().unwrap_or_default();
-                return Stepped { memory, effects: Vec::new(), failed: Some(failure) };
+                return StepOutput { memory, effects: Vec::new(), failed: Some(failure) };
             }
         };
         match machine.run(step) {
@@ -103,7 +119,7 @@ impl Program {
     }
 
     /// The result of a step that has failed in this machine.
-    fn failed(&self, step: &Step, mut failure: Failure, mut machine: Machine) -> Stepped {
+    fn failed(&self, step: &Step, mut failure: Failure, mut machine: Machine) -> StepOutput {
         if let Ok(outline) = &self.outline {
             if outline.is_vague(failure.place) {
                 failure = self.placed(step, &failure, &machine).unwrap_or(failure);
@@ -111,18 +127,18 @@ impl Program {
             failure = restore(&failure, &outline.text);
         }
         let mut effects = machine.take_effects();
-        effects.retain(|effect| matches!(effect.does, Does::Log(_)));
-        effects.truncate(MOST_LOGGED);
+        effects.retain(|effect| matches!(effect.does, EffectKind::Log(_)));
+        effects.truncate(MAX_LOG_LINES);
         let memory = step.memory.cloned().unwrap_or_else(|| machine.first_memory());
-        Stepped { memory, effects, failed: Some(failure) }
+        StepOutput { memory, effects, failed: Some(failure) }
     }
 
     /// A machine with enough budget left for one step.
     fn ready(&mut self) -> Result<&mut Machine, Failure> {
         let machine = match self.machine.take() {
-            Some(machine) if machine.left() >= STEP => machine,
-            Some(_) => self.machine(LASTING)?,
-            None => self.machine(WARY)?,
+            Some(machine) if machine.left() >= MAX_STEP_INSTRUCTIONS => machine,
+            Some(_) => self.machine(REUSED_BUDGET)?,
+            None => self.machine(CAUTIOUS_BUDGET)?,
         };
         Ok(self.machine.insert(machine))
     }
@@ -130,7 +146,8 @@ impl Program {
     /// Adds the exact position to a failure, if the instrumented step fails in the same way.
     fn placed(&self, step: &Step, failure: &Failure, failed: &Machine) -> Option<Failure> {
         let is_slow = matches!(failed.endless(), Some(Limit::Long | Limit::Rounds));
-        let mut machine = self.traced(if is_slow { GLANCE } else { TRACED })?;
+        let mut machine =
+            self.traced(if is_slow { ENDLESS_STEP_BUDGET } else { TRACING_BUDGET })?;
         let placed = machine.run(step).err()?;
         if is_slow {
             return Some(Failure { place: placed.place, ..failure.clone() });

@@ -5,62 +5,62 @@
 
 use boa_engine::vm::SourcePath;
 use boa_engine::{Context as Engine, JsObject, JsValue, js_string};
-use kvorum_sim::program::Way;
+use kvorum_sim::program::StepTrace;
 
 /// The fields of a memory that the judges understand, named as in the paper.
 const FIELDS: [&str; 5] = ["state", "currentTerm", "votedFor", "commitIndex", "log"];
 
 /// The state of tracing one step.
-pub(crate) struct Walk {
+pub(crate) struct StepTracer {
     memory: JsObject,
     /// The last seen value of each of `FIELDS`, with its elements if it is a list.
     seen: Vec<Vec<JsValue>>,
     /// The call stack at the last probe, as line numbers.
     at: Vec<u32>,
-    way: Way,
+    way: StepTrace,
 }
 
 /// Starts tracing a step with this memory.
 pub(crate) fn begin(memory: &JsObject, engine: &mut Engine) {
     let seen = FIELDS.iter().map(|name| look(memory, name)).collect();
-    let (at, way) = (Vec::new(), Way::default());
-    engine.insert_data(Walk { memory: memory.clone(), seen, at, way });
+    let (at, way) = (Vec::new(), StepTrace::default());
+    engine.insert_data(StepTracer { memory: memory.clone(), seen, at, way });
 }
 
 /// Called by the probe in this line.
 pub(crate) fn pass(line: u32, engine: &mut Engine) {
-    let Some(mut walk) = engine.remove_data::<Walk>() else { return };
+    let Some(mut walk) = engine.remove_data::<StepTracer>() else { return };
     let mut lines = lines(engine);
     match lines.first_mut() {
         Some(first) => *first = line,
         None => lines.push(line),
     }
-    walk.look_around();
+    walk.record_changes();
     walk.at = lines;
     engine.insert_data(*walk);
 }
 
 /// Records the call stack of an effect.
-pub(crate) fn asked(engine: &mut Engine) {
-    if engine.get_data::<Walk>().is_none() {
+pub(crate) fn record_effect_lines(engine: &mut Engine) {
+    if engine.get_data::<StepTracer>().is_none() {
         return;
     }
     let lines = lines(engine);
-    if let Some(walk) = engine.host_defined_mut().get_mut::<Walk>() {
+    if let Some(walk) = engine.host_defined_mut().get_mut::<StepTracer>() {
         walk.way.effects.push(lines);
     }
 }
 
 /// Ends tracing, and returns the trace.
-pub(crate) fn end(engine: &mut Engine) -> Option<Way> {
-    let mut walk = engine.remove_data::<Walk>()?;
-    walk.look_around();
+pub(crate) fn end(engine: &mut Engine) -> Option<StepTrace> {
+    let mut walk = engine.remove_data::<StepTracer>()?;
+    walk.record_changes();
     Some(walk.way)
 }
 
-impl Walk {
+impl StepTracer {
     /// Records the fields that have changed since the last probe.
-    fn look_around(&mut self) {
+    fn record_changes(&mut self) {
         for (name, seen) in FIELDS.iter().zip(&mut self.seen) {
             let is = look(&self.memory, name);
             let is_same = is.len() == seen.len()

@@ -11,7 +11,7 @@ use super::history::message_trace::Spacetime;
 use super::history::operation_history::{Operations, Version};
 use super::projection::difference::{Pin, of_clusters, of_nodes};
 use super::projection::rules::{self, RuleView};
-use super::projection::{With, cluster, inspection, motion, program};
+use super::projection::{DiffBase, cluster, inspection, motion, program};
 use super::view::{
     ClockView, ConsoleLine, MessageDetail, Motion, NodeDifference, Parts, PinView, Sentence,
     TimeScale, Timeline, Verdict, View,
@@ -179,15 +179,15 @@ impl Playground {
 
     /// How one node differs from `with`, or each node if `node` is `None`. Each row has the value of `with` first and
     /// the current value second. Nodes without differences are left out.
-    pub fn differences(&self, node: Option<NodeId>, with: With) -> Vec<NodeDifference> {
+    pub fn differences(&self, node: Option<NodeId>, with: DiffBase) -> Vec<NodeDifference> {
         let cluster = self.run().cluster();
         let is_meant = |difference: &NodeDifference| node.is_none_or(|id| difference.id == id);
         let mut differences = match with {
-            With::Pin => match &self.shown.pin {
+            DiffBase::Pin => match &self.shown.pin {
                 Some(pin) => of_clusters(&pin.cluster, cluster),
                 None => Vec::new(),
             },
-            With::Node(other) => of_nodes(cluster, other),
+            DiffBase::Node(other) => of_nodes(cluster, other),
         };
         differences.retain(is_meant);
         differences

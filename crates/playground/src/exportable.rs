@@ -3,7 +3,7 @@
 use kvorum_determinism::time::Time;
 
 use super::view::Motion;
-use super::{Export, Film, Format, Playground, Sketch, ViewSource};
+use super::{Export, Film, Format, Playground, StoryboardJob, ViewSource};
 
 /// A source of files for other programs, and of pictures. The methods of [`Playground`] with the same names have more
 /// documentation.
@@ -12,7 +12,7 @@ use super::{Export, Film, Format, Playground, Sketch, ViewSource};
 pub trait Exportable: ViewSource {
     fn title(&self) -> String;
     fn export(&self, format: Format) -> Export;
-    fn storyboard(&self) -> Sketch;
+    fn storyboard(&self) -> StoryboardJob;
     fn film(&self, stretch: (Time, Time), frames: u32) -> Film;
     fn still_motion(&self) -> Motion;
 
@@ -31,7 +31,7 @@ impl Exportable for Playground {
         Self::export(self, format)
     }
 
-    fn storyboard(&self) -> Sketch {
+    fn storyboard(&self) -> StoryboardJob {
         Self::storyboard(self)
     }
 

@@ -5,14 +5,14 @@ use std::fmt;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_raft::NodeId;
 use kvorum_raft::store::ClientId;
-use kvorum_script::{Command, InVain, Mistake, Nobody, Question};
-use kvorum_sim::cluster::{Action, Operation, Refused};
+use kvorum_script::{AliasError, Command, Mistake, Question, WaitTimeout};
+use kvorum_sim::cluster::{Action, ActionError, Operation};
 use kvorum_sim::program::Failure;
 
 use crate::formats::Archive;
 use crate::history::{Introduction, Limit, Program};
 use crate::permission::Permission;
-use crate::reducer::mirror::Mirror;
+use crate::reducer::mirror::MirrorUpdate;
 use crate::reducer::outside::Ticket;
 use crate::view::{Landmark, Speed, Spot};
 
@@ -88,7 +88,7 @@ pub enum Input {
     /// Cancels a long-running operation: opening a run, a long seek, a wait, or a script.
     GiveUp,
     /// Starts, updates or ends the mirroring of another playground.
-    Mirror(Mirror),
+    Mirror(MirrorUpdate),
     /// Changes the playback speed.
     Speed(Speed),
     /// Restricts the actions in this run; `None` allows all again.
@@ -106,7 +106,7 @@ pub enum Input {
 
 /// How an input relates to the current run, which decides whether it is accepted while a job runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Class {
+pub(crate) enum InputClass {
     /// Time passes.
     Time,
     /// It changes how the run is played or viewed, and is accepted at any time.
@@ -124,25 +124,25 @@ pub(crate) enum Class {
 }
 
 impl Input {
-    pub(crate) fn class(&self) -> Class {
+    pub(crate) fn class(&self) -> InputClass {
         match self {
-            Self::Advance(_) => Class::Time,
-            Self::Play | Self::Pause | Self::Speed(_) | Self::Permit(_) => Class::Playback,
-            Self::Pin(false) | Self::Compare(None) | Self::GiveUp => Class::Playback,
-            Self::Seek(_) | Self::SeekEnd | Self::Return(_) | Self::Branch(_) => Class::Seeks,
-            Self::Act(_) | Self::Together(_) | Self::Follow(_) => Class::AtInstant,
-            Self::Outside { .. } => Class::AtInstant,
-            Self::Step | Self::StepBack | Self::Undo | Self::Fork => Class::AtInstant,
-            Self::Next(_) | Self::Previous(_) => Class::AtInstant,
-            Self::Compare(Some(_)) | Self::Pin(true) => Class::AtInstant,
-            Self::Why(_) | Self::Bisect(_) => Class::AtInstant,
+            Self::Advance(_) => InputClass::Time,
+            Self::Play | Self::Pause | Self::Speed(_) | Self::Permit(_) => InputClass::Playback,
+            Self::Pin(false) | Self::Compare(None) | Self::GiveUp => InputClass::Playback,
+            Self::Seek(_) | Self::SeekEnd | Self::Return(_) | Self::Branch(_) => InputClass::Seeks,
+            Self::Act(_) | Self::Together(_) | Self::Follow(_) => InputClass::AtInstant,
+            Self::Outside { .. } => InputClass::AtInstant,
+            Self::Step | Self::StepBack | Self::Undo | Self::Fork => InputClass::AtInstant,
+            Self::Next(_) | Self::Previous(_) => InputClass::AtInstant,
+            Self::Compare(Some(_)) | Self::Pin(true) => InputClass::AtInstant,
+            Self::Why(_) | Self::Bisect(_) => InputClass::AtInstant,
             Self::Rename(..) | Self::Delete(_) | Self::Introduce(_) | Self::Program(_) => {
-                Class::OfRun
+                InputClass::OfRun
             }
-            Self::Restart { .. } | Self::Open(_) => Class::BeginsRun,
+            Self::Restart { .. } | Self::Open(_) => InputClass::BeginsRun,
             #[expect(deprecated, reason = "programs from before have it")]
-            Self::OpenByTime => Class::Playback,
-            Self::Mirror(_) => Class::Mirrors,
+            Self::OpenByTime => InputClass::Playback,
+            Self::Mirror(_) => InputClass::Mirrors,
             Self::Console(line) => crate::reducer::console::class_of(line),
         }
     }
@@ -152,15 +152,15 @@ impl Input {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Problem {
     /// The cluster refuses the action.
-    Refused(Refused),
+    Refused(ActionError),
     /// The line can't be parsed.
     Mistake(Mistake),
     /// An expectation typed into the console is not met.
     Unmet(String),
     /// A name such as `leader` matches no node at the moment.
-    Nobody(Nobody),
+    Nobody(AliasError),
     /// A script's wait timed out.
-    Waited(InVain),
+    Waited(WaitTimeout),
     /// A script's `curl` request is malformed. Holds the answer that the original store would have given.
     BadRequest(String),
     /// A problem in a script, with its line number, counted from 1.

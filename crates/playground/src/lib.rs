@@ -3,12 +3,12 @@
 //! [`Playground::apply`] either applies an [`Input`], or changes nothing and returns a [`Problem`]. [`view`] holds
 //! plain data for a page to draw. Playback pauses when a property breaks.
 
+mod accessors;
 mod exportable;
 pub mod formats;
 pub mod history;
 mod input;
 pub mod jobs;
-mod looking;
 mod permission;
 pub mod projection;
 mod reducer;
@@ -26,26 +26,26 @@ use history::run::ShownRun;
 use jobs::Job;
 use reducer::automatic_speed::AutomaticSpeed;
 use reducer::console::Console;
-use reducer::mirror::Target;
-use reducer::outside::Outside;
-use reducer::runs::Shown;
+use reducer::mirror::MirrorTarget;
+use reducer::outside::OutsideRequests;
+use reducer::runs::RunContext;
 use reducer::script_run::ScriptRun;
 use view::Remark;
 
 pub use exportable::Exportable;
 pub use formats::{
-    Archive, ArchivedBranch, BadLink, Bookmark, Format, LinkStart, MARK, MOST_BYTES,
+    Archive, ArchivedBranch, BadLink, Bookmark, Format, LinkStart, MAX_ARCHIVE_BYTES, RUN_MARK,
 };
 pub use history::{Introduction, Limit, LogLine, Program, tidy};
 pub use input::{Input, Problem};
 pub use jobs::export::Export;
 pub use jobs::film::Film;
-pub use jobs::storyboard::Sketch;
+pub use jobs::storyboard::StoryboardJob;
 pub use permission::Permission;
-pub use projection::With;
-pub use reducer::mirror::Mirror;
+pub use projection::DiffBase;
+pub use reducer::mirror::MirrorUpdate;
 pub use reducer::outside::{OutsideAnswer, Ticket};
-pub use reducer::programs::Change;
+pub use reducer::programs::ProgramChange;
 pub use view::{Landmark, RunId, Speed, Spot, TimeScale};
 pub use view_source::ViewSource;
 
@@ -57,13 +57,13 @@ const EVENTS_PER_ADVANCE: u32 = 1_000;
 const EVENTS_PER_SMALL_ADVANCE: u32 = 50;
 
 /// The most real time that one `Advance` counts, so that a suspended page resumes where it was.
-const LONGEST_ADVANCE: RealTime = RealTime::from_millis(100);
+const MAX_ADVANCE: RealTime = RealTime::from_millis(100);
 
 /// A simulated cluster under a user's control.
 #[derive(Debug)]
 pub struct Playground {
     /// The current run, and the results that belong to it.
-    shown: Shown,
+    shown: RunContext,
     /// The running job.
     job: Option<Job>,
     /// The id of the run that was created last.
@@ -79,9 +79,9 @@ pub struct Playground {
     leftover: u64,
     revision: u64,
     console: Console,
-    outside: Outside,
+    outside: OutsideRequests,
     /// The position to reach, while this playground mirrors another one.
-    mirrored: Option<Target>,
+    mirrored: Option<MirrorTarget>,
     remark: Option<Remark>,
     /// The number of remarks so far.
     remarks: u64,
@@ -101,7 +101,7 @@ impl Playground {
     pub fn with_behavior(nodes: u32, seed: u64, behavior: Behavior) -> Self {
         let (id, cluster_config) = (RunId::default(), ClusterConfig { nodes, seed });
         Self {
-            shown: Shown::new(ShownRun::of_new_cluster(id, cluster_config, behavior)),
+            shown: RunContext::new(ShownRun::of_new_cluster(id, cluster_config, behavior)),
             job: None,
             last_id: id,
             numbers: 0,
@@ -112,7 +112,7 @@ impl Playground {
             leftover: 0,
             revision: 0,
             console: Console::default(),
-            outside: Outside::default(),
+            outside: OutsideRequests::default(),
             mirrored: None,
             remark: None,
             remarks: 0,
@@ -133,7 +133,7 @@ impl Playground {
         if let Input::Advance(real) = input {
             return self.advance(real);
         }
-        if let Err(problem) = self.make_way_for(&input) {
+        if let Err(problem) = self.admit_input(&input) {
             if let Input::Console(line) = &input {
                 self.refuse_line(line, &problem);
             }
@@ -153,7 +153,7 @@ impl Playground {
             Input::Follow(command) => self.follow(command)?,
             Input::Play => self.set_playing(true),
             Input::Pause => self.set_playing(false),
-            Input::Step => self.step_and_say()?,
+            Input::Step => self.step_with_remark()?,
             Input::StepBack => {
                 self.playing = false;
                 self.step_back()?;
@@ -174,7 +174,7 @@ impl Playground {
             }
             Input::Undo => self.undo()?,
             Input::Fork => self.fork()?,
-            Input::Branch(number) => self.go_over_to(number)?,
+            Input::Branch(number) => self.switch_branch(number)?,
             Input::Rename(number, name) => self.rename(number, &name)?,
             Input::Delete(number) => self.delete_branch(number)?,
             Input::Introduce(introduction) => self.shown.run.introduction = introduction,
@@ -193,7 +193,9 @@ impl Playground {
                 self.revision += 1;
                 return self.type_text(&line);
             }
-            Input::Restart { nodes, seed } => self.found(ClusterConfig { nodes, seed }, None),
+            Input::Restart { nodes, seed } => {
+                self.start_new_cluster(ClusterConfig { nodes, seed }, None)
+            }
         }
         self.revision += 1;
         Ok(())
@@ -209,16 +211,16 @@ impl Playground {
     /// if the cluster refuses it or a limit is reached.
     fn act(&mut self, action: &Action) -> Result<Option<RequestId>, Problem> {
         let known = self.run().violations().len();
-        let request = self.act_unwatched(action)?;
+        let request = self.perform_action(action)?;
         self.console.did(action);
-        self.stop_at_what_breaks(known);
+        self.pause_on_new_violation(known);
         Ok(request)
     }
 
-    fn act_unwatched(&mut self, action: &Action) -> Result<Option<RequestId>, Problem> {
+    fn perform_action(&mut self, action: &Action) -> Result<Option<RequestId>, Problem> {
         let (history, playback) = self.shown.run.parts();
         if let Some((request, finished)) = history.act_again(playback, action) {
-            self.tell_answers(&finished);
+            self.deliver_answers(&finished);
             return Ok(request);
         }
         self.check_permission(action)?;
@@ -228,7 +230,7 @@ impl Playground {
             return self.act_in_past(action);
         }
         let (request, finished) = history.act(playback, action).map_err(Problem::Refused)?;
-        self.tell_answers(&finished);
+        self.deliver_answers(&finished);
         Ok(request)
     }
 
@@ -239,7 +241,7 @@ impl Playground {
         let mut playback = playback.clone();
         let mut fork = history.fork(&playback);
         let (request, _) = fork.act(&mut playback, action).map_err(Problem::Refused)?;
-        self.say_branched(self.shown.run.current);
+        self.remark_on_fork(self.shown.run.current);
         self.begin_branch(fork, &playback);
         self.shown.run.playback = playback;
         Ok(request)
@@ -248,14 +250,14 @@ impl Playground {
     /// Does the next piece of the running job or, without one, plays and continues the comparison.
     fn advance(&mut self, real: RealTime) -> Result<(), Problem> {
         if let Some(job) = self.job.take() {
-            return self.go_on_with(job);
+            return self.continue_job(job);
         }
         if self.is_mirror() {
             return self.approach_mirrored(real);
         }
         let played = self.play(real);
         if self.shown.comparison.is_some() {
-            self.go_on_comparing();
+            self.continue_comparison();
         }
         played
     }
@@ -271,16 +273,16 @@ impl Playground {
             self.revision += 1;
             return Err(limit.into());
         }
-        let real = real.min(LONGEST_ADVANCE);
+        let real = real.min(MAX_ADVANCE);
         let scale = self.scale_for(real).min(TimeScale::FASTEST);
-        // `LONGEST_ADVANCE` is less than a second.
+        // `MAX_ADVANCE` is less than a second.
         let micros = u64::from(real.subsec_micros());
         let scaled = micros * u64::from(scale.get()) + self.leftover;
         let target = self.run().cluster().now() + Duration::from_micros(scaled / 1_000);
         self.leftover = scaled % 1_000;
         let until = if self.speed == Speed::UNBOUNDED { Time::END } else { target };
         // Only program steps can reach this much work within one `Advance`.
-        let most = self.shown.run.playback.work() + 2 * u64::from(jobs::STEPS);
+        let most = self.shown.run.playback.work() + 2 * u64::from(jobs::WORK_PER_PIECE);
         for _ in 0..self.events_per_advance {
             if !self.go_on(until)? {
                 // At unbounded speed this means that no event is left; time still passes.
@@ -302,7 +304,7 @@ impl Playground {
             Speed::Automatic => {
                 let is_awaited = self.shown.awaited.is_some();
                 let cluster = self.shown.run.playback.run.cluster();
-                self.automatic_speed.look(cluster, real, is_awaited)
+                self.automatic_speed.update(cluster, real, is_awaited)
             }
             Speed::Fixed(scale) => scale,
         }
@@ -320,15 +322,15 @@ impl Playground {
             return if self.run().cluster().now() < end { Ok(false) } else { self.end_wait() };
         };
         self.revision += 1;
-        self.tell_answers(&finished);
-        self.stop_at_what_breaks(known);
-        self.look_for_awaited(&finished);
-        self.look_for_script(&finished)?;
+        self.deliver_answers(&finished);
+        self.pause_on_new_violation(known);
+        self.poll_wait(&finished);
+        self.poll_script_wait(&finished)?;
         Ok(true)
     }
 
     /// Pauses if more than `known` properties are broken.
-    fn stop_at_what_breaks(&mut self, known: usize) {
+    fn pause_on_new_violation(&mut self, known: usize) {
         if self.run().violations().len() > known {
             self.playing = false;
         }
@@ -341,7 +343,7 @@ impl Playground {
         Ok(())
     }
 
-    fn tell_answers(&mut self, finished: &[RequestTrace]) {
+    fn deliver_answers(&mut self, finished: &[RequestTrace]) {
         for request_trace in finished {
             if let Some((_, answer)) = &request_trace.answer {
                 self.console.answered(request_trace, answer);

@@ -8,11 +8,12 @@
 //! | `asking`, `comparing` | find causes and differences |
 //! | `outside`, `mirror` | take requests from outside, and mirror another playground |
 
-mod asking;
 pub(super) mod automatic_speed;
-mod comparing;
+mod comparison;
 pub(super) mod console;
-mod following;
+mod explanations;
+mod job_control;
+mod lesson_commands;
 pub(super) mod mirror;
 mod navigation;
 pub(super) mod outside;
@@ -20,4 +21,3 @@ pub(super) mod programs;
 mod remarks;
 pub(super) mod runs;
 pub(super) mod script_run;
-mod working;

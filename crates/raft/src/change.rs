@@ -90,7 +90,7 @@ impl fmt::Display for Change {
 
 /// How the leader has accepted a change. Neither variant means that the change is done.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Accepted {
+pub enum ChangeProgress {
     /// Its first step, which may be the only one, is in the leader's log at this position. It is not committed yet.
     Proposed(Position),
     /// Its next step is proposed as soon as this server has learned the log (thesis, section 4.2.1).

@@ -5,7 +5,7 @@ use super::message::{Entry, Index, NodeId, Position, Snapshot, Term};
 
 /// The persistent state of Figure 2, which a node reads from its disk when it starts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Durable {
+pub struct DurableState {
     pub current_term: Term,
     pub voted_for: Option<NodeId>,
     /// The latest snapshot (paper, section 7).
@@ -33,7 +33,7 @@ pub struct Write {
     pub entries: Vec<Entry>,
 }
 
-impl Durable {
+impl DurableState {
     /// Applies a write.
     pub fn keep(&mut self, write: Write) {
         self.current_term = write.current_term;

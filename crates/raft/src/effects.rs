@@ -4,7 +4,7 @@
 
 use kvorum_determinism::time::Duration;
 
-use super::change::{Accepted, Change};
+use super::change::{Change, ChangeProgress};
 use super::config::Config;
 use super::durable::Write;
 use super::input::ReadId;
@@ -25,8 +25,8 @@ pub struct Effects {
     /// The result of `Input::Propose`; for `Input::ProposeAll` the last position, the others are right
     /// before it.
     pub proposed: Option<Result<Position, Refusal>>,
-    /// The result of `Input::Change`. `Ok` means accepted, not done: see [`Accepted`].
-    pub change: Option<Result<Accepted, Refusal>>,
+    /// The result of `Input::Change`. `Ok` means accepted, not done: see [`ChangeProgress`].
+    pub change: Option<Result<ChangeProgress, Refusal>>,
     /// The result of `Input::Transfer`.
     pub transfer: Option<Result<(), Refusal>>,
     /// Explanations for the event log. The protocol doesn't depend on them.
@@ -108,7 +108,7 @@ pub enum Note {
     /// The leader sends a snapshot, because the entries that the follower needs are compacted.
     SendsSnapshot { follower: NodeId, last: Position },
     /// The leader stopped sending a snapshot.
-    GaveUpSnapshot { follower: NodeId, last: Position, why: GivenUp },
+    GaveUpSnapshot { follower: NodeId, last: Position, why: SnapshotAbort },
     /// The follower installed the leader's snapshot; `kept` entries remain after it.
     InstalledSnapshot { from: NodeId, last: Position, kept: u64 },
     /// A received snapshot doesn't match its checksum.
@@ -132,7 +132,7 @@ pub enum Note {
     /// A follower learned that entries up to here are committed.
     LearnedCommit { last: Index },
     /// A read may be served at this index. `by` says how the leader confirmed its leadership.
-    ConfirmedRead { read_index: Option<Index>, by: Certainty },
+    ConfirmedRead { read_index: Option<Index>, by: ReadProof },
     /// The leader ignored a response to a round that it has not begun; `begun` is its latest round.
     IgnoredAnswer { from: NodeId, round: u64, begun: u64 },
     /// The log is durable up to `last`.
@@ -141,7 +141,7 @@ pub enum Note {
 
 /// Why a leader stopped sending a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum GivenUp {
+pub enum SnapshotAbort {
     /// The follower does not answer, and the log no longer has what follows the snapshot.
     Silent,
     /// The follower has those entries already: an answer came late.
@@ -197,7 +197,7 @@ pub enum TransferEnd {
 
 /// How a leader confirmed that a read is not stale.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Certainty {
+pub enum ReadProof {
     /// The read was not confirmed.
     None,
     /// A majority has answered a round of heartbeats.

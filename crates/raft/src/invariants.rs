@@ -95,7 +95,7 @@ impl Lapses {
     }
 
     /// Whether the invariant still holds despite these lapses.
-    pub(super) fn spare(self, invariant: Invariant) -> bool {
+    pub(super) fn preserves(self, invariant: Invariant) -> bool {
         let fell = |rule: &Rule| self.rules & (1 << *rule as u32) != 0;
         !(self.programs
             || invariant.rests_on().iter().any(fell)
@@ -112,7 +112,7 @@ mod tests {
 
     #[test]
     fn a_rule_silences_what_rests_on_it_and_nothing_else() {
-        assert!(ALL.iter().all(|invariant| Lapses::default().spare(*invariant)));
+        assert!(ALL.iter().all(|invariant| Lapses::default().preserves(*invariant)));
         for about in &Rule::TABLE {
             let mut rules = Rules::default();
             rules.set(about.rule, !about.rule.on_by_default());
@@ -123,7 +123,7 @@ mod tests {
             assert!(!lapses.is_empty());
             for invariant in ALL {
                 let rests = invariant.rests_on().contains(&about.rule);
-                assert_eq!(lapses.spare(invariant), !rests, "{}, {invariant:?}", about.name);
+                assert_eq!(lapses.preserves(invariant), !rests, "{}, {invariant:?}", about.name);
             }
         }
     }
@@ -142,7 +142,7 @@ mod tests {
     fn a_lost_disk_leaves_the_order_of_terms() {
         let mut lapses = Lapses::default();
         lapses.add_lost_disk();
-        let spared: Vec<_> = ALL.into_iter().filter(|one| lapses.spare(*one)).collect();
+        let spared: Vec<_> = ALL.into_iter().filter(|one| lapses.preserves(*one)).collect();
         assert_eq!(spared, [Invariant::SortedTerms]);
     }
 }

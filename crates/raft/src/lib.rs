@@ -39,8 +39,8 @@
 //! 5. Answer [`Effects::reads`]. A ready read must wait until the state machine has reached its index.
 //! 6. `proposed`, `change` and `transfer` hold the result of an input of that kind. An accepted proposal is not
 //!    committed yet: answer the client when an entry with the returned index and term is applied.
-//!    [`Accepted::CatchingUp`] is not a refusal: the change waits for a learner to catch up. If [`Change::Add`] of an
-//!    unknown node returns [`Accepted::Proposed`], that entry adds the node as a learner, and the leader later promotes
+//!    [`ChangeProgress::CatchingUp`] is not a refusal: the change waits for a learner to catch up. If [`Change::Add`] of an
+//!    unknown node returns [`ChangeProgress::Proposed`], that entry adds the node as a learner, and the leader later promotes
 //!    it by itself.
 //!
 //! Steps 1 to 3 may run in any order, and so may 5 and 6; 4 must follow 3.
@@ -55,7 +55,7 @@
 //! use std::collections::{BTreeMap, VecDeque};
 //!
 //! use kvorum_raft::{
-//!     Accepted, Change, Config, Data, Durable, Effects, Envelope, Input, Node, NodeId, Payload,
+//!     ChangeProgress, Change, Config, Data, DurableState, Effects, Envelope, Input, Node, NodeId, Payload,
 //!     ReadAnswer, ReadId, ReadMode, Settings, Write,
 //! };
 //! use kvorum_determinism::rng::Rng;
@@ -63,7 +63,7 @@
 //!
 //! struct Machine {
 //!     node: Node,
-//!     disk: Durable,
+//!     disk: DurableState,
 //!     /// What the disk was given and is not done with.
 //!     writes: VecDeque<Write>,
 //!     /// The state machine: all commands, one after the other.
@@ -80,7 +80,7 @@
 //!
 //! impl Host {
 //!     fn start(&mut self, id: NodeId, initial: Config) {
-//!         let (disk, rng) = (Durable::default(), Rng::new(1, id.0.into()));
+//!         let (disk, rng) = (DurableState::default(), Rng::new(1, id.0.into()));
 //!         let node = Node::start(id, Settings::default(), initial, disk.clone(), rng, self.now);
 //!         let (writes, applied) = (VecDeque::new(), Vec::new());
 //!         self.machines.insert(id, Machine { node, disk, writes, applied });
@@ -169,7 +169,7 @@
 //! // A new server: the change is answered with the entry that makes it a learner. The vote follows.
 //! host.start(n4, Config::default());
 //! let change = host.step(n1, Input::Change(Change::Add(n4))).change;
-//! assert!(matches!(change, Some(Ok(Accepted::Proposed(_)))));
+//! assert!(matches!(change, Some(Ok(ChangeProgress::Proposed(_)))));
 //! assert!(host.machines[&n1].node.config().is_learner(n4));
 //! host.run();
 //! assert!(host.machines[&n1].node.config().is_voter(n4));
@@ -178,7 +178,7 @@
 //! host.step(n1, Input::Change(Change::Learn(n5)));
 //! host.run();
 //! let change = host.step(n1, Input::Change(Change::Add(n5))).change;
-//! assert_eq!(change, Some(Ok(Accepted::CatchingUp(n5))));
+//! assert_eq!(change, Some(Ok(ChangeProgress::CatchingUp(n5))));
 //! host.start(n5, Config::default());
 //! host.now = host.machines[&n1].node.deadline().unwrap();
 //! host.step(n1, Input::Tick);
@@ -204,20 +204,21 @@ pub mod store;
 
 pub use behavior::{Behavior, UnknownBehavior};
 pub use by_node::ByNode;
-pub use change::{Accepted, Change};
+pub use change::{Change, ChangeProgress};
 pub use config::Config;
-pub use durable::{Durable, Ticket, Write};
+pub use durable::{DurableState, Ticket, Write};
 pub use effects::{
-    Certainty, Effects, GivenUp, Note, ReadAnswer, Refusal, RefusedVote, StepDown, TransferEnd,
+    Effects, Note, ReadAnswer, ReadProof, Refusal, RefusedVote, SnapshotAbort, StepDown,
+    TransferEnd,
 };
 pub use input::{Input, ReadId, ReadMode};
 pub use invariants::Lapses;
 pub use log::{Log, SharedEntries};
 pub use message::{
-    Appended, Data, Entry, Envelope, Index, Message, MessageKind, NodeId, Payload, Position,
+    AppendResult, Data, Entry, Envelope, Index, Message, MessageKind, NodeId, Payload, Position,
     Snapshot, SnapshotInfo, Term, count,
 };
 pub use node::{Leader, Node, Progress, ProgressState, Role, Transfer};
-pub use quorum::{Agreement, Half, majority};
-pub use rules::{About, Rule, Rules};
+pub use quorum::{Agreement, QuorumCount, majority};
+pub use rules::{Rule, RuleInfo, Rules};
 pub use settings::Settings;

@@ -152,16 +152,22 @@ pub struct Envelope {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
     /// Asks whether the receiver would vote for the sender in the next term (thesis, section 9.6).
-    PreVote { last: Option<Position> },
+    PreVote {
+        last: Option<Position>,
+    },
     /// Unlike a vote, this answer promises nothing.
-    PreVoteResponse { vote_granted: bool },
+    PreVoteResponse {
+        vote_granted: bool,
+    },
     /// Asks for a vote; `last` is the candidate's last entry.
     RequestVote {
         last: Option<Position>,
         /// The leader asked for this election, so voters ignore leader stickiness (thesis, sections 3.10 and 4.2.3).
         transfer: bool,
     },
-    RequestVoteResponse { vote_granted: bool },
+    RequestVoteResponse {
+        vote_granted: bool,
+    },
     /// Replicates entries; without entries it is a heartbeat.
     AppendEntries {
         /// The entry before `entries`: `prev_log_index` and `prev_log_term`.
@@ -172,7 +178,10 @@ pub enum Message {
         /// (thesis, section 6.4).
         round: u64,
     },
-    AppendEntriesResponse { result: Appended, round: u64 },
+    AppendEntriesResponse {
+        result: AppendResult,
+        round: u64,
+    },
     /// Sends a chunk of a snapshot to a follower that needs compacted entries (paper, section 7, Figure 13).
     InstallSnapshot {
         /// The snapshot's last entry, configuration and checksum.
@@ -185,7 +194,12 @@ pub enum Message {
         round: u64,
     },
     /// The follower has `received` bytes of the snapshot that ends at `last`; `installed` once all of it is on disk.
-    InstallSnapshotResponse { last: Position, received: u64, installed: bool, round: u64 },
+    InstallSnapshotResponse {
+        last: Position,
+        received: u64,
+        installed: bool,
+        round: u64,
+    },
     /// Asks the receiver to start an election at once (thesis, section 3.10).
     TimeoutNow,
 }
@@ -222,7 +236,7 @@ impl Snapshot {
 
 /// The result of an AppendEntries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Appended {
+pub enum AppendResult {
     /// The log agrees with the leader's up to here, and this much is on disk.
     Matched { match_index: Option<Index> },
     /// The consistency check failed (paper, section 5.3).

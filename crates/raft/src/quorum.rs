@@ -16,7 +16,7 @@ fn needed(voters: &[NodeId], rules: Rules) -> usize {
 
 /// How many voters of one set agree.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Half {
+pub struct QuorumCount {
     pub agree: usize,
     /// The set's quorum size.
     pub needed: usize,
@@ -24,7 +24,7 @@ pub struct Half {
     pub of: usize,
 }
 
-impl Half {
+impl QuorumCount {
     /// How many more must agree.
     pub const fn lacks(self) -> usize {
         self.needed.saturating_sub(self.agree)
@@ -36,9 +36,9 @@ impl Half {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Agreement {
     /// The voters; of a joint configuration the new ones.
-    pub new: Half,
+    pub new: QuorumCount,
     /// The old voters of a joint configuration.
-    pub old: Option<Half>,
+    pub old: Option<QuorumCount>,
 }
 
 impl Agreement {
@@ -48,7 +48,7 @@ impl Agreement {
         rules: Rules,
         mut agrees: impl FnMut(NodeId) -> bool,
     ) -> Self {
-        let mut count = |voters: &[NodeId]| Half {
+        let mut count = |voters: &[NodeId]| QuorumCount {
             agree: voters.iter().filter(|voter| agrees(**voter)).count(),
             needed: needed(voters, rules),
             of: voters.len(),
@@ -64,7 +64,7 @@ impl Agreement {
     }
 
     /// The set of voters that is furthest from agreeing.
-    pub fn half_that_lacks_most(self) -> Half {
+    pub fn half_that_lacks_most(self) -> QuorumCount {
         self.old.filter(|old| old.lacks() >= self.new.lacks()).unwrap_or(self.new)
     }
 }
@@ -174,8 +174,8 @@ mod tests {
         assert!(!agree(&[1, 2]) && !agree(&[4, 5]), "one half is not enough");
         assert!(agree(&[1, 2, 4, 5]) && agree(&[2, 3, 4]), "who is in both counts in both");
         let agreement = Agreement::count(&joint, rules, |id| id.0 <= 2);
-        assert_eq!(agreement.old, Some(Half { agree: 2, needed: 2, of: 3 }));
-        assert_eq!(agreement.half_that_lacks_most(), Half { agree: 0, needed: 2, of: 3 });
+        assert_eq!(agreement.old, Some(QuorumCount { agree: 2, needed: 2, of: 3 }));
+        assert_eq!(agreement.half_that_lacks_most(), QuorumCount { agree: 0, needed: 2, of: 3 });
         let reached = |indexes: [u64; 5]| {
             reached_by_majority(&joint, rules, |id| Index::new(indexes[id.0 as usize - 1]))
         };

@@ -36,7 +36,7 @@ pub enum Rule {
 
 /// The description of a rule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct About {
+pub struct RuleInfo {
     pub rule: Rule,
     /// Its name in the script language.
     pub name: &'static str,
@@ -57,13 +57,13 @@ const fn about(
     guards: &'static str,
     section: &'static str,
     falls: &'static str,
-) -> About {
-    About { rule, name, title, guards, section, falls }
+) -> RuleInfo {
+    RuleInfo { rule, name, title, guards, section, falls }
 }
 
 impl Rule {
     /// The table of all rules, in the order of the enum.
-    pub const TABLE: [About; 21] = [
+    pub const TABLE: [RuleInfo; 21] = [
         about(
             Self::ElectionRestriction,
             "election-restriction",
@@ -234,7 +234,7 @@ impl Rule {
         ),
     ];
 
-    pub fn about(self) -> &'static About {
+    pub fn about(self) -> &'static RuleInfo {
         &Self::TABLE[self as usize]
     }
 

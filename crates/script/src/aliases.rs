@@ -11,11 +11,11 @@ use winnow::prelude::ModalResult;
 
 use super::Command;
 use super::parse::command;
-use super::parse::words::{In, Reading, Words, expected, optional};
+use super::parse::words::{In, ParserState, Words, expected, optional};
 
 /// How the parser resolves aliases.
 #[derive(Clone, Debug, Default)]
-pub(super) enum Names {
+pub(super) enum Aliases {
     /// The nodes are not known yet.
     #[default]
     Unknown,
@@ -27,18 +27,18 @@ pub(super) enum Names {
 
 /// The text of a command that contains an alias.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Unresolved(String);
+pub struct UnresolvedCommand(String);
 
 /// Why an alias matches no node at the moment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Nobody {
+pub enum AliasError {
     /// `leader`: no running node leads.
     Leads,
     /// `all`: this command applies to no node.
     Is(&'static str),
 }
 
-impl fmt::Display for Nobody {
+impl fmt::Display for AliasError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Leads => write!(f, "there is no leader at the moment, so `leader` names no node"),
@@ -47,13 +47,13 @@ impl fmt::Display for Nobody {
     }
 }
 
-impl Unresolved {
+impl UnresolvedCommand {
     pub(super) fn new(text: &str) -> Self {
         Self(text.to_string())
     }
 
     /// The command with its aliases resolved in this cluster. Fails if an alias matches no node.
-    pub fn resolve(&self, cluster: &Cluster) -> Result<Command, Nobody> {
+    pub fn resolve(&self, cluster: &Cluster) -> Result<Command, AliasError> {
         let servers = cluster.servers().map(|server| (Server::id(server), server.status()));
         self.resolve_for(cluster.leader(), servers.collect())
     }
@@ -63,26 +63,26 @@ impl Unresolved {
         &self,
         leader: Option<NodeId>,
         servers: Vec<(NodeId, Status)>,
-    ) -> Result<Command, Nobody> {
-        let names = Names::Known { leader, servers };
-        let state = Reading { names, ..Reading::default() };
+    ) -> Result<Command, AliasError> {
+        let names = Aliases::Known { leader, servers };
+        let state = ParserState { names, ..ParserState::default() };
         let mut input = Words { input: &self.0, state };
         // The line has parsed before, so only an alias can fail.
-        command(&mut input).map_err(|_| input.state.nobody.unwrap_or(Nobody::Leads))
+        command(&mut input).map_err(|_| input.state.nobody.unwrap_or(AliasError::Leads))
     }
 }
 
 /// Replaces an alias while a line's syntax is checked.
-const SOMEBODY: NodeId = NodeId(1);
+const PLACEHOLDER_NODE: NodeId = NodeId(1);
 
 /// Resolves `leader`, if that is the next word.
 pub(super) fn leader(input: In<'_, '_>) -> Option<ModalResult<NodeId>> {
     let leader = match &input.state.names {
-        Names::Refused => return None,
-        Names::Unknown => Some(SOMEBODY),
-        Names::Known { leader, .. } => *leader,
+        Aliases::Refused => return None,
+        Aliases::Unknown => Some(PLACEHOLDER_NODE),
+        Aliases::Known { leader, .. } => *leader,
     };
-    optional(input, "leader").then(|| stand_in(input, leader, Nobody::Leads))
+    optional(input, "leader").then(|| stand_in(input, leader, AliasError::Leads))
 }
 
 /// Resolves `all`, if that is the next word, to the nodes that the command applies to.
@@ -92,19 +92,19 @@ pub(super) fn all(
     can_be_done: fn(Status) -> bool,
 ) -> Option<ModalResult<Vec<NodeId>>> {
     let all = match &input.state.names {
-        Names::Refused => return None,
-        Names::Unknown => vec![SOMEBODY],
-        Names::Known { servers, .. } => {
+        Aliases::Refused => return None,
+        Aliases::Unknown => vec![PLACEHOLDER_NODE],
+        Aliases::Known { servers, .. } => {
             let able = servers.iter().filter(|(_, status)| can_be_done(*status));
             able.map(|(node, _)| *node).collect()
         }
     };
     let all = Some(all).filter(|all| !all.is_empty());
-    optional(input, "all").then(|| stand_in(input, all, Nobody::Is(command)))
+    optional(input, "all").then(|| stand_in(input, all, AliasError::Is(command)))
 }
 
-fn stand_in<T>(input: In<'_, '_>, meant: Option<T>, nobody: Nobody) -> ModalResult<T> {
-    input.state.stands_in |= matches!(input.state.names, Names::Unknown);
+fn stand_in<T>(input: In<'_, '_>, meant: Option<T>, nobody: AliasError) -> ModalResult<T> {
+    input.state.stands_in |= matches!(input.state.names, Aliases::Unknown);
     meant.ok_or_else(|| {
         input.state.nobody = Some(nobody);
         expected(input, "a name that stands for a node")

@@ -5,7 +5,7 @@ use std::fmt;
 use kvorum_sim::check::Run;
 use kvorum_sim::cluster::Answer;
 
-use super::expect::Unmet;
+use super::expect::UnmetExpectation;
 use super::{Command, Mistake, parse_line};
 
 const EXPECT: &str = "expect ";
@@ -38,12 +38,12 @@ impl Claim {
     }
 
     /// Checks the claim in a run; `answer` is the answer to the last request. The error describes the actual state.
-    pub fn check(&self, run: &mut Run, answer: Option<&Answer>) -> Result<(), Unmet> {
+    pub fn check(&self, run: &mut Run, answer: Option<&Answer>) -> Result<(), UnmetExpectation> {
         let resolved;
         let command = match &self.command {
             Command::Unresolved(unresolved) => {
                 let known = unresolved.resolve(run.cluster());
-                resolved = known.map_err(|nobody| Unmet(nobody.to_string()))?;
+                resolved = known.map_err(|nobody| UnmetExpectation(nobody.to_string()))?;
                 &resolved
             }
             command => command,

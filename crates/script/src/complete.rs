@@ -25,7 +25,7 @@ pub fn complete(line: &str, nodes: &[String], keys: &[String]) -> Vec<String> {
     words.retain(|word| word.starts_with(begun) && word != begun);
     words.sort_unstable();
     words.dedup();
-    words.retain(|word| can_stand(&format!("{head}{word}")));
+    words.retain(|word| is_valid_prefix(&format!("{head}{word}")));
     words
 }
 
@@ -45,7 +45,7 @@ fn named_request(line: &str) -> Option<&str> {
 }
 
 /// Whether a line is a command, or the beginning of one.
-fn can_stand(line: &str) -> bool {
+fn is_valid_prefix(line: &str) -> bool {
     parse_line(line).map_or_else(|mistake| mistake.found.is_empty(), |command| command.is_some())
 }
 
@@ -66,7 +66,9 @@ fn words_of(syntax: &str, nodes: &[String], keys: &[String]) -> Vec<String> {
             "EXAMPLE" => words.extend(Example::names().map(str::to_string)),
             "RULE" => words.extend(Rule::TABLE.iter().map(|about| about.name.into())),
             "PROPERTY" => words.extend(Property::ALL.iter().map(ToString::to_string)),
-            "REQUEST" => words.extend(requests::ABOUT_KEYS.iter().map(|(name, _)| (*name).into())),
+            "REQUEST" => {
+                words.extend(requests::KEY_REQUESTS.iter().map(|(name, _)| (*name).into()))
+            }
             "COMMAND" => words.extend(GRAMMAR.iter().map(|form| form.name().into())),
             "EXPECTATION" => {
                 let expect = GRAMMAR.iter().filter(|form| form.name() == "expect");
@@ -124,7 +126,7 @@ mod tests {
             };
             lines = lines.iter().flat_map(longer).take(2_000).collect();
             assert!(lines.len() > 30, "depth {depth}");
-            assert!(lines.iter().all(|line| can_stand(line.trim_end())));
+            assert!(lines.iter().all(|line| is_valid_prefix(line.trim_end())));
         }
     }
 }

@@ -6,13 +6,13 @@ use std::fmt;
 use kvorum_raft::store::Outcome;
 use kvorum_raft::{Config, Entry, Index, Node, NodeId, Role, Term, count};
 use kvorum_sim::check::{Property, Run};
-use kvorum_sim::cluster::{Answer, Cluster, Server, Stance, Status};
-use kvorum_sim::program::Plain;
+use kvorum_sim::cluster::{Answer, Cluster, RoleKind, Server, Status};
+use kvorum_sim::program::ProgramValue;
 
-use super::{Bound, Expect, ExpectedAnswer, Scope, Standing};
+use super::{Bound, Expect, ExpectedAnswer, NodeCondition, Scope};
 
 /// The error for expectations about state that programs don't expose.
-pub(super) const NOT_SEEN: &str = "nodes run a program, whose store, members, leases and snapshots Kvorum can't see: \
+pub(super) const HIDDEN_STATE_ERROR: &str = "nodes run a program, whose store, members, leases and snapshots Kvorum can't see: \
     expect answers, memory, terms, votes, logs or properties instead";
 
 /// The state of Figure 2, which our nodes and programs both have.
@@ -45,18 +45,18 @@ impl<'a> State<'a> {
 }
 
 /// Checks that every running program has this field of the paper.
-pub(super) fn has_field(cluster: &Cluster, field: &str) -> Result<(), Unmet> {
+pub(super) fn has_field(cluster: &Cluster, field: &str) -> Result<(), UnmetExpectation> {
     let lacks = |server: &&Server| server.memory().is_some_and(|it| it.get(field).is_none());
     cluster.servers().find(lacks).map_or(Ok(()), |server| {
-        Err(Unmet(format!("the program of {} has no field `{field}`", server.id())))
+        Err(UnmetExpectation(format!("the program of {} has no field `{field}`", server.id())))
     })
 }
 
 /// A failed expectation, with a description of the actual state.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Unmet(pub String);
+pub struct UnmetExpectation(pub String);
 
-impl fmt::Display for Unmet {
+impl fmt::Display for UnmetExpectation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }
@@ -65,7 +65,7 @@ impl fmt::Display for Unmet {
 impl Expect {
     /// Checks the expectation in a run; `answer` is the answer to the last request. The error describes the actual
     /// state.
-    pub fn check(&self, run: &mut Run, answer: Option<&Answer>) -> Result<(), Unmet> {
+    pub fn check(&self, run: &mut Run, answer: Option<&Answer>) -> Result<(), UnmetExpectation> {
         match self {
             Self::Holds | Self::Linearizable | Self::Violates(_) => {
                 run.audit();
@@ -79,26 +79,26 @@ impl Expect {
         }
     }
 
-    fn check_verdict(&self, run: &Run) -> Result<(), Unmet> {
+    fn check_verdict(&self, run: &Run) -> Result<(), UnmetExpectation> {
         let broken = match self {
             Self::Violates(property) if run.violation_of(*property).is_some() => return Ok(()),
             Self::Linearizable => run.violation_of(Property::Linearizability),
             _ => run.violation(),
         };
         match (self, broken) {
-            (Self::Violates(_), None) => Err(Unmet("all properties hold".to_string())),
+            (Self::Violates(_), None) => Err(UnmetExpectation("all properties hold".to_string())),
             (_, None) => Ok(()),
             (_, Some((at, violation))) => {
-                Err(Unmet(format!("at {at} the cluster broke {violation}")))
+                Err(UnmetExpectation(format!("at {at} the cluster broke {violation}")))
             }
         }
     }
 
     /// Checks that the programs expose the state that this expectation needs.
-    fn check_shown(&self, cluster: &Cluster) -> Result<(), Unmet> {
+    fn check_shown(&self, cluster: &Cluster) -> Result<(), UnmetExpectation> {
         match self {
             Self::Standing {
-                standing: Standing::Leads | Standing::Follows | Standing::Candidate,
+                standing: NodeCondition::Leads | NodeCondition::Follows | NodeCondition::Candidate,
                 ..
             } => has_field(cluster, "state"),
             Self::Term { .. } => has_field(cluster, "currentTerm"),
@@ -116,26 +116,26 @@ impl Expect {
             | Self::NotLeader(_)
             | Self::NoLeader
             | Self::Members { on: None, .. } => Ok(()),
-            _ => Err(Unmet(NOT_SEEN.to_string())),
+            _ => Err(UnmetExpectation(HIDDEN_STATE_ERROR.to_string())),
         }
     }
 
-    fn check_cluster(&self, cluster: &Cluster) -> Result<(), Unmet> {
+    fn check_cluster(&self, cluster: &Cluster) -> Result<(), UnmetExpectation> {
         if cluster.has_programs() {
             self.check_shown(cluster)?;
         }
         match self {
             Self::Leader(node) => match cluster.leader() {
                 Some(leader) if leader == *node => Ok(()),
-                Some(leader) => Err(Unmet(format!("{leader} leads, not {node}"))),
-                None => Err(Unmet("nobody leads".to_string())),
+                Some(leader) => Err(UnmetExpectation(format!("{leader} leads, not {node}"))),
+                None => Err(UnmetExpectation("nobody leads".to_string())),
             },
             Self::NotLeader(node) => match cluster.leader() {
-                Some(leader) if leader == *node => Err(Unmet(format!("{leader} leads"))),
+                Some(leader) if leader == *node => Err(UnmetExpectation(format!("{leader} leads"))),
                 Some(_) | None => Ok(()),
             },
             Self::NoLeader => match cluster.leader() {
-                Some(leader) => Err(Unmet(format!("{leader} leads"))),
+                Some(leader) => Err(UnmetExpectation(format!("{leader} leads"))),
                 None => Ok(()),
             },
             Self::Standing { node, standing } => check_standing(cluster, *node, *standing),
@@ -147,7 +147,9 @@ impl Expect {
             }),
             Self::NoVote { on } => each(cluster, *on, |server| match State::of(server).vote {
                 None => Ok(()),
-                Some(vote) => Err(Unmet(format!("{} has voted for {vote}", server.id()))),
+                Some(vote) => {
+                    Err(UnmetExpectation(format!("{} has voted for {vote}", server.id())))
+                }
             }),
             Self::Value { key, value, on } => each(cluster, *on, |server| {
                 let held = server.store().and_then(|store| store.get(key));
@@ -195,7 +197,7 @@ impl Expect {
 }
 
 /// Checks the term of every node in the scope or, without a scope, the highest term of all running nodes.
-fn check_term(cluster: &Cluster, term: Term, on: Option<Scope>) -> Result<(), Unmet> {
+fn check_term(cluster: &Cluster, term: Term, on: Option<Scope>) -> Result<(), UnmetExpectation> {
     let Some(on) = on else {
         let running = cluster.servers().filter(|server| server.status() == Status::Running);
         let highest = running.map(|server| State::of(server).term).max().unwrap_or_default();
@@ -208,15 +210,21 @@ fn check_term(cluster: &Cluster, term: Term, on: Option<Scope>) -> Result<(), Un
 }
 
 /// Compares a field as the page shows it: a text without quotes, all else as JavaScript writes it.
-fn check_memory(server: &Server, field: &str, wanted: &str) -> Result<(), Unmet> {
+fn check_memory(server: &Server, field: &str, wanted: &str) -> Result<(), UnmetExpectation> {
     let node = server.id();
-    let memory = server.memory().ok_or_else(|| Unmet(format!("{node} runs no program")))?;
-    let held = memory.get(field).unwrap_or(&Plain::Null);
+    let memory =
+        server.memory().ok_or_else(|| UnmetExpectation(format!("{node} runs no program")))?;
+    let held = memory.get(field).unwrap_or(&ProgramValue::Null);
     let held = held.as_str().map_or_else(|| held.to_string(), str::to_string);
     same(&format!("{field} on {node}"), format!("`{wanted}`"), format!("`{held}`"))
 }
 
-fn check_commit(cluster: &Cluster, index: Index, bound: Bound, on: Scope) -> Result<(), Unmet> {
+fn check_commit(
+    cluster: &Cluster,
+    index: Index,
+    bound: Bound,
+    on: Scope,
+) -> Result<(), UnmetExpectation> {
     let commit_index = |server: &Server| State::of(server).commit_index;
     each(cluster, on, |server| match bound {
         Bound::Exactly | Bound::AtMost => {
@@ -233,46 +241,52 @@ fn check_commit(cluster: &Cluster, index: Index, bound: Bound, on: Scope) -> Res
 pub(super) fn each_lag(
     reached: impl Iterator<Item = (NodeId, u64)>,
     goal: u64,
-) -> Result<(), Unmet> {
+) -> Result<(), UnmetExpectation> {
     let late = reached.filter(|(_, index)| *index < goal);
     let late: Vec<String> =
         late.map(|(node, index)| format!("{node} lags: {index} of {goal}")).collect();
-    if late.is_empty() { Ok(()) } else { Err(Unmet(late.join(", "))) }
+    if late.is_empty() { Ok(()) } else { Err(UnmetExpectation(late.join(", "))) }
 }
 
-fn check_standing(cluster: &Cluster, node: NodeId, wanted: Standing) -> Result<(), Unmet> {
+fn check_standing(
+    cluster: &Cluster,
+    node: NodeId,
+    wanted: NodeCondition,
+) -> Result<(), UnmetExpectation> {
     let server = cluster.server(node);
     let status = server.map(Server::status);
     let role = server.and_then(Server::node).map(Node::role);
     let stance = match role {
-        Some(Role::Leader(_)) => Some(Stance::Leader),
-        Some(Role::Follower { .. }) => Some(Stance::Follower),
-        Some(Role::Candidate(candidate)) => (!candidate.is_pre_vote()).then_some(Stance::Candidate),
+        Some(Role::Leader(_)) => Some(RoleKind::Leader),
+        Some(Role::Follower { .. }) => Some(RoleKind::Follower),
+        Some(Role::Candidate(candidate)) => {
+            (!candidate.is_pre_vote()).then_some(RoleKind::Candidate)
+        }
         None => server.and_then(|server| server.shown()?.stance),
     };
     let is_so = match wanted {
-        Standing::Leads => stance == Some(Stance::Leader),
-        Standing::Follows => stance == Some(Stance::Follower),
-        Standing::Candidate => stance == Some(Stance::Candidate),
-        Standing::Down => status == Some(Status::Down),
-        Standing::Paused => status == Some(Status::Paused),
-        Standing::Removed => cluster.is_removed(node),
+        NodeCondition::Leads => stance == Some(RoleKind::Leader),
+        NodeCondition::Follows => stance == Some(RoleKind::Follower),
+        NodeCondition::Candidate => stance == Some(RoleKind::Candidate),
+        NodeCondition::Down => status == Some(Status::Down),
+        NodeCondition::Paused => status == Some(Status::Paused),
+        NodeCondition::Removed => cluster.is_removed(node),
     };
     if is_so {
         return Ok(());
     }
     let role = match stance {
-        Some(Stance::Leader) => "leads",
-        Some(Stance::Follower) => "follows",
-        Some(Stance::Candidate) => "is a candidate",
+        Some(RoleKind::Leader) => "leads",
+        Some(RoleKind::Follower) => "follows",
+        Some(RoleKind::Candidate) => "is a candidate",
         None if role.is_some() => "asks for pre-votes",
         None if server.and_then(Server::shown).is_some() => "runs a program",
         None if cluster.is_removed(node) => "was removed",
         None if status.is_some() => "is down",
-        None => return Err(Unmet(format!("there is no node {node}"))),
+        None => return Err(UnmetExpectation(format!("there is no node {node}"))),
     };
     let paused = if status == Some(Status::Paused) { " and is paused" } else { "" };
-    Err(Unmet(format!("{node} {role}{paused}")))
+    Err(UnmetExpectation(format!("{node} {role}{paused}")))
 }
 
 /// Checks the last committed configuration, or that of every node in the scope. `check` also gets the owner as a
@@ -280,8 +294,8 @@ fn check_standing(cluster: &Cluster, node: NodeId, wanted: Standing) -> Result<(
 fn each_config(
     cluster: &Cluster,
     on: Option<Scope>,
-    check: impl Fn(&Config, String) -> Result<(), Unmet>,
-) -> Result<(), Unmet> {
+    check: impl Fn(&Config, String) -> Result<(), UnmetExpectation>,
+) -> Result<(), UnmetExpectation> {
     let Some(on) = on else {
         return check(cluster.members(), String::new());
     };
@@ -291,7 +305,7 @@ fn each_config(
     })
 }
 
-fn check_members(config: &Config, of: &str, members: &[NodeId]) -> Result<(), Unmet> {
+fn check_members(config: &Config, of: &str, members: &[NodeId]) -> Result<(), UnmetExpectation> {
     let held = if config.is_joint() {
         format!("{} (changing from {})", join(config.voters()), join(config.outgoing()))
     } else {
@@ -301,7 +315,7 @@ fn check_members(config: &Config, of: &str, members: &[NodeId]) -> Result<(), Un
 }
 
 /// Checks that these nodes (if empty: all running nodes) have equal stores.
-fn check_agreement(cluster: &Cluster, nodes: &[NodeId]) -> Result<(), Unmet> {
+fn check_agreement(cluster: &Cluster, nodes: &[NodeId]) -> Result<(), UnmetExpectation> {
     for node in nodes {
         running_server(cluster, *node)?;
     }
@@ -317,45 +331,59 @@ fn check_agreement(cluster: &Cluster, nodes: &[NodeId]) -> Result<(), Unmet> {
     }
     let mut groups: Vec<String> = groups.values().map(|nodes| join(nodes)).collect();
     groups.sort_unstable();
-    Err(Unmet(format!("the nodes have {} different stores: {}", groups.len(), groups.join(" | "))))
+    Err(UnmetExpectation(format!(
+        "the nodes have {} different stores: {}",
+        groups.len(),
+        groups.join(" | ")
+    )))
 }
 
 fn each(
     cluster: &Cluster,
     scope: Scope,
-    check: impl Fn(&Server) -> Result<(), Unmet>,
-) -> Result<(), Unmet> {
+    check: impl Fn(&Server) -> Result<(), UnmetExpectation>,
+) -> Result<(), UnmetExpectation> {
     let is_running = |server: &&Server| server.status() == Status::Running;
     match scope {
         Scope::All if !cluster.servers().any(|server| is_running(&server)) => {
-            Err(Unmet("no node runs".to_string()))
+            Err(UnmetExpectation("no node runs".to_string()))
         }
         Scope::All => cluster.servers().filter(is_running).try_for_each(check),
         Scope::Node(node) => running_server(cluster, node).and_then(check),
     }
 }
 
-fn running_server(cluster: &Cluster, node: NodeId) -> Result<&Server, Unmet> {
+fn running_server(cluster: &Cluster, node: NodeId) -> Result<&Server, UnmetExpectation> {
     match cluster.server(node) {
-        None => Err(Unmet(format!("there is no node {node}"))),
-        Some(server) if server.status() == Status::Down => Err(Unmet(format!("{node} is down"))),
+        None => Err(UnmetExpectation(format!("there is no node {node}"))),
+        Some(server) if server.status() == Status::Down => {
+            Err(UnmetExpectation(format!("{node} is down")))
+        }
         Some(server) => Ok(server),
     }
 }
 
 /// Checks that `held` equals `wanted`; `what` names the value in the error.
-pub fn same<T: PartialEq + fmt::Display>(what: &str, wanted: T, held: T) -> Result<(), Unmet> {
-    if wanted == held { Ok(()) } else { Err(Unmet(format!("{what}: {held}, not {wanted}"))) }
+pub fn same<T: PartialEq + fmt::Display>(
+    what: &str,
+    wanted: T,
+    held: T,
+) -> Result<(), UnmetExpectation> {
+    if wanted == held {
+        Ok(())
+    } else {
+        Err(UnmetExpectation(format!("{what}: {held}, not {wanted}")))
+    }
 }
 
-fn within(what: &str, bound: Bound, wanted: u64, held: u64) -> Result<(), Unmet> {
+fn within(what: &str, bound: Bound, wanted: u64, held: u64) -> Result<(), UnmetExpectation> {
     match bound {
         Bound::Exactly => same(what, wanted, held),
         Bound::AtLeast if held < wanted => {
-            Err(Unmet(format!("{what}: {held}, not at least {wanted}")))
+            Err(UnmetExpectation(format!("{what}: {held}, not at least {wanted}")))
         }
         Bound::AtMost if held > wanted => {
-            Err(Unmet(format!("{what}: {held}, not at most {wanted}")))
+            Err(UnmetExpectation(format!("{what}: {held}, not at most {wanted}")))
         }
         Bound::AtLeast | Bound::AtMost => Ok(()),
     }
@@ -370,9 +398,12 @@ pub fn join<T: fmt::Display>(items: &[T]) -> String {
 }
 
 /// Whether the last answer is the expected one.
-pub fn check_answer(expected: &ExpectedAnswer, answer: Option<&Answer>) -> Result<(), Unmet> {
+pub fn check_answer(
+    expected: &ExpectedAnswer,
+    answer: Option<&Answer>,
+) -> Result<(), UnmetExpectation> {
     let Some(answer) = answer else {
-        return Err(Unmet("no request has been answered yet".to_string()));
+        return Err(UnmetExpectation("no request has been answered yet".to_string()));
     };
     let met = match expected {
         ExpectedAnswer::Ok => {
@@ -387,5 +418,5 @@ pub fn check_answer(expected: &ExpectedAnswer, answer: Option<&Answer>) -> Resul
             matches!(answer, Answer::Value(Some(held)) if held == value)
         }
     };
-    if met { Ok(()) } else { Err(Unmet(format!("the answer was: {answer}"))) }
+    if met { Ok(()) } else { Err(UnmetExpectation(format!("the answer was: {answer}"))) }
 }

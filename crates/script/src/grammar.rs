@@ -1,6 +1,6 @@
 //! The table of commands. It supplies the text of `help`, the words for completion, and each command's parser.
 
-use kvorum_sim::cluster::{Action, Handling, Status};
+use kvorum_sim::cluster::{Action, MessageAction, Status};
 use winnow::prelude::ModalResult;
 
 use super::Command;
@@ -11,7 +11,7 @@ use super::parse::{at, cluster, machines, members, network, requests, settings};
 use super::question::question;
 
 /// Reads the words after a command's name.
-type Read = fn(In<'_, '_>) -> ModalResult<Command>;
+type ParseFn = fn(In<'_, '_>) -> ModalResult<Command>;
 
 /// A command: its documentation and its parser.
 #[derive(Clone, Copy, Debug)]
@@ -21,7 +21,7 @@ pub struct Form {
     pub help: &'static str,
     /// A valid line.
     pub example: &'static str,
-    pub(super) read: Read,
+    pub(super) read: ParseFn,
 }
 
 impl Form {
@@ -31,7 +31,12 @@ impl Form {
     }
 }
 
-const fn form(syntax: &'static str, help: &'static str, example: &'static str, read: Read) -> Form {
+const fn form(
+    syntax: &'static str,
+    help: &'static str,
+    example: &'static str,
+    read: ParseFn,
+) -> Form {
     Form { syntax, help, example, read }
 }
 
@@ -193,7 +198,7 @@ pub const GRAMMAR: &[Form] = &[
         "drop MESSAGE NODE -> NODE | drop mNUMBER",
         "drops the oldest such message, or the one with this number",
         "drop RequestVote n1 -> n3",
-        |input| network::mail(Handling::Drop, input),
+        |input| network::mail(MessageAction::Drop, input),
     ),
     form(
         "delay MESSAGE NODE -> NODE TIME | delay mNUMBER TIME",
@@ -205,13 +210,13 @@ pub const GRAMMAR: &[Form] = &[
         "duplicate MESSAGE NODE -> NODE | duplicate mNUMBER",
         "sends a copy of a message",
         "duplicate AppendEntries n1 -> n3",
-        |input| network::mail(Handling::Duplicate, input),
+        |input| network::mail(MessageAction::Duplicate, input),
     ),
     form(
         "deliver MESSAGE NODE -> NODE | deliver mNUMBER",
         "makes a message arrive now",
         "deliver m17",
-        |input| network::mail(Handling::Deliver, input),
+        |input| network::mail(MessageAction::Deliver, input),
     ),
     form(
         "chaos PERCENT | chaos off",
@@ -276,7 +281,7 @@ pub const GRAMMAR: &[Form] = &[
 
 #[cfg(test)]
 mod tests {
-    use kvorum_sim::check::Counted;
+    use kvorum_sim::check::Metric;
 
     use super::*;
 
@@ -293,7 +298,7 @@ mod tests {
     fn the_row_of_expect_names_all_that_is_counted() {
         let expect = GRAMMAR.iter().find(|form| form.name() == "expect").unwrap();
         let (_, counted) = expect.syntax.split_once("| count ").unwrap();
-        let names: Vec<&str> = Counted::TABLE.iter().map(|(name, _)| *name).collect();
+        let names: Vec<&str> = Metric::TABLE.iter().map(|(name, _)| *name).collect();
         assert_eq!(counted, format!("{} [at least|at most] NUMBER", names.join("|")));
     }
 

@@ -2,7 +2,7 @@
 //!
 //! A line is a command; `#` starts a comment. `grammar.rs` is the table of all commands, with their help texts and
 //! parsers. `parse.rs` splits a line into words and finds its row. `complete.rs` offers the words that can follow.
-//! `names.rs` handles `leader` and `all`, which are resolved when a line runs. `mistake.rs` describes syntax errors.
+//! `aliases.rs` handles `leader` and `all`, which are resolved when a line runs. `mistake.rs` describes syntax errors.
 //! `runner.rs` executes whole scripts. `wait.rs` and `expect.rs` check a script's conditions and expectations;
 //! `claim.rs` has the expectations of lessons. `answers.rs` remembers answers for `expect answer`. `trace.rs` writes
 //! every event as JSON. `question.rs` lists the questions of `why`. `curl.rs` parses the HTTP interface of the original
@@ -11,6 +11,7 @@
 //! `kill n1 n2` becomes several actions. The `Display` of an action writes the line that does the same, so recordings
 //! are scripts.
 
+mod aliases;
 mod answers;
 mod claim;
 mod complete;
@@ -19,7 +20,6 @@ pub mod examples;
 mod expect;
 mod grammar;
 mod mistake;
-mod names;
 mod parse;
 mod question;
 pub mod recording;
@@ -31,24 +31,24 @@ mod wait;
 use kvorum_determinism::time::Time;
 use kvorum_raft::store::{Key, Value};
 use kvorum_raft::{Behavior, Index, NodeId, Term};
-use kvorum_sim::check::{Counted, Property};
+use kvorum_sim::check::{Metric, Property};
 use kvorum_sim::cluster::{Action, ClusterConfig};
 
+pub use aliases::{AliasError, UnresolvedCommand};
 pub use answers::Answers;
 pub use claim::Claim;
 pub use complete::complete;
 pub use curl::{Curl, CurlAnswer};
-pub use expect::Unmet;
+pub use expect::UnmetExpectation;
 pub use expect::{check_answer, join, same};
 pub use grammar::{Form, GRAMMAR};
 pub use mistake::Mistake;
 pub use mistake::nearest;
-pub use names::{Nobody, Unresolved};
 pub use parse::{KNOWN_BEHAVIOR, parse_recorded};
 pub use parse::{parse_line, parse_script};
 pub use question::Question;
-pub use runner::{Done, Failure, Runner, Telling, spin};
-pub use wait::{Condition, InVain, Wait};
+pub use runner::{Failure, PerformedAction, Runner, Verbosity, spin};
+pub use wait::{Condition, Wait, WaitTimeout};
 
 /// A line of the language.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -70,7 +70,7 @@ pub enum Command {
     /// Commands that are done several times.
     Repeat(Repeat),
     /// A command with `leader` or `all`, which is resolved to nodes when it runs.
-    Unresolved(Unresolved),
+    Unresolved(UnresolvedCommand),
     /// Asks for the causes of a node's state.
     Why(Question),
     /// Lists the commands.
@@ -101,7 +101,7 @@ pub enum Expect {
     /// No running node leads.
     NoLeader,
     /// The role that a node believes it has, or the state of its process.
-    Standing { node: NodeId, standing: Standing },
+    Standing { node: NodeId, standing: NodeCondition },
     /// The term of a node, or of all running nodes. Without "on", the highest term of any running node.
     Term { term: Term, on: Option<Scope> },
     /// The candidate that a node, or every running one, voted for in its term.
@@ -136,12 +136,12 @@ pub enum Expect {
     /// This property is broken.
     Violates(Property),
     /// The count of something, from the table below.
-    Count { counted: Counted, bound: Bound, number: u64 },
+    Count { counted: Metric, bound: Bound, number: u64 },
 }
 
 /// The role of a node, or the state of its process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum NodeCondition {
     /// The node believes that it leads, even if another leads a higher term.
     Leads,
     /// The node is a follower or a learner.

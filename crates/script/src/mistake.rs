@@ -7,8 +7,8 @@ use winnow::error::{ContextError, StrContext, StrContextValue};
 use super::parse::reads;
 
 /// The longest word and the longest line that are repeated in a mistake, in characters.
-const LONGEST_WORD: usize = 40;
-const LONGEST_LINE: usize = 200;
+const MAX_WORD_CHARS: usize = 40;
+const MAX_LINE_CHARS: usize = 200;
 
 /// A syntax error in a line.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -63,7 +63,7 @@ impl Mistake {
             column: line[..offset].chars().count() + 1,
             expected: expected.to_string(),
             found: shortened(found),
-            meant: meant(line, line.len() - rest.len(), found, &words),
+            meant: suggestion(line, line.len() - rest.len(), found, &words),
         }
     }
 }
@@ -76,8 +76,8 @@ fn words_in(description: &'static str) -> impl Iterator<Item = &'static str> {
 
 /// Suggests a correction for a line that has the wrong word `found` at byte `at`. A whole line is only suggested if it
 /// parses.
-fn meant(line: &str, at: usize, found: &str, words: &[&'static str]) -> Option<String> {
-    if line.chars().count() > LONGEST_LINE {
+fn suggestion(line: &str, at: usize, found: &str, words: &[&'static str]) -> Option<String> {
+    if line.chars().count() > MAX_LINE_CHARS {
         return None;
     }
     let near = nearest(found, words);
@@ -118,7 +118,7 @@ pub fn nearest(found: &str, words: &[&'static str]) -> Option<&'static str> {
 }
 
 fn shortened(word: &str) -> String {
-    match word.char_indices().nth(LONGEST_WORD) {
+    match word.char_indices().nth(MAX_WORD_CHARS) {
         Some((cut, _)) => format!("{}…", &word[..cut]),
         None => word.to_string(),
     }

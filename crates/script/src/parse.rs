@@ -20,12 +20,12 @@ use winnow::prelude::{ModalResult, Parser};
 use winnow::stream::Stream;
 
 use super::Command;
+use super::aliases::{Aliases, UnresolvedCommand};
 use super::grammar::GRAMMAR;
 use super::mistake::Mistake;
-use super::names::{Names, Unresolved};
 use values::{duration, number};
 use words::{
-    In, Reading, Words, at_end, bare, expected, one_of, optional, skip_space, take_rest, word,
+    In, ParserState, Words, at_end, bare, expected, one_of, optional, skip_space, take_rest, word,
 };
 
 /// Parses a line; `None` for an empty line or a comment. An error names the column of the first wrong word and what was
@@ -37,7 +37,7 @@ pub fn parse_line(line: &str) -> Result<Option<Command>, Mistake> {
 
 /// Parses a line that Kvorum wrote into a recording.
 pub fn parse_recorded(line: &str) -> Option<Command> {
-    let state = Reading { is_recorded: true, ..Reading::default() };
+    let state = ParserState { is_recorded: true, ..ParserState::default() };
     content.parse(Words { input: line, state }).ok().flatten()
 }
 
@@ -47,7 +47,7 @@ pub(super) fn reads(line: &str) -> bool {
 }
 
 fn words_of(line: &str) -> Words<'_> {
-    Words { input: line, state: Reading::default() }
+    Words { input: line, state: ParserState::default() }
 }
 
 /// Parses a script into commands with their line numbers. Fails at the first line that does not parse.
@@ -100,7 +100,7 @@ pub(super) fn command(input: In<'_, '_>) -> ModalResult<Command> {
     let command = (form.read)(input)?;
     let taken = &text[..text.len() - input.input.len()];
     let stands_in = std::mem::take(&mut input.state.stands_in);
-    Ok(if stands_in { Command::Unresolved(Unresolved::new(taken)) } else { command })
+    Ok(if stands_in { Command::Unresolved(UnresolvedCommand::new(taken)) } else { command })
 }
 
 /// A command for an action that takes effect at once.
@@ -150,7 +150,7 @@ pub(super) fn at(input: In<'_, '_>) -> ModalResult<Command> {
     skip_space(input);
     let start = input.checkpoint();
     // A recorded line must not depend on which node leads, so aliases are refused.
-    let names = std::mem::replace(&mut input.state.names, Names::Refused);
+    let names = std::mem::replace(&mut input.state.names, Aliases::Refused);
     let is_recorded = std::mem::replace(&mut input.state.is_recorded, true);
     // A nested `at` is never an action. Reject it without recursing, however deep the nesting.
     if !input.starts_with("at ")

@@ -6,19 +6,19 @@ use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
 use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{
-    Action, Answer, ClusterConfig, Fact, Operation, Refused, RequestId, YOU,
+    Action, ActionError, Answer, ClusterConfig, Fact, Operation, RequestId, YOU,
 };
 use kvorum_sim::program::Source;
 
 use super::answers::Answers;
 use super::curl::CurlAnswer;
-use super::expect::Unmet;
+use super::expect::UnmetExpectation;
 use super::grammar::GRAMMAR;
 use super::trace::{self, Event};
-use super::{Command, InVain, Mistake, Nobody, Wait, parse_script};
+use super::{AliasError, Command, Mistake, Wait, WaitTimeout, parse_script};
 
 /// Longer sentences are truncated in the transcript.
-const LONG: usize = 200;
+const MAX_SENTENCE_CHARS: usize = 200;
 
 /// Why a script stopped.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,13 +26,13 @@ pub enum Failure {
     /// A line that can't be read.
     Mistake(Mistake),
     /// An action that can't be done.
-    Refused { line: usize, refused: Refused },
+    Refused { line: usize, refused: ActionError },
     /// An expectation that is not met.
-    Unmet { line: usize, unmet: Unmet },
+    Unmet { line: usize, unmet: UnmetExpectation },
     /// A wait timed out.
-    Waited { line: usize, in_vain: InVain },
+    Waited { line: usize, in_vain: WaitTimeout },
     /// `leader` or `all` matches no node.
-    Nobody { line: usize, nobody: Nobody },
+    Nobody { line: usize, nobody: AliasError },
     /// The run does not reach the time and event count of an `at` line, which must belong to another run.
     Diverged { line: usize },
     /// A malformed `curl` request.
@@ -62,17 +62,17 @@ impl std::error::Error for Failure {}
 #[derive(Debug)]
 pub struct Runner {
     run: Run,
-    done: Vec<Done>,
+    done: Vec<PerformedAction>,
     answers: Answers,
     story: Vec<String>,
-    telling: Telling,
+    telling: Verbosity,
     /// The program that the nodes of each cluster run instead of Raft.
     program: Option<Source>,
 }
 
 /// An action that a script performed, with its event count and time.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Done {
+pub struct PerformedAction {
     pub events: u64,
     pub at: Time,
     pub action: Action,
@@ -80,7 +80,7 @@ pub struct Done {
 
 /// The level of detail of the transcript.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Telling {
+pub enum Verbosity {
     /// Sentences, without details.
     #[default]
     Summary,
@@ -92,20 +92,20 @@ pub enum Telling {
 
 impl Default for Runner {
     fn default() -> Self {
-        Self::new(Telling::default())
+        Self::new(Verbosity::default())
     }
 }
 
 impl Runner {
     /// A runner with a cluster of five nodes.
-    pub fn new(telling: Telling) -> Self {
+    pub fn new(telling: Verbosity) -> Self {
         let run = Run::new(ClusterConfig { nodes: 5, seed: 1 });
         let (done, story) = (Vec::new(), Vec::new());
         Self { run, done, answers: Answers::default(), story, telling, program: None }
     }
 
     /// A runner whose nodes run this program instead of Raft, from the beginning of each cluster.
-    pub fn with_program(telling: Telling, program: Source) -> Self {
+    pub fn with_program(telling: Verbosity, program: Source) -> Self {
         Self { program: Some(program), ..Self::new(telling) }
     }
 
@@ -121,8 +121,8 @@ impl Runner {
         for (number, command) in commands {
             let line = lines[number - 1].trim();
             self.story.push(match self.telling {
-                Telling::Events => trace::note("command", line),
-                Telling::Summary | Telling::Details => format!("> {line}"),
+                Verbosity::Events => trace::note("command", line),
+                Verbosity::Summary | Verbosity::Details => format!("> {line}"),
             });
             self.execute(number, &command)?;
         }
@@ -134,7 +134,7 @@ impl Runner {
     }
 
     /// All actions performed in the run.
-    pub fn done(&self) -> &[Done] {
+    pub fn done(&self) -> &[PerformedAction] {
         &self.done
     }
 
@@ -249,7 +249,7 @@ impl Runner {
         let result = self.run.apply(action);
         self.tell(None, sent);
         if result.is_ok() {
-            self.done.push(Done { events, at, action: action.clone() });
+            self.done.push(PerformedAction { events, at, action: action.clone() });
             self.answers.did(action);
         }
         result.map_err(|refused| Failure::Refused { line, refused })
@@ -257,7 +257,7 @@ impl Runner {
 
     fn step(&mut self) -> bool {
         let sent = self.run.cluster().network().sent();
-        let traces = self.telling == Telling::Events;
+        let traces = self.telling == Verbosity::Events;
         let event = if traces { Event::next(self.run.cluster_mut()) } else { None };
         let stepped = self.run.step().is_some();
         self.tell(event, sent);
@@ -266,7 +266,7 @@ impl Runner {
 
     /// Adds the new facts to the transcript. `sent` is the number of messages sent before them.
     fn tell(&mut self, event: Option<Event>, sent: u64) {
-        let details = self.telling != Telling::Summary;
+        let details = self.telling != Verbosity::Summary;
         let has_programs = self.run.cluster().has_programs();
         let words = |fact: &Fact| {
             let general = has_programs.then(|| fact.what.in_general_words()).flatten();
@@ -274,7 +274,7 @@ impl Runner {
         };
         let facts =
             self.run.cluster_mut().take_facts().filter(|fact| details || !fact.what.is_detail());
-        if self.telling == Telling::Events {
+        if self.telling == Verbosity::Events {
             let told: Vec<String> = facts.map(|fact| words(&fact)).collect();
             self.story.push(trace::line(event, self.run.cluster(), sent, &told));
             return;
@@ -285,7 +285,7 @@ impl Runner {
 
     /// Adds output that is not an event to the transcript.
     fn print(&mut self, lines: impl IntoIterator<Item = String>) {
-        let traces = self.telling == Telling::Events;
+        let traces = self.telling == Verbosity::Events;
         let lines = lines.into_iter();
         self.story
             .extend(lines.map(|line| if traces { trace::note("output", &line) } else { line }));
@@ -301,7 +301,7 @@ impl Runner {
             }
         }
         let what = "an answer".to_string();
-        let in_vain = InVain { limit: Wait::LIMIT, what, instead: None };
+        let in_vain = WaitTimeout { limit: Wait::LIMIT, what, instead: None };
         Err(Failure::Waited { line, in_vain })
     }
 
@@ -326,7 +326,7 @@ impl Runner {
                 return match condition {
                     None => Ok(()),
                     Some(condition) => {
-                        let in_vain = InVain { limit, what: condition.to_string(), instead };
+                        let in_vain = WaitTimeout { limit, what: condition.to_string(), instead };
                         Err(Failure::Waited { line, in_vain })
                     }
                 };
@@ -371,7 +371,7 @@ pub fn spin(run: &mut Run, events: u64) {
 
 /// Truncates a sentence that contains a very long value.
 fn shortened(mut sentence: String) -> String {
-    if let Some((cut, _)) = sentence.char_indices().nth(LONG) {
+    if let Some((cut, _)) = sentence.char_indices().nth(MAX_SENTENCE_CHARS) {
         sentence.truncate(cut);
         sentence.push('…');
     }

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use kvorum_sim::cluster::{Cluster, Endpoint, FieldValue, Flight, Upcoming};
+use kvorum_sim::cluster::{Cluster, Endpoint, FieldValue, Flight, NextEvent};
 use serde::Serialize;
 
 /// The description of an event, captured before it is processed.
@@ -55,13 +55,13 @@ impl Event {
     pub(super) fn next(cluster: &mut Cluster) -> Option<Self> {
         let (at, upcoming) = cluster.upcoming()?;
         let (kind, node, request, mail) = match upcoming {
-            Upcoming::Timer(node) => ("timer", Some(node.to_string()), None, None),
-            Upcoming::Mail(flight) => ("message", receiver(flight), None, Some(flight)),
-            Upcoming::Fsync(node) => ("fsync", Some(node.to_string()), None, None),
-            Upcoming::Inbox { node, mail } => ("inbox", Some(node.to_string()), None, mail),
-            Upcoming::ClientTimer(request) => ("client-timer", None, Some(request.0), None),
-            Upcoming::Chaos => ("chaos", None, None, None),
-            Upcoming::Turn(client) => ("turn", Some(client.to_string()), None, None),
+            NextEvent::Timer(node) => ("timer", Some(node.to_string()), None, None),
+            NextEvent::Mail(flight) => ("message", receiver(flight), None, Some(flight)),
+            NextEvent::Fsync(node) => ("fsync", Some(node.to_string()), None, None),
+            NextEvent::Inbox { node, mail } => ("inbox", Some(node.to_string()), None, mail),
+            NextEvent::ClientTimer(request) => ("client-timer", None, Some(request.0), None),
+            NextEvent::Chaos => ("chaos", None, None, None),
+            NextEvent::Turn(client) => ("turn", Some(client.to_string()), None, None),
         };
         let message = mail.map(Mail::of);
         Some(Self { at_us: at.as_micros(), kind, node, request, message })

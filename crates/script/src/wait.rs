@@ -10,7 +10,7 @@ use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{Answer, Cluster, Server, Status};
 
 use super::Expect;
-use super::expect::{NOT_SEEN, State, Unmet, each_lag, has_field};
+use super::expect::{HIDDEN_STATE_ERROR, State, UnmetExpectation, each_lag, has_field};
 
 /// A condition or an answer that a script waits for.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,19 +53,19 @@ impl Condition {
     }
 
     /// Checks the condition. The error describes the actual state.
-    pub fn check(&self, run: &mut Run, answer: Option<&Answer>) -> Result<(), Unmet> {
+    pub fn check(&self, run: &mut Run, answer: Option<&Answer>) -> Result<(), UnmetExpectation> {
         let cluster = run.cluster();
         if cluster.has_programs() && matches!(self, Self::Agree) {
-            return Err(Unmet(NOT_SEEN.to_string()));
+            return Err(UnmetExpectation(HIDDEN_STATE_ERROR.to_string()));
         }
         match self {
             Self::Met(expect) => expect.check(run, answer),
             Self::Leader if cluster.leader().is_some() => Ok(()),
-            Self::Leader => Err(Unmet("nobody leads".to_string())),
+            Self::Leader => Err(UnmetExpectation("nobody leads".to_string())),
             Self::Idle => match cluster.request_traces().count() {
                 0 => Ok(()),
-                1 => Err(Unmet("a request has no answer yet".to_string())),
-                many => Err(Unmet(format!("{many} requests have no answer yet"))),
+                1 => Err(UnmetExpectation("a request has no answer yet".to_string())),
+                many => Err(UnmetExpectation(format!("{many} requests have no answer yet"))),
             },
             Self::Commit { index, on_all } => check_commit(cluster, *index, *on_all),
             Self::Agree => check_agreement(cluster),
@@ -79,7 +79,7 @@ fn nodes(cluster: &Cluster) -> impl Iterator<Item = &Node> {
     cluster.running_nodes().filter(|node| members.contains(node.id()))
 }
 
-fn check_commit(cluster: &Cluster, index: Index, on_all: bool) -> Result<(), Unmet> {
+fn check_commit(cluster: &Cluster, index: Index, on_all: bool) -> Result<(), UnmetExpectation> {
     has_field(cluster, "commitIndex")?;
     let counts = |server: &&Server| {
         server.status() == Status::Running && cluster.members().contains(server.id())
@@ -88,7 +88,7 @@ fn check_commit(cluster: &Cluster, index: Index, on_all: bool) -> Result<(), Unm
         cluster.servers().filter(counts).map(|server| (server.id(), State::of(server).commit_index))
     };
     if reached().next().is_none() {
-        return Err(Unmet("no member runs".to_string()));
+        return Err(UnmetExpectation("no member runs".to_string()));
     }
     if !on_all && reached().any(|(_, own)| own >= index.get()) {
         return Ok(());
@@ -97,11 +97,11 @@ fn check_commit(cluster: &Cluster, index: Index, on_all: bool) -> Result<(), Unm
 }
 
 /// Checks that all running members have applied the same whole log, and have equal stores.
-fn check_agreement(cluster: &Cluster) -> Result<(), Unmet> {
+fn check_agreement(cluster: &Cluster) -> Result<(), UnmetExpectation> {
     let state = |node: &Node| (node.last_applied(), node.log().last());
     let mut states = nodes(cluster).map(state);
     let Some(first) = states.next() else {
-        return Err(Unmet("no member runs".to_string()));
+        return Err(UnmetExpectation("no member runs".to_string()));
     };
     if first.0 == first.1.map(|last| last.index) && states.all(|state| state == first) {
         let stores = nodes(cluster).filter_map(|node| cluster.server(node.id())?.store());
@@ -109,7 +109,7 @@ fn check_agreement(cluster: &Cluster) -> Result<(), Unmet> {
         let first = digests.next();
         return match digests.all(|digest| Some(digest) == first) {
             true => Ok(()),
-            false => Err(Unmet("the stores differ".to_string())),
+            false => Err(UnmetExpectation("the stores differ".to_string())),
         };
     }
     let longest = nodes(cluster).map(|node| count(node.log().last_index())).max();
@@ -117,7 +117,7 @@ fn check_agreement(cluster: &Cluster) -> Result<(), Unmet> {
         nodes(cluster).map(|node| (node.id(), count(node.last_applied()))),
         longest.unwrap_or_default(),
     )?;
-    Err(Unmet("the logs differ".to_string()))
+    Err(UnmetExpectation("the logs differ".to_string()))
 }
 
 /// Completes "wait for": `a leader`, `the commit of entry 3 on all nodes`.
@@ -138,15 +138,15 @@ impl fmt::Display for Condition {
 
 /// A wait that timed out.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct InVain {
+pub struct WaitTimeout {
     pub limit: Duration,
     /// The awaited condition, in words.
     pub what: String,
     /// The state that was observed when the wait timed out.
-    pub instead: Option<Unmet>,
+    pub instead: Option<UnmetExpectation>,
 }
 
-impl fmt::Display for InVain {
+impl fmt::Display for WaitTimeout {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { limit, what, instead } = self;
         write!(f, "waited {limit} of cluster time for {what}, which did not happen")?;

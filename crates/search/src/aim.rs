@@ -204,7 +204,7 @@ impl Aim {
         if self.strike == Strike::Deafen {
             return deafen(cluster, rng);
         }
-        let mut actions = back(cluster);
+        let mut actions = revive_all(cluster);
         let mut group = vec![leader];
         if self.strike == Strike::Change && rng.range(0..=1) == 0 {
             group.extend(rng.pick(&others));
@@ -255,13 +255,13 @@ fn clock(node: NodeId, rate: u32) -> Action {
 
 /// Restores all nodes and links, for when no new leader is elected.
 pub(super) fn recovery(cluster: &Cluster) -> Vec<Action> {
-    let mut actions = back(cluster);
+    let mut actions = revive_all(cluster);
     actions.push(Action::Heal);
     actions
 }
 
 /// Restarts or resumes every node that is not running.
-fn back(cluster: &Cluster) -> Vec<Action> {
+fn revive_all(cluster: &Cluster) -> Vec<Action> {
     let back = |server: &Server| match server.status() {
         Status::Down => Some(Action::Restart(server.id())),
         Status::Paused => Some(Action::Resume(server.id())),

@@ -11,7 +11,7 @@ use kvorum_raft::store::{ClientId, Command, Key, Value};
 use kvorum_sim::cluster::{
     Action, Cluster, Consistency, FaultKind, FaultMix, Operation, Server, Status,
 };
-use kvorum_sim::program::Plain;
+use kvorum_sim::program::ProgramValue;
 
 use super::{Finding, Search, World};
 
@@ -20,10 +20,10 @@ const STREAM: u64 = 9;
 
 /// All seeds below this are bursts, so that a search finds short counterexamples first. Of the later seeds, one in four
 /// is.
-const FIRST: u64 = 100;
+const BURST_ONLY_SEEDS: u64 = 100;
 
 /// The most requests and faults in a burst. The first seeds have fewer.
-const LONGEST: u64 = 24;
+const MAX_STEPS: u64 = 24;
 
 /// The faults of a burst, as far as the search allows them.
 const FAULTS: [FaultKind; 4] =
@@ -35,22 +35,22 @@ const FAVORITE: NodeId = NodeId(1);
 /// Whether this seed's trial is a burst. That requires all nodes to run a program that has state, but no term.
 pub(super) fn is_due(cluster: &Cluster, seed: u64) -> bool {
     let has_no_terms = |server: &Server| match server.memory() {
-        Some(memory @ Plain::Record(fields)) => {
+        Some(memory @ ProgramValue::Record(fields)) => {
             !fields.is_empty() && memory.get("currentTerm").is_none()
         }
         _ => false,
     };
-    (seed < FIRST || seed.is_multiple_of(4)) && cluster.servers().all(has_no_terms)
+    (seed < BURST_ONLY_SEEDS || seed.is_multiple_of(4)) && cluster.servers().all(has_no_terms)
 }
 
 impl Search {
     /// Plays a burst, and then reads its key.
-    pub(super) fn gust(&self, world: &mut World, seed: u64) -> Option<Finding> {
+    pub(super) fn burst(&self, world: &mut World, seed: u64) -> Option<Finding> {
         let mut rng = Rng::new(seed, STREAM);
         let is_outage = rng.range(0..=3) == 0 && self.faults.contains(&FaultKind::Kill);
         let found = match is_outage {
             true => self.outage(world, &mut rng),
-            false => self.scatter(world, 4 + seed.min(LONGEST - 4), &mut rng),
+            false => self.scatter(world, 4 + seed.min(MAX_STEPS - 4), &mut rng),
         };
         found.or_else(|| self.read_back(world, 1))
     }

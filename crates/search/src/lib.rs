@@ -5,11 +5,11 @@
 //! would show (Groce et al., "Swarm Testing", 2012). In some runs every new leader is attacked.
 //! Optionally, the faults of some runs target a rule (`aim.rs`). The faults are followed by a quiet period in which
 //! nearly everything is repaired: a leader must then be elected within a bounded time, and all stores must agree.
-//! `programs.rs` has the differences for nodes that run programs, and `gusts.rs` the short trials for programs that
+//! `programs.rs` has the differences for nodes that run programs, and `bursts.rs` the short trials for programs that
 //! don't implement Raft.
 
 mod aim;
-mod gusts;
+mod bursts;
 mod programs;
 mod replay;
 mod scenario;
@@ -20,24 +20,24 @@ use kvorum_determinism::digest::Digest;
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::{Index, Node, NodeId, Rule};
-use kvorum_script::recording::{Instant, Recording, Timed};
+use kvorum_script::recording::{Instant, Recording, TimedAction};
 use kvorum_sim::check::{Property, Run, Violation, WrongStep};
 use kvorum_sim::cluster::{Action, Cluster, ClusterConfig, FaultKind, Server, Status};
 
 use crate::aim::Aim;
-use crate::scenario::{Later, Scenario};
+use crate::scenario::{LaterFaults, Scenario};
 
 pub use replay::Replay;
-pub use shrink::{Effort, Shrunk, Size, shrink};
+pub use shrink::{Effort, ShrunkRun, Size, shrink};
 
 /// The random stream of the swarm; the cluster uses others of the same seed.
 const STREAM: u64 = 3;
 
 /// The maximum number of nodes at the beginning.
-pub const MOST_NODES: u32 = 7;
+pub const MAX_SWARM_NODES: u32 = 7;
 
 /// The duration of the faults.
-const TURBULENT: Duration = Duration::from_secs(8);
+const FAULT_PERIOD: Duration = Duration::from_secs(8);
 
 /// After the repair a node may still stop for this long, because of an earlier failed fsync.
 const LAST_STOPS: Duration = Duration::from_millis(500);
@@ -68,7 +68,7 @@ impl Default for Search {
     fn default() -> Self {
         let faults = FaultKind::ALL.to_vec();
         let (switched, aimed_at) = (Vec::new(), Vec::new());
-        Self { switched, wanted: None, most_nodes: MOST_NODES, faults, aimed_at }
+        Self { switched, wanted: None, most_nodes: MAX_SWARM_NODES, faults, aimed_at }
     }
 }
 
@@ -152,9 +152,9 @@ impl Search {
         for rule in &self.switched {
             world.attempt(Action::Rule { rule: *rule, on: !rule.on_by_default() });
         }
-        let finding = match gusts::is_due(world.run.cluster(), seed) {
-            true => self.gust(&mut world, seed),
-            false => self.storm(&mut world, &scenario, aim, &mut rng),
+        let finding = match bursts::is_due(world.run.cluster(), seed) {
+            true => self.burst(&mut world, seed),
+            false => self.trial(&mut world, &scenario, aim, &mut rng),
         };
         let finding = finding.or_else(|| {
             world.run.audit();
@@ -168,7 +168,7 @@ impl Search {
     }
 
     /// Plays the faults, aimed or not, and then the quiet period.
-    fn storm(
+    fn trial(
         &self,
         world: &mut World,
         scenario: &Scenario,
@@ -176,7 +176,7 @@ impl Search {
         rng: &mut Rng,
     ) -> Option<Finding> {
         let seed = world.recording.cluster_config.seed;
-        let mut later = Later::new(self, seed);
+        let mut later = LaterFaults::new(self, seed);
         let has_programs = world.run.cluster().has_programs();
         let finding = has_programs.then(|| self.contest(world, seed)).flatten().or_else(|| {
             for action in scenario.beginning(world.run.cluster(), rng) {
@@ -184,20 +184,20 @@ impl Search {
             }
             match aim {
                 Some((aim, mut aimed)) => self.strikes(world, &aim, &mut aimed),
-                None => self.turbulence(world, scenario, &mut later, rng),
+                None => self.random_faults(world, scenario, &mut later, rng),
             }
         });
         finding.or_else(|| self.quiet(world, scenario, &later, rng))
     }
 
-    fn turbulence(
+    fn random_faults(
         &self,
         world: &mut World,
         scenario: &Scenario,
-        later: &mut Later,
+        later: &mut LaterFaults,
         rng: &mut Rng,
     ) -> Option<Finding> {
-        let end = world.run.cluster().now() + TURBULENT;
+        let end = world.run.cluster().now() + FAULT_PERIOD;
         while world.run.cluster().now() < end {
             let pace = if rng.range(0..=4) == 0 { Duration::from_secs(1) } else { scenario.pace };
             let pause = Duration::from_micros(rng.range(1_000..=pace.as_micros()));
@@ -244,7 +244,7 @@ impl Search {
         &self,
         world: &mut World,
         scenario: &Scenario,
-        later: &Later,
+        later: &LaterFaults,
         rng: &mut Rng,
     ) -> Option<Finding> {
         let keys = world.run.cluster().workload().map_or(1, |workload| workload.keys);
@@ -271,11 +271,11 @@ impl Search {
         }
         // A node that is far behind may take longer, as long as it makes progress.
         while !agrees(world.run.cluster(), deaf) {
-            let before = least_applied(world.run.cluster(), deaf);
+            let before = min_applied(world.run.cluster(), deaf);
             if let Some(found) = self.pass(&mut world.run, QUIET, false) {
                 return Some(found);
             }
-            if least_applied(world.run.cluster(), deaf) <= before {
+            if min_applied(world.run.cluster(), deaf) <= before {
                 return Some(Finding::Stuck);
             }
         }
@@ -330,7 +330,7 @@ impl World {
         let Some(action) = programs::fitted(action, cluster) else { return };
         let when = Instant { events: cluster.events(), at: cluster.now() };
         if self.run.apply(&action).is_ok() {
-            self.recording.actions.push(Timed { when, action });
+            self.recording.actions.push(TimedAction { when, action });
         }
     }
 
@@ -349,7 +349,7 @@ fn agrees(cluster: &Cluster, deaf: Option<NodeId>) -> bool {
 }
 
 /// The lowest index that a voter has applied up to.
-fn least_applied(cluster: &Cluster, deaf: Option<NodeId>) -> Option<Index> {
+fn min_applied(cluster: &Cluster, deaf: Option<NodeId>) -> Option<Index> {
     let nodes = voters(cluster, deaf).filter_map(Server::node);
     nodes.map(Node::last_applied).min().flatten()
 }

@@ -6,7 +6,7 @@ use kvorum_determinism::time::Duration;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::Key;
 use kvorum_sim::cluster::{
-    Action, CLIENT_PATIENCE, Cluster, Consistency, FaultKind, LinkChange, Operation, ServerEvent,
+    Action, CLIENT_TIMEOUT, Cluster, Consistency, FaultKind, LinkChange, Operation, ServerEvent,
     YOU,
 };
 
@@ -22,7 +22,7 @@ const PACE: Duration = Duration::from_millis(40);
 const OPENING: Duration = Duration::from_millis(60);
 
 /// The most attempts to read a key. Together they take longer than the liveness judge waits.
-const READS: u32 = 4;
+const MAX_READ_ATTEMPTS: u32 = 4;
 
 /// Adapts a trial's action to a cluster with programs; `None` if it would have no effect.
 pub(super) fn fitted(mut action: Action, cluster: &Cluster) -> Option<Action> {
@@ -91,8 +91,8 @@ impl Search {
         for key in (1..=keys).filter_map(|number| Key::new(format!("k{number}")).ok()) {
             let operation = Operation::Read { key, consistency: Consistency::Linearizable };
             let read = Action::Request { client: YOU, operation, via: None };
-            for _ in 0..READS {
-                let gives_up = world.run.cluster().now() + CLIENT_PATIENCE;
+            for _ in 0..MAX_READ_ATTEMPTS {
+                let gives_up = world.run.cluster().now() + CLIENT_TIMEOUT;
                 world.attempt(read.clone());
                 while world.run.cluster().request_traces().any(|request| request.client == YOU) {
                     world.run.step()?;

@@ -2,7 +2,7 @@
 //! size or seed.
 
 use kvorum_determinism::time::Time;
-use kvorum_script::recording::{Instant, Timed};
+use kvorum_script::recording::{Instant, TimedAction};
 use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::{Action, ClusterConfig};
 
@@ -10,7 +10,7 @@ use kvorum_sim::cluster::{Action, ClusterConfig};
 #[derive(Debug)]
 pub struct Replay {
     pub(super) run: Run,
-    pub(super) actions: Vec<Timed>,
+    pub(super) actions: Vec<TimedAction>,
 }
 
 impl Replay {
@@ -49,17 +49,17 @@ impl Replay {
         self.run.cluster_mut().rest_until(at);
         let when = self.instant();
         if self.run.apply(action).is_ok() {
-            self.actions.push(Timed { when, action: action.clone() });
+            self.actions.push(TimedAction { when, action: action.clone() });
         }
     }
 
     /// The actions that were performed so far.
-    pub fn actions(&self) -> &[Timed] {
+    pub fn actions(&self) -> &[TimedAction] {
         &self.actions
     }
 
     /// The actions that were performed.
-    pub fn into_actions(self) -> Vec<Timed> {
+    pub fn into_actions(self) -> Vec<TimedAction> {
         self.actions
     }
 }

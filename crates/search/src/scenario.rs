@@ -24,12 +24,12 @@ pub(super) struct Scenario {
 const LATER_STREAM: u64 = 6;
 
 /// Draws the faults of the kinds in `FaultKind::LATER`, independently of the others.
-pub(super) struct Later {
+pub(super) struct LaterFaults {
     kinds: Vec<FaultKind>,
     rng: Rng,
 }
 
-impl Later {
+impl LaterFaults {
     /// Draws the kinds; most runs have none.
     pub(super) fn new(search: &Search, seed: u64) -> Self {
         let mut rng = Rng::new(seed, LATER_STREAM);
@@ -132,7 +132,12 @@ impl Scenario {
     }
 
     /// Repairs everything. In some runs a single node stays deaf: it sends, but receives nothing.
-    pub(super) fn repair(&self, world: &mut World, later: &Later, rng: &mut Rng) -> Option<NodeId> {
+    pub(super) fn repair(
+        &self,
+        world: &mut World,
+        later: &LaterFaults,
+        rng: &mut Rng,
+    ) -> Option<NodeId> {
         let millis = Duration::from_millis;
         let latency = self.steady.map_or((millis(1), millis(5)), |steady| (steady, steady));
         let never = Some(Chance::NEVER);

@@ -13,14 +13,14 @@ use std::collections::BTreeMap;
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::NodeId;
-use kvorum_script::recording::{Instant, Recording, Timed};
+use kvorum_script::recording::{Instant, Recording, TimedAction};
 use kvorum_sim::check::{Property, Run, Violation, WrongStep};
 use kvorum_sim::cluster::{Action, ClusterConfig};
 
 use super::{Replay, simpler};
 
 /// The minimum number of nodes of a shrunk run: fewer don't show what a majority is.
-const FEWEST_NODES: u32 = 3;
+const MIN_NODES: u32 = 3;
 
 /// The number of other seeds that are tried for a smaller cluster, whose timers differ.
 const OTHER_SEEDS: u64 = 12;
@@ -29,7 +29,7 @@ const OTHER_SEEDS: u64 = 12;
 const GRACE: Duration = Duration::from_millis(500);
 
 /// How much later a run with fewer actions may break, once nothing else makes it smaller.
-const PATIENCE: Duration = Duration::from_secs(10);
+const EXTENDED_GRACE: Duration = Duration::from_secs(10);
 
 /// The limit of the effort, in events of all runs that are tried.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,7 +57,7 @@ pub struct Size {
 
 /// A shrunk run and its violation.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Shrunk {
+pub struct ShrunkRun {
     pub recording: Recording,
     /// The instant at which the property breaks.
     pub shown: Instant,
@@ -73,7 +73,7 @@ pub struct Shrunk {
     pub tries: u32,
 }
 
-impl Shrunk {
+impl ShrunkRun {
     /// The run as a script that plays up to the violation, and fails there.
     pub fn script(&self) -> String {
         let last = self.recording.actions.last().map_or(Time::ZERO, |last| last.when.at);
@@ -92,8 +92,8 @@ pub fn shrink(
     property: Property,
     effort: Effort,
     mut smaller: impl FnMut(Size),
-) -> Option<Shrunk> {
-    let exact = Played::exactly(recording, property)?;
+) -> Option<ShrunkRun> {
+    let exact = FailingCase::exactly(recording, property)?;
     let before = exact.size(recording.cluster_config.nodes);
     smaller(before);
     let case = Case::of(recording.cluster_config, &exact.actions);
@@ -102,7 +102,7 @@ pub fn shrink(
         // The violation depends on an action between two events of one instant.
         return Some(exact.into_shrunk(recording.cluster_config, before, 1));
     };
-    let mut search = Shrinking {
+    let mut search = Shrinker {
         cost: case.cost(&played),
         case,
         played,
@@ -114,7 +114,7 @@ pub fn shrink(
         smaller: &mut smaller,
     };
     search.run();
-    let Shrinking { case, played, tries, .. } = search;
+    let Shrinker { case, played, tries, .. } = search;
     Some(played.into_shrunk(case.cluster_config, before, tries))
 }
 
@@ -134,16 +134,16 @@ struct Bound {
 
 /// A case that breaks the property.
 #[derive(Debug)]
-struct Played {
+struct FailingCase {
     /// The actions, without those that were refused.
-    actions: Vec<Timed>,
+    actions: Vec<TimedAction>,
     shown: Instant,
     violation: Violation,
     /// The run at that instant.
     run: Run,
 }
 
-impl Played {
+impl FailingCase {
     /// The played case, if it breaks the property.
     fn of(replay: Replay, property: Property) -> Option<Self> {
         let (_, violation) = *replay.run().violation_of(property)?;
@@ -157,13 +157,13 @@ impl Played {
 type Cost = (u32, usize, u64);
 
 impl Case {
-    fn of(cluster_config: ClusterConfig, actions: &[Timed]) -> Self {
-        let timed = |timed: &Timed| (timed.when.at, timed.action.clone());
+    fn of(cluster_config: ClusterConfig, actions: &[TimedAction]) -> Self {
+        let timed = |timed: &TimedAction| (timed.when.at, timed.action.clone());
         Self { cluster_config, actions: actions.iter().map(timed).collect() }
     }
 
-    fn cost(&self, played: &Played) -> Cost {
-        let letters = |timed: &Timed| {
+    fn cost(&self, played: &FailingCase) -> Cost {
+        let letters = |timed: &TimedAction| {
             let at = timed.when.at.since(Time::ZERO);
             (at.to_string().len() + timed.action.to_string().len()) as u64
         };
@@ -180,7 +180,7 @@ impl Case {
     }
 
     /// Plays the case until the property breaks. If it doesn't, the error is the number of events played.
-    fn play(&self, property: Property, bound: Bound) -> Result<Played, u64> {
+    fn play(&self, property: Property, bound: Bound) -> Result<FailingCase, u64> {
         let mut replay = Replay::about(self.cluster_config, property);
         let goes_on = |run: &Run| {
             run.violation_of(property).is_none() && run.cluster().events() < bound.events
@@ -193,16 +193,16 @@ impl Case {
         }
         replay.pass(bound.until, goes_on);
         let events = replay.instant().events;
-        Played::of(replay, property).ok_or(events)
+        FailingCase::of(replay, property).ok_or(events)
     }
 }
 
-impl Played {
+impl FailingCase {
     /// The run exactly as it was recorded, up to where the property breaks.
     fn exactly(recording: &Recording, property: Property) -> Option<Self> {
         let mut replay = Replay::about(recording.cluster_config, property);
         let is_whole = |run: &Run| run.violation_of(property).is_none();
-        for Timed { when, action } in &recording.actions {
+        for TimedAction { when, action } in &recording.actions {
             let goes_on = |run: &Run| is_whole(run) && run.cluster().events() < when.events;
             replay.pass(Time::END, goes_on);
             if replay.instant().events < when.events {
@@ -219,20 +219,20 @@ impl Played {
         Size { nodes, actions: self.actions.len(), events: self.shown.events }
     }
 
-    fn into_shrunk(self, cluster_config: ClusterConfig, before: Size, tries: u32) -> Shrunk {
+    fn into_shrunk(self, cluster_config: ClusterConfig, before: Size, tries: u32) -> ShrunkRun {
         let after = self.size(cluster_config.nodes);
         let Self { actions, shown, violation, run } = self;
         let (digest, wrong_step) = (run.cluster().digest(), run.wrong_step());
         let recording = Recording { cluster_config, actions };
-        Shrunk { recording, shown, digest, violation, wrong_step, before, after, tries }
+        ShrunkRun { recording, shown, digest, violation, wrong_step, before, after, tries }
     }
 }
 
 /// The search for a smaller case.
-struct Shrinking<'a> {
+struct Shrinker<'a> {
     /// The smallest case so far.
     case: Case,
-    played: Played,
+    played: FailingCase,
     cost: Cost,
     property: Property,
     /// The number of events that may still be spent.
@@ -245,7 +245,7 @@ struct Shrinking<'a> {
     smaller: &'a mut dyn FnMut(Size),
 }
 
-impl Shrinking<'_> {
+impl Shrinker<'_> {
     fn run(&mut self) {
         loop {
             let before = self.cost;
@@ -253,7 +253,7 @@ impl Shrinking<'_> {
             self.leave_out_nodes();
             self.leave_out_actions();
             self.simplify();
-            self.hurry();
+            self.move_earlier();
             if self.cost == before {
                 // Without an action it may take longer to break.
                 self.is_patient = true;
@@ -274,7 +274,7 @@ impl Shrinking<'_> {
         let Instant { at, events } = self.played.shown;
         let bound = match self.is_patient {
             false => Bound { until: at + GRACE, events: events + events / 4 + 100 },
-            true => Bound { until: at + PATIENCE, events: events * 4 + 1_000 },
+            true => Bound { until: at + EXTENDED_GRACE, events: events * 4 + 1_000 },
         };
         let digest = case.digest();
         let covers = |far: &Bound| far.until >= bound.until && far.events >= bound.events;
@@ -327,7 +327,7 @@ impl Shrinking<'_> {
     /// Tries to remove a node, with this seed and others.
     fn leave_out_nodes(&mut self) {
         let mut node = self.case.cluster_config.nodes;
-        while node > 0 && self.case.cluster_config.nodes > FEWEST_NODES {
+        while node > 0 && self.case.cluster_config.nodes > MIN_NODES {
             let ClusterConfig { nodes, seed } = self.case.cluster_config;
             let without = |(at, action): &(Time, Action)| {
                 Some((*at, simpler::without(action, NodeId(node))?))
@@ -360,7 +360,7 @@ impl Shrinking<'_> {
     }
 
     /// Moves actions earlier, each with all that follow, and to rounder times.
-    fn hurry(&mut self) {
+    fn move_earlier(&mut self) {
         for place in 0..self.case.actions.len() {
             let mut part = 1;
             while part <= 16 {

@@ -8,8 +8,8 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 
+use crate::listener::Peer;
 use crate::terminal;
-use crate::told::Peer;
 
 /// The original `Host` header, which Trunk's proxy replaces.
 const FORWARDED_HOST: &str = "x-forwarded-host";

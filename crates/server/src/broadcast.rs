@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use kvorum_hub_protocol::{ClassView, News, Position, ToParticipant};
+use kvorum_hub_protocol::{ClassView, Position, RunUpdate, ToParticipant};
 
 /// The current state that all participants receive.
 #[derive(Debug, Default)]
@@ -22,7 +22,7 @@ pub(crate) struct Broadcast {
 }
 
 impl Broadcast {
-    pub(crate) fn show(&mut self, news: News) {
+    pub(crate) fn show(&mut self, news: RunUpdate) {
         if self.has_ended {
             // Participants must not see what the host does after the class.
             return;
@@ -58,7 +58,7 @@ impl Broadcast {
 
 /// How much of the broadcast one participant has received.
 #[derive(Debug, Default)]
-pub(crate) struct Told {
+pub(crate) struct BroadcastCursor {
     runs: u64,
     /// How many bytes of the added lines were sent.
     added: usize,
@@ -68,13 +68,13 @@ pub(crate) struct Told {
 }
 
 /// Records `now` as sent. Returns whether it had not been sent before.
-fn is_new<T: ?Sized>(now: &Arc<T>, told: &mut Option<Arc<T>>) -> bool {
+fn mark_sent<T: ?Sized>(now: &Arc<T>, told: &mut Option<Arc<T>>) -> bool {
     let is_known = told.as_ref().is_some_and(|told| Arc::ptr_eq(told, now));
     *told = Some(Arc::clone(now));
     !is_known
 }
 
-impl Told {
+impl BroadcastCursor {
     /// Returns the messages that this participant still lacks, and marks them as sent.
     pub(crate) fn news(&mut self, now: &Broadcast) -> Vec<ToParticipant> {
         let mut news = Vec::new();
@@ -84,13 +84,13 @@ impl Told {
         if let Some(position) = now.position.filter(|_| has_changed) {
             let run = is_other.then(|| now.text.clone());
             let lines = now.added.get(known..).unwrap_or_default().to_string();
-            news.push(ToParticipant::Shows(News { run, lines, position }));
+            news.push(ToParticipant::Shows(RunUpdate { run, lines, position }));
             (self.runs, self.added, self.position) = (now.runs, now.added.len(), now.position);
         }
-        if let Some(look) = now.look.as_ref().filter(|look| is_new(look, &mut self.look)) {
+        if let Some(look) = now.look.as_ref().filter(|look| mark_sent(look, &mut self.look)) {
             news.push(ToParticipant::Look(look.to_vec()));
         }
-        if is_new(&now.class, &mut self.class) {
+        if mark_sent(&now.class, &mut self.class) {
             news.push(ToParticipant::Class(ClassView::clone(&now.class)));
         }
         if now.has_ended {
@@ -104,14 +104,14 @@ impl Told {
 mod tests {
     use super::*;
 
-    fn news(run: Option<&str>, lines: &str, events: u64) -> News {
+    fn news(run: Option<&str>, lines: &str, events: u64) -> RunUpdate {
         let position = Position { events, at: 0, done: None, digest: 0, playing: true, speed: 0 };
-        News { run: run.map(ToString::to_string), lines: lines.to_string(), position }
+        RunUpdate { run: run.map(ToString::to_string), lines: lines.to_string(), position }
     }
 
     #[test]
     fn whoever_is_slow_gets_all_actions_and_the_last_position() {
-        let (mut now, mut told) = (Broadcast::default(), Told::default());
+        let (mut now, mut told) = (Broadcast::default(), BroadcastCursor::default());
         assert_eq!(told.news(&now), [ToParticipant::Class(ClassView::default())]);
         now.show(news(Some("run"), "", 1));
         now.show(news(None, "a\n", 2));
@@ -124,7 +124,7 @@ mod tests {
         assert_eq!(told.news(&now), shows(news(None, "b\nc\n", 5)));
         now.show(news(Some("other"), "", 1));
         assert_eq!(told.news(&now), shows(news(Some("other"), "", 1)));
-        let first = Told::default().news(&now).remove(0);
+        let first = BroadcastCursor::default().news(&now).remove(0);
         assert_eq!(first, ToParticipant::Shows(news(Some("other"), "", 1)), "a late comer");
     }
 }

@@ -4,7 +4,8 @@
 use std::time::{Duration, Instant};
 
 use kvorum_hub_protocol::{
-    Asked, ClassQuestion, ClassView, Command, HostView, LIMITS, MayAsk, Person, StoreRequest, tidy,
+    ClassQuestion, ClassView, Command, HostView, LIMITS, LiveRequest, Person, RequestPolicy,
+    StoreRequest, tidy,
 };
 use kvorum_raft::store::ClientId;
 use kvorum_script::CurlAnswer;
@@ -14,7 +15,7 @@ pub(crate) struct Class {
     /// The addresses of the class for participants.
     addresses: Vec<String>,
     people: Vec<Member>,
-    may_ask: MayAsk,
+    may_ask: RequestPolicy,
     /// The current question, and whether its answers are revealed.
     question: Option<(ClassQuestion, bool)>,
     /// The number of the last question.
@@ -43,7 +44,7 @@ impl Class {
         Self {
             addresses,
             people: Vec::new(),
-            may_ask: MayAsk::default(),
+            may_ask: RequestPolicy::default(),
             question: None,
             last_question: 0,
             is_over: false,
@@ -103,7 +104,11 @@ impl Class {
 
     /// Checks that a participant may send this request now, and attributes it to the participant's client. The error is
     /// the response to send instead.
-    pub(crate) fn permit(&mut self, id: &str, request: Asked) -> Result<Asked, CurlAnswer> {
+    pub(crate) fn permit(
+        &mut self,
+        id: &str,
+        request: LiveRequest,
+    ) -> Result<LiveRequest, CurlAnswer> {
         let may_ask = self.may_ask;
         let refuse = |why: &str| Err(CurlAnswer { status: 403, body: why.to_string() });
         let Some(member) = self.member(id) else {
@@ -114,9 +119,9 @@ impl Class {
         };
         let request = request.sent_by(client)?;
         let rest = Duration::from_secs(match may_ask {
-            MayAsk::Freely => 0,
-            MayAsk::Slowly => MayAsk::REST_SECS,
-            MayAsk::Never => return refuse("the host has switched requests off"),
+            RequestPolicy::Freely => 0,
+            RequestPolicy::Slowly => RequestPolicy::REST_SECS,
+            RequestPolicy::Never => return refuse("the host has switched requests off"),
         });
         let rested = member.asked_at.map_or(rest, |at| at.elapsed());
         if rested < rest {
@@ -131,17 +136,17 @@ impl Class {
     }
 
     /// Gives a terminal's request an unassigned client number, so that it is not shown under a participant's name.
-    pub(crate) fn of_terminal(&mut self, request: Asked) -> Asked {
+    pub(crate) fn of_terminal(&mut self, request: LiveRequest) -> LiveRequest {
         /// The number of terminals that can have a request open at once.
-        const TERMINALS: u32 = 20;
+        const MAX_TERMINALS: u32 = 20;
         let is_taken = |number: &u32| self.people.iter().any(|it| it.client == Some(*number));
         let free = (1..=ClientId::MOST_NAMED).rev().filter(|number| !is_taken(number));
-        let free: Vec<u32> = free.take(TERMINALS as usize).collect();
+        let free: Vec<u32> = free.take(MAX_TERMINALS as usize).collect();
         self.terminals = self.terminals.wrapping_add(1);
         let client = free.get(self.terminals as usize % free.len().max(1)).copied();
         match request {
-            Asked::Store(request) if request.client.is_none() => {
-                Asked::Store(StoreRequest { client, ..request })
+            LiveRequest::Store(request) if request.client.is_none() => {
+                LiveRequest::Store(StoreRequest { client, ..request })
             }
             other => other,
         }
@@ -158,7 +163,7 @@ impl Class {
     }
 
     /// Applies a command of the host.
-    pub(crate) fn obey(&mut self, command: Command) {
+    pub(crate) fn apply_command(&mut self, command: Command) {
         match command {
             Command::MayAsk(may_ask) => self.may_ask = may_ask,
             Command::Put { text, choices, is_of_lesson } => {
@@ -268,19 +273,19 @@ mod tests {
         class
     }
 
-    fn set() -> Asked {
+    fn set() -> LiveRequest {
         ClientRequest::parse("set city Oslo").unwrap().into()
     }
 
     /// A request in the form that pages of version 2 send.
-    fn of_terminal(path: &str) -> Asked {
+    fn of_terminal(path: &str) -> LiveRequest {
         let path = path.to_string();
         StoreRequest { path, parameters: Vec::new(), client: Some(77) }.into()
     }
 
     fn put(class: &mut Class) {
         let choices = ["n1", "n2"].map(ToString::to_string);
-        class.obey(Command::put("Who leads?", &choices, false).unwrap());
+        class.apply_command(Command::put("Who leads?", &choices, false).unwrap());
     }
 
     #[test]
@@ -296,7 +301,7 @@ mod tests {
         let asked = class.permit("b", set()).unwrap().to_host(1);
         let line = "as c2 set city Oslo".to_string();
         assert_eq!(asked, FromHub::Request { ticket: 1, line }, "and asks as itself");
-        let Ok(Asked::Store(asked)) = class.permit("b", of_terminal("set")) else {
+        let Ok(LiveRequest::Store(asked)) = class.permit("b", of_terminal("set")) else {
             panic!("it may")
         };
         assert_eq!(asked.client, Some(2), "whatever it says");
@@ -311,8 +316,8 @@ mod tests {
         let request = StoreRequest { path, parameters, client: None };
         let clients: Vec<_> = (0..30)
             .map(|_| match class.of_terminal(request.clone().into()) {
-                Asked::Store(request) => request.client.unwrap(),
-                Asked::Client(_) => unreachable!("it is a terminal's"),
+                LiveRequest::Store(request) => request.client.unwrap(),
+                LiveRequest::Client(_) => unreachable!("it is a terminal's"),
             })
             .collect();
         assert!(clients.iter().all(|client| *client > 2), "{clients:?}");
@@ -336,11 +341,11 @@ mod tests {
         class.answer("a", 1, 1);
         class.answer("b", 1, 9);
         class.answer("c", 2, 0);
-        class.obey(Command::Right { choice: 1, because: None });
+        class.apply_command(Command::Right { choice: 1, because: None });
         assert_eq!(class.host_view().counts(), (3, 1), "one answer, changed once; two are none");
         let question = class.view().question.unwrap();
         assert_eq!((question.tally, question.right), (None, None));
-        class.obey(Command::Reveal);
+        class.apply_command(Command::Reveal);
         class.answer("b", 1, 0);
         let question = class.view().question.unwrap();
         assert_eq!((question.tally, question.right), (Some(vec![0, 1]), Some(1)));
@@ -353,9 +358,9 @@ mod tests {
         let mut class = class_of(&["a"]);
         let refused = |class: &mut Class| class.permit("a", set()).err().map(|answer| answer.body);
         assert_eq!((refused(&mut class), refused(&mut class)), (None, None));
-        class.obey(Command::MayAsk(MayAsk::Slowly));
+        class.apply_command(Command::MayAsk(RequestPolicy::Slowly));
         assert!(refused(&mut class).unwrap().starts_with("one request every 10 seconds"));
-        class.obey(Command::MayAsk(MayAsk::Never));
+        class.apply_command(Command::MayAsk(RequestPolicy::Never));
         assert_eq!(refused(&mut class).unwrap(), "the host has switched requests off");
         assert!(class.permit("a", of_terminal("keys")).is_err());
     }

@@ -7,27 +7,27 @@ use axum::body::Bytes;
 use axum::extract::ws::{CloseFrame, Message, WebSocket, close_code};
 use tokio::time::{Interval, interval, timeout};
 
-use crate::polls::Polls;
+use crate::polling::PollingConnection;
 
 /// The ping interval and, below, the silence after which a page counts as gone. Browsers answer for hidden pages too.
-const PING_EVERY: Duration = Duration::from_secs(5);
-const SILENCE: Duration = Duration::from_secs(20);
+const PING_INTERVAL: Duration = Duration::from_secs(5);
+const SILENCE_TIMEOUT: Duration = Duration::from_secs(20);
 
 pub(crate) struct Connection {
-    line: Line,
+    line: Transport,
     pings: Interval,
     /// Time since anything was received.
     silent: Duration,
 }
 
-pub(crate) enum Line {
+pub(crate) enum Transport {
     Socket(Box<WebSocket>),
-    Polls(Polls),
+    Polls(PollingConnection),
 }
 
 impl Connection {
-    pub(crate) fn new(line: Line) -> Self {
-        Self { line, pings: interval(PING_EVERY), silent: Duration::ZERO }
+    pub(crate) fn new(line: Transport) -> Self {
+        Self { line, pings: interval(PING_INTERVAL), silent: Duration::ZERO }
     }
 
     /// The next message, or `None` if the connection has closed or timed out. Cancel-safe.
@@ -36,8 +36,8 @@ impl Connection {
             let received = tokio::select! {
                 received = self.line.receive() => received?,
                 _ = self.pings.tick() => {
-                    self.silent += PING_EVERY;
-                    if self.silent > SILENCE {
+                    self.silent += PING_INTERVAL;
+                    if self.silent > SILENCE_TIMEOUT {
                         return None;
                     }
                     self.line.ping().await?;
@@ -58,26 +58,26 @@ impl Connection {
     ) -> Option<()> {
         let bytes = kvorum_hub_protocol::write(message);
         match &mut self.line {
-            Line::Socket(socket) => in_time(socket, Message::Binary(bytes.into())).await,
-            Line::Polls(polls) => timeout(SILENCE, polls.send(bytes)).await.ok()?,
+            Transport::Socket(socket) => in_time(socket, Message::Binary(bytes.into())).await,
+            Transport::Polls(polls) => timeout(SILENCE_TIMEOUT, polls.send(bytes)).await.ok()?,
         }
     }
 
     /// Closes the connection with a reason that the page shows to its user.
     pub(crate) async fn refuse(self, why: &str) {
         match self.line {
-            Line::Socket(mut socket) => {
+            Transport::Socket(mut socket) => {
                 let reason: Cow<str> = why.to_string().into();
                 let frame = CloseFrame { code: close_code::POLICY, reason: reason.as_ref().into() };
                 // The connection closes even if this fails.
                 let _ = in_time(&mut socket, Message::Close(Some(frame))).await;
             }
-            Line::Polls(polls) => polls.refuse(why),
+            Transport::Polls(polls) => polls.refuse(why),
         }
     }
 }
 
-impl Line {
+impl Transport {
     /// The next message; empty for a keepalive.
     async fn receive(&mut self) -> Option<Bytes> {
         match self {
@@ -102,5 +102,5 @@ impl Line {
 }
 
 async fn in_time(socket: &mut WebSocket, message: Message) -> Option<()> {
-    timeout(SILENCE, socket.send(message)).await.ok()?.ok()
+    timeout(SILENCE_TIMEOUT, socket.send(message)).await.ok()?.ok()
 }

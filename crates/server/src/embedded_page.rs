@@ -16,9 +16,9 @@ use flate2::read::GzDecoder;
 use zip::{CompressionMethod, ZipArchive};
 
 /// The gzipped files by name.
-pub(crate) struct Inside(BTreeMap<String, Bytes>);
+pub(crate) struct EmbeddedPage(BTreeMap<String, Bytes>);
 
-impl Inside {
+impl EmbeddedPage {
     /// Fails if the archive is damaged.
     pub(crate) fn read(archive: &[u8]) -> Result<Self> {
         const DAMAGED: &str = "The page in this program is damaged: install the program again.";
@@ -54,7 +54,7 @@ fn unpacked(packed: &[u8]) -> Result<Vec<u8>> {
     Ok(bytes)
 }
 
-async fn file(State(inside): State<Arc<Inside>>, request: Request) -> Response {
+async fn file(State(inside): State<Arc<EmbeddedPage>>, request: Request) -> Response {
     let name = request.uri().path().trim_start_matches('/');
     let Some(packed) = inside.0.get(name) else { return StatusCode::NOT_FOUND.into_response() };
     if !matches!(*request.method(), Method::GET | Method::HEAD) {
@@ -98,6 +98,6 @@ mod tests {
 
     #[test]
     fn what_is_no_archive_is_refused() {
-        assert!(Inside::read(b"PK and more").is_err());
+        assert!(EmbeddedPage::read(b"PK and more").is_err());
     }
 }

@@ -12,16 +12,16 @@ pub mod addresses;
 mod broadcast;
 mod class;
 mod connection;
-mod inside;
+mod embedded_page;
+mod listener;
 mod live_run;
 mod pages;
 mod participants;
-mod polls;
+mod polling;
 mod real_cluster;
 mod site;
 mod terminal;
 mod token;
-mod told;
 
 use std::sync::Arc;
 
@@ -42,17 +42,17 @@ use tokio::sync::Semaphore;
 
 use crate::access::Access;
 use crate::class::Class;
-use crate::connection::{Connection, Line};
+use crate::connection::{Connection, Transport};
+use crate::listener::{ExplainingListener, Peer};
 use crate::live_run::Handle;
-use crate::polls::PollingPages;
-use crate::site::Behind;
-use crate::told::{Peer, Told};
+use crate::polling::PollingPages;
+use crate::site::Backend;
 
 pub use crate::site::Site;
 pub use crate::token::Token;
 
 /// Above the participant limit, since a participant may reconnect before its old connection times out.
-const CONNECTIONS: usize = LIMITS.participants + 50;
+const MAX_CONNECTIONS: usize = LIMITS.participants + 50;
 
 /// The clients that the live run is served to.
 pub enum Audience {
@@ -84,16 +84,16 @@ struct Hub {
 pub async fn serve(listener: TcpListener, audience: Audience) -> Result<()> {
     let (access, site, class) = match audience {
         Audience::Terminals => (Access::ThisMachine, Router::new(), None),
-        Audience::Own(site) => (Access::ThisMachine, site.before(Behind::Hub), None),
+        Audience::Own(site) => (Access::ThisMachine, site.into_router_for(Backend::Hub), None),
         Audience::Class(ClassOptions { site, token, addresses }) => {
             let class = (Class::new(addresses), token);
-            (Access::Network, site.before(Behind::Class), Some(class))
+            (Access::Network, site.into_router_for(Backend::Class), Some(class))
         }
     };
     let hub = Hub {
         live_run: Handle::start(class)?,
         polling: PollingPages::default(),
-        connections: Arc::new(Semaphore::new(CONNECTIONS)),
+        connections: Arc::new(Semaphore::new(MAX_CONNECTIONS)),
     };
     let terminals = terminal::PATHS.into_iter();
     let router = terminals
@@ -104,9 +104,11 @@ pub async fn serve(listener: TcpListener, audience: Audience) -> Result<()> {
         .with_state(hub)
         .merge(site)
         .layer(from_fn_with_state(access, access::check))
-        .layer(map_response(terminal::say_why));
+        .layer(map_response(terminal::explain_status));
     let service = router.into_make_service_with_connect_info::<Peer>();
-    axum::serve(Told(listener), service).await.context("The hub's server stopped with an error.")
+    axum::serve(ExplainingListener(listener), service)
+        .await
+        .context("The hub's server stopped with an error.")
 }
 
 /// Serves a page that shows a real cluster, forever.
@@ -116,24 +118,26 @@ pub async fn serve_live(listener: TcpListener, site: Site, cluster: Arc<dyn Live
         .fold(Router::new(), |router, path| router.route(path, any(real_cluster::answer)))
         .route("/hub/etcd", get(watch))
         .with_state(cluster)
-        .merge(site.before(Behind::Etcd))
+        .merge(site.into_router_for(Backend::Etcd))
         .layer(from_fn_with_state(Access::ThisMachine, access::check))
-        .layer(map_response(terminal::say_why));
+        .layer(map_response(terminal::explain_status));
     let service = router.into_make_service_with_connect_info::<Peer>();
-    axum::serve(Told(listener), service).await.context("The hub's server stopped with an error.")
+    axum::serve(ExplainingListener(listener), service)
+        .await
+        .context("The hub's server stopped with an error.")
 }
 
 /// Accepts the WebSocket of a page that shows a real cluster.
 async fn watch(State(cluster): State<Arc<dyn Live>>, upgrade: WebSocketUpgrade) -> Response {
     upgrade.on_upgrade(|socket| {
-        real_cluster::talk(cluster, Connection::new(Line::Socket(Box::new(socket))))
+        real_cluster::talk(cluster, Connection::new(Transport::Socket(Box::new(socket))))
     })
 }
 
 /// The role that a page requests in its URL.
 #[derive(Clone, Copy, Deserialize)]
 #[serde(rename_all = "lowercase")]
-enum Whom {
+enum ConnectionRole {
     /// A page that can play the live run.
     Page,
     /// A participant of the class.
@@ -143,16 +147,17 @@ enum Whom {
 /// Accepts a page's WebSocket.
 async fn connect(
     State(hub): State<Hub>,
-    Path(whom): Path<Whom>,
+    Path(whom): Path<ConnectionRole>,
     upgrade: WebSocketUpgrade,
 ) -> Response {
     let most = match whom {
-        Whom::Page => LIMITS.host_message_bytes,
-        Whom::Class => LIMITS.participant_message_bytes,
+        ConnectionRole::Page => LIMITS.host_message_bytes,
+        ConnectionRole::Class => LIMITS.participant_message_bytes,
     };
     let upgrade = upgrade.max_message_size(most).max_frame_size(most);
-    upgrade
-        .on_upgrade(move |socket| hub.talk(whom, Connection::new(Line::Socket(Box::new(socket)))))
+    upgrade.on_upgrade(move |socket| {
+        hub.talk(whom, Connection::new(Transport::Socket(Box::new(socket))))
+    })
 }
 
 /// The parameter of a poll.
@@ -164,7 +169,7 @@ struct Poll {
 /// Answers a poll from a page that has no WebSocket.
 async fn poll(
     State(hub): State<Hub>,
-    Path(whom): Path<Whom>,
+    Path(whom): Path<ConnectionRole>,
     Query(Poll { id }): Query<Poll>,
     body: Bytes,
 ) -> Response {
@@ -172,20 +177,20 @@ async fn poll(
         return StatusCode::BAD_REQUEST.into_response();
     }
     let begin = |polls| {
-        tokio::spawn(hub.clone().talk(whom, Connection::new(Line::Polls(polls))));
+        tokio::spawn(hub.clone().talk(whom, Connection::new(Transport::Polls(polls))));
     };
     hub.polling.answer(id, body, begin).await
 }
 
 impl Hub {
     /// Serves a page's connection until either side closes it.
-    async fn talk(self, whom: Whom, connection: Connection) {
+    async fn talk(self, whom: ConnectionRole, connection: Connection) {
         let Ok(_place) = self.connections.try_acquire() else {
             return connection.refuse("too many pages are connected").await;
         };
         match whom {
-            Whom::Page => pages::talk(self.live_run.clone(), connection).await,
-            Whom::Class => participants::talk(self.live_run.clone(), connection).await,
+            ConnectionRole::Page => pages::talk(self.live_run.clone(), connection).await,
+            ConnectionRole::Class => participants::talk(self.live_run.clone(), connection).await,
         }
     }
 }

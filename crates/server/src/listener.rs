@@ -21,9 +21,9 @@ const REFUSALS: [(&[u8], &str); 3] = [
     (b"HTTP/1.1 431 ", "the headers of this request are too long\n"),
 ];
 
-pub(crate) struct Told(pub(crate) TcpListener);
+pub(crate) struct ExplainingListener(pub(crate) TcpListener);
 
-impl Listener for Told {
+impl Listener for ExplainingListener {
     type Io = Connection;
     type Addr = SocketAddr;
 
@@ -43,8 +43,8 @@ impl Listener for Told {
 #[derive(Clone, Copy)]
 pub(crate) struct Peer(pub(crate) SocketAddr);
 
-impl Connected<IncomingStream<'_, Told>> for Peer {
-    fn connect_info(stream: IncomingStream<'_, Told>) -> Self {
+impl Connected<IncomingStream<'_, ExplainingListener>> for Peer {
+    fn connect_info(stream: IncomingStream<'_, ExplainingListener>) -> Self {
         Self(*stream.remote_addr())
     }
 }
@@ -126,7 +126,7 @@ mod tests {
     async fn answer(request: &str) -> String {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        tokio::spawn(async { axum::serve(Told(listener), Router::new()).await });
+        tokio::spawn(async { axum::serve(ExplainingListener(listener), Router::new()).await });
         let mut stream = TcpStream::connect(address).await.unwrap();
         stream.write_all(request.as_bytes()).await.unwrap();
         let mut answer = String::new();

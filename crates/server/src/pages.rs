@@ -7,12 +7,12 @@ use crate::connection::Connection;
 use crate::live_run::Handle;
 
 /// How many messages may wait for a page.
-const QUEUE: usize = 256;
+const MAX_QUEUED_MESSAGES: usize = 256;
 
 /// Serves a page's connection until either side closes it.
 pub(crate) async fn talk(live_run: Handle, mut connection: Connection) {
     let Some(page) = live_run.join().await else { return };
-    let (to, mut from_hub) = mpsc::channel(QUEUE);
+    let (to, mut from_hub) = mpsc::channel(MAX_QUEUED_MESSAGES);
     loop {
         tokio::select! {
             received = connection.receive() => {

@@ -5,28 +5,28 @@
 use std::time::{Duration, Instant};
 
 use kvorum_hub_protocol::{
-    Asked, ClientRequest, FromParticipant, LIMITS, NoRequest, ToParticipant,
+    ClientRequest, ClientRequestError, FromParticipant, LIMITS, LiveRequest, ToParticipant,
 };
 use kvorum_script::CurlAnswer;
 use tokio::sync::mpsc;
 
-use crate::broadcast::Told;
+use crate::broadcast::BroadcastCursor;
 use crate::connection::Connection;
 use crate::live_run::{Handle, ParticipantId};
 
 /// How many requests of a participant may wait for an answer.
-const WAITING: usize = 8;
+const MAX_OPEN_REQUESTS: usize = 8;
 
 /// The length limit of the random id that a page chooses.
-const ID_BYTES: usize = 64;
+const MAX_ID_BYTES: usize = 64;
 
 /// Counts the messages in the current second.
-struct Pace {
+struct RateLimiter {
     since: Instant,
     count: u32,
 }
 
-impl Pace {
+impl RateLimiter {
     /// Counts a message. Returns whether the rate limit is exceeded.
     fn exceeds(&mut self) -> bool {
         if self.since.elapsed() >= Duration::from_secs(1) {
@@ -39,8 +39,8 @@ impl Pace {
 
 /// Serves a participant's connection until either side closes it.
 pub(crate) async fn talk(live_run: Handle, connection: Connection) {
-    let (to, answers) = mpsc::channel(WAITING);
-    let pace = Pace { since: Instant::now(), count: 0 };
+    let (to, answers) = mpsc::channel(MAX_OPEN_REQUESTS);
+    let pace = RateLimiter { since: Instant::now(), count: 0 };
     let mut participant = Participant { live_run, id: None, pace, to };
     participant.talk(connection, answers).await;
     if let Some(id) = participant.id {
@@ -52,14 +52,14 @@ struct Participant {
     live_run: Handle,
     /// `None` until the participant has joined.
     id: Option<ParticipantId>,
-    pace: Pace,
+    pace: RateLimiter,
     /// Messages for this participant alone. The capacity bounds its open requests.
     to: mpsc::Sender<ToParticipant>,
 }
 
 impl Participant {
     async fn talk(&mut self, mut connection: Connection, mut own: mpsc::Receiver<ToParticipant>) {
-        let (mut broadcast, mut told) = (self.live_run.broadcast(), Told::default());
+        let (mut broadcast, mut told) = (self.live_run.broadcast(), BroadcastCursor::default());
         broadcast.mark_changed();
         loop {
             tokio::select! {
@@ -72,7 +72,7 @@ impl Participant {
                 }
                 received = connection.receive() => {
                     let Some(bytes) = received else { return };
-                    if let Err(why) = self.hear(&bytes).await {
+                    if let Err(why) = self.handle_message(&bytes).await {
                         return connection.refuse(&why).await;
                     }
                 }
@@ -93,7 +93,7 @@ impl Participant {
     }
 
     /// Handles a message. The error is the reason for disconnecting the participant.
-    async fn hear(&mut self, bytes: &[u8]) -> Result<(), String> {
+    async fn handle_message(&mut self, bytes: &[u8]) -> Result<(), String> {
         if self.pace.exceeds() {
             return Err(format!("more than {} messages in a second", LIMITS.participant_messages));
         }
@@ -101,7 +101,7 @@ impl Participant {
         match (message.map_err(|why| why.to_string())?, self.id.clone()) {
             (FromParticipant::Join { id, name, client }, known) => {
                 let id = known.unwrap_or(id);
-                if id.len() > ID_BYTES {
+                if id.len() > MAX_ID_BYTES {
                     return Err("the message is damaged".to_string());
                 }
                 self.join(id, name, client).await
@@ -112,7 +112,7 @@ impl Participant {
                 Ok(())
             }
             (FromParticipant::Request(line), Some(id)) => {
-                self.ask(id, ClientRequest::parse(&line).map(Asked::from));
+                self.ask(id, ClientRequest::parse(&line).map(LiveRequest::from));
                 Ok(())
             }
             (FromParticipant::Answer { question, choice }, Some(id)) => {
@@ -123,7 +123,7 @@ impl Participant {
     }
 
     /// Forwards a request and queues its answer. An invalid request is answered at once.
-    fn ask(&self, id: ParticipantId, request: Result<Asked, NoRequest>) {
+    fn ask(&self, id: ParticipantId, request: Result<LiveRequest, ClientRequestError>) {
         // Drop the request if the queue has no room for its answer.
         let Ok(room) = self.to.clone().try_reserve_owned() else { return };
         let live_run = self.live_run.clone();

@@ -16,19 +16,19 @@ use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::time::timeout;
 
 /// How long a poll waits for a message from the hub.
-const WAIT: Duration = Duration::from_millis(250);
+const POLL_TIMEOUT: Duration = Duration::from_millis(250);
 
 /// How many messages may be queued in each direction.
-const QUEUE: usize = 64;
+const MAX_QUEUED_MESSAGES: usize = 64;
 
 /// The hub's end of a polling connection.
-pub(crate) struct Polls {
+pub(crate) struct PollingConnection {
     from_page: Receiver<Bytes>,
     to_page: Sender<Vec<u8>>,
     refusal: Arc<Mutex<String>>,
 }
 
-impl Polls {
+impl PollingConnection {
     pub(crate) async fn receive(&mut self) -> Option<Bytes> {
         self.from_page.recv().await
     }
@@ -64,7 +64,7 @@ impl PollingPages {
         &self,
         id: String,
         body: Bytes,
-        begin: impl FnOnce(Polls),
+        begin: impl FnOnce(PollingConnection),
     ) -> Response {
         let end = self.end(id.clone(), begin);
         let Some(messages) = kvorum_hub_protocol::split(&body) else {
@@ -78,7 +78,7 @@ impl PollingPages {
         }
         let mut from_hub = end.from_hub.lock().await;
         let mut answer = Vec::new();
-        let mut next = timeout(WAIT, from_hub.recv()).await;
+        let mut next = timeout(POLL_TIMEOUT, from_hub.recv()).await;
         while let Ok(Some(message)) = next {
             kvorum_hub_protocol::add(&mut answer, &message);
             next = Ok(from_hub.try_recv().ok());
@@ -90,13 +90,14 @@ impl PollingPages {
         answer.into_response()
     }
 
-    fn end(&self, id: String, begin: impl FnOnce(Polls)) -> PageEnd {
+    fn end(&self, id: String, begin: impl FnOnce(PollingConnection)) -> PageEnd {
         let mut ends = lock(&self.0);
         ends.retain(|known, end| *known == id || !end.to_hub.is_closed());
         let new = || {
-            let ((to_hub, from_page), (to_page, from_hub)) = (channel(QUEUE), channel(QUEUE));
+            let ((to_hub, from_page), (to_page, from_hub)) =
+                (channel(MAX_QUEUED_MESSAGES), channel(MAX_QUEUED_MESSAGES));
             let refusal = Arc::<Mutex<String>>::default();
-            begin(Polls { from_page, to_page, refusal: Arc::clone(&refusal) });
+            begin(PollingConnection { from_page, to_page, refusal: Arc::clone(&refusal) });
             PageEnd { to_hub, from_hub: Arc::new(from_hub.into()), refusal }
         };
         ends.entry(id).or_insert_with(new).clone()

@@ -6,12 +6,12 @@ use std::time::Duration;
 use axum::extract::{Request, State};
 use axum::response::Response;
 use kvorum_hub_protocol::LIMITS;
-use kvorum_process::live::{Live, Script};
+use kvorum_process::live::{Live, LiveScriptRunner};
 use kvorum_raft::store::ClientId;
 use kvorum_script::{Curl, CurlAnswer};
 use kvorum_sim::cluster::{Action, Answer};
 use kvorum_trace::trace::System;
-use kvorum_trace::{FromObserver, FromPage, Unable};
+use kvorum_trace::{FromObserver, FromPage, UnsupportedCommand};
 use serde_json::json;
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::time::sleep;
@@ -20,10 +20,10 @@ use crate::connection::Connection;
 use crate::terminal;
 
 /// New events are batched for this long, so that a busy cluster causes few messages.
-const GATHER: Duration = Duration::from_millis(10);
+const BATCH_DELAY: Duration = Duration::from_millis(10);
 
 /// The limit of trace text per message, in bytes.
-const MOST: usize = 4 * 1024 * 1024;
+const MAX_CHUNK_BYTES: usize = 4 * 1024 * 1024;
 
 /// Serves a page's connection until either side closes it.
 pub(crate) async fn talk(cluster: Arc<dyn Live>, mut connection: Connection) {
@@ -37,7 +37,7 @@ pub(crate) async fn talk(cluster: Arc<dyn Live>, mut connection: Connection) {
             received = connection.receive() => {
                 let Some(bytes) = received else { return };
                 match kvorum_hub_protocol::read::<FromPage>(&bytes, LIMITS.host_message_bytes) {
-                    Ok(asked) => drop(tokio::spawn(obey(Arc::clone(&cluster), asked, to.clone()))),
+                    Ok(asked) => drop(tokio::spawn(run_page_command(Arc::clone(&cluster), asked, to.clone()))),
                     Err(why) => return connection.refuse(&why.to_string()).await,
                 }
             }
@@ -47,7 +47,7 @@ pub(crate) async fn talk(cluster: Arc<dyn Live>, mut connection: Connection) {
                 }
             }
             _ = news.changed() => {
-                sleep(GATHER).await;
+                sleep(BATCH_DELAY).await;
                 let (text, until) = cluster.journal().after(read);
                 read = until;
                 for part in parts(&text) {
@@ -70,7 +70,7 @@ fn parts(text: &str) -> impl Iterator<Item = &str> {
         let end = rest
             .as_bytes()
             .iter()
-            .take(MOST)
+            .take(MAX_CHUNK_BYTES)
             .rposition(|byte| *byte == b'\n')
             .unwrap_or(rest.len() - 1);
         let (part, after) = rest.split_at(end + 1);
@@ -80,21 +80,27 @@ fn parts(text: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Runs a page's command. The page may have disconnected; ignore send errors.
-async fn obey(cluster: Arc<dyn Live>, asked: FromPage, to: UnboundedSender<FromObserver>) {
+async fn run_page_command(
+    cluster: Arc<dyn Live>,
+    asked: FromPage,
+    to: UnboundedSender<FromObserver>,
+) {
     match asked {
         FromPage::Do(text) => {
-            let script = Script::new(cluster, Arc::new(drop));
+            let script = LiveScriptRunner::new(cluster, Arc::new(drop));
             if let Err(error) = script.run(&text).await {
                 let _ = to.send(FromObserver::Refused(format!("{error:#}")));
             }
         }
-        FromPage::Try(text) => drop(Script::new(cluster, Arc::new(drop)).run(&text).await),
+        FromPage::Try(text) => {
+            drop(LiveScriptRunner::new(cluster, Arc::new(drop)).run(&text).await)
+        }
         FromPage::Type(text) => {
             let printer = to.clone();
             let print = move |text| {
                 let _ = printer.send(FromObserver::Printed { text, is_problem: false });
             };
-            if let Err(error) = Script::new(cluster, Arc::new(print)).run(&text).await {
+            if let Err(error) = LiveScriptRunner::new(cluster, Arc::new(print)).run(&text).await {
                 let _ =
                     to.send(FromObserver::Printed { text: format!("{error:#}"), is_problem: true });
             }
@@ -127,7 +133,9 @@ pub(crate) async fn answer(State(cluster): State<Arc<dyn Live>>, request: Reques
                         }
                         Ok(None) => CurlAnswer::unavailable("there is no answer".to_string()),
                         // Not 503: a retry would not help.
-                        Err(error) if error.is::<Unable>() && system != System::Etcd => {
+                        Err(error)
+                            if error.is::<UnsupportedCommand>() && system != System::Etcd =>
+                        {
                             CurlAnswer { status: 403, ..CurlAnswer::unavailable(error.to_string()) }
                         }
                         Err(error) => CurlAnswer::unavailable(format!("{error:#}")),

@@ -14,21 +14,21 @@ use axum::routing::get;
 use tower_http::compression::CompressionLayer;
 use tower_http::services::ServeDir;
 
-use crate::inside::Inside;
+use crate::embedded_page::EmbeddedPage;
 
 /// The marker in `index.html`. When the page is served, the backend's name replaces `none`.
 const NO_HUB: &str = r#"name="kvorum-hub" content="none""#;
 
 /// The kind of server behind the page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Behind {
+pub(crate) enum Backend {
     /// One live run, for this machine.
     Hub,
     Class,
     Etcd,
 }
 
-impl Behind {
+impl Backend {
     const fn name(self) -> &'static str {
         match self {
             Self::Hub => "here",
@@ -55,7 +55,7 @@ impl Site {
 
     /// The page that is embedded in the binary, from its zip archive.
     pub fn inside(archive: &[u8]) -> Result<Self> {
-        let inside = Inside::read(archive)?;
+        let inside = EmbeddedPage::read(archive)?;
         Self::new(inside.text("index.html")?, inside.into_router())
     }
 
@@ -65,7 +65,7 @@ impl Site {
     }
 
     /// A router that serves the files compressed, with the backend's name in `index.html`.
-    pub(crate) fn before(self, behind: Behind) -> Router {
+    pub(crate) fn into_router_for(self, behind: Backend) -> Router {
         let index = self.index.replace(NO_HUB, &NO_HUB.replace("none", behind.name()));
         let index = get(move || async move { Html(index) });
         let router = self.others.route("/", index.clone()).route("/index.html", index);
@@ -86,11 +86,11 @@ async fn say_how_long(request: Request, next: Next) -> Response {
 /// Whether the name contains a content hash, as in `base-7e5ace33c22f0de5.css`.
 fn is_named_by_content(path: &str) -> bool {
     /// Trunk writes no leading zeros.
-    const FEWEST_DIGITS: usize = 12;
+    const MIN_HASH_DIGITS: usize = 12;
 
     let name = path.rsplit_once('.').map_or("", |(name, _)| name.trim_end_matches("_bg"));
     let digits = name.rsplit_once('-').map_or("", |(_, digits)| digits);
-    digits.len() >= FEWEST_DIGITS && digits.bytes().all(|digit| digit.is_ascii_hexdigit())
+    digits.len() >= MIN_HASH_DIGITS && digits.bytes().all(|digit| digit.is_ascii_hexdigit())
 }
 
 #[cfg(test)]
@@ -154,7 +154,7 @@ mod tests {
         for (from, site) in
             [("folder", Site::of_folder(&folder)), ("program", Site::inside(&archive))]
         {
-            let router = site.unwrap().before(Behind::Hub);
+            let router = site.unwrap().into_router_for(Backend::Hub);
             let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
             let address = listener.local_addr().unwrap();
             tokio::spawn(async { axum::serve(listener, router).await });

@@ -76,7 +76,7 @@ pub(crate) async fn read(request: Request) -> Result<StoreRequest, CurlAnswer> {
 }
 
 /// Middleware that adds an explanation to error responses with an empty body.
-pub(crate) async fn say_why(mut response: Response) -> Response {
+pub(crate) async fn explain_status(mut response: Response) -> Response {
     let is_empty = response.body().size_hint().exact() == Some(0);
     let why = match response.status() {
         StatusCode::BAD_REQUEST => "this request can't be read",

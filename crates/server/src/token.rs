@@ -12,7 +12,7 @@ pub struct Token(String);
 
 impl Token {
     /// Generates a token from the OS's random source.
-    pub fn draw() -> Result<Self> {
+    pub fn generate() -> Result<Self> {
         let mut bits = [0; 16];
         getrandom::fill(&mut bits).map_err(|error| {
             anyhow!("This machine can't provide random numbers for the host's address: {error}")
@@ -41,7 +41,7 @@ mod tests {
 
     #[test]
     fn a_token_is_drawn_anew_and_known_by_its_digits() {
-        let (one, other) = (Token::draw().unwrap(), Token::draw().unwrap());
+        let (one, other) = (Token::generate().unwrap(), Token::generate().unwrap());
         assert!(one.digits().len() == 32 && one.is(one.digits()));
         assert!(!one.is(other.digits()) && !one.is(&one.digits()[..31]) && !one.is(""));
     }

@@ -10,15 +10,15 @@ use super::trace::System;
 
 /// Why something can't be done with a real cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Unable(&'static str);
+pub struct UnsupportedCommand(&'static str);
 
-impl fmt::Display for Unable {
+impl fmt::Display for UnsupportedCommand {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.0)
     }
 }
 
-impl std::error::Error for Unable {}
+impl std::error::Error for UnsupportedCommand {}
 
 /// Unsupported actions: the first words of their script lines, and the reason.
 type Refusals = &'static [(&'static str, &'static str)];
@@ -116,32 +116,32 @@ impl System {
     }
 
     /// Fails with the reason if this system does not support the action.
-    pub fn check_action(self, action: &Action) -> Result<(), Unable> {
+    pub fn check_action(self, action: &Action) -> Result<(), UnsupportedCommand> {
         if let Action::Request { operation, .. } = action {
             return self.check_operation(operation);
         }
         self.check_line(&action.to_string())?;
         match action {
-            Action::KillTorn(_) => {
-                Err(Unable("a real process can't be killed exactly in the middle of a write"))
-            }
+            Action::KillTorn(_) => Err(UnsupportedCommand(
+                "a real process can't be killed exactly in the middle of a write",
+            )),
             _ => Ok(()),
         }
     }
 
-    fn check_line(self, line: &str) -> Result<(), Unable> {
+    fn check_line(self, line: &str) -> Result<(), UnsupportedCommand> {
         if self == Self::Logs {
-            return Err(Unable(RECORDING));
+            return Err(UnsupportedCommand(RECORDING));
         }
         let word = line.split(' ').next().unwrap_or_default();
         let unable = self.refusals().find(|(unable, _)| *unable == word);
-        unable.map_or(Ok(()), |(_, why)| Err(Unable(why)))
+        unable.map_or(Ok(()), |(_, why)| Err(UnsupportedCommand(why)))
     }
 
-    fn check_operation(self, operation: &Operation) -> Result<(), Unable> {
+    fn check_operation(self, operation: &Operation) -> Result<(), UnsupportedCommand> {
         match operation {
             Operation::Read { consistency, .. } if !self.reads(*consistency) => {
-                Err(Unable(match self {
+                Err(UnsupportedCommand(match self {
                     Self::Program => "Maelstrom's protocol has one kind of read: `linearizable`",
                     Self::Logs => RECORDING,
                     _ => "etcd only offers `linearizable` and `stale` reads",
@@ -162,7 +162,7 @@ impl System {
     }
 
     /// Fails with the reason if this system does not support the script command.
-    pub fn check_command(self, command: &Command) -> Result<(), Unable> {
+    pub fn check_command(self, command: &Command) -> Result<(), UnsupportedCommand> {
         match command {
             Command::Act { action, .. } => self.check_action(action),
             Command::Together(actions) => actions.iter().try_for_each(|it| self.check_action(it)),
@@ -173,13 +173,15 @@ impl System {
             Command::Expect(expect) => self.check_expect(expect),
             Command::Wait(Wait::Until { condition, .. }) => match condition {
                 Condition::Met(expect) => self.check_expect(expect),
-                Condition::Commit { .. } => Err(NUMBERS),
+                Condition::Commit { .. } => Err(UNPREDICTABLE_NUMBERS),
                 Condition::Agree => self.check_stores(),
                 Condition::Leader | Condition::Idle => Ok(()),
             },
-            Command::At { .. } => Err(Unable("recorded lines only work in a simulated cluster")),
+            Command::At { .. } => {
+                Err(UnsupportedCommand("recorded lines only work in a simulated cluster"))
+            }
             Command::Why(_) => {
-                Err(Unable("`why` only works as a single line in the page's console"))
+                Err(UnsupportedCommand("`why` only works as a single line in the page's console"))
             }
             Command::Cluster(..) | Command::Wait(_) | Command::Unresolved(_) | Command::Help => {
                 Ok(())
@@ -187,7 +189,7 @@ impl System {
         }
     }
 
-    fn check_expect(self, expect: &Expect) -> Result<(), Unable> {
+    fn check_expect(self, expect: &Expect) -> Result<(), UnsupportedCommand> {
         match expect {
             Expect::Term { .. }
             | Expect::Vote { .. }
@@ -195,15 +197,21 @@ impl System {
             | Expect::Commit { .. }
             | Expect::Log { .. }
             | Expect::Snapshot { .. }
-            | Expect::Count { .. } => Err(NUMBERS),
-            Expect::Memory { .. } => Err(Unable("a real process does not show its memory")),
-            Expect::Lease { .. } => Err(Unable("a real cluster does not show its leases")),
-            Expect::Members { on: Some(_), .. } | Expect::Learners { on: Some(_), .. } => Err(
-                Unable("a real cluster shows one list of members for all nodes: leave out `on`"),
-            ),
+            | Expect::Count { .. } => Err(UNPREDICTABLE_NUMBERS),
+            Expect::Memory { .. } => {
+                Err(UnsupportedCommand("a real process does not show its memory"))
+            }
+            Expect::Lease { .. } => {
+                Err(UnsupportedCommand("a real cluster does not show its leases"))
+            }
+            Expect::Members { on: Some(_), .. } | Expect::Learners { on: Some(_), .. } => {
+                Err(UnsupportedCommand(
+                    "a real cluster shows one list of members for all nodes: leave out `on`",
+                ))
+            }
             Expect::Value { .. } | Expect::Agree(_) => self.check_stores(),
             Expect::Holds | Expect::Linearizable | Expect::Violates(_) if self.is_endpoints() => {
-                Err(Unable(
+                Err(UnsupportedCommand(
                     "no property is judged: the messages and the other clients of this cluster are not seen",
                 ))
             }
@@ -211,26 +219,26 @@ impl System {
         }
     }
 
-    fn check_stores(self) -> Result<(), Unable> {
+    fn check_stores(self) -> Result<(), UnsupportedCommand> {
         match self {
             Self::Etcd => Ok(()),
-            _ => Err(Unable(
+            _ => Err(UnsupportedCommand(
                 "Kvorum does not see the stores of these nodes: `get` the key, and expect an answer",
             )),
         }
     }
 }
 
-const NUMBERS: Unable = Unable(
+const UNPREDICTABLE_NUMBERS: UnsupportedCommand = UnsupportedCommand(
     "terms and indexes of a real cluster are not known in advance: expect a leader, a value or an answer",
 );
 
 /// [`System::check_action`] for an etcd that Kvorum has started.
-pub fn check_action(action: &Action) -> Result<(), Unable> {
+pub fn check_action(action: &Action) -> Result<(), UnsupportedCommand> {
     System::Etcd.check_action(action)
 }
 
 /// [`System::check_command`] for an etcd that Kvorum has started.
-pub fn check_command(command: &Command) -> Result<(), Unable> {
+pub fn check_command(command: &Command) -> Result<(), UnsupportedCommand> {
     System::Etcd.check_command(command)
 }

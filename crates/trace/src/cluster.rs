@@ -4,26 +4,27 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::view::MessageEnd;
-use kvorum_raft::{Agreement, Half, MessageKind, NodeId, Note, majority};
+use kvorum_raft::{Agreement, MessageKind, NodeId, Note, QuorumCount, majority};
 use kvorum_script::{Command, parse_line};
 use kvorum_sim::cluster::{
-    Action, CallEvent, Endpoint, Fact, Handling, Loss, MailKind, Shift, Status as Process, What,
+    Action, CallEvent, Endpoint, Fact, FactKind, Loss, MailKind, MessageAction, RaftChange,
+    Status as Process,
 };
 
 use super::flight::{Body, Flight};
-use super::judges::{Judges, When};
-use super::member::{Member, Role, Stored};
+use super::judges::{EventStamp, Judges};
+use super::member::{Member, Role, StoreContents};
 use super::requests::Requests;
-use super::trace::{About, Fate, Mail, Status, System, TraceEvent, What as Seen};
+use super::trace::{Fate, Mail, Status, System, SystemInfo, TraceEvent, TraceEventKind};
 
 /// The delay that releases a message that was held for inspection.
-pub const LET_GO: Duration = Duration::from_micros(1);
+pub const RELEASE_DELAY: Duration = Duration::from_micros(1);
 
 /// How long a message is held while the user reads its card.
 pub const HELD: Duration = Duration::from_secs(60);
 
 /// Limits the messages in flight, since a trace may never report that a message arrived or was lost.
-const FLIGHTS: usize = 5_000;
+const MAX_FLIGHTS: usize = 5_000;
 
 /// The known state of an observed cluster at one instant.
 #[derive(Clone, Debug, Default)]
@@ -31,7 +32,7 @@ pub struct Cluster {
     pub(super) now: Time,
     /// How many events of the trace were applied.
     pub(super) taken: usize,
-    pub(super) about: About,
+    pub(super) about: SystemInfo,
     pub(super) members: BTreeMap<NodeId, Member>,
     pub(super) voters: Vec<NodeId>,
     pub(super) learners: Vec<NodeId>,
@@ -57,41 +58,46 @@ impl Cluster {
         self.now = self.now.max(event.at);
         self.taken += 1;
         match &event.what {
-            Seen::Begun(about) => self.about = about.clone(),
-            Seen::Members { voters, learners } => self.has_members(voters, learners),
-            Seen::Started { node } => self.started(NodeId(*node)),
-            Seen::Ended { node, said } => self.ended_by_itself(NodeId(*node), said),
-            Seen::Printed { node, line } => self.printed(NodeId(*node), line, false),
-            Seen::Problem { node, sentence } => self.printed(NodeId(*node), sentence, true),
-            Seen::Violated { property, sentence } => {
-                self.judges.is_told(self.when(), property, sentence)
+            TraceEventKind::Begun(about) => self.about = about.clone(),
+            TraceEventKind::Members { voters, learners } => self.set_members(voters, learners),
+            TraceEventKind::Started { node } => self.started(NodeId(*node)),
+            TraceEventKind::Ended { node, said } => self.ended_by_itself(NodeId(*node), said),
+            TraceEventKind::Printed { node, line } => self.printed(NodeId(*node), line, false),
+            TraceEventKind::Problem { node, sentence } => {
+                self.printed(NodeId(*node), sentence, true)
             }
-            Seen::Done { action } => {
+            TraceEventKind::Violated { property, sentence } => {
+                self.judges.record_external_violation(self.when(), property, sentence)
+            }
+            TraceEventKind::Done { action } => {
                 if let Some(action) = action_of(action) {
                     self.done(&action);
                 }
             }
-            Seen::Status(status) => self.told_status(status),
-            Seen::Reported(report) => self.reported(report),
-            Seen::Health(health) => self.told_health(health),
-            Seen::Stored { node, entries, len, digest } => {
-                let stored = Stored { entries: entries.clone(), len: *len, digest: digest.clone() };
+            TraceEventKind::Status(status) => self.apply_status(status),
+            TraceEventKind::Reported(report) => self.reported(report),
+            TraceEventKind::Health(health) => self.apply_health(health),
+            TraceEventKind::Stored { node, entries, len, digest } => {
+                let stored =
+                    StoreContents { entries: entries.clone(), len: *len, digest: digest.clone() };
                 if let Some(member) = self.members.get_mut(&NodeId(*node)) {
                     member.store = stored.into();
                 }
             }
-            Seen::Sent(mail) => self.sent(mail),
-            Seen::Held { id } => {
+            TraceEventKind::Sent(mail) => self.sent(mail),
+            TraceEventKind::Held { id } => {
                 self.flights.get_mut(id).into_iter().for_each(|flight| flight.is_held = true);
             }
-            Seen::Duplicated { id, copy, arrives_at } => self.duplicated(*id, *copy, *arrives_at),
-            Seen::Over { id, fate } => self.over(*id, *fate),
-            Seen::Undecoded { .. } => {}
-            Seen::Asked { request, action, to, arrives_at } => {
+            TraceEventKind::Duplicated { id, copy, arrives_at } => {
+                self.duplicated(*id, *copy, *arrives_at)
+            }
+            TraceEventKind::Over { id, fate } => self.over(*id, *fate),
+            TraceEventKind::Undecoded { .. } => {}
+            TraceEventKind::Asked { request, action, to, arrives_at } => {
                 self.asked(*request, action, NodeId(*to), *arrives_at);
             }
-            Seen::Replied { request, arrives_at } => self.replied(*request, *arrives_at),
-            Seen::Answered { request, answer } => self.answered(*request, &answer.into()),
+            TraceEventKind::Replied { request, arrives_at } => self.replied(*request, *arrives_at),
+            TraceEventKind::Answered { request, answer } => self.answered(*request, &answer.into()),
         }
         self.has_roles |= self.members.values().any(|member| member.role.is_some());
         self.judge();
@@ -127,8 +133,8 @@ impl Cluster {
     }
 
     /// The time and number of the last event.
-    pub(super) fn when(&self) -> When {
-        When { at: self.now, taken: self.taken }
+    pub(super) fn when(&self) -> EventStamp {
+        EventStamp { at: self.now, taken: self.taken }
     }
 
     /// The running leader with the highest term.
@@ -220,48 +226,50 @@ impl Cluster {
     }
 
     /// The current membership, as a trace event.
-    pub fn members(&self) -> Seen {
+    pub fn members(&self) -> TraceEventKind {
         self.members_without(NodeId(0))
     }
 
     /// The membership after removing this node, as a trace event.
-    pub fn members_without(&self, node: NodeId) -> Seen {
+    pub fn members_without(&self, node: NodeId) -> TraceEventKind {
         let others = |list: &[NodeId]| {
             list.iter().filter(|it| **it != node).map(|it| it.0).collect::<Vec<_>>()
         };
-        Seen::Members { voters: others(&self.voters), learners: others(&self.learners) }
+        TraceEventKind::Members { voters: others(&self.voters), learners: others(&self.learners) }
     }
 
     /// The first events of a trace that starts at this instant: they describe the current state of the cluster.
-    pub fn retell(&self) -> Vec<Seen> {
+    pub fn retell(&self) -> Vec<TraceEventKind> {
         let numbers = |list: &[NodeId]| list.iter().map(|node| node.0).collect::<Vec<_>>();
-        let members =
-            Seen::Members { voters: numbers(&self.voters), learners: numbers(&self.learners) };
-        let mut told = vec![Seen::Begun(self.about.clone()), members];
+        let members = TraceEventKind::Members {
+            voters: numbers(&self.voters),
+            learners: numbers(&self.learners),
+        };
+        let mut told = vec![TraceEventKind::Begun(self.about.clone()), members];
         for (node, it) in &self.members {
             let store = it.store.as_ref().clone();
             let (entries, len, digest) = (store.entries, store.len, store.digest);
             // The next messages of a program show its state again.
             if self.system() != System::Program {
-                told.push(Seen::Status(Status {
+                told.push(TraceEventKind::Status(Status {
                     node: node.0,
                     term: it.term,
                     leader: it.leader.map(|leader| leader.0),
                     commit_index: it.commit_index,
                     last_applied: it.last_applied,
                 }));
-                told.push(Seen::Stored { node: node.0, entries, len, digest });
+                told.push(TraceEventKind::Stored { node: node.0, entries, len, digest });
             }
-            told.extend(it.health.as_deref().cloned().map(Seen::Health));
+            told.extend(it.health.as_deref().cloned().map(TraceEventKind::Health));
             let action = match it.status {
                 Process::Running => continue,
                 Process::Paused => Action::Pause(*node),
                 Process::Down => Action::Kill(*node),
             };
-            told.push(Seen::Done { action: action.to_string() });
+            told.push(TraceEventKind::Done { action: action.to_string() });
         }
         let cuts = self.cuts.iter().map(|(from, to)| Action::Cut { from: *from, to: *to });
-        told.extend(cuts.map(|action| Seen::Done { action: action.to_string() }));
+        told.extend(cuts.map(|action| TraceEventKind::Done { action: action.to_string() }));
         told
     }
 
@@ -279,26 +287,26 @@ impl Cluster {
         self.ended.as_ref()
     }
 
-    pub(super) fn tell(&mut self, what: What) {
+    pub(super) fn tell(&mut self, what: FactKind) {
         self.facts.push(Fact { at: self.now, what });
     }
 
     pub(super) fn note(&mut self, node: NodeId, note: Note) {
-        self.tell(What::Server(node, note));
+        self.tell(FactKind::Server(node, note));
     }
 
     /// Reports a change in a node whose reason was not observed.
-    pub(super) fn shift(&mut self, node: NodeId, shift: Shift) {
-        self.tell(What::Shifted(node, shift));
+    pub(super) fn shift(&mut self, node: NodeId, shift: RaftChange) {
+        self.tell(FactKind::Shifted(node, shift));
     }
 
     /// Compares `agree` voters with the majority that is needed.
     pub(super) fn agreement(&self, agree: usize) -> Agreement {
         let (needed, of) = (majority(&self.voters), self.voters.len());
-        Agreement { new: Half { agree, needed, of }, old: None }
+        Agreement { new: QuorumCount { agree, needed, of }, old: None }
     }
 
-    fn has_members(&mut self, voters: &[u32], learners: &[u32]) {
+    fn set_members(&mut self, voters: &[u32], learners: &[u32]) {
         let nodes = |list: &[u32]| list.iter().copied().map(NodeId).collect::<Vec<_>>();
         let (voters, learners) = (nodes(voters), nodes(learners));
         let belonged = self.voters.iter().chain(&self.learners).copied();
@@ -309,7 +317,7 @@ impl Cluster {
             self.members.remove(&node);
             match self.system().is_endpoints() {
                 true => self.remark(node, "it is no longer a member."),
-                false => self.tell(What::SwitchedOff(node)),
+                false => self.tell(FactKind::SwitchedOff(node)),
             }
         }
         for node in voters.iter().chain(&learners) {
@@ -321,19 +329,19 @@ impl Cluster {
 
     /// Records that the user delayed, delivered or otherwise handled a message. A drop is reported later, when the
     /// flight ends.
-    pub(super) fn handled(&mut self, id: u64, handling: Handling) {
+    pub(super) fn handled(&mut self, id: u64, handling: MessageAction) {
         let Some(flight) = self.flights.get_mut(&id) else { return };
-        if handling == Handling::Deliver {
+        if handling == MessageAction::Deliver {
             (flight.is_held, flight.arrives_at) = (false, self.now);
         }
         let (kind, from, to) = (mail_kind(flight), end(flight.from), end(flight.to));
         // Opening the card of a message does not count as a change to it.
         let is_looked_at = match handling {
-            Handling::Delay(span) => [HELD, LET_GO, self.glance()].contains(&span),
+            MessageAction::Delay(span) => [HELD, RELEASE_DELAY, self.glance()].contains(&span),
             _ => false,
         };
-        if handling != Handling::Drop && !is_looked_at {
-            self.tell(What::Handled { kind, from, to, handling });
+        if handling != MessageAction::Drop && !is_looked_at {
+            self.tell(FactKind::Handled { kind, from, to, handling });
         }
     }
 
@@ -352,7 +360,7 @@ impl Cluster {
     }
 
     fn take_off(&mut self, flight: Flight) {
-        if self.flights.len() >= FLIGHTS {
+        if self.flights.len() >= MAX_FLIGHTS {
             self.flights.pop_first();
         }
         self.flights.insert(flight.id, flight);
@@ -375,7 +383,7 @@ impl Cluster {
                 None => self.deduce_from_arrived(from, to, message),
                 Some(loss) => {
                     let kind = mail_kind(&flight);
-                    self.tell(What::Lost {
+                    self.tell(FactKind::Lost {
                         kind,
                         from: end(flight.from),
                         to: end(flight.to),

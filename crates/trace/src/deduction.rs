@@ -12,17 +12,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kvorum_raft::{Index, NodeId, Note, Position, RefusedVote, StepDown, Term};
-use kvorum_sim::cluster::{Shift, Stance, Status};
+use kvorum_sim::cluster::{RaftChange, RoleKind, Status};
 
 use super::cluster::Cluster;
 use super::member::{Log, Member, Role};
-use super::message::{EMPTY, Entry, Kind, RaftMessage};
+use super::message::{Entry, Kind, NOOP_TEXT, RaftMessage};
 
 impl Cluster {
     pub(super) fn deduce_from_sent(&mut self, from: NodeId, to: NodeId, message: &RaftMessage) {
         let now = self.now;
         let member = self.members.entry(from).or_insert_with(|| Member::new(now));
-        if !self.about.system.is_etcd() && !tells_of(member, from == to, message) {
+        if !self.about.system.is_etcd() && !reveals_sender(member, from == to, message) {
             return;
         }
         if !self.enters_term(from, message) {
@@ -30,7 +30,7 @@ impl Cluster {
         }
         match message.kind {
             Kind::PreVote => self.asks_for_pre_votes(from, message),
-            Kind::Vote => self.stands(from, message),
+            Kind::Vote => self.starts_election(from, message),
             Kind::VoteResp | Kind::PreVoteResp => self.answers_candidate(from, to, message),
             // A node in a later term also answers a stale leader; that does not make it this leader's follower.
             Kind::AppResp | Kind::HeartbeatResp
@@ -96,7 +96,7 @@ impl Cluster {
         self.note(node, Note::AskedForPreVotes { term: Term(message.term), waited });
     }
 
-    fn stands(&mut self, node: NodeId, message: &RaftMessage) {
+    fn starts_election(&mut self, node: NodeId, message: &RaftMessage) {
         let (now, shortest) = (self.now, self.about.election_timeout);
         let Some(member) = self.members.get_mut(&node) else { return };
         member.stands_with = (message.log_term, message.index);
@@ -115,7 +115,7 @@ impl Cluster {
         let (term, transfer) = (Term(message.term), message.transfer);
         match self.system().is_etcd() {
             true => self.note(node, Note::StoodForElection { term, waited, transfer }),
-            false => self.shift(node, Shift::Became { stance: Stance::Candidate, term }),
+            false => self.shift(node, RaftChange::Became { stance: RoleKind::Candidate, term }),
         }
     }
 
@@ -189,13 +189,13 @@ impl Cluster {
         if was_candidate && votes.decides() {
             self.note(node, Note::BecameLeader { term, votes });
         } else if !self.system().is_etcd() {
-            self.shift(node, Shift::Became { stance: Stance::Leader, term });
+            self.shift(node, RaftChange::Became { stance: RoleKind::Leader, term });
         }
     }
 
     fn sends_as_leader(&mut self, leader: NodeId, to: NodeId, message: &RaftMessage) {
         for entry in &message.entries {
-            self.leader_has(leader, &Arc::new(entry.clone()));
+            self.record_leader_entry(leader, &Arc::new(entry.clone()));
         }
         let (voters, now, is_etcd) = (self.voters.clone(), self.now, self.system().is_etcd());
         let Some(member) = self.members.get_mut(&leader) else { return };
@@ -229,21 +229,21 @@ impl Cluster {
                 if let Some(last) = Index::new(message.commit).filter(|_| is_explained) {
                     self.note(leader, Note::Committed { last, copies, own_term, on_disk: is_etcd });
                 } else if !is_etcd {
-                    self.shift(leader, Shift::Committed { last: message.commit, leads: true });
+                    self.shift(leader, RaftChange::Committed { last: message.commit, leads: true });
                 }
-                self.is_committed(leader, message.commit);
+                self.mark_committed(leader, message.commit);
             }
         }
     }
 
     /// Records an entry in the leader's log.
-    fn leader_has(&mut self, leader: NodeId, entry: &Arc<Entry>) {
+    fn record_leader_entry(&mut self, leader: NodeId, entry: &Arc<Entry>) {
         let Some(member) = self.members.get_mut(&leader) else { return };
         let is_new = entry.index > member.log.last() && entry.term == member.term;
         member.log.put(entry);
         let Some(position) = position((entry.term, entry.index)).filter(|_| is_new) else { return };
-        self.note(leader, Note::Proposed { position, noop: entry.what == EMPTY });
-        self.is_appended(leader, position, &entry.what);
+        self.note(leader, Note::Proposed { position, noop: entry.what == NOOP_TEXT });
+        self.mark_appended(leader, position, &entry.what);
     }
 
     /// Marks the node as a follower, after it answered a leader.
@@ -369,7 +369,7 @@ impl Cluster {
 
 /// Whether a program's message reveals its sender's state. If the first message after a start has a lower term, the
 /// sender has lost its saved state, and is reset here.
-fn tells_of(sender: &mut Member, is_to_itself: bool, message: &RaftMessage) -> bool {
+fn reveals_sender(sender: &mut Member, is_to_itself: bool, message: &RaftMessage) -> bool {
     if message.kind == Kind::Other || sender.status == Status::Down || is_to_itself {
         return false;
     }

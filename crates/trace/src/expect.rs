@@ -1,7 +1,9 @@
 //! Checks a script's expectations against the observed state of a real cluster.
 
 use kvorum_raft::NodeId;
-use kvorum_script::{Condition, Expect, Scope, Standing, Unmet, check_answer, join, same};
+use kvorum_script::{
+    Condition, Expect, NodeCondition, Scope, UnmetExpectation, check_answer, join, same,
+};
 use kvorum_sim::cluster::{Answer, Status};
 
 use super::cluster::Cluster;
@@ -10,34 +12,38 @@ use super::member::{Member, Role};
 impl Cluster {
     /// Checks a condition that a script waits for; `answer` is the answer to the last request. The error describes the
     /// actual state.
-    pub fn check(&self, condition: &Condition, answer: Option<&Answer>) -> Result<(), Unmet> {
+    pub fn check(
+        &self,
+        condition: &Condition,
+        answer: Option<&Answer>,
+    ) -> Result<(), UnmetExpectation> {
         match condition {
             Condition::Met(expect) => self.meets(expect, answer),
             Condition::Leader if self.leader().is_some() => Ok(()),
             Condition::Leader => Err(self.nobody_leads()),
             Condition::Idle if self.requests.pending.is_empty() => Ok(()),
-            Condition::Idle => Err(Unmet("a request has no answer yet".to_string())),
+            Condition::Idle => Err(UnmetExpectation("a request has no answer yet".to_string())),
             Condition::Agree => self.agree(&[]),
-            Condition::Commit { .. } => Err(Unmet("that is not known".to_string())),
+            Condition::Commit { .. } => Err(UnmetExpectation("that is not known".to_string())),
         }
     }
 
-    fn meets(&self, expect: &Expect, answer: Option<&Answer>) -> Result<(), Unmet> {
+    fn meets(&self, expect: &Expect, answer: Option<&Answer>) -> Result<(), UnmetExpectation> {
         match expect {
             Expect::Leader(node) => match self.leader() {
                 Some(leader) if leader == *node => Ok(()),
-                Some(leader) => Err(Unmet(format!("{leader} leads, not {node}"))),
+                Some(leader) => Err(UnmetExpectation(format!("{leader} leads, not {node}"))),
                 None => Err(self.nobody_leads()),
             },
             Expect::NotLeader(node) if self.leader() == Some(*node) => {
-                Err(Unmet(format!("{node} leads")))
+                Err(UnmetExpectation(format!("{node} leads")))
             }
             Expect::NotLeader(_) => Ok(()),
             Expect::NoLeader => match self.leader() {
-                Some(leader) => Err(Unmet(format!("{leader} leads"))),
+                Some(leader) => Err(UnmetExpectation(format!("{leader} leads"))),
                 None => Ok(()),
             },
-            Expect::Standing { node, standing } => self.stands_so(*node, *standing),
+            Expect::Standing { node, standing } => self.check_standing(*node, *standing),
             Expect::Value { key, value, on } => self.each(*on, |node, member| {
                 let known = member.store.entries.iter().find(|(of, _)| of == key.as_str());
                 let held = known.map(|(_, value)| value.as_str());
@@ -58,7 +64,7 @@ impl Cluster {
             Expect::Answer(expected) => check_answer(expected, answer),
             Expect::Holds | Expect::Linearizable => match self.judges.violations.first() {
                 None => Ok(()),
-                Some(broken) => Err(Unmet(format!(
+                Some(broken) => Err(UnmetExpectation(format!(
                     "at {} the cluster broke {}",
                     broken.when.at,
                     broken.words()
@@ -68,7 +74,7 @@ impl Cluster {
                 let mut broken = self.judges.violations.iter();
                 match broken.any(|it| it.property == property.name()) {
                     true => Ok(()),
-                    false => Err(Unmet("no checked property is violated".to_string())),
+                    false => Err(UnmetExpectation("no checked property is violated".to_string())),
                 }
             }
             // `check_command` has refused these.
@@ -80,27 +86,27 @@ impl Cluster {
             | Expect::Lease { .. }
             | Expect::Memory { .. }
             | Expect::Snapshot { .. }
-            | Expect::Count { .. } => Err(Unmet("that is not known".to_string())),
+            | Expect::Count { .. } => Err(UnmetExpectation("that is not known".to_string())),
         }
     }
 
-    fn stands_so(&self, node: NodeId, wanted: Standing) -> Result<(), Unmet> {
+    fn check_standing(&self, node: NodeId, wanted: NodeCondition) -> Result<(), UnmetExpectation> {
         let member = self.members.get(&node);
         let (status, role) = (member.map(|it| it.status), member.and_then(|it| it.role));
         let is_so = match wanted {
-            Standing::Leads => role == Some(Role::Leader),
-            Standing::Follows => role == Some(Role::Follower),
-            Standing::Candidate => role == Some(Role::Candidate),
-            Standing::Down => status == Some(Status::Down),
-            Standing::Paused => status == Some(Status::Paused),
-            Standing::Removed => self.is_removed(node),
+            NodeCondition::Leads => role == Some(Role::Leader),
+            NodeCondition::Follows => role == Some(Role::Follower),
+            NodeCondition::Candidate => role == Some(Role::Candidate),
+            NodeCondition::Down => status == Some(Status::Down),
+            NodeCondition::Paused => status == Some(Status::Paused),
+            NodeCondition::Removed => self.is_removed(node),
         };
         if is_so {
             return Ok(());
         }
         let held = match (status, role) {
             (None, _) if self.is_removed(node) => "was removed",
-            (None, _) => return Err(Unmet(format!("there is no node {node}"))),
+            (None, _) => return Err(UnmetExpectation(format!("there is no node {node}"))),
             (Some(Status::Down), _) => "is down",
             (Some(Status::Paused), _) => "is paused",
             (_, Some(Role::Leader)) => "leads",
@@ -109,27 +115,29 @@ impl Cluster {
             (_, Some(Role::Candidate)) => "is a candidate",
             (_, None) => member.map_or("", |member| self.without_role(member)),
         };
-        Err(Unmet(format!("{node} {held}")))
+        Err(UnmetExpectation(format!("{node} {held}")))
     }
 
     fn each(
         &self,
         scope: Scope,
-        check: impl Fn(NodeId, &Member) -> Result<(), Unmet>,
-    ) -> Result<(), Unmet> {
+        check: impl Fn(NodeId, &Member) -> Result<(), UnmetExpectation>,
+    ) -> Result<(), UnmetExpectation> {
         let mut running = self.members.iter().filter(|(_, it)| it.status != Status::Down);
         match scope {
             Scope::All => running.try_for_each(|(node, it)| check(*node, it)),
             Scope::Node(node) => match self.members.get(&node) {
-                None => Err(Unmet(format!("there is no node {node}"))),
-                Some(it) if it.status == Status::Down => Err(Unmet(format!("{node} is down"))),
+                None => Err(UnmetExpectation(format!("there is no node {node}"))),
+                Some(it) if it.status == Status::Down => {
+                    Err(UnmetExpectation(format!("{node} is down")))
+                }
                 Some(it) => check(node, it),
             },
         }
     }
 
     /// Checks that these nodes (if empty: all running nodes) have equal stores, by etcd's own digest.
-    fn agree(&self, nodes: &[NodeId]) -> Result<(), Unmet> {
+    fn agree(&self, nodes: &[NodeId]) -> Result<(), UnmetExpectation> {
         for node in nodes {
             self.each(Scope::Node(*node), |_, _| Ok(()))?;
         }
@@ -137,21 +145,24 @@ impl Cluster {
         let asked = self.members.iter().filter(|(node, _)| is_asked(node));
         let running: Vec<_> = asked.filter(|(_, it)| it.status == Status::Running).collect();
         if let Some((node, _)) = running.iter().find(|(_, it)| it.store.digest.is_empty()) {
-            return Err(Unmet(format!("{node} has not reported its store yet")));
+            return Err(UnmetExpectation(format!("{node} has not reported its store yet")));
         }
         let digests: Vec<_> = running.iter().map(|(_, it)| it.store.digest.as_str()).collect();
         if digests.windows(2).all(|pair| pair[0] == pair[1]) {
             return Ok(());
         }
         let words = running.iter().map(|(node, it)| format!("{node} has {}", it.store.digest));
-        Err(Unmet(format!("the stores differ: {}", words.collect::<Vec<_>>().join(", "))))
+        Err(UnmetExpectation(format!(
+            "the stores differ: {}",
+            words.collect::<Vec<_>>().join(", ")
+        )))
     }
 
-    fn nobody_leads(&self) -> Unmet {
+    fn nobody_leads(&self) -> UnmetExpectation {
         let words = match self.speaks_raft() {
             true => "nobody leads",
             false => "no message of the program looks like Raft, so no leader is known",
         };
-        Unmet(words.to_string())
+        UnmetExpectation(words.to_string())
     }
 }

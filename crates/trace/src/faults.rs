@@ -5,45 +5,45 @@ use std::sync::Arc;
 
 use kvorum_playground::view::excerpt;
 use kvorum_raft::NodeId;
-use kvorum_sim::cluster::{Action, Fault, Recovered, Status, What, Which};
+use kvorum_sim::cluster::{Action, DiskRecovery, FactKind, Fault, MessageRef, Status};
 
 use super::cluster::Cluster;
 use super::member::Member;
 
 /// The longest line of a process that is shown, in characters.
-const LONGEST: usize = 500;
+const MAX_LINE_CHARS: usize = 500;
 
 impl Cluster {
     pub(super) fn started(&mut self, node: NodeId) {
         let is_new = !self.members.contains_key(&node);
         self.members.entry(node).or_insert_with(|| Member::new(self.now)).begins(self.now);
         if is_new && !self.voters.is_empty() {
-            self.tell(What::Started(node));
+            self.tell(FactKind::Started(node));
         }
     }
 
     pub(super) fn ended_by_itself(&mut self, node: NodeId, said: &str) {
         let Some(member) = self.members.get_mut(&node) else { return };
-        let said: Arc<str> = excerpt(&said.trim_end_matches('.'), LONGEST).into();
+        let said: Arc<str> = excerpt(&said.trim_end_matches('.'), MAX_LINE_CHARS).into();
         member.ends();
         member.last_words = Some(Arc::clone(&said));
         self.judges.restarts(node);
-        self.tell(What::Fault(Fault::Ended { node, said }));
+        self.tell(FactKind::Fault(Fault::Ended { node, said }));
     }
 
     /// Records a line that a process printed, or its violation of the protocol.
     pub(super) fn printed(&mut self, node: NodeId, line: &str, is_problem: bool) {
-        let words: Arc<str> = excerpt(&line, LONGEST).into();
+        let words: Arc<str> = excerpt(&line, MAX_LINE_CHARS).into();
         if let Some(member) = self.members.get_mut(&node) {
             member.prints(self.now, Arc::clone(&words), is_problem);
         }
-        self.tell(What::Printed { node, words, is_problem });
+        self.tell(FactKind::Printed { node, words, is_problem });
     }
 
     /// Reports a remark about a node among the faults. The sentence follows the node's name and a colon.
     pub(super) fn remark(&mut self, node: NodeId, sentence: &str) {
-        let words = excerpt(&sentence, LONGEST).into();
-        self.tell(What::Printed { node, words, is_problem: true });
+        let words = excerpt(&sentence, MAX_LINE_CHARS).into();
+        self.tell(FactKind::Printed { node, words, is_problem: true });
     }
 
     /// Applies an action that was performed on the real cluster.
@@ -73,12 +73,12 @@ impl Cluster {
                 self.cuts.remove(&(*from, *to));
                 Fault::Mended(*from, *to)
             }
-            Action::Mail { which: Which::Numbered(id), handling } => {
+            Action::Mail { which: MessageRef::Numbered(id), handling } => {
                 return self.handled(id.0, *handling);
             }
             _ => return,
         };
-        self.tell(What::Fault(fault));
+        self.tell(FactKind::Fault(fault));
     }
 
     fn done_to_process(&mut self, node: NodeId, action: &Action) -> Option<Fault> {
@@ -96,7 +96,7 @@ impl Cluster {
             }
             Action::Restart(_) if is_etcd => {
                 member.begins(now);
-                let (entries, recovered) = (member.log.last(), Recovered::default());
+                let (entries, recovered) = (member.log.last(), DiskRecovery::default());
                 Fault::Restarted { node, entries, snapshot: 0, recovered }
             }
             Action::Restart(_) => {

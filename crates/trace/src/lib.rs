@@ -5,11 +5,11 @@
 //! cluster keeps running. State that was not observed stays unknown. This module needs no browser or network: the
 //! package `hub` watches the processes and their traffic.
 //!
-//! `dialect/` interprets a program's messages, and `ability.rs` lists the commands that each kind of system supports.
+//! `dialect/` interprets a program's messages, and `capabilities.rs` lists the commands that each kind of system supports.
 //! `twin.rs` starts a simulated cluster beside a real one. `expect.rs` checks a script's expectations, `judges/` checks
 //! the properties, and `readers/` converts logs and other tools' output to traces.
 
-mod ability;
+mod capabilities;
 mod causes;
 mod cluster;
 mod deduction;
@@ -29,15 +29,15 @@ mod status;
 pub mod trace;
 mod twin;
 
-pub use ability::{Unable, check_action, check_command};
-pub use cluster::{Cluster, HELD, LET_GO};
+pub use capabilities::{UnsupportedCommand, check_action, check_command};
+pub use cluster::{Cluster, HELD, RELEASE_DELAY};
 pub use dialect::{Dialect, Interpreter};
 pub use member::Role;
 pub use message::{Entry, Kind, RaftMessage};
-pub use observation::{Observation, Order, Source, TRACE_MARK};
+pub use observation::{HubCommand, Observation, Source, TRACE_MARK};
 pub use readers::read as read_raft_trace;
 pub use report::Report;
-pub use trace::{FromObserver, FromPage, TraceEvent, Unreadable, What};
+pub use trace::{FromObserver, FromPage, TraceError, TraceEvent, TraceEventKind};
 pub use twin::begin_twin;
 
 #[cfg(test)]

@@ -12,11 +12,11 @@ use super::message::Entry;
 use super::trace::Health;
 
 /// How many entries of a log are kept.
-const KEPT: usize = 256;
+const MAX_ENTRIES: usize = 256;
 
 /// How many printed lines of a process are kept, and how many problems.
-const PRINTED: usize = 100;
-const PROBLEMS: usize = 5;
+const MAX_PRINTED_LINES: usize = 100;
+const MAX_PROBLEMS: usize = 5;
 
 /// The role of a member, as far as it was observed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -60,7 +60,7 @@ pub(super) struct Member {
     pub(super) heard_of: Option<(u64, NodeId)>,
     /// Messages that came while it was paused.
     pub(super) waiting: usize,
-    pub(super) store: Arc<Stored>,
+    pub(super) store: Arc<StoreContents>,
     /// Whether its process was started and has not shown its term yet.
     pub(super) is_fresh: bool,
     /// Whether its disk was wiped since it ran last.
@@ -75,7 +75,7 @@ pub(super) struct Member {
 
 /// The contents of a member's store.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Stored {
+pub(super) struct StoreContents {
     pub(super) entries: Vec<(String, String)>,
     pub(super) len: usize,
     /// Empty until the member has reported its store.
@@ -138,11 +138,11 @@ impl Member {
 
     pub(super) fn prints(&mut self, now: Time, words: Arc<str>, is_problem: bool) {
         if is_problem {
-            self.problems.drain(..self.problems.len().saturating_sub(PROBLEMS - 1));
+            self.problems.drain(..self.problems.len().saturating_sub(MAX_PROBLEMS - 1));
             self.problems.push_back(words);
         } else {
             let printed = Arc::make_mut(&mut self.printed);
-            printed.drain(..printed.len().saturating_sub(PRINTED - 1));
+            printed.drain(..printed.len().saturating_sub(MAX_PRINTED_LINES - 1));
             printed.push_back((now, words));
         }
     }
@@ -209,7 +209,7 @@ impl Log {
             None => None,
         };
         self.entries.insert(entry.index, Arc::clone(entry));
-        if self.entries.len() > KEPT {
+        if self.entries.len() > MAX_ENTRIES {
             self.entries.pop_first();
         }
         self.last = self.last.max(entry.index);

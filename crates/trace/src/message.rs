@@ -54,23 +54,23 @@ impl Entry {
 
     /// The entry's text on the page.
     pub(super) fn words(&self) -> &str {
-        if self.what == EMPTY { "no-op" } else { &self.what }
+        if self.what == NOOP_TEXT { "no-op" } else { &self.what }
     }
 }
 
 /// The longest text of an entry, in characters.
-const LONG: usize = 120;
+const MAX_ENTRY_CHARS: usize = 120;
 
 /// Truncates a text to the limit for entries.
 pub(super) fn brief(mut text: String) -> String {
-    if let Some((cut, _)) = text.char_indices().nth(LONG) {
+    if let Some((cut, _)) = text.char_indices().nth(MAX_ENTRY_CHARS) {
         text.truncate(cut);
     }
     text
 }
 
 /// A trace's text for the no-op entry with which a leader opens its term.
-pub(super) const EMPTY: &str = "empty";
+pub(super) const NOOP_TEXT: &str = "empty";
 
 /// The field with etcd's name of a message.
 pub(super) const IN_ETCD: &str = "in etcd";

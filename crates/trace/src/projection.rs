@@ -8,9 +8,9 @@ use kvorum_playground::history::message_trace::{LineState, MessageTrace};
 use kvorum_playground::projection::cluster::cut_sides;
 use kvorum_playground::projection::request_trace;
 use kvorum_playground::view::{
-    Broken, Committed, EntryText, EntryView, FollowerView, MessageDetail, Motion, NetworkView,
+    CommittedData, EntryText, EntryView, FollowerView, MessageDetail, Motion, NetworkView,
     NodeView, Part, Parts, ProcessView, ProgressStateView, RoleView, Safety, Summary, Verdict,
-    View,
+    View, ViolationSummary,
 };
 use kvorum_raft::{Config, NodeId, majority};
 use kvorum_sim::cluster::Status;
@@ -99,7 +99,7 @@ impl Cluster {
         let runs = |node: &&NodeId| {
             self.members.get(node).is_some_and(|it| it.status == Status::Running && !it.is_silent())
         };
-        let broken = self.judges.violations.last().map(|it| Broken {
+        let broken = self.judges.violations.last().map(|it| ViolationSummary {
             what: it.property.to_string(),
             sentence: format!("An observed property is broken. {}.", it.words()),
         });
@@ -200,14 +200,14 @@ impl Cluster {
     }
 
     /// The store of the running member that has applied most entries.
-    fn committed(&self) -> Option<Committed> {
+    fn committed(&self) -> Option<CommittedData> {
         self.parts().has(Part::Store).then_some(())?;
         let running = || self.members.iter().filter(|(_, it)| it.status == Status::Running);
         let leader = self.leader();
         let (_, most) =
             running().max_by_key(|(node, it)| (it.last_applied, Some(**node) == leader))?;
         let lagging = running().filter(|(_, it)| it.last_applied < most.last_applied);
-        Some(Committed {
+        Some(CommittedData {
             lagging: lagging.map(|(node, _)| *node).collect(),
             // A store is read a moment after its index, so a difference may be due to timing.
             differing: Vec::new(),

@@ -2,7 +2,7 @@
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::{NodeId, Term};
-use kvorum_sim::cluster::{Shift, Stance};
+use kvorum_sim::cluster::{RaftChange, RoleKind};
 use serde::{Deserialize, Serialize};
 
 use super::cluster::Cluster;
@@ -49,7 +49,7 @@ impl Cluster {
 
 impl Member {
     /// Applies a report. Returns the changes that belong in the event log.
-    fn takes(&mut self, report: &Report, now: Time) -> [Option<Shift>; 3] {
+    fn takes(&mut self, report: &Report, now: Time) -> [Option<RaftChange>; 3] {
         let (node, term) = (NodeId(report.node), report.term.unwrap_or(self.term));
         let was = self.role;
         if term != self.term {
@@ -73,15 +73,15 @@ impl Member {
         let (term, leads) = (Term(term), self.is_leader());
         let stance = role.and_then(|role| match role {
             Role::Follower if was.is_none() => None,
-            Role::Follower => Some(Stance::Follower),
+            Role::Follower => Some(RoleKind::Follower),
             Role::PreCandidate => None,
-            Role::Candidate => Some(Stance::Candidate),
-            Role::Leader => Some(Stance::Leader),
+            Role::Candidate => Some(RoleKind::Candidate),
+            Role::Leader => Some(RoleKind::Leader),
         });
         [
-            stance.map(|stance| Shift::Became { stance, term }),
-            vote.map(|candidate| Shift::Voted { candidate, term }),
-            committed.map(|last| Shift::Committed { last, leads }),
+            stance.map(|stance| RaftChange::Became { stance, term }),
+            vote.map(|candidate| RaftChange::Voted { candidate, term }),
+            committed.map(|last| RaftChange::Committed { last, leads }),
         ]
     }
 

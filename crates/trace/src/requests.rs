@@ -6,7 +6,7 @@ use kvorum_determinism::time::Time;
 use kvorum_playground::view::MessageEnd;
 use kvorum_raft::{NodeId, Position};
 use kvorum_sim::cluster::{
-    Action, Answer, CallEvent, Hop, Operation, RequestId, RequestTrace, What,
+    Action, Answer, CallEvent, FactKind, Hop, Operation, RequestId, RequestTrace,
 };
 
 use super::cluster::{Cluster, action_of};
@@ -14,10 +14,10 @@ use super::flight::{Body, Flight};
 use super::message::brief;
 
 /// How many ended requests are kept.
-const ENDED: usize = 8;
+const MAX_ENDED: usize = 8;
 
 /// The base of the ids of clients' messages: a request has this plus twice its number, and its answer one more.
-pub(super) const OF_CLIENTS: u64 = 1 << 48;
+pub(super) const CLIENT_MESSAGE_BASE: u64 = 1 << 48;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Requests {
@@ -42,7 +42,7 @@ impl Cluster {
         let Some(Action::Request { client, operation, .. }) = action_of(line) else { return };
         let id = RequestId(number);
         let flight = Flight {
-            id: OF_CLIENTS + 2 * number,
+            id: CLIENT_MESSAGE_BASE + 2 * number,
             from: client.into(),
             to: MessageEnd::Node(to),
             sent_at: self.now,
@@ -68,11 +68,11 @@ impl Cluster {
 
     /// Records a node's reply, which implies that the request has arrived.
     pub(super) fn replied(&mut self, number: u64, arrives_at: Time) {
-        self.take_flight(OF_CLIENTS + 2 * number);
+        self.take_flight(CLIENT_MESSAGE_BASE + 2 * number);
         let Some(request) = self.requests.pending.get(&number) else { return };
         let (by, client) = (request.to, request.trace.client);
         let flight = Flight {
-            id: OF_CLIENTS + 2 * number + 1,
+            id: CLIENT_MESSAGE_BASE + 2 * number + 1,
             from: MessageEnd::Node(by),
             to: client.into(),
             sent_at: self.now,
@@ -85,8 +85,8 @@ impl Cluster {
     }
 
     pub(super) fn answered(&mut self, number: u64, answer: &Answer) {
-        self.take_flight(OF_CLIENTS + 2 * number);
-        self.take_flight(OF_CLIENTS + 2 * number + 1);
+        self.take_flight(CLIENT_MESSAGE_BASE + 2 * number);
+        self.take_flight(CLIENT_MESSAGE_BASE + 2 * number + 1);
         if !answer.has_come() {
             self.hop(number, Hop::GaveUp);
         }
@@ -102,8 +102,8 @@ impl Cluster {
         let operation = request.trace.operation.clone();
         request.trace.answer = Some((self.now, answer.clone()));
         self.requests.ended.push_front(request.trace);
-        self.requests.ended.truncate(ENDED);
-        self.tell(What::Answered { id, client, operation, answer });
+        self.requests.ended.truncate(MAX_ENDED);
+        self.tell(FactKind::Answered { id, client, operation, answer });
     }
 
     /// Whether linearizability can be checked. A cluster that Kvorum did not start has older data and other clients.
@@ -112,7 +112,7 @@ impl Cluster {
     }
 
     /// Assigns a leader's new entry to the oldest pending request with the same content.
-    pub(super) fn is_appended(&mut self, leader: NodeId, position: Position, what: &str) {
+    pub(super) fn mark_appended(&mut self, leader: NodeId, position: Position, what: &str) {
         let is_meant = |request: &&mut Request| {
             let writes = matches!(request.trace.operation, Operation::Write(_));
             writes && request.position.is_none() && same(&request.trace.operation, what)
@@ -124,7 +124,7 @@ impl Cluster {
     }
 
     /// Marks the requests up to the leader's commit index as committed.
-    pub(super) fn is_committed(&mut self, leader: NodeId, commit_index: u64) {
+    pub(super) fn mark_committed(&mut self, leader: NodeId, commit_index: u64) {
         let is_new = |request: &Request| {
             let position = request.position.filter(|it| it.index.get() <= commit_index)?;
             (!request.is_committed).then_some((request.trace.id.0, position))
@@ -146,7 +146,7 @@ impl Cluster {
         let trace = &mut request.trace;
         trace.hops.push((now, hop));
         let (id, client, operation) = (trace.id, trace.client, trace.operation.clone());
-        self.tell(What::Request { id, client, operation, hop });
+        self.tell(FactKind::Request { id, client, operation, hop });
     }
 }
 

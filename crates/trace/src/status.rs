@@ -4,20 +4,20 @@ use std::sync::Arc;
 
 use kvorum_determinism::time::Duration;
 use kvorum_raft::{NodeId, Note, StepDown, Term};
-use kvorum_sim::cluster::{Shift, Stance};
+use kvorum_sim::cluster::{RaftChange, RoleKind};
 
 use super::cluster::Cluster;
 use super::member::{Member, Role};
 use super::trace::{Health, Status};
 
 /// The maximum age of a member's status answer.
-const LATE: Duration = Duration::from_millis(1_500);
+const MAX_STATUS_AGE: Duration = Duration::from_millis(1_500);
 
 impl Cluster {
-    pub(super) fn told_status(&mut self, status: &Status) {
+    pub(super) fn apply_status(&mut self, status: &Status) {
         let node = NodeId(status.node);
         if self.system().is_endpoints() {
-            return self.told_by_api(node, status);
+            return self.apply_api_status(node, status);
         }
         self.judges.status(self.when(), node, status.term, status.commit_index);
         let leads = status.leader == Some(status.node);
@@ -39,7 +39,7 @@ impl Cluster {
             (member.role, member.leads_since) = (Some(Role::Leader), self.now);
         } else if !leads && member.is_leader() {
             // It may have been asked just before it was elected.
-            if self.now.since(member.leads_since) > LATE {
+            if self.now.since(member.leads_since) > MAX_STATUS_AGE {
                 (member.role, member.leader) = (Some(Role::Follower), status.leader.map(NodeId));
                 // The term that a member reports may be that of its log.
                 let heard = heard_of.filter(|(term, _)| *term > status.term);
@@ -55,7 +55,7 @@ impl Cluster {
     }
 
     /// Applies the status of a member whose messages are not observed: its latest answer is the only information.
-    fn told_by_api(&mut self, node: NodeId, status: &Status) {
+    fn apply_api_status(&mut self, node: NodeId, status: &Status) {
         let Some(member) = self.members.get_mut(&node) else { return };
         let leads = status.leader == Some(status.node);
         let (led, committed) = (member.is_leader(), member.commit_index);
@@ -69,18 +69,20 @@ impl Cluster {
         let term = Term(status.term);
         match (led, leads) {
             (true, false) if status.leader.is_none() => self.remark(node, "it no longer leads."),
-            (true, false) => self.shift(node, Shift::Became { stance: Stance::Follower, term }),
+            (true, false) => {
+                self.shift(node, RaftChange::Became { stance: RoleKind::Follower, term })
+            }
             (_, true) if !led || is_new_term => {
-                self.shift(node, Shift::Became { stance: Stance::Leader, term });
+                self.shift(node, RaftChange::Became { stance: RoleKind::Leader, term });
             }
             (_, true) if status.commit_index > committed => {
-                self.shift(node, Shift::Committed { last: status.commit_index, leads });
+                self.shift(node, RaftChange::Committed { last: status.commit_index, leads });
             }
             _ => {}
         }
     }
 
-    pub(super) fn told_health(&mut self, health: &Health) {
+    pub(super) fn apply_health(&mut self, health: &Health) {
         let (node, now) = (NodeId(health.node), self.now);
         let member = self.members.entry(node).or_insert_with(|| Member::new(now));
         let before = member.health.replace(Arc::new(health.clone())).unwrap_or_default();

@@ -7,9 +7,9 @@ use kvorum_raft::NodeId;
 use kvorum_script::parse_line;
 use kvorum_sim::cluster::Action;
 
-use super::trace::{self, About, Mail, Status, Told, TraceEvent, What};
+use super::trace::{self, Mail, Status, SystemInfo, TraceAnswer, TraceEvent, TraceEventKind};
 use super::{
-    Entry, Kind, Observation, Order, RaftMessage, Source, begin_twin, check_command,
+    Entry, HubCommand, Kind, Observation, RaftMessage, Source, begin_twin, check_command,
     read_raft_trace,
 };
 
@@ -89,13 +89,13 @@ fn a_file_is_played_without_the_cluster() {
     assert!(refused.contains("recording"), "{refused}");
 }
 
-fn at(millis: u64, what: What) -> TraceEvent {
+fn at(millis: u64, what: TraceEventKind) -> TraceEvent {
     TraceEvent { at: Time::from_micros(millis * 1_000), what }
 }
 
 fn begun() -> Vec<TraceEvent> {
-    let members = What::Members { voters: vec![1, 2, 3], learners: Vec::new() };
-    vec![at(0, What::Begun(About::default())), at(0, members)]
+    let members = TraceEventKind::Members { voters: vec![1, 2, 3], learners: Vec::new() };
+    vec![at(0, TraceEventKind::Begun(SystemInfo::default())), at(0, members)]
 }
 
 fn broken(events: Vec<TraceEvent>) -> Vec<&'static str> {
@@ -139,7 +139,7 @@ fn sent(lines: &str) -> Vec<TraceEvent> {
             message.commit = number(next());
         }
         let [from, to] = [from, to].map(|node| u32::try_from(node).unwrap());
-        at(id, What::Sent(Mail { id, from, to, arrives_at: Time::ZERO, message }))
+        at(id, TraceEventKind::Sent(Mail { id, from, to, arrives_at: Time::ZERO, message }))
     };
     (1..).zip(lines.split(';')).map(message).collect()
 }
@@ -188,7 +188,7 @@ fn what_contradicts_each_other_is_told_and_found() {
 fn each_judge_rejects_what_breaks_its_property() {
     let heartbeat = |id, from, term| {
         let message = RaftMessage { kind: Kind::Heartbeat, term, ..RaftMessage::default() };
-        at(id, What::Sent(Mail { id, from, to: 3, arrives_at: Time::ZERO, message }))
+        at(id, TraceEventKind::Sent(Mail { id, from, to: 3, arrives_at: Time::ZERO, message }))
     };
     assert_eq!(broken(vec![heartbeat(1, 1, 2), heartbeat(2, 2, 3)]), Vec::<&str>::new());
     assert_eq!(broken(vec![heartbeat(1, 1, 2), heartbeat(2, 2, 2)]), ["election-safety"]);
@@ -201,7 +201,13 @@ fn each_judge_rejects_what_breaks_its_property() {
     let status = |millis, term, commit_index| {
         at(
             millis,
-            What::Status(Status { node: 1, term, leader: None, commit_index, last_applied: 0 }),
+            TraceEventKind::Status(Status {
+                node: 1,
+                term,
+                leader: None,
+                commit_index,
+                last_applied: 0,
+            }),
         )
     };
     assert_eq!(broken(vec![status(1, 4, 7), status(2, 4, 8)]), Vec::<&str>::new());
@@ -210,12 +216,13 @@ fn each_judge_rejects_what_breaks_its_property() {
     let asks = |request, line: &str, answer| {
         let (action, arrives_at) = (line.to_string(), Time::ZERO);
         [
-            at(10 * request, What::Asked { request, action, to: 1, arrives_at }),
-            at(10 * request + 5, What::Answered { request, answer }),
+            at(10 * request, TraceEventKind::Asked { request, action, to: 1, arrives_at }),
+            at(10 * request + 5, TraceEventKind::Answered { request, answer }),
         ]
     };
-    let read = |value: &str| asks(2, "get color", Told::Value(Some(value.to_string())));
-    let after = |read: [TraceEvent; 2]| [asks(1, "set color blue", Told::Written), read].concat();
+    let read = |value: &str| asks(2, "get color", TraceAnswer::Value(Some(value.to_string())));
+    let after =
+        |read: [TraceEvent; 2]| [asks(1, "set color blue", TraceAnswer::Written), read].concat();
     assert_eq!(broken(after(read("blue"))), Vec::<&str>::new());
     assert_eq!(broken(after(read("red"))), ["linearizability"]);
 }
@@ -235,7 +242,7 @@ fn what_a_real_cluster_cannot_do_is_refused_with_a_reason() {
     }
     let mut observation = whole(KILLED);
     let order = observation.apply(Input::Act(Action::Kill(NodeId(1)))).unwrap();
-    assert_eq!(order, Some(Order::Do(vec!["kill n1".to_string()])));
+    assert_eq!(order, Some(HubCommand::Do(vec!["kill n1".to_string()])));
     assert!(observation.apply(Input::Act(Action::Timeout(NodeId(1)))).is_err());
     assert!(observation.apply(Input::Undo).is_err());
     observation.apply(Input::Seek(Time::ZERO)).unwrap();
@@ -272,7 +279,7 @@ fn a_log_is_not_forgotten_where_one_entry_was_not_seen() {
     let (commit_index, last_applied) = (before.log_len + 1, before.log_len + 1);
     let status =
         Status { node: 2, term, leader: before.leader.map(|it| it.0), commit_index, last_applied };
-    observation.hear(vec![at(1_000_000, What::Status(status))]);
+    observation.hear(vec![at(1_000_000, TraceEventKind::Status(status))]);
     let after = observation.view().nodes[1].clone();
     assert_eq!((after.log.len(), after.log_len), (before.log.len(), before.log_len + 1));
 }
@@ -286,7 +293,7 @@ fn a_leader_that_says_it_leads_no_more_is_none() {
     let commit_index = view.nodes[0].commit_index;
     let status =
         Status { node: leader.0, term, leader: None, commit_index, last_applied: commit_index };
-    observation.hear(vec![at(1_000_000, What::Status(status))]);
+    observation.hear(vec![at(1_000_000, TraceEventKind::Status(status))]);
     assert_eq!(observation.view().summary.leader, None);
     let told = told(&observation);
     assert!(told.last().unwrap().contains("has not heard from a majority"), "{told:?}");
@@ -353,16 +360,18 @@ fn a_damaged_trace_names_its_line() {
 /// A simulated cluster beside a real one of which a member was removed, one is down and a link is cut.
 #[test]
 fn a_twin_has_the_members_of_the_real_cluster_in_their_states() {
-    let done = |millis, action: &str| at(millis, What::Done { action: action.to_string() });
-    let members = |voters: &[u32]| What::Members { voters: voters.to_vec(), learners: vec![5] };
+    let done =
+        |millis, action: &str| at(millis, TraceEventKind::Done { action: action.to_string() });
+    let members =
+        |voters: &[u32]| TraceEventKind::Members { voters: voters.to_vec(), learners: vec![5] };
     let mut observation = Observation::new(Source::Live);
     let events = vec![
         at(
             0,
-            What::Begun(About {
+            TraceEventKind::Begun(SystemInfo {
                 election_timeout: Duration::from_secs(1),
                 heartbeat: Duration::from_millis(100),
-                ..About::default()
+                ..SystemInfo::default()
             }),
         ),
         at(0, members(&[1, 2, 3, 4])),

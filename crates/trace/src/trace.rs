@@ -14,22 +14,22 @@ use super::readers::is_log;
 use super::report::Report;
 
 /// The longest trace that is read, in bytes: hours of a cluster at a speed that people can follow.
-pub const MOST_BYTES: usize = 64 * 1024 * 1024;
+pub const MAX_TRACE_BYTES: usize = 64 * 1024 * 1024;
 
 /// An observed event with its time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TraceEvent {
     /// Microseconds since the cluster was started, or since it was seen first.
     pub at: Time,
-    pub what: What,
+    pub what: TraceEventKind,
 }
 
 /// The content of a trace event. Nodes are named by their numbers, 3 for `n3`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum What {
+pub enum TraceEventKind {
     /// The first event of a trace.
-    Begun(About),
+    Begun(SystemInfo),
     /// The members, as the cluster reports them.
     Members { voters: Vec<u32>, learners: Vec<u32> },
     /// A process started for the first time. Later kills and restarts are "done" events.
@@ -67,12 +67,12 @@ pub enum What {
     /// The node that was asked has answered.
     Replied { request: u64, arrives_at: Time },
     /// The client has the answer, or has given up.
-    Answered { request: u64, answer: Told },
+    Answered { request: u64, answer: TraceAnswer },
 }
 
 /// A description of the observed system.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct About {
+pub struct SystemInfo {
     /// Its name and version: `etcd 3.5.1`.
     pub engine: String,
     /// When the trace began, in milliseconds since 1970; 0 if that is unknown.
@@ -170,7 +170,7 @@ pub enum Fate {
 /// An answer to a client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Told {
+pub enum TraceAnswer {
     Written,
     Deleted,
     NotFound,
@@ -191,20 +191,20 @@ pub enum Told {
     Failed(String),
 }
 
-impl From<&Told> for Answer {
-    fn from(told: &Told) -> Self {
+impl From<&TraceAnswer> for Answer {
+    fn from(told: &TraceAnswer) -> Self {
         let value = |text: &Option<String>| text.clone().and_then(|text| Value::new(text).ok());
         match told {
-            Told::Written => Self::Outcome(Outcome::Written),
-            Told::Deleted => Self::Outcome(Outcome::Deleted),
-            Told::NotFound => Self::Outcome(Outcome::NotFound),
-            Told::Mismatch(found) => Self::Outcome(Outcome::Mismatch(value(found))),
-            Told::Value(found) => Self::Value(value(found)),
-            Told::Unknown => Self::Unknown,
-            Told::Unread => Self::Unread,
-            Told::Differed => Self::Differed,
-            Told::Failed(error) => Self::Failed(error.as_str().into()),
-            Told::NoVote { node } => Self::Refused(Refusal::NotVoter(NodeId(*node))),
+            TraceAnswer::Written => Self::Outcome(Outcome::Written),
+            TraceAnswer::Deleted => Self::Outcome(Outcome::Deleted),
+            TraceAnswer::NotFound => Self::Outcome(Outcome::NotFound),
+            TraceAnswer::Mismatch(found) => Self::Outcome(Outcome::Mismatch(value(found))),
+            TraceAnswer::Value(found) => Self::Value(value(found)),
+            TraceAnswer::Unknown => Self::Unknown,
+            TraceAnswer::Unread => Self::Unread,
+            TraceAnswer::Differed => Self::Differed,
+            TraceAnswer::Failed(error) => Self::Failed(error.as_str().into()),
+            TraceAnswer::NoVote { node } => Self::Refused(Refusal::NotVoter(NodeId(*node))),
         }
     }
 }
@@ -233,24 +233,26 @@ pub enum FromPage {
 
 /// Why a trace can't be read.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Unreadable {
+pub enum TraceError {
     TooLong,
     Empty,
     /// A line number, from 1, and the error in that line.
     Line(usize, String),
 }
 
-impl fmt::Display for Unreadable {
+impl fmt::Display for TraceError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::TooLong => write!(f, "the trace is longer than {} MB", MOST_BYTES / 1_048_576),
+            Self::TooLong => {
+                write!(f, "the trace is longer than {} MB", MAX_TRACE_BYTES / 1_048_576)
+            }
             Self::Empty => write!(f, "the trace contains no events"),
             Self::Line(line, why) => write!(f, "line {line} of the trace can't be read: {why}"),
         }
     }
 }
 
-impl std::error::Error for Unreadable {}
+impl std::error::Error for TraceError {}
 
 /// Whether a file looks like a trace, or like a log of which one can be made.
 pub fn is_trace(text: &str) -> bool {
@@ -269,15 +271,15 @@ fn beginning(text: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Reads a trace, or a part of one. Fails at the first unreadable line.
-pub fn read(text: &str) -> Result<Vec<TraceEvent>, Unreadable> {
-    if text.len() > MOST_BYTES {
-        return Err(Unreadable::TooLong);
+pub fn read(text: &str) -> Result<Vec<TraceEvent>, TraceError> {
+    if text.len() > MAX_TRACE_BYTES {
+        return Err(TraceError::TooLong);
     }
     // Skip other output before the trace.
     let lines = (1..).zip(text.lines()).skip_while(|(_, line)| !line.trim_start().starts_with('{'));
     let lines = lines.filter(|(_, line)| !line.trim().is_empty());
     let read = |(number, line): (usize, &str)| {
-        serde_json::from_str(line).map_err(|error| Unreadable::Line(number, error.to_string()))
+        serde_json::from_str(line).map_err(|error| TraceError::Line(number, error.to_string()))
     };
     lines.map(read).collect()
 }

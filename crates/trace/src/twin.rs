@@ -8,10 +8,10 @@ use kvorum_raft::NodeId;
 use kvorum_raft::store::{ClientId, Command, Key, Value};
 use kvorum_sim::cluster::{Action, LinkChange, Operation, Status, Timing};
 
-/// Simulated time for the twin to get its leader and data; `THEN` is the time for its followers to get their new
+/// Simulated time for the twin to get its leader and data; `TIMER_RESET_TIME` is the time for its followers to get their new
 /// timers.
-const FIRST: Duration = Duration::from_secs(2);
-const THEN: Duration = Duration::from_secs(1);
+const SETUP_TIME: Duration = Duration::from_secs(2);
+const TIMER_RESET_TIME: Duration = Duration::from_secs(1);
 
 /// Starts the twin in a playground, from the known state of the real cluster.
 pub fn begin_twin(playground: &mut Playground, real: &View) {
@@ -37,11 +37,11 @@ pub fn begin_twin(playground: &mut Playground, real: &View) {
             does(Input::Act(Action::Request { client: ClientId::YOU, operation, via: None }));
         }
     }
-    pass(playground, FIRST);
+    pass(playground, SETUP_TIME);
     // Raise the election timeout before the heartbeat interval, or followers would start elections.
     let election = Timing { election: Some(real.network.election_timeout), ..Timing::default() };
     let _ = playground.apply(Input::Act(Action::Timing(election)));
-    pass(playground, THEN);
+    pass(playground, TIMER_RESET_TIME);
     for node in real.nodes.iter() {
         let action = match node.status {
             Status::Running => continue,

@@ -3,7 +3,7 @@
 //! During a lesson or a challenge the mode is Lesson, unless the user chooses another.
 
 use crate::browser::page;
-use crate::browser::page::Behind;
+use crate::browser::page::ServerKind;
 use crate::browser::preferences::THEME;
 use crate::browser::style_changes::StyleChanges;
 use crate::state::screen::{Mode, Screen};
@@ -21,7 +21,7 @@ pub(crate) enum AppearanceMessage {
 }
 
 /// The key of the tab's mode in session storage.
-const OF_TAB: &str = "kvorum-mode-of-tab";
+const TAB_MODE_KEY: &str = "kvorum-mode-of-tab";
 
 pub(crate) struct Appearance {
     screen: Screen,
@@ -38,9 +38,9 @@ impl Appearance {
     pub(crate) fn here() -> Self {
         let mut screen = Screen::here();
         let is_mode_chosen = Mode::is_chosen();
-        if page::behind() == Behind::Etcd && !page::has_parameter(&page::query(), "mode") {
+        if page::server_kind() == ServerKind::Etcd && !page::has_parameter(&page::query(), "mode") {
             // A real cluster starts in the mode Watch, but a reload keeps this tab's choice.
-            let chosen = page::recall(OF_TAB).as_deref().and_then(Mode::named);
+            let chosen = page::session_get(TAB_MODE_KEY).as_deref().and_then(Mode::named);
             screen.mode = chosen.unwrap_or(Mode::Watch);
         }
         Self { screen, before_lesson: None, is_mode_chosen, styles: StyleChanges::listen() }
@@ -55,7 +55,7 @@ impl Appearance {
             AppearanceMessage::Preferred => self.styles.note(),
             AppearanceMessage::Mode(mode) => {
                 self.screen.mode = mode;
-                page::remember(OF_TAB, mode.name());
+                page::session_set(TAB_MODE_KEY, mode.name());
                 if !self.has_lesson() {
                     self.is_mode_chosen = true;
                     mode.keep();

@@ -2,42 +2,42 @@
 
 use std::rc::Rc;
 
-use kvorum_hub_protocol::{Brings, HostView};
+use kvorum_hub_protocol::{HostView, OfferedRun};
 use yew::Callback;
 
-use crate::app::state::kept_run::KeptRun;
+use crate::app::state::saved_run::SavedRun;
 use crate::class::host::Host;
-use crate::class::looking::{Look, Looking};
+use crate::class::host_focus::{HostFocus, HostFocusHandle};
 use crate::class::participant::{Participant, ParticipantView};
 use crate::class::second_window::SecondWindow;
-use crate::class::{ClassAsk, ClassNews, Part};
+use crate::class::{ClassEvent, ClassIntent, ClassRole};
 use crate::state::handles::Handles;
 
-pub(crate) struct InClass {
+pub(crate) struct ClassState {
     host: Option<Rc<Host>>,
     participant: Option<Participant>,
     second_window: SecondWindow,
-    looking: Looking,
+    looking: HostFocusHandle,
 }
 
-impl InClass {
+impl ClassState {
     /// `resumes` is set if the page continues a lesson or a challenge after a reload; its run then becomes the class's.
     pub(crate) fn start(
-        part: Part,
+        part: ClassRole,
         handles: &Handles,
-        kept_run: &KeptRun,
-        on_news: &Callback<ClassNews>,
+        kept_run: &SavedRun,
+        on_news: &Callback<ClassEvent>,
         resumes: bool,
     ) -> Self {
-        let looking = Looking::new(handles.pointer.clone());
+        let looking = HostFocusHandle::new(handles.pointer.clone());
         let session = || handles.session.clone();
         let (mut host, mut participant) = (None, None);
         match (part, kept_run.keeper()) {
-            (Part::Host { token, is_back }, Some(keeper)) => {
+            (ClassRole::Host { token, is_back }, Some(keeper)) => {
                 let brings = match is_back {
-                    _ if resumes => Brings::Run,
+                    _ if resumes => OfferedRun::Run,
                     // The class has continued while the host was away.
-                    true => Brings::Nothing,
+                    true => OfferedRun::Nothing,
                     false => kept_run.brings(),
                 };
                 let offer = (brings, token);
@@ -45,10 +45,10 @@ impl InClass {
                     Host::start(session(), offer, keeper, looking.clone(), on_news.clone());
                 host = Some(Rc::new(started));
             }
-            (Part::Participant(whom), _) => {
+            (ClassRole::Participant(whom), _) => {
                 participant = Some(Participant::start(session(), whom, on_news.clone()));
             }
-            (Part::Alone | Part::Host { .. }, _) => {}
+            (ClassRole::Alone | ClassRole::Host { .. }, _) => {}
         }
         let class = {
             let host = host.clone();
@@ -66,16 +66,16 @@ impl InClass {
 
     /// Whether a class or a second window follows this page.
     pub(crate) fn is_watched(&self) -> bool {
-        self.led().is_some() || self.has_second_window()
+        self.hosted().is_some() || self.has_second_window()
     }
 
     /// Publishes the user's current view to the followers.
-    pub(crate) fn looks_at(&self, look: Look) {
-        self.looking.at(look);
+    pub(crate) fn publish_focus(&self, look: HostFocus) {
+        self.looking.set(look);
     }
 
     /// The class, if this page hosts one.
-    pub(crate) fn led(&self) -> Option<Rc<HostView>> {
+    pub(crate) fn hosted(&self) -> Option<Rc<HostView>> {
         self.host.as_ref()?.class()
     }
 
@@ -93,26 +93,26 @@ impl InClass {
     }
 
     /// Records the host's current view.
-    pub(crate) fn host_is_at(&self, look: &Look) {
-        self.participant.iter().for_each(|it| it.host_is_at(look));
+    pub(crate) fn set_host_focus(&self, look: &HostFocus) {
+        self.participant.iter().for_each(|it| it.set_host_focus(look));
     }
 
     /// The participants' names, by client number.
     pub(crate) fn names(&self) -> Vec<(u32, String)> {
-        let led = self.led().map(|class| class.class.names.clone());
+        let led = self.hosted().map(|class| class.class.names.clone());
         led.or_else(|| Some(self.participant()?.class.names.clone())).unwrap_or_default()
     }
 
-    /// Carries out a user action. The caller handles `ClassAsk::Request`.
-    pub(crate) fn obey(&self, ask: &ClassAsk) {
+    /// Carries out a user action. The caller handles `ClassIntent::Request`.
+    pub(crate) fn handle(&self, ask: &ClassIntent) {
         match (ask, &self.participant, &self.host) {
-            (ClassAsk::SecondWindow, ..) => self.second_window.open(),
-            (ClassAsk::Command(command), _, Some(host)) => host.command(command.clone()),
-            (ClassAsk::TakeCopy, Some(participant), _) => participant.take_copy(),
-            (ClassAsk::GoBack, Some(participant), _) => participant.go_back(),
-            (ClassAsk::Dismiss, Some(participant), _) => participant.dismiss(),
-            (ClassAsk::Answer(choice), Some(participant), _) => participant.answer(*choice),
-            (ClassAsk::Rename(name), Some(participant), _) => participant.rename(name),
+            (ClassIntent::SecondWindow, ..) => self.second_window.open(),
+            (ClassIntent::Command(command), _, Some(host)) => host.command(command.clone()),
+            (ClassIntent::TakeCopy, Some(participant), _) => participant.take_copy(),
+            (ClassIntent::GoBack, Some(participant), _) => participant.go_back(),
+            (ClassIntent::Dismiss, Some(participant), _) => participant.dismiss(),
+            (ClassIntent::Answer(choice), Some(participant), _) => participant.answer(*choice),
+            (ClassIntent::Rename(name), Some(participant), _) => participant.rename(name),
             _ => {}
         }
     }

@@ -25,7 +25,7 @@ impl FocusKeeper {
             StageChange::Closed => {
                 let came_from = self.came_from.take();
                 if page::has(".opened :focus") {
-                    page::give_back(came_from);
+                    page::restore_focus(came_from);
                 }
             }
             StageChange::Same => {}

@@ -24,9 +24,9 @@ pub(crate) struct Narrator {
 impl Narrator {
     /// Passes new events to the announcer and updates the live region. `view` is the rendered view.
     pub(crate) fn listen(&mut self, playground: &dyn ViewSource, view: &View, now_ms: f64) {
-        let mut new = playground.lines(self.announcer.wants());
+        let mut new = playground.lines(self.announcer.next_sentence_id());
         if playground.jumps() == self.jumps {
-            let new = new.filter(|line| Announcer::says(line.topic(), line.is_detail()));
+            let new = new.filter(|line| Announcer::is_announced(line.topic(), line.is_detail()));
             self.announcer.listen(new.map(LogLine::sentence), &view.summary, &view.request_traces);
         } else {
             self.jumps = playground.jumps();
@@ -41,8 +41,9 @@ impl Narrator {
     pub(crate) fn write_caption(&mut self, playground: &dyn ViewSource, now_ms: f64) {
         let jumps = Some(playground.jumps());
         if self.caption_jumps == jumps {
-            let new = playground.lines(self.caption.wants()).filter(|line| line.is_news());
-            self.caption.hear(new.map(LogLine::sentence), now_ms, !playground.is_playing());
+            let new =
+                playground.lines(self.caption.next_sentence_id()).filter(|line| line.is_news());
+            self.caption.update(new.map(LogLine::sentence), now_ms, !playground.is_playing());
         } else {
             self.caption_jumps = jumps;
             let last = playground.lines(0).rev().find(|line| line.is_news());

@@ -2,24 +2,24 @@
 
 use std::rc::Rc;
 
-use kvorum_hub_protocol::{Brings, KeptAs, LiveRun};
+use kvorum_hub_protocol::{LiveRun, OfferedRun, StorageEntry};
 use kvorum_playground::formats::entry::Entry;
 use yew::Callback;
 
-use crate::browser::{building, page};
-use crate::class::host::Keeper;
+use crate::browser::{dev_server, page};
+use crate::class::host::HostCallbacks;
 use crate::runs::autosave::Autosave;
 use crate::runs::tab;
 use crate::state::session::Session;
 
 /// The autosave of the current run, if this page saves runs at all.
-pub(crate) struct KeptRun {
+pub(crate) struct SavedRun {
     autosave: Option<Autosave>,
     /// Whether the page is embedded in another page, and so does not list the browser's saved runs.
     is_guest: bool,
 }
 
-impl KeptRun {
+impl SavedRun {
     /// `keeps` enables the autosave.
     pub(crate) fn start(session: &Session, keeps: bool, is_guest: bool) -> Self {
         let autosave = keeps.then(|| Autosave::start(session.clone(), is_guest));
@@ -41,16 +41,16 @@ impl KeptRun {
 
     /// The run that this page contributes when it offers to host the live run: the one that its address asks for, a
     /// saved one, or none. A hub that starts late must not replace the run that the user has worked on meanwhile.
-    pub(crate) fn brings(&self) -> Brings {
-        match page::is_asked_for() || building::hub_comes_later() {
-            true => Brings::Run,
-            false if tab::keeps_a_run() => Brings::Kept,
-            false => Brings::Nothing,
+    pub(crate) fn brings(&self) -> OfferedRun {
+        match page::address_asks_for_content() || dev_server::hub_comes_later() {
+            true => OfferedRun::Run,
+            false if tab::has_saved_run() => OfferedRun::Kept,
+            false => OfferedRun::Nothing,
         }
     }
 
     /// The host's access to the saved runs. `None` if runs are not saved or the page is embedded.
-    pub(crate) fn keeper(&self) -> Option<Keeper> {
+    pub(crate) fn keeper(&self) -> Option<HostCallbacks> {
         let autosave = self.autosave.clone().filter(|_| !self.is_guest)?;
         let opening = autosave.clone();
         let take = Callback::from(move |run: LiveRun| {
@@ -58,9 +58,9 @@ impl KeptRun {
         });
         let kept_as = move || {
             let Entry { id, line, name, .. } = autosave.current()?;
-            Some(KeptAs { id, line, name })
+            Some(StorageEntry { id, line, name })
         };
-        Some(Keeper { take, kept_as: Rc::new(kept_as) })
+        Some(HostCallbacks { take, kept_as: Rc::new(kept_as) })
     }
 
     /// The run's saved name, or else its title.

@@ -6,7 +6,7 @@ use kvorum_playground::ViewSource;
 use kvorum_playground::view::{NodeView, View};
 use kvorum_raft::NodeId;
 
-use crate::stage::split_view::Other;
+use crate::stage::split_view::OtherBranch;
 
 #[derive(Default)]
 pub(crate) struct Snapshot {
@@ -14,7 +14,7 @@ pub(crate) struct Snapshot {
     pub(crate) view: View,
     pub(crate) nodes: Vec<Rc<NodeView>>,
     /// The second stage of the split view.
-    pub(crate) other: Option<Other>,
+    pub(crate) other: Option<OtherBranch>,
     /// Whether anything in the world is broken or slow.
     pub(crate) is_broken: bool,
     /// Incremented whenever append-only content, such as the event log, should be rendered again.
@@ -25,12 +25,12 @@ impl Snapshot {
     /// Reads the playground again. `other` is the view of the second stage, if that is visible.
     pub(crate) fn take(&mut self, playground: &dyn ViewSource, other: Option<View>) {
         let mut view = playground.view();
-        self.nodes = unchanged_kept(&self.nodes, std::mem::take(&mut view.nodes));
+        self.nodes = reuse_unchanged(&self.nodes, std::mem::take(&mut view.nodes));
         self.view = view;
         let known = self.other.take().map_or(Vec::new(), |other| other.nodes);
         self.other = other.map(|mut view| {
-            let nodes = unchanged_kept(&known, std::mem::take(&mut view.nodes));
-            Other { view, nodes }
+            let nodes = reuse_unchanged(&known, std::mem::take(&mut view.nodes));
+            OtherBranch { view, nodes }
         });
         self.is_broken = playground.is_broken();
     }
@@ -49,7 +49,7 @@ impl Snapshot {
 }
 
 /// Reuses the `Rc` of each unchanged node, so that its card's properties compare by pointer.
-fn unchanged_kept(known: &[Rc<NodeView>], nodes: Vec<NodeView>) -> Vec<Rc<NodeView>> {
+fn reuse_unchanged(known: &[Rc<NodeView>], nodes: Vec<NodeView>) -> Vec<Rc<NodeView>> {
     let keep = |node: NodeView| {
         let same = known.iter().find(|known| known.id == node.id && known.as_ref() == &node);
         same.map_or_else(|| Rc::new(node), Rc::clone)

@@ -21,7 +21,7 @@ pub(crate) struct Sounds {
 
 impl Sounds {
     /// The minimum time between two ticks.
-    const PAUSE_MS: f64 = 90.0;
+    const MIN_TICK_INTERVAL_MS: f64 = 90.0;
 
     /// Plays the sound for a change of leader or a new heartbeat. `leader` is the leader that the page shows.
     pub(crate) fn listen(
@@ -48,7 +48,7 @@ impl Sounds {
                 Some(_) => tone::play(660.0, 0.5, 0.2),
                 None => tone::play(180.0, 0.5, 0.25),
             }
-        } else if is_new && now_ms - self.ticked_at >= Self::PAUSE_MS {
+        } else if is_new && now_ms - self.ticked_at >= Self::MIN_TICK_INTERVAL_MS {
             self.ticked_at = now_ms;
             tone::play(1_200.0, 0.03, 0.04);
         }

@@ -1,13 +1,13 @@
 //! A connection that carries messages as bytes: to the hub that serves this page, or to other windows of this browser.
 
-mod polls;
+mod polling;
 mod socket;
 mod windows;
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
-use polls::Polls;
+use polling::Polling;
 use socket::Socket;
 use windows::Windows;
 
@@ -22,13 +22,13 @@ pub(crate) enum ConnectionEvent {
 type OnEvent = Rc<dyn Fn(ConnectionEvent)>;
 
 /// A connection; it ends when this is dropped.
-pub(crate) struct Connection(Line);
+pub(crate) struct Connection(Channel);
 
-enum Line {
+enum Channel {
     /// A WebSocket, or polling if the WebSocket could not connect.
     Hub {
         socket: Option<Socket>,
-        polls: Rc<RefCell<Option<Polls>>>,
+        polls: Rc<RefCell<Option<Polling>>>,
     },
     Windows(Option<Windows>),
 }
@@ -41,7 +41,7 @@ impl Connection {
             let (polls, on_event) = (Rc::downgrade(&polls), Rc::clone(&on_event));
             move || {
                 if let Some(polls) = polls.upgrade() {
-                    *polls.borrow_mut() = Some(Polls::start(path, Rc::clone(&on_event)));
+                    *polls.borrow_mut() = Some(Polling::start(path, Rc::clone(&on_event)));
                 }
             }
         };
@@ -60,7 +60,7 @@ impl Connection {
         if socket.is_none() {
             poll();
         }
-        Self(Line::Hub { socket, polls })
+        Self(Channel::Hub { socket, polls })
     }
 
     /// Connects to other windows of this browser: receives on the broadcast channel `hears`, and sends on `says`.
@@ -69,17 +69,17 @@ impl Connection {
         says: &str,
         on_event: impl Fn(ConnectionEvent) + 'static,
     ) -> Self {
-        Self(Line::Windows(Windows::open(hears, says, Rc::new(on_event))))
+        Self(Channel::Windows(Windows::open(hears, says, Rc::new(on_event))))
     }
 
     pub(crate) fn send(&self, message: &[u8]) {
         match &self.0 {
-            Line::Hub { socket, polls } => match (&*polls.borrow(), socket) {
+            Channel::Hub { socket, polls } => match (&*polls.borrow(), socket) {
                 (Some(polls), _) => polls.send(message),
                 (None, Some(socket)) => socket.send(message),
                 (None, None) => {}
             },
-            Line::Windows(windows) => windows.iter().for_each(|windows| windows.send(message)),
+            Channel::Windows(windows) => windows.iter().for_each(|windows| windows.send(message)),
         }
     }
 }

@@ -15,7 +15,7 @@ use crate::browser::page;
 const GONE: u16 = 410;
 
 /// Polls until it is dropped.
-pub(super) struct Polls(Rc<State>);
+pub(super) struct Polling(Rc<State>);
 
 #[derive(Default)]
 struct State {
@@ -23,11 +23,11 @@ struct State {
     has_ended: Cell<bool>,
 }
 
-impl Polls {
+impl Polling {
     pub(super) fn start(path: &str, on_event: OnEvent) -> Self {
         let state = Rc::<State>::default();
         let (of_polls, address) =
-            (Rc::clone(&state), format!("{path}/poll?id={}", page::draw_id()));
+            (Rc::clone(&state), format!("{path}/poll?id={}", page::random_id()));
         spawn_local(async move {
             let mut is_open = false;
             while !state.has_ended.get() {
@@ -56,7 +56,7 @@ impl Polls {
     }
 }
 
-impl Drop for Polls {
+impl Drop for Polling {
     fn drop(&mut self) {
         self.0.has_ended.set(true);
     }

@@ -3,20 +3,20 @@
 
 mod view;
 
-use kvorum_course::{Answer, Failed, Stage, Stopwatch, Trial, Verdict};
+use kvorum_course::{Answer, Exercise, ExerciseFailure, ExerciseProgram, Stopwatch, Verdict};
 use kvorum_playground::Input;
 use kvorum_sim::program::Source;
 use yew::Callback;
 
-use crate::browser::hand::Hand;
 use crate::browser::page;
+use crate::browser::worker_handle::WorkerHandle;
 use crate::code::panel::Props;
 use crate::course::homework::answer::note_pass;
 use crate::course::homework::is_locked;
-use crate::state::ask::Ask;
+use crate::state::guide_request::GuideRequest;
 use crate::state::session::trials::{self, Report};
 
-pub(crate) enum Step {
+pub(crate) enum ExerciseMessage {
     /// Begins the test, or stops it.
     Test,
     Heard(Report),
@@ -33,15 +33,15 @@ pub(crate) enum Step {
     HandIn,
 }
 
-pub(super) struct Building {
-    pub(super) stage: &'static Stage,
+pub(super) struct ExerciseState {
+    pub(super) stage: &'static Exercise,
     /// How many hints were taken.
     hints: usize,
     is_in_doubt: bool,
     /// The numbers of the passed exercises.
     passed: Vec<usize>,
     /// The worker that tests the program, and how many trials it has played.
-    test: Option<(Hand, u64)>,
+    test: Option<(WorkerHandle, u64)>,
     /// The verdict on the program in the editor.
     verdict: Option<Verdict>,
     /// Whether the epilogue was played after this verdict.
@@ -53,10 +53,10 @@ pub(super) struct Building {
     stopwatch: Stopwatch,
 }
 
-impl Building {
+impl ExerciseState {
     /// Starts or resumes an exercise. Also returns the text for the editor.
-    pub(super) fn begin(stage: &'static Stage, props: &Props) -> (Self, String) {
-        let kept = page::kept(&memory(stage)).and_then(|kept| {
+    pub(super) fn begin(stage: &'static Exercise, props: &Props) -> (Self, String) {
+        let kept = page::local_get(&storage_key(stage)).and_then(|kept| {
             let (hints, text) = kept.split_once('\n')?;
             Some((hints.parse::<usize>().ok()?.min(stage.hints.len()), text.to_string()))
         });
@@ -90,40 +90,40 @@ impl Building {
     /// Returns new text for the editor, if the message replaces the program.
     pub(super) fn update(
         &mut self,
-        step: Step,
+        step: ExerciseMessage,
         text: &str,
         props: &Props,
-        on_step: &Callback<Step>,
+        on_step: &Callback<ExerciseMessage>,
     ) -> Option<String> {
-        let trial = Trial { stage: self.stage, source: Source::new(text) };
+        let trial = ExerciseProgram { stage: self.stage, source: Source::new(text) };
         self.note_work(props);
         match step {
-            Step::Test if self.test.is_some() => self.test = None,
-            Step::Test => {
+            ExerciseMessage::Test if self.test.is_some() => self.test = None,
+            ExerciseMessage::Test => {
                 (self.verdict, self.has_seen_loss) = (None, false);
-                self.test =
-                    trials::test(&trial, &on_step.reform(Step::Heard)).map(|hand| (hand, 0));
+                self.test = trials::test(&trial, &on_step.reform(ExerciseMessage::Heard))
+                    .map(|hand| (hand, 0));
             }
-            Step::Heard(Report::Played(storms)) => {
+            ExerciseMessage::Heard(Report::Played(storms)) => {
                 self.test.iter_mut().for_each(|it| it.1 = storms)
             }
-            Step::Heard(Report::Over(verdict)) => self.take(verdict, &trial, props),
-            Step::Epilogue => {
+            ExerciseMessage::Heard(Report::Over(verdict)) => self.take(verdict, &trial, props),
+            ExerciseMessage::Epilogue => {
                 self.has_seen_loss = true;
                 trial.epilogue().iter().for_each(|lost| show(lost, props));
                 page::focus_soon(".workbench-report");
             }
-            Step::Hint => {
+            ExerciseMessage::Hint => {
                 self.hints = self.stage.hints.len().min(self.hints + 1);
                 self.keep(text);
                 page::show_soon(".workbench-task .hints p:last-child");
             }
-            Step::Doubt(is_in_doubt) => {
+            ExerciseMessage::Doubt(is_in_doubt) => {
                 self.read_progress(props);
                 self.is_in_doubt = is_in_doubt && !self.is_locked();
                 page::focus_soon("#stage-solution");
             }
-            Step::Solution => {
+            ExerciseMessage::Solution => {
                 self.is_in_doubt = false;
                 // After a pass, viewing the solution is only a comparison and isn't recorded as help.
                 if self.is_passed() {
@@ -134,22 +134,24 @@ impl Building {
                 page::focus_soon(".workbench-search > .primary");
                 return Some(self.stage.solution());
             }
-            Step::Own => return self.own.take(),
-            Step::Reset if self.before_reset.is_some() => return self.before_reset.take(),
-            Step::Reset => {
+            ExerciseMessage::Own => return self.own.take(),
+            ExerciseMessage::Reset if self.before_reset.is_some() => {
+                return self.before_reset.take();
+            }
+            ExerciseMessage::Reset => {
                 self.before_reset = Some(self.own.take().unwrap_or_else(|| text.to_string()));
                 return Some(self.stage.start());
             }
-            Step::HandIn => {
+            ExerciseMessage::HandIn => {
                 let source = self.own.as_deref().map_or(trial.source, Source::new);
-                self.keep_answer(&Trial { source, ..trial }, props);
-                props.on_ask.emit(Ask::HandIn);
+                self.keep_answer(&ExerciseProgram { source, ..trial }, props);
+                props.on_ask.emit(GuideRequest::HandIn);
             }
         }
         None
     }
 
-    fn take(&mut self, verdict: Verdict, trial: &Trial, props: &Props) {
+    fn take(&mut self, verdict: Verdict, trial: &ExerciseProgram, props: &Props) {
         match &verdict.failed {
             Some(failed) => show(failed, props),
             None if self.own.is_some() => {}
@@ -166,7 +168,7 @@ impl Building {
     }
 
     /// Makes this the program that “Hand in a solution” offers for the exercise.
-    fn keep_answer(&self, trial: &Trial, props: &Props) -> Answer {
+    fn keep_answer(&self, trial: &ExerciseProgram, props: &Props) -> Answer {
         let (progress, id) = (props.progress.get(), self.stage.slug());
         // After a pass, viewing the solution isn't recorded, but handing it in unchanged is.
         let is_ours = self.is_passed() && trial.source.text() == self.stage.solution();
@@ -179,7 +181,7 @@ impl Building {
 
     fn read_progress(&mut self, props: &Props) {
         let done = props.progress.get().challenges;
-        self.passed = done.keys().filter_map(Stage::of).map(|stage| stage.number).collect();
+        self.passed = done.keys().filter_map(Exercise::of).map(|stage| stage.number).collect();
     }
 
     fn is_passed(&self) -> bool {
@@ -200,17 +202,17 @@ impl Building {
 
     fn keep(&self, text: &str) -> bool {
         let text = self.own.as_deref().unwrap_or(text);
-        page::keep(&memory(self.stage), &format!("{}\n{text}", self.hints))
+        page::local_set(&storage_key(self.stage), &format!("{}\n{text}", self.hints))
     }
 }
 
 /// The local storage key of an exercise's hint count and program.
-fn memory(stage: &Stage) -> String {
+fn storage_key(stage: &Exercise) -> String {
     format!("kvorum-{}", stage.id)
 }
 
 /// Opens the run of the failed trial.
-fn show(failed: &Failed, props: &Props) {
+fn show(failed: &ExerciseFailure, props: &Props) {
     if let Some(storm) = failed.storm() {
         // The session reports the outcome when the run has opened.
         let _ = props.session.apply(Input::Open(Box::new(storm.into())));

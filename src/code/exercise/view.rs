@@ -1,6 +1,6 @@
 //! Renders an exercise around the editor: its task above, its buttons and its verdict below.
 
-use kvorum_course::{Clue, Failed, STAGES, STORMS, Stage};
+use kvorum_course::{Clue, EXERCISES, Exercise, ExerciseFailure, TRIALS_PER_EXERCISE};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::check::WrongStep;
 use web_sys::HtmlSelectElement;
@@ -8,21 +8,21 @@ use yew::TargetCast;
 use yew::prelude::{Callback, Event, Html, html};
 
 use crate::browser::download::download;
-use crate::code::building::{Building, Step};
-use crate::code::report::{Told, line_button};
-use crate::state::ask::Ask;
+use crate::code::exercise::{ExerciseMessage, ExerciseState};
+use crate::code::report::{ExerciseVerdictView, line_button};
+use crate::state::guide_request::GuideRequest;
 use crate::widgets::text::marked_text::text_with_marks;
 
-impl Building {
+impl ExerciseState {
     /// The exercise selector, and the buttons to leave, reset and save.
     pub(in crate::code) fn bar(
         &self,
         text: &str,
-        on_step: &Callback<Step>,
-        on_ask: &Callback<Ask>,
+        on_step: &Callback<ExerciseMessage>,
+        on_ask: &Callback<GuideRequest>,
     ) -> Html {
         let stage = self.stage;
-        let option = |other: &Stage| {
+        let option = |other: &Exercise| {
             let mark = if self.passed.contains(&other.number) { " ✓" } else { "" };
             // A browser ignores `selected` on an option that the user has touched, so a chosen one is a new element.
             let selected = other == stage;
@@ -30,15 +30,15 @@ impl Building {
         };
         let onchange = on_ask.reform(move |event: Event| {
             let place = event.target_unchecked_into::<HtmlSelectElement>().selected_index();
-            Ask::Build(STAGES.get(place as usize).unwrap_or(stage).id)
+            GuideRequest::Build(EXERCISES.get(place as usize).unwrap_or(stage).id)
         });
         let (saved, is_reset) = (text.to_string(), self.before_reset.is_some());
         html! {
             <div class="workbench-bar">
                 <h2 class="hidden">{ "Build it" }</h2>
-                <select class="workbench-stages" aria-label="Stage of Build it" {onchange}>{ for STAGES.iter().map(option) }</select>
-                <button type="button" class="button" onclick={on_ask.reform(|_| Ask::StopBuilding)} title="This browser keeps your program">{ "Leave" }</button>
-                <button type="button" class="button" disabled={!is_reset && text == stage.start()} onclick={on_step.reform(|_| Step::Reset)} title={(!is_reset).then_some("Back to the gaps")}>{ if is_reset { "Undo reset" } else { "Reset" } }</button>
+                <select class="workbench-stages" aria-label="Stage of Build it" {onchange}>{ for EXERCISES.iter().map(option) }</select>
+                <button type="button" class="button" onclick={on_ask.reform(|_| GuideRequest::StopBuilding)} title="This browser keeps your program">{ "Leave" }</button>
+                <button type="button" class="button" disabled={!is_reset && text == stage.start()} onclick={on_step.reform(|_| ExerciseMessage::Reset)} title={(!is_reset).then_some("Back to the gaps")}>{ if is_reset { "Undo reset" } else { "Reset" } }</button>
                 <button type="button" class="button" onclick={move |_| download(&format!("{}.js", stage.id), saved.as_str())} title="Save the program as a file">{ "Save" }</button>
             </div>
         }
@@ -46,7 +46,7 @@ impl Building {
 
     /// The task: the problem, the test, links to the gaps, and the hints taken so far.
     pub(in crate::code) fn task(&self, text: &str, on_line: &Callback<u32>) -> Html {
-        let Stage { missing, storms, difficulty, minutes, hints, .. } = self.stage;
+        let Exercise { missing, storms, difficulty, minutes, hints, .. } = self.stage;
         let gaps = gaps(text).map(|line| html! { <>{ " " }{ line_button(line, on_line) }</> });
         let gaps: Vec<Html> = gaps.collect();
         let label = if self.is_passed() { "✓ Solved: " } else { "The problem: " };
@@ -61,32 +61,37 @@ impl Building {
         }
     }
 
-    pub(in crate::code) fn buttons(&self, is_valid: bool, on_step: &Callback<Step>) -> Html {
-        let on = |step: fn() -> Step| on_step.reform(move |_| step());
+    pub(in crate::code) fn buttons(
+        &self,
+        is_valid: bool,
+        on_step: &Callback<ExerciseMessage>,
+    ) -> Html {
+        let on = |step: fn() -> ExerciseMessage| on_step.reform(move |_| step());
         if self.is_in_doubt {
             return html! {
                 <div key="doubt" class="workbench-search" role="group" aria-label="Show the solution?">
                     <span>{ if self.is_passed() { "Show the solution to compare? Your own program is kept." } else { "Replace your program with the solution? An answer that you hand in says so." } }</span>
-                    <button type="button" class="button" onclick={on(|| Step::Solution)}>{ "Show it" }</button>
-                    <button type="button" class="button" id="stage-solution" onclick={on(|| Step::Doubt(false))}>{ "No, keep trying" }</button>
+                    <button type="button" class="button" onclick={on(|| ExerciseMessage::Solution)}>{ "Show it" }</button>
+                    <button type="button" class="button" id="stage-solution" onclick={on(|| ExerciseMessage::Doubt(false))}>{ "No, keep trying" }</button>
                 </div>
             };
         }
         let left = self.stage.hints.len() - self.hints;
         let is_locked = self.is_locked();
-        let (solution, step): (_, fn() -> Step) = match self.own {
-            Some(_) => ("My program", || Step::Own),
-            None => {
-                (if is_locked { "Solution locked" } else { "Solution…" }, || Step::Doubt(true))
-            }
+        let (solution, step): (_, fn() -> ExerciseMessage) = match self.own {
+            Some(_) => ("My program", || ExerciseMessage::Own),
+            None => (if is_locked { "Solution locked" } else { "Solution…" }, || {
+                ExerciseMessage::Doubt(true)
+            }),
         };
-        let played = self.test.as_ref().map(|(_, storms)| format!("{storms} of {STORMS}…"));
+        let played =
+            self.test.as_ref().map(|(_, storms)| format!("{storms} of {TRIALS_PER_EXERCISE}…"));
         html! {
             <div key="buttons" class="workbench-search">
-                <button type="button" class="button primary" disabled={!is_valid} onclick={on(|| Step::Test)}>{ if played.is_some() { "Stop".to_string() } else { format!("Test in {STORMS} storms") } }</button>
-                <button type="button" class="button" aria-disabled={(left == 0).then_some("true")} onclick={on(|| Step::Hint)}>{ if left == 0 { "No more hints".to_string() } else { format!("Hint ({left} left)") } }</button>
+                <button type="button" class="button primary" disabled={!is_valid} onclick={on(|| ExerciseMessage::Test)}>{ if played.is_some() { "Stop".to_string() } else { format!("Test in {TRIALS_PER_EXERCISE} storms") } }</button>
+                <button type="button" class="button" aria-disabled={(left == 0).then_some("true")} onclick={on(|| ExerciseMessage::Hint)}>{ if left == 0 { "No more hints".to_string() } else { format!("Hint ({left} left)") } }</button>
                 <button type="button" class="button" id="stage-solution" disabled={is_locked} onclick={on(step)}>{ solution }</button>
-                <button type="button" class="button" aria-haspopup="dialog" onclick={on(|| Step::HandIn)}>{ "Hand in…" }</button>
+                <button type="button" class="button" aria-haspopup="dialog" onclick={on(|| ExerciseMessage::HandIn)}>{ "Hand in…" }</button>
                 <span class="quiet" role="status" aria-busy={played.is_some().to_string()}>{ played.clone() }</span>
             </div>
         }
@@ -105,28 +110,32 @@ impl Building {
     }
 
     /// The verdict on the program in the editor, if it was tested. `wrong` is the first wrong step of the shown run.
-    pub(in crate::code) fn told(
+    pub(in crate::code) fn verdict_view(
         &self,
         wrong: Option<&WrongStep>,
-        on_step: &Callback<Step>,
-        on_ask: &Callback<Ask>,
-    ) -> Option<Told> {
+        on_step: &Callback<ExerciseMessage>,
+        on_ask: &Callback<GuideRequest>,
+    ) -> Option<ExerciseVerdictView> {
         let verdict = self.verdict.as_ref()?;
         if let Some(failed) = &verdict.failed {
             let title = match verdict.storms {
                 0 => "Failed: no storm passed".to_string(),
-                storms => format!("Failed: only {storms} of {STORMS} storms passed"),
+                storms => format!("Failed: only {storms} of {TRIALS_PER_EXERCISE} storms passed"),
             };
-            return Some(Told { is_fault: true, title, body: Self::failure(failed, wrong) });
+            return Some(ExerciseVerdictView {
+                is_fault: true,
+                title,
+                body: Self::failure(failed, wrong),
+            });
         }
-        let passed = format!("✓ Passed all {STORMS} storms");
+        let passed = format!("✓ Passed all {TRIALS_PER_EXERCISE} storms");
         let (title, body) = match self.stage.epilogue {
             Some(_) if !self.has_seen_loss => (
                 passed,
                 html! {
                     <>
                         <p>{ "Either node can die, and no write is lost. But what if both are alive, and only the link between them fails?" }</p>
-                        <div class="row"><button type="button" class="button primary" onclick={on_step.reform(|_| Step::Epilogue)}>{ "Cut the link" }</button></div>
+                        <div class="row"><button type="button" class="button primary" onclick={on_step.reform(|_| ExerciseMessage::Epilogue)}>{ "Cut the link" }</button></div>
                     </>
                 },
             ),
@@ -138,7 +147,7 @@ impl Building {
             ),
             None => (passed, self.onward(on_ask)),
         };
-        Some(Told { is_fault: false, title, body })
+        Some(ExerciseVerdictView { is_fault: false, title, body })
     }
 
     /// The likely cause of the failed test.
@@ -146,7 +155,7 @@ impl Building {
         self.verdict.as_ref()?.failed.as_ref()?.clue.as_ref()
     }
 
-    fn failure(failed: &Failed, wrong: Option<&WrongStep>) -> Html {
+    fn failure(failed: &ExerciseFailure, wrong: Option<&WrongStep>) -> Html {
         let is_said = wrong.is_some_and(|step| failed.why.ends_with(&step.what));
         html! {
             <>
@@ -157,9 +166,9 @@ impl Building {
     }
 
     /// The takeaway, and a button to the next exercise.
-    fn onward(&self, on_ask: &Callback<Ask>) -> Html {
+    fn onward(&self, on_ask: &Callback<GuideRequest>) -> Html {
         let next = self.stage.next().map(|next| {
-            html! { <button type="button" class="button primary" onclick={on_ask.reform(move |_| Ask::Build(next.id))}>{ format!("Next: {}", next.title) }</button> }
+            html! { <button type="button" class="button primary" onclick={on_ask.reform(move |_| GuideRequest::Build(next.id))}>{ format!("Next: {}", next.title) }</button> }
         });
         html! {
             <>

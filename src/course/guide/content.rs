@@ -1,24 +1,24 @@
 //! The content of the guide's bar, and its links.
 
 use kvorum_course::{
-    Best, CHALLENGES, Caption, ChallengeView, Entry, LESSONS, Progress, Slug, Tour,
+    BestResult, CHALLENGES, Caption, ChallengeView, Entry, LESSONS, Progress, Slug, Tour,
 };
 use kvorum_raft::NodeId;
 use kvorum_render::format::sentences::{Piece, pieces};
 
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Shown {
+pub(crate) enum GuideContent {
     Offer,
     Tour(Tour),
     Lesson(Caption),
     /// A finished lesson, with its takeaways and links onward.
-    AfterLesson(Caption, Onward),
-    Challenge(ChallengeView, Option<Best>, Onward),
+    AfterLesson(Caption, NextLinks),
+    Challenge(ChallengeView, Option<BestResult>, NextLinks),
 }
 
 /// Where to go from the end of a lesson or a challenge.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Onward {
+pub(crate) struct NextLinks {
     pub(crate) lesson: Option<&'static Entry>,
     pub(crate) challenge: Option<&'static Entry>,
     /// The comparison of the protocols follows the last lesson.
@@ -26,7 +26,7 @@ pub(crate) struct Onward {
 }
 
 /// A lesson or a challenge of the course, as an address names it.
-pub(crate) struct Guided {
+pub(crate) struct CourseAddress {
     /// The name of the query parameter.
     pub(crate) kind: &'static str,
     pub(crate) id: Slug,
@@ -34,7 +34,7 @@ pub(crate) struct Guided {
     pub(crate) step: Option<usize>,
 }
 
-impl Shown {
+impl GuideContent {
     /// The value of `data-kind`, which the CSS matches.
     pub(crate) fn kind(&self) -> &'static str {
         match self {
@@ -46,14 +46,14 @@ impl Shown {
     }
 
     /// The active lesson or challenge, if it is part of the course so that an address can name it.
-    pub(crate) fn guided(&self) -> Option<Guided> {
+    pub(crate) fn guided(&self) -> Option<CourseAddress> {
         let guided = match self {
             Self::Offer | Self::Tour(_) => return None,
             Self::Lesson(at) | Self::AfterLesson(at, _) => {
-                Guided { kind: "lesson", id: at.id.clone(), step: Some(at.number) }
+                CourseAddress { kind: "lesson", id: at.id.clone(), step: Some(at.number) }
             }
             Self::Challenge(view, ..) => {
-                Guided { kind: "challenge", id: view.challenge.id().clone(), step: None }
+                CourseAddress { kind: "challenge", id: view.challenge.id().clone(), step: None }
             }
         };
         Entry::named(guided.id.as_str()).is_some().then_some(guided)
@@ -62,7 +62,7 @@ impl Shown {
 
 /// The next lesson and an unsolved challenge of the same chapter. After a challenge, any unsolved challenge is the
 /// fallback.
-pub(super) fn onward_from(id: &Slug, progress: &Progress) -> Onward {
+pub(super) fn onward_from(id: &Slug, progress: &Progress) -> NextLinks {
     let here = Entry::named(id.as_str());
     let place = LESSONS.iter().position(|lesson| lesson.id == id.as_str());
     let is_open = |challenge: &&Entry| {
@@ -74,7 +74,7 @@ pub(super) fn onward_from(id: &Slug, progress: &Progress) -> Onward {
     let same = CHALLENGES.iter().filter(is_open).find(of_chapter);
     let is_lesson = place.is_some();
     let other = || CHALLENGES.iter().find(is_open).filter(|_| !is_lesson);
-    Onward {
+    NextLinks {
         lesson: place.and_then(|place| LESSONS.get(place + 1)),
         challenge: same.or_else(other),
         compares: place == Some(LESSONS.len() - 1),
@@ -82,17 +82,17 @@ pub(super) fn onward_from(id: &Slug, progress: &Progress) -> Onward {
 }
 
 /// The number of the tour's step, which the CSS matches to highlight a part of the page.
-pub(crate) fn act(shown: Option<&Shown>) -> Option<String> {
+pub(crate) fn act(shown: Option<&GuideContent>) -> Option<String> {
     match shown {
         // Once the user has chosen something there is nothing to point at.
-        Some(Shown::Tour(tour)) if tour.is_asking() => Some(tour.act().1.to_string()),
+        Some(GuideContent::Tour(tour)) if tour.is_asking() => Some(tour.act().1.to_string()),
         _ => None,
     }
 }
 
 /// The nodes that the sentence of a lesson names.
-pub(crate) fn named(shown: Option<&Shown>) -> Vec<NodeId> {
-    let Some(Shown::Lesson(caption)) = shown else { return Vec::new() };
+pub(crate) fn named(shown: Option<&GuideContent>) -> Vec<NodeId> {
+    let Some(GuideContent::Lesson(caption)) = shown else { return Vec::new() };
     let number = |piece| match piece {
         Piece::Node(name) => name[1..].parse().ok().map(NodeId),
         Piece::Plain(_) | Piece::Code(_) => None,

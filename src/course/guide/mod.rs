@@ -4,9 +4,9 @@
 //! page, through an attribute that the CSS matches. The visitor can leave any of them at any step, and none locks
 //! anything on the page.
 
-mod noting;
-mod place;
-mod shown;
+mod content;
+mod position;
+mod progress_tracking;
 mod tour;
 
 use std::cell::Cell;
@@ -17,42 +17,44 @@ use kvorum_playground::{Input, Speed};
 use kvorum_render::format::sentences::sentence;
 
 use crate::browser::page;
-use crate::course::guide::place::Place;
+use crate::course::guide::position::GuidePosition;
 use crate::course::guide::tour::TourProgress;
-use crate::course::kept::{KeptProgress, KeptSolutions, PROGRESS, SOLUTIONS};
-use crate::state::ask::Ask;
+use crate::course::storage::{PROGRESS, SOLUTIONS, StoredProgress, StoredSolutions};
+use crate::state::guide_request::GuideRequest;
 use crate::state::keys::Focus;
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 
-pub(crate) use crate::course::guide::shown::{Guided, Onward, Shown, act, is_over, named};
+pub(crate) use crate::course::guide::content::{
+    CourseAddress, GuideContent, NextLinks, act, is_over, named,
+};
 
 /// Runs the active lesson, challenge or tour, and records the visitor's progress.
 pub(crate) struct Guide {
     session: Session,
-    progress: KeptProgress,
-    solutions: KeptSolutions,
+    progress: StoredProgress,
+    solutions: StoredSolutions,
     tour: Option<TourProgress>,
     /// Whether the visitor has moved past the lesson's last step, to its summary.
     is_after: bool,
     /// Whether the address asked for a speed; otherwise lessons begin at the automatic one.
     keeps_speed: bool,
     /// The bar's content as of the last update.
-    shown: Option<Shown>,
+    shown: Option<GuideContent>,
     /// This tab's position before the reload, until it is resumed or something else begins.
-    left: Option<Place>,
+    left: Option<GuidePosition>,
     /// The position that was last written to session storage.
-    remembered: Option<Place>,
+    remembered: Option<GuidePosition>,
     /// Measures the time spent on the active challenge.
     stopwatch: Cell<Stopwatch>,
 }
 
 impl Guide {
     pub(crate) fn new(session: Session, offers: bool, keeps_speed: bool) -> Self {
-        let tour = (offers && page::is_first_visit()).then_some(TourProgress::Offered);
-        let progress = KeptProgress::new(&PROGRESS, session.clone());
-        let solutions = KeptSolutions::new(&SOLUTIONS, session.clone());
-        let left = Place::recall();
+        let tour = (offers && page::record_first_visit()).then_some(TourProgress::Offered);
+        let progress = StoredProgress::new(&PROGRESS, session.clone());
+        let solutions = StoredSolutions::new(&SOLUTIONS, session.clone());
+        let left = GuidePosition::recall();
         let remembered = left.clone();
         Self {
             session,
@@ -75,14 +77,14 @@ impl Guide {
 
     /// Resumes the lesson or challenge from before the reload, or else begins the one that the address names. A
     /// challenge resumes only once its run is restored.
-    pub(crate) fn begin_what_is_due(&mut self) {
+    pub(crate) fn begin_on_load(&mut self) {
         let left = self.left.as_ref().and_then(|left| Some((Entry::named(&left.id)?, left.number)));
         match left {
             Some((entry, step)) if !entry.is_challenge() => {
                 self.begin(entry.id, step);
             }
             Some(_) => drop(self.take_up_challenge()),
-            None => self.begin_what_the_address_names(),
+            None => self.begin_from_address(),
         }
     }
 
@@ -95,71 +97,74 @@ impl Guide {
 
     /// Begins the lesson or challenge in the address, as in `?lesson=split-vote&step=3` or `?challenge=quiet-election`.
     #[inline(never)]
-    pub(crate) fn begin_what_the_address_names(&mut self) {
+    pub(crate) fn begin_from_address(&mut self) {
         match Entry::asked_for(page::parameter) {
             Ok(Some((entry, step))) => {
                 self.begin(entry.id, step);
             }
             Ok(None) => {}
-            Err(why) => self.session.tell(Notice::problem(why)),
+            Err(why) => self.session.show_notice(Notice::problem(why)),
         }
     }
 
     /// Handles a request of the user. Returns whether it began another run.
-    pub(crate) fn obey(&mut self, ask: &Ask) -> bool {
+    pub(crate) fn handle(&mut self, ask: &GuideRequest) -> bool {
         match ask {
-            Ask::Tour => return self.begin_tour(),
-            Ask::Begin(id) => return self.begin(id, 1),
-            Ask::TakeUp(id, step) => return self.begin(id, *step),
-            Ask::Try(challenge) => return self.begin_challenge(Rc::clone(challenge)),
-            Ask::Take(file, step) => match &**file {
+            GuideRequest::Tour => return self.begin_tour(),
+            GuideRequest::Begin(id) => return self.begin(id, 1),
+            GuideRequest::TakeUp(id, step) => return self.begin(id, *step),
+            GuideRequest::Try(challenge) => return self.begin_challenge(Rc::clone(challenge)),
+            GuideRequest::Take(file, step) => match &**file {
                 CourseFile::Lesson(lesson) => return self.begin_lesson(lesson.clone(), *step),
                 CourseFile::Challenge(challenge) => {
                     return self.begin_challenge(Rc::clone(challenge));
                 }
             },
-            Ask::ByItself(wanted) => {
+            GuideRequest::ByItself(wanted) => {
                 self.session.with_lesson(|player, _| player.go_on_by_itself(*wanted));
             }
-            Ask::Leave | Ask::PlayFreely => self.leave(),
-            Ask::Resume => self.session.with_lesson(Player::resume),
-            Ask::Answer(chosen) => {
+            GuideRequest::Leave | GuideRequest::PlayFreely => self.leave(),
+            GuideRequest::Resume => self.session.with_lesson(Player::resume),
+            GuideRequest::Answer(chosen) => {
                 self.session.with_lesson(|player, playground| player.answer(*chosen, playground));
                 page::focus_soon("#guide-next");
             }
-            Ask::Next | Ask::Back => match self.tour {
-                Some(tour) => return self.walk(tour, *ask == Ask::Next),
-                None if *ask == Ask::Next => self.next_step(),
+            GuideRequest::Next | GuideRequest::Back => match self.tour {
+                Some(tour) => return self.walk(tour, *ask == GuideRequest::Next),
+                None if *ask == GuideRequest::Next => self.next_step(),
                 None if self.is_after => self.is_after = false,
                 None => self.session.with_lesson(Player::back),
             },
-            Ask::Hint => {
+            GuideRequest::Hint => {
                 self.session.with_challenge(|attempt, _| attempt.take_hint());
             }
-            Ask::BeginAgain => {
+            GuideRequest::BeginAgain => {
                 self.session.with_challenge(|attempt, playground| attempt.begin_again(playground));
             }
-            Ask::ShowSolution => self.show_solution(),
+            GuideRequest::ShowSolution => self.show_solution(),
             // The hand-in dialog handles this.
-            Ask::HandIn => {}
+            GuideRequest::HandIn => {}
             // The editor handles exercises and the search; the comparison has its own dialog.
-            Ask::Build(_) | Ask::StopBuilding | Ask::Refute(_) | Ask::CompareProtocols => {}
+            GuideRequest::Build(_)
+            | GuideRequest::StopBuilding
+            | GuideRequest::Refute(_)
+            | GuideRequest::CompareProtocols => {}
         }
         false
     }
 
     /// Whether a lesson or a challenge is active.
     pub(crate) fn has_lesson(&self) -> bool {
-        use Shown::{AfterLesson, Challenge, Lesson};
+        use GuideContent::{AfterLesson, Challenge, Lesson};
         matches!(self.shown, Some(Lesson(_) | AfterLesson(..) | Challenge(..)))
     }
 
-    pub(crate) fn progress(&self) -> &KeptProgress {
+    pub(crate) fn progress(&self) -> &StoredProgress {
         &self.progress
     }
 
     /// The solutions that can be handed in.
-    pub(crate) fn solutions(&self) -> &KeptSolutions {
+    pub(crate) fn solutions(&self) -> &StoredSolutions {
         &self.solutions
     }
 
@@ -170,7 +175,7 @@ impl Guide {
             Ok(CourseFile::Lesson(lesson)) => self.begin_lesson(lesson, step),
             Ok(CourseFile::Challenge(challenge)) => self.begin_challenge(challenge),
             Err(why) => {
-                self.session.tell(Notice::problem(sentence(&why.to_string())));
+                self.session.show_notice(Notice::problem(sentence(&why.to_string())));
                 false
             }
         }
@@ -182,7 +187,7 @@ impl Guide {
         let id = lesson.heading.id.to_string();
         if !self.session.begin_lesson(lesson) {
             // The lesson will be offered again as a file, which carries no step, so remember the step here.
-            self.left = Some(Place { id, number: step });
+            self.left = Some(GuidePosition { id, number: step });
             return false;
         }
         self.prepare();
@@ -205,11 +210,11 @@ impl Guide {
             }
             Ok(false) => {
                 let words = "This challenge is being set up. It starts by itself.";
-                self.session.tell(Notice::news(words));
+                self.session.show_notice(Notice::news(words));
                 false
             }
             Err(why) => {
-                self.session.tell(Notice::problem(sentence(&why.to_string())));
+                self.session.show_notice(Notice::problem(sentence(&why.to_string())));
                 false
             }
         }
@@ -243,7 +248,7 @@ impl Guide {
             playground.apply(Input::Play).map_err(|problem| problem.to_string())
         });
         if let Some(Err(problem)) = shown {
-            self.session.tell(Notice::problem(sentence(&problem)));
+            self.session.show_notice(Notice::problem(sentence(&problem)));
         }
     }
 
@@ -262,41 +267,41 @@ impl Guide {
         }
         let before = self.shown.take();
         self.shown = match self.tour {
-            Some(TourProgress::Offered) => Some(Shown::Offer),
-            Some(TourProgress::On(tour)) => Some(Shown::Tour(tour)),
+            Some(TourProgress::Offered) => Some(GuideContent::Offer),
+            Some(TourProgress::On(tour)) => Some(GuideContent::Tour(tour)),
             None => self.lesson_or_challenge(before.as_ref()),
         };
-        let place = Place::of(self.shown.as_ref());
+        let place = GuidePosition::of(self.shown.as_ref());
         if self.left.is_none() && place != self.remembered {
-            Place::remember(place.as_ref());
+            GuidePosition::remember(place.as_ref());
             self.remembered = place;
         }
         // A question replaces the “Next” button, so move the focus to the answers.
-        let asks = |shown: Option<&Shown>| matches!(shown, Some(Shown::Lesson(it)) if it.asks());
+        let asks = |shown: Option<&GuideContent>| matches!(shown, Some(GuideContent::Lesson(it)) if it.asks());
         if asks(self.shown.as_ref()) && !asks(before.as_ref()) && page::has(".guide :focus") {
             page::focus_soon(".answers");
         }
     }
 
     /// The bar's content, if any.
-    pub(crate) fn shown(&self) -> Option<&Shown> {
+    pub(crate) fn shown(&self) -> Option<&GuideContent> {
         self.shown.as_ref()
     }
 }
 
 /// Maps a key to a request to the lesson or the tour, even if the focus is outside the bar.
-pub(crate) fn key(key: &str, focus: Focus) -> Option<Ask> {
+pub(crate) fn key(key: &str, focus: Focus) -> Option<GuideRequest> {
     match (key, focus) {
         (_, Focus::Text) => None,
-        ("Escape", _) => Some(Ask::Leave),
-        ("Enter", Focus::Elsewhere) | ("PageDown", _) => Some(Ask::Next),
-        ("PageUp", _) => Some(Ask::Back),
+        ("Escape", _) => Some(GuideRequest::Leave),
+        ("Enter", Focus::Elsewhere) | ("PageDown", _) => Some(GuideRequest::Next),
+        ("PageUp", _) => Some(GuideRequest::Back),
         _ => None,
     }
 }
 
 /// Maps the keys 1 to 9 to the answers of a question.
-pub(crate) fn answer_key(key: &str, focus: Focus) -> Option<Ask> {
+pub(crate) fn answer_key(key: &str, focus: Focus) -> Option<GuideRequest> {
     let number = key.parse::<usize>().ok().filter(|number| (1..=9).contains(number))?;
-    (focus != Focus::Text).then_some(Ask::Answer(Some(number - 1)))
+    (focus != Focus::Text).then_some(GuideRequest::Answer(Some(number - 1)))
 }

@@ -1,30 +1,30 @@
 //! This tab's position in a lesson or a challenge, so that a reload, *Back* and *Forward* return to it.
 
 use crate::browser::page;
-use crate::course::guide::Shown;
+use crate::course::guide::GuideContent;
 
-const MEMORY: &str = "kvorum-guide";
+const STORAGE_KEY: &str = "kvorum-guide";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Place {
+pub(super) struct GuidePosition {
     pub(super) id: String,
     /// The step of a lesson, or the number of hints taken in a challenge.
     pub(super) number: usize,
 }
 
-impl Place {
-    pub(super) fn of(shown: Option<&Shown>) -> Option<Self> {
+impl GuidePosition {
+    pub(super) fn of(shown: Option<&GuideContent>) -> Option<Self> {
         let (id, number) = match shown? {
-            Shown::Offer | Shown::Tour(_) => return None,
-            Shown::Lesson(at) | Shown::AfterLesson(at, _) => (&at.id, at.number),
-            Shown::Challenge(view, ..) => (view.challenge.id(), view.hints),
+            GuideContent::Offer | GuideContent::Tour(_) => return None,
+            GuideContent::Lesson(at) | GuideContent::AfterLesson(at, _) => (&at.id, at.number),
+            GuideContent::Challenge(view, ..) => (view.challenge.id(), view.hints),
         };
         Some(Self { id: id.to_string(), number })
     }
 
     /// This tab's position before the reload. `None` if the address's query has changed since.
     pub(super) fn recall() -> Option<Self> {
-        let kept = page::recall(MEMORY)?;
+        let kept = page::session_get(STORAGE_KEY)?;
         let mut words = kept.splitn(3, ' ');
         let (id, number, query) = (words.next()?, words.next()?, words.next()?);
         (query == page::query())
@@ -35,9 +35,9 @@ impl Place {
     pub(super) fn remember(place: Option<&Self>) {
         match place {
             Some(Self { id, number }) => {
-                page::remember(MEMORY, &format!("{id} {number} {}", page::query()));
+                page::session_set(STORAGE_KEY, &format!("{id} {number} {}", page::query()));
             }
-            None => page::forget(MEMORY),
+            None => page::session_remove(STORAGE_KEY),
         }
     }
 }

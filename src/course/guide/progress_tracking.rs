@@ -4,21 +4,24 @@ use kvorum_course::{Answer, Caption, ChallengeView, Stopwatch};
 
 use crate::browser::page;
 use crate::course::guide::Guide;
-use crate::course::guide::shown::{Shown, is_over, onward_from};
+use crate::course::guide::content::{GuideContent, is_over, onward_from};
 
 impl Guide {
-    pub(super) fn lesson_or_challenge(&self, before: Option<&Shown>) -> Option<Shown> {
+    pub(super) fn lesson_or_challenge(
+        &self,
+        before: Option<&GuideContent>,
+    ) -> Option<GuideContent> {
         let lesson = self.session.caption().map(|caption| self.lesson(caption, before));
         lesson.or_else(|| Some(self.challenge(self.session.challenge()?, before)))
     }
 
     /// Records the lesson's step if it has changed.
-    fn lesson(&self, caption: Caption, before: Option<&Shown>) -> Shown {
+    fn lesson(&self, caption: Caption, before: Option<&GuideContent>) -> GuideContent {
         let place = |caption: &Caption| (caption.id.clone(), caption.number, is_over(caption));
         let here = place(&caption);
         let (known, known_onward) = match before {
-            Some(Shown::Lesson(known)) => (Some(place(known)), None),
-            Some(Shown::AfterLesson(known, onward)) => (Some(place(known)), Some(*onward)),
+            Some(GuideContent::Lesson(known)) => (Some(place(known)), None),
+            Some(GuideContent::AfterLesson(known, onward)) => (Some(place(known)), Some(*onward)),
             _ => (None, None),
         };
         let is_known = known.as_ref() == Some(&here);
@@ -29,10 +32,10 @@ impl Guide {
             });
         }
         if !self.is_after || !is_done {
-            return Shown::Lesson(caption);
+            return GuideContent::Lesson(caption);
         }
         let onward = known_onward.filter(|_| is_known);
-        Shown::AfterLesson(
+        GuideContent::AfterLesson(
             caption,
             onward.unwrap_or_else(|| onward_from(&id, &self.progress.get())),
         )
@@ -40,19 +43,19 @@ impl Guide {
 
     /// Records the time spent on the challenge, and its solution when it becomes solved.
     #[inline(never)]
-    fn challenge(&self, view: ChallengeView, before: Option<&Shown>) -> Shown {
+    fn challenge(&self, view: ChallengeView, before: Option<&GuideContent>) -> GuideContent {
         let id = view.challenge.id();
-        let was_at_work = matches!(before, Some(Shown::Challenge(known, ..)) if known.challenge.id() == id && known.solved.is_none());
+        let was_at_work = matches!(before, Some(GuideContent::Challenge(known, ..)) if known.challenge.id() == id && known.solved.is_none());
         let mut stopwatch = if was_at_work { self.stopwatch.get() } else { Stopwatch::default() };
         if let Some(seconds) = stopwatch.look(page::now()) {
             self.progress.change(|progress| progress.work(id, seconds));
         }
         self.stopwatch.set(stopwatch);
-        if let Some(Shown::Challenge(known, best, onward)) = before
+        if let Some(GuideContent::Challenge(known, best, onward)) = before
             && known.challenge.id() == id
             && (known.solved, known.has_watched) == (view.solved, view.has_watched)
         {
-            return Shown::Challenge(view, *best, *onward);
+            return GuideContent::Challenge(view, *best, *onward);
         }
         if view.has_watched {
             self.progress.change(|progress| progress.watch(id));
@@ -71,6 +74,6 @@ impl Guide {
         }
         let progress = self.progress.get();
         let (best, onward) = (progress.challenges.get(id).copied(), onward_from(id, &progress));
-        Shown::Challenge(view, best, onward)
+        GuideContent::Challenge(view, best, onward)
     }
 }

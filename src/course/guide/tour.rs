@@ -23,7 +23,7 @@ impl Guide {
         if is_late {
             // Neither input is ever refused. The previous run stays saved.
             let _ =
-                self.session.apply_quietly(Input::Restart { nodes: 5, seed: page::draw_seed() });
+                self.session.apply_quietly(Input::Restart { nodes: 5, seed: page::random_seed() });
         }
         let _ = self.session.apply_quietly(Input::Play);
         self.tour = Some(TourProgress::On(Tour::begin(&self.session.view())));

@@ -1,6 +1,6 @@
 //! A student hands in a solution: a link or a file that holds the run.
 
-use kvorum_course::{Answer, Trial};
+use kvorum_course::{Answer, ExerciseProgram};
 use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{use_effect_with, use_state, use_state_eq};
@@ -8,41 +8,41 @@ use yew::{use_effect_with, use_state, use_state_eq};
 use crate::browser::download::download;
 use crate::browser::page;
 use crate::course::homework::parts::{choice, field, file_name, head};
-use crate::course::kept::{KeptProgress, KeptSolutions};
+use crate::course::storage::{StoredProgress, StoredSolutions};
 use crate::state::session::Session;
 use crate::widgets::dialog::use_dialog;
 use crate::widgets::link::Link;
 
 /// The local storage key of the student's name.
-const NAME: &str = "kvorum-name";
+const NAME_KEY: &str = "kvorum-name";
 
 /// The local storage key for the digest of the last program that passed this exercise.
-fn memory_of_pass(trial: &Trial) -> String {
+fn pass_storage_key(trial: &ExerciseProgram) -> String {
     format!("kvorum-passed-{}", trial.stage.id)
 }
 
 /// Records that a program has passed, so that the dialog can warn before another version is handed in.
-pub(crate) fn note_pass(trial: &Trial) {
+pub(crate) fn note_pass(trial: &ExerciseProgram) {
     // If storage fails, the dialog says that this version has not passed yet.
-    page::keep(&memory_of_pass(trial), &trial.source.digest().to_string());
+    page::local_set(&pass_storage_key(trial), &trial.source.digest().to_string());
 }
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) is_open: bool,
     pub(crate) session: Session,
-    pub(crate) progress: KeptProgress,
-    pub(crate) solutions: KeptSolutions,
+    pub(crate) progress: StoredProgress,
+    pub(crate) solutions: StoredSolutions,
     pub(crate) on_close: Callback<()>,
 }
 
 #[component]
-pub(crate) fn HandIn(props: &Props) -> Html {
+pub(crate) fn HandInDialog(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
     // Each answer with the title of its challenge, the most recently solved first.
     let answers = use_state(Vec::<(String, Answer)>::new);
     let chosen = use_state_eq(|| 0);
-    let name = use_state_eq(|| page::kept(NAME).unwrap_or_default());
+    let name = use_state_eq(|| page::local_get(NAME_KEY).unwrap_or_default());
     {
         let (solutions, answers, chosen) =
             (props.solutions.clone(), answers.setter(), chosen.setter());
@@ -62,7 +62,7 @@ pub(crate) fn HandIn(props: &Props) -> Html {
         let name = name.setter();
         Callback::from(move |new: String| {
             // If storage fails, the student types the name again next time.
-            page::keep(NAME, &new);
+            page::local_set(NAME_KEY, &new);
             name.set(new);
         })
     };
@@ -86,7 +86,7 @@ pub(crate) fn HandIn(props: &Props) -> Html {
                 if answers.len() > 1 {
                     { choice("Challenge", &titles, *chosen, on_chosen) }
                 }
-                <p>{ standing(title, answer) }</p>
+                <p>{ answer_status(title, answer) }</p>
                 { field("Your name", &name, "As your teacher knows you", on_name) }
                 <Link id="answer-link" label="Link to your answer" link={link(answer, &name)}
                     file={file_name("answer", &format!("{} {}", answer.challenge, *name), "txt")} />
@@ -100,16 +100,16 @@ pub(crate) fn HandIn(props: &Props) -> Html {
 }
 
 /// The attempt at the active challenge, if it has not succeeded yet.
-fn unsolved(session: &Session, progress: &KeptProgress) -> Option<Answer> {
+fn unsolved(session: &Session, progress: &StoredProgress) -> Option<Answer> {
     let answer = session.with_challenge(|attempt, playground| attempt.unsolved_answer(playground));
     let answer = answer.flatten()?;
     Some(Answer { minutes: Some(progress.get().minutes(&answer.challenge)), ..answer })
 }
 
-fn standing(title: &str, answer: &Answer) -> String {
+fn answer_status(title: &str, answer: &Answer) -> String {
     if let Some(trial) = answer.trial() {
         let has_passed =
-            page::kept(&memory_of_pass(&trial)) == Some(trial.source.digest().to_string());
+            page::local_get(&pass_storage_key(&trial)) == Some(trial.source.digest().to_string());
         let how = if has_passed { "It has passed" } else { "This version has not passed yet" };
         return format!(
             "This is your program for “{title}”. {how}. Your teacher's Kvorum tests it in the same storms."

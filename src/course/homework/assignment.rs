@@ -2,27 +2,27 @@
 
 use std::rc::Rc;
 
-use kvorum_course::{Assignment, Best, CourseFile, Effort, LessonProgress, Part, Progress};
+use kvorum_course::{Assignment, BestResult, CourseFile, Effort, LessonProgress, Part, Progress};
 use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::course::homework::parts::head;
-use crate::course::kept::KeptProgress;
-use crate::state::ask::Ask;
+use crate::course::storage::StoredProgress;
+use crate::state::guide_request::GuideRequest;
 use crate::widgets::dialog::use_dialog;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) is_open: bool,
-    pub(crate) progress: KeptProgress,
+    pub(crate) progress: StoredProgress,
     /// The link of the assignment; empty where none was opened.
     pub(crate) link: String,
-    pub(crate) on_ask: Callback<Ask>,
+    pub(crate) on_ask: Callback<GuideRequest>,
     pub(crate) on_close: Callback<()>,
 }
 
 #[component]
-pub(crate) fn Given(props: &Props) -> Html {
+pub(crate) fn AssignmentDialog(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
     // Don't parse the link while the dialog is closed.
     let assignment = props.is_open.then(|| Assignment::parse(&props.link).ok()).flatten();
@@ -41,7 +41,7 @@ pub(crate) fn Given(props: &Props) -> Html {
             if let Some(assignment) = assignment {
                 { body(&assignment, &props.progress.get(), &on_begin) }
                 <div class="row">
-                    <button type="button" class="button" onclick={props.on_ask.reform(|_| Ask::HandIn)}>{ "Hand in a solution" }</button>
+                    <button type="button" class="button" onclick={props.on_ask.reform(|_| GuideRequest::HandIn)}>{ "Hand in a solution" }</button>
                 </div>
                 <p class="quiet">{ "Stuck in a challenge? You can hand in your attempt while it is on the stage. Your progress is kept in this browser only. Kvorum sends nothing." }</p>
             } else {
@@ -61,7 +61,7 @@ struct Item {
     state: String,
     /// Whether the student has left it halfway.
     is_begun: bool,
-    begin: Ask,
+    begin: GuideRequest,
 }
 
 impl Item {
@@ -77,7 +77,7 @@ impl Item {
                 is_done,
                 state: if is_done { "Passed" } else { "To do" }.to_string(),
                 is_begun: progress.worked.get(&stage.slug()).is_some(),
-                begin: Ask::Build(stage.id),
+                begin: GuideRequest::Build(stage.id),
             });
         }
         let file = part.file().ok()?;
@@ -92,12 +92,12 @@ impl Item {
             is_done,
             state,
             is_begun: left.is_some(),
-            begin: Ask::Take(Rc::new(file), left.unwrap_or(1)),
+            begin: GuideRequest::Take(Rc::new(file), left.unwrap_or(1)),
         })
     }
 }
 
-fn body(assignment: &Assignment, progress: &Progress, on_begin: &Callback<Ask>) -> Html {
+fn body(assignment: &Assignment, progress: &Progress, on_begin: &Callback<GuideRequest>) -> Html {
     let items: Vec<Item> =
         assignment.parts.iter().filter_map(|part| Item::of(part, progress)).collect();
     let open = || items.iter().filter(|item| !item.is_done);
@@ -121,7 +121,7 @@ fn body(assignment: &Assignment, progress: &Progress, on_begin: &Callback<Ask>) 
     }
 }
 
-fn row(place: usize, item: Item, on_begin: &Callback<Ask>) -> Html {
+fn row(place: usize, item: Item, on_begin: &Callback<GuideRequest>) -> Html {
     let Item { kind, title, about, effort, is_done, state, is_begun, begin } = item;
     let verb = match (is_done, is_begun) {
         (true, _) => "Again",
@@ -150,7 +150,7 @@ fn state(file: &CourseFile, progress: &Progress) -> (bool, String) {
             None => (false, "To do".to_string()),
         },
         CourseFile::Challenge(_) => match progress.challenges.get(id) {
-            Some(Best { actions, without_hints, .. }) => {
+            Some(BestResult { actions, without_hints, .. }) => {
                 let hints = if *without_hints { ", without hints" } else { "" };
                 let actions = counted(*actions as u64, "action", "actions");
                 (true, format!("Solved in {actions}{hints}"))

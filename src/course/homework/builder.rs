@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use gloo_timers::callback::Timeout;
 use kvorum_course::{
-    Assignment, Beginning, Challenge, Commands, Draft, Fact, Part, facts, is_early_enough,
+    Assignment, Challenge, Commands, Draft, DraftStart, Fact, Part, facts, is_early_enough,
 };
 use kvorum_render::format::clock::clock_text;
 use kvorum_render::format::sentences::sentence;
@@ -17,8 +17,8 @@ use yew::{use_effect_with, use_force_update, use_memo, use_mut_ref};
 use crate::browser::download::download;
 use crate::course::homework::goals::{goals, offered, typed_goal};
 use crate::course::homework::parts::{area, choice, field, file_name, head, home};
-use crate::course::kept::{DRAFT, KeptDraft};
-use crate::state::ask::Ask;
+use crate::course::storage::{DRAFT, StoredDraft};
+use crate::state::guide_request::GuideRequest;
 use crate::state::session::Session;
 use crate::widgets::dialog::use_dialog;
 use crate::widgets::link::Link;
@@ -27,7 +27,7 @@ use crate::widgets::link::Link;
 pub(crate) struct Props {
     pub(crate) is_open: bool,
     pub(crate) session: Session,
-    pub(crate) on_ask: Callback<Ask>,
+    pub(crate) on_ask: Callback<GuideRequest>,
     pub(crate) on_close: Callback<()>,
 }
 
@@ -42,12 +42,12 @@ pub(super) struct Form {
     pub(super) problem: Option<String>,
     /// The previous draft, so that “Begin another one” can be undone.
     emptied: Option<Draft>,
-    outcome: Outcome,
+    outcome: CheckResult,
 }
 
 /// The result of the last check. Every change resets it.
 #[derive(Default)]
-enum Outcome {
+enum CheckResult {
     #[default]
     None,
     UnderWay,
@@ -69,13 +69,13 @@ fn into(change: &Change, part: fn(&mut Draft) -> &mut String) -> Callback<String
 #[hook]
 fn use_form(session: &Session, is_open: bool) -> (Rc<RefCell<Form>>, Change) {
     let (form, render) = (use_mut_ref(Form::default), use_force_update());
-    let kept = use_memo((), |()| KeptDraft::new(&DRAFT, session.clone()));
+    let kept = use_memo((), |()| StoredDraft::new(&DRAFT, session.clone()));
     let change: Change = {
         let (form, kept) = (Rc::clone(&form), Rc::clone(&kept));
         Callback::from(move |change: Box<dyn FnOnce(&mut Form)>| {
             let mut form = form.borrow_mut();
             let before = form.draft.clone();
-            (form.problem, form.outcome) = (None, Outcome::None);
+            (form.problem, form.outcome) = (None, CheckResult::None);
             change(&mut form);
             let changed = (form.draft != before).then(|| form.draft.clone());
             drop(form);
@@ -97,20 +97,20 @@ fn use_form(session: &Session, is_open: bool) -> (Rc<RefCell<Form>>, Change) {
 }
 
 #[component]
-pub(crate) fn Builder(props: &Props) -> Html {
+pub(crate) fn ChallengeBuilder(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
     let (form, change) = use_form(&props.session, props.is_open);
     let check = {
         let (form, change) = (Rc::clone(&form), change.clone());
         Callback::from(move |_| {
-            change.emit(Box::new(|form| form.outcome = Outcome::UnderWay));
+            change.emit(Box::new(|form| form.outcome = CheckResult::UnderWay));
             let (form, change) = (Rc::clone(&form), change.clone());
             // Deferred, so that the browser paints “Checking…” first.
             let work = move || {
                 let finished = form.borrow().draft.finish();
                 let outcome = finished.map_or_else(
-                    |why| Outcome::Refused(sentence(&why.to_string())),
-                    Outcome::Finished,
+                    |why| CheckResult::Refused(sentence(&why.to_string())),
+                    CheckResult::Finished,
                 );
                 change.emit(Box::new(|form| form.outcome = outcome));
             };
@@ -154,7 +154,7 @@ fn start(props: &Props, form: &Form, change: &Change) -> Html {
         Callback::from(move |_| {
             let beginning = {
                 let playground = session.look();
-                is_early_enough(playground.instant()).then(|| Beginning::here(&playground))
+                is_early_enough(playground.instant()).then(|| DraftStart::here(&playground))
             };
             change.emit(Box::new(|form| match beginning {
                 Some(beginning) => form.draft.start = Some(beginning),
@@ -270,16 +270,16 @@ fn limits(draft: &Draft, change: &Change) -> Html {
     }
 }
 
-fn outcome(props: &Props, outcome: &Outcome) -> Html {
+fn outcome(props: &Props, outcome: &CheckResult) -> Html {
     let challenge = match outcome {
-        Outcome::None => return html! { <p hidden=true /> },
-        Outcome::UnderWay => {
+        CheckResult::None => return html! { <p hidden=true /> },
+        CheckResult::UnderWay => {
             return html! { <p>{ "Checking the challenge at its start, without any action, and with its solution…" }</p> };
         }
-        Outcome::Refused(why) => {
+        CheckResult::Refused(why) => {
             return html! { <p class="problem">{ format!("Not yet: {why}") }</p> };
         }
-        Outcome::Finished(challenge) => challenge,
+        CheckResult::Finished(challenge) => challenge,
     };
     let title = &challenge.heading.title;
     let parts = vec![Part::Own(challenge.text.clone())];
@@ -294,7 +294,7 @@ fn outcome(props: &Props, outcome: &Outcome) -> Html {
         let challenge = Rc::clone(challenge);
         Callback::from(move |_| {
             on_close.emit(());
-            on_ask.emit(Ask::Try(Rc::clone(&challenge)));
+            on_ask.emit(GuideRequest::Try(Rc::clone(&challenge)));
         })
     };
     html! {

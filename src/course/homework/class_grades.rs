@@ -4,7 +4,9 @@ use std::cell::Cell;
 use std::rc::Rc;
 
 use gloo_timers::future::TimeoutFuture;
-use kvorum_course::{Assignment, Collected, Judge, Row, STORMS, grades_as_csv};
+use kvorum_course::{
+    Assignment, ClassGrader, GradeRow, Submissions, TRIALS_PER_EXERCISE, grades_as_csv,
+};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
 use wasm_bindgen_futures::spawn_local;
@@ -13,14 +15,14 @@ use yew::{use_effect_with, use_memo, use_state, use_state_eq};
 
 use crate::browser::download::download;
 use crate::course::homework::desk::desk;
-use crate::course::homework::grade::{Shared, watch};
+use crate::course::homework::grade::{RcByPointer, watch};
 use crate::course::homework::parts::area;
 use crate::state::session::Session;
-use crate::state::session::trials::{self, Known, Unfinished};
+use crate::state::session::trials::{self, GradingError, VerdictCache};
 use crate::widgets::text::marked_text::text_with_marks;
 
 /// The number of events to replay before yielding, so that the page stays responsive.
-const EVENTS: u32 = 500;
+const EVENTS_PER_SLICE: u32 = 500;
 
 /// The table is updated after this many answers.
 const SHOW_EVERY: usize = 10;
@@ -28,7 +30,7 @@ const SHOW_EVERY: usize = 10;
 #[derive(Properties)]
 pub(super) struct Props {
     pub(crate) session: Session,
-    pub(crate) collected: Rc<Collected>,
+    pub(crate) collected: Rc<Submissions>,
     pub(crate) on_close: Callback<()>,
 }
 
@@ -42,7 +44,7 @@ impl PartialEq for Props {
 
 impl Props {
     /// Opens the run of an answer, if it has one; for a program that failed, the trial that shows why.
-    pub(super) fn watch(&self, place: usize, row: &Row) -> Option<Callback<yew::MouseEvent>> {
+    pub(super) fn watch(&self, place: usize, row: &GradeRow) -> Option<Callback<yew::MouseEvent>> {
         let answer = self.collected.answers.get(place)?.answer.as_ref().ok()?;
         Some(watch(
             &self.session,
@@ -52,31 +54,34 @@ impl Props {
     }
 }
 
-enum Graded {
+enum GradingProgress {
     /// The number of programs that were tested so far, and the total.
     Storms(usize, usize),
     NoEngine,
-    Rows(Vec<Row>),
+    Rows(Vec<GradeRow>),
 }
 
 /// Grades the answers whenever they or the assignment change, or the callback is called.
 #[yew::hook]
-fn use_grades(props: &Props, assignment: Option<Assignment>) -> (Option<Rc<Graded>>, Callback<()>) {
+fn use_grades(
+    props: &Props,
+    assignment: Option<Assignment>,
+) -> (Option<Rc<GradingProgress>>, Callback<()>) {
     let (graded, tries) = (use_state(|| None), use_state(|| 0_u32));
-    let known = use_memo((), |()| Known::default());
+    let known = use_memo((), |()| VerdictCache::default());
     let (set, session) = (graded.setter(), props.session.clone());
-    let class = Shared(Rc::clone(&props.collected));
+    let class = RcByPointer(Rc::clone(&props.collected));
     use_effect_with((class.clone(), assignment, *tries), move |(class, given, _)| {
-        let judge = given.as_ref().and_then(|it| Judge::of(it).ok()).unwrap_or_default();
+        let judge = given.as_ref().and_then(|it| ClassGrader::of(it).ok()).unwrap_or_default();
         let is_wanted = Rc::new(Cell::new(true));
         let (class, is_still_wanted) = (class.clone(), Rc::clone(&is_wanted));
         let collected = Rc::clone(&class.0);
-        let tell = move |graded: Option<Graded>| {
+        let tell = move |graded: Option<GradingProgress>| {
             let graded = graded.filter(|_| is_still_wanted.get());
             graded.into_iter().for_each(|it| set.set(Some((class.clone(), Rc::new(it)))));
             is_still_wanted.get()
         };
-        tell(Some(Graded::Rows(Vec::new())));
+        tell(Some(GradingProgress::Rows(Vec::new())));
         spawn_local(async move { grade(&collected, judge, &session, &known, &tell).await });
         move || is_wanted.set(false)
     });
@@ -96,12 +101,15 @@ pub(super) fn ClassGrades(props: &Props) -> Html {
         Callback::from(move |new| link.set(new))
     };
     let (graded, on_again) = use_grades(props, assignment.cloned());
-    let rows = if let Some(Graded::Rows(rows)) = graded.as_deref() { &rows[..] } else { &[] };
-    let Collected { answers, skipped, doubts, .. } = &*props.collected;
+    let rows =
+        if let Some(GradingProgress::Rows(rows)) = graded.as_deref() { &rows[..] } else { &[] };
+    let Submissions { answers, skipped, doubts, .. } = &*props.collected;
     let passed = rows.iter().filter(|row| row.passed).count();
     let said = match graded.as_deref() {
-        Some(Graded::Storms(done, all)) => format!("Playing storms: {done} of {all} done…"),
-        Some(Graded::NoEngine) => {
+        Some(GradingProgress::Storms(done, all)) => {
+            format!("Playing storms: {done} of {all} done…")
+        }
+        Some(GradingProgress::NoEngine) => {
             "Not graded: the engine for programs could not be loaded. Check the connection.".into()
         }
         _ if rows.len() < answers.len() => format!("{} of {} graded…", rows.len(), answers.len()),
@@ -110,7 +118,7 @@ pub(super) fn ClassGrades(props: &Props) -> Html {
     let save = {
         let (graded, collected) = (graded.clone(), Rc::clone(&props.collected));
         Callback::from(move |_| {
-            if let Some(Graded::Rows(rows)) = graded.as_deref() {
+            if let Some(GradingProgress::Rows(rows)) = graded.as_deref() {
                 download("kvorum-grades.csv", grades_as_csv(rows, &collected));
             }
         })
@@ -120,7 +128,7 @@ pub(super) fn ClassGrades(props: &Props) -> Html {
     html! {
         <>
             <p class="class-verdict" role="status">{ said }</p>
-            <button type="button" class="button" hidden={!matches!(graded.as_deref(), Some(Graded::NoEngine))} onclick={on_again.reform(|_| ())}>{ "Try again" }</button>
+            <button type="button" class="button" hidden={!matches!(graded.as_deref(), Some(GradingProgress::NoEngine))} onclick={on_again.reform(|_| ())}>{ "Try again" }</button>
             <div class="desk">{ (rows.len() == answers.len()).then(|| desk(props, rows, assignment)) }</div>
             <h3>{ "All answers" }</h3>
             <div class="class-grades" tabindex="0" role="group" aria-label="Grades">
@@ -137,7 +145,7 @@ pub(super) fn ClassGrades(props: &Props) -> Html {
     }
 }
 
-fn line(props: &Props, place: usize, row: &Row) -> Html {
+fn line(props: &Props, place: usize, row: &GradeRow) -> Html {
     let name = if row.name.is_empty() { &row.from } else { &row.name };
     let result = match (row.passed, row.watched) {
         (true, false) => "Passed".to_string(),
@@ -147,7 +155,10 @@ fn line(props: &Props, place: usize, row: &Row) -> Html {
     };
     let same = row.likeness().map(|likeness| likeness.replacen('t', "T", 1));
     let of_stage = row.storms.zip(row.lines).map(|(storms, lines)| {
-        format!("{storms} of {STORMS} storms, {} changed", counted(lines as u64, "line", "lines"))
+        format!(
+            "{storms} of {TRIALS_PER_EXERCISE} storms, {} changed",
+            counted(lines as u64, "line", "lines")
+        )
     });
     let number =
         |number: Option<usize>| number.map(|number| number.to_string()).unwrap_or_default();
@@ -166,21 +177,21 @@ fn line(props: &Props, place: usize, row: &Row) -> Html {
 
 /// Grades in slices. `tell` receives the progress, and returns `false` to cancel.
 async fn grade(
-    collected: &Collected,
-    mut judge: Judge,
+    collected: &Submissions,
+    mut judge: ClassGrader,
     session: &Session,
-    known: &Known,
-    tell: &dyn Fn(Option<Graded>) -> bool,
+    known: &VerdictCache,
+    tell: &dyn Fn(Option<GradingProgress>) -> bool,
 ) {
     let told = Cell::new(None);
     let goes_on = |done, all| {
-        tell((told.replace(Some(done)) != Some(done)).then_some(Graded::Storms(done, all)))
+        tell((told.replace(Some(done)) != Some(done)).then_some(GradingProgress::Storms(done, all)))
     };
     match trials::learn(&mut judge, (&collected.answers, known), session, goes_on).await {
         Ok(()) => {}
-        Err(Unfinished::GivenUp) => return,
-        Err(Unfinished::NoEngine) => {
-            tell(Some(Graded::NoEngine));
+        Err(GradingError::GivenUp) => return,
+        Err(GradingError::NoEngine) => {
+            tell(Some(GradingProgress::NoEngine));
             return;
         }
     }
@@ -188,7 +199,7 @@ async fn grade(
     for handed in &collected.answers {
         let mut judging = judge.begin(handed);
         let row = loop {
-            if let Some(row) = judging.go_on(EVENTS) {
+            if let Some(row) = judging.go_on(EVENTS_PER_SLICE) {
                 break row;
             }
             TimeoutFuture::new(0).await;
@@ -198,11 +209,11 @@ async fn grade(
         };
         rows.push(row);
         if rows.len() % SHOW_EVERY == 0 {
-            if !tell(Some(Graded::Rows(rows.clone()))) {
+            if !tell(Some(GradingProgress::Rows(rows.clone()))) {
                 return;
             }
             TimeoutFuture::new(0).await;
         }
     }
-    tell(Some(Graded::Rows(rows)));
+    tell(Some(GradingProgress::Rows(rows)));
 }

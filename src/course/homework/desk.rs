@@ -1,6 +1,6 @@
 //! The teacher's overview: the tasks that a class got wrong most often, and a row for each student.
 
-use kvorum_course::{Assignment, Hurdle, Mark, Overview, Row, Student, Task};
+use kvorum_course::{Assignment, GradeRow, HardTask, Mark, Overview, Student, Task};
 use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, html};
 
@@ -9,10 +9,10 @@ use crate::course::homework::class_grades::Props;
 use crate::widgets::text::marked_text::text_with_marks;
 
 /// The number of tasks that are suggested for the next class.
-const HURDLES: usize = 3;
+const MAX_HURDLES: usize = 3;
 
 /// `rows` are the grades of all answers.
-pub(super) fn desk(props: &Props, rows: &[Row], assignment: Option<&Assignment>) -> Html {
+pub(super) fn desk(props: &Props, rows: &[GradeRow], assignment: Option<&Assignment>) -> Html {
     let overview = Overview::of(rows, assignment);
     let Overview { tasks, students, hurdles } = &overview;
     let save = {
@@ -25,7 +25,7 @@ pub(super) fn desk(props: &Props, rows: &[Row], assignment: Option<&Assignment>)
         <>
             if !hurdles.is_empty() {
                 <h3 id="desk-hurdles">{ "What most got wrong" }</h3>
-                <ol role="list" class="desk-hurdles" aria-labelledby="desk-hurdles">{ for hurdles.iter().take(HURDLES).map(|it| hurdle(props, rows, &overview, it)) }</ol>
+                <ol role="list" class="desk-hurdles" aria-labelledby="desk-hurdles">{ for hurdles.iter().take(MAX_HURDLES).map(|it| hurdle(props, rows, &overview, it)) }</ol>
             }
             <h3>{ counted(students.len() as u64, "student", "students") }</h3>
             <div class="desk-students" tabindex="0" role="group" aria-label="Students">
@@ -42,7 +42,7 @@ pub(super) fn desk(props: &Props, rows: &[Row], assignment: Option<&Assignment>)
     }
 }
 
-fn hurdle(props: &Props, rows: &[Row], overview: &Overview, hurdle: &Hurdle) -> Html {
+fn hurdle(props: &Props, rows: &[GradeRow], overview: &Overview, hurdle: &HardTask) -> Html {
     let title = &overview.tasks[hurdle.task].title;
     let words = if hurdle.mistake.is_some() { "Show this mistake" } else { "Show a solution" };
     let onclick = hurdle.example.and_then(|place| props.watch(place, &rows[place]));
@@ -60,13 +60,13 @@ fn hurdle(props: &Props, rows: &[Row], overview: &Overview, hurdle: &Hurdle) -> 
     }
 }
 
-fn student(props: &Props, rows: &[Row], tasks: &[Task], student: &Student) -> Html {
+fn student(props: &Props, rows: &[GradeRow], tasks: &[Task], student: &Student) -> Html {
     let Student { name, best, passed, minutes, hints, others } = student;
     let result = |(task, best): (&Task, &Option<(usize, Mark)>)| {
         let Some((place, mark)) = *best else {
             return html! { <td data-label={task.title.clone()}><span aria-hidden="true">{ "–" }</span><span class="hidden">{ "nothing handed in" }</span></td> };
         };
-        let Row { minutes, hints, why, .. } = &rows[place];
+        let GradeRow { minutes, hints, why, .. } = &rows[place];
         let (sign, words) = match mark {
             Mark::Passed | Mark::WithHints => ("✓", "passed"),
             Mark::AfterSolution => ("✓", "after the solution"),

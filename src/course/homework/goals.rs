@@ -1,6 +1,6 @@
 //! The goal in the challenge builder: its parts are ticked or typed, each with its own description.
 
-use kvorum_course::{DraftGoal, Fact, When};
+use kvorum_course::{DraftGoal, Fact, GoalTiming};
 use kvorum_render::format::sentences::sentence;
 use web_sys::{HtmlInputElement, KeyboardEvent};
 use yew::TargetCast;
@@ -11,10 +11,10 @@ use crate::course::homework::parts::{choice, field};
 use crate::state::session::Session;
 
 /// When a part must hold, in words.
-const WHEN: [(When, &str); 3] = [
-    (When::Now, "At the end"),
-    (When::Once, "At least once since the start"),
-    (When::Never, "Never since the start"),
+const WHEN: [(GoalTiming, &str); 3] = [
+    (GoalTiming::Now, "At the end"),
+    (GoalTiming::Once, "At least once since the start"),
+    (GoalTiming::Never, "Never since the start"),
 ];
 
 /// A checkbox for each fact that holds at the chosen instant.
@@ -74,7 +74,7 @@ pub(super) fn typed_goal(session: &Session, form: &Form, change: &Change) -> Htm
                     form.claim.clear();
                     form.draft.goals.push(DraftGoal {
                         told: String::new(),
-                        when: When::Now,
+                        when: GoalTiming::Now,
                         claim,
                     });
                 }

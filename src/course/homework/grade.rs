@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use gloo_timers::callback::Timeout;
 use kvorum_course::{
-    Answer, BadHomework, Challenge, Collected, Entry, Grade, Grading, Solved, homework_in,
+    Answer, BadHomework, Challenge, Entry, Grade, Grading, SolutionPoint, Submissions, homework_in,
 };
 use kvorum_playground::{Archive, Bookmark, Input};
 use kvorum_render::format::sentences::sentence;
@@ -21,7 +21,7 @@ use crate::state::session::Session;
 use crate::widgets::dialog::use_dialog;
 
 /// The number of events to replay before yielding, so that the page stays responsive.
-const EVENTS: u32 = 500;
+const EVENTS_PER_SLICE: u32 = 500;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -30,7 +30,7 @@ pub(crate) struct Props {
     /// The link of the answer; empty where none was opened.
     pub(crate) link: String,
     /// The answers of a class, where those were opened instead.
-    pub(crate) collected: Option<Shared<Collected>>,
+    pub(crate) collected: Option<RcByPointer<Submissions>>,
     /// Called when another link is pasted.
     pub(crate) on_link: Callback<String>,
     /// Called when files are chosen.
@@ -42,16 +42,16 @@ pub(crate) struct Props {
 
 /// An `Rc` that is compared by pointer, so that comparing props stays cheap.
 #[derive(Clone)]
-pub(crate) struct Shared<T>(pub(crate) Rc<T>);
+pub(crate) struct RcByPointer<T>(pub(crate) Rc<T>);
 
-impl<T> PartialEq for Shared<T> {
+impl<T> PartialEq for RcByPointer<T> {
     fn eq(&self, other: &Self) -> bool {
         Rc::ptr_eq(&self.0, &other.0)
     }
 }
 
 /// The state of grading a single answer.
-enum Judgement {
+enum GradingState {
     None,
     UnderWay,
     Refused(String),
@@ -59,15 +59,15 @@ enum Judgement {
 }
 
 #[component]
-pub(crate) fn GradeAnswer(props: &Props) -> Html {
+pub(crate) fn GradingDialog(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
-    let judgement = use_state(|| Judgement::None);
+    let judgement = use_state(|| GradingState::None);
     {
         let set = judgement.setter();
         use_effect_with(props.link.clone(), move |link| {
             let is_wanted = Rc::new(Cell::new(true));
             if !link.is_empty() {
-                set.set(Judgement::UnderWay);
+                set.set(GradingState::UnderWay);
                 let (link, is_wanted) = (link.clone(), Rc::clone(&is_wanted));
                 // Deferred, so that the dialog appears first.
                 Timeout::new(0, move || begin(&link, set, is_wanted)).forget();
@@ -88,17 +88,17 @@ pub(crate) fn GradeAnswer(props: &Props) -> Html {
     html! {
         <dialog class="dialog homework" data-desk={has_class.then_some("true")} ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-labelledby="grade-title">
             { head("grade-title", "Grade answers", &props.on_close) }
-            if let Some(Shared(collected)) = &props.collected {
+            if let Some(RcByPointer(collected)) = &props.collected {
                 <ClassGrades session={props.session.clone()} collected={Rc::clone(collected)} on_close={props.on_close.clone()} />
             }
             <div role="status">{ match &*judgement {
                 _ if has_class => html! { <p hidden=true /> },
-                Judgement::None => html! { <p>{ "Open the link to an answer, or paste it here. You can also drop a class's answers on the page: files, an archive, or a table." }</p> },
-                Judgement::UnderWay => html! { <p>{ "Replaying the run…" }</p> },
-                Judgement::Refused(why) => html! { <p class="problem">{ format!("Not graded: {why}") }</p> },
-                Judgement::Graded(graded) => told(&graded.0, &graded.1, &graded.2),
+                GradingState::None => html! { <p>{ "Open the link to an answer, or paste it here. You can also drop a class's answers on the page: files, an archive, or a table." }</p> },
+                GradingState::UnderWay => html! { <p>{ "Replaying the run…" }</p> },
+                GradingState::Refused(why) => html! { <p class="problem">{ format!("Not graded: {why}") }</p> },
+                GradingState::Graded(graded) => grade_view(&graded.0, &graded.1, &graded.2),
             } }</div>
-            if let (Judgement::Graded(graded), None) = (&*judgement, &props.collected) {
+            if let (GradingState::Graded(graded), None) = (&*judgement, &props.collected) {
                 <div class="row"><button type="button" class="button primary" onclick={watch(&props.session, &props.on_close, graded.0.to_watch())}>{ "Watch it" }</button></div>
             }
             { area("Link to an answer", &props.link, 2, on_typed) }
@@ -111,7 +111,7 @@ pub(crate) fn GradeAnswer(props: &Props) -> Html {
 }
 
 /// Reads an answer and begins to grade it.
-fn begin(link: &str, set: UseStateSetter<Judgement>, is_wanted: Rc<Cell<bool>>) {
+fn begin(link: &str, set: UseStateSetter<GradingState>, is_wanted: Rc<Cell<bool>>) {
     let begun = Answer::parse(link).and_then(|answer| {
         let challenge = answer.challenge()?;
         let grading = answer.grading(&challenge)?;
@@ -123,8 +123,8 @@ fn begin(link: &str, set: UseStateSetter<Judgement>, is_wanted: Rc<Cell<bool>>) 
     }
 }
 
-fn refused(why: &BadHomework) -> Judgement {
-    Judgement::Refused(sentence(&why.to_string()))
+fn refused(why: &BadHomework) -> GradingState {
+    GradingState::Refused(sentence(&why.to_string()))
 }
 
 /// Replays one slice and schedules the next, unless another answer was opened meanwhile.
@@ -132,27 +132,27 @@ fn go_on(
     answer: Answer,
     challenge: Rc<Challenge>,
     mut grading: Grading,
-    set: UseStateSetter<Judgement>,
+    set: UseStateSetter<GradingState>,
     is_wanted: Rc<Cell<bool>>,
 ) {
     if !is_wanted.get() {
         return;
     }
-    let graded = grading.go_on(EVENTS).map_err(BadHomework::Ungradable);
+    let graded = grading.go_on(EVENTS_PER_SLICE).map_err(BadHomework::Ungradable);
     match graded.and_then(|grade| grade.map(|grade| answer.confirm(grade)).transpose()) {
         Ok(None) => {
             let go_on = move || go_on(answer, challenge, grading, set, is_wanted);
             Timeout::new(0, go_on).forget();
         }
-        Ok(Some(grade)) => set.set(Judgement::Graded(Box::new((answer, challenge, grade)))),
+        Ok(Some(grade)) => set.set(GradingState::Graded(Box::new((answer, challenge, grade)))),
         Err(why) => set.set(refused(&why)),
     }
 }
 
-fn told(answer: &Answer, challenge: &Challenge, grade: &Grade) -> Html {
+fn grade_view(answer: &Answer, challenge: &Challenge, grade: &Grade) -> Html {
     let name = if answer.name.is_empty() { "Somebody without a name" } else { &answer.name };
     let (verdict, actions, time) = match grade.solved {
-        Some(Solved { actions, time, .. }) => ("Passed".to_string(), actions, time),
+        Some(SolutionPoint { actions, time, .. }) => ("Passed".to_string(), actions, time),
         None => (format!("Not passed: {}", missed(challenge, grade)), grade.actions, grade.time),
     };
     let seconds = format!("{:.1} s", time.as_millis() as f64 / 1_000.0);
@@ -207,7 +207,7 @@ pub(super) fn watch(
         if session.apply(Input::Open(Box::new(archive))).is_ok() {
             let words = "The run that was handed in, at its end.";
             let notice = Notice::news(words).offering(Offer::FromTheStart);
-            session.tell(notice.offering(Offer::AtTheLastAction));
+            session.show_notice(notice.offering(Offer::AtTheLastAction));
         }
     })
 }

@@ -7,34 +7,34 @@ pub(crate) mod assignment;
 pub(crate) mod builder;
 mod class_grades;
 mod desk;
-pub(crate) mod give;
 mod goals;
 pub(crate) mod grade;
 mod menu;
+pub(crate) mod new_assignment;
 mod parts;
 pub(crate) mod progress_file;
-mod sheets;
+mod worksheets;
 
 use std::cell::RefCell;
 use std::rc::Rc;
 
 use gloo_events::EventListener;
-use kvorum_course::{ASSIGNMENT_MARK, Answer, Assignment, Collected, Slug};
+use kvorum_course::{ASSIGNMENT_MARK, Answer, Assignment, Slug, Submissions};
 use kvorum_render::format::sentences::sentence;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{Reducible, use_effect_with, use_reducer, use_state_eq};
 
 use crate::browser::page;
-use crate::course::homework::answer::HandIn;
-use crate::course::homework::assignment::Given;
-use crate::course::homework::builder::Builder;
-use crate::course::homework::give::Give;
-use crate::course::homework::grade::{GradeAnswer, Shared};
+use crate::course::homework::answer::HandInDialog;
+use crate::course::homework::assignment::AssignmentDialog;
+use crate::course::homework::builder::ChallengeBuilder;
+use crate::course::homework::grade::{GradingDialog, RcByPointer};
+use crate::course::homework::new_assignment::NewAssignmentDialog;
 use crate::course::homework::progress_file::ProgressFile;
-use crate::course::homework::sheets::Sheets;
-use crate::course::kept::{KeptProgress, KeptSolutions};
-use crate::state::ask::Ask;
-use crate::state::collecting::collect;
+use crate::course::homework::worksheets::WorksheetDialog;
+use crate::course::storage::{StoredProgress, StoredSolutions};
+use crate::state::answer_files::collect;
+use crate::state::guide_request::GuideRequest;
 use crate::state::homework::Homework;
 use crate::state::keys::Shortcut;
 use crate::state::notice::Notice;
@@ -43,43 +43,44 @@ use crate::state::session::Session;
 pub(crate) use crate::course::homework::menu::HomeworkMenu;
 
 /// The local storage key for the link of the assignment that was opened last.
-const MEMORY: &str = "kvorum-assignment";
+const ASSIGNMENT_KEY: &str = "kvorum-assignment";
 
 /// Whether the student's assignment locks the solution of a task. The lock opens once the task is solved.
 pub(crate) fn is_locked(task: &Slug, is_solved: bool) -> bool {
     thread_local! {
         /// Caches the last result: the bar asks on every render, and parsing an assignment parses all its parts.
-        static KNOWN: RefCell<Option<(Vec<String>, Slug, bool)>> = const { RefCell::new(None) };
+        static LOCK_CACHE: RefCell<Option<(Vec<String>, Slug, bool)>> = const { RefCell::new(None) };
     }
     // The address has the link even if the browser has no storage.
-    let links: Vec<String> = page::homework_link().into_iter().chain(page::kept(MEMORY)).collect();
-    let known = KNOWN.take().filter(|known| (&known.0, &known.1) == (&links, task));
+    let links: Vec<String> =
+        page::homework_link().into_iter().chain(page::local_get(ASSIGNMENT_KEY)).collect();
+    let known = LOCK_CACHE.take().filter(|known| (&known.0, &known.1) == (&links, task));
     let read = || links.iter().find_map(|link| Assignment::parse(link).ok());
     let locks = known.map_or_else(|| read().is_some_and(|it| it.locks(task)), |known| known.2);
-    KNOWN.set(Some((links, task.clone(), locks)));
+    LOCK_CACHE.set(Some((links, task.clone(), locks)));
     locks && !is_solved
 }
 
 /// The answers that the dialog *Grade answers* shows.
 #[derive(Default)]
-struct Received {
+struct ReceivedAnswers {
     /// The link of a single answer; empty if there is none.
     link: String,
-    class: Option<Shared<Collected>>,
+    class: Option<RcByPointer<Submissions>>,
 }
 
 enum Arrival {
     Link(String),
-    Class(Collected),
+    Class(Submissions),
     Clear,
 }
 
 /// Answers may arrive one by one, so later ones are added to the class that is already open.
-impl Reducible for Received {
+impl Reducible for ReceivedAnswers {
     type Action = Arrival;
 
     fn reduce(self: Rc<Self>, arrival: Arrival) -> Rc<Self> {
-        let known = self.class.as_ref().map(|Shared(class)| Collected::clone(class));
+        let known = self.class.as_ref().map(|RcByPointer(class)| Submissions::clone(class));
         // Only the grading of a class runs programs in workers, so an exercise's answer is graded as a class of one.
         let is_program = |link: &str| Answer::parse(link).is_ok_and(|it| it.stage().is_some());
         let class = match arrival {
@@ -98,7 +99,7 @@ impl Reducible for Received {
                 class
             }
         };
-        Rc::new(Self { link: String::new(), class: Some(Shared(Rc::new(class))) })
+        Rc::new(Self { link: String::new(), class: Some(RcByPointer(Rc::new(class))) })
     }
 }
 
@@ -109,17 +110,17 @@ pub(crate) struct Props {
     pub(crate) open: Option<Homework>,
     /// Opens another dialog.
     pub(crate) on_key: Callback<Shortcut>,
-    pub(crate) progress: KeptProgress,
-    pub(crate) solutions: KeptSolutions,
-    pub(crate) on_ask: Callback<Ask>,
+    pub(crate) progress: StoredProgress,
+    pub(crate) solutions: StoredSolutions,
+    pub(crate) on_ask: Callback<GuideRequest>,
     /// Called when a dialog has closed itself.
     pub(crate) on_closed: Callback<Homework>,
 }
 
 #[component]
 pub(crate) fn HomeworkDialogs(props: &Props) -> Html {
-    let assignment = use_state_eq(|| page::kept(MEMORY).unwrap_or_default());
-    let received = use_reducer(Received::default);
+    let assignment = use_state_eq(|| page::local_get(ASSIGNMENT_KEY).unwrap_or_default());
+    let received = use_reducer(ReceivedAnswers::default);
     let follow = {
         let (session, on_key) = (props.session.clone(), props.on_key.clone());
         let (assignment, received) = (assignment.setter(), received.dispatcher());
@@ -131,11 +132,11 @@ pub(crate) fn HomeworkDialogs(props: &Props) -> Html {
             match Assignment::parse(&link) {
                 Ok(_) => {
                     // If storage fails, the link in the address still reopens the assignment.
-                    page::keep(MEMORY, &link);
+                    page::local_set(ASSIGNMENT_KEY, &link);
                     assignment.set(link);
                     on_key.emit(Shortcut::Homework(Homework::Assignment));
                 }
-                Err(why) => session.tell(Notice::problem(sentence(&why.to_string()))),
+                Err(why) => session.show_notice(Notice::problem(sentence(&why.to_string()))),
             }
         })
     };
@@ -144,7 +145,7 @@ pub(crate) fn HomeworkDialogs(props: &Props) -> Html {
         let (session, on_key) = (props.session.clone(), props.on_key.clone());
         let received = received.dispatcher();
         use_effect_with((), move |()| {
-            session.on_answers(Callback::from(move |new: Rc<Collected>| {
+            session.on_answers(Callback::from(move |new: Rc<Submissions>| {
                 received.dispatch(Arrival::Class(Rc::unwrap_or_clone(new)));
                 on_key.emit(Shortcut::Homework(Homework::Grade));
             }));
@@ -170,12 +171,12 @@ pub(crate) fn HomeworkDialogs(props: &Props) -> Html {
     let Props { session, progress, solutions, on_ask, .. } = props;
     html! {
         <>
-            <Given is_open={is_open(Homework::Assignment)} progress={progress.clone()} link={(*assignment).clone()} {on_ask} on_close={on_close(Homework::Assignment)} />
-            <HandIn is_open={is_open(Homework::Answer)} session={session.clone()} progress={progress.clone()} solutions={solutions.clone()} on_close={on_close(Homework::Answer)} />
-            <Give is_open={is_open(Homework::Give)} on_close={on_close(Homework::Give)} />
-            <Builder is_open={is_open(Homework::Build)} session={session.clone()} {on_ask} on_close={on_close(Homework::Build)} />
-            <GradeAnswer is_open={is_open(Homework::Grade)} session={session.clone()} link={received.link.clone()} collected={received.class.clone()} on_link={follow} {on_files} {on_clear} on_close={on_close(Homework::Grade)} />
-            <Sheets session={session.clone()} is_open={is_open(Homework::Sheets)} on_close={on_close(Homework::Sheets)} />
+            <AssignmentDialog is_open={is_open(Homework::Assignment)} progress={progress.clone()} link={(*assignment).clone()} {on_ask} on_close={on_close(Homework::Assignment)} />
+            <HandInDialog is_open={is_open(Homework::Answer)} session={session.clone()} progress={progress.clone()} solutions={solutions.clone()} on_close={on_close(Homework::Answer)} />
+            <NewAssignmentDialog is_open={is_open(Homework::Give)} on_close={on_close(Homework::Give)} />
+            <ChallengeBuilder is_open={is_open(Homework::Build)} session={session.clone()} {on_ask} on_close={on_close(Homework::Build)} />
+            <GradingDialog is_open={is_open(Homework::Grade)} session={session.clone()} link={received.link.clone()} collected={received.class.clone()} on_link={follow} {on_files} {on_clear} on_close={on_close(Homework::Grade)} />
+            <WorksheetDialog session={session.clone()} is_open={is_open(Homework::Sheets)} on_close={on_close(Homework::Sheets)} />
             <ProgressFile is_open={is_open(Homework::Progress)} progress={progress.clone()} solutions={solutions.clone()} on_close={on_close(Homework::Progress)} />
         </>
     }

@@ -1,7 +1,8 @@
 //! A teacher picks lessons and challenges, and gives out one link.
 
 use kvorum_course::{
-    Assignment, CHALLENGES, CourseFile, Effort, Entry, LESSONS, MOST_PARTS, Part, STAGES, Slug,
+    Assignment, CHALLENGES, CourseFile, EXERCISES, Effort, Entry, LESSONS, MAX_ASSIGNMENT_PARTS,
+    Part, Slug,
 };
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::counts::counted;
@@ -13,7 +14,7 @@ use crate::widgets::dialog::use_dialog;
 use crate::widgets::link::Link;
 
 /// The size limit for the file of a lesson or a challenge.
-const LONGEST: usize = 65_536;
+const MAX_FILE_BYTES: usize = 65_536;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -22,7 +23,7 @@ pub(crate) struct Props {
 }
 
 #[component]
-pub(crate) fn Give(props: &Props) -> Html {
+pub(crate) fn NewAssignmentDialog(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
     let (title, note) = (use_state_eq(String::new), use_state_eq(String::new));
     let (parts, problem) = (use_state(Vec::<Part>::new), use_state(|| None::<String>));
@@ -64,14 +65,14 @@ pub(crate) fn Give(props: &Props) -> Html {
             { field("Note", &note, "Due Friday; send your links by email", typed(&note)) }
             { choices("Lessons", LESSONS.iter().map(offer), &parts) }
             { choices("Challenges", CHALLENGES.iter().map(offer), &parts) }
-            { choices("Build it", STAGES.iter().map(|it| (it.id, it.heading(), it.effort())), &parts) }
+            { choices("Build it", EXERCISES.iter().map(|it| (it.id, it.heading(), it.effort())), &parts) }
             { own_parts(&parts) }
-            <div class="row">{ open_file("Add your own file…", LONGEST, on_file) }</div>
+            <div class="row">{ open_file("Add your own file…", MAX_FILE_BYTES, on_file) }</div>
             <p class="problem" role="alert">{ (*problem).clone() }</p>
             if parts.is_empty() {
                 <p class="quiet">{ "Pick at least one lesson, challenge or stage to get a link." }</p>
-            } else if parts.len() > MOST_PARTS {
-                <p class="problem">{ format!("An assignment has at most {MOST_PARTS} parts.") }</p>
+            } else if parts.len() > MAX_ASSIGNMENT_PARTS {
+                <p class="problem">{ format!("An assignment has at most {MAX_ASSIGNMENT_PARTS} parts.") }</p>
             } else {
                 <p role="status">{ format!("{} picked: about {}", counted(parts.len() as u64, "part", "parts"), counted(assignment.minutes() as u64, "minute", "minutes")) }</p>
                 { tick("Lock the solutions", *locks, on_locks) }

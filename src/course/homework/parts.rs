@@ -5,8 +5,8 @@ use yew::TargetCast;
 use yew::prelude::{Callback, Html, html};
 
 use crate::browser::page;
-use crate::browser::page::Behind;
-use crate::state::collecting::files_of;
+use crate::browser::page::ServerKind;
+use crate::state::answer_files::files_of;
 
 pub(super) use crate::widgets::fields::{area, open_file};
 
@@ -92,12 +92,12 @@ pub(super) fn choice(
 }
 
 /// The local storage key of the address at which students find the page.
-const HOME: &str = "kvorum-home";
+const HOME_KEY: &str = "kvorum-home";
 
 /// The base address of homework links. A page that the CLI serves disappears when the CLI exits, so the teacher can set
 /// another address.
 pub(super) fn home() -> String {
-    let typed = page::kept(HOME).filter(|_| page::behind() != Behind::Nothing);
+    let typed = page::local_get(HOME_KEY).filter(|_| page::server_kind() != ServerKind::Nothing);
     let typed = typed.filter(|address| !address.is_empty());
     typed.map_or_else(page::address, |address| match address.contains("://") {
         true => address,
@@ -107,18 +107,18 @@ pub(super) fn home() -> String {
 
 /// The field for that address. Hidden unless the CLI serves this page.
 pub(super) fn home_field(on_typed: &Callback<String>) -> Html {
-    if page::behind() == Behind::Nothing {
+    if page::server_kind() == ServerKind::Nothing {
         return html! { <div hidden=true /> };
     }
     let on_typed = on_typed.reform(|address: String| {
         let address = address.trim().to_string();
         // If storage fails, the link leads to this page.
-        let _ = page::keep(HOME, &address);
+        let _ = page::local_set(HOME_KEY, &address);
         address
     });
     html! {
         <div>
-            { field("Address of Kvorum for your students", &page::kept(HOME).unwrap_or_default(), "https://example.org/kvorum/", on_typed) }
+            { field("Address of Kvorum for your students", &page::local_get(HOME_KEY).unwrap_or_default(), "https://example.org/kvorum/", on_typed) }
             <p class="quiet">{ "This page's address only works while the program that serves it is running. For links that last, enter the address of Kvorum on a web host." }</p>
         </div>
     }

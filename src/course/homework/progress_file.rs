@@ -7,18 +7,18 @@ use yew::{use_effect_with, use_state, use_state_eq};
 
 use crate::browser::download::download;
 use crate::course::homework::parts::{head, open_file};
-use crate::course::kept::{KeptProgress, KeptSolutions};
+use crate::course::storage::{StoredProgress, StoredSolutions};
 use crate::widgets::dialog::use_dialog;
 
-const FILE: &str = "kvorum-progress.json";
+const FILE_NAME: &str = "kvorum-progress.json";
 
-const LONGEST: usize = 300_000;
+const MAX_FILE_BYTES: usize = 300_000;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) is_open: bool,
-    pub(crate) progress: KeptProgress,
-    pub(crate) solutions: KeptSolutions,
+    pub(crate) progress: StoredProgress,
+    pub(crate) solutions: StoredSolutions,
     pub(crate) on_close: Callback<()>,
 }
 
@@ -36,14 +36,14 @@ pub(crate) fn ProgressFile(props: &Props) -> Html {
     let save = {
         let (progress, said) = (props.progress.clone(), said.setter());
         Callback::from(move |_| {
-            download(FILE, progress.get().to_text());
-            said.set(format!("Saved as {FILE}."));
+            download(FILE_NAME, progress.get().to_text());
+            said.set(format!("Saved as {FILE_NAME}."));
         })
     };
     let on_text = {
         let (progress, said) = (props.progress.clone(), said.setter());
         Callback::from(move |text: Result<String, String>| {
-            said.set(text.map_or_else(|why| why, |text| take_over(&progress, &text)));
+            said.set(text.map_or_else(|why| why, |text| merge_file(&progress, &text)));
         })
     };
     let ask = {
@@ -60,14 +60,14 @@ pub(crate) fn ProgressFile(props: &Props) -> Html {
             said.set("All lessons and challenges start over.".to_string());
         })
     };
-    let done = if props.is_open { told(&props.progress.get()) } else { String::new() };
+    let done = if props.is_open { progress_summary(&props.progress.get()) } else { String::new() };
     html! {
         <dialog class="dialog homework" ref={dialog} onclose={props.on_close.reform(|_: yew::Event| ())} aria-labelledby="progress-title">
             { head("progress-title", "Your progress", &props.on_close) }
             <p>{ format!("{done} Your progress is kept in this browser only.") }</p>
             <div class="row">
                 <button type="button" class="button primary" onclick={save}>{ "Save progress as a file" }</button>
-                { open_file("Load from a file…", LONGEST, on_text) }
+                { open_file("Load from a file…", MAX_FILE_BYTES, on_text) }
                 <button type="button" class="button" aria-expanded={asks.to_string()} onclick={ask.clone()}>{ "Start over…" }</button>
             </div>
             if *asks {
@@ -85,16 +85,16 @@ pub(crate) fn ProgressFile(props: &Props) -> Html {
 }
 
 /// Merges a file's progress into the current one. Returns a message for the user.
-fn take_over(progress: &KeptProgress, text: &str) -> String {
+fn merge_file(progress: &StoredProgress, text: &str) -> String {
     let Some(other) = Progress::parse(text.trim()) else {
         return "This file contains no progress, or it is damaged or from another version. Your progress is \
         unchanged.".to_string();
     };
     progress.change(|progress| progress.merge(&other));
-    format!("Loaded. {}", told(&progress.get()))
+    format!("Loaded. {}", progress_summary(&progress.get()))
 }
 
-fn told(progress: &Progress) -> String {
+fn progress_summary(progress: &Progress) -> String {
     let lessons = progress.lessons.values().filter(|lesson| lesson.done).count();
     let lessons = counted(lessons as u64, "lesson", "lessons");
     let (solved, built) = progress.solved_and_built();

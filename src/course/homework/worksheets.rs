@@ -1,6 +1,6 @@
 //! The dialog that saves a lesson as a printable worksheet.
 
-use kvorum_course::{Entry, LESSONS, Lesson, Sheet};
+use kvorum_course::{Entry, LESSONS, Lesson, Worksheet};
 use kvorum_render::drawing::sheet::{Reader, sheet};
 use kvorum_render::format::sentences::sentence;
 use wasm_bindgen_futures::spawn_local;
@@ -13,7 +13,7 @@ use crate::state::session::Session;
 use crate::widgets::dialog::use_dialog;
 
 /// The size limit for the file of a lesson.
-const LONGEST: usize = 65_536;
+const MAX_FILE_BYTES: usize = 65_536;
 
 #[derive(Properties, PartialEq)]
 pub(super) struct Props {
@@ -23,7 +23,7 @@ pub(super) struct Props {
 }
 
 #[component]
-pub(super) fn Sheets(props: &Props) -> Html {
+pub(super) fn WorksheetDialog(props: &Props) -> Html {
     let dialog = use_dialog(props.is_open);
     let (chosen, own) = (use_state_eq(|| 0), use_state_eq(|| None::<Lesson>));
     let said = use_state_eq(String::new);
@@ -75,7 +75,7 @@ pub(super) fn Sheets(props: &Props) -> Html {
             <div class="row">
                 <button type="button" class="button primary" onclick={on_save(Reader::Student)}>{ "Save the sheet" }</button>
                 <button type="button" class="button" onclick={on_save(Reader::Teacher)}>{ "Save it with the answer key" }</button>
-                { open_file("Use your own lesson…", LONGEST, on_file) }
+                { open_file("Use your own lesson…", MAX_FILE_BYTES, on_file) }
             </div>
             <p class="share-said" role="status">{ (*said).clone() }</p>
         </dialog>
@@ -86,7 +86,7 @@ pub(super) fn Sheets(props: &Props) -> Html {
 fn save(lesson: &Lesson, reader: Reader) -> String {
     let kind = if reader == Reader::Teacher { "sheet-with-key" } else { "sheet" };
     let file = file_name(kind, lesson.heading.id.as_str(), "html");
-    match Sheet::of(lesson) {
+    match Worksheet::of(lesson) {
         Ok(made) if made.questions.is_empty() => "This lesson asks no questions.".to_string(),
         Ok(made) => {
             download(&file, sheet(&made, reader));

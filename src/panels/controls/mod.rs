@@ -75,7 +75,7 @@ pub(crate) fn Controls(props: &Props) -> Html {
                 is_cut={props.is_cut} />
             <Chaos session={props.session.clone()} level={props.network.chaos} is_broken={props.is_broken}
                 on_messages={props.on_messages.clone()} />
-            <Pace session={props.session.clone()} network={props.network} />
+            <TimingControls session={props.session.clone()} network={props.network} />
             <Clients session={props.session.clone()} network={props.network} />
         </aside>
     }
@@ -134,7 +134,7 @@ fn Network(props: &PartProps) -> Html {
 }
 
 #[component]
-fn Pace(props: &PartProps) -> Html {
+fn TimingControls(props: &PartProps) -> Html {
     let problem = use_state(|| None::<String>);
     let network = &props.network;
     let (shortest, longest) = network.election_timeout;

@@ -2,7 +2,7 @@
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::Input;
-use kvorum_playground::view::{BranchView, ComparisonView, Parting, PartingStep};
+use kvorum_playground::view::{BranchDivergence, BranchView, ComparisonView, DivergentStep};
 use kvorum_render::format::clock::clock_text;
 use kvorum_sim::counts::grouped;
 use wasm_bindgen::JsCast;
@@ -213,8 +213,13 @@ fn compared(props: &Props, comparison: &ComparisonView, apply: &Callback<Input>)
     }
 }
 
-fn parting(parting: Option<&Parting>, ours: &str, theirs: &str, apply: &Callback<Input>) -> Html {
-    let step = |name: &str, step: &Option<PartingStep>| {
+fn parting(
+    parting: Option<&BranchDivergence>,
+    ours: &str,
+    theirs: &str,
+    apply: &Callback<Input>,
+) -> Html {
+    let step = |name: &str, step: &Option<DivergentStep>| {
         let words = step.as_ref().map_or("was not played this far".to_string(), |step| {
             let text = step.text.as_deref().unwrap_or("it has no effect");
             format!("{}: {text}", clock_text(step.at))
@@ -223,10 +228,10 @@ fn parting(parting: Option<&Parting>, ours: &str, theirs: &str, apply: &Callback
     };
     match parting {
         None => html! { <p role="status">{ "Looking for the first step that differs…" }</p> },
-        Some(Parting::Nowhere) => {
+        Some(BranchDivergence::Nowhere) => {
             html! { <p>{ "As far as both were played, they are the same." }</p> }
         }
-        Some(found @ Parting::At { ours: mine, theirs: other }) => {
+        Some(found @ BranchDivergence::At { ours: mine, theirs: other }) => {
             let just_before = found.at().unwrap_or_default() - Duration::from_micros(1);
             html! {
                 <>

@@ -14,12 +14,12 @@ use yew::{use_effect_with, use_state_eq};
 
 use crate::browser::page;
 use crate::state::highlight::{Highlight, Pointer};
-use crate::state::playback::go_to;
+use crate::state::playback::apply_or_notify;
 use crate::state::session::Session;
 use crate::widgets::text::marked_text::text_with_marks;
 
 /// Matches a “Why?” button that has the focus.
-const ASKING: &str = ".why:focus, .verdict-asks button:focus";
+const FOCUSED_WHY_BUTTON: &str = ".why:focus, .verdict-asks button:focus";
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -31,12 +31,12 @@ pub(crate) struct Props {
 }
 
 #[component]
-pub(crate) fn Reason(props: &Props) -> Html {
+pub(crate) fn CauseList(props: &Props) -> Html {
     let details = use_state_eq(|| false);
     let Explanation { question, at, answer, unseen } = &*props.explanation;
     // The focus moves to the answer only if the button that asked has it still.
     use_effect_with((question.clone(), *at), |_| {
-        if page::has(ASKING) {
+        if page::has(FOCUSED_WHY_BUTTON) {
             page::focus(".reason");
             page::show(".reason");
         }
@@ -130,7 +130,7 @@ fn row(props: &Props, row: &Row<'_>) -> Html {
         let (session, pointer) = (props.session.clone(), props.pointer.clone());
         let (spot, node) = (step.spot, step.node);
         Callback::from(move |_: yew::MouseEvent| {
-            go_to(&session, Input::Return(spot));
+            apply_or_notify(&session, Input::Return(spot));
             pointer.point(node.map(Highlight::Node));
         })
     };
@@ -154,7 +154,7 @@ pub(crate) fn why(session: &Session, question: Question, what: &str) -> Html {
     let onclick = {
         let session = session.clone();
         Callback::from(move |_: yew::MouseEvent| {
-            go_to(&session, Input::Why(question.clone()));
+            apply_or_notify(&session, Input::Why(question.clone()));
         })
     };
     html! {

@@ -8,7 +8,7 @@
 
 use kvorum_playground::view::{Sentence, Topic};
 use kvorum_playground::{Input, LogLine};
-use kvorum_render::format::sentences::found;
+use kvorum_render::format::sentences::find_matches;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement, HtmlInputElement, InputEvent, KeyboardEvent};
 use yew::prelude::{Callback, Html, Properties, UseStateHandle, UseStateSetter, component, html};
@@ -16,7 +16,7 @@ use yew::{TargetCast, use_mut_ref, use_node_ref, use_state, use_state_eq};
 
 use crate::browser::page;
 use crate::state::page::slots::Slots;
-use crate::state::playback::go_to;
+use crate::state::playback::apply_or_notify;
 use crate::state::session::Session;
 use crate::widgets::size::use_size;
 use crate::widgets::text::marked_text::text_with_marks;
@@ -28,10 +28,10 @@ pub(crate) struct Props {
     pub(crate) feed: u64,
 }
 
-const SHOWN: usize = 160;
+const MAX_ROWS: usize = 160;
 
 /// The minimum height of a row, in pixels.
-const ROW: usize = 24;
+const MIN_ROW_HEIGHT: usize = 24;
 
 const TOPICS: [(Topic, &str); 7] = [
     (Topic::Election, "Elections"),
@@ -50,8 +50,9 @@ pub(crate) fn Events(props: &Props) -> Html {
     let search = use_state_eq(String::new);
     let wanted =
         |line: &LogLine<'_>| (*details || !line.is_detail()) && !left_out.contains(&line.topic());
-    let says =
-        |sentence: &Sentence| search.is_empty() || !found(&sentence.text, &search).is_empty();
+    let says = |sentence: &Sentence| {
+        search.is_empty() || !find_matches(&sentence.text, &search).is_empty()
+    };
     let list = use_node_ref();
     let (height, is_read) = (use_state_eq(|| (0, 0)), use_state_eq(|| false));
     use_size(&list, height.setter());
@@ -64,8 +65,8 @@ pub(crate) fn Events(props: &Props) -> Html {
     let playground = props.session.shown();
     let is_glanced_at = playground.is_playing() && !*is_read && search.is_empty();
     // No height is negative.
-    let seen = usize::try_from(height.1).unwrap_or_default() / ROW + 2;
-    let shown = if is_glanced_at { seen.min(SHOWN) } else { SHOWN };
+    let seen = usize::try_from(height.1).unwrap_or_default() / MIN_ROW_HEIGHT + 2;
+    let shown = if is_glanced_at { seen.min(MAX_ROWS) } else { MAX_ROWS };
     let lines = playground.lines(0).rev().filter(wanted);
     let newest: Vec<Sentence> = lines.map(LogLine::sentence).filter(says).take(shown).collect();
     let slots = use_mut_ref(Slots::default);
@@ -176,7 +177,7 @@ fn filter_words(all: usize, left_out: &[Topic], details: bool) -> String {
 
 /// The number of matches, or `None` without a search.
 fn result_words(search: &str, count: usize) -> Option<String> {
-    let most = if count == SHOWN { "at least " } else { "" };
+    let most = if count == MAX_ROWS { "at least " } else { "" };
     (!search.is_empty()).then(|| format!("{most}{count} found"))
 }
 
@@ -187,11 +188,11 @@ fn row(session: &Session, (slot, sentence): (usize, &Sentence), search: &str) ->
         Callback::from(move |_| {
             // Seeking replaces the rows, so move the focus to the list, which stays.
             page::focus(".event-list");
-            go_to(&session, Input::Seek(at));
+            apply_or_notify(&session, Input::Seek(at));
         })
     };
     let name = format!("Go to {at}");
-    let marks = if search.is_empty() { Vec::new() } else { found(&sentence.text, search) };
+    let marks = if search.is_empty() { Vec::new() } else { find_matches(&sentence.text, search) };
     html! {
         <li key={slot} class="event" data-topic={topic} data-detail={sentence.detail.then_some("true")}>
             <button type="button" class="event-at" tabindex="-1" aria-label={name.clone()} title={name} {onclick}>{ at.to_string() }</button>

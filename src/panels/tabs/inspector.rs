@@ -15,12 +15,12 @@ use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, component, html};
 
 use crate::canvas::palette::hue;
-use crate::panels::tabs::reason::{Reason, why};
+use crate::panels::tabs::causes::{CauseList, why};
 use crate::panels::tabs::{machine, process, program};
 use crate::state::highlight::Pointer;
 use crate::state::session::Session;
+use crate::widgets::text::glossary_term::name_with_word;
 use crate::widgets::text::marked_text::text_with_marks;
-use crate::widgets::text::word::name_with_word;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -75,7 +75,7 @@ pub(crate) fn Inspector(props: &Props) -> Html {
 fn reason(props: &Props, node: NodeId) -> Html {
     match props.reason.as_ref().filter(|reason| reason.question.node() == Some(node.0)) {
         Some(reason) => html! {
-            <Reason session={props.session.clone()} pointer={props.pointer.clone()} explanation={Rc::clone(reason)} events={props.events} />
+            <CauseList session={props.session.clone()} pointer={props.pointer.clone()} explanation={Rc::clone(reason)} events={props.events} />
         },
         None => html! { <div hidden=true /> },
     }

@@ -15,7 +15,7 @@ use crate::widgets::settings::{single, span};
 /// Milliseconds.
 const FSYNCS: [u64; 12] = [0, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000];
 /// Milliseconds.
-const TAKES: [u64; 9] = [0, 1, 2, 5, 10, 20, 50, 100, 200];
+const CPU_TIMES: [u64; 9] = [0, 1, 2, 5, 10, 20, 50, 100, 200];
 /// Per cent of the true rate.
 const RATES: [u64; 15] = [50, 70, 80, 90, 95, 98, 99, 100, 101, 102, 105, 110, 120, 150, 200];
 
@@ -39,7 +39,7 @@ pub(crate) fn sliders(session: &Session, node: &NodeView) -> Html {
                 { single(format!("Clock of {name}: rate"), &RATES, rate, &format!("{rate} %"), on_rate) }
             </Permit>
             <Permit action={Action::Cpu { node: id, takes: node.cpu }}>
-                { span(format!("Processor of {name}: time per event"), &TAKES, node.cpu, &millis(node.cpu), &on_cpu) }
+                { span(format!("Processor of {name}: time per event"), &CPU_TIMES, node.cpu, &millis(node.cpu), &on_cpu) }
             </Permit>
         </section>
     }
@@ -50,7 +50,7 @@ fn act<T: 'static>(session: &Session, make: impl Fn(T) -> Option<Action> + 'stat
     let session = session.clone();
     Callback::from(move |value| {
         if let Some(Err(problem)) = make(value).map(|action| session.act(action)) {
-            session.tell(Notice::problem(problem));
+            session.show_notice(Notice::problem(problem));
         }
     })
 }
@@ -65,7 +65,7 @@ fn disk_choice(session: &Session, node: &NodeView) -> Html {
             let chosen = DiskState::ALL.into_iter().find(|state| state.name() == select.value());
             let action = chosen.map(|state| Action::SetDisk { node: id, state });
             if let Some(Err(problem)) = action.map(|action| session.act(action)) {
-                session.tell(Notice::problem(problem));
+                session.show_notice(Notice::problem(problem));
             }
         })
     };

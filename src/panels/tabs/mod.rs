@@ -1,13 +1,13 @@
 //! Events, inspector, verdicts, console and branches: five panels of which one is open.
 
 pub(crate) mod branches;
+pub(crate) mod causes;
 pub(crate) mod console;
 pub(crate) mod events;
 pub(crate) mod inspector;
 pub(crate) mod machine;
 mod process;
 mod program;
-pub(crate) mod reason;
 pub(crate) mod verdicts;
 
 use std::rc::Rc;

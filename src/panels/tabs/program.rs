@@ -7,17 +7,17 @@ use kvorum_playground::view::{NodeView, ProgramView, excerpt, fields};
 use kvorum_render::format::clock::clock_text;
 use kvorum_script::Question;
 use kvorum_sim::counts::counted;
-use kvorum_sim::program::Plain;
+use kvorum_sim::program::ProgramValue;
 use yew::prelude::{Html, html};
 
-use crate::panels::tabs::reason::why;
+use crate::panels::tabs::causes::why;
 use crate::state::session::Session;
 
-const ROWS: usize = 100;
+const MAX_ROWS: usize = 100;
 
 /// The maximum number of characters shown of a name and of a value.
-const NAME: usize = 40;
-const VALUE: usize = 300;
+const MAX_NAME_CHARS: usize = 40;
+const MAX_VALUE_CHARS: usize = 300;
 
 pub(super) fn tables(session: &Session, node: &NodeView, program: &ProgramView) -> Html {
     let id = node.id;
@@ -28,11 +28,11 @@ pub(super) fn tables(session: &Session, node: &NodeView, program: &ProgramView) 
         let ask = why(
             session,
             Question::Field(id.0, name.to_string()),
-            &format!("{} on {id}", excerpt(name, NAME)),
+            &format!("{} on {id}", excerpt(name, MAX_NAME_CHARS)),
         );
         row(name, html! { <>{ value(data) }{ ask }</> })
     });
-    let saved: Vec<(&str, &Plain)> = match &program.saved {
+    let saved: Vec<(&str, &ProgramValue)> = match &program.saved {
         Some(data) if fields(data).is_empty() => vec![("data", data)],
         saved => saved.iter().flat_map(fields).map(|(name, data)| (&**name, data)).collect(),
     };
@@ -51,10 +51,10 @@ pub(super) fn tables(session: &Session, node: &NodeView, program: &ProgramView) 
 }
 
 fn table(name: &'static str, none: &'static str, rows: &mut dyn Iterator<Item = Html>) -> Html {
-    let first: Vec<Html> = rows.take(ROWS).collect();
+    let first: Vec<Html> = rows.take(MAX_ROWS).collect();
     html! {
         <table class="program-data">
-            <caption>{ name }{ rows.next().map(|_| format!(": the first {ROWS}")) }</caption>
+            <caption>{ name }{ rows.next().map(|_| format!(": the first {MAX_ROWS}")) }</caption>
             <tbody>
                 if first.is_empty() { <tr><td>{ none }</td></tr> } else { { for first } }
             </tbody>
@@ -63,11 +63,11 @@ fn table(name: &'static str, none: &'static str, rows: &mut dyn Iterator<Item = 
 }
 
 fn row(name: &str, value: Html) -> Html {
-    html! { <tr><th scope="row"><code>{ excerpt(&name, NAME) }</code></th><td>{ value }</td></tr> }
+    html! { <tr><th scope="row"><code>{ excerpt(&name, MAX_NAME_CHARS) }</code></th><td>{ value }</td></tr> }
 }
 
-fn value(data: &Plain) -> Html {
-    let text = excerpt(data, VALUE);
+fn value(data: &ProgramValue) -> Html {
+    let text = excerpt(data, MAX_VALUE_CHARS);
     let cut = data.as_list().filter(|_| text.ends_with('…'));
     html! { <><code>{ text }</code>{ cut.map(|items| html! { <small>{ counted(items.len() as u64, "element", "elements") }</small> }) }</> }
 }

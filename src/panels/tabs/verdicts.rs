@@ -17,13 +17,13 @@ use kvorum_sim::counts::counted;
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{use_effect_with, use_state_eq};
 
-use crate::panels::tabs::reason::Reason;
+use crate::panels::tabs::causes::CauseList;
 use crate::state::highlight::{Highlight, Pointer};
 use crate::state::page::middle::ViewMode;
-use crate::state::playback::go_to;
+use crate::state::playback::apply_or_notify;
 use crate::state::session::Session;
+use crate::widgets::text::glossary_term::text_with_new_words;
 use crate::widgets::text::marked_text::text_with_marks;
-use crate::widgets::text::word::text_with_new_words;
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
@@ -39,10 +39,10 @@ pub(crate) struct Props {
 }
 
 /// The property that the clients view visualizes.
-const ORDERED: &str = "linearizability";
+const LINEARIZABILITY: &str = "linearizability";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Standing {
+enum PropertyState {
     Broken,
     /// It breaks after the instant that is shown.
     Later,
@@ -50,9 +50,9 @@ enum Standing {
 }
 
 /// A property, its state, and the known reasons why it broke.
-struct Judged {
+struct VerdictRow {
     verdict: Verdict,
-    standing: Standing,
+    standing: PropertyState,
     found: Option<Contradiction>,
 }
 
@@ -63,7 +63,8 @@ pub(crate) fn Verdicts(props: &Props) -> Html {
     let shown = props.session.shown();
     let judged = judged(shown.verdicts(), &shown.contradictions());
     drop(shown);
-    let missing = judged.iter().find(|one| one.standing == Standing::Broken && one.found.is_none());
+    let missing =
+        judged.iter().find(|one| one.standing == PropertyState::Broken && one.found.is_none());
     let missing = missing.map(|one| one.verdict.property).filter(|_| !playground.is_playing());
     let turning =
         playground.turning_point().filter(|_| props.session.observed().is_none()).cloned();
@@ -79,7 +80,7 @@ pub(crate) fn Verdicts(props: &Props) -> Html {
             }
         });
     }
-    let broken = judged.iter().filter(|one| one.standing == Standing::Broken).count();
+    let broken = judged.iter().filter(|one| one.standing == PropertyState::Broken).count();
     let words = match broken {
         0 if let Some(observed) = props.session.observed() => match judged.len() {
             0 if observed.system.is_endpoints() => {
@@ -98,7 +99,7 @@ pub(crate) fn Verdicts(props: &Props) -> Html {
             if *opened == Some(property) {
                 opened.set(None);
             } else {
-                go_to(&session, Input::Why(Question::Broken(property)));
+                apply_or_notify(&session, Input::Why(Question::Broken(property)));
                 opened.set(Some(property));
             }
         })
@@ -114,42 +115,42 @@ pub(crate) fn Verdicts(props: &Props) -> Html {
 }
 
 /// The broken ones first, in the order in which they broke; then those that break later.
-fn judged(verdicts: Vec<Verdict>, found: &[Contradiction]) -> Vec<Judged> {
+fn judged(verdicts: Vec<Verdict>, found: &[Contradiction]) -> Vec<VerdictRow> {
     let judge = |verdict: Verdict| {
         let found = found.iter().find(|found| found.property == verdict.property).cloned();
         let standing = match (&verdict.broken, &found) {
-            (Some(_), _) => Standing::Broken,
-            (None, Some(_)) => Standing::Later,
-            (None, None) => Standing::Holds,
+            (Some(_), _) => PropertyState::Broken,
+            (None, Some(_)) => PropertyState::Later,
+            (None, None) => PropertyState::Holds,
         };
-        Judged { verdict, standing, found }
+        VerdictRow { verdict, standing, found }
     };
-    let mut judged: Vec<Judged> = verdicts.into_iter().map(judge).collect();
-    let at = |one: &Judged| one.verdict.broken.as_ref().map_or(Time::END, |(at, _)| *at);
+    let mut judged: Vec<VerdictRow> = verdicts.into_iter().map(judge).collect();
+    let at = |one: &VerdictRow| one.verdict.broken.as_ref().map_or(Time::END, |(at, _)| *at);
     judged.sort_by_key(|one| (one.standing, at(one)));
     judged
 }
 
 fn property(
     props: &Props,
-    one: &Judged,
+    one: &VerdictRow,
     opened: Option<&'static str>,
     on_open: &Callback<&'static str>,
     turning: Option<&TurningPoint>,
     // The glossary terms that were already explained further up.
     known: &mut Vec<&'static str>,
 ) -> Html {
-    let Judged { verdict, standing, found } = one;
+    let VerdictRow { verdict, standing, found } = one;
     let (key, glyph, word) = match standing {
-        Standing::Broken => ("broken", "✕", "broken"),
-        Standing::Later => ("later", "◷", "breaks later"),
-        Standing::Holds => ("holds", "✓", "holds"),
+        PropertyState::Broken => ("broken", "✕", "broken"),
+        PropertyState::Later => ("later", "◷", "breaks later"),
+        PropertyState::Holds => ("holds", "✓", "holds"),
     };
     html! {
         <li key={verdict.property} class="verdict" data-standing={key}>
             <h3><span class="verdict-mark" aria-hidden="true">{ glyph }</span><span>{ verdict.title }<code class="verdict-name">{ verdict.property }</code></span><span class="verdict-word">{ word }</span></h3>
             <p>{ text_with_new_words(verdict.means, known) }{ " " }<small>{ verdict.section }</small></p>
-            if *standing != Standing::Holds {
+            if *standing != PropertyState::Holds {
                 { broken(props, one, found.as_ref()) }
                 { asks(props, verdict.property, opened, on_open) }
                 { turn(props, turning.filter(|turning| turning.property == verdict.property)) }
@@ -160,7 +161,7 @@ fn property(
 }
 
 /// Describes the violation, and the facts that contradict each other.
-fn broken(props: &Props, one: &Judged, found: Option<&Contradiction>) -> Html {
+fn broken(props: &Props, one: &VerdictRow, found: Option<&Contradiction>) -> Html {
     let happened = match (&one.verdict.broken, found) {
         (Some((at, how)), _) => {
             let how = how.split_once(": ").map_or(how.as_str(), |(_, how)| how);
@@ -174,7 +175,7 @@ fn broken(props: &Props, one: &Judged, found: Option<&Contradiction>) -> Html {
         html! {
             <div class="contraries" role="group" aria-label={name}>
                 { for found.facts.iter().map(|fact| contrary(props, fact)) }
-                if one.standing == Standing::Later {
+                if one.standing == PropertyState::Later {
                     <div class="contrary"><h4>{ "Here it breaks" }</h4>{ go(props, &found.broken_by) }</div>
                 }
             </div>
@@ -204,7 +205,7 @@ fn go(props: &Props, made_by: &CauseView) -> Html {
         let (session, pointer) = (props.session.clone(), props.pointer.clone());
         let (spot, node) = (made_by.spot, made_by.node);
         Callback::from(move |_: yew::MouseEvent| {
-            go_to(&session, Input::Return(spot));
+            apply_or_notify(&session, Input::Return(spot));
             pointer.point(node.map(Highlight::Node));
         })
     };
@@ -222,7 +223,7 @@ fn asks(
     let is_open = opened == Some(property);
     let on_avoid = {
         let session = props.session.clone();
-        Callback::from(move |_: yew::MouseEvent| go_to(&session, Input::Bisect(property)))
+        Callback::from(move |_: yew::MouseEvent| apply_or_notify(&session, Input::Bisect(property)))
     };
     html! {
         <div class="row verdict-asks">
@@ -232,7 +233,7 @@ fn asks(
             if is_played && !props.session.look().has_programs() {
                 <button type="button" class="button" aria-label={format!("Back to where it became unavoidable: {property}")} onclick={on_avoid}>{ "Back to where it became unavoidable" }</button>
             }
-            if property == ORDERED {
+            if property == LINEARIZABILITY {
                 <button type="button" class="button" onclick={props.on_view_mode.reform(|_| ViewMode::Clients)}>{ "See the clients' operations" }</button>
             }
         </div>
@@ -243,8 +244,9 @@ fn turn(props: &Props, turning: Option<&TurningPoint>) -> Html {
     let there = turning.and_then(|turning| Some((turning.spot?, turning.at?)));
     let button = there.map_or_else(Html::default, |(spot, at)| {
         let session = props.session.clone();
-        let onclick =
-            Callback::from(move |_: yew::MouseEvent| go_to(&session, Input::Return(spot)));
+        let onclick = Callback::from(move |_: yew::MouseEvent| {
+            apply_or_notify(&session, Input::Return(spot))
+        });
         html! { <button type="button" class="button" {onclick}>{ format!("Go to {at}") }</button> }
     });
     html! {
@@ -265,7 +267,7 @@ fn reason(props: &Props, opened: Option<&'static str>) -> Html {
     match props.reason.as_ref().filter(is_it) {
         Some(reason) => {
             let events = props.events;
-            html! { <Reason session={props.session.clone()} pointer={props.pointer.clone()} explanation={Rc::clone(reason)} {events} /> }
+            html! { <CauseList session={props.session.clone()} pointer={props.pointer.clone()} explanation={Rc::clone(reason)} {events} /> }
         }
         None => html! { <span hidden=true /> },
     }

@@ -4,7 +4,7 @@ use std::fmt;
 
 use kvorum_raft::NodeId;
 
-use crate::state::keys::{Focus, KEYS, Shortcut, Usual};
+use crate::state::keys::{DefaultBinding, Focus, KEYS, Shortcut};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Keymap {
@@ -16,7 +16,7 @@ pub(crate) struct Keymap {
 
 /// The reason why a key can't be bound.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum NotFree {
+pub(crate) enum BindError {
     /// The key navigates the page, or means nothing alone.
     Needed,
     /// The key is bound to the command with this description.
@@ -24,7 +24,7 @@ pub(crate) enum NotFree {
 }
 
 /// Keys that navigate the page and its lessons, or mean nothing alone.
-const NEEDED: [&str; 16] = [
+const RESERVED: [&str; 16] = [
     "Enter",
     "Tab",
     "Escape",
@@ -63,12 +63,12 @@ impl Keymap {
 
     /// Binds a custom key to the command at this index of [`KEYS`], replacing its previous custom key. Fails without a
     /// change if the key is not free.
-    pub(crate) fn choose(&mut self, place: usize, key: &str) -> Result<(), NotFree> {
-        if NEEDED.contains(&key) || key.is_empty() {
-            return Err(NotFree::Needed);
+    pub(crate) fn choose(&mut self, place: usize, key: &str) -> Result<(), BindError> {
+        if RESERVED.contains(&key) || key.is_empty() {
+            return Err(BindError::Needed);
         }
         if let Some(taken) = self.row(key).filter(|taken| *taken != place) {
-            return Err(NotFree::Taken(KEYS[taken].3));
+            return Err(BindError::Taken(KEYS[taken].3));
         }
         self.forget(place);
         if !KEYS[place].0.contains(&key) || self.is_usual_off {
@@ -78,13 +78,13 @@ impl Keymap {
     }
 
     /// Whether the default keys are enabled.
-    pub(crate) fn has_usual(&self) -> bool {
+    pub(crate) fn has_defaults(&self) -> bool {
         !self.is_usual_off
     }
 
     /// Enables or disables the default keys. Enabling them unbinds the custom keys that are another command's default,
     /// and returns those keys.
-    pub(crate) fn use_usual(&mut self, is_on: bool) -> Vec<String> {
+    pub(crate) fn enable_defaults(&mut self, is_on: bool) -> Vec<String> {
         self.is_usual_off = !is_on;
         if is_on {
             // Drop the custom keys that are their command's default anyway.
@@ -140,7 +140,7 @@ impl Keymap {
         if is_taken {
             return None;
         }
-        let (.., shortcut, _): Usual = KEYS[self.row(key)?];
+        let (.., shortcut, _): DefaultBinding = KEYS[self.row(key)?];
         Some(match shortcut {
             Shortcut::Node(_) => Shortcut::Node(NodeId(key.parse().ok()?)),
             shortcut => shortcut,
@@ -186,10 +186,10 @@ mod tests {
         );
         assert_eq!(keymap.choose(share, "G"), Ok(()), "in its place");
         assert_eq!((press(&keymap, "F9"), keymap.chosen(share)), (None, Some("G")));
-        assert!(keymap.use_usual(false).is_empty());
+        assert!(keymap.enable_defaults(false).is_empty());
         assert_eq!(keymap.choose(share, " "), Ok(()));
         assert_eq!(keymap.written(share), "Space", "a blank is no key that can be read");
-        keymap.use_usual(true);
+        keymap.enable_defaults(true);
         keymap.forget(share);
         assert_eq!(keymap, Keymap::default());
     }
@@ -199,15 +199,15 @@ mod tests {
         let mut keymap = Keymap::default();
         assert_eq!(
             keymap.choose(place(Shortcut::Share), "r"),
-            Err(NotFree::Taken("Runs kept in this browser"))
+            Err(BindError::Taken("Runs kept in this browser"))
         );
         assert_eq!(keymap.choose(place(Shortcut::Share), "F9"), Ok(()));
         assert_eq!(
             keymap.choose(place(Shortcut::Runs), "F9"),
-            Err(NotFree::Taken("Share this run"))
+            Err(BindError::Taken("Share this run"))
         );
         for key in ["Tab", "Enter", "Escape", "Shift", ""] {
-            assert_eq!(keymap.choose(place(Shortcut::Runs), key), Err(NotFree::Needed), "{key}");
+            assert_eq!(keymap.choose(place(Shortcut::Runs), key), Err(BindError::Needed), "{key}");
         }
         assert_eq!(keymap.chosen(place(Shortcut::Runs)), None);
     }
@@ -215,7 +215,7 @@ mod tests {
     #[test]
     fn without_the_usual_keys_only_chosen_ones_do_something() {
         let mut keymap = Keymap::default();
-        assert!(keymap.use_usual(false).is_empty());
+        assert!(keymap.enable_defaults(false).is_empty());
         assert_eq!(keymap.choose(place(Shortcut::Share), "r"), Ok(()), "it is free now");
         assert_eq!(keymap.choose(place(Shortcut::Help), "?"), Ok(()), "the usual one again");
         assert_eq!((press(&keymap, "r"), press(&keymap, "s")), (Some(Shortcut::Share), None));
@@ -228,7 +228,7 @@ mod tests {
         assert_eq!(keymap.written(place(Shortcut::Share)), "r");
         assert_eq!(keymap.written(place(Shortcut::Runs)), "");
         assert_eq!(Keymap::parse(&keymap.to_string()), keymap);
-        assert_eq!(keymap.use_usual(true), ["r"], "it is the usual one of something else");
+        assert_eq!(keymap.enable_defaults(true), ["r"], "it is the usual one of something else");
         assert_eq!(
             (press(&keymap, "r"), press(&keymap, "s")),
             (Some(Shortcut::Runs), Some(Shortcut::Share))

@@ -101,10 +101,10 @@ pub(crate) enum Focus {
 }
 
 /// A row of [`KEYS`]: the default keys, their label, the command and its description.
-pub(crate) type Usual = (&'static [&'static str], &'static str, Shortcut, &'static str);
+pub(crate) type DefaultBinding = (&'static [&'static str], &'static str, Shortcut, &'static str);
 
 /// The default keys in the order of the dialog. [`Keymap`](keymap::Keymap) has those of this user.
-pub(crate) const KEYS: [Usual; 45] = [
+pub(crate) const KEYS: [DefaultBinding; 45] = [
     (&[" "], "Space", Shortcut::PlayOrPause, "Play or pause"),
     (&[".", "ArrowRight"], ". or →", Shortcut::Step, "Step: exactly one event, then pause"),
     (&[",", "ArrowLeft"], ", or ←", Shortcut::StepBack, "Step back: one event, then pause"),

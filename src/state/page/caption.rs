@@ -12,7 +12,7 @@ pub(crate) const HOLD_MS: f64 = 2_500.0;
 
 /// The maximum number of queued headlines. The oldest are dropped first, since a viewer could no longer connect them
 /// with the stage.
-const MOST_HEADLINES: usize = 3;
+const MAX_HEADLINES: usize = 3;
 
 /// How important a sentence is; the least important first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -52,13 +52,13 @@ pub(crate) struct Caption {
 
 impl Caption {
     /// The id of the first sentence that has not been processed.
-    pub(crate) fn wants(&self) -> u64 {
+    pub(crate) fn next_sentence_id(&self) -> u64 {
         self.wants
     }
 
     /// Queues new sentences, and advances if the current one was shown long enough. While the cluster is paused
     /// (`is_still`) and no headline is queued, it advances at once, so that each step shows its sentence.
-    pub(crate) fn hear(
+    pub(crate) fn update(
         &mut self,
         new: impl Iterator<Item = Sentence>,
         now_ms: f64,
@@ -86,7 +86,7 @@ impl Caption {
             // A sentence from before the headline would be stale after it.
             self.next = None;
             self.headlines.push_back(text);
-            if self.headlines.len() > MOST_HEADLINES {
+            if self.headlines.len() > MAX_HEADLINES {
                 self.headlines.pop_front();
             }
         } else if self.next.as_ref().is_none_or(|(best, _)| rank >= *best) {
@@ -137,7 +137,7 @@ mod tests {
     }
 
     fn heard(caption: &mut Caption, at: f64, new: &[Sentence]) -> String {
-        caption.hear(new.iter().cloned(), at, false);
+        caption.update(new.iter().cloned(), at, false);
         caption.text().to_string()
     }
 
@@ -190,7 +190,7 @@ mod tests {
         let mut caption = Caption::default();
         for id in 0..3 {
             let text = format!("step {id}");
-            caption.hear(
+            caption.update(
                 std::iter::once(sentence(id, &text, Topic::Election)),
                 f64::from(id as u32),
                 true,
@@ -205,7 +205,7 @@ mod tests {
         heard(&mut caption, 0.0, &[sentence(5, "n4 becomes leader.", Topic::Election)]);
         let last = sentence(7, "`set x 1` is committed.", Topic::Commit);
         caption.jump(Some(last), 9, 1.0);
-        assert_eq!((caption.text(), caption.wants()), ("`set x 1` is committed.", 9));
+        assert_eq!((caption.text(), caption.next_sentence_id()), ("`set x 1` is committed.", 9));
         assert_eq!(
             heard(&mut caption, 9_000.0, &[sentence(8, "n1 votes.", Topic::Election)]),
             "`set x 1` is committed."

@@ -44,7 +44,7 @@ impl ViewMode {
 
 /// A popup on the stage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Opened {
+pub(crate) enum Popup {
     /// The menu of a node's actions.
     Menu(NodeId),
     /// The links of a node.
@@ -59,7 +59,7 @@ pub(crate) enum Opened {
     Message(u64),
 }
 
-impl Opened {
+impl Popup {
     /// Whether the popup shows messages in flight, which can only be read during a pause.
     pub(crate) fn wants_a_pause(self) -> bool {
         matches!(self, Self::Messages | Self::Message(_))
@@ -86,7 +86,7 @@ pub(crate) enum MiddleMessage {
     /// Shows another view.
     View(ViewMode),
     /// Opens a popup on the stage in place of the current one; `None` closes it.
-    Open(Option<Opened>),
+    Open(Option<Popup>),
     /// Writes a note about what was done. An empty one takes the note away.
     Note(Note),
 }
@@ -106,7 +106,7 @@ pub(crate) enum StageChange {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Middle {
     view_mode: ViewMode,
-    opened: Option<Opened>,
+    opened: Option<Popup>,
     note: Note,
 }
 
@@ -128,7 +128,7 @@ impl Middle {
         }
     }
 
-    fn open(&mut self, opened: Option<Opened>) -> StageChange {
+    fn open(&mut self, opened: Option<Popup>) -> StageChange {
         let before = std::mem::replace(&mut self.opened, opened);
         match (before, opened) {
             (None, Some(_)) => StageChange::Opened,
@@ -144,15 +144,15 @@ impl Middle {
         is_in_flight: impl Fn(u64) -> bool,
     ) -> StageChange {
         let is_there = match self.opened {
-            None | Some(Opened::Messages | Opened::Request) => true,
-            Some(Opened::Menu(node) | Opened::Links(node)) => has(node),
-            Some(Opened::Link(a, b)) => has(a) && has(b),
-            Some(Opened::Message(id)) => is_in_flight(id),
+            None | Some(Popup::Messages | Popup::Request) => true,
+            Some(Popup::Menu(node) | Popup::Links(node)) => has(node),
+            Some(Popup::Link(a, b)) => has(a) && has(b),
+            Some(Popup::Message(id)) => is_in_flight(id),
         };
         if is_there {
             return StageChange::Same;
         }
-        if let Some(Opened::Message(id)) = self.opened {
+        if let Some(Popup::Message(id)) = self.opened {
             self.note = format!("Message m{id} is no longer in flight.").into();
         }
         self.open(None)
@@ -167,7 +167,7 @@ impl Middle {
         self.view_mode
     }
 
-    pub(crate) fn opened(&self) -> Option<Opened> {
+    pub(crate) fn opened(&self) -> Option<Popup> {
         self.opened
     }
 
@@ -178,7 +178,7 @@ impl Middle {
 
 #[cfg(test)]
 mod tests {
-    use super::{Middle, MiddleMessage, NodeId, Opened, StageChange, ViewMode};
+    use super::{Middle, MiddleMessage, NodeId, Popup, StageChange, ViewMode};
 
     fn note(text: &str) -> MiddleMessage {
         MiddleMessage::Note(text.to_string().into())
@@ -200,23 +200,23 @@ mod tests {
         let mut middle = Middle::default();
         let mut open = |opened| middle.update(MiddleMessage::Open(opened));
         assert_eq!(open(None), StageChange::Same);
-        assert_eq!(open(Some(Opened::Messages)), StageChange::Opened);
-        assert_eq!(open(Some(Opened::Message(7))), StageChange::Same);
+        assert_eq!(open(Some(Popup::Messages)), StageChange::Opened);
+        assert_eq!(open(Some(Popup::Message(7))), StageChange::Same);
         assert_eq!(open(None), StageChange::Closed);
     }
 
     #[test]
     fn a_card_closes_when_its_node_or_its_message_is_gone() {
         let cases = [
-            (Opened::Menu(NodeId(4)), StageChange::Closed, ""),
-            (Opened::Links(NodeId(4)), StageChange::Closed, ""),
-            (Opened::Link(NodeId(1), NodeId(4)), StageChange::Closed, ""),
-            (Opened::Link(NodeId(4), NodeId(5)), StageChange::Closed, ""),
-            (Opened::Message(7), StageChange::Closed, "Message m7 is no longer in flight."),
-            (Opened::Menu(NodeId(3)), StageChange::Same, ""),
-            (Opened::Link(NodeId(1), NodeId(3)), StageChange::Same, ""),
-            (Opened::Message(8), StageChange::Same, ""),
-            (Opened::Messages, StageChange::Same, ""),
+            (Popup::Menu(NodeId(4)), StageChange::Closed, ""),
+            (Popup::Links(NodeId(4)), StageChange::Closed, ""),
+            (Popup::Link(NodeId(1), NodeId(4)), StageChange::Closed, ""),
+            (Popup::Link(NodeId(4), NodeId(5)), StageChange::Closed, ""),
+            (Popup::Message(7), StageChange::Closed, "Message m7 is no longer in flight."),
+            (Popup::Menu(NodeId(3)), StageChange::Same, ""),
+            (Popup::Link(NodeId(1), NodeId(3)), StageChange::Same, ""),
+            (Popup::Message(8), StageChange::Same, ""),
+            (Popup::Messages, StageChange::Same, ""),
         ];
         for (opened, change, note) in cases {
             let mut middle = Middle::default();

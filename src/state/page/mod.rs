@@ -6,6 +6,6 @@
 pub(crate) mod caption;
 pub(crate) mod middle;
 pub(crate) mod panels;
+pub(crate) mod saved_exercise;
 pub(crate) mod slots;
-pub(crate) mod stage;
 pub(crate) mod timeline;

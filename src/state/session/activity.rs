@@ -3,8 +3,8 @@
 use std::rc::Rc;
 
 use kvorum_course::{
-    Attempt, Caption, Challenge, ChallengeView, CourseFile, Lesson, Looked, Player, Preparation,
-    Trouble, Unplayable,
+    Attempt, Caption, Challenge, ChallengeView, CourseError, CourseFile, GradingStatus, Lesson,
+    Player, Preparation, StepProblem,
 };
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Playground};
@@ -15,10 +15,10 @@ use crate::state::notice::Notice;
 use crate::state::session::Session;
 
 /// How long preparing a challenge may block the page before it continues in the background.
-const AT_ONCE_MS: f64 = 200.0;
+const BLOCKING_BUDGET_MS: f64 = 200.0;
 
 /// The time that grading a challenge may take in one frame.
-const LOOK_MS: f64 = 5.0;
+const GRADING_BUDGET_MS: f64 = 5.0;
 
 #[derive(Debug)]
 pub(super) enum Activity {
@@ -38,12 +38,12 @@ impl Activity {
 
 /// Continues grading a challenge within the frame's budget. Returns whether listeners must be notified: if it was
 /// solved, or progressed during a pause. During playback the page renders anyway.
-fn has_news(attempt: &mut Attempt, playground: &Playground) -> bool {
+fn continue_grading(attempt: &mut Attempt, playground: &Playground) -> bool {
     let (began, before) = (page::now(), attempt.graded());
     loop {
         match attempt.look_on(playground) {
-            Looked::Further if page::now() - began < LOOK_MS => {}
-            Looked::Solved => return true,
+            GradingStatus::Further if page::now() - began < GRADING_BUDGET_MS => {}
+            GradingStatus::Solved => return true,
             _ => return !playground.is_playing() && attempt.graded() != before,
         }
     }
@@ -66,7 +66,7 @@ impl Session {
     /// the background, and then opens the challenge as if from a file.
     ///
     /// Fails if the challenge can't be played; the current run stays.
-    pub(crate) fn begin_challenge(&self, challenge: Rc<Challenge>) -> Result<bool, Unplayable> {
+    pub(crate) fn begin_challenge(&self, challenge: Rc<Challenge>) -> Result<bool, CourseError> {
         self.forget_awaited_lesson();
         let known = self.0.preparation.take().filter(|known| *known.challenge() == challenge);
         let mut preparation = match known {
@@ -75,7 +75,7 @@ impl Session {
         };
         let began = page::now();
         while !preparation.go_on()? {
-            if page::now() - began > AT_ONCE_MS {
+            if page::now() - began > BLOCKING_BUDGET_MS {
                 *self.0.preparation.borrow_mut() = Some(preparation);
                 return Ok(false);
             }
@@ -104,7 +104,7 @@ impl Session {
     }
 
     /// Plays the next piece of a challenge's setup. Returns whether there is more to do.
-    pub(crate) fn go_on_preparing(&self) -> bool {
+    pub(crate) fn continue_preparing(&self) -> bool {
         let gone_on = match &mut *self.0.preparation.borrow_mut() {
             Some(on_the_way) if !on_the_way.is_ready() => on_the_way
                 .go_on()
@@ -119,7 +119,7 @@ impl Session {
             }
             Err(why) => {
                 self.0.preparation.take();
-                self.tell(Notice::problem(sentence(&why.to_string())));
+                self.show_notice(Notice::problem(sentence(&why.to_string())));
             }
         }
         false
@@ -136,7 +136,7 @@ impl Session {
             let Activity::Lesson(player) = left else { return };
             // If the user has disturbed the lesson, keep the faults: the user may want to continue from there.
             let restored = match player.trouble() {
-                Some(Trouble::Disturbed) => playground.default_rules(),
+                Some(StepProblem::Disturbed) => playground.default_rules(),
                 _ => playground.restorations(),
             };
             if !restored.is_empty() {
@@ -180,11 +180,11 @@ impl Session {
                     player.advance(playground, real);
                     player.trouble() != before.as_ref()
                 }
-                Some(Activity::Challenge(attempt)) => has_news(attempt, playground),
+                Some(Activity::Challenge(attempt)) => continue_grading(attempt, playground),
             }
         });
         if has_changed {
-            self.tell_change();
+            self.notify_change();
         }
     }
 

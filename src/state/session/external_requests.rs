@@ -1,6 +1,6 @@
 //! External requests that the hub forwards to this page, and requests from this page to another page's cluster.
 
-use kvorum_hub_protocol::{Asked, ClientRequest};
+use kvorum_hub_protocol::{ClientRequest, LiveRequest};
 use kvorum_playground::{OutsideAnswer, Problem, Ticket};
 use kvorum_raft::NodeId;
 use kvorum_render::format::sentences::sentence;
@@ -11,7 +11,7 @@ use crate::state::session::Session;
 
 impl Session {
     /// Forwards a request to the page whose cluster this page mirrors. Fails if only that page may send such a request.
-    pub(super) fn ask_elsewhere(
+    pub(super) fn forward_request(
         &self,
         operation: &Operation,
         via: Option<NodeId>,
@@ -25,7 +25,11 @@ impl Session {
 
     /// Submits an external request. Returns the response if it is immediate; otherwise
     /// [`Session::take_outside_answers`] returns it later.
-    pub(crate) fn ask_from_outside(&self, ticket: u64, request: &Asked) -> Option<CurlAnswer> {
+    pub(crate) fn ask_from_outside(
+        &self,
+        ticket: u64,
+        request: &LiveRequest,
+    ) -> Option<CurlAnswer> {
         self.with_playground(|activity, playground| {
             if activity.is_some() {
                 let why = "a lesson or a challenge is open on the page, and a request from outside would change it: \

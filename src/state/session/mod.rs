@@ -5,28 +5,28 @@
 //! deliberately holds no view; [`crate::app::App`] makes those.
 
 mod activity;
-mod famous;
+mod counterexamples;
+mod external_requests;
 pub(crate) mod observed;
-mod outside;
 mod programs;
 mod recording;
-mod shared;
+mod shared_run;
 pub(crate) mod trials;
 
 use std::cell::{Cell, Ref, RefCell};
 use std::rc::Rc;
 
-use kvorum_course::{Collected, CourseFile, Preparation};
+use kvorum_course::{CourseFile, Preparation, Submissions};
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_hub_protocol::ClientRequest;
 use kvorum_playground::view::{MessageEnd, Motion, View};
 use kvorum_playground::{Input, LinkStart, Playground, RunId, ViewSource};
 use kvorum_render::format::sentences::sentence;
 use kvorum_sim::cluster::Action;
-use kvorum_trace::{Observation, Order};
+use kvorum_trace::{HubCommand, Observation};
 use yew::Callback;
 
-use crate::browser::later;
+use crate::browser::deferred;
 use crate::state::notice::Notice;
 use activity::Activity;
 use programs::Programs;
@@ -59,7 +59,7 @@ struct Shared {
     /// Whether a link or a file has brought homework. `ungraded` has the answers that came before the grading dialog
     /// was rendered.
     has_homework: Cell<bool>,
-    ungraded: RefCell<Vec<Rc<Collected>>>,
+    ungraded: RefCell<Vec<Rc<Submissions>>>,
 }
 
 /// The callbacks that run when something happens to the run. None is borrowed while it runs, so that it may use the
@@ -69,9 +69,9 @@ struct Listeners {
     changed: RefCell<Callback<()>>,
     leaving: RefCell<Callback<()>>,
     file: RefCell<Callback<CourseFile>>,
-    answers: RefCell<Option<Callback<Rc<Collected>>>>,
+    answers: RefCell<Option<Callback<Rc<Submissions>>>>,
     request: RefCell<Callback<ClientRequest>>,
-    order: RefCell<Callback<Order>>,
+    order: RefCell<Callback<HubCommand>>,
 }
 
 impl PartialEq for Session {
@@ -117,13 +117,13 @@ impl Session {
     }
 
     /// Sets the callback that grades the answers of a class.
-    pub(crate) fn on_answers(&self, answers: Callback<Rc<Collected>>) {
+    pub(crate) fn on_answers(&self, answers: Callback<Rc<Submissions>>) {
         self.0.ungraded.take().into_iter().for_each(|collected| answers.emit(collected));
         *self.0.listeners.answers.borrow_mut() = Some(answers);
     }
 
     /// Passes a class's answers on for grading, or queues them until the grading dialog is rendered.
-    pub(crate) fn take_answers(&self, collected: Collected) {
+    pub(crate) fn take_answers(&self, collected: Submissions) {
         let taking = self.0.listeners.answers.borrow().clone();
         match taking {
             Some(taking) => taking.emit(Rc::new(collected)),
@@ -135,7 +135,7 @@ impl Session {
     /// Requests the homework dialogs, which a page that only shows the stage has not rendered yet.
     pub(crate) fn expect_homework(&self) {
         if !self.0.has_homework.replace(true) {
-            self.tell_change();
+            self.notify_change();
         }
     }
 
@@ -161,14 +161,14 @@ impl Session {
     }
 
     /// The ids of the run that is shown and of the run that is being opened.
-    pub(crate) fn standing(&self) -> (RunId, Option<RunId>) {
+    pub(crate) fn run_ids(&self) -> (RunId, Option<RunId>) {
         (self.look().run_id(), self.look().opening_id())
     }
 
     /// Shows the user a notice.
-    pub(crate) fn tell(&self, notice: Notice) {
+    pub(crate) fn show_notice(&self, notice: Notice) {
         *self.0.notice.borrow_mut() = Some(notice);
-        self.tell_change();
+        self.notify_change();
     }
 
     /// The last notice, until the user has read it.
@@ -179,7 +179,7 @@ impl Session {
     /// Dismisses the notice.
     pub(crate) fn forget_notice(&self) {
         *self.0.notice.borrow_mut() = None;
-        self.tell_change();
+        self.notify_change();
     }
 
     /// Dismisses the notice if it only explains a refusal, which is stale after another action.
@@ -189,7 +189,7 @@ impl Session {
         }
     }
 
-    fn tell_change(&self) {
+    fn notify_change(&self) {
         let changed = self.0.listeners.changed.borrow().clone();
         changed.emit(());
     }
@@ -198,7 +198,7 @@ impl Session {
     /// the user.
     pub(crate) fn apply(&self, input: Input) -> Result<(), String> {
         let result = self.apply_quietly(input);
-        self.tell_change();
+        self.notify_change();
         result
     }
 
@@ -209,18 +209,18 @@ impl Session {
 
     /// Like [`Session::apply`], but does not notify the listener: the frame loop notices the change.
     pub(crate) fn apply_quietly(&self, input: Input) -> Result<(), String> {
-        let is_early = match later::is_here() {
+        let is_early = match deferred::is_loaded() {
             true => self.waits_for_the_engine(&input),
-            false => self.waits_for_the_rest(&input),
+            false => self.waits_for_deferred(&input),
         };
         if is_early || self.waits_for_the_run(&input) {
             self.0.awaiting.borrow_mut().push(input);
-            later::ask_again();
+            deferred::load_or_retry();
             return Ok(());
         }
         if matches!(input, Input::Act(_) | Input::Together(_)) {
             // Load the deferred module, which saves the changed run in the browser.
-            later::ask();
+            deferred::ask();
         }
         if let Some(applied) = self.apply_to_observed(&input) {
             return applied;
@@ -228,7 +228,7 @@ impl Session {
         if let (Input::Act(Action::Request { operation, via, .. }), true) =
             (&input, self.look().is_mirror())
         {
-            return self.ask_elsewhere(operation, *via);
+            return self.forward_request(operation, *via);
         }
         let may_leave = matches!(input, Input::Open(_));
         if may_leave
@@ -252,8 +252,8 @@ impl Session {
     /// Sets whether the tab's saved run is being loaded. When that ends, applies the inputs that waited for it.
     pub(crate) fn expect_run(&self, expects: bool) {
         if self.0.expects_run.replace(expects) && !expects {
-            self.go_on_waiting();
-            self.tell_change();
+            self.apply_waiting_inputs();
+            self.notify_change();
         }
     }
 
@@ -263,12 +263,12 @@ impl Session {
     }
 
     /// Whether an input has to wait, because it needs the deferred module or an earlier input is waiting.
-    fn waits_for_the_rest(&self, input: &Input) -> bool {
-        self.is_waiting() || self.is_for_the_rest(input)
+    fn waits_for_deferred(&self, input: &Input) -> bool {
+        self.is_waiting() || self.needs_deferred(input)
     }
 
     /// Whether an input needs the deferred module.
-    fn is_for_the_rest(&self, input: &Input) -> bool {
+    fn needs_deferred(&self, input: &Input) -> bool {
         use Input::{
             Act, Bisect, Branch, Compare, Console, Fork, Mirror, Next, Open, Pin, Previous, Return,
             Seek, SeekEnd, StepBack, Together, Undo, Why,
@@ -294,21 +294,21 @@ impl Session {
 
     /// Applies the waiting inputs in order, once the deferred module has loaded or failed to load. After a failure,
     /// inputs that need it are dropped, and the user can repeat them.
-    pub(crate) fn go_on_waiting(&self) {
+    pub(crate) fn apply_waiting_inputs(&self) {
         if self.0.expects_run.get() {
             return;
         }
         for input in self.0.awaiting.take() {
-            if (later::is_here() || !self.is_for_the_rest(&input))
+            if (deferred::is_loaded() || !self.needs_deferred(&input))
                 && let Err(problem) = self.apply(input)
             {
-                self.tell(Notice::refusal(problem));
+                self.show_notice(Notice::refusal(problem));
             }
         }
     }
 
     /// Lets real time pass. A long job may fail meanwhile: then the user gets a notice.
-    pub(crate) fn pass(&self, real: RealTime) {
+    pub(crate) fn advance_clock(&self, real: RealTime) {
         if let Some(observation) = self.0.observation.borrow_mut().as_mut() {
             observation.advance(real);
             if !self.0.has_twin.get() || !observation.is_playing() {
@@ -320,7 +320,7 @@ impl Session {
         }
         let result = self.0.playground.borrow_mut().apply(Input::Advance(real));
         if let Err(problem) = result {
-            self.tell(Notice::problem(sentence(&problem.to_string())));
+            self.show_notice(Notice::problem(sentence(&problem.to_string())));
         }
     }
 

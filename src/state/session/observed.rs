@@ -5,10 +5,11 @@ use std::cell::Ref;
 use kvorum_playground::view::{ConsoleKind, Motion, View};
 use kvorum_playground::{Input, ViewSource};
 use kvorum_render::format::sentences::sentence;
-use kvorum_sim::cluster::{Action, Handling, MessageId, Which};
+use kvorum_sim::cluster::{Action, MessageAction, MessageId, MessageRef};
 use kvorum_trace::trace::System;
 use kvorum_trace::{
-    FromObserver, HELD, LET_GO, Observation, Order, Source, TRACE_MARK, begin_twin, trace,
+    FromObserver, HELD, HubCommand, Observation, RELEASE_DELAY, Source, TRACE_MARK, begin_twin,
+    trace,
 };
 use yew::Callback;
 
@@ -18,7 +19,7 @@ use crate::state::session::Session;
 
 /// The name of the observed engine, and where its events come from.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Observed {
+pub(crate) struct ObservedCluster {
     /// For example `etcd 3.5.1`.
     pub(crate) engine: String,
     pub(crate) source: Source,
@@ -52,7 +53,7 @@ impl Session {
         }
         *self.0.observation.borrow_mut() = observation;
         self.0.has_twin.set(false);
-        self.tell_change();
+        self.notify_change();
     }
 
     /// Starts a simulated twin beside the real cluster, if there is none yet.
@@ -80,12 +81,12 @@ impl Session {
     }
 
     /// Describes the observed cluster, if there is one.
-    pub(crate) fn observed(&self) -> Option<Observed> {
+    pub(crate) fn observed(&self) -> Option<ObservedCluster> {
         let observation = self.0.observation.borrow();
         let observation = observation.as_ref()?;
         let gone = if observation.is_lost() { ", disconnected" } else { "" };
         let engine = format!("{}{gone}", observation.engine());
-        Some(Observed { engine, source: observation.source(), system: observation.system() })
+        Some(ObservedCluster { engine, source: observation.source(), system: observation.system() })
     }
 
     /// Whether the page shows a live cluster, which keeps running while the page is paused.
@@ -99,7 +100,7 @@ impl Session {
     }
 
     /// Sets the callback that sends commands to the real cluster.
-    pub(crate) fn on_order(&self, order: Callback<Order>) {
+    pub(crate) fn on_order(&self, order: Callback<HubCommand>) {
         *self.0.listeners.order.borrow_mut() = order;
     }
 
@@ -108,16 +109,16 @@ impl Session {
         match told {
             FromObserver::Trace(text) => match trace::read(&text) {
                 Ok(events) => self.with_observation(|observation| observation.hear(events)),
-                Err(why) => self.tell(Notice::problem(sentence(&why.to_string()))),
+                Err(why) => self.show_notice(Notice::problem(sentence(&why.to_string()))),
             },
             FromObserver::Printed { text, is_problem } => {
                 let kind = if is_problem { ConsoleKind::Error } else { ConsoleKind::Output };
                 self.with_observation(|observation| observation.prints(kind, text));
             }
-            FromObserver::Refused(why) => self.tell(Notice::problem(sentence(&why))),
+            FromObserver::Refused(why) => self.show_notice(Notice::problem(sentence(&why))),
         }
         if self.0.is_catching.get() {
-            self.tell_change();
+            self.notify_change();
         }
     }
 
@@ -130,7 +131,7 @@ impl Session {
     /// Sets whether the connection to the hub is lost.
     pub(crate) fn set_lost(&self, is_lost: bool) {
         self.with_observation(|observation| observation.set_lost(is_lost));
-        self.tell_change();
+        self.notify_change();
     }
 
     fn with_observation(&self, change: impl FnOnce(&mut Observation)) {
@@ -141,17 +142,18 @@ impl Session {
 
     /// Holds a real cluster's message while the user looks at it, or releases it. It may have been delivered already.
     pub(crate) fn hold(&self, message: u64, hold: Hold) {
-        let glance = || self.0.observation.borrow().as_ref().map_or(LET_GO, Observation::glance);
-        let handling = Handling::Delay(match hold {
+        let glance =
+            || self.0.observation.borrow().as_ref().map_or(RELEASE_DELAY, Observation::glance);
+        let handling = MessageAction::Delay(match hold {
             Hold::Read => HELD,
             Hold::Listed => glance(),
-            Hold::No => LET_GO,
+            Hold::No => RELEASE_DELAY,
         });
-        let which = Which::Numbered(MessageId(message));
-        self.pass_on(Order::Try(Action::Mail { which, handling }.to_string()));
+        let which = MessageRef::Numbered(MessageId(message));
+        self.pass_on(HubCommand::Try(Action::Mail { which, handling }.to_string()));
     }
 
-    fn pass_on(&self, order: Order) {
+    fn pass_on(&self, order: HubCommand) {
         let passing = self.0.listeners.order.borrow().clone();
         passing.emit(order);
     }

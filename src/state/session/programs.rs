@@ -4,19 +4,19 @@ use std::cell::{Cell, RefCell};
 
 use gloo_timers::future::TimeoutFuture;
 use kvorum_course::{CourseFile, Lesson};
-use kvorum_playground::{Input, Mirror, RunId};
+use kvorum_playground::{Input, MirrorUpdate, RunId};
 use kvorum_script::has_program;
-use kvorum_script::recording::Timed;
+use kvorum_script::recording::TimedAction;
 use kvorum_sim::cluster::Action;
 use wasm_bindgen_futures::spawn_local;
 
-use crate::browser::later::Arrival;
-use crate::browser::{building, engine};
+use crate::browser::deferred::LoadState;
+use crate::browser::{dev_server, engine};
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 
 /// How often to check whether the engine has loaded.
-const LOOK_MS: u32 = 20;
+const POLL_MS: u32 = 20;
 
 /// Notices that explain why a program has to wait under a development server.
 const PROGRAM_WAITS: &str =
@@ -26,7 +26,7 @@ const LESSON_WAITS: &str =
 
 #[derive(Default)]
 pub(super) struct Programs {
-    engine: Cell<Arrival>,
+    engine: Cell<LoadState>,
     /// Whether a development server is still building the engine.
     is_building: Cell<bool>,
     /// Whether the playground has been given something that it can't play without the engine.
@@ -40,20 +40,20 @@ pub(super) struct Programs {
 }
 
 impl Session {
-    pub(crate) fn engine(&self) -> Arrival {
+    pub(crate) fn engine(&self) -> LoadState {
         self.0.programs.engine.get()
     }
 
     /// Loads the engine, unless it is loaded or loading.
     #[inline(never)]
     pub(crate) fn load_engine(&self) {
-        if matches!(self.engine(), Arrival::Here | Arrival::OnItsWay) {
+        if matches!(self.engine(), LoadState::Here | LoadState::OnItsWay) {
             return;
         }
-        self.0.programs.engine.set(Arrival::OnItsWay);
+        self.0.programs.engine.set(LoadState::OnItsWay);
         let (session, loading) = (self.clone(), engine::load());
         spawn_local(async move {
-            building::await_engine(|| session.set_building(true)).await;
+            dev_server::await_engine(|| session.set_building(true)).await;
             session.set_building(false);
             session.end_loading(loading.await);
         });
@@ -66,9 +66,9 @@ impl Session {
     fn set_building(&self, is_building: bool) {
         self.0.programs.is_building.set(is_building);
         if is_building && self.0.programs.is_needed.get() {
-            self.tell(Notice::news(PROGRAM_WAITS));
+            self.show_notice(Notice::news(PROGRAM_WAITS));
         } else if is_building {
-            self.tell_change();
+            self.notify_change();
         } else if self.notice() == Some(Notice::news(PROGRAM_WAITS)) {
             self.forget_notice();
         }
@@ -78,26 +78,30 @@ impl Session {
     pub(crate) async fn await_engine(&self) -> Result<(), &'static str> {
         self.load_engine();
         let mut is_told = false;
-        while self.engine() == Arrival::OnItsWay {
+        while self.engine() == LoadState::OnItsWay {
             if self.is_engine_building() && !std::mem::replace(&mut is_told, true) {
                 let is_lesson = self.0.programs.lesson.borrow().is_some();
-                self.tell(Notice::news(if is_lesson { LESSON_WAITS } else { PROGRAM_WAITS }));
+                self.show_notice(Notice::news(if is_lesson {
+                    LESSON_WAITS
+                } else {
+                    PROGRAM_WAITS
+                }));
             }
-            TimeoutFuture::new(LOOK_MS).await;
+            TimeoutFuture::new(POLL_MS).await;
         }
         let why =
             "The engine for programs could not be loaded. Check the connection, and try again.";
-        (self.engine() == Arrival::Here).then_some(()).ok_or(why)
+        (self.engine() == LoadState::Here).then_some(()).ok_or(why)
     }
 
     /// Returns the lesson if it can start now. Otherwise loads the engine and then opens the lesson as if from a file,
     /// unless another one has begun meanwhile.
     pub(super) fn unless_it_awaits_the_engine(&self, lesson: Lesson) -> Option<Lesson> {
-        if self.engine() == Arrival::Here || !lesson.has_program() {
+        if self.engine() == LoadState::Here || !lesson.has_program() {
             return Some(lesson);
         }
         self.0.programs.lesson.replace(Some(lesson));
-        self.tell(Notice::news(
+        self.show_notice(Notice::news(
             "Loading the JavaScript engine (about 1 MB, once). The lesson starts by itself.",
         ));
         let session = self.clone();
@@ -107,7 +111,7 @@ impl Session {
             session.forget_notice();
             match arrival {
                 Ok(()) => session.take_file(CourseFile::Lesson(lesson)),
-                Err(why) => session.tell(Notice::problem(why)),
+                Err(why) => session.show_notice(Notice::problem(why)),
             }
         });
         None
@@ -121,28 +125,28 @@ impl Session {
     }
 
     fn end_loading(&self, has_arrived: bool) {
-        self.0.programs.engine.set(if has_arrived { Arrival::Here } else { Arrival::Failed });
+        self.0.programs.engine.set(if has_arrived { LoadState::Here } else { LoadState::Failed });
         if self.0.programs.is_needed.take() && !has_arrived {
             self.0.awaiting.take();
             // A page that mirrors another one has nothing to give up.
             let _ = self.apply(Input::GiveUp);
-            self.tell(Notice::problem(
+            self.show_notice(Notice::problem(
                 "This run has a program, but the engine for programs could not be loaded. Check the connection, and \
                 open the run again.",
             ));
         }
-        self.go_on_waiting();
-        self.tell_change();
+        self.apply_waiting_inputs();
+        self.notify_change();
     }
 
     /// Loads the engine if an input brings a program. Returns whether the input has to wait for it.
     #[inline(never)]
     pub(super) fn waits_for_the_engine(&self, input: &Input) -> bool {
-        if self.engine() != Arrival::Here && brings_program(input) {
+        if self.engine() != LoadState::Here && brings_program(input) {
             self.0.programs.is_needed.set(true);
             self.load_engine();
             if self.is_engine_building() {
-                self.tell(Notice::news(PROGRAM_WAITS));
+                self.show_notice(Notice::news(PROGRAM_WAITS));
             }
         }
         let is_needed = self.0.programs.is_needed.get();
@@ -150,7 +154,8 @@ impl Session {
             // Only the host's latest position matters.
             self.0.awaiting.borrow_mut().retain(|input| !matches!(input, Input::Mirror(_)));
         }
-        is_needed && matches!(input, Input::Console(_) | Input::Mirror(Mirror::Position { .. }))
+        is_needed
+            && matches!(input, Input::Console(_) | Input::Mirror(MirrorUpdate::Position { .. }))
     }
 
     /// Whether no time may pass in the playground, because that would run a program too early.
@@ -172,13 +177,13 @@ impl Session {
     /// The user allows the shared program to run.
     pub(crate) fn consent(&self) {
         self.0.programs.shared.update(|shared| shared.map(|(run, _)| (run, true)));
-        self.tell_change();
+        self.notify_change();
     }
 
     /// Stores the text of an opened program file until the editor takes it.
-    pub(crate) fn drop_program(&self, text: &str) {
+    pub(crate) fn set_dropped_program(&self, text: &str) {
         self.0.programs.dropped.replace(Some(text.replace("\r\n", "\n").replace('\r', "\n")));
-        self.tell_change();
+        self.notify_change();
     }
 
     pub(crate) fn has_dropped_program(&self) -> bool {
@@ -196,12 +201,13 @@ impl Session {
 }
 
 fn brings_program(input: &Input) -> bool {
-    let has_one =
-        |all: &[Timed]| all.iter().any(|timed| matches!(timed.action, Action::Program { .. }));
+    let has_one = |all: &[TimedAction]| {
+        all.iter().any(|timed| matches!(timed.action, Action::Program { .. }))
+    };
     match input {
         Input::Open(archive) => !archive.programs().is_empty(),
-        Input::Mirror(Mirror::Run(recording, _)) => has_one(&recording.actions),
-        Input::Mirror(Mirror::Actions(actions)) => has_one(actions),
+        Input::Mirror(MirrorUpdate::Run(recording, _)) => has_one(&recording.actions),
+        Input::Mirror(MirrorUpdate::Actions(actions)) => has_one(actions),
         Input::Console(text) => has_program(text),
         _ => false,
     }

@@ -32,7 +32,7 @@ impl Session {
     pub(crate) fn open_trace_link(&self, link: &str) {
         let recording = match Observation::of_link(link) {
             Ok(recording) => recording,
-            Err(why) => return self.tell(Notice::problem(sentence(&why))),
+            Err(why) => return self.show_notice(Notice::problem(sentence(&why))),
         };
         let notice = match recording.contradictions().first() {
             Some(first) => broken("This shared recording", first),
@@ -47,7 +47,7 @@ impl Session {
     fn show_recording(&self, recording: Observation, notice: Option<Notice>) {
         if self.is_live() {
             let why = "This page shows a real cluster: open the recording on a page with a simulated one, or a link to it in another tab.";
-            return self.tell(Notice::problem(why));
+            return self.show_notice(Notice::problem(why));
         }
         *self.0.notice.borrow_mut() = notice;
         self.observe(Some(recording));

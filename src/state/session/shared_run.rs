@@ -14,7 +14,7 @@ impl Session {
         let _ = self.apply_quietly(Input::Open(Box::new(archive)));
         self.0.shared.set(self.look().opening_id().map(|run| (run, start)));
         self.ask_for_consent();
-        self.tell_change();
+        self.notify_change();
     }
 
     /// Shows the introduction, once the shared run is open and has reached its starting point.
@@ -28,7 +28,7 @@ impl Session {
             introduction(&playground, start)
         };
         self.0.shared.set(None);
-        notice.into_iter().for_each(|notice| self.tell(notice));
+        notice.into_iter().for_each(|notice| self.show_notice(notice));
     }
 }
 

@@ -1,6 +1,6 @@
 //! Runs the trials of an exercise in workers, so that the page stays responsive whatever a program does.
 //!
-//! A worker gets a line that says whether to shrink, and then the [`Trial`]. It reports the number of finished trials,
+//! A worker gets a line that says whether to shrink, and then the [`ExerciseProgram`]. It reports the number of finished trials,
 //! and finally the [`Verdict`].
 
 use std::cell::{Cell, RefCell};
@@ -8,11 +8,13 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use gloo_timers::future::TimeoutFuture;
-use kvorum_course::{HandedIn, Judge, STORMS, TIME_LIMIT, Trial, Verdict};
+use kvorum_course::{
+    ClassGrader, ExerciseProgram, Submission, TIME_LIMIT, TRIALS_PER_EXERCISE, Verdict,
+};
 use yew::Callback;
 
-use crate::browser::hand::{Hand, NO_WORKERS, workers};
-use crate::browser::later::Arrival;
+use crate::browser::deferred::LoadState;
+use crate::browser::worker_handle::{NO_WORKERS, WorkerHandle, workers};
 use crate::state::session::Session;
 
 /// The first line of a worker's job: `TEST` shrinks a failing trial for a student, `GRADE` does not.
@@ -20,10 +22,10 @@ const TEST: &str = "test";
 const GRADE: &str = "grade";
 
 /// A worker reports its progress after every so many trials.
-const TELLING: u64 = 10;
+const REPORT_INTERVAL: u64 = 10;
 
 /// How often a grader polls for verdicts.
-const LOOK_MS: u32 = 30;
+const POLL_MS: u32 = 30;
 
 /// A message from a worker.
 pub(crate) enum Report {
@@ -32,11 +34,15 @@ pub(crate) enum Report {
 }
 
 /// Tests a student's program. Dropping the returned worker cancels the test.
-pub(crate) fn test(trial: &Trial, on_report: &Callback<Report>) -> Option<Hand> {
+pub(crate) fn test(trial: &ExerciseProgram, on_report: &Callback<Report>) -> Option<WorkerHandle> {
     begin(TEST, trial, on_report)
 }
 
-fn begin(purpose: &str, trial: &Trial, on_report: &Callback<Report>) -> Option<Hand> {
+fn begin(
+    purpose: &str,
+    trial: &ExerciseProgram,
+    on_report: &Callback<Report>,
+) -> Option<WorkerHandle> {
     let hear =
         on_report.reform(|text: String| match text.parse() {
             Ok(storms) => Report::Played(storms),
@@ -44,19 +50,19 @@ fn begin(purpose: &str, trial: &Trial, on_report: &Callback<Report>) -> Option<H
                 Verdict::not_played(text.strip_prefix("failed ").unwrap_or(&text))
             })),
         });
-    let hand = Hand::hire(format!("{purpose}\n{trial}"), hear);
+    let hand = WorkerHandle::spawn(format!("{purpose}\n{trial}"), hear);
     if hand.is_none() {
         on_report.emit(Report::Over(Verdict::not_played(NO_WORKERS)));
     }
     hand
 }
 
-/// A cache of verdicts, by the text of each [`Trial`]. A class is graded again whenever an answer or an assignment is
+/// A cache of verdicts, by the text of each [`ExerciseProgram`]. A class is graded again whenever an answer or an assignment is
 /// added, and trials take seconds.
-pub(crate) type Known = RefCell<BTreeMap<String, Verdict>>;
+pub(crate) type VerdictCache = RefCell<BTreeMap<String, Verdict>>;
 
 /// Why programs were left without verdicts.
-pub(crate) enum Unfinished {
+pub(crate) enum GradingError {
     GivenUp,
     /// The engine could not be loaded, which says nothing about the programs.
     NoEngine,
@@ -65,11 +71,11 @@ pub(crate) enum Unfinished {
 /// Gives a judge the verdicts on all programs among the answers. `goes_on` gets the numbers of finished and of all
 /// programs, and cancels by returning `false`.
 pub(crate) async fn learn(
-    judge: &mut Judge,
-    (answers, known): (&[HandedIn], &Known),
+    judge: &mut ClassGrader,
+    (answers, known): (&[Submission], &VerdictCache),
     session: &Session,
     goes_on: impl Fn(usize, usize) -> bool,
-) -> Result<(), Unfinished> {
+) -> Result<(), GradingError> {
     let mut waiting = judge.trials(answers);
     waiting.retain(|trial| {
         let verdict = known.borrow().get(&trial.to_string()).cloned();
@@ -80,11 +86,11 @@ pub(crate) async fn learn(
         session.load_engine();
     }
     while !waiting.is_empty() || !at_work.is_empty() {
-        if session.engine() == Arrival::Failed {
-            return Err(Unfinished::NoEngine);
+        if session.engine() == LoadState::Failed {
+            return Err(GradingError::NoEngine);
         }
         let is_free = |at_work: &Vec<_>| at_work.len() < workers() as usize;
-        while session.engine() != Arrival::OnItsWay && is_free(&at_work) {
+        while session.engine() != LoadState::OnItsWay && is_free(&at_work) {
             let Some(trial) = waiting.pop() else { break };
             let verdict = Rc::new(RefCell::new(None));
             let own = Rc::clone(&verdict);
@@ -95,7 +101,7 @@ pub(crate) async fn learn(
             });
             at_work.push((begin(GRADE, &trial, &on_report), trial, verdict));
         }
-        TimeoutFuture::new(LOOK_MS).await;
+        TimeoutFuture::new(POLL_MS).await;
         at_work.retain(|(_, trial, verdict)| {
             let Some(verdict) = verdict.take() else { return true };
             known.borrow_mut().insert(trial.to_string(), verdict.clone());
@@ -103,7 +109,7 @@ pub(crate) async fn learn(
             false
         });
         if !goes_on(all - waiting.len() - at_work.len(), all) {
-            return Err(Unfinished::GivenUp);
+            return Err(GradingError::GivenUp);
         }
     }
     Ok(())
@@ -112,17 +118,17 @@ pub(crate) async fn learn(
 /// Runs a job in a worker. Returns `None` if the job is not a trial.
 pub(crate) fn serve(order: &str, tell: &dyn Fn(&str)) -> Option<()> {
     let (purpose, trial) = order.split_once('\n')?;
-    let trial = Trial::parse(trial)?;
+    let trial = ExerciseProgram::parse(trial)?;
     let (end, told) = (js_sys::Date::now() + TIME_LIMIT.as_millis() as f64, Cell::new(0));
     let goes_on = |storms: u64| {
-        if storms.is_multiple_of(TELLING) && told.replace(storms) != storms {
+        if storms.is_multiple_of(REPORT_INTERVAL) && told.replace(storms) != storms {
             tell(&storms.to_string());
         }
         js_sys::Date::now() < end
     };
     let verdict = match purpose {
         TEST => trial.play_and_shrink(&goes_on),
-        _ => trial.play(STORMS, &goes_on),
+        _ => trial.play(TRIALS_PER_EXERCISE, &goes_on),
     };
     tell(&verdict.to_text());
     Some(())

@@ -3,21 +3,21 @@
 use gloo_timers::future::TimeoutFuture;
 use wasm_bindgen_test::wasm_bindgen_test;
 
-use super::mounted::{Mounted, text};
+use super::mounted::{MountedApp, text};
 
 /// Twice real time.
 const FAST: &str = "seed=42&speed=2000";
 const SUMMARY: &str = "[aria-label='The cluster now']";
 const ALL: [u32; 5] = [1, 2, 3, 4, 5];
 
-async fn kill(app: &Mounted, node: u32) {
+async fn kill(app: &MountedApp, node: u32) {
     app.click(&format!("Kill n{node}")).await;
     app.find(&format!("#card-{node}[data-status=down]")).await;
 }
 
 #[wasm_bindgen_test]
 async fn five_followers_are_laid_out_side_by_side() {
-    let app = Mounted::with("seed=42&paused").await;
+    let app = MountedApp::with("seed=42&paused").await;
     assert_eq!(app.all(".card[data-role=follower]").len(), 5);
     let are_apart = || {
         let boxes: Vec<_> =
@@ -38,13 +38,13 @@ async fn five_followers_are_laid_out_side_by_side() {
 
 #[wasm_bindgen_test]
 async fn the_address_chooses_the_number_of_nodes() {
-    let app = Mounted::with("seed=42&nodes=3&paused").await;
+    let app = MountedApp::with("seed=42&nodes=3&paused").await;
     assert_eq!(app.all(".card").len(), 3);
 }
 
 #[wasm_bindgen_test]
 async fn the_timers_of_the_browser_elect_one_leader() {
-    let app = Mounted::with(FAST).await;
+    let app = MountedApp::with(FAST).await;
     let leader = app.leader(None).await;
     app.shows(SUMMARY, &format!("Leader n{leader}")).await;
     app.until("four followers", || (app.all(".card[data-role=follower]").len() == 4).then_some(()))
@@ -53,7 +53,7 @@ async fn the_timers_of_the_browser_elect_one_leader() {
 
 #[wasm_bindgen_test]
 async fn a_paused_cluster_waits_for_play() {
-    let app = Mounted::with(&format!("{FAST}&paused")).await;
+    let app = MountedApp::with(&format!("{FAST}&paused")).await;
     let clock = app.find("#clock").await;
     let start = text(&clock);
     // At this speed, a playing cluster would have passed every election timeout.
@@ -67,7 +67,7 @@ async fn a_paused_cluster_waits_for_play() {
 
 #[wasm_bindgen_test]
 async fn a_key_that_is_set_is_read_back_and_reaches_every_node() {
-    let app = Mounted::with(FAST).await;
+    let app = MountedApp::with(FAST).await;
     app.leader(None).await;
     let empty = app.digest(&ALL).await;
     app.set("color", "blue").await;
@@ -77,14 +77,14 @@ async fn a_key_that_is_set_is_read_back_and_reaches_every_node() {
 
 #[wasm_bindgen_test]
 async fn a_key_that_nobody_has_set_is_not_found() {
-    let app = Mounted::with(FAST).await;
+    let app = MountedApp::with(FAST).await;
     app.leader(None).await;
     app.gets("nothing", "not found").await;
 }
 
 #[wasm_bindgen_test]
 async fn a_value_with_markup_stays_text() {
-    let app = Mounted::with(FAST).await;
+    let app = MountedApp::with(FAST).await;
     app.leader(None).await;
     app.set("tag", "<marquee>").await;
     app.gets("tag", "<marquee>").await;
@@ -93,7 +93,7 @@ async fn a_value_with_markup_stays_text() {
 
 #[wasm_bindgen_test]
 async fn an_added_node_gets_a_card_and_the_data() {
-    let app = Mounted::with(FAST).await;
+    let app = MountedApp::with(FAST).await;
     let leader = app.leader(None).await;
     let empty = app.digest(&ALL).await;
     app.set("color", "blue").await;
@@ -105,7 +105,7 @@ async fn an_added_node_gets_a_card_and_the_data() {
 
 #[wasm_bindgen_test]
 async fn a_killed_follower_catches_up_after_its_restart() {
-    let app = Mounted::with(FAST).await;
+    let app = MountedApp::with(FAST).await;
     let leader = app.leader(None).await;
     let (follower, empty) = (leader % 5 + 1, app.digest(&ALL).await);
     kill(&app, follower).await;
@@ -116,7 +116,7 @@ async fn a_killed_follower_catches_up_after_its_restart() {
 
 #[wasm_bindgen_test]
 async fn the_data_survives_the_death_of_the_leader() {
-    let app = Mounted::with(FAST).await;
+    let app = MountedApp::with(FAST).await;
     let first = app.leader(None).await;
     app.set("color", "blue").await;
     kill(&app, first).await;
@@ -128,7 +128,7 @@ async fn the_data_survives_the_death_of_the_leader() {
 
 #[wasm_bindgen_test]
 async fn an_isolated_leader_is_replaced_and_follows_after_healing() {
-    let app = Mounted::with(FAST).await;
+    let app = MountedApp::with(FAST).await;
     let first = app.leader(None).await;
     app.click("Isolate leader").await;
     app.leader(Some(first)).await;
@@ -138,7 +138,7 @@ async fn an_isolated_leader_is_replaced_and_follows_after_healing() {
 
 #[wasm_bindgen_test]
 async fn the_keyboard_finds_a_card_and_kills_its_node() {
-    let app = Mounted::with("seed=42&paused").await;
+    let app = MountedApp::with("seed=42&paused").await;
     app.press("2");
     app.find("#card-2:focus").await;
     app.press("k");

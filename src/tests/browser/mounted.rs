@@ -35,13 +35,13 @@ thread_local! {
 }
 
 /// The app, until the next one is mounted.
-pub(crate) struct Mounted(Element);
+pub(crate) struct MountedApp(Element);
 
 fn document() -> Document {
     web_sys::window().and_then(|window| window.document()).expect("a document")
 }
 
-impl Mounted {
+impl MountedApp {
     /// Mounts the app with all its panels, and waits for its cards. `query` holds further parameters of the address.
     pub(crate) async fn with(query: &str) -> Self {
         if let Some((app, root)) = MOUNTED.take() {

@@ -35,7 +35,7 @@ fn text(node: Node) -> String {
 }
 
 /// The content of an arbitrary entry.
-fn deed() -> EntryText {
+fn entry_text() -> EntryText {
     let mut alone = Playground::new(1, 1);
     loop {
         assert_eq!(alone.apply(Input::Step), Ok(()));
@@ -47,7 +47,7 @@ fn deed() -> EntryText {
 }
 
 fn node() -> NodeView {
-    let entry = |index, safety| EntryView { index, term: 3, safety, what: deed() };
+    let entry = |index, safety| EntryView { index, term: 3, safety, what: entry_text() };
     NodeView {
         id: NodeId(1),
         status: Status::Running,

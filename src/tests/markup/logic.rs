@@ -14,10 +14,10 @@ use kvorum_sim::cluster::Action;
 use kvorum_sim::counts::counted;
 
 use crate::app::announcer::Announcer;
-use crate::browser::page::Beginning;
-use crate::panels::commands::{Does, commands, fitting, longer};
+use crate::browser::page::StartOptions;
+use crate::panels::commands::{CommandAction, commands, completion_rows, matching_commands};
 use crate::panels::tabs::console::complete;
-use crate::state::frame_scheduler::{Due, FrameScheduler};
+use crate::state::frame_scheduler::{FrameScheduler, FrameTask};
 use crate::state::keys::keymap::Keymap;
 use crate::state::keys::{Focus, KEYS, NODE_KEYS, NodeKey, Shortcut, node_key};
 use crate::state::pump::Pacer;
@@ -56,9 +56,9 @@ fn while_it_plays_renderings_and_the_strip_of_history_take_turns() {
     for frame in 0..24_u32 {
         let now = 1_000.0 + f64::from(frame) * 16.0;
         frames.push(match scheduler.frame(now, u64::from(frame), true) {
-            Due::History => '-',
-            Due::Refresh => 'r',
-            Due::Feed => 'f',
+            FrameTask::History => '-',
+            FrameTask::Refresh => 'r',
+            FrameTask::Feed => 'f',
         });
     }
     assert_eq!(
@@ -66,11 +66,15 @@ fn while_it_plays_renderings_and_the_strip_of_history_take_turns() {
         "a feed every 160 ms, a rendering every third frame"
     );
     let rest = [2_000.0, 2_016.0, 2_032.0, 2_048.0].map(|now| scheduler.frame(now, 23, true));
-    assert_eq!(rest, [Due::Feed, Due::History, Due::Refresh, Due::History], "then all is shown");
+    assert_eq!(
+        rest,
+        [FrameTask::Feed, FrameTask::History, FrameTask::Refresh, FrameTask::History],
+        "then all is shown"
+    );
     let stands = [2_064.0, 2_080.0, 2_096.0].map(|now| scheduler.frame(now, 24, false));
-    assert_eq!(stands, [Due::Feed, Due::History, Due::Refresh]);
+    assert_eq!(stands, [FrameTask::Feed, FrameTask::History, FrameTask::Refresh]);
     let step = [2_100.0, 2_104.0].map(|now| scheduler.frame(now, 25, false));
-    assert_eq!(step, [Due::History, Due::Refresh], "a step is rendered at once");
+    assert_eq!(step, [FrameTask::History, FrameTask::Refresh], "a step is rendered at once");
 }
 
 #[test]
@@ -81,9 +85,9 @@ fn on_a_slow_screen_renderings_and_feeds_take_turns() {
         for frame in 0..16_u32 {
             let now = 1_000.0 + f64::from(frame * frame_ms);
             match scheduler.frame(now, u64::from(frame), true) {
-                Due::History => {}
-                Due::Refresh => frames.push('r'),
-                Due::Feed => frames.push('f'),
+                FrameTask::History => {}
+                FrameTask::Refresh => frames.push('r'),
+                FrameTask::Feed => frames.push('f'),
             }
         }
         assert_eq!(frames, "frfrfrfr", "a frame every {frame_ms} ms");
@@ -94,17 +98,17 @@ fn on_a_slow_screen_renderings_and_feeds_take_turns() {
 fn when_the_cluster_pauses_the_event_log_is_updated_first() {
     for turns in [0, 1] {
         let mut scheduler = FrameScheduler::default();
-        assert_eq!(scheduler.frame(1_000.0, 1, true), Due::Feed);
+        assert_eq!(scheduler.frame(1_000.0, 1, true), FrameTask::Feed);
         for turn in 0..=turns {
             scheduler.frame(1_016.0, 2 + turn, true);
         }
         let stands = [1_032.0, 1_048.0, 1_064.0, 1_080.0].map(|now| scheduler.frame(now, 9, false));
-        let is_rendering = |due: &Due| *due != Due::History;
-        let seen: Vec<Due> = stands.into_iter().filter(is_rendering).collect();
-        assert_eq!(seen, [Due::Feed, Due::Refresh], "{stands:?}");
+        let is_rendering = |due: &FrameTask| *due != FrameTask::History;
+        let seen: Vec<FrameTask> = stands.into_iter().filter(is_rendering).collect();
+        assert_eq!(seen, [FrameTask::Feed, FrameTask::Refresh], "{stands:?}");
         // While the user drags the timeline, a feed at every turn would leave no time for the rest.
         let dragged = [10, 11, 12, 13].map(|revision| scheduler.frame(1_096.0, revision, false));
-        assert!(!dragged.contains(&Due::Feed), "{dragged:?}");
+        assert!(!dragged.contains(&FrameTask::Feed), "{dragged:?}");
     }
 }
 
@@ -177,13 +181,13 @@ fn every_key_of_a_card_is_in_the_dialog() {
 #[test]
 fn commands_are_found_by_any_of_their_words() {
     let all = || commands(&[Rc::new(node(1)), Rc::new(node(2))], &Keymap::default());
-    let words = |text| fitting(all(), text).into_iter().map(|command| command.words);
+    let words = |text| matching_commands(all(), text).into_iter().map(|command| command.words);
     assert!(words("n2 kil").eq(["Kill n2"]));
     assert_eq!(words("").count(), all().len());
     assert_eq!(words("nonsense").count(), 0);
-    let lines = longer("kill n", vec!["n1".to_string(), "n2".to_string()]);
-    let does: Vec<Does> = lines.into_iter().map(|command| command.does).collect();
-    let go_on = |line: &str| Does::Complete(line.to_string());
+    let lines = completion_rows("kill n", vec!["n1".to_string(), "n2".to_string()]);
+    let does: Vec<CommandAction> = lines.into_iter().map(|command| command.does).collect();
+    let go_on = |line: &str| CommandAction::Complete(line.to_string());
     assert_eq!(does, [go_on("kill n1 "), go_on("kill n2 ")]);
     assert!(words("isolate n2").eq(["Isolate n2 from all others"]));
     assert!(words("partition from").any(|words| words == "Partition: n1 from n2"));
@@ -210,7 +214,7 @@ fn the_console_takes_every_line_that_the_palette_offers() {
     let nodes: Vec<Rc<NodeView>> = running().view().nodes.into_iter().map(Rc::new).collect();
     let mut taken = 0;
     for command in commands(&nodes, &Keymap::default()) {
-        if let Does::Line(line) = command.does {
+        if let CommandAction::Line(line) = command.does {
             assert_eq!(running().apply(Input::Console(line.clone())), Ok(()), "{line}");
             taken += 1;
         }
@@ -253,7 +257,7 @@ fn completion_goes_as_far_as_all_candidates_agree() {
 
 #[test]
 fn the_address_sets_the_initial_cluster() {
-    let begin = |query| Beginning::asked_for(query, || 77);
+    let begin = |query| StartOptions::asked_for(query, || 77);
     let asked = begin("?seed=42&nodes=7&speed=1000&paused");
     assert_eq!((asked.nodes, asked.seed, asked.paused), (7, 42, true));
     assert_eq!(asked.speed, Some(Speed::new(1_000)));

@@ -1,5 +1,5 @@
 //! The page's logic and markup, without a browser.
 
 mod card;
-mod parts;
+mod logic;
 mod picture;

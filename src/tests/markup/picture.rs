@@ -1,7 +1,7 @@
 //! Checks that a release's prerendered first picture (`assets/picture.html`) is the page of a first visit, as the
 //! components render it. `UPDATE_EXPECT=1 cargo test --test native picture` regenerates the file.
 //!
-//! `xtask/src/seal` puts it into the page, and `assets/picture.js` shows it. Styles and scripts decide how large the
+//! `xtask/src/postprocess` puts it into the page, and `assets/picture.js` shows it. Styles and scripts decide how large the
 //! stage is, so the file has one stage for each card density. Invisible parts are left out.
 
 use expect_test::expect_file;
@@ -12,7 +12,7 @@ use kvorum_render::geometry::layout::{Density, Layout};
 use yew::LocalServerRenderer;
 
 use crate::app::{App, Props};
-use crate::browser::later;
+use crate::browser::deferred;
 use crate::timeline::strip::{BAR_HEIGHT, BAR_TOP};
 
 /// For each card density, a stage size at which five cards have it.
@@ -25,7 +25,7 @@ const STAGES: [(Density, (i32, i32)); 4] = [
 
 #[tokio::test]
 async fn the_first_picture_is_up_to_date() {
-    later::leave_out();
+    deferred::pretend_not_loaded();
     let mut pages = Vec::new();
     for (density, stage) in STAGES {
         let five = (1..=5).map(NodeId).collect::<Vec<_>>();

@@ -12,7 +12,7 @@ use crate::browser::page;
 use crate::widgets::text::marked_text::text_with_marks;
 
 /// Renders `text` as a button that opens the definition of `of`, or as plain text if the glossary lacks that term.
-pub(crate) fn word(text: &str, of: &str) -> Html {
+pub(crate) fn glossary_term(text: &str, of: &str) -> Html {
     entry_of(of).map_or_else(|| html! { { text.to_string() } }, |entry| button(text, entry))
 }
 
@@ -84,7 +84,7 @@ pub(crate) const GLOSSARY_ID: &str = "glossary";
 
 /// The popovers of all definitions and of the whole glossary, closed. The page renders them once.
 #[component]
-pub(crate) fn WordLines() -> Html {
+pub(crate) fn GlossaryPopovers() -> Html {
     let line = |entry: &Entry| {
         html! { <p key={entry.word} id={id(entry)} class="word-line" popover="auto"><b>{ entry.word }</b>{ ": " }{ entry.line }</p> }
     };

@@ -3,8 +3,8 @@
 use std::rc::Rc;
 
 use kvorum_course::{
-    Answer, Assignment, Attempt, Challenge, Collected, Entry, Judge, Mark, Overview, Part, Row,
-    Slug, try_solution,
+    Answer, Assignment, Attempt, Challenge, ClassGrader, Entry, GradeRow, Mark, Overview, Part,
+    Slug, Submissions, try_solution,
 };
 use kvorum_playground::{Input, Playground};
 
@@ -36,15 +36,15 @@ fn tried(id: &str, lines: &[&str]) -> Answer {
 }
 
 /// The grades of a form's table, in which each line has a name and some links.
-fn graded(lines: &[(&str, Vec<String>)]) -> Vec<Row> {
+fn graded(lines: &[(&str, Vec<String>)]) -> Vec<GradeRow> {
     let line = |(name, links): &(&str, Vec<String>)| format!("{name};{}\n", links.join(" "));
     let table = format!("Name;Links\n{}", lines.iter().map(line).collect::<String>());
-    let (mut collected, mut judge) = (Collected::default(), Judge::default());
+    let (mut collected, mut judge) = (Submissions::default(), ClassGrader::default());
     collected.add("class.csv", table.as_bytes());
     collected.answers.iter().map(|handed| judge.begin(handed).finish()).collect()
 }
 
-fn class() -> Vec<Row> {
+fn class() -> Vec<GradeRow> {
     let link = |answer: Answer| format!("http://localhost/#{}", answer.to_fragment());
     let signed = Answer { name: "Cleo C.".to_string(), ..solved(QUIET, 0, 2) };
     graded(&[
@@ -94,7 +94,8 @@ fn people_of_a_table_stay_apart_although_their_answers_have_one_name() {
     let students: Vec<_> = students.iter().map(|it| (&*it.name, it.passed)).collect();
     assert_eq!(students, [("Alex Kim", 1), ("Bob", 1)]);
     let parts = [QUIET, TWO].map(|id| Part::Known(Slug::new(id).unwrap()));
-    let judge = Judge::of(&Assignment { parts: parts.into(), ..Assignment::default() }).unwrap();
+    let judge =
+        ClassGrader::of(&Assignment { parts: parts.into(), ..Assignment::default() }).unwrap();
     let missing = judge.missing(&rows);
     let missing: Vec<_> = missing.iter().map(|it| (&*it.name, &*it.challenge)).collect();
     assert_eq!(missing, [("Alex Kim", TWO), ("Bob", QUIET)]);
@@ -129,13 +130,13 @@ fn an_assignment_decides_which_tasks_count() {
 
 #[test]
 fn programs_are_grouped_by_their_mistake_and_not_by_its_sentence() {
-    let row = |(name, mistake): (&str, &str)| Row {
+    let row = |(name, mistake): (&str, &str)| GradeRow {
         name: name.to_string(),
         challenge: "build-vote".to_string(),
         why: format!("{mistake}, in the program of {name}"),
         mistake: mistake.to_string(),
         storms: Some(3),
-        ..Row::default()
+        ..GradeRow::default()
     };
     let rows =
         [("Ada", "two leaders"), ("Bob", "a second vote"), ("Cleo", "a second vote")].map(row);
@@ -156,12 +157,12 @@ fn programs_are_grouped_by_their_mistake_and_not_by_its_sentence() {
 
 #[test]
 fn thousands_of_answers_with_made_up_tasks_and_numbers_give_a_bounded_table() {
-    let row = |place: usize| Row {
+    let row = |place: usize| GradeRow {
         name: format!("Student {}", place % 2_000),
         challenge: format!("task-{}", place % 501),
         hints: Some(usize::MAX),
         minutes: Some(u32::MAX),
-        ..Row::default()
+        ..GradeRow::default()
     };
     let overview = Overview::of(&(0..10_000).map(row).collect::<Vec<_>>(), None);
     assert_eq!((overview.students.len(), overview.tasks.len()), (2_000, 60));

@@ -1,6 +1,6 @@
 //! Prepared questions, and how classes answered.
 
-use kvorum_hub_protocol::{ClassQuestion, Command, HostView, Person, Prepared, Tallies};
+use kvorum_hub_protocol::{ClassQuestion, Command, HostView, Person, PreparedQuestion, Tallies};
 use kvorum_script::text::decode;
 use proptest::prelude::proptest;
 
@@ -9,15 +9,15 @@ use crate::desk::cells;
 const PLAIN: &str =
     "Who leads?\n- n1\n* The first to ask\nBecause: It’s quick.\n\nMore?\n- Yes\n- No\n";
 
-fn expected() -> Vec<Prepared> {
-    let question = |text: &str, choices: [&str; 2]| Prepared {
+fn expected() -> Vec<PreparedQuestion> {
+    let question = |text: &str, choices: [&str; 2]| PreparedQuestion {
         text: text.to_string(),
         choices: choices.map(str::to_string).into(),
-        ..Prepared::default()
+        ..PreparedQuestion::default()
     };
     let first = question("Who leads?", ["n1", "The first to ask"]);
     let because = Some("It’s quick.".to_string());
-    vec![Prepared { right: Some(1), because, ..first }, question("More?", ["Yes", "No"])]
+    vec![PreparedQuestion { right: Some(1), because, ..first }, question("More?", ["Yes", "No"])]
 }
 
 #[test]
@@ -31,7 +31,7 @@ fn questions_are_read_as_people_write_them() {
         "Who\nleads?\n* n1\n* The first\nto ask *\nBecause: It’s\n  quick.\n\nMore?\n(a) Yes\n(b) No\n",
         "Who leads?\n– n1\n– The first to ask\nAnswer: the first to ask\nBecause: It’s quick.\n\nMore?\n- Yes\n- No\n",
     ] {
-        assert_eq!(Prepared::read_all(text), Ok(expected()), "{text}");
+        assert_eq!(PreparedQuestion::read_all(text), Ok(expected()), "{text}");
     }
 }
 
@@ -42,13 +42,14 @@ fn questions_are_read_as_editors_save_them() {
     let legacy = windows.chars().map(|it| u8::try_from(it).unwrap_or(0x92)).collect();
     let marked = format!("\u{feff}{windows}").into_bytes();
     for bytes in [utf16, legacy, marked, PLAIN.replace('\n', "\r").into_bytes()] {
-        assert_eq!(Prepared::read_all(&decode(&bytes).0), Ok(expected()), "{bytes:?}");
+        assert_eq!(PreparedQuestion::read_all(&decode(&bytes).0), Ok(expected()), "{bytes:?}");
     }
 }
 
 #[test]
 fn what_only_looks_like_a_mark_stays_in_the_answer() {
-    let read = Prepared::read_all("Why: is 2 * 3 six?\n- -1\n- a. b. c\n* 2 * 3\n- B\n").unwrap();
+    let read =
+        PreparedQuestion::read_all("Why: is 2 * 3 six?\n- -1\n- a. b. c\n* 2 * 3\n- B\n").unwrap();
     assert_eq!(read[0].text, "Why: is 2 * 3 six?");
     assert_eq!(
         (&read[0].choices[0], &read[0].choices[2..]),
@@ -89,7 +90,7 @@ fn a_question_that_cannot_be_asked_is_refused_with_its_line() {
         ("{\\rtf1\\ansi Who?}".to_string(), "this is not plain text"),
         ("PK\u{3}\u{4}\u{14}\0".to_string(), "this is not plain text"),
     ] {
-        let said = Prepared::read_all(&text).expect_err(why).to_string();
+        let said = PreparedQuestion::read_all(&text).expect_err(why).to_string();
         assert!(said.starts_with(why), "{said}");
     }
 }
@@ -97,8 +98,8 @@ fn a_question_that_cannot_be_asked_is_refused_with_its_line() {
 proptest! {
     #[test]
     fn whatever_is_read_reaches_the_class_unchanged(text in "Q\n([-*•] ?[a-cé(). *✓]{0,5}\n|Answer: .\n|Why: é\n|Q\n|\n){2,5}") {
-        for question in Prepared::read_all(&text).unwrap_or_default() {
-            let Prepared { text, choices, right, because } = question.clone();
+        for question in PreparedQuestion::read_all(&text).unwrap_or_default() {
+            let PreparedQuestion { text, choices, right, because } = question.clone();
             assert!(right.is_none_or(|right| usize::from(right) < choices.len()));
             let put = Command::Put { text, choices, is_of_lesson: false };
             let right = right.map(|choice| Command::Right { choice, because });

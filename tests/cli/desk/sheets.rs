@@ -1,11 +1,11 @@
 //! The sheets of lessons, and their answer keys.
 
-use kvorum_course::{Entry, LESSONS, Lesson, Sheet};
+use kvorum_course::{Entry, LESSONS, Lesson, Worksheet};
 use kvorum_render::drawing::escaped;
 use kvorum_render::drawing::sheet::{Reader, sheet};
 
-fn sheet_of(text: &str) -> Result<Sheet, String> {
-    Sheet::of(&Lesson::parse(text).expect("a lesson"))
+fn sheet_of(text: &str) -> Result<Worksheet, String> {
+    Worksheet::of(&Lesson::parse(text).expect("a lesson"))
 }
 
 #[test]

@@ -10,7 +10,7 @@ use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::{Archive, Bookmark, Input, Introduction, LinkStart, Playground, Speed};
 use kvorum_script::recording::{LIMITS, Limits, Recording};
 use kvorum_trace::trace;
-use kvorum_trace::trace::{About, Told, TraceEvent, What};
+use kvorum_trace::trace::{SystemInfo, TraceAnswer, TraceEvent, TraceEventKind};
 use miniz_oxide::inflate::decompress_to_vec;
 use xxhash_rust::xxh64::xxh64;
 
@@ -56,7 +56,7 @@ fn the_formats_document_has_examples_that_other_readers_can_read() {
         ("answer", block("text", &unpack(&answer, "answer="))),
         ("limits", limits_of_a_run()),
         ("trace", block("text", &trace_example())),
-        ("events", types(Written::Json, TRACE, &["What"])),
+        ("events", types(Written::Json, TRACE, &["TraceEventKind"])),
         ("parts of events", parts_of_events()),
     ];
     assert_made("docs/reference/formats.md", &parts);
@@ -162,25 +162,25 @@ fn limits_of_a_run() -> String {
 /// The beginning of a trace, and a request.
 fn trace_example() -> String {
     let at = Time::from_micros;
-    let about = About {
+    let about = SystemInfo {
         engine: "etcd 3.5.1".to_string(),
         heartbeat: Duration::from_secs(1),
         election_timeout: Duration::from_secs(5),
         latency: Duration::from_millis(400),
-        ..About::default()
+        ..SystemInfo::default()
     };
-    let asked = What::Asked {
+    let asked = TraceEventKind::Asked {
         request: 1,
         action: "set color blue".to_string(),
         to: 1,
         arrives_at: at(2_400_000),
     };
     let events = [
-        (0, What::Begun(about)),
-        (0, What::Members { voters: vec![1, 2, 3], learners: Vec::new() }),
+        (0, TraceEventKind::Begun(about)),
+        (0, TraceEventKind::Members { voters: vec![1, 2, 3], learners: Vec::new() }),
         (2_000_000, asked),
-        (3_200_000, What::Answered { request: 1, answer: Told::Written }),
-        (5_000_000, What::Done { action: "kill n2".to_string() }),
+        (3_200_000, TraceEventKind::Answered { request: 1, answer: TraceAnswer::Written }),
+        (5_000_000, TraceEventKind::Done { action: "kill n2".to_string() }),
     ];
     let events = events.map(|(micros, what)| TraceEvent { at: at(micros), what });
     let text: String = events.iter().map(trace::write).collect();
@@ -192,7 +192,7 @@ fn parts_of_events() -> String {
     let of_trace = types(
         Written::Json,
         TRACE,
-        &["About", "System", "Status", "Health", "Mail", "Fate", "Told"],
+        &["SystemInfo", "System", "Status", "Health", "Mail", "Fate", "TraceAnswer"],
     );
     of_trace
         + &types(Written::Json, "crates/trace/src/report.rs", &["Report"])

@@ -1,11 +1,11 @@
 //! `docs/learn/gallery.md`: generates its links, opens them as the page does, and checks that each shows the described
 //! situation.
 
-use kvorum_course::{CourseFile, Entry, Famous, Lesson, Player};
+use kvorum_course::{CourseFile, Entry, Lesson, Player, RuleCounterexample};
 use kvorum_determinism::time::Duration;
-use kvorum_playground::{Bookmark, Input, MARK, Playground, Speed};
+use kvorum_playground::{Bookmark, Input, Playground, RUN_MARK, Speed};
 use kvorum_raft::Rule;
-use kvorum_render::format::address::{Beginning, parameter};
+use kvorum_render::format::address::{StartOptions, parameter};
 use kvorum_script::recording::{Instant, Recording};
 
 use super::incidents::{broken, summary};
@@ -124,14 +124,14 @@ fn every_link_of_the_gallery_opens_and_shows_what_is_said() {
 
 /// Opens an address's query or fragment, as the page does.
 fn open_address(address: &str) -> Playground {
-    if address.contains(MARK) {
+    if address.contains(RUN_MARK) {
         return open(address);
     }
     let Some((entry, step)) =
         Entry::asked_for(|name| parameter(address, name)).expect("it is there")
     else {
         let beginning =
-            Beginning::asked_for(address, || panic!("{address} leaves the seed to chance"));
+            StartOptions::asked_for(address, || panic!("{address} leaves the seed to chance"));
         return Playground::new(beginning.nodes, beginning.seed);
     };
     let mut playground = Playground::new(1, 1);
@@ -198,7 +198,7 @@ fn story((title, name, before, claims): (&str, &str, &str, &[&str])) -> Situatio
 }
 
 fn famous(rule: Rule) -> Situation {
-    let famous = Famous::of(rule);
+    let famous = RuleCounterexample::of(rule);
     let mut playground = Playground::new(1, 1);
     go(&mut playground, Input::Open(Box::new(famous.archive().expect("a famous run"))));
     let switched = if rule.on_by_default() { "off" } else { "on" };

@@ -5,7 +5,7 @@ use std::fmt::Debug;
 
 use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::{
-    Brings, FromHub, FromPage, FromParticipant, LIMITS, Limits, Message, StoreRequest,
+    FromHub, FromPage, FromParticipant, LIMITS, Limits, Message, OfferedRun, StoreRequest,
     ToParticipant,
 };
 use kvorum_playground::{Input, Playground, Speed, Ticket};
@@ -118,7 +118,7 @@ fn examples() -> String {
     let get = StoreRequest { path: "get".to_string(), parameters, client: None };
     let body = r#"{"value":"blue"}"#.to_string();
     let rows = [
-        example("FromPage", &FromPage::Offer { brings: Brings::Nothing, token: String::new() }),
+        example("FromPage", &FromPage::Offer { brings: OfferedRun::Nothing, token: String::new() }),
         example("FromHub", &FromHub::Hosted),
         example("FromHub", &FromHub::Ask { ticket: 300, request: get.clone() }),
         example("ToParticipant", &ToParticipant::Welcome { client: Some(1) }),
@@ -164,11 +164,11 @@ fn types_in_messages() -> String {
     let of_run = types(
         Written::Bytes,
         "crates/hub-protocol/src/message.rs",
-        &["Brings", "LiveRun", "KeptAs", "Position"],
+        &["OfferedRun", "LiveRun", "StorageEntry", "Position"],
     );
-    let of_class = ["MayAsk", "ClassQuestion", "ClassView", "Person", "HostView", "Command"];
+    let of_class = ["RequestPolicy", "ClassQuestion", "ClassView", "Person", "HostView", "Command"];
     of_run
-        + &types(Written::Bytes, "crates/hub-protocol/src/news.rs", &["News"])
+        + &types(Written::Bytes, "crates/hub-protocol/src/news.rs", &["RunUpdate"])
         + &types(Written::Bytes, "crates/hub-protocol/src/store_request.rs", &["StoreRequest"])
         + &types(Written::Bytes, "crates/hub-protocol/src/state.rs", &of_class)
 }

@@ -36,7 +36,10 @@ pub(crate) fn summary(incident: &Incident) -> String {
         rules => format!("Without {}", rules.join(" and ")),
     };
     let [system, wrong] = ["System", "Goes wrong"].map(|name| field(incident, name));
-    format!("{system}. {how}, [the script](../../content/incidents/{}.kvorum) {wrong}.", incident.name())
+    format!(
+        "{system}. {how}, [the script](../../content/incidents/{}.kvorum) {wrong}.",
+        incident.name()
+    )
 }
 
 #[test]

@@ -25,12 +25,13 @@ fn properties() -> String {
 }
 
 fn rules() -> String {
-    let row = |about: &kvorum_raft::About| {
+    let row = |about: &kvorum_raft::RuleInfo| {
         let name = match about.rule.on_by_default() {
             true => code(about.name),
             false => format!("{} (off at first)", code(about.name)),
         };
-        let famous = format!("[{}](../../content/counterexamples/{}.kvorum)", code(about.falls), about.name);
+        let famous =
+            format!("[{}](../../content/counterexamples/{}.kvorum)", code(about.falls), about.name);
         let what = format!("**{}.** {}", about.title, sentence(about.guards));
         vec![name, what, about.section.to_string(), famous]
     };

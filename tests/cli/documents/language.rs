@@ -6,9 +6,9 @@ use std::fmt::Debug;
 use kvorum_raft::store::{Key, Value};
 use kvorum_raft::{MessageKind, Settings};
 use kvorum_script::{Command, Form, GRAMMAR, Wait, parse_line};
-use kvorum_sim::check::{Counted, SLOW};
+use kvorum_sim::check::{Metric, SLOW_WRITE_THRESHOLD};
 use kvorum_sim::cluster::{
-    CLIENT_PATIENCE, Cluster, ClusterConfig, Consistency, Disk, Link, MAX_NODES, Snapshots,
+    CLIENT_TIMEOUT, Cluster, ClusterConfig, Consistency, Disk, Link, MAX_NODES, SnapshotPolicy,
 };
 
 use super::made::{Part, assert_made, block, code, read, table};
@@ -157,7 +157,7 @@ fn kinds(all: Vec<Item>, lines: &[&str], kind: impl Fn(&str) -> String) -> Vec<V
 fn defaults() -> String {
     let (raft, link) = (Settings::default(), Link::default());
     let cluster = Cluster::new(ClusterConfig { nodes: 1, seed: 1 });
-    let every = Snapshots::default().every.expect("there are snapshots");
+    let every = SnapshotPolicy::default().every.expect("there are snapshots");
     let election =
         format!("{} to {}, chosen at random", raft.election_timeout_min, raft.election_timeout_max);
     let rows = [
@@ -189,7 +189,7 @@ fn defaults() -> String {
     let repeats = |times: &usize| parse_line(&format!("repeat {times} {{ delete a }}")).is_ok();
     format!(
         "{table}\nA cluster has at most {MAX_NODES} nodes. A key has at most {} bytes, and a value at most {} KiB.\n\
-        A client gives up on a request after {CLIENT_PATIENCE} of cluster time. A `repeat` runs at most {} commands.",
+        A client gives up on a request after {CLIENT_TIMEOUT} of cluster time. A `repeat` runs at most {} commands.",
         Key::MAX_BYTES,
         Value::MAX_BYTES / 1_024,
         (1..).take_while(repeats).count(),
@@ -205,13 +205,16 @@ fn expectations() -> String {
 }
 
 fn counted() -> String {
-    let items = items("crates/sim/src/check/tally/mod.rs", "Counted");
-    assert_eq!(items.len(), Counted::TABLE.len());
-    let row = |((name, counted), item): (&(&str, Counted), Item)| {
+    let items = items("crates/sim/src/check/tally/mod.rs", "Metric");
+    assert_eq!(items.len(), Metric::TABLE.len());
+    let row = |((name, counted), item): (&(&str, Metric), Item)| {
         assert_eq!(variant(counted), item.name);
-        vec![code(name), item.about.replace("`SLOW`", &SLOW.to_string())]
+        vec![
+            code(name),
+            item.about.replace("`SLOW_WRITE_THRESHOLD`", &SLOW_WRITE_THRESHOLD.to_string()),
+        ]
     };
-    table(&["number", "what it counts"], Counted::TABLE.iter().zip(items).map(row))
+    table(&["number", "what it counts"], Metric::TABLE.iter().zip(items).map(row))
 }
 
 fn waits() -> String {

@@ -9,7 +9,7 @@ use clojure_reader::edn::{self, Edn};
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::formats::{SHIVIZ_PARSER, TooLong};
 use kvorum_playground::{Format, Input, Playground, Speed};
-use kvorum_render::drawing::picture::{Chosen, Picture};
+use kvorum_render::drawing::picture::{Picture, PictureOptions};
 use kvorum_render::drawing::storyboard::storyboard;
 use regex::Regex;
 
@@ -300,7 +300,7 @@ fn the_program_prints_the_same() {
     assert!(String::from_utf8(kvorum(&["storyboard", &link]).stdout).unwrap() == story);
     for picture in Picture::ALL {
         let (output, name) = (kvorum(&[picture.name(), &link]), picture.name());
-        match picture.draw(&playground, &Chosen::default(), &title) {
+        match picture.draw(&playground, &PictureOptions::default(), &title) {
             Ok(svg) => assert!(String::from_utf8(output.stdout).unwrap() == svg, "{name}"),
             Err(why) => {
                 assert_eq!(String::from_utf8(output.stderr).unwrap().trim_end(), why);

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_playground::{Input, Playground, Speed};
 use kvorum_render::drawing::film::{Animation, SIZE, frame};
-use kvorum_render::drawing::picture::{Chosen, Picture};
+use kvorum_render::drawing::picture::{Picture, PictureOptions};
 use kvorum_render::drawing::stage::{PICTURE, stage};
 use kvorum_render::drawing::storyboard::storyboard;
 use kvorum_render::format::clock::clock_text;
@@ -109,7 +109,7 @@ fn each_view_is_a_picture_that_others_can_read() {
         }
     };
     let drawn = |playground: &Playground, picture: Picture| {
-        picture.draw(playground, &Chosen::default(), "A & B")
+        picture.draw(playground, &PictureOptions::default(), "A & B")
     };
     let missing = Picture::ALL.map(|picture| drawn(&playground, picture).is_err());
     let missing: Vec<Picture> =

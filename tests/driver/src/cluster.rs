@@ -79,7 +79,7 @@ impl Page {
     /// Types a line into the list of commands, which every mode has.
     pub async fn command(&self, line: &str) -> WebDriverResult<()> {
         self.press(":").await?;
-        self.is_focused("combobox", "Command").await?;
+        self.wait_for_focus("combobox", "Command").await?;
         self.press(line.to_owned() + Key::Enter).await
     }
 

@@ -1,6 +1,6 @@
 //! The mode *Code*, in any browser.
 
-use kvorum_course::{Entry, STORMS, Trial, Verdict};
+use kvorum_course::{Entry, ExerciseProgram, TRIALS_PER_EXERCISE, Verdict};
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Bookmark, Input, Playground};
 use kvorum_sim::program::install;
@@ -88,9 +88,9 @@ pub async fn paxos(page: &Page) -> Outcome {
 }
 
 /// The verdict that a program gets in this process.
-pub fn native_verdict(trial: &Trial) -> Verdict {
+pub fn native_verdict(trial: &ExerciseProgram) -> Verdict {
     install(&kvorum_js::JavaScript);
-    trial.play(STORMS, &|_| true)
+    trial.play(TRIALS_PER_EXERCISE, &|_| true)
 }
 
 /// The digest that a link's run has in this process.

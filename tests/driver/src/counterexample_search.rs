@@ -14,7 +14,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 
 /// The page's report on a counterexample that it has found and shrunk.
 #[derive(Debug)]
-pub struct Found {
+pub struct SearchReport {
     pub property: String,
     pub seed: u64,
     /// The number of runs that were tried.
@@ -38,15 +38,15 @@ impl Page {
     }
 
     /// Presses Find, and waits for the result ([`Page::searched`]).
-    pub async fn finds(&self, silence: Duration) -> WebDriverResult<Option<Found>> {
+    pub async fn finds(&self, silence: Duration) -> WebDriverResult<Option<SearchReport>> {
         self.click("button", "Find").await?;
         self.found(silence).await
     }
 
     /// Waits for the search's result. `None` if it found nothing.
-    pub async fn found(&self, silence: Duration) -> WebDriverResult<Option<Found>> {
+    pub async fn found(&self, silence: Duration) -> WebDriverResult<Option<SearchReport>> {
         let said = self.searched(&["; shrunk in ", "Nothing was found in"], silence).await?;
-        Ok(Found::read(&said))
+        Ok(SearchReport::read(&said))
     }
 
     /// Waits until the search's text contains one of `words`, and returns it. The duration depends on the machine, so
@@ -72,7 +72,7 @@ impl Page {
     }
 }
 
-impl Found {
+impl SearchReport {
     /// `12 runs, 3,400 events, ... Seed 7 breaks liveness, 0.9 s after the start. Found in 0.1 s with 5 nodes, 20
     /// actions, 3,000 events; shrunk in 0.4 s to 3 nodes, 2 actions, 40 events.`
     fn read(said: &str) -> Option<Self> {
@@ -107,7 +107,7 @@ pub fn number(said: &str, words: &str) -> Option<f64> {
 }
 
 /// A row of a table.
-impl fmt::Display for Found {
+impl fmt::Display for SearchReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { property, seed, runs, searched, shrunk, before, after } = self;
         let size = |Size { nodes, actions, events }: &Size| format!("{nodes}, {actions}, {events}");

@@ -23,7 +23,7 @@ pub fn programs() -> PathBuf {
 }
 
 /// The path of an output file that is kept for inspection after the tests.
-pub fn kept(name: &str) -> PathBuf {
+pub fn output_path(name: &str) -> PathBuf {
     // The same as `CARGO_TARGET_TMPDIR`, which is set only when compiling the tests themselves.
     let folder = programs().with_file_name("tmp");
     fs::create_dir_all(&folder).expect("a folder beside cargo's");

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use thirtyfour::error::WebDriverResult;
 use thirtyfour::{ElementRect, Key, TypingData, WebElement};
 
-use crate::page::{Page, Sight};
+use crate::page::{Page, RoleSource};
 
 impl Page {
     /// Types into the field with this name, replacing its content.
@@ -78,9 +78,9 @@ impl Page {
     }
 
     /// Waits until this element has the keyboard focus.
-    pub async fn is_focused(&self, role: &str, name: &str) -> WebDriverResult<()> {
+    pub async fn wait_for_focus(&self, role: &str, name: &str) -> WebDriverResult<()> {
         let what = format!("the focus on the {role} {name:?}");
-        if self.sight() == Sight::Tree {
+        if self.sight() == RoleSource::Tree {
             let is_it = "(role, name) => {
                 const it = document.activeElement;
                 return roleOf(it) === role && it.computedName === name;
@@ -97,7 +97,7 @@ impl Page {
     /// Presses Tab until this element has the focus.
     pub async fn tab_to(&self, role: &str, name: &str) -> WebDriverResult<()> {
         let mut passed = Vec::new();
-        while passed.len() < MOST_TABS {
+        while passed.len() < MAX_TABS {
             self.press(Key::Tab).await?;
             let focused = self.focused().await?;
             if focused == (role.to_owned(), name.to_owned()) {
@@ -199,4 +199,4 @@ impl Page {
 }
 
 /// More than the Tab stops of any page before its last control.
-const MOST_TABS: usize = 150;
+const MAX_TABS: usize = 150;

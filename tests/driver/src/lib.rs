@@ -8,7 +8,7 @@
 //!
 //! In Chromium a script in the page (`eyes.js`) finds an element by the role and the name that the browser computes
 //! for screen readers. This takes one command of the driver instead of ten. In the other engines the role comes from
-//! WebDriver and the name from the text of the page (`engines/sight.rs`).
+//! WebDriver and the name from the text of the page (`engines/roles.rs`).
 //!
 //! A browser serves one test after the other. Each test has its own port, and therefore its own storage. A browser in
 //! which a test has failed is closed. A driver, its browser and its screen are process groups that end with the tests,
@@ -22,15 +22,15 @@
 mod chromium;
 mod cluster;
 pub mod code;
+pub mod counterexample_search;
 pub mod engines;
 pub mod files;
-pub mod finder;
-mod hands;
 pub mod hub;
+mod input;
+pub mod layout;
 pub mod monkey;
 mod page;
 mod process;
-pub mod room;
 pub mod serve;
 mod site;
 pub mod states;
@@ -39,4 +39,4 @@ pub mod stories;
 pub use chromium::{Scheme, Window};
 pub use hub::Hub;
 pub use page::{Outcome, Page};
-pub use site::{Held, Site};
+pub use site::{HoldMode, Site};

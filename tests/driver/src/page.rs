@@ -1,7 +1,7 @@
 //! A page as a user meets it: elements are found by role and accessible name. Waits have a deadline
 //! and never a fixed time.
 //!
-//! `chromium/sight.rs` and `engines/sight.rs` read roles, names and errors from the engines.
+//! `chromium/devtools.rs` and `engines/roles.rs` read roles, names and errors from the engines.
 
 use std::error::Error;
 use std::path::Path;
@@ -23,7 +23,7 @@ const PAUSE: Duration = Duration::from_millis(20);
 
 /// How the roles and names of elements are obtained.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Sight {
+pub(crate) enum RoleSource {
     /// Chromium's accessibility tree.
     Tree,
     /// The role that the engine computes for each element.
@@ -32,14 +32,14 @@ pub(crate) enum Sight {
 
 pub struct Page {
     driver: WebDriver,
-    sight: Sight,
+    sight: RoleSource,
     /// The address without a query.
     home: String,
 }
 
 /// Adds a default mode that shows the whole page, and a fixed speed, unless the URL sets them. Most tests must not
 /// depend on what a first visit shows.
-fn whole(url: &str) -> String {
+fn with_default_query(url: &str) -> String {
     let (address, fragment) = url.split_once('#').map_or((url, None), |(a, b)| (a, Some(b)));
     let mut address = address.to_owned();
     for (name, usual) in [("mode", "study"), ("speed", "50")] {
@@ -54,7 +54,7 @@ fn whole(url: &str) -> String {
 
 impl Page {
     /// A page that is not open yet.
-    pub(crate) fn new(driver: WebDriver, sight: Sight, url: &str) -> Self {
+    pub(crate) fn new(driver: WebDriver, sight: RoleSource, url: &str) -> Self {
         let home = url.split(['?', '#']).next().unwrap_or_default().to_owned();
         Self { driver, sight, home }
     }
@@ -64,7 +64,7 @@ impl Page {
         &self.driver
     }
 
-    pub(crate) fn sight(&self) -> Sight {
+    pub(crate) fn sight(&self) -> RoleSource {
         self.sight
     }
 
@@ -75,15 +75,15 @@ impl Page {
 
     /// Opens this address in the same browser.
     pub async fn goto(&self, url: &str) -> WebDriverResult<()> {
-        self.load(&whole(url)).await?;
-        self.is_started().await
+        self.load(&with_default_query(url)).await?;
+        self.wait_until_started().await
     }
 
     /// Loads exactly this address, without waiting for the app.
     pub async fn load(&self, url: &str) -> WebDriverResult<()> {
         match self.sight {
-            Sight::Tree => chromium::load(self, url).await,
-            Sight::Elements => self.driver.goto(url).await,
+            RoleSource::Tree => chromium::load(self, url).await,
+            RoleSource::Elements => self.driver.goto(url).await,
         }
     }
 
@@ -100,52 +100,52 @@ impl Page {
     /// Reloads the page at its current address.
     pub async fn reload(&self) -> WebDriverResult<()> {
         match self.sight {
-            Sight::Tree => chromium::reload(self).await?,
-            Sight::Elements => self.driver.refresh().await?,
+            RoleSource::Tree => chromium::reload(self).await?,
+            RoleSource::Elements => self.driver.refresh().await?,
         }
-        self.is_started().await
+        self.wait_until_started().await
     }
 
     /// Waits until the app has replaced the loading line and the first picture.
-    async fn is_started(&self) -> WebDriverResult<()> {
+    async fn wait_until_started(&self) -> WebDriverResult<()> {
         let what = "an end of the line that the page is being loaded";
         let started = "() => document.readyState !== 'loading' && !document.querySelector('#boot, [data-starting]')";
         self.awaits(what, started, &[]).await?;
         match self.sight {
-            Sight::Tree => Ok(()),
-            Sight::Elements => engines::prepare(self).await,
+            RoleSource::Tree => Ok(()),
+            RoleSource::Elements => engines::prepare(self).await,
         }
     }
 
     /// All elements with this role and accessible name that are there now.
     pub async fn find_all(&self, role: &str, name: &str) -> WebDriverResult<Vec<WebElement>> {
         match self.sight {
-            Sight::Tree => chromium::find_all(self, role, name).await,
-            Sight::Elements => engines::find_all(self, role, name).await,
+            RoleSource::Tree => chromium::find_all(self, role, name).await,
+            RoleSource::Elements => engines::find_all(self, role, name).await,
         }
     }
 
     /// Role and name of the element with the keyboard focus, as a screen reader announces them.
     pub async fn focused(&self) -> WebDriverResult<(String, String)> {
         match self.sight {
-            Sight::Tree => chromium::focused(self).await,
-            Sight::Elements => engines::focused(self).await,
+            RoleSource::Tree => chromium::focused(self).await,
+            RoleSource::Elements => engines::focused(self).await,
         }
     }
 
     /// The errors of the page since the last call.
     pub async fn console_errors(&self) -> WebDriverResult<Vec<String>> {
         match self.sight {
-            Sight::Tree => chromium::console_errors(self).await,
-            Sight::Elements => engines::stopped(self).await,
+            RoleSource::Tree => chromium::console_errors(self).await,
+            RoleSource::Elements => engines::stopped(self).await,
         }
     }
 
     /// All console messages since the last call, if the driver provides them.
     async fn said(&self) -> WebDriverResult<Vec<String>> {
         match self.sight {
-            Sight::Tree => self.console().await,
-            Sight::Elements => engines::stopped(self).await,
+            RoleSource::Tree => self.console().await,
+            RoleSource::Elements => engines::stopped(self).await,
         }
     }
 
@@ -155,7 +155,7 @@ impl Page {
     /// If it does not appear, or if there are several: users could not distinguish them either.
     pub async fn find(&self, role: &str, name: &str) -> WebDriverResult<WebElement> {
         let what = format!("a {role} named {name:?}");
-        if self.sight == Sight::Tree {
+        if self.sight == RoleSource::Tree {
             let element = self.awaits(&what, "one", &[json!(role), json!(name)]).await?;
             return WebElement::from_json(element, self.driver.handle().clone());
         }
@@ -170,9 +170,9 @@ impl Page {
     }
 
     /// Waits until no element has this role and accessible name.
-    pub async fn is_gone(&self, role: &str, name: &str) -> WebDriverResult<()> {
+    pub async fn wait_until_gone(&self, role: &str, name: &str) -> WebDriverResult<()> {
         let what = format!("an end of the {role} {name:?}");
-        if self.sight == Sight::Tree {
+        if self.sight == RoleSource::Tree {
             let gone = "(role, name) => named(role, name).length === 0";
             return self.awaits(&what, gone, &[json!(role), json!(name)]).await.map(drop);
         }
@@ -182,7 +182,7 @@ impl Page {
 
     /// Clicks the element with this role and name, as soon as it is stationary and not covered.
     pub async fn click(&self, role: &str, name: &str) -> WebDriverResult<()> {
-        if self.sight == Sight::Elements {
+        if self.sight == RoleSource::Elements {
             return self.find(role, name).await?.click().await;
         }
         let what = format!("the {role} {name:?} at rest, with nothing over it");
@@ -192,7 +192,7 @@ impl Page {
 
     /// Clicks an element found before.
     pub async fn click_on(&self, element: &WebElement) -> WebDriverResult<()> {
-        if self.sight == Sight::Elements {
+        if self.sight == RoleSource::Elements {
             return element.click().await;
         }
         let what = format!("{element} at rest, with nothing over it");
@@ -231,7 +231,7 @@ impl Page {
         function: &str,
         argument: Value,
     ) -> WebDriverResult<Value> {
-        if self.sight == Sight::Tree {
+        if self.sight == RoleSource::Tree {
             let ask = format!(
                 "(role, name, given) => {{
                     const it = one(role, name);
@@ -256,7 +256,7 @@ impl Page {
     }
 
     /// Waits until the page shows this text nowhere.
-    pub async fn is_gone_text(&self, text: &str) -> WebDriverResult<()> {
+    pub async fn wait_until_text_gone(&self, text: &str) -> WebDriverResult<()> {
         let gone = "text => !document.body.innerText.includes(text)";
         self.awaits(&format!("an end of the text {text:?}"), gone, &[json!(text)]).await.map(drop)
     }
@@ -330,7 +330,7 @@ impl Page {
     /// A description of the page for a failure, with a screenshot.
     pub async fn state(&self) -> String {
         let test = std::thread::current().name().unwrap_or("page").replace("::", "-");
-        let picture = files::kept(&format!("{test}.png"));
+        let picture = files::output_path(&format!("{test}.png"));
         let seen = match self.screenshot(&picture).await {
             Ok(()) => format!("see {}", picture.display()),
             Err(error) => format!("no picture of it: {error}"),

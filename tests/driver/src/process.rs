@@ -6,7 +6,7 @@ use std::process::{Child, ChildStdout, Command, Stdio};
 
 /// A watchdog script that waits until its stdin closes: on drop, or when the tests exit in any other way. Then it
 /// terminates the process group, by force after five seconds, and removes a folder.
-const KEEPER: &str = r#"
+const WATCHDOG: &str = r#"
     read -r _
     kill -s TERM -- "-$0"
     left=100
@@ -34,7 +34,7 @@ impl Process {
         let process =
             process.unwrap_or_else(|error| panic!("{} does not start: {error}", name.display()));
         let mut keeper = Command::new("sh");
-        keeper.args(["-c", KEEPER, &process.id().to_string()]).arg(folder);
+        keeper.args(["-c", WATCHDOG, &process.id().to_string()]).arg(folder);
         // In its own group, so that Ctrl-C does not kill the watchdog with the tests.
         keeper.process_group(0).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
         Self { process, keeper: keeper.spawn().expect("there is a shell") }

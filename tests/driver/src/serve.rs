@@ -18,18 +18,18 @@ pub const SUCCESS: &str = r#"{"status":"success"}"#;
 pub const VALUE: &str = r#"{"value":"myValue"}"#;
 
 /// Longer than a cold build on a busy machine.
-const BUILD: Duration = Duration::from_secs(1_200);
+const BUILD_TIMEOUT: Duration = Duration::from_secs(1_200);
 
 /// The server and its child processes, stopped on drop.
-pub struct Serve {
+pub struct DevServer {
     process: Process,
     log: PathBuf,
 }
 
-impl Serve {
+impl DevServer {
     /// Starts a command. Its output stays in `target/tmp/NAME.txt`.
     pub fn start(command: &mut Command, name: &str) -> Self {
-        let log = files::kept(&format!("{name}.txt"));
+        let log = files::output_path(&format!("{name}.txt"));
         let output = File::create(&log).expect("a file for the output");
         command.stdout(output.try_clone().expect("the same file")).stderr(output);
         Self { process: Process::start(command), log }
@@ -51,7 +51,7 @@ impl Serve {
                 sleep(Duration::from_millis(100)).await;
             }
         };
-        let said = timeout(BUILD, said).await;
+        let said = timeout(BUILD_TIMEOUT, said).await;
         said.unwrap_or_else(|_| panic!("it does not say {words:?}: {}", self.output()))
     }
 

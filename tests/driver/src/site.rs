@@ -24,7 +24,7 @@ const BLANK: &str = "/blank";
 
 /// How the site treats requests for the selected files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Held {
+pub enum HoldMode {
     /// Answers at once.
     Not,
     /// Delays the answer until the mode changes.
@@ -36,7 +36,7 @@ pub enum Held {
 /// Serves until it is dropped.
 pub struct Site {
     origin: String,
-    held: Arc<Mutex<Held>>,
+    held: Arc<Mutex<HoldMode>>,
     server: JoinHandle<()>,
 }
 
@@ -52,7 +52,7 @@ impl Site {
     }
 
     /// A host that applies `held` to the files whose names contain `part`.
-    pub async fn open_holding(part: &'static str, held: Held) -> Self {
+    pub async fn open_holding(part: &'static str, held: HoldMode) -> Self {
         let held = Arc::new(Mutex::new(held));
         let state = (part, Arc::clone(&held));
         let mut site =
@@ -62,7 +62,7 @@ impl Site {
     }
 
     /// Changes the mode for the selected files, including pending requests.
-    pub fn hold(&self, held: Held) {
+    pub fn hold(&self, held: HoldMode) {
         *self.held.lock().expect("nobody panics with it") = held;
     }
 
@@ -87,7 +87,11 @@ impl Site {
         let server = tokio::spawn(async move {
             axum::serve(listener, router).await.expect("the site keeps serving");
         });
-        Self { origin: format!("http://{address}"), held: Arc::new(Mutex::new(Held::Not)), server }
+        Self {
+            origin: format!("http://{address}"),
+            held: Arc::new(Mutex::new(HoldMode::Not)),
+            server,
+        }
     }
 }
 
@@ -117,9 +121,9 @@ async fn withhold(State(ending): State<&'static str>, request: Request, next: Ne
     next.run(request).await
 }
 
-type Holding = (&'static str, Arc<Mutex<Held>>);
+type HoldState = (&'static str, Arc<Mutex<HoldMode>>);
 
-async fn hold(State((part, held)): State<Holding>, request: Request, next: Next) -> Response {
+async fn hold(State((part, held)): State<HoldState>, request: Request, next: Next) -> Response {
     let name = request.uri().path().rsplit('/').next().unwrap_or_default();
     if !name.contains(part) {
         return next.run(request).await;
@@ -127,9 +131,9 @@ async fn hold(State((part, held)): State<Holding>, request: Request, next: Next)
     loop {
         let held = *held.lock().expect("nobody panics with it");
         match held {
-            Held::Not => break,
-            Held::Missing => return StatusCode::NOT_FOUND.into_response(),
-            Held::Back => sleep(Duration::from_millis(20)).await,
+            HoldMode::Not => break,
+            HoldMode::Missing => return StatusCode::NOT_FOUND.into_response(),
+            HoldMode::Back => sleep(Duration::from_millis(20)).await,
         }
     }
     // No caching, so that the next visit has to wait too.

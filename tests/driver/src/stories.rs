@@ -11,26 +11,26 @@ use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
 use crate::page::{Outcome, Page};
-use crate::site::{Held, Site};
+use crate::site::{HoldMode, Site};
 
 /// Twice real time: fast enough to test, slow enough that every state is drawn.
 pub const FAST: &str = "?seed=42&speed=2000";
 
 /// How long a search may show no progress.
-pub const WITHIN: Duration = Duration::from_secs(120);
+pub const SEARCH_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The suffix of the app's WebAssembly modules. Its script can't be held back: WebKit's driver would wait for it.
-pub const PROGRAM: &str = ".wasm";
+pub const MODULE_SUFFIX: &str = ".wasm";
 
 /// Clicks and keys on the first picture take effect in order once the app has loaded.
 pub async fn early_input(page: &Page) -> Outcome {
-    let site = Site::open_holding(PROGRAM, Held::Back).await;
+    let site = Site::open_holding(MODULE_SUFFIX, HoldMode::Back).await;
     page.load(&site.url()).await?;
     page.click_on(&page.in_picture(".play").await?).await?;
     assert!(page.find_all("group", "n2").await?.is_empty(), "the picture is not the page");
     // The second key kills a node only if the first has moved the focus to its card.
     page.press("2k").await?;
-    site.hold(Held::Not);
+    site.hold(HoldMode::Not);
     page.shows("group", "n2", "Down").await?;
     page.find("button", "Play").await?;
     Ok(())
@@ -146,7 +146,7 @@ pub async fn reload_and_go_on(page: &Page) -> Outcome {
     page.leader(&[leader]).await?;
     page.click("button", "Pause").await?;
     let (_, digest, time) = shared(page).await?;
-    is_kept(page, &digest).await?;
+    wait_until_saved(page, &digest).await?;
 
     page.reload().await?;
     page.shows("timer", "Cluster time", &time).await?;
@@ -157,7 +157,7 @@ pub async fn reload_and_go_on(page: &Page) -> Outcome {
     page.agree(&[1, 2, 3, 4, 5]).await?;
     page.click("button", "Pause").await?;
     let (_, digest, _) = shared(page).await?;
-    is_kept(page, &digest).await?;
+    wait_until_saved(page, &digest).await?;
 
     // Another address starts another run; the first stays saved under its name.
     page.go("?seed=9&paused").await?;
@@ -193,14 +193,14 @@ pub async fn lesson(page: &Page, script: &str) -> Outcome {
     let digest = runner.run().cluster().digest().to_string();
     assert_eq!(shared(page).await?.1, digest, "{}", lesson.heading.title);
     page.click("button", "Leave").await?;
-    page.is_gone("region", "Guide").await?;
+    page.wait_until_gone("region", "Guide").await?;
     Ok(())
 }
 
 /// The workers find and shrink a counterexample for a switched rule.
 pub async fn search_without(page: &Page, rule: Rule) -> Outcome {
     page.without(rule).await?;
-    let found = page.finds(WITHIN).await?.expect("a find");
+    let found = page.finds(SEARCH_TIMEOUT).await?.expect("a find");
     assert_eq!(found.property, rule.about().falls);
     let (before, after) = (found.before, found.after);
     assert!(after.nodes <= 5 && after.actions <= 30, "{rule}: {found}");
@@ -268,7 +268,7 @@ pub async fn shared(page: &Page) -> WebDriverResult<(String, String, String)> {
 }
 
 /// Waits until the browser has stored the run at the instant with this digest.
-pub async fn is_kept(page: &Page, digest: &str) -> WebDriverResult<()> {
+pub async fn wait_until_saved(page: &Page, digest: &str) -> WebDriverResult<()> {
     let ask = "const [digest, done] = arguments;
         const open = indexedDB.open('kvorum');
         open.onsuccess = () => {

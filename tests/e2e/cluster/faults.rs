@@ -7,12 +7,12 @@ use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
 /// Paused at the beginning.
-const STILL: &str = "?seed=42&paused";
+const PAUSED: &str = "?seed=42&paused";
 
 #[tokio::test]
 async fn a_message_is_opened_by_key_read_delayed_and_dropped() -> Outcome {
     Window::LAPTOP
-        .open(STILL, async |page| {
+        .open(PAUSED, async |page| {
             first_messages(page).await?;
             page.press("m").await?;
             page.find("dialog", "Messages in flight").await?;
@@ -69,7 +69,7 @@ async fn a_click_opens_the_message_drawn_there() -> Outcome {
 #[tokio::test]
 async fn a_link_is_cut_one_way_made_lossy_and_brought_back() -> Outcome {
     Window::LAPTOP
-        .open(STILL, async |page| {
+        .open(PAUSED, async |page| {
             let at = page.between(1, 2).await?;
             page.mouse("mousePressed", at).await?;
             page.mouse("mouseReleased", at).await?;
@@ -113,7 +113,7 @@ async fn a_link_is_cut_one_way_made_lossy_and_brought_back() -> Outcome {
 #[tokio::test]
 async fn a_line_partitions_the_cluster_and_one_beside_all_cards_does_not() -> Outcome {
     Window::LAPTOP
-        .open(STILL, async |page| {
+        .open(PAUSED, async |page| {
             let stage = page.area("main", "Stage").await?;
             let (left, right) = (stage.x + 20.0, stage.x + stage.width - 20.0);
             // Below n1, above the others.
@@ -145,13 +145,13 @@ async fn a_line_partitions_the_cluster_and_one_beside_all_cards_does_not() -> Ou
 #[tokio::test]
 async fn on_a_projector_a_click_opens_a_link_and_a_line_partitions_the_cluster() -> Outcome {
     Window::LAPTOP
-        .open(&format!("{STILL}&projector"), async |page| {
+        .open(&format!("{PAUSED}&projector"), async |page| {
             let at = page.between(1, 2).await?;
             page.mouse("mousePressed", at).await?;
             page.mouse("mouseReleased", at).await?;
             page.find("dialog", "Link n1 and n2").await?;
             page.press(Key::Escape + "").await?;
-            page.is_gone("dialog", "Link n1 and n2").await?;
+            page.wait_until_gone("dialog", "Link n1 and n2").await?;
 
             // Through the middle of the stage: the two lower cards are on one side.
             let stage = page.area("main", "Stage").await?;
@@ -170,7 +170,7 @@ async fn on_a_projector_a_click_opens_a_link_and_a_line_partitions_the_cluster()
 #[tokio::test]
 async fn a_finger_draws_the_line_on_a_phone() -> Outcome {
     Window { width: 390, height: 844, ..Window::LAPTOP }
-        .open(STILL, async |page| {
+        .open(PAUSED, async |page| {
             page.take_touches().await?;
             let stage = page.area("main", "Stage").await?;
             let (x, y) = page.middle(1).await?;

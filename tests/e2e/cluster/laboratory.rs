@@ -1,7 +1,7 @@
 //! The laboratory: a rule is switched off, and the page finds a run that breaks a property without
 //! it.
 
-use driver::stories::{self, WITHIN, shared};
+use driver::stories::{self, SEARCH_TIMEOUT, shared};
 use driver::{Outcome, Page, Site, Window};
 use kvorum_raft::Rule;
 use kvorum_search::{Effort, Search, Size, shrink};
@@ -32,7 +32,7 @@ async fn the_page_finds_and_shrinks_the_run_that_breaks_without_a_rule_and_links
             page.without(Rule::ElectionRestriction).await?;
             page.sees("Without election-restriction, the search runs random clusters").await?;
             page.fill("From seed", "1410").await?;
-            let found = page.finds(WITHIN).await?.expect("a find");
+            let found = page.finds(SEARCH_TIMEOUT).await?.expect("a find");
             // Any worker may win, but a seed's run is the same everywhere.
             assert!((1_410..21_410).contains(&found.seed), "{found}");
             assert_eq!(found.property, "leader-completeness");
@@ -78,7 +78,7 @@ async fn a_search_without_a_find_ends_at_its_last_seed_and_claims_no_proof() -> 
             page.choose("Maximum runs", "100").await?;
             page.choose("Maximum nodes", "3").await?;
             page.click("button", "Find").await?;
-            let said = page.searched(&["Nothing was found in 100 runs."], WITHIN).await?;
+            let said = page.searched(&["Nothing was found in 100 runs."], SEARCH_TIMEOUT).await?;
             assert!(said.contains("That proves nothing"), "{said}");
             Ok(())
         })
@@ -95,7 +95,7 @@ async fn a_search_is_stopped_at_any_time_while_the_cluster_plays_on() -> Outcome
             page.choose("Maximum runs", "1,000,000").await?;
             page.click("button", "Find").await?;
             page.find("button", "Stop").await?;
-            page.searched(&["runs a second"], WITHIN).await?;
+            page.searched(&["runs a second"], SEARCH_TIMEOUT).await?;
             let before = page.text("timer", "Cluster time").await?;
             page.until("time that passes", async || {
                 let now = page.text("timer", "Cluster time").await?;
@@ -103,7 +103,7 @@ async fn a_search_is_stopped_at_any_time_while_the_cluster_plays_on() -> Outcome
             })
             .await?;
             page.click("button", "Stop").await?;
-            page.searched(&["Stopped after"], WITHIN).await?;
+            page.searched(&["Stopped after"], SEARCH_TIMEOUT).await?;
             page.find("button", "Find").await?;
             Ok(())
         })
@@ -117,15 +117,15 @@ async fn the_laboratory_needs_no_mouse() -> Outcome {
         .open("?seed=42&paused", async |page| {
             page.find("button", "Play").await?;
             page.press("x").await?;
-            page.is_focused("group", "Laboratory").await?;
+            page.wait_for_focus("group", "Laboratory").await?;
             page.tab_to("switch", "step-down").await?;
             page.press(" ").await?;
             page.shows("list", "The cluster now", "step-down off").await?;
-            page.is_focused("switch", "step-down").await?;
+            page.wait_for_focus("switch", "step-down").await?;
 
             // Back to the form, and through all of it.
             page.press("x").await?;
-            page.is_focused("group", "Laboratory").await?;
+            page.wait_for_focus("group", "Laboratory").await?;
             page.tab_to("combobox", "Property to break").await?;
             page.press("election").await?;
             page.tab_to("combobox", "Maximum nodes").await?;
@@ -154,7 +154,7 @@ async fn the_laboratory_needs_no_mouse() -> Outcome {
             page.tab_to("button", "Find").await?;
             page.press(Key::Enter + "").await?;
             page.sees("The seed must be a whole number, such as 0.").await?;
-            page.is_focused("button", "Find").await?;
+            page.wait_for_focus("button", "Find").await?;
             page.driver().action_chain().key_down(Key::Shift).perform().await?;
             page.tab_to("textbox", "From seed").await?;
             page.driver().action_chain().key_up(Key::Shift).perform().await?;
@@ -162,12 +162,12 @@ async fn the_laboratory_needs_no_mouse() -> Outcome {
             page.tab_to("button", "Find").await?;
             page.press(Key::Enter + "").await?;
 
-            let found = page.found(WITHIN).await?.expect("a find");
+            let found = page.found(SEARCH_TIMEOUT).await?.expect("a find");
             assert_eq!((found.property.as_str(), found.before.nodes), ("election-safety", 3));
-            page.is_focused("button", "Find").await?;
+            page.wait_for_focus("button", "Find").await?;
             page.tab_to("button", "Watch it").await?;
             page.press(Key::Enter + "").await?;
-            page.is_focused("main", "Stage").await?;
+            page.wait_for_focus("main", "Stage").await?;
             page.press("+++++").await?;
             page.shows("list", "The cluster now", "election-safety: ").await?;
             page.find("button", "Play").await?;

@@ -14,17 +14,19 @@ async fn a_request_beyond_the_limits_is_not_sent() -> Outcome {
             let set = page.find("button", "Set").await?;
             page.fill("Key", "").await?;
             page.click("button", "Set").await?;
-            page.is_described("textbox", "Key", "A key needs at least one character").await?;
+            page.wait_for_description("textbox", "Key", "A key needs at least one character")
+                .await?;
             assert_eq!(page.focused().await?.1, "Key", "the focus is where the problem is");
 
             page.fill("Key", &"k".repeat(257)).await?;
             page.click("button", "Get").await?;
-            page.is_described("textbox", "Key", "257 bytes; the limit is 256").await?;
+            page.wait_for_description("textbox", "Key", "257 bytes; the limit is 256").await?;
 
             page.fill("Key", "color").await?;
             page.fill("Value", &"é".repeat(32 * 1024 + 1)).await?;
             page.click_on(&set).await?;
-            page.is_described("textbox", "Value", "65538 bytes; the limit is 65536").await?;
+            page.wait_for_description("textbox", "Value", "65538 bytes; the limit is 65536")
+                .await?;
             assert_eq!(page.described("textbox", "Key").await?, "", "the key is good now");
             assert_eq!(everything(page).await?, before);
 

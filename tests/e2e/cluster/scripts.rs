@@ -42,7 +42,7 @@ async fn a_script_that_is_dropped_on_the_page_runs_and_can_be_stopped() -> Outco
             page.find("progressbar", "Running the script, line 2 of 2").await?;
             page.click("button", "Stop").await?;
             page.shows("log", "Console output", "the script was stopped at line 2").await?;
-            page.is_gone("progressbar", "Running the script, line 2 of 2").await?;
+            page.wait_until_gone("progressbar", "Running the script, line 2 of 2").await?;
 
             drop_file(page, "restart all\nwait leader\nexpect leader n9").await?;
             page.sees("Line 3: not as expected: ").await?;

@@ -57,7 +57,7 @@ async fn a_broken_run_shows_its_contradiction_causes_and_turning_point() -> Outc
             let counted = format!("{} events and {} writes to disk", events.len(), writes.len());
             page.sees(&format!("{counted} led to this: {PROPERTY} is broken")).await?;
             // The focus moves to the explanation.
-            page.is_focused("region", &format!("Why: {PROPERTY} is broken")).await?;
+            page.wait_for_focus("region", &format!("Why: {PROPERTY} is broken")).await?;
             page.sees(&steps[0].text.replace('`', "")).await?;
             page.click("button", &format!("Go to event 1, {}", steps[0].at)).await?;
             page.shows("list", "The cluster now", "The past").await?;
@@ -84,11 +84,11 @@ async fn the_inspector_explains_any_value_by_keyboard() -> Outcome {
             page.press_on(leader, "More").await?;
             page.click("button", &format!("Explain n{leader}…")).await?;
             // The first of the buttons has the focus: the one for the role.
-            page.is_focused("button", &format!("Why Leader on n{leader}?")).await?;
+            page.wait_for_focus("button", &format!("Why Leader on n{leader}?")).await?;
             page.press(Key::Enter + "").await?;
             page.sees(&format!("led to this: the role of n{leader}")).await?;
             let why = format!("Why: the role of n{leader}");
-            page.is_focused("region", &why).await?;
+            page.wait_for_focus("region", &why).await?;
             page.shows("region", &why, &format!("n{leader} becomes leader of term 1")).await?;
             page.shows("region", &why, "timer").await?;
 

@@ -2,15 +2,15 @@
 
 use driver::code::native_verdict;
 use driver::states::{built, class_table, link_of};
-use driver::{Held, Outcome, Page, Site, Window, files};
-use kvorum_course::{Answer, Assignment, Entry, Part, STAGES};
+use driver::{HoldMode, Outcome, Page, Site, Window, files};
+use kvorum_course::{Answer, Assignment, EXERCISES, Entry, Part};
 use roxmltree::{Document, ParsingOptions};
 use thirtyfour::Key;
 
 use super::homework::{choose_file, link, open};
 use super::stages::press;
 use crate::looks::axe::Axe;
-use crate::runs::exports::{KEEP, saved};
+use crate::runs::exports::{CAPTURE_DOWNLOADS, saved};
 
 #[tokio::test]
 async fn a_student_who_is_stuck_at_a_locked_challenge_is_seen_on_the_desk() -> Outcome {
@@ -60,7 +60,7 @@ async fn desk(page: &Page, answer: &str, assignment: &str) -> Outcome {
 /// The other tests ask for all panels, but a link from a teacher comes without a query.
 #[tokio::test]
 async fn homework_opens_on_a_page_that_only_shows_the_stage() -> Outcome {
-    let parts = vec![Part::Known(STAGES[0].slug())];
+    let parts = vec![Part::Known(EXERCISES[0].slug())];
     let fragment = Assignment { parts, ..Assignment::default() }.to_fragment();
     let site = Site::open().await;
     Window::LAPTOP
@@ -79,13 +79,13 @@ async fn homework_opens_on_a_page_that_only_shows_the_stage() -> Outcome {
 
 #[tokio::test]
 async fn late_answers_join_the_class_and_a_failed_storm_opens_from_the_keyboard() -> Outcome {
-    let (store, vote) = (&STAGES[0], &STAGES[3]);
-    let site = Site::open_holding("code-engine", Held::Missing).await;
+    let (store, vote) = (&EXERCISES[0], &EXERCISES[3]);
+    let site = Site::open_holding("code-engine", HoldMode::Missing).await;
     Window::LAPTOP
         .visit(&format!("{}?seed=42&paused", site.url()), async |page| {
             page.drop_files(&[("week-3.csv", &class_table())]).await?;
             page.sees("Not graded: the engine for programs could not be loaded").await?;
-            site.hold(Held::Not);
+            site.hold(HoldMode::Not);
             press(page, "Try again").await?;
             page.sees("3 of 8 answers passed").await?;
             page.shows("list", "What most got wrong", "mistake (2 students): line ").await?;
@@ -120,7 +120,7 @@ async fn late_answers_join_the_class_and_a_failed_storm_opens_from_the_keyboard(
 async fn the_sheet_of_a_lesson_is_saved_with_its_answer_key_or_without() -> Outcome {
     Window::LAPTOP
         .open("?seed=42&paused", async |page| {
-            page.script(KEEP).await?;
+            page.script(CAPTURE_DOWNLOADS).await?;
             open(page, "Sheets to print").await?;
             page.choose("Lesson", "Stale read").await?;
             let mut file = String::new();
@@ -135,7 +135,7 @@ async fn the_sheet_of_a_lesson_is_saved_with_its_answer_key_or_without() -> Outc
                 assert_eq!((count("question"), count("right")), (3, keys));
             }
             Axe::new().judge_both(page, "sheets to print").await?;
-            let path = files::kept("sheet.html");
+            let path = files::output_path("sheet.html");
             std::fs::write(&path, file)?;
             page.load(&format!("file://{}", path.display())).await?;
             page.sees("Answer key: Stale read").await?;

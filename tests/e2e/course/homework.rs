@@ -167,7 +167,7 @@ async fn a_table_of_a_class_is_graded_as_in_the_terminal_and_each_answer_can_be_
             rows = page.script(read).await?;
             Axe::new().judge_both(page, "the grades of a class").await?;
             page.click("button", "Watch Person 1").await?;
-            page.is_gone("dialog", "Grade answers").await?;
+            page.wait_until_gone("dialog", "Grade answers").await?;
             page.sees("The run that was handed in").await?;
             Ok(())
         })
@@ -299,7 +299,7 @@ async fn axe_finds_nothing_in_the_dialogs_of_homework() -> Outcome {
                 page.find("dialog", dialog).await?;
                 axe.judge_both(page, dialog).await?;
                 page.press(Key::Escape + "").await?;
-                page.is_gone("dialog", dialog).await?;
+                page.wait_until_gone("dialog", dialog).await?;
             }
             page.goto(&assignment).await?;
             page.find("dialog", "Somebody else").await?;

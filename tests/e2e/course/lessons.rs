@@ -32,7 +32,7 @@ async fn a_lesson_is_stepped_back_by_keyboard_and_goes_on_the_same_way() -> Outc
             step(page, 1, &lesson).await?;
             page.shows("group", "n1", "Leader").await?;
             // The bar has the focus, so the arrow keys are its own.
-            page.is_focused("button", "Next").await?;
+            page.wait_for_focus("button", "Next").await?;
             page.press(Key::Enter + "").await?;
             step(page, 2, &lesson).await?;
             page.shows("group", "n1", "Down").await?;
@@ -54,7 +54,7 @@ async fn a_lesson_is_stepped_back_by_keyboard_and_goes_on_the_same_way() -> Outc
 
             // Left in the middle, by Escape: the cluster stays under the user's control.
             page.press(Key::Escape + "").await?;
-            page.is_gone("region", "Guide").await?;
+            page.wait_until_gone("region", "Guide").await?;
             page.press_on(1, "Kill").await?;
             page.click("button", "Play").await?;
             page.leader(&[1]).await?;
@@ -72,7 +72,7 @@ async fn a_user_who_disturbs_a_lesson_is_told_at_once() -> Outcome {
             step(page, 1, &lesson).await?;
             page.press_on(1, "Kill").await?;
             page.shows("region", "Guide", "You changed this run").await?;
-            page.is_gone("button", "Next").await?;
+            page.wait_until_gone("button", "Next").await?;
             page.click("button", "Back to it").await?;
             step(page, 1, &lesson).await?;
             page.shows("group", "n1", "Leader").await?;
@@ -80,7 +80,7 @@ async fn a_user_who_disturbs_a_lesson_is_told_at_once() -> Outcome {
             step(page, 2, &lesson).await?;
             page.press_on(2, "Kill").await?;
             page.click("button", "Go on exploring").await?;
-            page.is_gone("region", "Guide").await?;
+            page.wait_until_gone("region", "Guide").await?;
             page.shows("group", "n2", "Down").await?;
             Ok(())
         })
@@ -96,7 +96,7 @@ async fn a_newcomer_takes_a_lesson_by_keyboard_and_answers() -> Outcome {
             page.press("L").await?;
             page.tab_to("button", &lesson.heading.title).await?;
             page.press(Key::Enter + "").await?;
-            page.is_gone("region", "Controls").await?;
+            page.wait_until_gone("region", "Controls").await?;
             let mut answered = 0;
             for (place, wanted) in lesson.steps.iter().enumerate() {
                 page.shows("region", "Guide", &wanted.sentence.replace('`', "")).await?;
@@ -110,13 +110,13 @@ async fn a_newcomer_takes_a_lesson_by_keyboard_and_answers() -> Outcome {
                     answered += 1;
                 }
                 page.find("button", "Play").await?;
-                page.is_focused("button", "Next").await?;
+                page.wait_for_focus("button", "Next").await?;
                 if answered == 1 && wanted.choices.is_some() {
                     // “What happened” lists the events, and leads to their instants and back.
                     page.click("button", "What happened").await?;
                     page.shows("group", "What happened since the question", "n1").await?;
                     page.press(Key::Escape + "").await?;
-                    page.is_gone("group", "What happened since the question").await?;
+                    page.wait_until_gone("group", "What happened since the question").await?;
                 }
                 assert!(place < lesson.steps.len());
                 page.find("button", "Next").await?.focus().await?;
@@ -135,7 +135,7 @@ async fn a_newcomer_takes_a_lesson_by_keyboard_and_answers() -> Outcome {
             page.reload().await?;
             page.shows("region", "Guide", "Step 2 of").await?;
             page.press(Key::Escape + "").await?;
-            page.is_gone("region", "Guide").await?;
+            page.wait_until_gone("region", "Guide").await?;
             page.click("button", "Lessons").await?;
             page.shows("dialog", "Lessons and challenges", "Done: 1 of").await?;
             page.click("button", "Who leads?").await?;
@@ -216,7 +216,7 @@ async fn a_reload_and_the_way_back_lead_to_the_same_step_and_to_the_same_attempt
             page.back().await?;
             page.shows("region", "Guide", asked).await?;
             page.press(Key::Escape + "").await?;
-            page.is_gone("region", "Guide").await?;
+            page.wait_until_gone("region", "Guide").await?;
             // Leaving restores the rule that the lesson switched, so a leader is elected.
             page.click("button", "Play").await?;
             page.leader(&[]).await?;
@@ -279,7 +279,7 @@ async fn a_new_user_does_the_four_acts_of_the_tour_and_is_not_asked_again() -> O
             page.shows("region", "Guide", ACTS[1].ask).await?;
             page.click("button", "Write city = Oslo").await?;
             page.shows("region", "Guide", ACTS[1].answer).await?;
-            page.is_gone("button", "Write city = Oslo").await?;
+            page.wait_until_gone("button", "Write city = Oslo").await?;
             page.click("button", "Next").await?;
             act(3).await?;
             page.shows("region", "Guide", ACTS[2].ask).await?;
@@ -301,11 +301,11 @@ async fn a_new_user_does_the_four_acts_of_the_tour_and_is_not_asked_again() -> O
             page.shows("group", "n1", "Leader").await?;
             page.find("button", "Play").await?;
             page.press(Key::Escape + "").await?;
-            page.is_gone("region", "Guide").await?;
+            page.wait_until_gone("region", "Guide").await?;
             page.reload().await?;
             // The lesson's run is kept, as it was left.
             page.find("button", "Play").await?;
-            page.is_gone("region", "Guide").await?;
+            page.wait_until_gone("region", "Guide").await?;
 
             // The tour is still available, in a cluster of its own, and can be left at any act.
             page.press("?").await?;
@@ -315,7 +315,7 @@ async fn a_new_user_does_the_four_acts_of_the_tour_and_is_not_asked_again() -> O
             page.click("button", "Next").await?;
             act(2).await?;
             page.press(Key::Escape + "").await?;
-            page.is_gone("region", "Guide").await?;
+            page.wait_until_gone("region", "Guide").await?;
             Ok(())
         })
         .await
@@ -328,11 +328,11 @@ async fn no_tour_is_offered_with_a_query_or_without_storage() -> Outcome {
     Window::LAPTOP
         .open("?seed=1", async |page| {
             page.leader(&[]).await?;
-            page.is_gone("region", "Guide").await?;
+            page.wait_until_gone("region", "Guide").await?;
             page.before_each_page(NO_STORAGE).await?;
             page.go("").await?;
             page.leader(&[]).await?;
-            page.is_gone("region", "Guide").await?;
+            page.wait_until_gone("region", "Guide").await?;
             Ok(())
         })
         .await

@@ -2,7 +2,7 @@
 
 use driver::code::{native_digest, paxos};
 use driver::stories::shared;
-use driver::{Held, Outcome, Site, Window};
+use driver::{HoldMode, Outcome, Site, Window};
 use kvorum_course::{Experiment, PROTOCOLS};
 use kvorum_script::examples::Example;
 use kvorum_sim::program::install;
@@ -30,7 +30,7 @@ async fn each_lesson_leads_by_keyboard_to_its_failure() -> Outcome {
                 let Some(weakness) = &protocol.weakness else { continue };
                 page.go(&format!("?lesson={}&step=99&speed=2000", protocol.name)).await?;
                 page.shows("region", "Guide", "The cluster is yours now.").await?;
-                page.is_focused("button", "Next").await?;
+                page.wait_for_focus("button", "Next").await?;
                 page.press(Key::Enter + "").await?;
                 page.tab_to("button", &format!("Its code Find {}", weakness.words)).await?;
                 page.press(Key::Enter + "").await?;
@@ -62,7 +62,7 @@ async fn the_comparison_has_the_results_of_this_process_and_opens_their_runs() -
 
             page.tab_to("button", "wrong answers").await?;
             page.press(Key::Enter + "").await?;
-            page.is_gone("dialog", COMPARISON).await?;
+            page.wait_until_gone("dialog", COMPARISON).await?;
             page.sees("Primary and backup, the link between n1 and n3 is cut: wrong answers.").await?;
             page.shows("group", "n1", "view").await?;
             page.press("+++++").await?;
@@ -76,14 +76,14 @@ async fn the_comparison_has_the_results_of_this_process_and_opens_their_runs() -
 
 #[tokio::test]
 async fn a_lesson_waits_for_the_engine_and_another_one_can_overtake_it() -> Outcome {
-    let site = Site::open_holding("code-engine", Held::Back).await;
+    let site = Site::open_holding("code-engine", HoldMode::Back).await;
     Window::LAPTOP
         .visit(&format!("{}?lesson=quorum&step=3&speed=2000", site.url()), async |page| {
             page.sees("The lesson starts by itself.").await?;
             page.click("button", "Lessons").await?;
             page.click("button", "Who leads?").await?;
-            page.is_gone_text("The lesson starts by itself.").await?;
-            site.hold(Held::Not);
+            page.wait_until_text_gone("The lesson starts by itself.").await?;
+            site.hold(HoldMode::Not);
             page.click("button", "Lessons").await?;
             page.click("button", "Compare them with Raft").await?;
             page.shows("dialog", COMPARISON, "Choose a result").await?;

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use driver::states::{TEST, built, link_of};
 use driver::{Outcome, Page, Window};
-use kvorum_course::{Answer, Assignment, Part, STAGES, Trial};
+use kvorum_course::{Answer, Assignment, EXERCISES, ExerciseProgram, Part};
 use kvorum_sim::counts::counted;
 use kvorum_sim::program::Source;
 use serde_json::{Value, json};
@@ -13,25 +13,25 @@ use thirtyfour::Key;
 use super::homework::{choose_file, grades, link};
 use crate::code::fits;
 use crate::looks::axe::Axe;
-use crate::runs::exports::{KEEP, saved};
+use crate::runs::exports::{CAPTURE_DOWNLOADS, saved};
 
 #[tokio::test]
 async fn a_student_fails_a_stage_passes_it_sees_the_loss_and_hands_it_in() -> Outcome {
-    let stage = &STAGES[1];
+    let stage = &EXERCISES[1];
     let own = stage.solution().replace("Copied", "Got");
     Window::LAPTOP
         .open("?seed=5&mode=code", async |page| {
             page.click("button", "Lessons").await?;
             page.click("button", stage.title).await?;
             page.has_program(&stage.start()).await?;
-            page.is_focused("group", "Task").await?;
+            page.wait_for_focus("group", "Task").await?;
             page.tab_to("button", TEST).await?;
             page.press(Key::Enter + "").await?;
             page.reports("has answered a write that the backup does not have").await?;
             page.marks_line("wrong", "node.reply(id, before)").await?;
             page.click("button", "Hint (3 left)").await?;
             page.shows("group", "Task", "The backup handles a").await?;
-            page.is_gone("button", "Show all causes").await?;
+            page.wait_until_gone("button", "Show all causes").await?;
             fits(page).await?;
             Axe::new().judge_both(page, "a stage that has failed").await?;
 
@@ -49,16 +49,16 @@ async fn a_student_fails_a_stage_passes_it_sees_the_loss_and_hands_it_in() -> Ou
             page.click("button", "Hand in…").await?;
             let link = page.find("textbox", "Link to your answer").await?.prop("value").await?;
             let answer = Answer::parse(&link.unwrap_or_default())?;
-            assert_eq!(answer.trial(), Some(Trial { stage, source: Source::new(&*own) }));
+            assert_eq!(answer.trial(), Some(ExerciseProgram { stage, source: Source::new(&*own) }));
             assert_eq!((answer.hints, answer.watched), (1, false));
             page.press(Key::Escape + "").await?;
 
             page.click("button", "Next: Elect a leader").await?;
-            page.has_program(&STAGES[2].start()).await?;
+            page.has_program(&EXERCISES[2].start()).await?;
             page.sees("Speed auto").await?;
             page.click("button", "Solution…").await?;
             page.click("button", "Show it").await?;
-            page.has_program(&STAGES[2].solution()).await?;
+            page.has_program(&EXERCISES[2].solution()).await?;
             page.choose("Stage of Build it", "Stage 2: Copy to a backup ✓").await?;
             page.has_program(&own).await?;
             page.click("button", "Leave").await?;
@@ -76,14 +76,14 @@ async fn a_locked_stage_is_passed_with_the_keyboard_and_the_own_program_is_hande
         if (type === 'set' || type === 'cas' && had === op.from) this.store.set(key, op.value); \
         if (type === 'delete') this.store.delete(key); node.save(this.store); node.reply(id, had); ",
     ];
-    let stage = &STAGES[0];
-    let parts = vec![Part::Known(stage.slug()), Part::Known(STAGES[1].slug())];
+    let stage = &EXERCISES[0];
+    let parts = vec![Part::Known(stage.slug()), Part::Known(EXERCISES[1].slug())];
     let assignment = Assignment { parts, locks_solutions: true, ..Assignment::default() };
     Window::LAPTOP
         .open(&format!("?seed=5#{}", assignment.to_fragment()), async |page| {
             page.find("dialog", "My assignment").await?;
             press(page, &format!("Begin: {}", stage.heading())).await?;
-            page.is_focused("group", "Task").await?;
+            page.wait_for_focus("group", "Task").await?;
             assert!(!page.find("button", "Solution locked").await?.is_enabled().await?);
             for (place, line) in LINES.into_iter().enumerate() {
                 let link = format!(
@@ -92,7 +92,7 @@ async fn a_locked_stage_is_passed_with_the_keyboard_and_the_own_program_is_hande
                 press(page, page.script(&link).await?.as_str().unwrap_or_default()).await?;
                 page.press(line).await?;
                 page.press(Key::Escape + "").await?;
-                page.is_focused("button", TEST).await?;
+                page.wait_for_focus("button", TEST).await?;
             }
             page.press(Key::Enter + "").await?;
             page.reports("Passed all 200 storms").await?;
@@ -112,18 +112,18 @@ async fn a_locked_stage_is_passed_with_the_keyboard_and_the_own_program_is_hande
             page.shows("group", "Task", "✓ Solved").await?;
             press(page, "Reset").await?;
             page.has_program(&stage.start()).await?;
-            page.is_focused("button", "Undo reset").await?;
+            page.wait_for_focus("button", "Undo reset").await?;
             page.press(Key::Enter + "").await?;
             page.has_program(own).await?;
 
-            page.choose("Stage of Build it", &STAGES[1].heading()).await?;
+            page.choose("Stage of Build it", &EXERCISES[1].heading()).await?;
             page.find("button", "Solution locked").await?;
-            page.script(KEEP).await?;
+            page.script(CAPTURE_DOWNLOADS).await?;
             press(page, "Hand in…").await?;
             page.sees("This version has not passed yet.").await?;
             let file = saved(page, "Save all 2 answers in one file").await?;
             let stages = file.lines().map(|link| Answer::parse(link).ok()?.stage());
-            assert_eq!(stages.collect::<Vec<_>>(), [Some(stage), Some(&STAGES[1])]);
+            assert_eq!(stages.collect::<Vec<_>>(), [Some(stage), Some(&EXERCISES[1])]);
             Ok(())
         })
         .await
@@ -138,7 +138,7 @@ pub(super) async fn press(page: &Page, button: &str) -> Outcome {
 
 #[tokio::test]
 async fn the_page_gives_programs_the_verdicts_of_the_terminal() -> Outcome {
-    let [store, backup, _, vote, _, _, commit, once] = &STAGES;
+    let [store, backup, _, vote, _, _, commit, once] = &EXERCISES;
     let answers = [
         built(store, &store.solution()),
         built(store, "({\n  request() {\n    for (;;) {}\n  },\n})"),

@@ -12,7 +12,7 @@ use tokio::task::{JoinHandle, JoinSet};
 
 use crate::course::homework::choose_file;
 use crate::looks::axe::Axe;
-use crate::runs::exports::{KEEP, saved};
+use crate::runs::exports::{CAPTURE_DOWNLOADS, saved};
 
 /// The query with which the host's page opens.
 const RUN: &str = "?seed=42&speed=200&mode=watch";
@@ -243,7 +243,7 @@ async fn a_prepared_question_is_asked_and_its_tally_is_saved_at_the_end() -> Out
                     anna.sees("Three are left.").await?;
                     host.click("button", "Remove the question").await?;
                     host.reload().await?;
-                    host.script(KEEP).await?;
+                    host.script(CAPTURE_DOWNLOADS).await?;
                     host.click("button", "Class 1").await?;
                     host.click("button", "End the class").await?;
                     let table = saved(host, "Yes, end it for everyone").await?;
@@ -354,7 +354,7 @@ async fn a_second_window_shows_the_stage_and_the_first_the_teachers_notes() -> O
             let shown = shown.await?;
             let told = for_all(&sentence);
             assert!(told.contains(&shown), "{shown:?} is not in {told:?}");
-            page.is_gone("button", "Take my own copy").await?;
+            page.wait_until_gone("button", "Take my own copy").await?;
 
             page.switch_to(here).await?;
             page.click("button", "Next").await?;

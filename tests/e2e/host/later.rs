@@ -1,13 +1,13 @@
 //! The lazily loaded part of the page: its placeholders on a slow link, and the behavior if it never arrives.
 
-use driver::{Held, Outcome, Page, Site, Window};
+use driver::{HoldMode, Outcome, Page, Site, Window};
 use thirtyfour::Key;
 use thirtyfour::error::WebDriverResult;
 
-const ON_ITS_WAY: &str = "this part of the page is loading";
+const LOADING_PLACEHOLDER: &str = "this part of the page is loading";
 
 /// The notice while an action, such as a step back, waits for that part.
-const AWAITED: &str = "this is still loading";
+const LOADING_NOTICE: &str = "this is still loading";
 
 /// A first visit: no special query, and empty storage. A page saves its run when it is left, so storage is cleared from
 /// a blank page.
@@ -52,24 +52,24 @@ async fn names(page: &Page, files: &str) -> WebDriverResult<Vec<String>> {
 }
 
 /// How each part is opened, and the role and name of the element that proves it.
-const PARTS: [(Opens, (&str, &str)); 8] = [
-    (Opens::Button("Lessons"), ("dialog", "Lessons and challenges")),
-    (Opens::Key("?"), ("dialog", "Keys and legend")),
-    (Opens::Button("Share…"), ("dialog", "Share this run")),
-    (Opens::Key(":"), ("dialog", "Commands")),
-    (Opens::Key("x"), ("main", "Rules")),
-    (Opens::Key("d"), ("main", "Space-time")),
-    (Opens::Key("o"), ("main", "Clients")),
-    (Opens::Key("j"), ("tab", "Verdicts")),
+const PARTS: [(Trigger, (&str, &str)); 8] = [
+    (Trigger::Button("Lessons"), ("dialog", "Lessons and challenges")),
+    (Trigger::Key("?"), ("dialog", "Keys and legend")),
+    (Trigger::Button("Share…"), ("dialog", "Share this run")),
+    (Trigger::Key(":"), ("dialog", "Commands")),
+    (Trigger::Key("x"), ("main", "Rules")),
+    (Trigger::Key("d"), ("main", "Space-time")),
+    (Trigger::Key("o"), ("main", "Clients")),
+    (Trigger::Key("j"), ("tab", "Verdicts")),
 ];
 
 #[derive(Clone, Copy)]
-enum Opens {
+enum Trigger {
     Button(&'static str),
     Key(&'static str),
 }
 
-impl Opens {
+impl Trigger {
     async fn open(self, page: &Page) -> WebDriverResult<()> {
         match self {
             Self::Button(name) => page.click("button", name).await,
@@ -80,18 +80,18 @@ impl Opens {
 
 #[tokio::test]
 async fn on_a_slow_link_each_part_says_that_it_is_on_its_way_and_then_opens() -> Outcome {
-    let site = Site::open_holding("kvorum-later", Held::Back).await;
+    let site = Site::open_holding("kvorum-later", HoldMode::Back).await;
     Window::LAPTOP
         .visit(&site.blank(), async |page| {
             for (opens, (role, name)) in PARTS {
-                site.hold(Held::Back);
+                site.hold(HoldMode::Back);
                 first_visit(page, &site).await?;
                 opens.open(page).await?;
-                page.sees(ON_ITS_WAY).await?;
+                page.sees(LOADING_PLACEHOLDER).await?;
                 plays(page).await?;
-                site.hold(Held::Not);
+                site.hold(HoldMode::Not);
                 page.find(role, name).await?;
-                page.is_gone_text(ON_ITS_WAY).await?;
+                page.wait_until_text_gone(LOADING_PLACEHOLDER).await?;
                 assert_eq!(applied_styles(page).await?, later_styles(page).await?);
             }
             assert_eq!(page.console_errors().await?, Vec::<String>::new());
@@ -102,7 +102,7 @@ async fn on_a_slow_link_each_part_says_that_it_is_on_its_way_and_then_opens() ->
 
 #[tokio::test]
 async fn an_address_that_asks_for_a_later_part_waits_for_it() -> Outcome {
-    let site = Site::open_holding("kvorum-later", Held::Back).await;
+    let site = Site::open_holding("kvorum-later", HoldMode::Back).await;
     Window::LAPTOP
         .visit(&site.blank(), async |page| {
             for (query, seen) in [
@@ -110,10 +110,10 @@ async fn an_address_that_asks_for_a_later_part_waits_for_it() -> Outcome {
                 ("?challenge=quiet-election", "Hint"),
                 ("?seed=42&mode=study", "Add node"),
             ] {
-                site.hold(Held::Back);
+                site.hold(HoldMode::Back);
                 page.load(&format!("{}{query}", site.url())).await?;
                 page.sees("Loading Kvorum").await?;
-                site.hold(Held::Not);
+                site.hold(HoldMode::Not);
                 page.sees(seen).await?;
             }
             Ok(())
@@ -124,7 +124,7 @@ async fn an_address_that_asks_for_a_later_part_waits_for_it() -> Outcome {
 #[tokio::test]
 async fn what_does_not_arrive_is_explained_and_asked_for_again_while_the_cluster_plays() -> Outcome
 {
-    let site = Site::open_holding("kvorum-later", Held::Missing).await;
+    let site = Site::open_holding("kvorum-later", HoldMode::Missing).await;
     Window::LAPTOP
         .visit(&site.blank(), async |page| {
             first_visit(page, &site).await?;
@@ -135,7 +135,7 @@ async fn what_does_not_arrive_is_explained_and_asked_for_again_while_the_cluster
             page.press("v").await?;
             page.click("button", "Lessons").await?;
             page.find("button", "Try again").await?;
-            site.hold(Held::Not);
+            site.hold(HoldMode::Not);
             page.click("button", "Try again").await?;
             page.find("dialog", "Lessons and challenges").await?;
             page.press(Key::Escape + "").await?;
@@ -152,14 +152,14 @@ async fn the_first_styles_stay_until_each_of_the_later_files_has_arrived() -> Ou
         .visit(&plain.blank(), async |page| {
             first_visit(page, &plain).await?;
             let later = later_styles(page).await?;
-            let site = Site::open_holding(later[1].clone().leak(), Held::Missing).await;
+            let site = Site::open_holding(later[1].clone().leak(), HoldMode::Missing).await;
             first_visit(page, &site).await?;
             let first = applied_styles(page).await?;
             assert!(first.len() == 1 && !later.contains(&first[0]), "{first:?}");
             page.click("button", "Lessons").await?;
             page.find("button", "Try again").await?;
             assert_eq!(applied_styles(page).await?, first);
-            site.hold(Held::Not);
+            site.hold(HoldMode::Not);
             page.click("button", "Try again").await?;
             page.find("dialog", "Lessons and challenges").await?;
             assert_eq!(applied_styles(page).await?, later);
@@ -171,7 +171,7 @@ async fn the_first_styles_stay_until_each_of_the_later_files_has_arrived() -> Ou
 /// The first module can call into the lazily loaded one, but the page then blocks until that has arrived.
 #[tokio::test]
 async fn a_first_visit_never_waits_for_a_function() -> Outcome {
-    let site = Site::open_holding("kvorum-later", Held::Missing).await;
+    let site = Site::open_holding("kvorum-later", HoldMode::Missing).await;
     Window::LAPTOP
         .visit(&site.blank(), async |page| {
             first_visit(page, &site).await?;
@@ -193,7 +193,7 @@ async fn a_first_visit_never_waits_for_a_function() -> Outcome {
             plays(page).await?;
             let asked = "return performance.getEntriesByType('resource').filter(it => it.initiatorType === 'xmlhttprequest').length";
             assert_eq!(page.script(asked).await?, 0);
-            page.is_gone("alert", "Kvorum has stopped").await?;
+            page.wait_until_gone("alert", "Kvorum has stopped").await?;
             Ok(())
         })
         .await
@@ -202,7 +202,7 @@ async fn a_first_visit_never_waits_for_a_function() -> Outcome {
 /// Actions from before the rest has loaded are applied in order, and saved.
 #[tokio::test]
 async fn what_is_done_before_the_rest_is_there_keeps_its_order_and_is_kept() -> Outcome {
-    let site = Site::open_holding("kvorum-later", Held::Back).await;
+    let site = Site::open_holding("kvorum-later", HoldMode::Back).await;
     Window::LAPTOP
         .visit(&site.blank(), async |page| {
             first_visit(page, &site).await?;
@@ -213,12 +213,12 @@ async fn what_is_done_before_the_rest_is_there_keeps_its_order_and_is_kept() -> 
                 page.press(key).await?;
             }
             // The keys of a card work once it has the focus.
-            page.is_focused("group", "n1").await?;
+            page.wait_for_focus("group", "n1").await?;
             page.press("k").await?;
-            page.sees(AWAITED).await?;
-            site.hold(Held::Not);
+            page.sees(LOADING_NOTICE).await?;
+            site.hold(HoldMode::Not);
             page.shows("group", "n1", "Down").await?;
-            page.is_gone_text(AWAITED).await?;
+            page.wait_until_text_gone(LOADING_NOTICE).await?;
             let kept = "return sessionStorage.getItem('kvorum-run')";
             page.until("a kept run", async || Ok(page.script(kept).await?.as_str().map(|_| ())))
                 .await?;
@@ -232,7 +232,7 @@ async fn what_is_done_before_the_rest_is_there_keeps_its_order_and_is_kept() -> 
 #[tokio::test]
 async fn a_reload_before_the_rest_is_there_says_that_actions_were_not_saved() -> Outcome {
     const LOST: &str = "What you did before the reload was not saved";
-    let site = Site::open_holding("kvorum-later", Held::Missing).await;
+    let site = Site::open_holding("kvorum-later", HoldMode::Missing).await;
     Window::LAPTOP
         .visit(&site.blank(), async |page| {
             first_visit(page, &site).await?;

@@ -21,9 +21,9 @@ use thirtyfour::error::WebDriverResult;
 use tokio::sync::oneshot;
 
 /// The page waits 20 seconds on a first visit before it caches anything. This script skips the wait.
-const SOON: &str = "const wait = window.setTimeout;
+const SKIP_CACHE_DELAY: &str = "const wait = window.setTimeout;
     window.setTimeout = (work, ms, ...given) => wait(work, ms === 20_000 ? 0 : ms, ...given);";
-const WINDOW: Window = Window { script: SOON, ..Window::FIRST };
+const WINDOW: Window = Window { script: SKIP_CACHE_DELAY, ..Window::FIRST };
 
 const FOLDER: &str = "/a/folder/";
 const NOTICE: &str = "A new version of Kvorum is available.";
@@ -169,17 +169,19 @@ async fn reloaded_without_any_network_it_plays_a_lesson_and_searches_in_the_labo
 
 #[tokio::test]
 async fn the_mode_code_is_kept_once_it_was_used() -> Outcome {
-    const KEPT: &str = "return Promise.all(['engine', 'editor'].map(it => caches.match(document.getElementById('kvorum-' + it).href)))
+    const IS_CACHED: &str = "return Promise.all(['engine', 'editor'].map(it => caches.match(document.getElementById('kvorum-' + it).href)))
         .then(all => all.filter(Boolean).length)";
     let host = Host::start();
     let url = host.url.clone();
     WINDOW
         .visit(&url, async move |page| {
             is_kept(page).await?;
-            assert_eq!(page.script(KEPT).await?, 0);
+            assert_eq!(page.script(IS_CACHED).await?, 0);
             page.click("radio", "Code").await?;
-            page.until("both files", async || Ok((page.script(KEPT).await? == 2).then_some(())))
-                .await?;
+            page.until("both files", async || {
+                Ok((page.script(IS_CACHED).await? == 2).then_some(()))
+            })
+            .await?;
             host.end();
             code::counterexample(page).await
         })

@@ -3,8 +3,8 @@
 use std::iter::repeat_with;
 use std::process::Command;
 
-use driver::stories::{self, PROGRAM};
-use driver::{Held, Hub, Outcome, Page, Site, Window, files};
+use driver::stories::{self, MODULE_SUFFIX};
+use driver::{HoldMode, Hub, Outcome, Page, Site, Window, files};
 use kvorum_raft::NodeId;
 use kvorum_render::geometry::layout::Layout;
 use serde_json::{Value, json};
@@ -23,7 +23,7 @@ async fn parts(page: &Page) -> WebDriverResult<Vec<Value>> {
 #[tokio::test]
 async fn the_program_takes_over_without_a_jump_and_does_what_was_pressed() -> Outcome {
     for window in [Window::LAPTOP, Window::PHONE] {
-        let site = Site::open_holding(PROGRAM, Held::Back).await;
+        let site = Site::open_holding(MODULE_SUFFIX, HoldMode::Back).await;
         window
             .visit(&site.blank(), async |page| {
                 page.load(&site.url()).await?;
@@ -31,7 +31,7 @@ async fn the_program_takes_over_without_a_jump_and_does_what_was_pressed() -> Ou
                 page.click_on(&page.in_picture("#card-3").await?).await?;
                 let before = parts(page).await?;
                 assert_eq!(before.len(), 11, "{before:?}");
-                site.hold(Held::Not);
+                site.hold(HoldMode::Not);
                 page.find("button", "Play").await?;
                 page.find("group", "Actions of n3").await?;
                 assert_eq!(parts(page).await?, before);
@@ -71,13 +71,13 @@ async fn early_input_reaches_the_cluster_of_the_hub() -> Outcome {
 
 #[tokio::test]
 async fn a_line_on_the_picture_partitions_the_cluster() -> Outcome {
-    let site = Site::open_holding(PROGRAM, Held::Back).await;
+    let site = Site::open_holding(MODULE_SUFFIX, HoldMode::Back).await;
     Window::LAPTOP
         .visit(&site.blank(), async |page| {
             page.load(&site.url()).await?;
             let card = page.area_of(&page.in_picture("#card-1").await?).await?;
             page.drag([100.0, 300.0, 1_300.0].map(|x| (x, card.y + card.height + 10.0))).await?;
-            site.hold(Held::Not);
+            site.hold(HoldMode::Not);
             page.shows("list", "The cluster now", "Partition 1 | 4").await?;
             Ok(())
         })
@@ -86,14 +86,14 @@ async fn a_line_on_the_picture_partitions_the_cluster() -> Outcome {
 
 #[tokio::test]
 async fn the_picture_gives_way_to_a_failure() -> Outcome {
-    let site = Site::open_holding(PROGRAM, Held::Back).await;
+    let site = Site::open_holding(MODULE_SUFFIX, HoldMode::Back).await;
     Window::LAPTOP
         .visit(&site.blank(), async |page| {
             page.load(&site.url()).await?;
             page.in_picture(".card").await?;
-            site.hold(Held::Missing);
+            site.hold(HoldMode::Missing);
             page.sees("Kvorum could not be loaded.").await?;
-            page.is_gone("group", "n1").await?;
+            page.wait_until_gone("group", "n1").await?;
             Ok(())
         })
         .await
@@ -101,7 +101,7 @@ async fn the_picture_gives_way_to_a_failure() -> Outcome {
 
 #[tokio::test]
 async fn what_begins_otherwise_has_no_picture() -> Outcome {
-    let site = Site::open_holding(PROGRAM, Held::Not).await;
+    let site = Site::open_holding(MODULE_SUFFIX, HoldMode::Not).await;
     Window::LAPTOP
         .visit(&site.blank(), async |page| {
             page.load(&site.url()).await?;
@@ -109,7 +109,7 @@ async fn what_begins_otherwise_has_no_picture() -> Outcome {
             let kept = "return sessionStorage.getItem('kvorum-run')";
             page.until("a kept run", async || Ok(page.script(kept).await?.as_str().map(|_| ())))
                 .await?;
-            site.hold(Held::Back);
+            site.hold(HoldMode::Back);
             for rest in ["", "?seed=42&nodes=7", "?projector", "?lesson=split-vote", "#run=abc"] {
                 page.load(&site.blank()).await?;
                 page.load(&format!("{}{rest}", site.url())).await?;

@@ -8,7 +8,7 @@ use std::process::Command;
 use std::time::Duration;
 use std::{env, fs};
 
-use driver::serve::{GET, SET, SUCCESS, Serve, VALUE, typed};
+use driver::serve::{DevServer, GET, SET, SUCCESS, VALUE, typed};
 use driver::{Hub, Outcome, Page, Window, files};
 use tokio::time::{sleep, timeout};
 
@@ -23,7 +23,7 @@ fn xtask_serve(options: &[&str]) -> Command {
 /// Trunk serves here, since only Trunk knows the option. It is the one test with fixed ports: the README's lines name one.
 #[tokio::test]
 async fn a_terminal_asks_the_cluster_that_the_page_shows() -> Outcome {
-    let mut serve = Serve::start(&mut xtask_serve(&["--no-autoreload", "true"]), "trunk-serve");
+    let mut serve = DevServer::start(&mut xtask_serve(&["--no-autoreload", "true"]), "trunk-serve");
     serve.says("server listening at", 1).await;
     assert_eq!(typed(SET).await, SUCCESS, "{}", serve.output());
     assert_eq!(typed(GET).await, VALUE);
@@ -87,10 +87,10 @@ fn slow_hub(folder: &Path) -> std::io::Result<()> {
 
 #[tokio::test]
 async fn the_page_works_first_and_terminals_and_code_join_it_later() -> Outcome {
-    let folder = files::kept("slow-hub");
+    let folder = files::output_path("slow-hub");
     slow_hub(&folder)?;
     let mut command = xtask_serve(&["--port", "0"]);
-    let mut serve = Serve::start(command.env("KVORUM_PROGRAMS", &folder), "xtask-serve");
+    let mut serve = DevServer::start(command.env("KVORUM_PROGRAMS", &folder), "xtask-serve");
     let address = serve.says("The page is ready: ", 1).await;
     let curl = async |line: &str| typed(&line.replace("http://localhost:8080", &address)).await;
     let story = async |page: &Page| {
@@ -109,7 +109,7 @@ async fn the_page_works_first_and_terminals_and_code_join_it_later() -> Outcome 
         assert_eq!(curl(GET).await, VALUE);
 
         serve.says("engine: ready", 1).await;
-        page.is_gone_text("The JavaScript engine is still being built").await?;
+        page.wait_until_text_gone("The JavaScript engine is still being built").await?;
         page.click("button", "Run the program on a new cluster").await?;
         Ok(page.reports("No property is broken so far").await?)
     };

@@ -42,7 +42,7 @@ impl Axe {
     pub(crate) async fn judge_both(&self, page: &Page, state: &str) -> Outcome {
         self.enter(page).await?;
         for (scheme, function) in [(Scheme::Light, "faults"), (Scheme::Dark, "contrast")] {
-            wear(page, scheme).await?;
+            set_color_scheme(page, scheme).await?;
             let ask = format!(
                 "const [done] = arguments; {FAULTS}
                 {function}(document).then(done, problem => done([String(problem)]));"
@@ -51,13 +51,13 @@ impl Axe {
                 page.driver().execute_async(ask, Vec::new()).await?.convert()?;
             assert!(found.is_empty(), "axe on {state}, {scheme:?}:\n{}", found.join("\n"));
         }
-        undress(page).await?;
+        reset_color_scheme(page).await?;
         Ok(())
     }
 }
 
 /// Sets a scheme as the system's and as the user's choice, so that no color of the other theme remains.
-pub(super) async fn wear(page: &Page, scheme: Scheme) -> WebDriverResult<()> {
+pub(super) async fn set_color_scheme(page: &Page, scheme: Scheme) -> WebDriverResult<()> {
     page.media(scheme, true).await?;
     let theme = format!("{scheme:?}").to_lowercase();
     let script = "document.documentElement.dataset.theme = arguments[0]";
@@ -65,7 +65,7 @@ pub(super) async fn wear(page: &Page, scheme: Scheme) -> WebDriverResult<()> {
 }
 
 /// Restores the system's light scheme, and clears the user's choice.
-pub(super) async fn undress(page: &Page) -> WebDriverResult<()> {
+pub(super) async fn reset_color_scheme(page: &Page) -> WebDriverResult<()> {
     page.script("document.documentElement.dataset.theme = 'auto'").await?;
     page.media(Scheme::Light, true).await
 }

@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 use std::{env, fs};
 
 use base64ct::{Base64, Encoding};
-use driver::states::Shown::{self, Projector, Study};
+use driver::states::DisplayMode::{self, Projector, Study};
 use driver::states::{Run, Size, fit, frames, state};
 use driver::{Page, Scheme};
 use likeness::{Difference, RgbaImage, difference, pack, read, shrink};
@@ -29,7 +29,7 @@ const SMALL: Size = (1280, 720);
 const PHONE: Size = (390, 844);
 
 /// In the order in which they are shown.
-const KEPT: [(&str, Shown, Scheme, &[Size]); 11] = [
+const BASELINES: [(&str, DisplayMode, Scheme, &[Size]); 11] = [
     ("leader", Study, Scheme::Light, &[LAPTOP]),
     ("election", Study, Scheme::Dark, &[SMALL]),
     ("partition", Study, Scheme::Light, &[LAPTOP, PHONE]),
@@ -53,7 +53,7 @@ pub(super) fn are_accepted() -> bool {
 
 /// Compares the states of the open run with their pictures. Returns a report of the differences.
 pub(super) async fn compare(page: &Page, run: Run) -> Result<String, Failure> {
-    let kept = KEPT.into_iter().filter(|(name, ..)| state(name).run == run);
+    let kept = BASELINES.into_iter().filter(|(name, ..)| state(name).run == run);
     let mut changed = Vec::new();
     for (place, (name, shown, scheme, sizes)) in kept.enumerate() {
         page.resize(LAPTOP.0, LAPTOP.1).await?;
@@ -64,7 +64,7 @@ pub(super) async fn compare(page: &Page, run: Run) -> Result<String, Failure> {
         state(name).show(page, shown).await?;
         page.media(scheme, true).await?;
         if place == 0 {
-            bring_type(page).await?;
+            load_fonts(page).await?;
         }
         read_styles(page).await?;
         page.script("document.activeElement.blur()").await?;
@@ -89,7 +89,7 @@ pub(super) async fn compare(page: &Page, run: Run) -> Result<String, Failure> {
 
 #[test]
 fn known_states_look_like_all_pictures_that_are_kept() {
-    let all = KEPT.iter().flat_map(|(name, _, scheme, sizes)| {
+    let all = BASELINES.iter().flat_map(|(name, _, scheme, sizes)| {
         sizes.iter().map(|size| state(name).picture(*size, *scheme))
     });
     let all: BTreeSet<String> = all.collect();
@@ -177,7 +177,7 @@ fn kept_folder() -> PathBuf {
 }
 
 /// Sets the page in the test's own fonts, without hinting, and hides the blinking caret.
-async fn bring_type(page: &Page) -> WebDriverResult<()> {
+async fn load_fonts(page: &Page) -> WebDriverResult<()> {
     let face = |family: &str, weight: &str, font: &[u8]| -> Value {
         json!([family, weight, Base64::encode_string(font)])
     };

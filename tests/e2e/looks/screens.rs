@@ -1,29 +1,29 @@
 //! The screens on which the states of the page are judged.
 
-use driver::states::Shown::{self, Frame, Large, Play, Projector, Study, Watch};
+use driver::states::DisplayMode::{self, Frame, Large, Play, Projector, Study, Watch};
 use driver::states::{Run, STATES, Size, State};
 
 /// A way to show the page.
 pub(super) struct Screen {
     pub(super) name: &'static str,
     pub(super) size: Size,
-    pub(super) shown: Shown,
+    pub(super) shown: DisplayMode,
 }
 
 const LAPTOP: Size = (1280, 720);
 const LARGE: Size = (1440, 900);
 const PHONE: Size = (390, 844);
 /// A window of 1280 by 720 pixels at 200 % zoom.
-const TWICE: Size = (640, 360);
+const DOUBLE_ZOOM: Size = (640, 360);
 
 /// The panels beside the stage are sheets on the small ones.
 pub(super) const SMALL: [Screen; 6] = [
     Screen { name: "phone, watch", size: PHONE, shown: Watch },
     Screen { name: "phone, play", size: PHONE, shown: Play },
     PHONE_WITH_ALL,
-    Screen { name: "200 %, watch", size: TWICE, shown: Watch },
-    Screen { name: "200 %, play", size: TWICE, shown: Play },
-    Screen { name: "200 %, study", size: TWICE, shown: Study },
+    Screen { name: "200 %, watch", size: DOUBLE_ZOOM, shown: Watch },
+    Screen { name: "200 %, play", size: DOUBLE_ZOOM, shown: Play },
+    Screen { name: "200 %, study", size: DOUBLE_ZOOM, shown: Study },
 ];
 
 pub(super) const WIDE: [Screen; 10] = [

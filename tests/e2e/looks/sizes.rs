@@ -1,6 +1,6 @@
 //! Layout from a phone to a laptop: nothing overflows, and no card covers another.
 
-use driver::room::{CUT_OFF, fits};
+use driver::layout::{CUT_OFF, fits};
 use driver::states::{Size, broken_link, fit};
 use driver::{Outcome, Page, Scheme, Window};
 use kvorum_raft::Rule;
@@ -239,7 +239,7 @@ async fn a_lying_disk_moves_nothing() -> Outcome {
                 page.leader(&[]).await?;
                 if projector {
                     page.press("p").await?;
-                    page.is_gone("button", "Partition").await?;
+                    page.wait_until_gone("button", "Partition").await?;
                 }
                 page.find("main", "Stage").await?;
                 let whole = stage(page).await?;
@@ -266,7 +266,7 @@ async fn a_projector_shows_a_lesson() -> Outcome {
             page.find("region", "Guide").await?;
             page.find("main", "Stage").await?.focus().await?;
             page.press("p").await?;
-            page.is_gone("button", "Partition").await?;
+            page.wait_until_gone("button", "Partition").await?;
             for (width, height) in [(1280, 720), (1440, 900), (390, 844)] {
                 fit(page, (width, height)).await?;
                 page.until(&format!("cards on the stage at {width}x{height}"), async || {

@@ -4,11 +4,11 @@
 use std::fmt::Write as _;
 use std::time::Duration;
 
-use driver::states::{Run, Shown, State, judge};
+use driver::states::{DisplayMode, Run, State, judge};
 use driver::{Outcome, Page, Scheme, Window, stories};
 use thirtyfour::error::WebDriverResult;
 
-use super::axe::{Axe, FAULTS, undress, wear};
+use super::axe::{Axe, FAULTS, reset_color_scheme, set_color_scheme};
 use super::screens::{FRAMES, LARGE_WITH_ALL, SMALL, Screen, WIDE, WITH_ALL};
 use super::{MEASURE, pictures};
 
@@ -66,11 +66,11 @@ async fn known_states_look_right_in_clusters_of_any_size() -> Outcome {
 /// Opens the page on these runs, and judges all that can be open on these screens, and in frames if wanted.
 async fn look_at(runs: &[Run], screens: &[&[Screen]], in_frames: bool) -> Outcome {
     /// Generous, for a slow machine.
-    const LONGEST: Duration = Duration::from_secs(240);
+    const TIMEOUT: Duration = Duration::from_secs(240);
     let axe = Axe::new();
     Window::LAPTOP
         .on_site(async |page| {
-            page.driver().set_script_timeout(LONGEST).await?;
+            page.driver().set_script_timeout(TIMEOUT).await?;
             let mut wrong = String::new();
             for &run in runs {
                 run.open(page).await?;
@@ -117,10 +117,10 @@ async fn look(page: &Page, run: Run, screen: &Screen) -> WebDriverResult<String>
         }})()"
     );
     wrong += &told(page, screen, &read, &all).await?;
-    wear(page, Scheme::Dark).await?;
+    set_color_scheme(page, Scheme::Dark).await?;
     let dark = format!("(() => {{ {FAULTS} {PART} return shown => contrast(part(shown)); }})()");
     wrong += &told(page, screen, &read, &dark).await?.replace(" with ", " in the dark with ");
-    undress(page).await?;
+    reset_color_scheme(page).await?;
     Ok(wrong)
 }
 
@@ -174,7 +174,7 @@ async fn look_into_frames(page: &Page, run: Run) -> WebDriverResult<String> {
     let (link, ..) = stories::shared(page).await?;
     let mut wrong = String::new();
     for screen in &FRAMES {
-        let Shown::Frame(parts) = screen.shown else { continue };
+        let DisplayMode::Frame(parts) = screen.shown else { continue };
         run.open_in_frame(page, parts, &link).await?;
         Axe::new().enter(page).await?;
         wrong += &look(page, run, screen).await?;

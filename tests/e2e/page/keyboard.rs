@@ -31,7 +31,7 @@ async fn the_keyboard_pauses_steps_shows_the_keys_and_kills() -> Outcome {
             // Behind an open dialog the keys do nothing.
             page.press(".").await?;
             page.press(Key::Escape + "").await?;
-            page.is_gone("dialog", "Keys and legend").await?;
+            page.wait_until_gone("dialog", "Keys and legend").await?;
             assert_eq!(page.text("timer", "Cluster time").await?, stands);
             assert_eq!(page.text("log", "Events, newest first").await?, events);
 
@@ -56,7 +56,7 @@ async fn the_main_scenario_needs_no_mouse() -> Outcome {
             page.press("]").await?;
             let first = page.leader(&[]).await?;
             page.press("k").await?;
-            page.is_focused("textbox", "Key").await?;
+            page.wait_for_focus("textbox", "Key").await?;
             page.press("color").await?;
             page.tab_to("textbox", "Value").await?;
             page.press("blue").await?;
@@ -64,7 +64,7 @@ async fn the_main_scenario_needs_no_mouse() -> Outcome {
             page.press(Key::Enter + "").await?;
             page.press(Key::Escape + "").await?;
             page.press_with_control("k").await?;
-            page.is_focused("combobox", "Command").await?;
+            page.wait_for_focus("combobox", "Command").await?;
             page.press("play or" + Key::Enter).await?;
             page.answered("set color blue", "success").await?;
 
@@ -72,10 +72,10 @@ async fn the_main_scenario_needs_no_mouse() -> Outcome {
             card(page, first).await?;
             page.press("k").await?;
             page.shows("group", &format!("n{first}"), "Down").await?;
-            page.is_focused("group", &format!("n{first}")).await?;
+            page.wait_for_focus("group", &format!("n{first}")).await?;
             let second = page.leader(&[first]).await?;
             page.press("g").await?;
-            page.is_focused("group", &format!("n{second}")).await?;
+            page.wait_for_focus("group", &format!("n{second}")).await?;
             card(page, first).await?;
             page.press("k").await?;
             page.until("the restarted node", async || {
@@ -86,7 +86,7 @@ async fn the_main_scenario_needs_no_mouse() -> Outcome {
 
             // From a sentence to its instant, and back to the end.
             page.press(" f").await?;
-            page.is_focused("searchbox", "Search the events").await?;
+            page.wait_for_focus("searchbox", "Search the events").await?;
             page.press(format!("n{second} becomes leader")).await?;
             page.sees("1 found").await?;
             page.tab_to("log", "Events, newest first").await?;
@@ -96,7 +96,7 @@ async fn the_main_scenario_needs_no_mouse() -> Outcome {
             let instant = name.trim_start_matches("Go to ").trim_end_matches('s').to_owned();
             page.press(Key::Enter + "").await?;
             page.shows("timer", "Cluster time", &instant).await?;
-            page.is_focused("log", "Events, newest first").await?;
+            page.wait_for_focus("log", "Events, newest first").await?;
             assert_eq!(page.leader_now().await?, Some(second));
             page.press("n").await?;
             page.agree(&[1, 2, 3, 4, 5]).await?;
@@ -104,8 +104,8 @@ async fn the_main_scenario_needs_no_mouse() -> Outcome {
             // The focused element disappears, and the focus stays in the page.
             card(page, first).await?;
             page.press("x ").await?;
-            page.is_gone("group", &format!("n{first}")).await?;
-            page.is_focused("main", "Stage").await?;
+            page.wait_until_gone("group", &format!("n{first}")).await?;
+            page.wait_for_focus("main", "Stage").await?;
             Ok(())
         })
         .await
@@ -127,8 +127,8 @@ async fn what_is_closed_gives_the_focus_back() -> Outcome {
                 page.click("button", button).await?;
                 page.find("dialog", dialog).await?;
                 page.press(Key::Escape + "").await?;
-                page.is_gone("dialog", dialog).await?;
-                page.is_focused("button", button).await?;
+                page.wait_until_gone("dialog", dialog).await?;
+                page.wait_for_focus("button", button).await?;
             }
 
             // The list of messages, and the details of one.
@@ -137,7 +137,7 @@ async fn what_is_closed_gives_the_focus_back() -> Outcome {
                 page.press("m").await?;
                 let list = page.text("dialog", "Messages in flight").await?;
                 page.press(Key::Escape + "").await?;
-                page.is_focused("button", "Step").await?;
+                page.wait_for_focus("button", "Step").await?;
                 Ok((!list.contains("No message")).then_some(()))
             })
             .await?;
@@ -151,15 +151,15 @@ async fn what_is_closed_gives_the_focus_back() -> Outcome {
                 Ok(page.find_all("button", "Drop").await?.is_empty().then_some(()))
             })
             .await?;
-            page.is_focused("button", "Step").await?;
+            page.wait_for_focus("button", "Step").await?;
 
             // A notice of the page.
             page.choose("What to jump to", "violation").await?;
             page.click("button", "Previous violation").await?;
             page.sees("There was no violation before this instant.").await?;
             page.click("button", "OK: close this message").await?;
-            page.is_gone("button", "OK: close this message").await?;
-            page.is_focused("button", "Previous violation").await?;
+            page.wait_until_gone("button", "OK: close this message").await?;
+            page.wait_for_focus("button", "Previous violation").await?;
             Ok(())
         })
         .await
@@ -174,7 +174,7 @@ async fn a_client_a_disk_and_a_vote_need_no_mouse() -> Outcome {
             let leader = page.leader(&[]).await?;
             let (disk, voter) = (leader % 5 + 1, (leader + 1) % 5 + 1);
             page.press("k").await?;
-            page.is_focused("textbox", "Key").await?;
+            page.wait_for_focus("textbox", "Key").await?;
             page.tab_to("combobox", "As").await?;
             page.press("c2").await?;
             page.tab_to("combobox", "Node").await?;
@@ -189,7 +189,7 @@ async fn a_client_a_disk_and_a_vote_need_no_mouse() -> Outcome {
             page.press("lies").await?;
             page.shows("group", &format!("n{disk}"), "disk lies").await?;
             page.shows("list", "The cluster now", &format!("disk of n{disk} lies")).await?;
-            page.is_focused("combobox", &format!("Disk of n{disk}: writes")).await?;
+            page.wait_for_focus("combobox", &format!("Disk of n{disk}: writes")).await?;
 
             // In a list of choices a digit chooses.
             page.tab_to("slider", &format!("Disk of n{disk}: fsync")).await?;
@@ -197,9 +197,9 @@ async fn a_client_a_disk_and_a_vote_need_no_mouse() -> Outcome {
             page.press("m").await?;
             page.tab_to("button", &format!("Demote n{voter}")).await?;
             page.press(Key::Enter + "").await?;
-            page.is_focused("button", &format!("More n{voter}")).await?;
+            page.wait_for_focus("button", &format!("More n{voter}")).await?;
             page.press_with_control("k").await?;
-            page.is_focused("combobox", "Command").await?;
+            page.wait_for_focus("combobox", "Command").await?;
             page.press("play or" + Key::Enter).await?;
             page.answered("as c2 set city Oslo", "success").await?;
             page.shows("group", &format!("n{voter}"), "Learner").await?;
@@ -215,17 +215,17 @@ async fn hiding_or_closing_something_does_not_lose_a_focus_elsewhere() -> Outcom
             // The projector hides the panels.
             page.tab_to("slider", "Duplicates").await?;
             page.press("p").await?;
-            page.is_focused("main", "Stage").await?;
+            page.wait_for_focus("main", "Stage").await?;
             page.press("p").await?;
-            page.is_focused("main", "Stage").await?;
+            page.wait_for_focus("main", "Stage").await?;
 
             // Opened by a key, left by Tab.
             page.press("m").await?;
             page.find("dialog", "Messages in flight").await?;
             page.tab_to("button", "Help").await?;
             page.press(Key::Escape + "").await?;
-            page.is_gone("dialog", "Messages in flight").await?;
-            page.is_focused("button", "Help").await?;
+            page.wait_until_gone("dialog", "Messages in flight").await?;
+            page.wait_for_focus("button", "Help").await?;
             Ok(())
         })
         .await
@@ -245,9 +245,9 @@ async fn the_stage_has_the_focus_of_what_vanishes() -> Outcome {
             ] {
                 let button = page.find("button", name).await?;
                 page.driver().execute("arguments[0].focus()", vec![button.to_json()?]).await?;
-                page.is_focused("button", name).await?;
+                page.wait_for_focus("button", name).await?;
                 page.script(&format!("const it = document.activeElement; {vanish}")).await?;
-                page.is_focused("main", "Stage").await?;
+                page.wait_for_focus("main", "Stage").await?;
             }
 
             // A dialog whose opening button has disappeared meanwhile.
@@ -258,10 +258,10 @@ async fn the_stage_has_the_focus_of_what_vanishes() -> Outcome {
             page.find("img", "QR code of the link").await?;
             page.tab_to("button", "Close").await?;
             page.press(Key::Enter + "").await?;
-            page.is_gone("img", "QR code of the link").await?;
-            page.is_focused("button", "Show QR code").await?;
+            page.wait_until_gone("img", "QR code of the link").await?;
+            page.wait_for_focus("button", "Show QR code").await?;
             page.press(Key::Escape + "").await?;
-            page.is_focused("button", "Share…").await?;
+            page.wait_for_focus("button", "Share…").await?;
 
             // If the user has cleared the focus, the page doesn't move it anywhere.
             page.script("document.activeElement.blur()").await?;
@@ -282,16 +282,16 @@ async fn a_command_is_found_by_typing_and_a_line_is_completed() -> Outcome {
         .open("?seed=42&paused", async |page| {
             page.tab_to("button", "Help").await?;
             page.press(":").await?;
-            page.is_focused("combobox", "Command").await?;
+            page.wait_for_focus("combobox", "Command").await?;
             page.press("n3 kill").await?;
             page.find("option", "Kill n3 kill n3").await?;
             page.press(Key::Enter + "").await?;
             page.shows("group", "n3", "Down").await?;
             // The palette closes, and the focus returns.
-            page.is_focused("button", "Help").await?;
+            page.wait_for_focus("button", "Help").await?;
 
             page.press(":").await?;
-            page.is_focused("combobox", "Command").await?;
+            page.wait_for_focus("combobox", "Command").await?;
             page.press("cut n1 -> n").await?;
             page.press(Key::Down + (Key::Enter + "")).await?;
             page.until("the completed line", async || {
@@ -310,13 +310,13 @@ async fn a_command_is_found_by_typing_and_a_line_is_completed() -> Outcome {
             field.send_keys(Key::Control + "a").await?;
             field.send_keys("partition n1 n2 | n4 n5" + Key::Enter).await?;
             page.shows("group", "n1", "side A").await?;
-            page.is_focused("button", "Help").await?;
+            page.wait_for_focus("button", "Help").await?;
             page.press(":").await?;
-            page.is_focused("combobox", "Command").await?;
+            page.wait_for_focus("combobox", "Command").await?;
             page.press("keys and what" + Key::Enter).await?;
             page.find("dialog", "Keys and legend").await?;
             page.press(Key::Escape + "").await?;
-            page.is_focused("button", "Help").await?;
+            page.wait_for_focus("button", "Help").await?;
             Ok(())
         })
         .await
@@ -324,7 +324,7 @@ async fn a_command_is_found_by_typing_and_a_line_is_completed() -> Outcome {
 
 async fn card(page: &Page, node: u32) -> WebDriverResult<()> {
     page.press(node.to_string()).await?;
-    page.is_focused("group", &format!("n{node}")).await
+    page.wait_for_focus("group", &format!("n{node}")).await
 }
 
 /// The space bar plays and pauses wherever the focus is, and presses nothing; but it writes in a field, ticks a box, and
@@ -357,13 +357,13 @@ async fn the_space_bar_plays_and_pauses_wherever_the_focus_is() -> Outcome {
                     page.find("button", next).await?;
                 }
                 assert_eq!(requests().await?, before, "{name} is not pressed");
-                page.is_gone("dialog", "Share this run").await?;
+                page.wait_until_gone("dialog", "Share this run").await?;
                 page.find("button", "Kill n1").await?;
             }
             // In a field it is text, whether the cluster plays or not.
             for (shown, next) in [(plays, pauses), (pauses, plays)] {
                 page.press("k").await?;
-                page.is_focused("textbox", "Key").await?;
+                page.wait_for_focus("textbox", "Key").await?;
                 page.press("a b").await?;
                 let typed = page.find("textbox", "Key").await?.prop("value").await?;
                 assert!(typed.is_some_and(|typed| typed.ends_with("a b")), "it is typed");
@@ -396,19 +396,19 @@ async fn the_next_key_does_what_it_says() -> Outcome {
             page.press("m").await?;
             page.find("button", "Remove n2").await?;
             page.press(Key::Escape + "").await?;
-            page.is_focused("group", "n2").await?;
+            page.wait_for_focus("group", "n2").await?;
             page.press("p").await?;
             page.shows("group", "n2", "Paused").await?;
 
             // Out of a field, where letters are text.
             page.press("/").await?;
-            page.is_focused("textbox", "Console").await?;
+            page.wait_for_focus("textbox", "Console").await?;
             page.press(Key::Escape + "").await?;
-            page.is_focused("main", "Stage").await?;
+            page.wait_for_focus("main", "Stage").await?;
             page.press("?").await?;
             page.find("dialog", "Keys and legend").await?;
             page.press(Key::Escape + "").await?;
-            page.is_gone("dialog", "Keys and legend").await?;
+            page.wait_until_gone("dialog", "Keys and legend").await?;
 
             // The arrow keys move beyond the first choice of an open list.
             page.script("document.querySelector('.other-views').focus()").await?;
@@ -417,10 +417,10 @@ async fn the_next_key_does_what_it_says() -> Outcome {
             }
             page.find("main", "Clients").await?;
             page.press("3").await?;
-            page.is_focused("group", "n3").await?;
+            page.wait_for_focus("group", "n3").await?;
             // Two branches side by side have cards too.
             page.press("y4").await?;
-            page.is_focused("group", "n4").await?;
+            page.wait_for_focus("group", "n4").await?;
             page.find("region", "Nothing is compared").await?;
             page.press("v").await?;
 
@@ -429,13 +429,13 @@ async fn the_next_key_does_what_it_says() -> Outcome {
                 page.press("[").await?;
                 page.sees("There was no election before this instant.").await?;
                 page.press(key).await?;
-                page.is_gone("button", "OK: close this message").await?;
+                page.wait_until_gone("button", "OK: close this message").await?;
             }
 
             // The projector has no console.
             page.go("?seed=42&paused&projector").await?;
             page.press("/").await?;
-            page.is_focused("textbox", "Console").await?;
+            page.wait_for_focus("textbox", "Console").await?;
             page.press("kill n2" + Key::Enter).await?;
             page.shows("group", "n2", "Down").await?;
             Ok(())

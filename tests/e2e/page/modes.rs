@@ -13,21 +13,21 @@ async fn a_first_visit_watches_and_each_mode_is_one_key_away_and_remembered() ->
             page.find(CAPTION.0, CAPTION.1).await?;
             page.find("button", "Write city = Oslo").await?;
             for (role, name) in [("region", "Request"), ("tab", "Events"), ("region", "Controls")] {
-                page.is_gone(role, name).await?;
+                page.wait_until_gone(role, name).await?;
             }
             page.click("button", "Controls").await?;
             page.find("region", "Request").await?;
-            page.is_gone("tab", "Events").await?;
+            page.wait_until_gone("tab", "Events").await?;
             page.press("q").await?;
             page.find("tab", "Events").await?;
-            page.is_gone(CAPTION.0, CAPTION.1).await?;
+            page.wait_until_gone(CAPTION.0, CAPTION.1).await?;
             page.press("q").await?;
             page.find("button", "Details").await?;
             // The key of a hidden panel switches to a mode that shows it.
             page.press("j").await?;
             page.find("tab", "Verdicts").await?;
             page.click("radio", "Play").await?;
-            page.is_gone("tab", "Events").await?;
+            page.wait_until_gone("tab", "Events").await?;
 
             // The browser remembers the mode, unless the address names one.
             let asked =
@@ -35,7 +35,7 @@ async fn a_first_visit_watches_and_each_mode_is_one_key_away_and_remembered() ->
             page.script(asked).await?;
             page.reload().await?;
             page.find("region", "Request").await?;
-            page.is_gone("tab", "Events").await?;
+            page.wait_until_gone("tab", "Events").await?;
             page.go("?seed=42&mode=study").await?;
             page.find("tab", "Events").await?;
             Ok(())
@@ -81,14 +81,14 @@ async fn a_request_is_sent_from_the_stage_also_on_a_projector() -> Outcome {
                 page.go(query).await?;
                 page.leader(&[]).await?;
                 page.click("button", "You").await?;
-                page.is_focused("textbox", "Key").await?;
+                page.wait_for_focus("textbox", "Key").await?;
                 page.press("fruit" + Key::Tab + "pear" + Key::Enter).await?;
                 page.shows("region", "What is committed", "fruit = pear").await?;
                 page.press(Key::Escape + "").await?;
-                page.is_gone("textbox", "Key").await?;
-                page.is_focused("button", "You").await?;
+                page.wait_until_gone("textbox", "Key").await?;
+                page.wait_for_focus("button", "You").await?;
                 page.press("k").await?;
-                page.is_focused("textbox", "Key").await?;
+                page.wait_for_focus("textbox", "Key").await?;
             }
             Ok(())
         })
@@ -135,7 +135,7 @@ async fn a_link_keeps_the_mode_and_can_lead_to_the_step_that_is_on() -> Outcome 
             page.load(&link).await?;
             page.shows("region", "Guide", "Step 3 of").await?;
             page.find("region", "Request").await?;
-            page.is_gone("tab", "Events").await?;
+            page.wait_until_gone("tab", "Events").await?;
             Ok(())
         })
         .await
@@ -171,7 +171,7 @@ async fn a_shared_run_offers_its_start_and_its_last_action() -> Outcome {
             page.sees("A shared run, at the instant when it was shared").await?;
             page.find("button", "Last action").await?;
             page.click("button", "From the start").await?;
-            page.is_gone("button", "From the start").await?;
+            page.wait_until_gone("button", "From the start").await?;
             page.shows("list", "The cluster now", "The past").await?;
             Ok(())
         })

@@ -10,7 +10,7 @@ async fn choose(page: &Page, choice: &str) -> WebDriverResult<()> {
     page.press("S").await?;
     page.click("radio", choice).await?;
     page.press(Key::Escape + "").await?;
-    page.is_gone("dialog", "Settings").await
+    page.wait_until_gone("dialog", "Settings").await
 }
 
 /// How high the letters of a node's name are on the screen, in pixels.
@@ -62,27 +62,27 @@ async fn a_key_can_be_chosen_and_the_usual_ones_switched_off() -> Outcome {
             page.press("r").await?;
             page.sees("r is taken: Runs kept in this browser.").await?;
             page.press("G").await?;
-            page.is_gone_text("is taken").await?;
+            page.wait_until_text_gone("is taken").await?;
             page.press(Key::Escape + "").await?;
-            page.is_gone("dialog", "Settings").await?;
+            page.wait_until_gone("dialog", "Settings").await?;
             page.press("G").await?;
             page.find("dialog", "Share this run").await?;
             page.press(Key::Escape + "").await?;
-            page.is_gone("dialog", "Share this run").await?;
+            page.wait_until_gone("dialog", "Share this run").await?;
 
             page.press("S").await?;
             page.find("dialog", "Settings").await?;
             page.script("document.querySelector('.own-keys').open = true").await?;
             page.click("checkbox", "The default keys").await?;
             page.press(Key::Escape + "").await?;
-            page.is_gone("dialog", "Settings").await?;
+            page.wait_until_gone("dialog", "Settings").await?;
             page.reload().await?;
             page.find("group", "n1").await?;
             // The default key `r` is disabled; it would open another dialog.
             page.press("r").await?;
             page.press("G").await?;
             page.find("dialog", "Share this run").await?;
-            page.is_gone("dialog", "Runs kept in this browser").await?;
+            page.wait_until_gone("dialog", "Runs kept in this browser").await?;
             Ok(())
         })
         .await

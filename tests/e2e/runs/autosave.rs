@@ -7,12 +7,12 @@ use serde_json::{Value, json};
 use thirtyfour::error::WebDriverResult;
 
 /// Paused at the beginning.
-const STILL: &str = "?seed=42&paused";
+const PAUSED: &str = "?seed=42&paused";
 
 #[tokio::test]
 async fn an_action_just_before_a_reload_is_kept() -> Outcome {
     Window::LAPTOP
-        .open(STILL, async |page| {
+        .open(PAUSED, async |page| {
             page.find("button", "Kill n2").await?;
             for round in 1..=9 {
                 let verb = if round % 2 == 1 { "Kill" } else { "Restart" };
@@ -31,7 +31,7 @@ async fn an_action_just_before_a_reload_is_kept() -> Outcome {
 #[tokio::test]
 async fn an_action_just_before_leaving_the_page_is_kept() -> Outcome {
     Window::LAPTOP
-        .open(STILL, async |page| {
+        .open(PAUSED, async |page| {
             for node in [2, 3] {
                 page.press_on(node, "Kill").await?;
                 page.leave().await?;
@@ -47,7 +47,7 @@ async fn an_action_just_before_leaving_the_page_is_kept() -> Outcome {
 #[tokio::test]
 async fn an_action_just_before_the_tab_is_closed_is_among_the_runs() -> Outcome {
     Window::LAPTOP
-        .open(STILL, async |page| {
+        .open(PAUSED, async |page| {
             let first = page.driver().window().await?;
             page.driver().new_tab().await?;
             page.switch_to(first).await?;
@@ -67,10 +67,10 @@ async fn an_action_just_before_the_tab_is_closed_is_among_the_runs() -> Outcome 
 #[tokio::test]
 async fn an_action_just_before_a_new_cluster_is_among_the_runs() -> Outcome {
     Window::LAPTOP
-        .open(STILL, async |page| {
+        .open(PAUSED, async |page| {
             page.press_on(2, "Kill").await?;
             page.type_line("cluster 3 seed 9").await?;
-            page.is_gone("group", "n4").await?;
+            page.wait_until_gone("group", "n4").await?;
             page.click("button", "Runs…").await?;
             page.find("button", "Open 5 nodes, seed 42").await?;
             Ok(())
@@ -82,7 +82,7 @@ async fn an_action_just_before_a_new_cluster_is_among_the_runs() -> Outcome {
 #[tokio::test]
 async fn nothing_done_during_an_opening_replaces_the_stored_run() -> Outcome {
     Window::LAPTOP
-        .open(STILL, async |page| {
+        .open(PAUSED, async |page| {
             two_runs(page).await?;
 
             // A new cluster.
@@ -119,7 +119,7 @@ async fn nothing_done_during_an_opening_replaces_the_stored_run() -> Outcome {
 #[tokio::test]
 async fn two_tabs_with_the_same_run_keep_it_apart() -> Outcome {
     Window::LAPTOP
-        .open(STILL, async |page| {
+        .open(PAUSED, async |page| {
             page.press_on(1, "Kill").await?;
             are_kept(page, &[(42, 1)]).await?;
             let first = page.driver().window().await?;
@@ -159,7 +159,7 @@ async fn what_is_done_before_the_run_of_the_tab_is_back_is_done_to_it() -> Outco
             set(does) { handler.set.call(this, does && later(does)); },
         })";
     Window::LAPTOP
-        .open(STILL, async |page| {
+        .open(PAUSED, async |page| {
             page.press_on(1, "Kill").await?;
             are_kept(page, &[(42, 1)]).await?;
             page.before_each_page(LATE).await?;
@@ -179,7 +179,7 @@ async fn a_tab_that_was_open_during_an_update_shows_its_run() -> Outcome {
     let runs = include_str!("../../recorded/0.1.0/stored-runs.json");
     let link = format!("#{}", Playground::new(3, 10).bookmark().to_fragment());
     Window::LAPTOP
-        .open(STILL, async |page| {
+        .open(PAUSED, async |page| {
             page.click("button", "Runs…").await?;
             page.sees("There are no runs yet").await?;
             stored(page, &format!("{runs}.forEach((run) => runs.put(run))")).await?;
@@ -221,7 +221,7 @@ async fn a_tab_that_was_open_during_an_update_shows_its_run() -> Outcome {
 #[tokio::test]
 async fn what_cannot_be_read_can_be_deleted() -> Outcome {
     Window::LAPTOP
-        .open(STILL, async |page| {
+        .open(PAUSED, async |page| {
             page.press_on(1, "Kill").await?;
             are_kept(page, &[(42, 1)]).await?;
             let entries =
@@ -234,7 +234,7 @@ async fn what_cannot_be_read_can_be_deleted() -> Outcome {
             let date = "\"1970-01-01T00:00:00.000Z\"";
             for key in ["7", "\"x\"", "[1,\"a\"]", date, "{}"] {
                 page.click("button", &format!("Delete entry {key}")).await?;
-                page.is_gone("button", &format!("Delete entry {key}")).await?;
+                page.wait_until_gone("button", &format!("Delete entry {key}")).await?;
             }
             page.find("button", "Open 5 nodes, seed 42").await?;
             // The shown run is stored too, although it has no actions.
@@ -263,14 +263,14 @@ async fn a_run_that_is_too_long_to_be_kept_says_so_and_its_file_opens() -> Outco
     let file = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("long.kvorum");
     std::fs::write(&file, &text)?;
     Window::LAPTOP
-        .open(STILL, async |page| {
+        .open(PAUSED, async |page| {
             page.press("s").await?;
             page.find("dialog", "Share this run").await?;
             page.script("document.querySelector('dialog[open] input[type=file]').id = 'file'")
                 .await?;
             let field = page.driver().find(thirtyfour::By::Id("file")).await?;
             field.send_keys(file.to_string_lossy()).await?;
-            page.is_gone("group", "n4").await?;
+            page.wait_until_gone("group", "n4").await?;
             page.sees("This run is now too long to keep in this browser").await?;
             page.find("button", "Save as file").await?;
             page.click("button", "OK: close this message").await?;
@@ -284,7 +284,7 @@ async fn two_runs(page: &Page) -> Outcome {
     page.press_on(1, "Kill").await?;
     are_kept(page, &[(42, 1)]).await?;
     page.type_line("cluster 3 seed 9").await?;
-    page.is_gone("group", "n4").await?;
+    page.wait_until_gone("group", "n4").await?;
     page.press_on(3, "Kill").await?;
     are_kept(page, &[(9, 1), (42, 1)]).await
 }
@@ -304,7 +304,7 @@ async fn new_cluster(page: &Page, seed: &str) -> WebDriverResult<()> {
     page.click("button", "3 nodes").await?;
     page.fill("Seed", seed).await?;
     page.click("button", "Begin").await?;
-    page.is_gone("dialog", "New cluster").await
+    page.wait_until_gone("dialog", "New cluster").await
 }
 
 /// Stops the running job, unless it has ended.
@@ -312,7 +312,7 @@ async fn give_up(page: &Page) -> WebDriverResult<()> {
     if let Some(stop) = page.find_all("button", "Stop").await?.first() {
         page.click_on(stop).await?;
     }
-    page.is_gone("progressbar", "Opening the run").await?;
+    page.wait_until_gone("progressbar", "Opening the run").await?;
     let_time_pass(page, true).await
 }
 

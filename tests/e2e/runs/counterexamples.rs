@@ -3,7 +3,7 @@
 
 use driver::stories::shared;
 use driver::{Outcome, Page, Window};
-use kvorum_course::Famous;
+use kvorum_course::RuleCounterexample;
 use kvorum_raft::Rule;
 use kvorum_script::Runner;
 use thirtyfour::Key;
@@ -16,7 +16,7 @@ pub(crate) async fn open(page: &Page) -> WebDriverResult<()> {
     // The page handles keys only once it is mounted.
     page.find("button", "Commands…").await?;
     page.press_with_control("k").await?;
-    page.is_focused("combobox", "Command").await?;
+    page.wait_for_focus("combobox", "Command").await?;
     page.find("combobox", "Command").await?.send_keys(format!("famous {RULE}")).await?;
     page.press(Key::Enter + "").await?;
     page.shows("region", "Where they differ", "They first differ at").await
@@ -76,7 +76,7 @@ async fn a_famous_run_shows_where_its_branches_diverge_and_pauses_at_the_break()
             page.shows("list", "The cluster now", "leader-completeness").await?;
             page.shows("group", "n3", "Leader").await?;
             let mut runner = Runner::default();
-            runner.run_script(Famous::of(Rule::CurrentTermCommit).text)?;
+            runner.run_script(RuleCounterexample::of(Rule::CurrentTermCommit).text)?;
             let digest = runner.run().cluster().digest().to_string();
             assert_eq!(shared(page).await?.1, digest, "where the script breaks");
             Ok(())
@@ -97,7 +97,7 @@ async fn where_nothing_is_compared_the_view_says_how() -> Outcome {
             page.shows("region", "Branch A", "holds").await?;
             page.shows("group", "n1 in A", "Down").await?;
             page.view("Stage").await?;
-            page.is_gone("group", "n1 in A").await?;
+            page.wait_until_gone("group", "n1 in A").await?;
             page.find("group", "n1").await?;
             Ok(())
         })

@@ -6,7 +6,7 @@ use roxmltree::{Document, ParsingOptions};
 use thirtyfour::error::WebDriverResult;
 
 /// Captures the text of each download, and the address of a picture.
-pub(crate) const KEEP: &str = "
+pub(crate) const CAPTURE_DOWNLOADS: &str = "
     const make = URL.createObjectURL;
     URL.createObjectURL = blob => {
         window.blob = blob;
@@ -36,7 +36,7 @@ async fn a_run_is_saved_for_other_programs() -> Outcome {
         .open("?seed=42&paused", async |page| {
             page.press_on(2, "Kill").await?;
             page.take_line("set color \"light, blue\" &").await?;
-            page.script(KEEP).await?;
+            page.script(CAPTURE_DOWNLOADS).await?;
             page.click("button", "Runs…").await?;
             page.find("dialog", "Runs kept in this browser").await?;
             page.script("document.querySelector('.save-as summary').click()").await?;
@@ -74,7 +74,7 @@ async fn each_view_is_saved_as_a_picture_and_a_stretch_as_a_film() -> Outcome {
         .open("?seed=42&speed=1000", async |page| {
             page.leader(&[]).await?;
             page.press(" ").await?;
-            page.script(KEEP).await?;
+            page.script(CAPTURE_DOWNLOADS).await?;
             page.click("button", "Runs…").await?;
             page.find("dialog", "Runs kept in this browser").await?;
             page.script("document.querySelector('.save-as summary').click()").await?;

@@ -1,8 +1,8 @@
 //! Runs: time travel, branches, saving and sharing.
 
+mod autosave;
+pub(crate) mod counterexamples;
 pub(crate) mod exports;
-pub(crate) mod famous;
-mod kept;
 mod sharing;
 mod time;
 mod traces;

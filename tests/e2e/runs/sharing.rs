@@ -34,7 +34,7 @@ async fn a_link_has_a_title_a_note_and_where_to_start() -> Outcome {
             page.click("radio", "At the beginning").await?;
             let link = link(page, &said).await?;
             page.press(Key::Escape + "").await?;
-            page.is_gone("dialog", "Share this run").await?;
+            page.wait_until_gone("dialog", "Share this run").await?;
             page.until("the window's name", async || {
                 Ok((page.driver().title().await? == "Who leads now? · Kvorum").then_some(()))
             })

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use driver::stories::{self, FAST, is_kept, shared};
+use driver::stories::{self, FAST, shared, wait_until_saved};
 use driver::{Outcome, Page, Site, Window};
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Playground, Speed};
@@ -138,7 +138,7 @@ async fn the_qr_code_of_a_run_fills_the_screen() -> Outcome {
             assert!(area.width >= 800.0, "it fills the screen: {area:?}");
             page.press(Key::Escape + "").await?;
             page.press(Key::Escape + "").await?;
-            page.is_gone("dialog", "Share this run").await?;
+            page.wait_until_gone("dialog", "Share this run").await?;
             assert_eq!(page.console_errors().await?, Vec::<String>::new());
             Ok(())
         })
@@ -160,7 +160,7 @@ async fn a_run_damaged_in_the_storage_gives_a_notice() -> Outcome {
             page.press_on(leader, "Kill").await?;
             page.click("button", "Pause").await?;
             let (_, digest, _) = shared(page).await?;
-            is_kept(page, &digest).await?;
+            wait_until_saved(page, &digest).await?;
             storage(page, "run.text = run.text.replace('kill', 'pause'); runs.put(run)").await?;
             page.reload().await?;
             page.sees("can't be opened").await?;

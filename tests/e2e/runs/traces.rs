@@ -4,7 +4,7 @@ use driver::{Outcome, Window};
 use serde_json::json;
 use thirtyfour::Key;
 
-use super::exports::{KEEP, saved};
+use super::exports::{CAPTURE_DOWNLOADS, saved};
 use crate::cluster::scripts::drop_file;
 
 const TWO_LEADERS: &str = include_str!("../../observed/two_leaders.trace");
@@ -40,7 +40,7 @@ async fn a_recording_is_exported_and_shared_as_a_link() -> Outcome {
         .open("?seed=42&paused", async |page| {
             drop_file(page, TWO_LEADERS).await?;
             page.click("button", "OK: close this message").await?;
-            page.script(KEEP).await?;
+            page.script(CAPTURE_DOWNLOADS).await?;
             page.press("s").await?;
             let field = page.find("textbox", "Link").await?;
             let link = field.prop("value").await?.unwrap_or_default();

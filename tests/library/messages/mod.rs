@@ -9,8 +9,10 @@ mod systems;
 
 use kvorum_determinism::time::Time;
 use kvorum_playground::ViewSource;
-use kvorum_trace::trace::{About, Fate, Mail, System};
-use kvorum_trace::{Dialect, Interpreter, Observation, RaftMessage, Source, TraceEvent, What};
+use kvorum_trace::trace::{Fate, Mail, System, SystemInfo};
+use kvorum_trace::{
+    Dialect, Interpreter, Observation, RaftMessage, Source, TraceEvent, TraceEventKind,
+};
 use serde_json::Value;
 
 /// Interprets messages and writes the trace, as the hub does.
@@ -22,8 +24,9 @@ struct Watcher {
 impl Watcher {
     fn new(system: System, nodes: u32, dialect: Dialect) -> Self {
         let mut watcher = Self { interpreter: Interpreter::new(dialect), events: Vec::new() };
-        watcher.tell(What::Begun(About { system, ..About::default() }));
-        watcher.tell(What::Members { voters: (1..=nodes).collect(), learners: Vec::new() });
+        watcher.tell(TraceEventKind::Begun(SystemInfo { system, ..SystemInfo::default() }));
+        watcher
+            .tell(TraceEventKind::Members { voters: (1..=nodes).collect(), learners: Vec::new() });
         watcher
     }
 
@@ -31,20 +34,20 @@ impl Watcher {
         Self::new(System::Program, 3, Dialect::default())
     }
 
-    fn tell(&mut self, what: What) {
+    fn tell(&mut self, what: TraceEventKind) {
         let at = Time::from_micros(1_000 * self.events.len() as u64);
         self.events.push(TraceEvent { at, what });
     }
 
     fn does(&mut self, action: &str) {
-        self.tell(What::Done { action: action.to_string() });
+        self.tell(TraceEventKind::Done { action: action.to_string() });
     }
 
     /// Returns the message's id and its interpretation.
     fn sends(&mut self, from: u32, to: u32, body: &Value) -> (u64, RaftMessage) {
         let (id, message) = (self.events.len() as u64, self.interpreter.understand(from, to, body));
         let mail = Mail { id, from, to, arrives_at: Time::ZERO, message: message.clone() };
-        self.tell(What::Sent(mail));
+        self.tell(TraceEventKind::Sent(mail));
         (id, message)
     }
 
@@ -59,7 +62,7 @@ impl Watcher {
             let node = |word: &str| word.parse().expect("a node");
             let body = serde_json::from_str(body).expect(line);
             let (id, message) = self.sends(node(from), node(to), &body);
-            self.tell(What::Over { id, fate: Fate::Arrived });
+            self.tell(TraceEventKind::Over { id, fate: Fate::Arrived });
             last = message;
         }
         last

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Time;
 use kvorum_trace::trace::{Fate, System};
-use kvorum_trace::{Kind, What};
+use kvorum_trace::{Kind, TraceEventKind};
 
 use crate::messages::Watcher;
 use crate::messages::styles::Style;
@@ -119,10 +119,10 @@ impl World {
         let Some(last) = self.flights.len().checked_sub(1) else { return };
         let (id, message) = self.flights.remove(self.rng.range(0..=last as u64) as usize);
         match self.rng.range(0..=9) {
-            0 | 1 => return self.watcher.tell(What::Over { id, fate: Fate::Dropped }),
+            0 | 1 => return self.watcher.tell(TraceEventKind::Over { id, fate: Fate::Dropped }),
             2 => {
                 let copy = self.watcher.events.len() as u64;
-                self.watcher.tell(What::Duplicated { id, copy, arrives_at: Time::ZERO });
+                self.watcher.tell(TraceEventKind::Duplicated { id, copy, arrives_at: Time::ZERO });
                 self.flights.push((copy, message.clone()));
             }
             _ => {}
@@ -193,7 +193,7 @@ impl World {
     }
 
     fn arrives(&mut self, id: u64, message: Message) {
-        self.watcher.tell(What::Over { id, fate: Fate::Arrived });
+        self.watcher.tell(TraceEventKind::Over { id, fate: Fate::Arrived });
         match message.answer {
             None => self.answers(message),
             Some((agrees, _, term)) => self.is_answered(&message, agrees, term),

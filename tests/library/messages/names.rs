@@ -7,9 +7,10 @@ use serde_json::json;
 
 use crate::messages::{Watcher, broken};
 
-const STANDS: &str = r#"1 2 {"type": "request_vote", "term": 3, "msg_id": 7, "last_log_index": 0}"#;
+const VOTE_REQUEST: &str =
+    r#"1 2 {"type": "request_vote", "term": 3, "msg_id": 7, "last_log_index": 0}"#;
 
-/// Messages that follow `STANDS`, and the expected kind, term and refusal of the last one.
+/// Messages that follow `VOTE_REQUEST`, and the expected kind, term and refusal of the last one.
 const READINGS: [(&str, Kind, u64, bool); 24] = [
     (r#"1 3 {"type": "raft.RequestVote", "Term": "3"}"#, Kind::Vote, 3, false),
     (r#"1 3 {"type": "vote-request", "current_term": 3.0}"#, Kind::Vote, 3, false),
@@ -52,7 +53,7 @@ const READINGS: [(&str, Kind, u64, bool); 24] = [
 #[test]
 fn a_message_is_understood_only_where_its_meaning_is_certain() {
     for (line, kind, term, reject) in READINGS {
-        let message = Watcher::of_program().hears(&format!("{STANDS}\n{line}"));
+        let message = Watcher::of_program().hears(&format!("{VOTE_REQUEST}\n{line}"));
         assert_eq!((message.kind, message.term, message.reject), (kind, term, reject), "{line}");
     }
 }
@@ -60,10 +61,10 @@ fn a_message_is_understood_only_where_its_meaning_is_certain() {
 #[test]
 fn a_late_answer_is_not_taken_for_one_to_a_request_with_the_same_number() {
     let mut watcher = Watcher::of_program();
-    watcher.hears(STANDS);
-    watcher.hears(&STANDS.replace("\"term\": 3", "\"term\": 4"));
+    watcher.hears(VOTE_REQUEST);
+    watcher.hears(&VOTE_REQUEST.replace("\"term\": 3", "\"term\": 4"));
     watcher.hears(r#"2 1 {"type": "request_vote_res", "in_reply_to": 7, "vote_granted": true}"#);
-    watcher.hears(&STANDS.replace("\"term\": 3", "\"term\": 4").replace("1 2", "3 2"));
+    watcher.hears(&VOTE_REQUEST.replace("\"term\": 3", "\"term\": 4").replace("1 2", "3 2"));
     watcher.hears(r#"2 3 {"type": "request_vote_res", "in_reply_to": 7, "vote_granted": true}"#);
     assert_eq!(broken(&watcher.observation()), [""; 0]);
 }
@@ -117,7 +118,7 @@ fn a_mapping_can_take_a_meaning_away() {
     let mut watcher = Watcher::of_program();
     let dialect = Dialect::read("\u{feff}{\"types\": {\"other\": [\"RequestVote\"]}}");
     watcher.interpreter = kvorum_trace::Interpreter::new(dialect.expect("a mapping"));
-    assert_eq!(watcher.hears(STANDS).kind, Kind::Other);
+    assert_eq!(watcher.hears(VOTE_REQUEST).kind, Kind::Other);
 }
 
 #[test]

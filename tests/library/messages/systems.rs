@@ -5,13 +5,13 @@ use kvorum_playground::ViewSource;
 use kvorum_playground::view::{Part, RoleView};
 use kvorum_raft::NodeId;
 use kvorum_script::{Command, parse_line};
-use kvorum_trace::trace::{Fate, Health, Status, System, Told};
-use kvorum_trace::{Dialect, What};
+use kvorum_trace::trace::{Fate, Health, Status, System, TraceAnswer};
+use kvorum_trace::{Dialect, TraceEventKind};
 
 use crate::messages::{Watcher, broken, told};
 
 /// Script lines, and the systems that support them: etcd (e), a program (p), read-only (r) or writable (w) endpoints.
-const ABLE: [(&str, &str); 8] = [
+const SUPPORTED_LINES: [(&str, &str); 8] = [
     ("get a; wait leader; expect leader n1", "eprw"),
     ("set a 1; as c2 cas a 1 2", "ep w"),
     ("get a from n1 stale", "e rw"),
@@ -32,7 +32,9 @@ fn each_system_refuses_what_it_cannot_do_in_its_own_words() {
     ];
     for (letter, system) in systems {
         let observation = Watcher::new(system, 3, Dialect::default()).observation();
-        for (lines, able) in ABLE.into_iter().chain([("timeout n1; snapshot n1; chaos 5%", "")]) {
+        for (lines, able) in
+            SUPPORTED_LINES.into_iter().chain([("timeout n1; snapshot n1; chaos 5%", "")])
+        {
             for line in lines.split("; ") {
                 let command = parse_line(line).expect(line).expect("a command");
                 let why = system.check_command(&command).err().map(|why| why.to_string());
@@ -92,13 +94,13 @@ fn a_program_that_saves_nothing_is_followed_after_its_restart_and_its_second_vot
 fn printed_lines_are_kept_by_node_and_leave_room_for_other_events() {
     let mut watcher = Watcher::of_program();
     watcher.does("pause n3");
-    watcher.tell(What::Problem { node: 2, sentence: "line 1 is no JSON.".to_string() });
+    watcher.tell(TraceEventKind::Problem { node: 2, sentence: "line 1 is no JSON.".to_string() });
     for line in 0..2_000 {
-        watcher.tell(What::Printed { node: 1, line: format!("line {line}") });
+        watcher.tell(TraceEventKind::Printed { node: 1, line: format!("line {line}") });
         let (id, _) = watcher.sends(1, 3, &serde_json::Value::Null);
-        watcher.tell(What::Over { id, fate: Fate::Unreachable });
+        watcher.tell(TraceEventKind::Over { id, fate: Fate::Unreachable });
     }
-    watcher.tell(What::Ended { node: 1, said: "exit status 1: NameError".to_string() });
+    watcher.tell(TraceEventKind::Ended { node: 1, said: "exit status 1: NameError".to_string() });
     let observation = watcher.observation();
     let told = told(&observation);
     assert!(told.contains("n2: line 1 is no JSON.") && told.contains("n1: line 1999"), "{told}");
@@ -114,7 +116,13 @@ fn printed_lines_are_kept_by_node_and_leave_room_for_other_events() {
 fn a_cluster_that_is_seen_through_its_api_is_shown_and_not_judged() {
     let mut watcher = Watcher::new(System::Endpoints, 3, Dialect::default());
     let status = |node, leader, commit_index| {
-        What::Status(Status { node, term: 2, leader: Some(leader), commit_index, last_applied: 0 })
+        TraceEventKind::Status(Status {
+            node,
+            term: 2,
+            leader: Some(leader),
+            commit_index,
+            last_applied: 0,
+        })
     };
     // The new leader has not applied an entry of its own term yet, and a member has restarted.
     [status(1, 1, 9), status(3, 1, 9), status(2, 2, 9), status(3, 2, 4)]
@@ -122,10 +130,13 @@ fn a_cluster_that_is_seen_through_its_api_is_shown_and_not_judged() {
         .for_each(|what| watcher.tell(what));
     let problem = Some("it does not answer".to_string());
     let health = Health { node: 1, name: "infra0".to_string(), problem, ..Health::default() };
-    watcher.tell(What::Health(health));
+    watcher.tell(TraceEventKind::Health(health));
     let action = "get old".to_string();
-    watcher.tell(What::Asked { request: 1, action, to: 2, arrives_at: Time::ZERO });
-    watcher.tell(What::Answered { request: 1, answer: Told::Value(Some("data".to_string())) });
+    watcher.tell(TraceEventKind::Asked { request: 1, action, to: 2, arrives_at: Time::ZERO });
+    watcher.tell(TraceEventKind::Answered {
+        request: 1,
+        answer: TraceAnswer::Value(Some("data".to_string())),
+    });
     let observation = watcher.observation();
     let view = observation.view();
     assert!(observation.verdicts().is_empty() && view.summary.violation.is_none());

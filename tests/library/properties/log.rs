@@ -25,12 +25,12 @@ fn changes() -> impl Strategy<Value = Vec<Change>> {
 }
 
 #[derive(Default)]
-struct Plain {
+struct ModelLog {
     base: Option<Position>,
     kept: Vec<(Index, Entry)>,
 }
 
-impl Plain {
+impl ModelLog {
     fn base_index(&self) -> Option<Index> {
         self.base.map(|base| base.index)
     }
@@ -102,7 +102,7 @@ impl Plain {
 proptest! {
     #[test]
     fn a_log_is_a_list_of_entries_with_their_indexes(changes in changes(), limit in 0_usize..6) {
-        let (mut plain, mut log) = (Plain::default(), Log::default());
+        let (mut plain, mut log) = (ModelLog::default(), Log::default());
         for (number, change) in changes.iter().enumerate() {
             plain.change(&mut log, change, number);
             prop_assert_eq!((log.base(), log.last()), (plain.base, plain.last()));

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 
 use kvorum_determinism::digest::Digest;
 use kvorum_raft::store::{
-    ClientId, Command, Damaged, Key, Outcome, Request, Seq, SessionId, Stamp, Store, Value,
+    ClientId, Command, Key, Outcome, Request, Seq, SessionId, SnapshotError, Stamp, Store, Value,
 };
 use proptest::prelude::{Strategy, any, prop, prop_assert, prop_assert_eq, proptest};
 
 /// The lifetime of a session in these tests.
-const LASTS: u64 = 40;
+const SESSION_LIFETIME: u64 = 40;
 
 fn key(number: u64) -> Key {
     Key::new(format!("key {}", number % 3)).expect("a short key")
@@ -38,7 +38,7 @@ fn requests() -> impl Strategy<Value = Vec<Request>> {
             session: SessionId { client: ClientId(client), opened: 1 + opened * 50 },
             seq: Seq(seq),
             known_below: Seq(known_below),
-            stamp: Stamp { at, session_lasts: LASTS, once: true },
+            stamp: Stamp { at, session_lasts: SESSION_LIFETIME, once: true },
             command: command(client, seq),
         },
     );
@@ -53,7 +53,7 @@ fn requests() -> impl Strategy<Value = Vec<Request>> {
 
 /// A simple model of thesis 6.3.
 #[derive(Default)]
-struct Plain {
+struct ModelStore {
     clock: u64,
     sessions: BTreeMap<SessionId, Session>,
 }
@@ -65,11 +65,11 @@ struct Session {
     outcomes: BTreeMap<Seq, Outcome>,
 }
 
-impl Plain {
+impl ModelStore {
     /// The outcome that the store must give without executing the request, if any.
     fn owes(&mut self, request: &Request) -> Option<Outcome> {
         self.clock = self.clock.max(request.stamp.at);
-        let ended = |moment: u64| moment + LASTS <= self.clock;
+        let ended = |moment: u64| moment + SESSION_LIFETIME <= self.clock;
         self.sessions.retain(|_, session| !ended(session.last_used));
         let id = request.session;
         if ended(id.opened) && !self.sessions.contains_key(&id) {
@@ -117,7 +117,7 @@ fn sealed(content: &[u8]) -> Vec<u8> {
 proptest! {
     #[test]
     fn a_request_is_executed_once_whatever_is_repeated(requests in requests()) {
-        let (mut store, mut plain) = (Store::new(), Plain::default());
+        let (mut store, mut plain) = (Store::new(), ModelStore::default());
         let mut entries = BTreeMap::new();
         let mut executed = BTreeMap::new();
         for request in &requests {
@@ -169,12 +169,12 @@ proptest! {
         }
         let mut fresh = Store::new();
         for number in 0..3 {
-            let late = 1_000 * LASTS;
+            let late = 1_000 * SESSION_LIFETIME;
             let request = Request {
                 session: SessionId { client: ClientId(9), opened: late },
                 seq: Seq(number + 1),
                 known_below: Seq(0),
-                stamp: Stamp { at: late, session_lasts: LASTS, once: true },
+                stamp: Stamp { at: late, session_lasts: SESSION_LIFETIME, once: true },
                 command: Command::Set { key: key(number), value: value(number) },
             };
             prop_assert_eq!(store.apply(&request), fresh.apply(&request));
@@ -200,7 +200,7 @@ proptest! {
         damaged[at] ^= damage;
         prop_assert!(Store::restore(&damaged).is_err());
         prop_assert!(Store::restore(&whole[..at]).is_err());
-        prop_assert_eq!(Store::restore(&[&whole[..], &tail].concat()), Err(Damaged::Checksum));
+        prop_assert_eq!(Store::restore(&[&whole[..], &tail].concat()), Err(SnapshotError::Checksum));
         prop_assert_eq!(Store::restore(&whole), Ok(store));
     }
 
@@ -227,7 +227,7 @@ proptest! {
         let is_legal = (1..=Key::MAX_BYTES).contains(&key) && value <= Value::MAX_BYTES;
         match Store::restore(&sealed(&content)) {
             Ok(store) => prop_assert!(is_legal && store.entries().len() == 1),
-            Err(why) => prop_assert_eq!((why, is_legal), (Damaged::Content, false)),
+            Err(why) => prop_assert_eq!((why, is_legal), (SnapshotError::Content, false)),
         }
     }
 }

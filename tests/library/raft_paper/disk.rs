@@ -1,6 +1,6 @@
 //! Persistent and volatile state: Figure 2, and the thesis's 3.8 and 10.2.1.
 
-use kvorum_raft::{Appended, Effects, Input, Message, Note, Role, Term};
+use kvorum_raft::{AppendResult, Effects, Input, Message, Note, Role, Term};
 
 use crate::raft_paper::server::{
     Server, ask, granted, heartbeat, index, position, result, sent_to,
@@ -71,7 +71,7 @@ fn a_vote_survives_a_crash() {
 fn an_acknowledged_entry_survives_a_crash() {
     let mut server = Server::new(2, 3, 1, &[1]);
     server.append(1, 2, position(1, 1), &[2]);
-    let matched = Some(Appended::Matched { match_index: Some(index(2)) });
+    let matched = Some(AppendResult::Matched { match_index: Some(index(2)) });
     assert_eq!(result(&server.sync()), matched);
     server.crash();
     assert_eq!((server.node.current_term(), server.log_terms()), (Term(2), vec![1, 2]));

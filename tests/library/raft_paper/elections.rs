@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Time;
 use kvorum_raft::{
-    Appended, Config, Data, Durable, Input, Message, MessageKind, Node, NodeId, Role, Rule,
-    Settings, Snapshot, Term,
+    AppendResult, Config, Data, DurableState, Input, Message, MessageKind, Node, NodeId, Role,
+    Rule, Settings, Snapshot, Term,
 };
 
 use crate::raft_paper::server::{
@@ -26,7 +26,7 @@ fn a_higher_term_ends_leadership_and_candidacy() {
         Some((Term(9), None))
     );
     let effects = server.append(3, 2, None, &[2]);
-    assert_eq!(result(&effects), Some(Appended::Outdated), "an old leader");
+    assert_eq!(result(&effects), Some(AppendResult::Outdated), "an old leader");
     assert_eq!(effects.messages[0].term, Term(9));
 }
 
@@ -89,7 +89,7 @@ fn the_election_restriction() {
 /// start elections.
 #[test]
 fn a_blank_server_waits() {
-    let durable = Durable::default();
+    let durable = DurableState::default();
     let (rng, began) = (Rng::new(1, 1), Time::ZERO);
     let mut node =
         Node::start(NodeId(9), Settings::default(), Config::default(), durable, rng, began);
@@ -128,7 +128,7 @@ fn of_kind(kind: MessageKind) -> Message {
             }
         }
         MessageKind::AppendEntriesResponse => {
-            let result = Appended::Matched { match_index: Some(index(1)) };
+            let result = AppendResult::Matched { match_index: Some(index(1)) };
             Message::AppendEntriesResponse { result, round: 0 }
         }
         MessageKind::InstallSnapshot => {
@@ -190,7 +190,7 @@ fn a_message_of_an_earlier_term_changes_nothing() {
             ];
             assert!(!granted.contains(&sent.message), "{kind}");
         }
-        assert!(!matches!(result(&effects), Some(Appended::Matched { .. })), "{kind}");
+        assert!(!matches!(result(&effects), Some(AppendResult::Matched { .. })), "{kind}");
         assert_eq!((effects.write, effects.restore), (None, None), "{kind}");
         assert_eq!((server.log_terms(), server.node.commit_index()), (vec![1, 5], None), "{kind}");
         assert_eq!((server.node.leader(), server.node.election_timer()), (None, timer), "{kind}");

@@ -1,8 +1,8 @@
 //! Changes of the membership: the paper's section 6, the thesis's 4.1, 4.2 and 4.3.
 
 use kvorum_raft::{
-    Accepted, Appended, Change, Config, Durable, Entry, Input, Log, Message, MessageKind, NodeId,
-    Note, Payload, Position, Refusal, Term,
+    AppendResult, Change, ChangeProgress, Config, DurableState, Entry, Input, Log, Message,
+    MessageKind, NodeId, Note, Payload, Position, Refusal, Term,
 };
 
 use crate::raft_paper::server::{
@@ -26,8 +26,8 @@ fn members(ids: &[u32]) -> Input {
 }
 
 /// A change that was accepted, and whose next step is at this position of the log.
-fn proposed(term: u64, number: u64) -> Option<Result<Accepted, Refusal>> {
-    Some(Ok(Accepted::Proposed(position(term, number))))
+fn proposed(term: u64, number: u64) -> Option<Result<ChangeProgress, Refusal>> {
+    Some(Ok(ChangeProgress::Proposed(position(term, number))))
 }
 
 fn learn(id: u32) -> Input {
@@ -240,7 +240,7 @@ fn clients_are_served_during_a_change() {
 fn servers_outside_the_configuration_are_heard() {
     let mut server = Server::new(1, 3, 2, &[2]);
     server.append(9, 2, position(2, 1), &[2]);
-    let matched = Appended::Matched { match_index: Some(index(2)) };
+    let matched = AppendResult::Matched { match_index: Some(index(2)) };
     assert_eq!((server.node.leader(), result(&server.sync())), (Some(NodeId(9)), Some(matched)));
     let mut server = Server::new(1, 3, 2, &[2]);
     server.receive(9, 3, ask(position(2, 1)));
@@ -398,7 +398,7 @@ fn a_change_that_waits_for_a_server_to_catch_up_is_accepted() {
     server.sync();
     server.matched(2, 2);
     let accepted = server.step(add(4)).change;
-    assert_eq!(accepted, Some(Ok(Accepted::CatchingUp(NodeId(4)))));
+    assert_eq!(accepted, Some(Ok(ChangeProgress::CatchingUp(NodeId(4)))));
     server.matched(4, 2);
     assert_eq!(server.node.config(), &config(4));
 }
@@ -470,7 +470,7 @@ fn a_joint_configuration_ends_when_a_transfer_is_given_up() {
 fn a_configuration_from_the_disk_gives_way_with_its_entry() {
     let mut log = Log::new(None, entries(&[1]));
     log.append(Entry { term: Term(1), payload: Payload::Config(config(4)) });
-    let disk = Durable { current_term: Term(1), log, ..Durable::default() };
+    let disk = DurableState { current_term: Term(1), log, ..DurableState::default() };
     let mut server = Server::with(2, 3, disk);
     assert_eq!(*server.node.config(), config(4));
     server.append(1, 2, position(1, 1), &[2]);

@@ -1,8 +1,8 @@
 //! Replication and commitment: the paper's sections 5.3, 5.4.2 and 5.5.
 
 use kvorum_raft::{
-    Appended, Data, Effects, Envelope, Input, Message, NodeId, Note, Progress, Refusal, Role, Rule,
-    Settings, Term,
+    AppendResult, Data, Effects, Envelope, Input, Message, NodeId, Note, Progress, Refusal, Role,
+    Rule, Settings, Term,
 };
 
 use crate::raft_paper::server::{Server, heartbeat, index, position, result, sent_to};
@@ -12,7 +12,7 @@ use crate::raft_paper::server::{Server, heartbeat, index, position, result, sent
 fn a_follower_refuses_entries_after_a_gap_or_conflict() {
     let mut server = Server::new(1, 3, 6, &[1, 4, 4, 4]);
     let conflict = |effects: Effects| match result(&effects) {
-        Some(Appended::Conflict { rejected, conflict_term, first }) => {
+        Some(AppendResult::Conflict { rejected, conflict_term, first }) => {
             (rejected.get(), conflict_term.map(|term| term.0), first.get())
         }
         other => panic!("{other:?}"),
@@ -33,7 +33,7 @@ fn a_follower_replaces_what_conflicts_and_only_that() {
         effects.write.as_ref().map(|write| (write.first.get(), write.entries.len())),
         Some((3, 1))
     );
-    let matched = Some(Appended::Matched { match_index: Some(index(3)) });
+    let matched = Some(AppendResult::Matched { match_index: Some(index(3)) });
     assert_eq!(result(&server.sync()), matched);
     assert_eq!(server.log_terms(), [1, 2, 3]);
 }
@@ -44,7 +44,7 @@ fn a_late_append_does_not_truncate() {
     let mut server = Server::new(1, 3, 2, &[1, 2, 2, 2]);
     let effects = server.append(2, 2, position(1, 1), &[2]);
     assert_eq!(server.node.log().len(), 4);
-    assert_eq!(result(&effects), Some(Appended::Matched { match_index: Some(index(2)) }));
+    assert_eq!(result(&effects), Some(AppendResult::Matched { match_index: Some(index(2)) }));
     assert_eq!(effects.write, None);
 }
 
@@ -76,8 +76,11 @@ fn a_leader_commits_no_entry_of_an_earlier_term_by_counting() {
 fn a_leader_steps_back_over_a_conflicting_term() {
     let mut server = Server::new(1, 3, 6, &[1, 1, 4, 4, 5, 6]);
     server.elect();
-    let result =
-        Appended::Conflict { rejected: index(6), conflict_term: Some(Term(2)), first: index(3) };
+    let result = AppendResult::Conflict {
+        rejected: index(6),
+        conflict_term: Some(Term(2)),
+        first: index(3),
+    };
     let term = server.term();
     let effects = server.receive(2, term, Message::AppendEntriesResponse { result, round: 0 });
     let Message::AppendEntries { prev, entries, .. } = &effects.messages[0].message else {
@@ -166,7 +169,8 @@ fn a_leader_only_appends() {
     server.propose();
     let log = server.node.log().clone();
     server.append(3, 1, None, &[1, 1, 1, 1]);
-    let result = Appended::Conflict { rejected: index(3), conflict_term: None, first: index(1) };
+    let result =
+        AppendResult::Conflict { rejected: index(3), conflict_term: None, first: index(1) };
     server.receive(3, 2, Message::AppendEntriesResponse { result, round: 0 });
     assert_eq!(*server.node.log(), log);
     server.propose();
@@ -222,7 +226,8 @@ fn a_leader_sends_again_what_was_lost() {
         let effects = server.at(beat * 60).step(Input::Tick);
         assert_eq!(sent_to(&effects, 3).len(), 1, "this too");
     }
-    let result = Appended::Conflict { rejected: index(2), conflict_term: None, first: index(2) };
+    let result =
+        AppendResult::Conflict { rejected: index(2), conflict_term: None, first: index(2) };
     let effects = server.receive(3, 2, Message::AppendEntriesResponse { result, round: 3 });
     let [Message::AppendEntries { prev, entries, .. }] = sent_to(&effects, 3)[..] else {
         panic!("{effects:?}")
@@ -239,12 +244,13 @@ fn answers_may_come_twice_late_and_in_any_order() {
         server.propose();
     }
     server.sync();
-    let result = Appended::Matched { match_index: Some(index(3)) };
+    let result = AppendResult::Matched { match_index: Some(index(3)) };
     server.receive(3, 1, Message::AppendEntriesResponse { result, round: 0 });
     for number in [3, 3, 2] {
         server.matched(2, number);
     }
-    let result = Appended::Conflict { rejected: index(3), conflict_term: None, first: index(2) };
+    let result =
+        AppendResult::Conflict { rejected: index(3), conflict_term: None, first: index(2) };
     server.receive(2, 2, Message::AppendEntriesResponse { result, round: 0 });
     let known = progress(&server, 2);
     assert_eq!((known.match_index, known.next_index), (Some(index(3)), index(5)));
@@ -317,7 +323,7 @@ fn an_append_may_come_twice() {
     let mut server = Server::new(2, 3, 1, &[1]);
     server.append(1, 2, position(1, 1), &[2, 2]);
     let first = result(&server.sync());
-    assert_eq!(first, Some(Appended::Matched { match_index: Some(index(3)) }));
+    assert_eq!(first, Some(AppendResult::Matched { match_index: Some(index(3)) }));
     let again = server.append(1, 2, position(1, 1), &[2, 2]);
     assert_eq!((result(&again), again.write), (first, None));
     assert_eq!(server.log_terms(), [1, 2, 2]);

@@ -6,7 +6,7 @@
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Time;
 use kvorum_raft::{
-    Appended, Config, Data, Durable, Effects, Entry, Envelope, Index, Input, Log, Message,
+    AppendResult, Config, Data, DurableState, Effects, Entry, Envelope, Index, Input, Log, Message,
     MessageKind, Node, NodeId, Payload, Position, Role, Rule, Settings, Term, Write, majority,
 };
 
@@ -39,18 +39,22 @@ pub(crate) struct Server {
     now: Time,
     size: u32,
     writes: Vec<Write>,
-    disk: Durable,
+    disk: DurableState,
 }
 
 impl Server {
     /// Starts with this term and a log of these terms on its disk.
     pub(crate) fn new(id: u32, size: u32, term: u64, log: &[u64]) -> Self {
         let log = Log::new(None, entries(log));
-        Self::with(id, size, Durable { current_term: Term(term), log, ..Durable::default() })
+        Self::with(
+            id,
+            size,
+            DurableState { current_term: Term(term), log, ..DurableState::default() },
+        )
     }
 
     /// Starts with this disk.
-    pub(crate) fn with(id: u32, size: u32, disk: Durable) -> Self {
+    pub(crate) fn with(id: u32, size: u32, disk: DurableState) -> Self {
         let node = start(id, size, &disk, Time::ZERO);
         Self { node, now: at(1), size, writes: Vec::new(), disk }
     }
@@ -122,7 +126,7 @@ impl Server {
 
     /// Receives a follower's acknowledgement in response to this round.
     pub(crate) fn answered(&mut self, from: u32, number: u64, round: u64) -> Effects {
-        let result = Appended::Matched { match_index: Index::new(number) };
+        let result = AppendResult::Matched { match_index: Index::new(number) };
         self.receive(from, self.term(), Message::AppendEntriesResponse { result, round })
     }
 
@@ -196,7 +200,7 @@ impl Server {
     }
 }
 
-fn start(id: u32, size: u32, disk: &Durable, now: Time) -> Node {
+fn start(id: u32, size: u32, disk: &DurableState, now: Time) -> Node {
     let rng = Rng::new(7, id.into());
     Node::start(NodeId(id), Settings::default(), config(size), disk.clone(), rng, now)
 }
@@ -219,7 +223,7 @@ pub(crate) fn granted(effects: &Effects) -> Option<bool> {
 }
 
 /// The response to an AppendEntries, if one is sent.
-pub(crate) fn result(effects: &Effects) -> Option<Appended> {
+pub(crate) fn result(effects: &Effects) -> Option<AppendResult> {
     effects.messages.iter().find_map(|envelope| match envelope.message {
         Message::AppendEntriesResponse { result, .. } => Some(result),
         _ => None,

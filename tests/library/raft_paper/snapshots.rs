@@ -2,8 +2,8 @@
 
 use kvorum_determinism::digest::Digest;
 use kvorum_raft::{
-    Appended, Change, Data, Durable, Effects, Entry, GivenUp, Index, Input, Log, Message, NodeId,
-    Note, Payload, Settings, Snapshot, SnapshotInfo, Term,
+    AppendResult, Change, Data, DurableState, Effects, Entry, Index, Input, Log, Message, NodeId,
+    Note, Payload, Settings, Snapshot, SnapshotAbort, SnapshotInfo, Term,
 };
 
 use crate::raft_paper::server::{Server, at, config, index, position, result, sent_to};
@@ -42,7 +42,7 @@ fn leader_with_a_newcomer() -> (Server, Effects) {
     assert_eq!((server.node.log().base(), server.node.log().len()), (Some(position(2, 1)), 0));
     server.step(Input::Change(Change::Learn(NodeId(4))));
     let missing =
-        Appended::Conflict { rejected: index(1), conflict_term: None, first: Index::FIRST };
+        AppendResult::Conflict { rejected: index(1), conflict_term: None, first: Index::FIRST };
     let answer = Message::AppendEntriesResponse { result: missing, round: 0 };
     let effects = server.receive(4, 2, answer);
     (server, effects)
@@ -126,11 +126,11 @@ fn an_old_snapshot_is_answered_and_not_installed() {
     let mut server = Server::with(
         2,
         3,
-        Durable {
+        DurableState {
             current_term: Term(2),
             log: Log::new(Some(position(2, 9)), Vec::new()),
             snapshot: Some(snapshot(2, 9)),
-            ..Durable::default()
+            ..DurableState::default()
         },
     );
     assert_eq!(server.node.last_applied(), Some(index(9)), "a server starts at its snapshot");
@@ -166,9 +166,9 @@ fn entries_follow_a_snapshot_as_they_follow_an_entry() {
     server.receive(1, 2, part(&snapshot(2, 5), 0, 15));
     server.sync();
     let refused = server.append(1, 3, position(3, 5), &[3]);
-    assert!(matches!(result(&refused), Some(Appended::Conflict { .. })), "of another term");
+    assert!(matches!(result(&refused), Some(AppendResult::Conflict { .. })), "of another term");
     server.append(1, 3, position(2, 5), &[3]);
-    let matched = Appended::Matched { match_index: Some(index(6)) };
+    let matched = AppendResult::Matched { match_index: Some(index(6)) };
     assert_eq!(result(&server.sync()), Some(matched));
 }
 
@@ -338,8 +338,11 @@ fn a_snapshot_transfer_without_responses_is_given_up_for_a_newer_one() {
     let (mut server, _first) = leader_with_a_newcomer();
     server.at(400);
     let effects = snapshot_after(&mut server, 4, 6);
-    let given_up =
-        Note::GaveUpSnapshot { follower: NodeId(4), last: position(2, 1), why: GivenUp::Silent };
+    let given_up = Note::GaveUpSnapshot {
+        follower: NodeId(4),
+        last: position(2, 1),
+        why: SnapshotAbort::Silent,
+    };
     assert!(effects.notes.contains(&given_up), "{:?}", effects.notes);
     assert_eq!(server.node.log().base(), Some(position(2, 6)));
     assert_eq!(sent_part(&server.step(Input::Tick)), Some((6, 0)));
@@ -377,7 +380,7 @@ fn a_part_of_an_earlier_snapshot_changes_nothing() {
 fn a_snapshot_transfer_is_given_up_when_the_follower_has_those_entries() {
     let (mut server, _first) = leader_with_a_newcomer();
     let effects = server.matched(4, 1);
-    let (follower, last, why) = (NodeId(4), position(2, 1), GivenUp::Overtaken);
+    let (follower, last, why) = (NodeId(4), position(2, 1), SnapshotAbort::Overtaken);
     assert!(effects.notes.contains(&Note::GaveUpSnapshot { follower, last, why }));
     assert!(matches!(sent_to(&effects, 4)[0], Message::AppendEntries { .. }));
 }

@@ -1,7 +1,7 @@
 //! Leadership transfer: the thesis's 3.10.
 
 use kvorum_raft::{
-    Accepted, Change, Data, Effects, Input, Message, NodeId, Note, Refusal, Term, TransferEnd,
+    Change, ChangeProgress, Data, Effects, Input, Message, NodeId, Note, Refusal, Term, TransferEnd,
 };
 
 use crate::raft_paper::server::{Server, granted, heartbeat, position, sent_to};
@@ -161,7 +161,7 @@ fn a_transfer_ends_when_its_target_is_to_vote_no_longer() {
         let mut server = Server::leader(3);
         server.step(transfer(3));
         let effects = server.step(Input::Change(change.clone()));
-        assert_eq!(effects.change, Some(Ok(Accepted::Proposed(position(2, 2)))), "{change}");
+        assert_eq!(effects.change, Some(Ok(ChangeProgress::Proposed(position(2, 2)))), "{change}");
         assert_eq!(ended(&effects), Some((NodeId(3), TransferEnd::LosesVote)), "{change}");
         assert_eq!(server.node.transfer(), None, "{change}");
     }

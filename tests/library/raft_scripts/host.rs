@@ -28,10 +28,10 @@ use goldenscript::{Command, Context, Runner};
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::{
-    Change, Config, Data, Durable, Effects, Envelope, Input, Node, NodeId, Payload, ReadAnswer,
-    ReadId, ReadMode, Rule, Settings, Ticket, Write,
+    Change, Config, Data, DurableState, Effects, Envelope, Input, Node, NodeId, Payload,
+    ReadAnswer, ReadId, ReadMode, Rule, Settings, Ticket, Write,
 };
-use kvorum_sim::cluster::What;
+use kvorum_sim::cluster::FactKind;
 
 use super::text;
 
@@ -41,7 +41,7 @@ type Outcome<T = ()> = Result<T, Box<dyn Error>>;
 struct Machine {
     node: Node,
     initial: Config,
-    disk: Durable,
+    disk: DurableState,
     writes: VecDeque<Write>,
     /// The state machine: all commands that were applied.
     applied: String,
@@ -179,7 +179,8 @@ impl Host {
     }
 
     fn start(&mut self, id: NodeId, initial: Config) {
-        let (settings, rng, disk) = (self.settings, Rng::new(1, id.0.into()), Durable::default());
+        let (settings, rng, disk) =
+            (self.settings, Rng::new(1, id.0.into()), DurableState::default());
         let node = Node::start(id, settings, initial.clone(), disk.clone(), rng, self.now);
         let (writes, applied) = (VecDeque::new(), String::new());
         self.machines.insert(id, Machine { node, initial, disk, writes, applied, lives: 1 });
@@ -275,7 +276,7 @@ impl Host {
         let mut effects = Effects::default();
         machine.node.step(now, input, &mut effects);
         for note in std::mem::take(&mut effects.notes) {
-            self.tell("note", &What::Server(id, note).to_string());
+            self.tell("note", &FactKind::Server(id, note).to_string());
         }
         self.answer(id, &effects);
         if let Some(write) = effects.write {

@@ -1,8 +1,8 @@
 //! How messages, writes and states are written in a golden script: one line each.
 
 use kvorum_raft::{
-    Accepted, Appended, Entry, Index, Message, Node, Payload, Position, ProgressState, ReadAnswer,
-    Refusal, Role, Write, count,
+    AppendResult, ChangeProgress, Entry, Index, Message, Node, Payload, Position, ProgressState,
+    ReadAnswer, Refusal, Role, Write, count,
 };
 
 /// `3@2` for the entry 3 of term 2; `none`.
@@ -69,14 +69,14 @@ pub(crate) fn message(message: &Message) -> String {
     }
 }
 
-fn appended(result: Appended) -> String {
+fn appended(result: AppendResult) -> String {
     match result {
-        Appended::Matched { match_index } => format!("matched={}", index(match_index)),
-        Appended::Conflict { rejected, conflict_term, first } => {
+        AppendResult::Matched { match_index } => format!("matched={}", index(match_index)),
+        AppendResult::Conflict { rejected, conflict_term, first } => {
             let term = conflict_term.map_or("none".into(), |term| term.to_string());
             format!("conflict rejected={rejected} term={term} first={first}")
         }
-        Appended::Outdated => "outdated".into(),
+        AppendResult::Outdated => "outdated".into(),
     }
 }
 
@@ -104,10 +104,10 @@ pub(crate) fn read(answer: ReadAnswer) -> String {
     }
 }
 
-pub(crate) fn accepted(accepted: Accepted) -> String {
+pub(crate) fn accepted(accepted: ChangeProgress) -> String {
     match accepted {
-        Accepted::Proposed(at) => format!("proposed at {}", position(Some(at))),
-        Accepted::CatchingUp(id) => format!("waits until {id} has caught up"),
+        ChangeProgress::Proposed(at) => format!("proposed at {}", position(Some(at))),
+        ChangeProgress::CatchingUp(id) => format!("waits until {id} has caught up"),
     }
 }
 

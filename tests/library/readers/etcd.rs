@@ -1,6 +1,6 @@
 //! Lines of etcd that the samples lack.
 
-use kvorum_trace::What;
+use kvorum_trace::TraceEventKind;
 
 use super::read;
 
@@ -96,7 +96,7 @@ fn members_come_and_go_and_a_start_does_not_repeat_it() {
     ])]);
     assert_eq!(read.names(), ["a", "b", "c"]);
     let members = read.import.events.iter().filter_map(|event| match &event.what {
-        What::Members { voters, learners } => Some(format!("{voters:?} {learners:?}")),
+        TraceEventKind::Members { voters, learners } => Some(format!("{voters:?} {learners:?}")),
         _ => None,
     });
     assert_eq!(

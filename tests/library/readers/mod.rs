@@ -8,7 +8,7 @@ mod real;
 mod simple;
 
 use kvorum_trace::Cluster;
-use kvorum_trace::readers::{Import, LogFile, Options, Refused, import};
+use kvorum_trace::readers::{Import, ImportError, LogFile, Options, import};
 
 const DOCUMENT: &str = include_str!("../../../docs/test-your-system/logs.md");
 
@@ -19,7 +19,7 @@ fn blocks(language: &str) -> Vec<&'static str> {
 }
 
 /// Reads texts as the files `1.log`, `2.log` and so on.
-fn try_with(texts: &[impl AsRef<str>], options: &Options) -> Result<Read, Refused> {
+fn try_with(texts: &[impl AsRef<str>], options: &Options) -> Result<PlayedImport, ImportError> {
     let names: Vec<_> = (1..=texts.len()).map(|number| format!("{number}.log")).collect();
     let files = names.iter().zip(texts).map(|(name, text)| LogFile { name, text: text.as_ref() });
     let import = import(&files.collect::<Vec<_>>(), options)?;
@@ -29,22 +29,22 @@ fn try_with(texts: &[impl AsRef<str>], options: &Options) -> Result<Read, Refuse
         cluster.apply(event);
         told.extend(cluster.facts().iter().map(|fact| fact.what.to_string()));
     }
-    Ok(Read { import, cluster, told })
+    Ok(PlayedImport { import, cluster, told })
 }
 
-fn read(texts: &[impl AsRef<str>]) -> Read {
+fn read(texts: &[impl AsRef<str>]) -> PlayedImport {
     try_with(texts, &Options::default()).expect("the files are read")
 }
 
 /// An import, played to its end.
-struct Read {
+struct PlayedImport {
     import: Import,
     cluster: Cluster,
     /// The sentences of the event log.
     told: Vec<String>,
 }
 
-impl Read {
+impl PlayedImport {
     /// `n1 leader 3, n2 follower 3`.
     fn states(&self) -> String {
         let states =

@@ -1,11 +1,11 @@
 //! Pattern tables: the one for MIT's course, and those that users write.
 
-use kvorum_trace::What;
-use kvorum_trace::readers::{LogFile, Options, Patterns, Refused, import_dropped};
+use kvorum_trace::TraceEventKind;
+use kvorum_trace::readers::{ImportError, LogFile, Options, Patterns, import_dropped};
 
-use super::{Read, blocks, read, try_with};
+use super::{PlayedImport, blocks, read, try_with};
 
-fn with(table: &str, logs: &[&str]) -> Result<Read, Refused> {
+fn with(table: &str, logs: &[&str]) -> Result<PlayedImport, ImportError> {
     let patterns = Some(Patterns::parse(table).expect("a table"));
     try_with(logs, &Options { patterns, ..Options::default() })
 }
@@ -54,7 +54,7 @@ fn each_test_is_a_run_and_the_one_that_went_wrong_is_taken() {
     assert!(note(failed + &broken + &last).contains("This is run 2"));
     let run = |run| try_with(&[first.clone() + &last], &Options { run, ..Options::default() });
     assert_eq!(run(Some(1)).unwrap().elections(), [(1, "0")]);
-    assert_eq!(run(Some(3)).err(), Some(Refused::NoSuchRun(2)));
+    assert_eq!(run(Some(3)).err(), Some(ImportError::NoSuchRun(2)));
 }
 
 #[test]
@@ -108,14 +108,14 @@ fn a_pattern_fits_lines_as_people_write_them() {
         assert_eq!(read.elections(), [(7, name)], "{line}");
     }
     let other = with("leader S{node} leads {term}", &["PS4 leads 7\nSx leads 7\nS4 leads soon"]);
-    assert_eq!(other.err(), Some(Refused::Unknown));
+    assert_eq!(other.err(), Some(ImportError::Unknown));
 }
 
 #[test]
 fn times_of_day_go_on_after_midnight() {
     let log = "23:59:59.5 a leads 1\n00:00:01.5 a leads 2";
     let read = with("leader {node} leads {term}", &[log]).unwrap();
-    let last = read.import.events.iter().rfind(|it| matches!(it.what, What::Reported(_)));
+    let last = read.import.events.iter().rfind(|it| matches!(it.what, TraceEventKind::Reported(_)));
     assert_eq!(last.map(|it| it.at.as_millis()), Some(2_000));
 }
 

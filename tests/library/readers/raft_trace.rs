@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use kvorum_trace::What;
+use kvorum_trace::TraceEventKind;
 use serde_json::{Value, json};
 
 use super::read;
@@ -45,7 +45,9 @@ fn term(node: u32, term: u64, last: u64, commit: u64) -> String {
 fn entries_get_their_terms_and_a_node_sends_nothing_to_itself() {
     let read = read(&[term(1, 2, 4, 0)]);
     let sent = read.import.events.iter().filter_map(|event| match &event.what {
-        What::Sent(mail) => Some(mail.message.entries.iter().map(|it| it.term).collect::<Vec<_>>()),
+        TraceEventKind::Sent(mail) => {
+            Some(mail.message.entries.iter().map(|it| it.term).collect::<Vec<_>>())
+        }
         _ => None,
     });
     assert_eq!(sent.collect::<Vec<_>>(), [vec![], vec![1, 2, 2]]);

@@ -5,7 +5,7 @@ use std::fs;
 use kvorum_playground::{Input, ViewSource};
 use kvorum_script::text::decode;
 use kvorum_trace::trace::is_trace;
-use kvorum_trace::{Observation, What, trace};
+use kvorum_trace::{Observation, TraceEventKind, trace};
 
 use super::read;
 
@@ -34,7 +34,8 @@ fn every_election_is_found_and_nothing_is_violated() {
             let won = log.matches("became leader").count() + log.matches("election won").count();
             assert_eq!(elections.iter().filter(|it| it.1 == name).count(), won, "{system}");
         }
-        let ends = read.import.events.iter().filter(|it| matches!(it.what, What::Ended { .. }));
+        let ends =
+            read.import.events.iter().filter(|it| matches!(it.what, TraceEventKind::Ended { .. }));
         assert_eq!(ends.count(), 5, "{system}: three kills and two stops");
     }
 }

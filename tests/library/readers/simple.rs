@@ -7,7 +7,7 @@ use kvorum_trace::readers::Options;
 
 use super::{blocks, read, try_with};
 
-const LEADS: &str = "{\"node\": \"a\", \"state\": \"leader\", \"term\": 1}\n";
+const LEADER_LINE: &str = "{\"node\": \"a\", \"state\": \"leader\", \"term\": 1}\n";
 
 #[test]
 fn the_documents_traces_open() {
@@ -43,7 +43,7 @@ fn the_writers_are_short_and_what_they_write_opens() {
 #[test]
 fn states_are_judged() {
     let broken = |lines: &[&str]| read(&[lines.join("\n")]).cluster.broken();
-    assert_eq!(broken(&[LEADS, &LEADS.replace("\"a\"", "\"b\"")]), ["election-safety"]);
+    assert_eq!(broken(&[LEADER_LINE, &LEADER_LINE.replace("\"a\"", "\"b\"")]), ["election-safety"]);
     let votes = |vote| format!(r#"{{"node": 1, "currentTerm": "2", "votedFor": {vote}}}"#);
     assert_eq!(broken(&[&votes(2), &votes(-1), &votes(2)]), [""; 0]);
     assert_eq!(broken(&[&votes(2), &votes(3)]), ["one-vote"]);
@@ -96,9 +96,13 @@ fn a_mistake_names_its_line() {
         (r#"{"client": 1, "answer": true}"#, "this client has no request"),
         (r#"{"client": 1, "node": "a", "request": "kill n1"}"#, "`request` must be like"),
     ] {
-        let refused = try_with(&[format!("{LEADS}{line}\n{LEADS}")], &Options::default());
+        let refused =
+            try_with(&[format!("{LEADER_LINE}{line}\n{LEADER_LINE}")], &Options::default());
         let refused = refused.err().expect(line).to_string();
         assert!(refused.starts_with(&format!("1.log, line 2: {why}")), "{refused}");
-        assert!(try_with(&[format!("{LEADS}{line}")], &Options::default()).is_err(), "{line}");
+        assert!(
+            try_with(&[format!("{LEADER_LINE}{line}")], &Options::default()).is_err(),
+            "{line}"
+        );
     }
 }

@@ -16,12 +16,12 @@ fn ended(text: &str) -> Observation {
 }
 
 /// Builds a trace of three nodes. Each event comes a millisecond after the one before.
-struct Story {
+struct TraceBuilder {
     text: String,
     events: u64,
 }
 
-impl Story {
+impl TraceBuilder {
     fn new() -> Self {
         let mut story = Self { text: String::new(), events: 0 };
         story.tell(r#""begun":{"engine":"test","heartbeat":50000,"election_timeout":150000,"latency":0,"system":"program"}"#);

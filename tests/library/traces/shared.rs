@@ -4,11 +4,11 @@ use kvorum_determinism::time::Time;
 use kvorum_playground::view::MarkKind;
 use kvorum_playground::{Exportable, Format, Input, ViewSource};
 use kvorum_raft::NodeId;
-use kvorum_render::drawing::picture::{Chosen, Picture};
-use kvorum_trace::trace::{TraceEvent, What};
+use kvorum_render::drawing::picture::{Picture, PictureOptions};
+use kvorum_trace::trace::{TraceEvent, TraceEventKind};
 use kvorum_trace::{Observation, Source, trace};
 
-use super::{KILLED, PARTITIONED, Story, TWO_LEADERS, ended};
+use super::{KILLED, PARTITIONED, TWO_LEADERS, TraceBuilder, ended};
 
 fn export(trace: &Observation, format: Format) -> String {
     trace.export(format).finish().expect("a short file")
@@ -38,7 +38,7 @@ fn a_link_that_was_cut_or_would_be_too_long_is_refused() {
     assert!(why(&link[..link.len() - 9]).contains("damaged"));
     assert!(why(&link.replacen("1.", "2.", 1)).contains("version 2"));
     assert!(!Observation::has_link("backtrace=1.AAAA"));
-    let mut story = Story::new();
+    let mut story = TraceBuilder::new();
     story.tell(&format!(r#""printed":{{"node":1,"line":"{}"}}"#, "x".repeat(4_000_000)));
     assert_eq!(ended(&story.text).to_fragment(), None);
 }
@@ -91,7 +91,7 @@ fn each_message_that_arrives_was_sent_and_brings_the_clock_of_its_sender() {
 fn pictures_show_the_trace_unless_they_compare() {
     let trace = ended(KILLED);
     for picture in Picture::ALL {
-        match picture.draw(&trace, &Chosen::default(), &trace.title()) {
+        match picture.draw(&trace, &PictureOptions::default(), &trace.title()) {
             Ok(svg) => assert!(svg.contains("etcd 3.5.1") && !picture.compares()),
             Err(why) => assert!(why.starts_with("A trace ") && picture.compares()),
         }
@@ -110,7 +110,7 @@ fn pictures_show_the_trace_unless_they_compare() {
 fn a_long_file_is_kept_whole_and_a_long_live_cluster_is_saved_with_a_beginning() {
     let mut events = trace::read(KILLED).expect("a trace");
     let at = events.last().expect("an event").at;
-    events.resize(500_001, TraceEvent { at, what: What::Held { id: 0 } });
+    events.resize(500_001, TraceEvent { at, what: TraceEventKind::Held { id: 0 } });
     let mut live = Observation::new(Source::Live);
     live.hear(events.clone());
     let text = live.text();
@@ -123,7 +123,7 @@ fn a_long_file_is_kept_whole_and_a_long_live_cluster_is_saved_with_a_beginning()
 
 #[test]
 fn a_message_can_be_read_after_it_has_arrived_unless_it_was_held() {
-    let mut story = super::Story::new();
+    let mut story = super::TraceBuilder::new();
     story.mail((1, 2), "Vote", 1, r#","json":"{}""#).mail((1, 3), "Vote", 1, "");
     story.tell(r#""held":{"id":4}"#);
     let trace = ended(&story.text);
@@ -134,12 +134,12 @@ fn a_message_can_be_read_after_it_has_arrived_unless_it_was_held() {
 
 #[test]
 fn a_value_from_an_earlier_run_is_no_violation() {
-    let is_broken = |story: &super::Story, has_old_data| {
+    let is_broken = |story: &super::TraceBuilder, has_old_data| {
         let begun = format!(r#""has_old_data":{has_old_data},"system""#);
         let verdicts = ended(&story.text.replace(r#""system""#, &begun)).verdicts();
         verdicts.iter().any(|verdict| verdict.broken.is_some())
     };
-    let mut story = super::Story::new();
+    let mut story = super::TraceBuilder::new();
     story.asks(1, "get a", 1).asks(2, "set a new", 1).answers(2, r#""written""#);
     story.answers(1, r#"{"value":"old"}"#);
     assert!(is_broken(&story, false) && !is_broken(&story, true));

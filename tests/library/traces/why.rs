@@ -7,7 +7,7 @@ use kvorum_playground::{Input, ViewSource};
 use kvorum_script::Question;
 use kvorum_trace::{Observation, Source, trace};
 
-use super::{KILLED, PARTITIONED, REPLACED, Story, TWO_LEADERS, ended};
+use super::{KILLED, PARTITIONED, REPLACED, TWO_LEADERS, TraceBuilder, ended};
 
 fn ask(trace: &mut Observation, question: Question) -> Explanation {
     assert_eq!(trace.apply(Input::Why(question)), Ok(None));
@@ -69,7 +69,7 @@ fn two_leaders_go_back_to_the_second_vote() {
 
 #[test]
 fn a_second_vote_goes_back_to_the_restart_in_between() {
-    let mut story = Story::new();
+    let mut story = TraceBuilder::new();
     story.elects(1, 2, 1).does("kill n2").does("restart n2").elects(3, 2, 1);
     expect![[r#"
         1. 0.002s n1 starts an election for term 1.
@@ -105,7 +105,7 @@ fn a_replaced_entry_goes_back_to_both_leaders() {
 
 #[test]
 fn an_answer_goes_back_along_messages_that_are_not_understood() {
-    let mut story = Story::new();
+    let mut story = TraceBuilder::new();
     story.mail((2, 1), "Other", 0, "").asks(1, "set x 1", 1).answers(1, "\"written\"");
     story.does("kill n1").does("restart n1").asks(2, "get x", 2);
     story.mail((3, 2), "Other", 0, "").mail((2, 1), "Other", 0, "").mail((1, 2), "Other", 0, "");
@@ -127,7 +127,7 @@ fn an_answer_goes_back_along_messages_that_are_not_understood() {
 
 #[test]
 fn what_was_not_seen_is_said() {
-    let mut story = Story::new();
+    let mut story = TraceBuilder::new();
     story.tell(r#""status":{"node":1,"term":7,"leader":1,"commit_index":4,"last_applied":4}"#);
     let questions = [
         Question::Role(1),
@@ -229,7 +229,7 @@ fn the_console_of_a_live_cluster_answers_without_the_hub() {
 /// Each leader hands over to the next, so that the last one has all others among its causes.
 #[test]
 fn an_endless_chain_is_cut_off() {
-    let mut story = Story::new();
+    let mut story = TraceBuilder::new();
     story.elects(1, 2, 1);
     for term in 2..2_000 {
         let (old, new) = if term % 2 == 0 { (1, 2) } else { (2, 1) };
@@ -250,7 +250,7 @@ fn an_endless_chain_is_cut_off() {
 /// The trace begins without any vote, so the properties about votes can't be checked at first.
 #[test]
 fn a_property_that_breaks_later_is_listed_from_the_beginning() {
-    let mut story = Story::new();
+    let mut story = TraceBuilder::new();
     story.elects(1, 2, 1).elects(3, 2, 1);
     let verdicts = Observation::of_file(&story.text).expect("a trace").verdicts();
     let listed: Vec<_> = verdicts.iter().map(|it| (it.property, it.broken.is_some())).collect();
@@ -260,7 +260,7 @@ fn a_property_that_breaks_later_is_listed_from_the_beginning() {
 /// Logs report states, and hardly any messages.
 #[test]
 fn reports_of_nodes_explain_each_other() {
-    let mut story = Story::new();
+    let mut story = TraceBuilder::new();
     let report = |fields: &str| format!(r#""reported":{{{fields}}}"#);
     story.tell(&report(r#""node":1,"role":"candidate","term":2"#));
     story.tell(&report(r#""node":2,"term":2,"vote":1"#));
@@ -284,7 +284,7 @@ fn reports_of_nodes_explain_each_other() {
 
 #[test]
 fn a_vote_goes_back_to_a_candidate_that_has_moved_on() {
-    let mut story = Story::new();
+    let mut story = TraceBuilder::new();
     story.mail((1, 2), "Vote", 1, "").mail((1, 3), "Vote", 2, "").mail((2, 1), "VoteResp", 1, "");
     story.does("kill n2").does("restart n2").elects(3, 2, 1).mail((2, 3), "VoteResp", 1, "");
     let answer = why(&story.text, Question::Broken("one-vote"));
@@ -295,7 +295,7 @@ fn a_vote_goes_back_to_a_candidate_that_has_moved_on() {
 #[test]
 fn a_violation_that_only_the_writer_has_seen_is_a_verdict() {
     for (name, listed) in [("liveness", "liveness"), ("echo", "echo"), ("new", "other")] {
-        let mut story = Story::new();
+        let mut story = TraceBuilder::new();
         story.tell(&format!(r#""violated":{{"property":"{name}","sentence":"nobody answers"}}"#));
         let verdicts = ended(&story.text).verdicts();
         let broken: Vec<_> = verdicts.iter().map(|it| (it.property, it.broken.clone())).collect();

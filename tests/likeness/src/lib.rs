@@ -15,7 +15,7 @@ pub use image::RgbaImage;
 const SCALE: u32 = 2;
 
 /// The parameters of one comparison pass.
-struct Look {
+struct Pass {
     /// The blur, in pixels of a stored picture.
     blur: f32,
     /// The threshold for two pixels to differ: at 0 all do, at 1 only black and white. Its square is a fraction of the
@@ -27,13 +27,13 @@ struct Look {
 
 /// The first pass finds small but clear differences, such as a missing mark; the second finds large but faint ones,
 /// such as another color.
-const LOOKS: [Look; 2] = [
-    Look { blur: 0.8, threshold: 0.06, chance: 0.000_15 },
-    Look { blur: 2.0, threshold: 0.02, chance: 0.003 },
+const PASSES: [Pass; 2] = [
+    Pass { blur: 0.8, threshold: 0.06, chance: 0.000_15 },
+    Pass { blur: 2.0, threshold: 0.02, chance: 0.003 },
 ];
 
 /// The greatest distance between two colors.
-const FARTHEST: f32 = 35_215.0;
+const MAX_COLOR_DISTANCE: f32 = 35_215.0;
 
 /// The difference of two pictures.
 #[derive(Debug)]
@@ -78,13 +78,13 @@ pub fn pack(picture: &RgbaImage) -> Result<Vec<u8>, EncodingError> {
 /// If the pictures have different sizes.
 pub fn difference(kept: &RgbaImage, new: &RgbaImage) -> Option<Difference> {
     assert_eq!(kept.dimensions(), new.dimensions(), "pictures of one size");
-    LOOKS.iter().find_map(|look| look.difference(kept, new))
+    PASSES.iter().find_map(|look| look.difference(kept, new))
 }
 
-impl Look {
+impl Pass {
     fn difference(&self, kept: &RgbaImage, new: &RgbaImage) -> Option<Difference> {
         let [kept, new] = [kept, new].map(|picture| fast_blur(picture, self.blur));
-        let threshold = FARTHEST * self.threshold * self.threshold;
+        let threshold = MAX_COLOR_DISTANCE * self.threshold * self.threshold;
         let (pixels, picture) = get_results(kept, new, threshold, false, Some(0.3), &None, &None)?;
         let of = f64::from(picture.width() * picture.height());
         let part = f64::from(pixels) / of;

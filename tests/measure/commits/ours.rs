@@ -4,7 +4,8 @@
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Time;
 use kvorum_raft::{
-    Config, Data, Durable, Effects, Entry, Envelope, Input, Node, NodeId, Payload, Settings, Ticket,
+    Config, Data, DurableState, Effects, Entry, Envelope, Input, Node, NodeId, Payload, Settings,
+    Ticket,
 };
 
 use super::{Command, Machine, Outbox};
@@ -41,7 +42,7 @@ impl super::Server for Server {
     fn start(id: u64, size: u64) -> Self {
         let name = |id: u64| NodeId(u32::try_from(id).expect("few servers"));
         let founders = Config::new((1..=size).map(name));
-        let (settings, disk) = (Settings::default(), Durable::default());
+        let (settings, disk) = (Settings::default(), DurableState::default());
         let node = Node::start(name(id), settings, founders, disk, Rng::new(1, id), Time::ZERO);
         Self {
             node,

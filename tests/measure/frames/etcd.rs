@@ -29,7 +29,7 @@ const WATCH: &str = "(() => {
 })()";
 
 /// The time in which messages are watched.
-const LONG: Duration = Duration::from_secs(8);
+const MEASURE_DURATION: Duration = Duration::from_secs(8);
 
 /// The 95th percentile, in milliseconds.
 pub(crate) async fn wire_to_stage() -> Result<f64, Box<dyn Error + Send + Sync>> {
@@ -58,7 +58,7 @@ async fn measure(page: &Page, address: &str) -> WebDriverResult<f64> {
     page.leader(&[]).await?;
     sleep(Duration::from_secs(1)).await;
     page.script("return marksSoFar().length").await?;
-    sleep(LONG).await;
+    sleep(MEASURE_DURATION).await;
     let times = page.script("return marksSoFar()").await?;
     let mut times: Vec<f64> =
         times.as_array().into_iter().flatten().filter_map(Value::as_f64).collect();

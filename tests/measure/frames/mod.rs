@@ -13,7 +13,7 @@ mod watch;
 use std::env;
 use std::time::Duration;
 
-use driver::{Outcome, Page, Window, finder};
+use driver::{Outcome, Page, Window, counterexample_search};
 use serde_json::{Map, Value};
 use thirtyfour::error::WebDriverResult;
 use tokio::time::sleep;
@@ -21,7 +21,7 @@ use tokio::time::sleep;
 use watch::{Frames, watch};
 
 /// The duration of one measurement.
-const LONG: Duration = Duration::from_secs(6);
+const MEASURE_DURATION: Duration = Duration::from_secs(6);
 
 /// The warm-up before a measurement.
 const SETTLE: Duration = Duration::from_secs(1);
@@ -147,12 +147,12 @@ async fn search(page: &Page) -> WebDriverResult<(Frames, f64)> {
     page.click("button", "Find").await?;
     sleep(SETTLE).await;
     page.view("Stage").await?;
-    let frames = Frames::during(page, sleep(LONG)).await?;
+    let frames = Frames::during(page, sleep(MEASURE_DURATION)).await?;
     page.view("Rules").await?;
     page.click("button", "Stop").await?;
     // `1,234 runs, 5,678,901 events, 99 runs a second, 2 workers, 12.3 s`
     let said = page.text("region", "Find a counterexample").await?;
-    let number = |words: &str| finder::number(&said, words).unwrap_or(f64::NAN);
+    let number = |words: &str| counterexample_search::number(&said, words).unwrap_or(f64::NAN);
     Ok((frames, number(" runs a second") / number(" worker")))
 }
 
@@ -178,7 +178,7 @@ async fn measure(page: &Page, case: &Case, speed: u32) -> WebDriverResult<(Frame
     }
     page.click("button", "Play").await?;
     sleep(SETTLE).await;
-    let frames = Frames::during(page, sleep(LONG)).await?;
+    let frames = Frames::during(page, sleep(MEASURE_DURATION)).await?;
     page.click("main", "Stage").await?;
     page.press("m").await?;
     let list = page.text("dialog", "Messages in flight").await?;

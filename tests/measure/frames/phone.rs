@@ -7,10 +7,10 @@ use serde_json::{Map, Value, json};
 use tokio::time::sleep;
 
 /// How many times slower the processor is than that of this machine.
-const SLOWER: u32 = 6;
+const CPU_SLOWDOWN: u32 = 6;
 
 /// Usually long enough to elect a leader, load the rest of the page, and save the run.
-const LONG: Duration = Duration::from_secs(14);
+const MEASURE_DURATION: Duration = Duration::from_secs(14);
 
 /// Notes the instants of frames, and the tasks that take longer than 50 ms, from when cluster time starts (`assets/picture.js`).
 const WATCH: &str = "(() => {
@@ -35,7 +35,7 @@ pub(crate) async fn report() -> Result<Map<String, Value>, Box<dyn std::error::E
     let mut report = Map::new();
     Window { is_first: true, ..Window::PHONE }
         .visit(&site.blank(), async |page| -> Outcome {
-            let slower = json!({ "rate": SLOWER });
+            let slower = json!({ "rate": CPU_SLOWDOWN });
             page.driver().cdp().send_raw("Emulation.setCPUThrottlingRate", slower).await?;
             page.before_each_page(&format!("{WATCH}{}", crate::frames::start::WATCH)).await?;
             page.load(&site.url()).await?;
@@ -62,7 +62,7 @@ pub(crate) async fn report() -> Result<Map<String, Value>, Box<dyn std::error::E
 /// The times between two frames while five nodes play, the shortest first, and the long tasks.
 async fn watch(page: &Page) -> thirtyfour::error::WebDriverResult<(Vec<f64>, Vec<f64>)> {
     crate::frames::start::noted(page, "playsAt").await?;
-    sleep(LONG).await;
+    sleep(MEASURE_DURATION).await;
     // After a split vote it takes longer.
     let saved = "return sessionStorage.getItem('kvorum-run')";
     page.until("a saved run", async || Ok(page.script(saved).await?.as_str().map(drop))).await?;

@@ -3,10 +3,10 @@
 
 use std::error::Error;
 
-use driver::monkey::hands::Hands;
-use driver::monkey::let_loose;
-use driver::monkey::play::{Limit, Script};
-use driver::monkey::sight::Look;
+use driver::monkey::executor::StepExecutor;
+use driver::monkey::play::{Limit, StepSource};
+use driver::monkey::run_monkey;
+use driver::monkey::snapshot::PageSnapshot;
 use driver::monkey::step::{Press, Step, timeline};
 use driver::{Outcome, Page, Site, Window};
 use serde_json::{Map, Value, json};
@@ -26,7 +26,7 @@ pub(crate) async fn measure() -> Outcome {
     let mut report = Map::new();
     let mut longest = 0;
     for seed in SEEDS {
-        let play = let_loose(&Script::Drawn { seed, limit: Limit::Steps(STEPS) }).await?;
+        let play = run_monkey(&StepSource::Drawn { seed, limit: Limit::Steps(STEPS) }).await?;
         longest = longest.max(play.longest.0);
     }
     report.insert("monkey_longest_task_ms".to_owned(), longest.into());
@@ -46,7 +46,7 @@ async fn logs() -> Result<u32, Box<dyn Error + Send + Sync>> {
     Window::FIRST
         .visit(&site.url(), async |page| {
             let query = "?seed=42&nodes=51&speed=1000&paused";
-            let mut hands = Hands::on(page, (1440, 900), query).await?;
+            let mut hands = StepExecutor::on(page, (1440, 900), query).await?;
             let click = |role: &str, name: &str| Step::Click {
                 role: role.to_owned(),
                 name: name.to_owned(),
@@ -73,7 +73,7 @@ async fn repeat() -> Result<Vec<f64>, Box<dyn Error + Send + Sync>> {
     Window::FIRST
         .visit(&site.url(), async |page| {
             let query = "?seed=1&speed=1000000&paused";
-            let mut hands = Hands::on(page, (1440, 900), query).await?;
+            let mut hands = StepExecutor::on(page, (1440, 900), query).await?;
             for round in 1..=ROUNDS {
                 do_the_same(&mut hands).await?;
                 let look = settled(page, &hands).await?;
@@ -90,7 +90,7 @@ async fn repeat() -> Result<Vec<f64>, Box<dyn Error + Send + Sync>> {
 }
 
 /// Plays a busy branch, begins others at instants of its past, and shows each in every view.
-async fn do_the_same(hands: &mut Hands<'_>) -> WebDriverResult<()> {
+async fn do_the_same(hands: &mut StepExecutor<'_>) -> WebDriverResult<()> {
     let click = |role: &str, name: &str| Step::Click {
         role: role.to_owned(),
         name: name.to_owned(),
@@ -121,7 +121,7 @@ async fn do_the_same(hands: &mut Hands<'_>) -> WebDriverResult<()> {
 }
 
 /// The page after garbage collection.
-async fn settled(page: &Page, hands: &Hands<'_>) -> WebDriverResult<Look> {
+async fn settled(page: &Page, hands: &StepExecutor<'_>) -> WebDriverResult<PageSnapshot> {
     for _ in 0..2 {
         page.driver().cdp().send_raw("HeapProfiler.collectGarbage", json!({})).await?;
     }

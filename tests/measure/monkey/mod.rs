@@ -15,15 +15,15 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use driver::Outcome;
-use driver::monkey::play::{self, Limit, Report, Script};
-use driver::monkey::sight::Finding;
-use driver::monkey::{file, let_loose};
+use driver::monkey::play::{self, Limit, Report, StepSource};
+use driver::monkey::snapshot::Finding;
+use driver::monkey::{file, run_monkey};
 
 /// The default number of steps.
 const STEPS: usize = 500;
 
 /// The maximum number of browser starts for shortening a file of steps.
-const TRIES: usize = 80;
+const MAX_SHRINK_TRIES: usize = 80;
 
 pub(crate) async fn run() -> Outcome {
     if let Some(file) = env::var_os("KVORUM_MONKEY_REPLAY") {
@@ -38,7 +38,7 @@ pub(crate) async fn run() -> Outcome {
     let first = number("KVORUM_MONKEY_SEED").unwrap_or(1);
     let mut found = 0;
     for seed in first..first + number("KVORUM_MONKEY_SEEDS").unwrap_or(1) {
-        let report = let_loose(&Script::Drawn { seed, limit }).await?;
+        let report = run_monkey(&StepSource::Drawn { seed, limit }).await?;
         report.write(&file(&format!("monkey-{seed}.steps")))?;
         println!("seed {seed}: {report}");
         if !report.findings.is_empty() {
@@ -51,7 +51,7 @@ pub(crate) async fn run() -> Outcome {
 
 /// Replays the steps of a file, and shortens them.
 async fn again(from: &Path) -> Outcome {
-    let report = let_loose(&Script::Known(play::read(from)?)).await?;
+    let report = run_monkey(&StepSource::Known(play::read(from)?)).await?;
     println!("{report}");
     let Some((_, finding)) = report.findings.first().cloned() else { return Ok(()) };
     let short = shorten(report, &finding).await?;
@@ -68,11 +68,11 @@ async fn shorten(found: Report, finding: &Finding) -> Result<Report, Box<dyn Err
     let (mut part, mut tries) = (best.steps.len().div_ceil(2), 0);
     while part > 0 {
         let mut at = 0;
-        while at < best.steps.len() && tries < TRIES {
+        while at < best.steps.len() && tries < MAX_SHRINK_TRIES {
             let mut steps = best.steps.clone();
             steps.drain(at..(at + part).min(best.steps.len()));
             tries += 1;
-            let report = let_loose(&Script::Known(steps)).await?;
+            let report = run_monkey(&StepSource::Known(steps)).await?;
             if report.findings.iter().any(|(_, other)| other.is_like(finding)) {
                 best = report;
                 eprintln!("{} steps", best.steps.len());

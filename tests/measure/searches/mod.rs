@@ -14,7 +14,7 @@ use kvorum_raft::Rule;
 use serde_json::{Map, Value};
 
 /// The timeout for a search whose status doesn't change.
-const SILENCE: Duration = Duration::from_secs(2 * 60);
+const STALL_TIMEOUT: Duration = Duration::from_secs(2 * 60);
 
 /// Makes the page start as many workers as on two cores.
 const TWO_CORES: &str = "Object.defineProperty(navigator, 'hardwareConcurrency', { value: 2 })";
@@ -34,7 +34,7 @@ pub(crate) async fn run() -> Outcome {
             .on_site(async |page| {
                 page.without(about.rule).await?;
                 rules += 1;
-                let words = match page.finds(SILENCE).await? {
+                let words = match page.finds(STALL_TIMEOUT).await? {
                     Some(find) => {
                         found += 1;
                         longest = longest.max(find.searched);

@@ -1,7 +1,7 @@
 //! The mode *Code*: how fast `raft.js` plays, and how soon the search finds each deliberate mistake in it.
 
 use driver::code::RAFT;
-use driver::finder::number;
+use driver::counterexample_search::number;
 use driver::{Outcome, Page};
 use serde_json::{Map, Value};
 use thirtyfour::error::WebDriverResult;

@@ -7,12 +7,12 @@ use kvorum_hub_protocol::{ClientRequest, FromHub, FromPage, FromParticipant, Mes
 use kvorum_playground::{Archive, Playground};
 use serde::de::DeserializeOwned;
 
-const MOST: usize = 1_000_000;
+const MAX_MESSAGE_BYTES: usize = 1_000_000;
 
 /// Decodes a message, if the bytes hold one, and checks its round trip.
 fn read_again<T: Message + DeserializeOwned + PartialEq + Debug>(bytes: &[u8]) -> Option<T> {
-    let message = read::<T>(bytes, MOST).ok()?;
-    assert_eq!(read(&write(&message), MOST).as_ref(), Ok(&message));
+    let message = read::<T>(bytes, MAX_MESSAGE_BYTES).ok()?;
+    assert_eq!(read(&write(&message), MAX_MESSAGE_BYTES).as_ref(), Ok(&message));
     Some(message)
 }
 

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::{COMPRESSED, Report, native, objects, on_page, payload};
 use crate::steps::Steps;
 use crate::tools::browser::Browser;
-use crate::tools::{Toolbox, needs, output, run as run_command};
+use crate::tools::{Toolbox, output, prerequisites, run as run_command};
 
 /// How often each version is measured; the median counts.
 const ROUNDS: usize = 3;
@@ -23,7 +23,7 @@ const CASES: [&str; 2] = ["5", "51"];
 /// Measures both versions, prints how they compare, and writes it to target/against.json.
 pub(crate) fn run(root: &Path, revision: &str) -> Result<()> {
     let steps = Steps::new(4 + ROUNDS);
-    let (here, browser) = steps.run("tools", || needs::to_drive(root))?;
+    let (here, browser) = steps.run("tools", || prerequisites::to_drive(root))?;
     let folder = root.join("target/against");
     let there = here.beside(folder.clone());
     steps.run(&format!("get {revision}"), || check_out(&here, &folder, revision))?;

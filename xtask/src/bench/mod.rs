@@ -16,7 +16,7 @@ use crate::steps::Steps;
 use crate::test::commands::{driven, in_browser, measurement};
 use crate::times;
 use crate::tools::browser::Browser;
-use crate::tools::{Toolbox, cache, needs, output};
+use crate::tools::{Toolbox, cache, output, prerequisites};
 
 pub(crate) use against::run as against;
 
@@ -27,7 +27,7 @@ const PAYLOAD: [&str; 4] = ["wasm", "js", "css", "html"];
 
 pub(crate) fn run(root: &Path) -> Result<()> {
     let steps = Steps::new(11);
-    let (toolbox, browser) = steps.run("tools", || needs::to_drive(root))?;
+    let (toolbox, browser) = steps.run("tools", || prerequisites::to_drive(root))?;
     let mut report = steps.run("native: headless bench", || native(&toolbox))?;
     report.extend(
         steps.run("native: commits per second, compared with the crate `raft`", || {
@@ -76,7 +76,7 @@ What is loaded before the first cards, compressed:
 /// Measures only the start of the page, and updates its figures in target/bench.json.
 pub(crate) fn start(root: &Path) -> Result<()> {
     let steps = Steps::new(3);
-    let (toolbox, browser) = steps.run("tools", || needs::to_drive(root))?;
+    let (toolbox, browser) = steps.run("tools", || prerequisites::to_drive(root))?;
     let mut report = read(root);
     report.extend(steps.run("page: release build and its size", || {
         if is_outdated(&toolbox)? {
@@ -96,7 +96,7 @@ pub(crate) fn start(root: &Path) -> Result<()> {
 /// Measures only the first `cargo xtask serve`, and updates its figures in target/bench.json.
 pub(crate) fn first_serve(root: &Path) -> Result<()> {
     let steps = Steps::new(2);
-    let (toolbox, browser) = steps.run("tools", || needs::to_drive(root))?;
+    let (toolbox, browser) = steps.run("tools", || prerequisites::to_drive(root))?;
     let mut report = read(root);
     report.extend(steps.run(FIRST_SERVE, || serve(&toolbox, &browser))?);
     steps.finish();

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 
-use super::{changed, fingerprint};
+use super::{fingerprint, replace_once};
 use crate::tools::{Toolbox, run as run_command};
 
 /// Minifies the styles and scripts that the page links, and updates the links to their new fingerprints.
@@ -20,7 +20,7 @@ pub(crate) fn release(toolbox: &Toolbox, folder: &Path, page: &str) -> Result<St
         let new = format!("{stem}-{}.{kind}", fingerprint(&small));
         fs::remove_file(&from)?;
         fs::rename(&to, folder.join(&new))?;
-        changed(&page, name, &new)
+        replace_once(&page, name, &new)
     })
 }
 

@@ -27,8 +27,8 @@ use crate::release::git;
 use crate::split;
 use crate::tools::{Toolbox, WASM_TARGET, esbuild, wasm_opt};
 
-const INERT: &str = r#"name="release-content-security-policy""#;
-pub(crate) const SEALED: &str = r#"http-equiv="Content-Security-Policy""#;
+const INERT_CSP: &str = r#"name="release-content-security-policy""#;
+pub(crate) const ACTIVE_CSP: &str = r#"http-equiv="Content-Security-Policy""#;
 const NO_HUB: &str = r#"name="kvorum-hub" content="none""#;
 const WITH_HUB: &str = r#"name="kvorum-hub" content="here""#;
 
@@ -54,10 +54,10 @@ pub(crate) fn run() -> Result<()> {
         page = code::announced(&page)?;
         code::deliver_later()?;
     } else {
-        page = release(&crate::repository()?, folder, &page, Shrinks::Yes)?;
+        page = release(&crate::repository()?, folder, &page, Minification::Yes)?;
         // A page under development is never cached for offline use.
         if !has_hub {
-            page = offline::listed(folder, &page)?;
+            page = offline::list_files(folder, &page)?;
         }
     }
     if has_hub {
@@ -68,36 +68,41 @@ pub(crate) fn run() -> Result<()> {
 
 /// Marks a page as served by a hub.
 pub(crate) fn with_hub(page: &str) -> Result<String> {
-    changed(page, NO_HUB, WITH_HUB)
+    replace_once(page, NO_HUB, WITH_HUB)
 }
 
 /// Whether a release is optimized and minified. That needs Binaryen and esbuild, which need Node.js.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Shrinks {
+pub(crate) enum Minification {
     Yes,
     No,
 }
 
 /// Makes a release of the files that a build has written into a folder, and returns its page.
-pub(crate) fn release(root: &Path, folder: &Path, page: &str, shrinks: Shrinks) -> Result<String> {
+pub(crate) fn release(
+    root: &Path,
+    folder: &Path,
+    page: &str,
+    shrinks: Minification,
+) -> Result<String> {
     let tools = match shrinks {
-        Shrinks::Yes => vec![wasm_opt(), esbuild()],
-        Shrinks::No => Vec::new(),
+        Minification::Yes => vec![wasm_opt(), esbuild()],
+        Minification::No => Vec::new(),
     };
     let toolbox = Toolbox::of(root, tools.iter())?;
-    let mut page = changed(page, INERT, SEALED)?;
+    let mut page = replace_once(page, INERT_CSP, ACTIVE_CSP)?;
     page = split::release(&toolbox, shrinks, folder, &page)?;
-    page = styles::gathered(folder, &page)?;
-    if shrinks == Shrinks::Yes {
+    page = styles::merge(folder, &page)?;
+    if shrinks == Minification::Yes {
         page = minify::release(&toolbox, folder, &page)?;
     }
     page = code::added(&toolbox, folder, &page)?;
     page = with_first_picture(root, &page)?;
     let licences = licences::page(&toolbox, &["page", "kvorum-js-wasm"], WASM_TARGET)?;
     fs::write(folder.join(FILE), licences).context("The licenses can't be written.")?;
-    page = described(&page, commit(root).as_deref())?;
+    page = with_release_info(&page, commit(root).as_deref())?;
     match env::var(ADDRESS) {
-        Ok(address) => addressed(&page, &address),
+        Ok(address) => with_public_url(&page, &address),
         Err(_) => Ok(page),
     }
 }
@@ -108,28 +113,28 @@ pub(crate) fn release(root: &Path, folder: &Path, page: &str, shrinks: Shrinks) 
 fn with_first_picture(root: &Path, page: &str) -> Result<String> {
     let picture = fs::read_to_string(root.join("assets/picture.html"));
     let picture = picture.context("assets/picture.html is missing.")?.replace('\n', "");
-    changed(page, "</body>", &format!("{FIRST_PICTURE}{picture}</template>\n</body>"))
+    replace_once(page, "</body>", &format!("{FIRST_PICTURE}{picture}</template>\n</body>"))
 }
 
 /// Adds the commit and the link to the licenses, which the page's help shows. They are not compiled in, because the
 /// module would then change with every commit.
-fn described(page: &str, commit: Option<&str>) -> Result<String> {
+fn with_release_info(page: &str, commit: Option<&str>) -> Result<String> {
     let commit = commit
         .map(|commit| format!("<meta name=\"kvorum-commit\" content=\"{commit}\">\n"))
         .unwrap_or_default();
     let licences = format!("<link rel=\"license\" href=\"./{FILE}\">\n");
-    changed(page, "</head>", &format!("{commit}{licences}</head>"))
+    replace_once(page, "</head>", &format!("{commit}{licences}</head>"))
 }
 
 /// Adds the page's public URL, and makes the URL of its preview picture absolute.
-fn addressed(page: &str, address: &str) -> Result<String> {
+fn with_public_url(page: &str, address: &str) -> Result<String> {
     let is_plain = !address.contains(|c: char| c.is_whitespace() || "\"<>&".contains(c));
     let is_address = is_plain && ["https://", "http://"].iter().any(|way| address.starts_with(way));
     ensure!(is_address, "{ADDRESS} is not the address of a web page: {address}");
     let address = format!("{}/", address.trim_end_matches('/'));
-    let page = changed(page, PICTURE, &PICTURE.replace("./", &address))?;
+    let page = replace_once(page, PICTURE, &PICTURE.replace("./", &address))?;
     let own = format!("<meta property=\"og:url\" content=\"{address}\">\n</head>");
-    changed(&page, "</head>", &own)
+    replace_once(&page, "</head>", &own)
 }
 
 /// The commit that is built, with a `+` where files differ from it; `None` without git or its history.
@@ -150,7 +155,7 @@ pub(crate) fn fingerprint(content: &[u8]) -> String {
 /// Replaces `from` with `to`.
 ///
 /// Fails unless `from` occurs exactly once.
-pub(crate) fn changed(text: &str, from: &str, to: &str) -> Result<String> {
+pub(crate) fn replace_once(text: &str, from: &str, to: &str) -> Result<String> {
     ensure!(text.matches(from).count() == 1, "The file must contain exactly one {from}.");
     Ok(text.replace(from, to))
 }
@@ -163,9 +168,9 @@ mod tests {
     fn the_page_has_one_of_each_to_change() {
         let file = crate::repository().unwrap().join("index.html");
         let page = fs::read_to_string(file).unwrap();
-        assert!(changed(&page, INERT, SEALED).unwrap().contains(SEALED));
-        assert!(changed(&page, NO_HUB, WITH_HUB).unwrap().contains(WITH_HUB));
-        let page = addressed(&page, "https://example.org/kvorum").unwrap();
+        assert!(replace_once(&page, INERT_CSP, ACTIVE_CSP).unwrap().contains(ACTIVE_CSP));
+        assert!(replace_once(&page, NO_HUB, WITH_HUB).unwrap().contains(WITH_HUB));
+        let page = with_public_url(&page, "https://example.org/kvorum").unwrap();
         let picture =
             r#"<meta property="og:image" content="https://example.org/kvorum/kvorum-light.png">"#;
         assert!(page.contains(picture), "{page}");
@@ -175,21 +180,24 @@ mod tests {
     #[test]
     fn what_is_no_address_is_refused() {
         for address in ["", "example.org", "https://a\"b", "ftp://example.org"] {
-            assert!(addressed(&format!("{PICTURE}x\"></head>"), address).is_err(), "{address}");
+            assert!(
+                with_public_url(&format!("{PICTURE}x\"></head>"), address).is_err(),
+                "{address}"
+            );
         }
     }
 
     #[test]
     fn a_release_says_its_commit_where_there_is_one() {
-        let page = described("<head></head>", Some("0123456789")).unwrap();
+        let page = with_release_info("<head></head>", Some("0123456789")).unwrap();
         assert!(page.contains(r#"<meta name="kvorum-commit" content="0123456789">"#), "{page}");
         assert!(page.contains(r#"<link rel="license" href="./licences.html">"#), "{page}");
-        let plain = described("<head></head>", None).unwrap();
+        let plain = with_release_info("<head></head>", None).unwrap();
         assert!(!plain.contains("kvorum-commit") && plain.contains("licences.html"), "{plain}");
     }
 
     #[test]
     fn a_page_without_it_is_refused() {
-        assert!(changed("<html></html>", INERT, SEALED).is_err());
+        assert!(replace_once("<html></html>", INERT_CSP, ACTIVE_CSP).is_err());
     }
 }

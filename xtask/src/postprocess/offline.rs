@@ -8,7 +8,7 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use serde_json::json;
 
-use super::{changed, digest, fingerprint};
+use super::{digest, fingerprint, replace_once};
 
 const PAGE: &str = "index.html";
 const WORKER: &str = "service-worker.js";
@@ -17,10 +17,10 @@ const SEARCHER: &str = "searcher.js";
 const PICTURE: &str = "kvorum-light.png";
 
 /// The placeholder in the worker's source that the list replaces.
-const UNTOLD: &str = "const RELEASE = null;";
+const RELEASE_PLACEHOLDER: &str = "const RELEASE = null;";
 
 /// Lists the files of a release in its service worker, and adds the build's id to the page.
-pub(crate) fn listed(folder: &Path, page: &str) -> Result<String> {
+pub(crate) fn list_files(folder: &Path, page: &str) -> Result<String> {
     let page = with_named_searcher(folder, page)?;
     let file = folder.join(WORKER);
     let worker = fs::read_to_string(&file).with_context(|| format!("{WORKER} is missing."))?;
@@ -37,10 +37,11 @@ pub(crate) fn listed(folder: &Path, page: &str) -> Result<String> {
     // Any change gives a new build id.
     let build = fingerprint(format!("{page}{worker}{files:?}").as_bytes());
     let release = json!({ "build": build, "files": files });
-    let worker = changed(&worker, UNTOLD, &format!("const RELEASE = {release:#};"))?;
+    let worker =
+        replace_once(&worker, RELEASE_PLACEHOLDER, &format!("const RELEASE = {release:#};"))?;
     fs::write(&file, worker)?;
     let name = format!("<meta name=\"kvorum-build\" content=\"{build}\">\n</head>");
-    changed(&page, "</head>", &name)
+    replace_once(&page, "</head>", &name)
 }
 
 /// Adds a fingerprint to the search worker's name, as Trunk does for its outputs, so that a page loads the worker of
@@ -49,7 +50,7 @@ fn with_named_searcher(folder: &Path, page: &str) -> Result<String> {
     let content = fs::read(folder.join(SEARCHER)).context("The search worker is missing.")?;
     let name = format!("searcher-{}.js", fingerprint(&content));
     fs::rename(folder.join(SEARCHER), folder.join(&name))?;
-    changed(page, &format!("href=\"./{SEARCHER}\""), &format!("href=\"./{name}\""))
+    replace_once(page, &format!("href=\"./{SEARCHER}\""), &format!("href=\"./{name}\""))
 }
 
 #[cfg(test)]
@@ -74,7 +75,7 @@ mod tests {
         ] {
             fs::write(folder.join(name), text).unwrap();
         }
-        let page = listed(&folder, HEAD).unwrap();
+        let page = list_files(&folder, HEAD).unwrap();
         let worker = fs::read_to_string(folder.join(WORKER)).unwrap();
         fs::remove_dir_all(&folder).unwrap();
         (page, worker)

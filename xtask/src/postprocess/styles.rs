@@ -2,7 +2,7 @@
 //!
 //! A page whose module is split (`split`) starts with one file that has only the styles of the first part. The later
 //! files contain all styles, so that the rules keep their order, and replace the first
-//! (`src/browser/later_styles.rs`).
+//! (`src/browser/deferred_styles.rs`).
 
 use std::fs;
 use std::path::Path;
@@ -37,10 +37,10 @@ const LATER: [&str; 21] = [
 ];
 
 /// The maximum size of each later file, before minifying. A browser parses a file in one task, while the cluster plays.
-const MOST_BYTES: usize = 60_000;
+const MAX_BYTES: usize = 60_000;
 
 /// Gathers the styles that the page links, in the order of their links.
-pub(crate) fn gathered(folder: &Path, page: &str) -> Result<String> {
+pub(crate) fn merge(folder: &Path, page: &str) -> Result<String> {
     let (mut all, mut first, mut rest) = (Vec::<String>::new(), String::new(), String::new());
     for line in page.split_inclusive('\n') {
         let Some(name) = linked(line) else {
@@ -56,7 +56,7 @@ pub(crate) fn gathered(folder: &Path, page: &str) -> Result<String> {
         if !name.rsplit_once('-').is_some_and(|(stem, _)| LATER.contains(&stem)) {
             first.push_str(&style);
         }
-        match all.last_mut().filter(|part| part.len() + style.len() <= MOST_BYTES) {
+        match all.last_mut().filter(|part| part.len() + style.len() <= MAX_BYTES) {
             Some(part) => part.push_str(&style),
             None => all.push(style),
         }
@@ -115,7 +115,7 @@ mod tests {
         let link =
             |name| format!("<link rel=\"stylesheet\" href=\"./{name}.css\" integrity=\"\"/>\n");
         let page = format!("<head>\n{}<meta>\n{}</head>", link("b"), link("a"));
-        let page = gathered(&folder, &page).unwrap();
+        let page = merge(&folder, &page).unwrap();
         let files: Vec<_> =
             fs::read_dir(&folder).unwrap().map(|file| file.unwrap().path()).collect();
         assert_eq!(files.len(), 1, "{files:?}");
@@ -123,7 +123,7 @@ mod tests {
         let name = files[0].file_name().unwrap().to_string_lossy();
         let linked = format!("<link rel=\"stylesheet\" href=\"./{name}\">\n");
         assert_eq!(page, format!("<head>\n{linked}<meta>\n</head>"));
-        assert!(gathered(&folder, "<head></head>").is_err());
+        assert!(merge(&folder, "<head></head>").is_err());
 
         // If the module is split, the page starts without the styles of the second part.
         for (name, style) in [("card-1", "a{}"), ("charts-2", "b{}"), ("modes-3", "c{}")] {
@@ -131,7 +131,7 @@ mod tests {
         }
         let later = "<link id=\"kvorum-later\">";
         let page = format!("{}{}{}{later}", link("card-1"), link("charts-2"), link("modes-3"));
-        let page = gathered(&folder, &page).unwrap();
+        let page = merge(&folder, &page).unwrap();
         let read = |stem: &str| {
             let (_, rest) = page.split_once(&format!("href=\"./{stem}-")).unwrap();
             let name = format!("{stem}-{}", rest.split('"').next().unwrap());
@@ -145,18 +145,18 @@ mod tests {
     fn later_styles_come_in_several_files_in_their_order() {
         let folder = std::env::temp_dir().join(format!("kvorum-parts-{}", std::process::id()));
         fs::create_dir_all(&folder).unwrap();
-        let styles = ["a", "b", "c", "d", "e"].map(|name| (name, name.repeat(MOST_BYTES / 2)));
+        let styles = ["a", "b", "c", "d", "e"].map(|name| (name, name.repeat(MAX_BYTES / 2)));
         let mut page = "<link id=\"kvorum-later\">\n".to_owned();
         for (name, style) in &styles {
             fs::write(folder.join(format!("{name}.css")), style).unwrap();
             page += &format!("<link rel=\"stylesheet\" href=\"./{name}.css\">\n");
         }
-        let page = gathered(&folder, &page).unwrap();
+        let page = merge(&folder, &page).unwrap();
         let names = page.split("\"./").filter_map(|rest| rest.split('"').next());
         let later = names.filter(|name| name.starts_with("later-"));
         let parts: Vec<_> = later.map(|it| fs::read_to_string(folder.join(it)).unwrap()).collect();
         let sizes: Vec<_> = parts.iter().map(String::len).collect();
-        assert_eq!(sizes, [MOST_BYTES, MOST_BYTES, MOST_BYTES / 2]);
+        assert_eq!(sizes, [MAX_BYTES, MAX_BYTES, MAX_BYTES / 2]);
         assert!(parts.concat() == styles.map(|(_, style)| style).concat());
         fs::remove_dir_all(&folder).unwrap();
     }

@@ -19,7 +19,7 @@ use super::PROGRAM;
 use crate::tools::{Toolbox, run as run_command};
 
 /// The environment variables that are passed on: cargo's location, and its network settings.
-const KEPT: [&str; 6] =
+const INHERITED_VARIABLES: [&str; 6] =
     ["HOME", "CARGO_HOME", "RUSTUP_HOME", "RUSTUP_TOOLCHAIN", "HTTPS_PROXY", "SSL_CERT_FILE"];
 
 /// A server process that is killed on drop.
@@ -48,7 +48,7 @@ pub(super) fn check(root: &Path) -> Result<()> {
     let started = Instant::now();
     let mut install = Command::new(&cargo);
     install.env_clear().env("PATH", env::join_paths(path)?).current_dir(&folder);
-    install.envs(KEPT.iter().filter_map(|name| Some((name, env::var_os(name)?))));
+    install.envs(INHERITED_VARIABLES.iter().filter_map(|name| Some((name, env::var_os(name)?))));
     install.args(["install", "--locked", "--git", &format!("file://{}", root.display()), PROGRAM]);
     run_command(install.arg("--root").arg(&folder))?;
     let installed = started.elapsed().as_secs();
@@ -62,11 +62,14 @@ pub(super) fn check(root: &Path) -> Result<()> {
     let output = BufReader::new(server.0.stdout.take().context("It has no output.")?);
     let first = output.lines().next().context("It says nothing.")??;
     let (_, host) = first.split_once("http://").context("It names no address.")?;
-    let answer = ask(host, "/set?key=myKey&value=myValue")?;
+    let answer = http_get(host, "/set?key=myKey&value=myValue")?;
     ensure!(answer.contains(r#"{"status":"success"}"#), "It answers: {answer}");
-    let page = ask(host, "/")?;
-    ensure!(page.contains(crate::seal::SEALED), "It has no release page: {page}");
-    ensure!(page.contains(crate::seal::FIRST_PICTURE), "Its page has no first picture: {page}");
+    let page = http_get(host, "/")?;
+    ensure!(page.contains(crate::postprocess::ACTIVE_CSP), "It has no release page: {page}");
+    ensure!(
+        page.contains(crate::postprocess::FIRST_PICTURE),
+        "Its page has no first picture: {page}"
+    );
     println!(
         "installed in {installed} s, first answer after {:.1} s, {:.1} MB",
         started.elapsed().as_secs_f64(),
@@ -77,7 +80,7 @@ pub(super) fn check(root: &Path) -> Result<()> {
 }
 
 /// Sends a GET request, and returns the raw HTTP response.
-pub(crate) fn ask(host: &str, path: &str) -> Result<String> {
+pub(crate) fn http_get(host: &str, path: &str) -> Result<String> {
     let mut stream = TcpStream::connect(host.replace("localhost", "127.0.0.1"))?;
     stream.set_read_timeout(Some(Duration::from_secs(60)))?;
     write!(stream, "GET {path} HTTP/1.1\r\nhost: {host}\r\nconnection: close\r\n\r\n")?;

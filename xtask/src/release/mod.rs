@@ -18,16 +18,16 @@ use anyhow::{Context, Result, ensure};
 use time::OffsetDateTime;
 
 use crate::build::release_page;
+use crate::postprocess::licences::{self, VERSION};
+use crate::postprocess::{ACTIVE_CSP, digest};
 use crate::release::archive::Archive;
-use crate::seal::licences::{self, VERSION};
-use crate::seal::{SEALED, digest};
-use crate::tools::{Toolbox, has_target, needs, output, run as run_command};
+use crate::tools::{Toolbox, has_target, output, prerequisites, run as run_command};
 
 const PROGRAM: &str = "kvorum";
 /// The cargo profile for the fastest and smallest binary.
 const PROFILE: &str = "archive";
 /// Former names of the binary, which the archive provides as links.
-const EARLIER: [&str; 2] = ["headless", "hub"];
+const FORMER_NAMES: [&str; 2] = ["headless", "hub"];
 
 /// The environment variable that passes a prebuilt page to `build.rs`.
 pub(crate) const PAGE_ARCHIVE: &str = "KVORUM_PAGE_ARCHIVE";
@@ -70,7 +70,7 @@ pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
     let toolbox = if options.no_build {
         Toolbox::of(root, [].iter())?
     } else {
-        let toolbox = needs::to_build(root)?;
+        let toolbox = prerequisites::to_build(root)?;
         println!("building the page (a few minutes)");
         release_page(&toolbox)?;
         toolbox
@@ -117,7 +117,7 @@ fn page(folder: &Path) -> Result<Archive> {
     let index = fs::read_to_string(folder.join("index.html"))
         .with_context(|| format!("There is no page in {}: {hint}.", folder.display()))?;
     ensure!(
-        index.contains(SEALED) && folder.join(licences::FILE).exists(),
+        index.contains(ACTIVE_CSP) && folder.join(licences::FILE).exists(),
         "The page in {} is not a release build: {hint}.",
         folder.display()
     );
@@ -136,7 +136,7 @@ fn native(
     // Windows lets only administrators and developers create links.
     let (program, links) = match is_windows(target) {
         true => (format!("{PROGRAM}.exe"), &[][..]),
-        false => (PROGRAM.to_owned(), &EARLIER[..]),
+        false => (PROGRAM.to_owned(), &FORMER_NAMES[..]),
     };
     native.add_program(&program, &programs.join(&program), links)?;
     native.add("LICENSE", &toolbox.root().join("LICENSE"))?;

@@ -9,9 +9,9 @@ use std::thread;
 use anyhow::{Context, Result};
 
 use super::server::{Hub, Server};
-use crate::seal::code;
+use crate::output_prefix::PrefixedOutput;
+use crate::postprocess::code;
 use crate::tools::Toolbox;
-use crate::voice::Voice;
 
 /// The thread that builds them.
 pub(super) struct Background(SyncSender<()>);
@@ -40,7 +40,7 @@ impl Background {
 }
 
 fn build_hub(toolbox: &Toolbox, server: &Server, page: &str) -> Option<Child> {
-    let voice = Voice::of("hub");
+    let voice = PrefixedOutput::of("hub");
     voice.say("building the server that answers `curl`, and then the JavaScript engine");
     server.set_hub(Hub::Building);
     match start_hub(toolbox) {
@@ -69,7 +69,7 @@ fn start_hub(toolbox: &Toolbox) -> Result<(Child, SocketAddr)> {
 
 /// Returns whether the page has an engine now. A rebuild with nothing to compile prints nothing.
 fn build_engine(toolbox: &Toolbox, server: &Server, had_one: bool) -> bool {
-    let voice = Voice::of("engine");
+    let voice = PrefixedOutput::of("engine");
     if !had_one {
         voice.say("building the JavaScript engine for the mode Code");
     }

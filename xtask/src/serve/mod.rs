@@ -26,11 +26,11 @@ use clap::error::ErrorKind;
 use self::background::Background;
 use self::server::Server;
 use crate::build::{bind, compile, compiled};
-use crate::bundle::{Program, bundle};
-use crate::changes::{Watcher, last_change};
-use crate::seal::{self, code};
-use crate::tools::{Toolbox, needs, run as run_command};
-use crate::voice::{Shown, Voice};
+use crate::bundle::{BoundModule, bundle};
+use crate::output_prefix::{PrefixedOutput, Verbosity};
+use crate::postprocess::{self, code};
+use crate::tools::{Toolbox, prerequisites, run as run_command};
+use crate::watcher::{Watcher, last_change};
 
 /// Must match `Trunk.toml`.
 const PORT: u16 = 8080;
@@ -68,7 +68,7 @@ fn serve(root: &Path, options: &Options) -> Result<()> {
     let listener = listen(options.port)?;
     let address = format!("http://localhost:{}", listener.local_addr()?.port());
     let server = Server::start(listener);
-    let toolbox = needs::to_serve(root)?;
+    let toolbox = prerequisites::to_serve(root)?;
     let mut watcher = Watcher::new(root)?;
     let mut builder = Builder::new(&toolbox, &options.cargo_profile)?;
     println!("Building the page for {address}. Ctrl-C ends it.");
@@ -100,7 +100,7 @@ struct Builder<'a> {
     compiled: PathBuf,
     /// The last output of wasm-bindgen, and the modification time of its input, so that a style change does not run it
     /// again.
-    bound: Option<(Option<SystemTime>, Program)>,
+    bound: Option<(Option<SystemTime>, BoundModule)>,
 }
 
 impl<'a> Builder<'a> {
@@ -117,7 +117,7 @@ impl<'a> Builder<'a> {
         };
         let (_, program) = self.bound.insert((written, program));
         let (page, files) = bundle(self.toolbox.root(), program)?;
-        server.publish_page(seal::with_hub(&code::announced(&page)?)?, files);
+        server.publish_page(postprocess::with_hub(&code::announced(&page)?)?, files);
         Ok(())
     }
 }
@@ -145,7 +145,7 @@ pub(crate) fn hub(toolbox: &Toolbox) -> Result<Command> {
         Some(folder) => PathBuf::from(folder),
         None => {
             let words = ["build", "--locked", "--package", "kvorum-cli", "--bin", "hub"];
-            Voice::of("hub").run(&mut toolbox.cargo(&words)?, Shown::Progress)?;
+            PrefixedOutput::of("hub").run(&mut toolbox.cargo(&words)?, Verbosity::Progress)?;
             toolbox.target()?.join("debug")
         }
     };
@@ -154,13 +154,13 @@ pub(crate) fn hub(toolbox: &Toolbox) -> Result<Command> {
 
 /// Replaces this process with a server, so that killing this process ends the server.
 #[cfg(unix)]
-pub(crate) fn become_it(command: &mut Command) -> Result<()> {
+pub(crate) fn exec_server(command: &mut Command) -> Result<()> {
     use std::os::unix::process::CommandExt;
     Err(command.exec()).context("The server did not start.")
 }
 
 #[cfg(not(unix))]
-pub(crate) fn become_it(command: &mut Command) -> Result<()> {
+pub(crate) fn exec_server(command: &mut Command) -> Result<()> {
     run_command(command).context("The server has ended.")
 }
 

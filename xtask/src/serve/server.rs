@@ -13,12 +13,12 @@ use std::thread;
 use std::time::Duration;
 
 use crate::bundle::Files;
-use crate::seal::{code, fingerprint};
+use crate::postprocess::{code, fingerprint};
 
 /// The route that names the current build. The page asks for it, and reloads when the answer changes.
 const BUILD_ROUTE: &str = "/.build";
 
-/// Tells the page that no hub answers yet, so that it keeps its own run when the hub arrives (`src/browser/building.rs`).
+/// Tells the page that no hub answers yet, so that it keeps its own run when the hub arrives (`src/browser/dev_server.rs`).
 const HUB_IS_BUILDING: &str = "<meta name=\"kvorum-hub-building\">\n";
 
 /// The route by which such a page reports that the hub has taken its run.

@@ -5,10 +5,10 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 
-use super::{PORT, become_it, hub, listen};
-use crate::build::{RELEASE_PROFILE, like_a_release};
-use crate::seal;
-use crate::tools::{needs, run as run_command};
+use super::{PORT, exec_server, hub, listen};
+use crate::build::{RELEASE_PROFILE, set_release_flags};
+use crate::postprocess;
+use crate::tools::{prerequisites, run as run_command};
 
 /// Must match `Trunk.toml`.
 const HUB_PORT: u16 = 8081;
@@ -21,7 +21,7 @@ pub(super) fn serve(root: &Path, arguments: &[String]) -> Result<()> {
     println!("Only Trunk may know `{}`, so Trunk serves the page.", arguments.join(" "));
     println!("If that is a typo, press Ctrl-C: `cargo xtask serve --help` lists the options.");
     let has = |word: &str| arguments.iter().any(|argument| argument == word);
-    let toolbox = needs::to_run_trunk(root, has("--release"))?;
+    let toolbox = prerequisites::to_run_trunk(root, has("--release"))?;
     // Trunk runs offline, so that it uses our tools and downloads none.
     run_command(&mut toolbox.cargo(&["fetch", "--quiet"])?)?;
     let mut trunk = toolbox.command("trunk")?;
@@ -31,7 +31,7 @@ pub(super) fn serve(root: &Path, arguments: &[String]) -> Result<()> {
         trunk.args(["--dist", "target/trunk"]);
     }
     if has("--release") || has(RELEASE_PROFILE) {
-        like_a_release(&mut trunk);
+        set_release_flags(&mut trunk);
     }
     // Trunk's own backtrace does not help when cargo fails.
     trunk.env("RUST_BACKTRACE", "0");
@@ -42,7 +42,7 @@ pub(super) fn serve(root: &Path, arguments: &[String]) -> Result<()> {
     let mut hub = hub(&toolbox)?;
     hub.args(["--with-parent", "--listen", &format!("127.0.0.1:{HUB_PORT}")]);
     hub.spawn().context("The hub did not start.")?;
-    become_it(trunk.env(seal::HUB, "here"))
+    exec_server(trunk.env(postprocess::HUB, "here"))
 }
 
 /// The port that the page will have, by the arguments for Trunk.

@@ -18,7 +18,7 @@ use wasm_encoder::{
 use wasmparser::{ExternalKind, FunctionBody, Operator};
 
 use crate::split::graph::Graph;
-use crate::split::program::Program;
+use crate::split::module::ParsedModule;
 
 /// The module from which the second part imports what it needs of the first.
 const FIRST: &str = "0";
@@ -41,29 +41,29 @@ pub(crate) struct Parts {
 }
 
 /// Gives functions their new indices.
-struct Renumbered<'m>(&'m [Option<u32>]);
+struct Renumberer<'m>(&'m [Option<u32>]);
 
 /// The error for a reference to a function of the other part.
 #[derive(Debug)]
-struct InTheOtherPart(u32);
+struct CrossPartReference(u32);
 
-impl fmt::Display for InTheOtherPart {
+impl fmt::Display for CrossPartReference {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Function {} is in the other part.", self.0)
     }
 }
 
-impl std::error::Error for InTheOtherPart {}
+impl std::error::Error for CrossPartReference {}
 
-impl Reencode for Renumbered<'_> {
-    type Error = InTheOtherPart;
+impl Reencode for Renumberer<'_> {
+    type Error = CrossPartReference;
 
     fn function_index(
         &mut self,
         function: u32,
     ) -> Result<u32, wasm_encoder::reencode::Error<Self::Error>> {
         let index = self.0.get(function as usize).copied().flatten();
-        index.ok_or(wasm_encoder::reencode::Error::UserError(InTheOtherPart(function)))
+        index.ok_or(wasm_encoder::reencode::Error::UserError(CrossPartReference(function)))
     }
 }
 
@@ -71,7 +71,7 @@ impl Reencode for Renumbered<'_> {
 ///
 /// Fails if the module is invalid, or not shaped like wasm-bindgen's output.
 pub(crate) fn cut(whole: &[u8], plan: &Plan) -> Result<Parts> {
-    let program = Program::read(whole)?;
+    let program = ParsedModule::read(whole)?;
     let cut = Cut::new(&program, plan)?;
     Ok(Parts { first: cut.first()?, later: cut.later()? })
 }
@@ -100,13 +100,13 @@ pub(crate) fn roots<'a>(
     graph: &Graph<'a>,
     loads: &'a str,
 ) -> Result<BTreeSet<&'a str>> {
-    let mut roots = Program::read(whole)?.roots(&graph.names().collect())?;
+    let mut roots = ParsedModule::read(whole)?.roots(&graph.names().collect())?;
     roots.insert(loads);
     Ok(roots)
 }
 
 struct Cut<'p, 'a> {
-    program: &'p Program<'a>,
+    program: &'p ParsedModule<'a>,
     plan: &'p Plan<'p>,
     /// For each function, whether it is in the second part.
     is_later: Vec<bool>,
@@ -124,7 +124,7 @@ struct Cut<'p, 'a> {
 }
 
 impl<'p, 'a> Cut<'p, 'a> {
-    fn new(program: &'p Program<'a>, plan: &'p Plan<'p>) -> Result<Self> {
+    fn new(program: &'p ParsedModule<'a>, plan: &'p Plan<'p>) -> Result<Self> {
         let loads = program.names.iter().find(|(_, name)| **name == plan.loads);
         let loads = *loads.context("The function that loads the second part is missing.")?.0;
         let mut times: BTreeMap<&str, u32> = BTreeMap::new();
@@ -253,7 +253,7 @@ impl<'p, 'a> Cut<'p, 'a> {
         let (mut functions, mut code) = (FunctionSection::new(), CodeSection::new());
         for (function, body) in bodies {
             functions.function(program.functions[function]);
-            Renumbered(&map).parse_function_body(&mut code, body.clone())?;
+            Renumberer(&map).parse_function_body(&mut code, body.clone())?;
         }
         for function in &self.called {
             functions.function(self.type_of(*function));
@@ -386,7 +386,7 @@ impl<'p, 'a> Cut<'p, 'a> {
         }
         for (function, body) in (program.imported..).zip(&program.bodies) {
             if self.is_later[function] {
-                Renumbered(&map).parse_function_body(&mut code, body.clone())?;
+                Renumberer(&map).parse_function_body(&mut code, body.clone())?;
             }
         }
         let places = self.places.iter();

@@ -49,7 +49,7 @@ struct Segment {
 }
 
 /// The functions and data that are reached.
-pub(crate) struct Reached<'g, 'a> {
+pub(crate) struct Reachability<'g, 'a> {
     graph: &'g Graph<'a>,
     is_reached: Vec<bool>,
 }
@@ -116,9 +116,9 @@ impl<'a> Graph<'a> {
 
     /// The pieces of data that contain this address. Only strings overlap, and these are short.
     fn data_at(&self, address: u32) -> Vec<usize> {
-        const MOST_OVERLAPPING: usize = 64;
+        const MAX_OVERLAPPING: usize = 64;
         let end = self.data.partition_point(|addresses| addresses.start <= address);
-        let start = end.saturating_sub(MOST_OVERLAPPING);
+        let start = end.saturating_sub(MAX_OVERLAPPING);
         (start..end).filter(|place| self.data[*place].contains(&address)).collect()
     }
 
@@ -132,7 +132,7 @@ impl<'a> Graph<'a> {
         &self,
         is_root: impl Fn(&str) -> bool,
         is_cut: impl Fn(&str) -> bool,
-    ) -> Reached<'_, 'a> {
+    ) -> Reachability<'_, 'a> {
         let mut is_reached = vec![false; self.edges.len()];
         let cut: Vec<bool> = self.names.iter().map(|name| is_cut(name)).collect();
         let is_cut = |node: Node| cut.get(node).copied().unwrap_or_default();
@@ -143,11 +143,11 @@ impl<'a> Graph<'a> {
                 open.extend(&self.edges[node]);
             }
         }
-        Reached { graph: self, is_reached }
+        Reachability { graph: self, is_reached }
     }
 }
 
-impl<'a> Reached<'_, 'a> {
+impl<'a> Reachability<'_, 'a> {
     /// The functions that are not reached.
     pub(crate) fn functions_beyond(&self) -> impl Iterator<Item = &'a str> {
         let names = self.graph.names.iter().zip(&self.is_reached);

@@ -7,7 +7,7 @@ use wasm_encoder::reencode::{Reencode, RoundtripReencoder};
 use wasm_encoder::{ImportSection, Module, RawSection};
 use wasmparser::{Parser, Payload};
 
-use crate::seal::changed;
+use crate::postprocess::replace_once;
 
 /// Returns the module and its glue with numbers for names. The numbers follow the order of the names, so the same glue
 /// always gives the same result, and the hash in its file name stays valid.
@@ -22,8 +22,9 @@ pub(super) fn numbered(program: &[u8], script: &str) -> Result<(Vec<u8>, String)
             let mut section = ImportSection::new();
             for import in &imports {
                 let number = imports.iter().filter(|other| other.name < import.name).count();
-                script = changed(&script, &format!(" {}:", import.name), &format!(" {number}:"))
-                    .context("The script of wasm-bindgen is not as expected.")?;
+                script =
+                    replace_once(&script, &format!(" {}:", import.name), &format!(" {number}:"))
+                        .context("The script of wasm-bindgen is not as expected.")?;
                 let kind = RoundtripReencoder.entity_type(import.ty)?;
                 section.import(import.module, &number.to_string(), kind);
             }

@@ -1,10 +1,10 @@
 //! Splits the WebAssembly module of a release in two: the code that draws the first cards, and the rest, which the page
-//! loads when it is idle or on demand (`src/browser/later.rs`).
+//! loads when it is idle or on demand (`src/browser/deferred.rs`).
 //!
 //! The second part consists of Rust modules that run only at the user's request, plus everything that only they refer
 //! to. The reference graph comes from the linker (`graph.rs`), so data can move, too. If the first part calls a
 //! function that is not loaded yet, a stub loads the rest synchronously. That is correct but blocks the page, so the
-//! page avoids it (`src/app/awaiting.rs`).
+//! page avoids it (`src/app/deferred_loading.rs`).
 //!
 //! `later.txt` lists the names of the functions that load later. The compiler merges a function that has only one
 //! caller into its caller, and then it can't load later: `#[inline(never)]` prevents that for the functions in the
@@ -14,7 +14,7 @@
 mod cut;
 mod graph;
 mod imports;
-mod program;
+mod module;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -22,7 +22,7 @@ use std::{fs, io, process, thread};
 
 use anyhow::{Context, Result, anyhow};
 
-use crate::seal::{Shrinks, changed, fingerprint};
+use crate::postprocess::{Minification, fingerprint, replace_once};
 use crate::split::graph::Graph;
 use crate::tools::{Toolbox, WASM_TARGET, run as run_command, wasm_opt};
 
@@ -33,13 +33,13 @@ pub(crate) const FLAGS: &str = "-Csymbol-mangling-version=v0 -Clink-arg=--emit-r
 const LATER: &str = include_str!("later.txt");
 
 /// The function that loads the second part synchronously.
-const LOADS: &str = "page::browser::later::load_now";
+const LOADER: &str = "page::browser::deferred::load_now";
 
 /// Splits the module in a build's folder, and links the second part in the page. A module that was linked without
 /// [`FLAGS`] stays whole.
 pub(crate) fn release(
     toolbox: &Toolbox,
-    shrinks: Shrinks,
+    shrinks: Minification,
     folder: &Path,
     page: &str,
 ) -> Result<String> {
@@ -64,7 +64,7 @@ pub(crate) fn release(
     let link = format!(
         "<link rel=\"alternate\" type=\"application/wasm\" id=\"kvorum-later\" href=\"./{later}\">\n</head>"
     );
-    changed(&page.replace(name, &first), "</head>", &link)
+    replace_once(&page.replace(name, &first), "</head>", &link)
 }
 
 /// The file that a link of the page names.
@@ -86,8 +86,8 @@ fn parts(whole: &[u8], linked: &[u8]) -> Result<Option<cut::Parts>> {
         }
     }
     let is_later = |name: &str| plain.get(name).is_some_and(|name| choice.is_later(name));
-    let loads = plain.iter().find(|(_, plain)| *plain == LOADS);
-    let loads = *loads.with_context(|| format!("{LOADS} is not in the program."))?.0;
+    let loads = plain.iter().find(|(_, plain)| *plain == LOADER);
+    let loads = *loads.with_context(|| format!("{LOADER} is not in the program."))?.0;
     let plan = cut::plan(whole, &graph, is_later, loads)?;
     cut::cut(whole, &plan).map(Some)
 }
@@ -140,14 +140,14 @@ const OPTIMIZATIONS: [&str; 3] =
 /// Writes a module, and returns the name of its file.
 fn written(
     toolbox: &Toolbox,
-    shrinks: Shrinks,
+    shrinks: Minification,
     folder: &Path,
     name: &str,
     program: &[u8],
 ) -> Result<String> {
     let program = match shrinks {
-        Shrinks::Yes => small(toolbox, name, program)?,
-        Shrinks::No => program.to_owned(),
+        Minification::Yes => small(toolbox, name, program)?,
+        Minification::No => program.to_owned(),
     };
     let name = format!("{name}-{}.wasm", fingerprint(&program));
     println!("{:>5} kB {name}", program.len() / 1_000);
@@ -170,10 +170,10 @@ fn small(toolbox: &Toolbox, name: &str, program: &[u8]) -> Result<Vec<u8>> {
 /// the same module again.
 fn shrink(toolbox: &Toolbox, kept: &Path, name: &str, program: &[u8], into: &Path) -> Result<()> {
     /// Each build adds two files.
-    const MOST_KEPT: usize = 8;
+    const MAX_CACHED_FILES: usize = 8;
     let mut files = fs::read_dir(kept)?.collect::<io::Result<Vec<_>>>()?;
     files.sort_by_cached_key(|file| file.metadata().and_then(|it| it.modified()).ok());
-    for old in files.iter().rev().skip(MOST_KEPT - 2) {
+    for old in files.iter().rev().skip(MAX_CACHED_FILES - 2) {
         // Another build may have deleted it already.
         let _ = fs::remove_file(old.path());
     }

@@ -12,7 +12,7 @@ use wasmparser::{
 
 /// A parsed module. Indices are those of the unsplit module.
 #[derive(Default)]
-pub(super) struct Program<'a> {
+pub(super) struct ParsedModule<'a> {
     whole: &'a [u8],
     /// The sections that are copied unchanged, by id.
     raw: BTreeMap<u8, Range<usize>>,
@@ -31,7 +31,7 @@ pub(super) struct Program<'a> {
     pub(super) data: Vec<(u32, &'a [u8])>,
 }
 
-impl<'a> Program<'a> {
+impl<'a> ParsedModule<'a> {
     /// Reads a module that wasm-bindgen has written.
     pub(super) fn read(whole: &'a [u8]) -> Result<Self> {
         let mut program = Self { whole, ..Self::default() };

@@ -8,10 +8,10 @@ use std::process::Command;
 use anyhow::{Context, Result};
 use serde_json::json;
 
-use crate::build::{PAGE, RELEASE_PROFILE, like_a_release};
+use crate::build::{PAGE, RELEASE_PROFILE, set_release_flags};
 use crate::serve::PROGRAMS;
 use crate::tools::browser::Browser;
-use crate::tools::engines::Engines;
+use crate::tools::other_browsers::OtherBrowsers;
 use crate::tools::{Toolbox, WASM_TARGET, axe, output, run as run_command};
 
 /// `cargo test` for the workspace without xtask. For a single package, cargo would choose other features of the same
@@ -69,7 +69,7 @@ pub(crate) fn in_browser(toolbox: &Toolbox) -> Result<Command> {
     fs::write(&file, capabilities.to_string()).context("webdriver.json can't be written.")?;
     let mut command = toolbox.cargo(&["test", "--locked"])?;
     command.args(PAGE);
-    like_a_release(command.args(["--profile", RELEASE_PROFILE, "--target", WASM_TARGET]));
+    set_release_flags(command.args(["--profile", RELEASE_PROFILE, "--target", WASM_TARGET]));
     command.env("CHROMEDRIVER", &browser.driver).env("WASM_BINDGEN_TEST_WEBDRIVER_JSON", file);
     // The runner would prefer these to Chrome's driver.
     command.env_remove("GECKODRIVER").env_remove("SAFARIDRIVER");
@@ -112,7 +112,7 @@ pub(crate) fn end_to_end(toolbox: &Toolbox) -> Result<Command> {
 }
 
 pub(crate) fn in_other_engines(toolbox: &Toolbox) -> Result<Command> {
-    let engines = Engines::found()?;
+    let engines = OtherBrowsers::found()?;
     let mut command = on_page(toolbox)?;
     command.env("FIREFOX", &engines.firefox).env("GECKODRIVER", toolbox.file("geckodriver")?);
     command.env("MINIBROWSER", &engines.mini_browser).env("WEBKITDRIVER", &engines.webkit_driver);

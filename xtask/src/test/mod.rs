@@ -1,5 +1,5 @@
 //! `cargo xtask test`: everything that must hold before a change lands. CI runs this and nothing else. With words it
-//! runs only some steps and tests (`choice.rs`), and installs and builds only what these need.
+//! runs only some steps and tests (`selection.rs`), and installs and builds only what these need.
 //!
 //! # Design
 //!
@@ -9,8 +9,8 @@
 //! packages. A target fails if some of its tests did not run (`tally.rs`). The workflows in `.github/workflows` have
 //! not run on GitHub yet.
 
-mod choice;
 pub(crate) mod commands;
+mod selection;
 pub(crate) mod step;
 mod tally;
 mod targets;
@@ -23,17 +23,17 @@ use std::thread;
 
 use anyhow::{Result, anyhow, ensure};
 
-use self::choice::{Choice, Part};
+use self::selection::{Part, Selection};
 use self::step::Step;
 use self::tally::Extent;
 use self::targets::Target;
 use crate::build::{is_outdated, release_page};
+use crate::output_prefix::hear;
 use crate::steps::{Steps, both};
-use crate::tools::{Toolbox, needs, run as run_command};
-use crate::voice::hear;
+use crate::tools::{Toolbox, prerequisites, run as run_command};
 use crate::{times, windows};
 
-pub(crate) use self::choice::list as list_of_steps;
+pub(crate) use self::selection::list as list_of_steps;
 
 pub(crate) fn run(root: &Path, words: &[String]) -> Result<()> {
     if !words.is_empty() {
@@ -50,7 +50,7 @@ pub(crate) fn run(root: &Path, words: &[String]) -> Result<()> {
 struct Run {
     steps: Steps,
     toolbox: Toolbox,
-    choice: Choice,
+    choice: Selection,
     targets: Vec<Target>,
     /// The number of tests that passed so far.
     passed: AtomicU64,
@@ -61,12 +61,13 @@ impl Run {
     fn begin(root: &Path, words: &[String]) -> Result<Self> {
         let cargo = Toolbox::of(root, [].iter())?;
         let targets = targets::all(&cargo.metadata()?)?;
-        let mut choice = Choice::new(words, &targets)?;
+        let mut choice = Selection::new(words, &targets)?;
         if choice.steps.keys().any(|step| step.needs_page()) && is_outdated(&cargo)? {
             choice.steps.insert(Step::Page, Part::All);
         }
         let steps = Steps::new(choice.steps.len() + 1);
-        let toolbox = steps.run("tools", || needs::to_test(root, choice.steps.keys().copied()))?;
+        let toolbox =
+            steps.run("tools", || prerequisites::to_test(root, choice.steps.keys().copied()))?;
         Ok(Self { steps, toolbox, choice, targets, passed: AtomicU64::new(0) })
     }
 

@@ -11,7 +11,7 @@ use super::step::Step;
 use super::targets::Target;
 
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Choice {
+pub(crate) struct Selection {
     /// A step that is missing does not run.
     pub(crate) steps: BTreeMap<Step, Part>,
     pub(crate) filters: Vec<String>,
@@ -24,7 +24,7 @@ pub(crate) enum Part {
     Only(Vec<Target>),
 }
 
-impl Choice {
+impl Selection {
     /// No word chooses everything; filters alone apply to every step that has tests.
     pub(crate) fn new(words: &[String], targets: &[Target]) -> Result<Self> {
         let (mut steps, mut filters) = (BTreeMap::new(), Vec::new());
@@ -76,7 +76,7 @@ mod tests {
         ];
         let targets = targets.map(|(name, step)| Target::new(name, Kind::Tests, step));
         let words: Vec<_> = words.iter().map(ToString::to_string).collect();
-        let Choice { steps, filters } = Choice::new(&words, &targets)?;
+        let Selection { steps, filters } = Selection::new(&words, &targets)?;
         let mut lines = Vec::new();
         for (step, part) in steps {
             match part {

@@ -7,7 +7,7 @@ use std::process::Command;
 use anyhow::{Result, bail, ensure};
 
 use super::targets::Target;
-use crate::voice::hear;
+use crate::output_prefix::hear;
 
 /// The number of passed tests by target: `scripts`, `raft_paper`, the library.
 #[derive(Default)]

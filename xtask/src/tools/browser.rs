@@ -6,8 +6,8 @@ use std::path::PathBuf;
 
 use anyhow::{Context, Result};
 
+use crate::output_prefix::PrefixedOutput;
 use crate::tools::install;
-use crate::voice::Voice;
 
 pub(crate) struct Browser {
     pub(crate) chromium: PathBuf,
@@ -16,7 +16,7 @@ pub(crate) struct Browser {
 
 impl Browser {
     /// Installs Chromium and its driver.
-    pub(crate) fn install(voice: &Voice) -> Result<()> {
+    pub(crate) fn install(voice: &PrefixedOutput) -> Result<()> {
         let packages = ["chromium", "chromium-driver", "fonts-dejavu-core"];
         install::debian(&packages, "Chromium or its driver", voice)
     }

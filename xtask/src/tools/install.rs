@@ -12,11 +12,11 @@ use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Context, Result, bail};
 
+use crate::output_prefix::{PrefixedOutput, Verbosity};
 use crate::tools::{Recipe, Source, Tool, output};
-use crate::voice::{Shown, Voice};
 
 /// Installs a tool into `home`.
-pub(crate) fn tool(tool: &Tool, home: &Path, voice: &Voice) -> Result<()> {
+pub(crate) fn tool(tool: &Tool, home: &Path, voice: &PrefixedOutput) -> Result<()> {
     let Tool { package, version, program, source, .. } = tool;
     let beside = |kind: &str| home.with_file_name(format!(".{package}-{version}.{kind}"));
     let (unfinished, build) = (beside("unfinished"), beside("build"));
@@ -68,16 +68,17 @@ fn remove(folder: &Path) -> Result<()> {
     fs::remove_dir_all(folder).with_context(|| format!("{} cannot be removed.", folder.display()))
 }
 
-pub(crate) fn target(target: &str, voice: &Voice) -> Result<()> {
+pub(crate) fn target(target: &str, voice: &PrefixedOutput) -> Result<()> {
     voice.say(&format!("adding the target {target}"));
-    let added = voice.run(Command::new("rustup").args(["target", "add", target]), Shown::Progress);
+    let added =
+        voice.run(Command::new("rustup").args(["target", "add", target]), Verbosity::Progress);
     added.with_context(|| {
         format!("Rust's target {target} is missing. With rustup (https://rustup.rs): rustup target add {target}")
     })
 }
 
 /// Installs Debian packages if this user may; otherwise says which command to run.
-pub(crate) fn debian(packages: &[&str], purpose: &str, voice: &Voice) -> Result<()> {
+pub(crate) fn debian(packages: &[&str], purpose: &str, voice: &PrefixedOutput) -> Result<()> {
     let wanted = packages.join(" ");
     if !is_root() || which::which("apt-get").is_err() {
         bail!("{purpose} is missing. On Debian: sudo apt-get install {wanted}");
@@ -88,7 +89,7 @@ pub(crate) fn debian(packages: &[&str], purpose: &str, voice: &Voice) -> Result<
 }
 
 /// Runs `apt-get`, with a new list of packages if this user may fetch one.
-fn apt(voice: &Voice, words: &[&str], folder: &Path) -> Result<()> {
+fn apt(voice: &PrefixedOutput, words: &[&str], folder: &Path) -> Result<()> {
     // A second `apt-get` at the same time would find the lock taken, and fail.
     static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
     let _turn = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
@@ -100,9 +101,9 @@ fn apt(voice: &Voice, words: &[&str], folder: &Path) -> Result<()> {
         command
     };
     if is_root() {
-        voice.run(apt().arg("update"), Shown::Progress)?;
+        voice.run(apt().arg("update"), Verbosity::Progress)?;
     }
-    voice.run(apt().args(words), Shown::Progress)
+    voice.run(apt().args(words), Verbosity::Progress)
 }
 
 fn from_crates(
@@ -110,18 +111,18 @@ fn from_crates(
     version: &str,
     recipe: Recipe,
     (folder, build): (&Path, &Path),
-    voice: &Voice,
+    voice: &PrefixedOutput,
 ) -> Result<()> {
     let root = |command: &mut Command| -> Result<()> {
         // Outside the repository, so that its cargo settings don't apply to the tool.
         command.current_dir(folder).arg("--root").arg(folder);
-        voice.run(command, Shown::Progress)
+        voice.run(command, Verbosity::Progress)
     };
     if recipe.on_conda_forge && which::which("micromamba").is_ok() {
         let mut command = Command::new("micromamba");
         command.args(["create", "--quiet", "--yes", "--channel=conda-forge", "--prefix"]);
         command.arg(folder).arg(format!("{package}={version}"));
-        match voice.run(&mut command, Shown::Progress) {
+        match voice.run(&mut command, Verbosity::Progress) {
             Ok(()) => return Ok(()),
             Err(error) => voice.say(&format!("{error:#} Trying another way.")),
         }
@@ -156,7 +157,7 @@ fn words(recipe: Recipe) -> Vec<String> {
     words
 }
 
-fn from_npm(package: &str, version: &str, folder: &Path, voice: &Voice) -> Result<()> {
+fn from_npm(package: &str, version: &str, folder: &Path, voice: &PrefixedOutput) -> Result<()> {
     if which::which("npm").is_err() {
         debian(&["nodejs", "npm"], "npm", voice)?;
     }
@@ -164,17 +165,17 @@ fn from_npm(package: &str, version: &str, folder: &Path, voice: &Voice) -> Resul
     // On Windows it is `npm.cmd`, which `Command` does not look for.
     let mut command = Command::new(which::which("npm").context("npm is not on the PATH.")?);
     command.args(flags).arg(folder).arg(format!("{package}@{version}")).current_dir(folder);
-    voice.run(&mut command, Shown::Progress)
+    voice.run(&mut command, Verbosity::Progress)
 }
 
 /// Unpacks a package without installing it.
-fn from_debian(package: &str, folder: &Path, voice: &Voice) -> Result<()> {
+fn from_debian(package: &str, folder: &Path, voice: &PrefixedOutput) -> Result<()> {
     apt(voice, &["download", package], folder)?;
     let files = fs::read_dir(folder)?.filter_map(|entry| entry.ok().map(|entry| entry.path()));
     let archive = files.into_iter().find(|file| file.extension() == Some(OsStr::new("deb")));
     let archive = archive.context("apt-get downloaded no package.")?;
     let mut unpack = Command::new("dpkg-deb");
-    voice.run(unpack.arg("--extract").arg(&archive).arg(folder), Shown::Progress)?;
+    voice.run(unpack.arg("--extract").arg(&archive).arg(folder), Verbosity::Progress)?;
     fs::remove_file(archive).context("The package can't be removed.")
 }
 

@@ -5,9 +5,9 @@
 //! tools, runs with `--offline`.
 
 pub(crate) mod browser;
-pub(crate) mod engines;
 mod install;
-pub(crate) mod needs;
+pub(crate) mod other_browsers;
+pub(crate) mod prerequisites;
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -17,7 +17,7 @@ use std::{env, fs};
 use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 
-use crate::voice::Voice;
+use crate::output_prefix::PrefixedOutput;
 
 /// The newest Trunk that this Rust version compiles.
 const TRUNK: &str = "0.21.14";
@@ -180,8 +180,8 @@ fn low_priority(program: &Path) -> Command {
 /// Runs a command to its end, with inherited output.
 pub(crate) fn run(command: &mut Command) -> Result<()> {
     let status =
-        command.status().with_context(|| format!("`{}` did not start.", shown(command)))?;
-    ensure!(status.success(), "`{}` failed ({status}).", shown(command));
+        command.status().with_context(|| format!("`{}` did not start.", command_line(command)))?;
+    ensure!(status.success(), "`{}` failed ({status}).", command_line(command));
     Ok(())
 }
 
@@ -190,16 +190,16 @@ pub(crate) fn output(command: &mut Command) -> Result<String> {
     let output = command
         .stderr(Stdio::inherit())
         .output()
-        .with_context(|| format!("`{}` did not start.", shown(command)))?;
+        .with_context(|| format!("`{}` did not start.", command_line(command)))?;
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
     if !output.status.success() {
-        bail!("`{}` failed ({}).\n{text}", shown(command), output.status);
+        bail!("`{}` failed ({}).\n{text}", command_line(command), output.status);
     }
     Ok(text)
 }
 
 /// A command as a user would type it.
-pub(crate) fn shown(command: &Command) -> String {
+pub(crate) fn command_line(command: &Command) -> String {
     let program = Path::new(command.get_program()).file_name().unwrap_or_default();
     let words = [program].into_iter().chain(command.get_args());
     words.map(|word| word.to_string_lossy().into_owned()).collect::<Vec<_>>().join(" ")
@@ -360,7 +360,7 @@ impl Tool {
     }
 
     /// Installs it into this project's cache.
-    pub(crate) fn install(&self, voice: &Voice) -> Result<()> {
+    pub(crate) fn install(&self, voice: &PrefixedOutput) -> Result<()> {
         let home = self.home()?;
         install::tool(self, &home, voice)?;
         ensure!(

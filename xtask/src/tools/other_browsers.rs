@@ -6,20 +6,20 @@ use std::process::Command;
 
 use anyhow::{Context, Result};
 
+use crate::output_prefix::PrefixedOutput;
 use crate::tools::browser::program;
 use crate::tools::{install, output};
-use crate::voice::Voice;
 
-pub(crate) struct Engines {
+pub(crate) struct OtherBrowsers {
     pub(crate) firefox: PathBuf,
     pub(crate) mini_browser: PathBuf,
     pub(crate) webkit_driver: PathBuf,
     pub(crate) screen: PathBuf,
 }
 
-impl Engines {
+impl OtherBrowsers {
     /// Installs both browsers, WebKit's driver and Xvfb. Firefox's driver is a separate tool.
-    pub(crate) fn install(voice: &Voice) -> Result<()> {
+    pub(crate) fn install(voice: &PrefixedOutput) -> Result<()> {
         let packages = ["firefox-esr", "webkit2gtk-driver", "xvfb"];
         install::debian(&packages, "Firefox, WebKit's driver or Xvfb", voice)
     }

@@ -6,17 +6,17 @@ use std::thread;
 
 use anyhow::{Result, bail};
 
+use crate::output_prefix::PrefixedOutput;
 use crate::test::step::Step;
 use crate::tools::browser::Browser;
-use crate::tools::engines::Engines;
+use crate::tools::other_browsers::OtherBrowsers;
 use crate::tools::{
     Tool, Toolbox, WASM_TARGET, axe, cache, cargo_deny, cargo_fuzz, esbuild, etcd, etcdctl,
     geckodriver, has_target, install, trunk, wasm_bindgen, wasm_opt,
 };
-use crate::voice::Voice;
 use crate::{times, windows};
 
-enum Need {
+enum Prerequisite {
     /// The standard library for WebAssembly.
     WasmTarget,
     /// The standard library for Windows, which is all that [`windows::check`] needs.
@@ -29,17 +29,17 @@ enum Need {
 }
 
 /// The interpreters that run the example nodes.
-const INTERPRETERS: [Need; 2] =
-    [Need::Debian("python3", &["python3"]), Need::Debian("node", &["nodejs"])];
+const INTERPRETERS: [Prerequisite; 2] =
+    [Prerequisite::Debian("python3", &["python3"]), Prerequisite::Debian("node", &["nodejs"])];
 
 /// Installs what `cargo xtask serve` needs.
 pub(crate) fn to_serve(root: &Path) -> Result<Toolbox> {
-    meet(root, &[Need::WasmTarget])
+    meet(root, &[Prerequisite::WasmTarget])
 }
 
 /// Installs what Trunk needs; only with `release` also what a release needs.
 pub(crate) fn to_run_trunk(root: &Path, release: bool) -> Result<Toolbox> {
-    let mut needs = if release { release_page() } else { vec![Need::WasmTarget] };
+    let mut needs = if release { release_page() } else { vec![Prerequisite::WasmTarget] };
     needs.extend(tools([trunk(), wasm_bindgen(root)?]));
     meet(root, &needs)
 }
@@ -52,29 +52,35 @@ pub(crate) fn to_build(root: &Path) -> Result<Toolbox> {
 /// Installs what driving a browser through the page needs.
 pub(crate) fn to_drive(root: &Path) -> Result<(Toolbox, Browser)> {
     let mut needs = release_page();
-    needs.extend(tools([wasm_bindgen(root)?, etcd()]).into_iter().chain([Need::Browser]));
+    needs.extend(tools([wasm_bindgen(root)?, etcd()]).into_iter().chain([Prerequisite::Browser]));
     Ok((meet(root, &needs)?, Browser::found()?))
 }
 
 /// Installs what these steps of the tests need.
 pub(crate) fn to_test(root: &Path, steps: impl Iterator<Item = Step>) -> Result<Toolbox> {
-    let mut needs: Vec<Need> = Vec::new();
+    let mut needs: Vec<Prerequisite> = Vec::new();
     for step in steps {
-        let of_step: Vec<Need> = match step {
+        let of_step: Vec<Prerequisite> = match step {
             Step::Fmt | Step::Clippy | Step::Chores => Vec::new(),
             Step::Native => INTERPRETERS.into(),
             Step::Deny => tools([cargo_deny()]).into(),
             Step::Etcd => tools([etcd()]).into(),
-            Step::Windows => vec![Need::WindowsTarget],
+            Step::Windows => vec![Prerequisite::WindowsTarget],
             Step::Page => release_page(),
-            Step::Wasm => vec![Need::WasmTarget, Need::Tool(wasm_bindgen(root)?), Need::Browser],
+            Step::Wasm => vec![
+                Prerequisite::WasmTarget,
+                Prerequisite::Tool(wasm_bindgen(root)?),
+                Prerequisite::Browser,
+            ],
             // These tests also serve the page, with and without Trunk, and pack a release.
             Step::EndToEnd => {
                 let tools = tools([trunk(), wasm_bindgen(root)?, axe(), etcd(), etcdctl()]);
                 let page = release_page().into_iter().chain(INTERPRETERS);
-                page.chain(tools).chain([Need::Browser]).collect()
+                page.chain(tools).chain([Prerequisite::Browser]).collect()
             }
-            Step::Engines => tools([geckodriver()]).into_iter().chain([Need::Engines]).collect(),
+            Step::Engines => {
+                tools([geckodriver()]).into_iter().chain([Prerequisite::Engines]).collect()
+            }
         };
         for need in of_step {
             if needs.iter().all(|other| other.name() != need.name()) {
@@ -88,31 +94,34 @@ pub(crate) fn to_test(root: &Path, steps: impl Iterator<Item = Step>) -> Result<
 /// Installs what showing a real etcd needs.
 pub(crate) fn to_watch_etcd(root: &Path) -> Result<Toolbox> {
     let mut needs = release_page();
-    needs.push(Need::Tool(etcd()));
+    needs.push(Prerequisite::Tool(etcd()));
     meet(root, &needs)
 }
 
 pub(crate) fn to_fuzz(root: &Path) -> Result<Toolbox> {
-    meet(root, &[Need::Tool(cargo_fuzz())])
+    meet(root, &[Prerequisite::Tool(cargo_fuzz())])
 }
 
 /// Installs what building for Windows and running the result needs.
 pub(crate) fn to_run_wine(root: &Path) -> Result<Toolbox> {
-    let linker = Need::Debian(windows::LINKER, &["gcc-mingw-w64-x86-64-win32"]);
-    meet(root, &[Need::WindowsTarget, linker, Need::Debian("wine", &["wine", "wine64"])])
+    let linker = Prerequisite::Debian(windows::LINKER, &["gcc-mingw-w64-x86-64-win32"]);
+    meet(
+        root,
+        &[Prerequisite::WindowsTarget, linker, Prerequisite::Debian("wine", &["wine", "wine64"])],
+    )
 }
 
 /// The target, and the tools that make a release small.
-fn release_page() -> Vec<Need> {
-    vec![Need::WasmTarget, Need::Tool(wasm_opt()), Need::Tool(esbuild())]
+fn release_page() -> Vec<Prerequisite> {
+    vec![Prerequisite::WasmTarget, Prerequisite::Tool(wasm_opt()), Prerequisite::Tool(esbuild())]
 }
 
-fn tools<const N: usize>(tools: [Tool; N]) -> [Need; N] {
-    tools.map(Need::Tool)
+fn tools<const N: usize>(tools: [Tool; N]) -> [Prerequisite; N] {
+    tools.map(Prerequisite::Tool)
 }
 
 /// Installs the missing prerequisites, and returns a toolbox with all tools.
-fn meet(root: &Path, needs: &[Need]) -> Result<Toolbox> {
+fn meet(root: &Path, needs: &[Prerequisite]) -> Result<Toolbox> {
     let mut missing = Vec::new();
     for need in needs {
         if !need.is_met()? {
@@ -120,18 +129,20 @@ fn meet(root: &Path, needs: &[Need]) -> Result<Toolbox> {
         }
     }
     if !missing.is_empty() {
-        let tools = |need: &&Need| matches!(need, Need::Tool(_));
+        let tools = |need: &&Prerequisite| matches!(need, Prerequisite::Tool(_));
         let is_whole =
             missing.iter().copied().filter(tools).count() == needs.iter().filter(tools).count();
         let seconds = times::of(|| side_by_side(&missing))?;
         // The duration is only comparable if everything that the tests need had to be installed.
-        let browsers = needs.iter().filter(|need| matches!(need, Need::Browser | Need::Engines));
+        let browsers = needs
+            .iter()
+            .filter(|need| matches!(need, Prerequisite::Browser | Prerequisite::Engines));
         if is_whole && browsers.count() == 2 {
             times::note(&cache()?, "tools_install_s", seconds)?;
         }
     }
     let tools = needs.iter().filter_map(|need| match need {
-        Need::Tool(tool) => Some(tool),
+        Prerequisite::Tool(tool) => Some(tool),
         _ => None,
     });
     Toolbox::of(root, tools)
@@ -139,7 +150,7 @@ fn meet(root: &Path, needs: &[Need]) -> Result<Toolbox> {
 
 /// Installs in parallel. A failure is reported at once, and the other installs are finished, so
 /// that they need not be repeated.
-fn side_by_side(missing: &[&Need]) -> Result<()> {
+fn side_by_side(missing: &[&Prerequisite]) -> Result<()> {
     let failed: Vec<&str> = thread::scope(|scope| {
         let works: Vec<_> = missing.iter().map(|need| scope.spawn(|| install(need))).collect();
         let done = missing.iter().zip(works);
@@ -157,15 +168,15 @@ fn side_by_side(missing: &[&Need]) -> Result<()> {
 }
 
 /// Installs a need. Returns whether that succeeded.
-fn install(need: &Need) -> bool {
-    let voice = Voice::of(need.name());
+fn install(need: &Prerequisite) -> bool {
+    let voice = PrefixedOutput::of(need.name());
     let result = match need {
-        Need::WasmTarget => install::target(WASM_TARGET, &voice),
-        Need::WindowsTarget => install::target(windows::TARGET, &voice),
-        Need::Debian(program, packages) => install::debian(packages, program, &voice),
-        Need::Tool(tool) => tool.install(&voice),
-        Need::Browser => Browser::install(&voice),
-        Need::Engines => Engines::install(&voice),
+        Prerequisite::WasmTarget => install::target(WASM_TARGET, &voice),
+        Prerequisite::WindowsTarget => install::target(windows::TARGET, &voice),
+        Prerequisite::Debian(program, packages) => install::debian(packages, program, &voice),
+        Prerequisite::Tool(tool) => tool.install(&voice),
+        Prerequisite::Browser => Browser::install(&voice),
+        Prerequisite::Engines => OtherBrowsers::install(&voice),
     };
     match &result {
         Ok(()) => voice.say("there"),
@@ -177,7 +188,7 @@ fn install(need: &Need) -> bool {
     result.is_ok()
 }
 
-impl Need {
+impl Prerequisite {
     fn name(&self) -> &str {
         match self {
             Self::WasmTarget => "Rust for WebAssembly",
@@ -195,7 +206,7 @@ impl Need {
             Self::WindowsTarget => has_target(windows::TARGET),
             Self::Tool(tool) => tool.is_there(),
             Self::Browser => Ok(Browser::find().is_some()),
-            Self::Engines => Ok(Engines::find().is_some()),
+            Self::Engines => Ok(OtherBrowsers::find().is_some()),
             Self::Debian(program, _) => Ok(which::which(program).is_ok()),
         }
     }

@@ -2,8 +2,8 @@
 
 use std::process::ExitCode;
 
-use kvorum_cli::{Name, main as carry_out};
+use kvorum_cli::{BinaryName, main as carry_out};
 
 fn main() -> ExitCode {
-    carry_out(Name::Hub, &[])
+    carry_out(BinaryName::Hub, &[])
 }

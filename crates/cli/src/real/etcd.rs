@@ -8,27 +8,27 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use clap::Args;
-use kvorum_process::etcd::{Cluster, Credentials, Options, Pace, Program};
+use kvorum_process::etcd::{Cluster, Credentials, EtcdExecutable, Options, Pace};
 use kvorum_trace::trace::System;
 use tokio::net::TcpListener;
 
-use super::Save;
-use super::nodes::Setup;
+use super::SaveTarget;
+use super::nodes::ProcessArgs;
 use crate::storm;
 
 /// The etcd cluster that the command line requests.
-pub(crate) struct Order {
+pub(crate) struct EtcdConfig {
     /// The etcd executable.
     pub(crate) program: PathBuf,
     pub(crate) data: PathBuf,
     /// The number of members of a new cluster.
     pub(crate) members: u32,
-    pub(crate) manner: Manner,
+    pub(crate) manner: EtcdArgs,
 }
 
 /// How a cluster runs.
 #[derive(Args, Clone, Copy, Debug, Default)]
-pub(crate) struct Manner {
+pub(crate) struct EtcdArgs {
     /// Run at etcd's normal speed, instead of slowly enough to watch
     #[arg(long)]
     fast: bool,
@@ -43,7 +43,7 @@ pub(crate) struct Manner {
 /// A cluster that Kvorum does not start.
 #[derive(Args)]
 #[command(next_help_heading = "A cluster that exists")]
-pub(crate) struct Existing {
+pub(crate) struct EndpointArgs {
     /// Show the cluster at these addresses, instead of starting one
     #[arg(long, value_name = "URL,...", conflicts_with_all = ["members", "fast", "latency", "new", "data", "storm"])]
     pub(crate) endpoints: Vec<String>,
@@ -54,25 +54,25 @@ pub(crate) struct Existing {
     pub(crate) credentials: Credentials,
 }
 
-impl Manner {
+impl EtcdArgs {
     /// Adds the latency that a storm needs, if messages would have none.
-    pub(crate) fn for_storm(self, storm: &storm::Asked) -> Self {
+    pub(crate) fn for_storm(self, storm: &storm::StormArgs) -> Self {
         Self { latency: self.latency.or(storm.latency().filter(|_| self.fast)), ..self }
     }
 }
 
-impl Order {
+impl EtcdConfig {
     /// A new cluster at full speed, as `run --on etcd` starts it.
-    pub(crate) fn new(setup: &Setup, data: PathBuf) -> Result<Self> {
-        let manner = Manner { fast: true, latency: setup.latency, new: true };
+    pub(crate) fn new(setup: &ProcessArgs, data: PathBuf) -> Result<Self> {
+        let manner = EtcdArgs { fast: true, latency: setup.latency, new: true };
         Ok(Self { program: program()?, data, members: setup.nodes.unwrap_or(3), manner })
     }
 
     pub(crate) async fn options(&self) -> Result<Options> {
-        let Manner { fast, latency, new: is_new } = self.manner;
+        let EtcdArgs { fast, latency, new: is_new } = self.manner;
         let pace = if fast { Pace::Fast } else { Pace::Slow };
         Ok(Options {
-            program: Program::at(&self.program).await?,
+            program: EtcdExecutable::at(&self.program).await?,
             data: std::path::absolute(&self.data)?,
             members: self.members,
             pace,
@@ -84,7 +84,7 @@ impl Order {
 }
 
 /// Starts the cluster, and prints the address of its page.
-pub(crate) async fn started(order: &Order, listener: &TcpListener) -> Result<Arc<Cluster>> {
+pub(crate) async fn started(order: &EtcdConfig, listener: &TcpListener) -> Result<Arc<Cluster>> {
     let cluster = Cluster::start(order.options().await?).await?;
     println!("a real etcd cluster, at http://{}", listener.local_addr()?);
     println!("its data is in {}; Ctrl-C ends its processes", order.data.display());
@@ -93,9 +93,9 @@ pub(crate) async fn started(order: &Order, listener: &TcpListener) -> Result<Arc
 
 /// Runs each script on a new cluster, and reports failures.
 pub(crate) async fn run_scripts(
-    order: &Order,
+    order: &EtcdConfig,
     files: &[PathBuf],
-    save: Save<'_>,
+    save: SaveTarget<'_>,
 ) -> Result<ExitCode> {
     let options = order.options().await?;
     let start = async |data, nodes: Option<u32>| {
@@ -109,8 +109,12 @@ pub(crate) async fn run_scripts(
 }
 
 /// `run --on etcd`.
-pub(crate) async fn run(setup: &Setup, files: &[PathBuf], save: Save<'_>) -> Result<ExitCode> {
-    run_scripts(&Order::new(setup, env::temp_dir())?, files, save).await
+pub(crate) async fn run(
+    setup: &ProcessArgs,
+    files: &[PathBuf],
+    save: SaveTarget<'_>,
+) -> Result<ExitCode> {
+    run_scripts(&EtcdConfig::new(setup, env::temp_dir())?, files, save).await
 }
 
 /// The etcd executable: `$ETCD`, or the one on the PATH.

@@ -15,12 +15,12 @@ use kvorum_process::scratch::Scratch;
 use kvorum_script::Command;
 use kvorum_trace::trace::System;
 
-use super::CAN_NOT;
+use super::EXIT_ERROR;
 use super::output::{bad, good};
 
 /// Where the recordings of scripts go.
 #[derive(Clone, Copy)]
-pub(crate) enum Save<'a> {
+pub(crate) enum SaveTarget<'a> {
     Nowhere,
     File(&'a Path),
     /// One file per script, named after it.
@@ -31,7 +31,7 @@ pub(crate) enum Save<'a> {
 /// number of nodes if the script specifies it.
 pub(super) async fn run_scripts<L: Live>(
     files: &[PathBuf],
-    save: Save<'_>,
+    save: SaveTarget<'_>,
     system: System,
     folder: &Path,
     start: impl AsyncFn(PathBuf, Option<u32>) -> Result<Arc<L>>,
@@ -70,11 +70,11 @@ pub(super) async fn run_scripts<L: Live>(
     Ok(match (unread, failed) {
         (0, 0) => ExitCode::SUCCESS,
         (0, _) => ExitCode::FAILURE,
-        _ => ExitCode::from(CAN_NOT),
+        _ => ExitCode::from(EXIT_ERROR),
     })
 }
 
-impl Save<'_> {
+impl SaveTarget<'_> {
     fn write(self, script: &Path, trace: &str) -> Result<()> {
         let file = match self {
             Self::Nowhere => return Ok(()),

@@ -9,21 +9,21 @@ use std::time::Duration;
 use anyhow::{Result, anyhow};
 use clap::{Args, value_parser};
 use kvorum_process::live::{Journal, Live};
-use kvorum_process::nodes::{Cluster, MOST_NODES, Options, Program};
+use kvorum_process::nodes::{Cluster, MAX_PROCESS_NODES, Options, Program};
 use kvorum_trace::trace::System;
-use kvorum_trace::{Dialect, What, trace};
+use kvorum_trace::{Dialect, TraceEventKind, trace};
 
-use super::{Save, run_scripts};
+use super::{SaveTarget, run_scripts};
 use crate::files::read;
 
 /// The delay of messages on the page: long enough to be seen, and short enough for usual election timeouts.
-const WATCHED: Duration = Duration::from_millis(50);
+const PAGE_LATENCY: Duration = Duration::from_millis(50);
 
 /// How a cluster of processes runs.
 #[derive(Args, Clone, Debug, Default)]
-pub(crate) struct Setup {
+pub(crate) struct ProcessArgs {
     /// The number of nodes; by default 5, and 3 of etcd
-    #[arg(long, value_parser = value_parser!(u32).range(1..=i64::from(MOST_NODES)))]
+    #[arg(long, value_parser = value_parser!(u32).range(1..=i64::from(MAX_PROCESS_NODES)))]
     pub(crate) nodes: Option<u32>,
     /// The delay of each message in milliseconds; by default 50 on the page, 10 in a storm without it, and 0 for scripts
     #[arg(long, value_name = "MS", value_parser = value_parser!(u64).range(..=10_000))]
@@ -36,7 +36,7 @@ pub(crate) struct Setup {
     pub(crate) mapping: Option<PathBuf>,
 }
 
-impl Setup {
+impl ProcessArgs {
     /// Whether any of these flags was given.
     pub(crate) fn is_given(&self) -> bool {
         self.nodes.is_some() || self.latency.or(self.patience).is_some() || self.mapping.is_some()
@@ -62,9 +62,13 @@ pub(crate) fn dialect(mapping: Option<&Path>) -> Result<Dialect> {
 }
 
 /// Starts the cluster for a page.
-pub(crate) async fn started(program: &Program, setup: &Setup, data: &Path) -> Result<Arc<Cluster>> {
+pub(crate) async fn started(
+    program: &Program,
+    setup: &ProcessArgs,
+    data: &Path,
+) -> Result<Arc<Cluster>> {
     let mut options = setup.options(program, data)?;
-    options.latency = setup.latency.map_or(WATCHED, Duration::from_millis);
+    options.latency = setup.latency.map_or(PAGE_LATENCY, Duration::from_millis);
     let cluster = Cluster::start(options).await?;
     tokio::spawn(print_problems(Arc::clone(cluster.journal())));
     Ok(cluster)
@@ -80,8 +84,8 @@ pub(crate) async fn print_problems(journal: Arc<Journal>) {
             text.lines().filter(|it| it.contains("\"problem\"") || it.contains("\"ended\""));
         for event in lines.filter_map(|line| trace::read(line).ok()).flatten() {
             match event.what {
-                What::Problem { node, sentence } => eprintln!("n{node}: {sentence}"),
-                What::Ended { node, said } => eprintln!("n{node} has ended: {said}."),
+                TraceEventKind::Problem { node, sentence } => eprintln!("n{node}: {sentence}"),
+                TraceEventKind::Ended { node, said } => eprintln!("n{node} has ended: {said}."),
                 _ => {}
             }
         }
@@ -92,13 +96,13 @@ pub(crate) async fn print_problems(journal: Arc<Journal>) {
 /// `run --on PROGRAM`.
 pub(crate) async fn run(
     command: &str,
-    setup: &Setup,
+    setup: &ProcessArgs,
     files: &[PathBuf],
-    save: Save<'_>,
+    save: SaveTarget<'_>,
 ) -> Result<ExitCode> {
     let program = Program::parse(command)?;
     let start = async |data: PathBuf, nodes: Option<u32>| {
-        let setup = Setup { nodes: nodes.or(setup.nodes), ..setup.clone() };
+        let setup = ProcessArgs { nodes: nodes.or(setup.nodes), ..setup.clone() };
         Cluster::start(setup.options(&program, &data)?).await
     };
     run_scripts(files, save, System::Program, &std::env::temp_dir(), start).await

@@ -10,7 +10,7 @@ use kvorum_process::storm::{Faults, LATENCY, Plan, Workload, read_duration};
 #[derive(Args, Clone, Debug, Default)]
 #[group(id = "storm-flags")]
 #[command(next_help_heading = "Storms")]
-pub(crate) struct Asked {
+pub(crate) struct StormArgs {
     /// Send requests and cause random faults for this long, such as 60s or 2m, and judge the answers
     #[arg(long, value_name = "DURATION", value_parser = read_duration)]
     storm: Option<Duration>,
@@ -26,7 +26,7 @@ pub(crate) struct Asked {
     faults: Option<Faults>,
 }
 
-impl Asked {
+impl StormArgs {
     pub(crate) fn is_given(&self) -> bool {
         self.storm.is_some()
     }

@@ -14,19 +14,19 @@ use kvorum_process::scratch::Scratch;
 use kvorum_process::storm::{Plan, Target, Workload};
 use kvorum_process::{etcd, nodes, storm};
 use kvorum_trace::trace::System;
-use kvorum_trace::{Observation, What, trace};
+use kvorum_trace::{Observation, TraceEventKind, trace};
 
 use super::output::{bad, good, print, say};
-use super::real::nodes::{Setup, print_problems};
+use super::real::nodes::{ProcessArgs, print_problems};
 use super::replay;
 
-pub(super) use self::arguments::Asked;
+pub(super) use self::arguments::StormArgs;
 
 /// `run --on ENGINE --storm`.
 pub(super) async fn run(
     engine: Option<&str>,
-    setup: &Setup,
-    asked: &Asked,
+    setup: &ProcessArgs,
+    asked: &StormArgs,
     save: Option<&Path>,
 ) -> Result<ExitCode> {
     let engine = engine.filter(|engine| *engine != "kvorum").context(
@@ -34,7 +34,7 @@ pub(super) async fn run(
         there is `kvorum swarm`.",
     )?;
     let system = if engine == "etcd" { System::Etcd } else { System::Program };
-    let order = Order::new(asked, system, false)?.context("No storm was asked for.")?;
+    let order = StormJob::new(asked, system, false)?.context("No storm was asked for.")?;
     // Check the path now: a failure after the storm would lose the recording.
     if let Some(file) = save {
         let folder = file.parent().filter(|folder| *folder != Path::new(""));
@@ -47,10 +47,10 @@ pub(super) async fn run(
     }
     let scratch = Scratch::new()?;
     let data = scratch.path().join("data");
-    let setup = Setup { latency: setup.latency.or(asked.latency()), ..setup.clone() };
+    let setup = ProcessArgs { latency: setup.latency.or(asked.latency()), ..setup.clone() };
     let target: Target = match system {
         System::Etcd => {
-            etcd::Cluster::start(super::real::etcd::Order::new(&setup, data)?.options().await?)
+            etcd::Cluster::start(super::real::etcd::EtcdConfig::new(&setup, data)?.options().await?)
                 .await?
                 .into()
         }
@@ -59,19 +59,19 @@ pub(super) async fn run(
     tokio::spawn(print_problems(Arc::clone(target.live().journal())));
     let report = order.play(target.clone()).await;
     target.live().end().await;
-    order.tell(&report?, save)
+    order.print_result(&report?, save)
 }
 
 /// Serves a cluster's page and runs the storm, if any, concurrently. The cluster keeps running afterwards.
-pub(super) async fn beside(
+pub(super) async fn run_beside_page(
     page: impl Future<Output = Result<ExitCode>>,
-    order: Option<Order>,
+    order: Option<StormJob>,
     target: Target,
 ) -> Result<ExitCode> {
     let storm = async {
         let Some(order) = order else { return Ok(()) };
         // Not fatal: the page still has the recording.
-        if let Err(why) = order.tell(&order.play(target).await?, None) {
+        if let Err(why) = order.print_result(&order.play(target).await?, None) {
             eprintln!("error: {why:#}");
         }
         say!("The storm is over, and the cluster goes on. Ctrl-C ends it.");
@@ -81,15 +81,19 @@ pub(super) async fn beside(
 }
 
 /// A storm's plan, checked against the kind of cluster.
-pub(super) struct Order {
+pub(super) struct StormJob {
     plan: Plan,
     /// The command that repeats the seed.
     again: String,
 }
 
-impl Order {
+impl StormJob {
     /// `None` if no storm is requested.
-    pub(super) fn new(asked: &Asked, system: System, has_old_data: bool) -> Result<Option<Self>> {
+    pub(super) fn new(
+        asked: &StormArgs,
+        system: System,
+        has_old_data: bool,
+    ) -> Result<Option<Self>> {
         let Some(plan) = asked.plan()? else { return Ok(None) };
         plan.check(system)?;
         let mut words: Vec<_> =
@@ -108,11 +112,11 @@ impl Order {
         storm::play(target, &self.plan).await
     }
 
-    fn tell(&self, report: &storm::Report, save: Option<&Path>) -> Result<ExitCode> {
+    fn print_result(&self, report: &storm::Report, save: Option<&Path>) -> Result<ExitCode> {
         if self.plan.workload == Workload::LinKv || !report.broken.is_empty() {
             // The storm's own verdict follows below.
             let mut events = trace::read(&report.recording)?;
-            events.retain(|event| !matches!(event.what, What::Violated { .. }));
+            events.retain(|event| !matches!(event.what, TraceEventKind::Violated { .. }));
             let recording = Observation::of_events(events)?.at_end();
             print(format_args!("{:#}", replay::Report::new(recording)));
         }

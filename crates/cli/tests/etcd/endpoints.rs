@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use kvorum_process::etcd::{Cluster, Credentials, Endpoints, run_script};
 use kvorum_process::live::Live;
-use kvorum_trace::{What, trace};
+use kvorum_trace::{TraceEventKind, trace};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 use serde_json::{Value, json};
 
@@ -31,7 +31,7 @@ async fn answers(endpoints: &Endpoints, node: u32, wanted: bool) {
     for _ in 0..600 {
         let events = trace::read(&endpoints.journal().trace()).expect("a trace");
         let latest = events.into_iter().rev().find_map(|event| match event.what {
-            What::Health(health) if health.node == node => Some(health.problem.is_none()),
+            TraceEventKind::Health(health) if health.node == node => Some(health.problem.is_none()),
             _ => None,
         });
         if latest == Some(wanted) {

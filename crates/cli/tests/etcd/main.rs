@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use kvorum_determinism::rng::Rng;
 use kvorum_playground::ViewSource;
-use kvorum_process::etcd::{Cluster, Options, Pace, Program, run_script};
+use kvorum_process::etcd::{Cluster, EtcdExecutable, Options, Pace, run_script};
 use kvorum_trace::{Observation, Source, trace};
 
 /// A temporary folder that is removed on drop.
@@ -35,7 +35,9 @@ async fn options(folder: &Folder, members: u32) -> Options {
     let program =
         std::env::var_os("ETCD").expect("$ETCD names the program: `cargo xtask test` does");
     Options {
-        program: Program::at(Path::new(&program)).await.expect("an etcd that tells its version"),
+        program: EtcdExecutable::at(Path::new(&program))
+            .await
+            .expect("an etcd that tells its version"),
         data: folder.0.clone(),
         members,
         pace: Pace::Fast,

@@ -15,14 +15,14 @@ use crate::{Folder, options, run};
 const PUTS: usize = 200;
 
 /// A cluster, and the address of its leader for clients.
-struct Measured {
+struct MeasuredCluster {
     cluster: Arc<Cluster>,
     _folder: Folder,
     leader: String,
     took: Vec<Duration>,
 }
 
-impl Measured {
+impl MeasuredCluster {
     async fn start(name: &str, is_direct: bool) -> Self {
         let folder = Folder::new(name);
         let options = Options { is_direct, ..options(&folder, 3).await };
@@ -56,8 +56,8 @@ impl Measured {
 #[tokio::test]
 async fn the_way_through_the_hub_is_measured_beside_the_direct_one() {
     let client = reqwest::Client::builder().no_proxy().build().unwrap();
-    let mut through = Measured::start("through", false).await;
-    let mut direct = Measured::start("direct", true).await;
+    let mut through = MeasuredCluster::start("through", false).await;
+    let mut direct = MeasuredCluster::start("direct", true).await;
     sleep(Duration::from_millis(300)).await;
     // Alternate, so that other load on the machine slows both equally.
     for _ in 0..PUTS {

@@ -7,8 +7,8 @@ use std::path::Path;
 use futures_util::{SinkExt, StreamExt};
 use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::{
-    Brings, ClassQuestion, ClassView, Command, FromHub, FromPage, FromParticipant, HostView,
-    LIMITS, MayAsk, StoreRequest, ToParticipant, VERSION, add, read, split, write,
+    ClassQuestion, ClassView, Command, FromHub, FromPage, FromParticipant, HostView, LIMITS,
+    OfferedRun, RequestPolicy, StoreRequest, ToParticipant, VERSION, add, read, split, write,
 };
 use kvorum_playground::{Input, Playground};
 use kvorum_server::{Audience, ClassOptions, Site, Token};
@@ -24,7 +24,7 @@ use crate::support::{DEADLINE, Page, get};
 async fn class() -> (SocketAddr, String) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
-    let token = Token::draw().unwrap();
+    let token = Token::generate().unwrap();
     let digits = token.digits().to_string();
     // The repository's `index.html` is enough of a page.
     let site = Site::of_folder(&Path::new(env!("CARGO_MANIFEST_DIR")).join("..")).unwrap();
@@ -133,7 +133,7 @@ impl Page {
     /// Connects as the class's host.
     pub(crate) async fn host(hub: SocketAddr, token: &str) -> Self {
         let mut page = Self::open(hub).await;
-        page.say(FromPage::Offer { brings: Brings::Run, token: token.to_string() }).await;
+        page.say(FromPage::Offer { brings: OfferedRun::Run, token: token.to_string() }).await;
         assert_eq!(page.hear().await, FromHub::Host(None));
         page.tell().await;
         page
@@ -193,7 +193,7 @@ async fn the_class_goes_on_without_its_host_and_gives_the_run_back() {
     anna.set("city", "Oslo").await;
     assert_eq!(anna.answer().await.0, 200);
     let mut other = Page::open(hub).await;
-    other.say(FromPage::Offer { brings: Brings::Nothing, token: token.clone() }).await;
+    other.say(FromPage::Offer { brings: OfferedRun::Nothing, token: token.clone() }).await;
     let FromHub::Host(Some(run)) = other.hear().await else { panic!("the run of the class") };
     assert!(run.text.contains("as c1 set city Oslo"), "{}", run.text);
 }
@@ -213,7 +213,7 @@ async fn while_a_lesson_asks_the_cluster_waits_for_its_host() {
     let (status, why) = anna.request("set city Oslo").await;
     assert!(status == 503 && why.contains("waits for the host"), "{status} {why}");
     let mut back = Page::open(hub).await;
-    back.say(FromPage::Offer { brings: Brings::Nothing, token }).await;
+    back.say(FromPage::Offer { brings: OfferedRun::Nothing, token }).await;
     let FromHub::Host(Some(run)) = back.hear().await else { panic!("the run of the class") };
     assert!(run.text.contains(&played), "{played}: {}", run.text);
 }
@@ -267,14 +267,14 @@ async fn a_question_is_counted_and_revealed() {
 async fn nobody_leads_without_the_token_and_the_host_decides_what_others_may() {
     let (hub, token) = class().await;
     let mut stranger = Page::open(hub).await;
-    stranger.say(FromPage::Offer { brings: Brings::Run, token: "0".repeat(32) }).await;
+    stranger.say(FromPage::Offer { brings: OfferedRun::Run, token: "0".repeat(32) }).await;
     assert_eq!(stranger.hear().await, FromHub::Hosted);
     stranger.command(Command::End).await;
 
     let mut host = Page::host(hub, &token).await;
     let mut anna = Participant::join(hub, "Anna").await;
-    host.command(Command::MayAsk(MayAsk::Never)).await;
-    anna.until(|anna| anna.class.may_ask == MayAsk::Never).await;
+    host.command(Command::MayAsk(RequestPolicy::Never)).await;
+    anna.until(|anna| anna.class.may_ask == RequestPolicy::Never).await;
     anna.set("city", "Oslo").await;
     assert_eq!(anna.answer().await, (403, "the host has switched requests off".to_string()));
     host.command(Command::End).await;

@@ -17,9 +17,9 @@ const FLAGS: [&str; 3] = [
 ];
 
 /// The hub's process, killed on drop.
-struct Program(Child);
+struct HubProcess(Child);
 
-impl Drop for Program {
+impl Drop for HubProcess {
     fn drop(&mut self) {
         // It may already have exited.
         let _ = self.0.kill();
@@ -53,7 +53,7 @@ async fn every_route_answers_the_same() {
         .spawn()
         .unwrap();
     let output = BufReader::new(process.stdout.take().unwrap());
-    let _program = Program(process);
+    let _program = HubProcess(process);
     let address = output.lines().find_map(|line| {
         let line = line.unwrap();
         line.split_once("http://").map(|(_, address)| address.trim().parse().unwrap())

@@ -15,7 +15,7 @@ use std::{env, fs, thread};
 use futures_util::future::join_all;
 use futures_util::{SinkExt, StreamExt};
 use kvorum_hub_protocol::{
-    Extent, FromHub, FromPage, FromParticipant, LIMITS, Teller, ToParticipant, VERSION,
+    Extent, FromHub, FromPage, FromParticipant, LIMITS, ToParticipant, UpdateTracker, VERSION,
     outside_answer, read, write,
 };
 use kvorum_playground::{Input, Playground, Ticket};
@@ -37,13 +37,13 @@ const WRITE_EVERY: Duration = Duration::from_secs(3);
 const HOSTILE: usize = 200;
 
 /// The hub as `cargo xtask class` starts it.
-struct Program {
+struct HubProcess {
     process: Child,
     address: SocketAddr,
     token: String,
 }
 
-impl Program {
+impl HubProcess {
     fn start() -> Self {
         let root = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
         let page = env::var("KVORUM_DIST").unwrap_or_else(|_| root.to_string());
@@ -80,7 +80,7 @@ impl Program {
     }
 }
 
-impl Drop for Program {
+impl Drop for HubProcess {
     fn drop(&mut self) {
         // It may already have exited.
         let _ = self.process.kill();
@@ -89,12 +89,13 @@ impl Drop for Program {
 }
 
 /// The real time at which the host sent each position, by microseconds of cluster time.
-type Told = Rc<RefCell<BTreeMap<u64, Instant>>>;
+type SendTimes = Rc<RefCell<BTreeMap<u64, Instant>>>;
 
 /// Plays like a host's page, in real time.
-async fn host(program: SocketAddr, token: String, told: Told, until: Instant) {
+async fn host(program: SocketAddr, token: String, told: SendTimes, until: Instant) {
     let Page { mut socket, mut playground, .. } = Page::host(program, &token).await;
-    let (mut teller, mut ticks) = (Teller::new(Extent::Run), interval(Duration::from_millis(10)));
+    let (mut teller, mut ticks) =
+        (UpdateTracker::new(Extent::Run), interval(Duration::from_millis(10)));
     let (mut last, mut told_at) = (Instant::now(), Instant::now());
     while Instant::now() < until {
         let mut messages = Vec::new();
@@ -132,7 +133,7 @@ async fn host(program: SocketAddr, token: String, told: Told, until: Instant) {
 
 /// The measurements of one participant.
 #[derive(Default)]
-struct Attended {
+struct ParticipantStats {
     /// The delays until it showed the host's updates.
     lags: Vec<Duration>,
     asked: usize,
@@ -141,9 +142,14 @@ struct Attended {
 }
 
 /// Follows as a participant's page does.
-async fn attend(program: SocketAddr, number: usize, told: Told, until: Instant) -> Attended {
+async fn attend(
+    program: SocketAddr,
+    number: usize,
+    told: SendTimes,
+    until: Instant,
+) -> ParticipantStats {
     let mut it = Participant::join(program, &format!("p{number}")).await;
-    let (mut attended, mut mirror) = (Attended::default(), Playground::new(1, 1));
+    let (mut attended, mut mirror) = (ParticipantStats::default(), Playground::new(1, 1));
     let (mut frames, mut last) = (interval(Duration::from_millis(17)), Instant::now());
     let (mut awaited, mut asked_at) = (None, Instant::now());
     while Instant::now() < until {
@@ -193,7 +199,7 @@ async fn attend(program: SocketAddr, number: usize, told: Told, until: Instant) 
 #[tokio::test]
 async fn sixty_participants_follow_and_write() {
     let seconds = env::var("KVORUM_CLASS_SECONDS").map_or(30, |seconds| seconds.parse().unwrap());
-    let (program, told) = (Program::start(), Told::default());
+    let (program, told) = (HubProcess::start(), SendTimes::default());
     let until = Instant::now() + Duration::from_secs(seconds);
     let (began, worked) = (Instant::now(), program.worked());
     let participants =
@@ -205,7 +211,7 @@ async fn sixty_participants_follow_and_write() {
     let mut lags: Vec<_> = attended.iter().flat_map(|it| &it.lags).copied().collect();
     lags.sort_unstable();
     let dropped = attended.iter().filter(|it| it.was_dropped).count();
-    let [asked, answered] = [|it: &Attended| it.asked, |it: &Attended| it.answered]
+    let [asked, answered] = [|it: &ParticipantStats| it.asked, |it: &ParticipantStats| it.answered]
         .map(|count| attended.iter().map(count).sum::<usize>());
     let figures = json!({
         "class_lag_ms_p95": lags[lags.len() * 95 / 100].as_millis(),
@@ -249,7 +255,7 @@ async fn disturb(program: SocketAddr, number: usize) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn two_hundred_hostile_connections_end_no_class() {
-    let program = Program::start();
+    let program = HubProcess::start();
     let mut host = Page::host(program.address, &program.token).await;
     let mut anna = Participant::join(program.address, "Anna").await;
     for round in 0..3 {

@@ -9,7 +9,7 @@ mod support;
 use std::time::Duration;
 
 use futures_util::{SinkExt, StreamExt};
-use kvorum_hub_protocol::{Brings, FromHub, FromPage, LIMITS, Position, VERSION, write};
+use kvorum_hub_protocol::{FromHub, FromPage, LIMITS, OfferedRun, Position, VERSION, write};
 use reqwest::{Method, StatusCode};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
@@ -76,7 +76,7 @@ async fn a_page_takes_the_cluster_over_and_gives_it_back() {
     let hub = hub().await;
     get(hub, "/set?key=before&value=1").await;
     let mut page = Page::open(hub).await;
-    assert!(page.offer(Brings::Nothing).await.is_some());
+    assert!(page.offer(OfferedRun::Nothing).await.is_some());
     assert_eq!(page.playground.keys(), ["before"]);
     let asking = tokio::spawn(get(hub, "/set?key=during&value=2"));
     page.answer().await;
@@ -84,7 +84,7 @@ async fn a_page_takes_the_cluster_over_and_gives_it_back() {
 
     // A second page does not get the run.
     let mut other = Page::open(hub).await;
-    other.say(FromPage::Offer { brings: Brings::Run, token: String::new() }).await;
+    other.say(FromPage::Offer { brings: OfferedRun::Run, token: String::new() }).await;
     assert_eq!(other.hear().await, FromHub::Hosted);
 
     // The page's changes survive an abrupt disconnect.
@@ -92,7 +92,7 @@ async fn a_page_takes_the_cluster_over_and_gives_it_back() {
     let digest = page.playground.digest();
     drop(page);
     assert_eq!(get(hub, "/get?key=during").await.1, "{\"value\":\"2\"}\n");
-    let run = other.offer(Brings::Nothing).await.expect("the run of the page before");
+    let run = other.offer(OfferedRun::Nothing).await.expect("the run of the page before");
     assert!(run.text.contains("as c1 set during 2"), "{}", run.text);
     assert_ne!(other.playground.digest(), digest, "it went on");
 }
@@ -101,7 +101,7 @@ async fn a_page_takes_the_cluster_over_and_gives_it_back() {
 async fn a_page_that_was_hidden_keeps_its_run_unless_a_terminal_changed_it() {
     let hub = hub().await;
     let mut page = Page::open(hub).await;
-    page.offer(Brings::Run).await;
+    page.offer(OfferedRun::Run).await;
     for is_changed in [false, true] {
         page.tell().await;
         let left = Position::of(&page.playground);
@@ -114,7 +114,7 @@ async fn a_page_that_was_hidden_keeps_its_run_unless_a_terminal_changed_it() {
             }
             assert_eq!(asking.await.unwrap().0, StatusCode::OK);
         }
-        assert_eq!(page.offer(Brings::Left(left)).await.is_some(), is_changed);
+        assert_eq!(page.offer(OfferedRun::Left(left)).await.is_some(), is_changed);
     }
     assert_eq!(page.playground.keys(), ["a"]);
 }

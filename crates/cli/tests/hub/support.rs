@@ -7,8 +7,8 @@ use std::time::Duration;
 use futures_util::{SinkExt, StreamExt};
 use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::{
-    Asked, Brings, ClientRequest, Extent, FromHub, FromPage, LIMITS, LiveRun, Teller,
-    outside_answer, read, write,
+    ClientRequest, Extent, FromHub, FromPage, LIMITS, LiveRequest, LiveRun, OfferedRun,
+    UpdateTracker, outside_answer, read, write,
 };
 use kvorum_playground::{Archive, Input, Playground, Speed, Ticket};
 use kvorum_server::Audience;
@@ -49,7 +49,7 @@ pub(crate) async fn ask(
 pub(crate) struct Page {
     pub(crate) socket: WebSocketStream<MaybeTlsStream<TcpStream>>,
     pub(crate) playground: Playground,
-    teller: Teller,
+    teller: UpdateTracker,
 }
 
 impl Page {
@@ -57,7 +57,7 @@ impl Page {
         let (socket, _) = connect_async(format!("ws://{hub}/hub/page")).await.unwrap();
         let mut playground = Playground::new(3, 7);
         playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
-        Self { socket, playground, teller: Teller::new(Extent::Run) }
+        Self { socket, playground, teller: UpdateTracker::new(Extent::Run) }
     }
 
     pub(crate) async fn say(&mut self, message: FromPage) {
@@ -74,7 +74,7 @@ impl Page {
     }
 
     /// Offers to play, and opens the run that the hub sends, if any.
-    pub(crate) async fn offer(&mut self, brings: Brings) -> Option<LiveRun> {
+    pub(crate) async fn offer(&mut self, brings: OfferedRun) -> Option<LiveRun> {
         self.say(FromPage::Offer { brings, token: String::new() }).await;
         let run = loop {
             match self.hear().await {
@@ -101,7 +101,7 @@ impl Page {
     pub(crate) async fn answer(&mut self) {
         let (ticket, request) = loop {
             match self.hear().await {
-                FromHub::Ask { ticket, request } => break (ticket, Asked::from(request)),
+                FromHub::Ask { ticket, request } => break (ticket, LiveRequest::from(request)),
                 FromHub::Request { ticket, line } => {
                     break (ticket, ClientRequest::parse(&line).unwrap().into());
                 }

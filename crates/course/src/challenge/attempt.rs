@@ -6,14 +6,14 @@ use kvorum_playground::view::JobProgress;
 use kvorum_playground::{Input, Playground, RunId};
 use kvorum_script::recording::{Recording, RunPosition};
 
-use crate::challenge::grading::{Grade, Grader, Solved};
+use crate::challenge::grading::{Grade, Grader, SolutionPoint};
 use crate::challenge::preparation::Preparation;
 use crate::challenge::{Challenge, Start, play};
-use crate::file::Unplayable;
+use crate::file::CourseError;
 use crate::homework::Answer;
 
 /// The maximum number of events graded in one call. The goals of an untrusted file can make each event slow.
-const EVENTS_PER_LOOK: u32 = 100;
+const EVENTS_PER_BATCH: u32 = 100;
 
 /// A challenge in progress.
 #[derive(Debug)]
@@ -30,12 +30,12 @@ pub struct Attempt {
     /// Whether the solution was ever shown. Stays set when the visitor starts over.
     has_watched: bool,
     /// The first time this run solved the challenge, and the recording up to there.
-    solution: Option<(Solved, Recording)>,
+    solution: Option<(SolutionPoint, Recording)>,
 }
 
 /// The result of grading the next piece of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Looked {
+pub enum GradingStatus {
     /// More events remain to be graded.
     Further,
     /// The challenge has just been solved.
@@ -51,7 +51,7 @@ pub struct ChallengeView {
     pub grade: Grade,
     /// The number of hints that were taken.
     pub hints: usize,
-    pub solved: Option<Solved>,
+    pub solved: Option<SolutionPoint>,
     /// Whether the solution is shown.
     pub was_shown: bool,
     /// Whether the solution was ever shown, even before the visitor started over.
@@ -65,7 +65,7 @@ impl Attempt {
     pub fn begin(
         challenge: Rc<Challenge>,
         playground: &mut Playground,
-    ) -> Result<Self, Unplayable> {
+    ) -> Result<Self, CourseError> {
         Preparation::begin(challenge)?.finish(playground)
     }
 
@@ -91,25 +91,25 @@ impl Attempt {
     pub fn look(&mut self, playground: &Playground) -> bool {
         loop {
             match self.look_on(playground) {
-                Looked::Further => {}
-                Looked::Solved => return true,
-                Looked::AtAll => return false,
+                GradingStatus::Further => {}
+                GradingStatus::Solved => return true,
+                GradingStatus::AtAll => return false,
             }
         }
     }
 
     /// Grades the next batch of events.
-    pub fn look_on(&mut self, playground: &Playground) -> Looked {
+    pub fn look_on(&mut self, playground: &Playground) -> GradingStatus {
         let is_away = matches!(
             playground.progress(),
             Some(JobProgress::Seeking(_) | JobProgress::Opening(_))
         );
         if is_away || !self.is_on(playground) {
-            return Looked::AtAll;
+            return GradingStatus::AtAll;
         }
         let here = playground.spot().position;
-        let has_arrived = self.grader.follow(playground.recording(), here, EVENTS_PER_LOOK);
-        let looked = if has_arrived { Looked::AtAll } else { Looked::Further };
+        let has_arrived = self.grader.follow(playground.recording(), here, EVENTS_PER_BATCH);
+        let looked = if has_arrived { GradingStatus::AtAll } else { GradingStatus::Further };
         if self.solution.is_some() || self.was_shown {
             return looked;
         }
@@ -117,7 +117,7 @@ impl Attempt {
         let mut recording = playground.recording().clone();
         recording.actions.truncate(solved.position.done);
         self.solution = Some((solved, recording));
-        Looked::Solved
+        GradingStatus::Solved
     }
 
     /// The position up to which the run has been graded.
@@ -200,11 +200,11 @@ impl Attempt {
 /// Plays a challenge's own solution and grades it.
 pub fn try_solution(
     challenge: &Rc<Challenge>,
-) -> Result<(Grade, Recording, RunPosition), Unplayable> {
+) -> Result<(Grade, Recording, RunPosition), CourseError> {
     let mut playground = Playground::new(1, 1);
     let start = challenge.play_set_up(&mut playground)?;
     play(&challenge.solution, &mut playground).map_err(|why| match why {
-        Unplayable::SetUp(why) => Unplayable::Solution(why),
+        CourseError::SetUp(why) => CourseError::Solution(why),
         why => why,
     })?;
     let (recording, end) = (playground.recording().clone(), playground.spot().position);

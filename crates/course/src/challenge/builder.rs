@@ -12,17 +12,17 @@ use kvorum_determinism::digest::Digest;
 use kvorum_playground::{BadLink, Bookmark, Playground};
 use kvorum_raft::Behavior;
 use kvorum_script::parse_line;
-use kvorum_script::recording::{Instant, Recording, RunPosition, Timed};
+use kvorum_script::recording::{Instant, Recording, RunPosition, TimedAction};
 use kvorum_sim::cluster::ClusterConfig;
 use serde::{Deserialize, Serialize};
 
-use crate::challenge::soundness::{Unsound, check_challenge};
-use crate::challenge::{Challenge, Start, When};
-use crate::file::Unplayable;
+use crate::challenge::soundness::{SoundnessError, check_challenge};
+use crate::challenge::{Challenge, GoalTiming, Start};
+use crate::file::CourseError;
 use crate::lesson::Slug;
 
 /// The id prefix of teachers' own challenges, which prevents collisions with the built-in ones.
-const OWN: &str = "own-";
+const OWN_ID_PREFIX: &str = "own-";
 
 /// The version of the storage format; other versions are refused.
 const VERSION: u32 = 1;
@@ -33,7 +33,7 @@ pub struct Draft {
     pub title: String,
     /// The task, as the visitor reads it.
     pub task: String,
-    pub start: Option<Beginning>,
+    pub start: Option<DraftStart>,
     pub goals: Vec<DraftGoal>,
     pub commands: Commands,
     /// The maximum number of actions. This field and those below may be empty.
@@ -51,7 +51,7 @@ pub struct Draft {
 /// The instant at which a visitor begins, and the actions that lead to it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
-pub struct Beginning {
+pub struct DraftStart {
     pub start: Start,
     pub digest: Digest,
 }
@@ -61,7 +61,7 @@ pub struct Beginning {
 pub struct DraftGoal {
     /// The text for people; empty if the claim is clear by itself.
     pub told: String,
-    pub when: When,
+    pub when: GoalTiming,
     /// The words after `expect`.
     pub claim: String,
 }
@@ -77,18 +77,18 @@ pub enum Commands {
 
 /// Why a challenge can't be given out yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Unfinished {
+pub enum DraftError {
     /// The named part is missing.
     Lacks(&'static str),
     /// A line of the file can't be read: the line, and why.
     Line(String, String),
-    Unplayable(Unplayable),
+    Unplayable(CourseError),
     /// The lines of the set-up lead to another state than the one that was chosen.
     OtherStart,
-    Unsound(Unsound),
+    Unsound(SoundnessError),
 }
 
-impl fmt::Display for Unfinished {
+impl fmt::Display for DraftError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Lacks(what) => write!(f, "the challenge has no {what}"),
@@ -104,9 +104,9 @@ impl fmt::Display for Unfinished {
     }
 }
 
-impl std::error::Error for Unfinished {}
+impl std::error::Error for DraftError {}
 
-impl Beginning {
+impl DraftStart {
     /// The playground's current instant.
     pub fn here(playground: &Playground) -> Self {
         let position = playground.spot().position;
@@ -130,8 +130,8 @@ impl Beginning {
 }
 
 /// Stores the beginning as the text of a link.
-impl From<Beginning> for String {
-    fn from(Beginning { start, digest }: Beginning) -> Self {
+impl From<DraftStart> for String {
+    fn from(DraftStart { start, digest }: DraftStart) -> Self {
         let Start { recording, behavior, position } = start;
         let bookmark = Bookmark {
             behavior: behavior.named(),
@@ -143,7 +143,7 @@ impl From<Beginning> for String {
     }
 }
 
-impl TryFrom<String> for Beginning {
+impl TryFrom<String> for DraftStart {
     type Error = BadLink;
     fn try_from(text: String) -> Result<Self, Self::Error> {
         let Bookmark { recording, behavior, shown, done, digest, .. } = Bookmark::from_text(&text)?;
@@ -157,7 +157,7 @@ impl TryFrom<String> for Beginning {
 /// The script lines that repeat the actions between two positions of a run.
 fn lines(recording: &Recording, from: RunPosition, to: RunPosition) -> String {
     let (mut text, mut here) = (String::new(), from.instant);
-    for Timed { when, action } in &recording.actions[from.done..to.done] {
+    for TimedAction { when, action } in &recording.actions[from.done..to.done] {
         let line = action.to_string();
         if *when == here {
             // With `at`, all events of that instant would happen before the action.
@@ -178,7 +178,7 @@ fn lines(recording: &Recording, from: RunPosition, to: RunPosition) -> String {
 
 /// The storage format of a draft.
 #[derive(Serialize, Deserialize)]
-struct Kept {
+struct DraftFile {
     kvorum_draft: u32,
     draft: Draft,
 }
@@ -186,13 +186,13 @@ struct Kept {
 impl Draft {
     /// Serializes the draft for the browser's storage.
     pub fn to_text(&self) -> String {
-        let kept = Kept { kvorum_draft: VERSION, draft: self.clone() };
+        let kept = DraftFile { kvorum_draft: VERSION, draft: self.clone() };
         serde_json::to_string(&kept).unwrap_or_default()
     }
 
     /// Parses the output of [`Draft::to_text`]; `None` if it is damaged or of another version.
     pub fn parse(text: &str) -> Option<Self> {
-        let Kept { kvorum_draft, draft } = serde_json::from_str(text).ok()?;
+        let DraftFile { kvorum_draft, draft } = serde_json::from_str(text).ok()?;
         (kvorum_draft == VERSION).then_some(draft)
     }
 
@@ -234,8 +234,8 @@ impl Draft {
     }
 
     /// Builds the challenge, and runs the same checks as for the built-in ones.
-    pub fn finish(&self) -> Result<Rc<Challenge>, Unfinished> {
-        let beginning = self.start.as_ref().ok_or(Unfinished::Lacks("start"))?;
+    pub fn finish(&self) -> Result<Rc<Challenge>, DraftError> {
+        let beginning = self.start.as_ref().ok_or(DraftError::Lacks("start"))?;
         let is_empty = |words: &str| words.trim().is_empty();
         for (is_missing, what) in [
             (is_empty(&self.title), "title"),
@@ -244,26 +244,26 @@ impl Draft {
             (is_empty(&self.solution), "solution"),
         ] {
             if is_missing {
-                return Err(Unfinished::Lacks(what));
+                return Err(DraftError::Lacks(what));
             }
         }
         let text = self.file_text();
         let challenge = Challenge::parse(&text).map_err(|why| match why {
-            Unplayable::Mistake(mistake) => {
+            CourseError::Mistake(mistake) => {
                 let line = text.lines().nth(mistake.line - 1).unwrap_or_default();
                 let told = mistake.to_string();
                 let why = told.split_once(": ").map_or(told.as_str(), |(_, why)| why);
-                Unfinished::Line(line.chars().take(80).collect(), why.to_string())
+                DraftError::Line(line.chars().take(80).collect(), why.to_string())
             }
-            why => Unfinished::Unplayable(why),
+            why => DraftError::Unplayable(why),
         })?;
         let mut playground = Playground::new(1, 1);
-        challenge.play_set_up(&mut playground).map_err(Unfinished::Unplayable)?;
+        challenge.play_set_up(&mut playground).map_err(DraftError::Unplayable)?;
         if playground.digest() != beginning.digest {
-            return Err(Unfinished::OtherStart);
+            return Err(DraftError::OtherStart);
         }
         let challenge = Rc::new(challenge);
-        check_challenge(&challenge).map_err(Unfinished::Unsound)?;
+        check_challenge(&challenge).map_err(DraftError::Unsound)?;
         Ok(challenge)
     }
 }
@@ -271,9 +271,9 @@ impl Draft {
 impl DraftGoal {
     fn line(&self) -> String {
         let when = match self.when {
-            When::Now => "now",
-            When::Once => "once",
-            When::Never => "never",
+            GoalTiming::Now => "now",
+            GoalTiming::Once => "once",
+            GoalTiming::Never => "never",
         };
         // `::` separates the description from the claim.
         let told = one_line(&self.told).replace("::", ":");
@@ -298,12 +298,12 @@ fn id(title: &str) -> Slug {
     // A title in a non-Latin script leaves no words.
     let words = if words.is_empty() { Digest::of(title.as_bytes()).to_string() } else { words };
     let short: String = words.to_lowercase().chars().take(50).collect();
-    Slug::new(&format!("{OWN}{}", short.trim_end_matches('-'))).unwrap_or_else(|| {
+    Slug::new(&format!("{OWN_ID_PREFIX}{}", short.trim_end_matches('-'))).unwrap_or_else(|| {
         unreachable!("{short} has only letters, digits and hyphens");
     })
 }
 
 /// Whether a challenge can start at this instant without exceeding the event limit of a set-up.
 pub fn is_early_enough(instant: Instant) -> bool {
-    instant.events <= crate::challenge::MOST_EVENTS
+    instant.events <= crate::challenge::MAX_SET_UP_EVENTS
 }

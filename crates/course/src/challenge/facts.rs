@@ -5,15 +5,15 @@ use kvorum_playground::view::{RoleView, Status, View};
 use kvorum_raft::store::Word;
 use kvorum_script::Claim;
 use kvorum_script::recording::RunPosition;
-use kvorum_sim::check::Counted;
+use kvorum_sim::check::Metric;
 use kvorum_sim::counts::counted;
 
-use crate::challenge::When;
-use crate::challenge::builder::Beginning;
+use crate::challenge::GoalTiming;
+use crate::challenge::builder::DraftStart;
 use crate::playthrough::Playthrough;
 
 /// Facts are computed only for runs of up to this many events: a second of work.
-const MOST_EVENTS: u64 = 300_000;
+const MAX_EVENTS: u64 = 300_000;
 
 /// A statement about an instant, which can become a part of the goal.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,16 +21,16 @@ pub struct Fact {
     /// The text for people.
     pub told: String,
     /// When the claim must hold if it becomes a goal.
-    pub when: When,
+    pub when: GoalTiming,
     pub claim: Claim,
     /// Whether it was false at the start.
     pub is_new: bool,
 }
 
 /// The facts at the playground's current instant, new ones first. `None` if the run is too long to replay.
-pub fn facts(playground: &Playground, start: Option<&Beginning>) -> Option<Vec<Fact>> {
+pub fn facts(playground: &Playground, start: Option<&DraftStart>) -> Option<Vec<Fact>> {
     let now = playground.spot().position;
-    if now.instant.events > MOST_EVENTS {
+    if now.instant.events > MAX_EVENTS {
         return None;
     }
     let at = |position: RunPosition| {
@@ -46,11 +46,11 @@ pub fn facts(playground: &Playground, start: Option<&Beginning>) -> Option<Vec<F
     });
     let mut facts = Vec::new();
     let states = candidates(&playground.view()).into_iter();
-    let counts = Counted::TABLE.iter().filter_map(|(_, counted)| count(*counted, &here));
-    let states = states.map(|(told, claim)| (told, When::Now, claim));
+    let counts = Metric::TABLE.iter().filter_map(|(_, counted)| count(*counted, &here));
+    let states = states.map(|(told, claim)| (told, GoalTiming::Now, claim));
     for (told, when, claim) in states.chain(counts.collect::<Vec<_>>()) {
         let Ok(claim) = Claim::parse(&claim) else { continue };
-        let is_wanted = when != When::Never;
+        let is_wanted = when != GoalTiming::Never;
         if here.check(&claim).is_ok() == is_wanted {
             let was_so = |run: &mut Playthrough| run.check(&claim).is_ok() == is_wanted;
             let is_new = before.as_mut().is_some_and(|run| !was_so(run));
@@ -117,36 +117,36 @@ fn candidates(view: &View) -> Vec<(String, String)> {
 }
 
 /// Turns a counter into a goal: "at least this many", or "never" if it is zero and counts something bad.
-fn count(what: Counted, run: &Playthrough) -> Option<(String, When, String)> {
+fn count(what: Metric, run: &Playthrough) -> Option<(String, GoalTiming, String)> {
     let number = run.count(what);
     let (none, one, many) = match what {
         // A single leader is offered by name instead.
-        Counted::Leaders if number < 2 => return None,
-        Counted::Leaders => ("", "", "nodes believe that they lead"),
-        Counted::TermsWithLeader => ("", "term had a leader", "terms had a leader"),
-        Counted::TermsWithoutLeader => (
+        Metric::Leaders if number < 2 => return None,
+        Metric::Leaders => ("", "", "nodes believe that they lead"),
+        Metric::TermsWithLeader => ("", "term had a leader", "terms had a leader"),
+        Metric::TermsWithoutLeader => (
             "No term ends without a leader",
             "term has ended without a leader",
             "terms have ended without a leader",
         ),
-        Counted::OverwrittenEntries => (
+        Metric::OverwrittenEntries => (
             "No entry is replaced by another",
             "entry was replaced by another",
             "entries were replaced by others",
         ),
-        Counted::AcknowledgedWrites => ("", "write has succeeded", "writes have succeeded"),
-        Counted::WritesSinceElection => (
+        Metric::AcknowledgedWrites => ("", "write has succeeded", "writes have succeeded"),
+        Metric::WritesSinceElection => (
             "",
             "write has succeeded since the last election",
             "writes have succeeded since the last election",
         ),
-        Counted::SlowWrites => (
+        Metric::SlowWrites => (
             "No write waits half a second or longer",
             "write waited half a second or longer",
             "writes waited half a second or longer",
         ),
-        Counted::FailedWrites => ("No write fails", "write has failed", "writes have failed"),
-        Counted::StaleReads => (
+        Metric::FailedWrites => ("No write fails", "write has failed", "writes have failed"),
+        Metric::StaleReads => (
             "No read returns an old value",
             "read returned an old value",
             "reads returned an old value",
@@ -155,10 +155,10 @@ fn count(what: Counted, run: &Playthrough) -> Option<(String, When, String)> {
     let name = what.name();
     match number {
         0 if none.is_empty() => None,
-        0 => Some((none.to_string(), When::Never, format!("count {name} at least 1"))),
+        0 => Some((none.to_string(), GoalTiming::Never, format!("count {name} at least 1"))),
         _ => {
             let told = format!("At least {}", counted(number, one, many));
-            Some((told, When::Now, format!("count {name} at least {number}")))
+            Some((told, GoalTiming::Now, format!("count {name} at least {number}")))
         }
     }
 }

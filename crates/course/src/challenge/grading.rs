@@ -14,12 +14,12 @@ use kvorum_raft::Behavior;
 use kvorum_script::recording::{Recording, RunPosition};
 use kvorum_sim::cluster::Action;
 
-use crate::challenge::{Challenge, Start, When};
-use crate::file::Unplayable;
+use crate::challenge::{Challenge, GoalTiming, Start};
+use crate::file::CourseError;
 use crate::playthrough::Playthrough;
 
 /// The maximum number of events of a graded run: a few seconds of work.
-const MOST_EVENTS: u64 = 5_000_000;
+const MAX_EVENTS: u64 = 5_000_000;
 
 /// Follows a run and tracks its progress toward the goals.
 #[derive(Clone, Debug)]
@@ -32,7 +32,7 @@ pub struct Grader {
     /// For each goal, whether its claim has held at some instant since the start.
     has_been: Vec<bool>,
     /// The first position at which all goals were met.
-    solved: Option<Solved>,
+    solved: Option<SolutionPoint>,
 }
 
 /// A run's progress toward the goals.
@@ -45,12 +45,12 @@ pub struct Grade {
     /// The cluster time since the start.
     pub time: Duration,
     /// Where it was solved, if it was.
-    pub solved: Option<Solved>,
+    pub solved: Option<SolutionPoint>,
 }
 
 /// The point at which a run solved the challenge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Solved {
+pub struct SolutionPoint {
     pub position: RunPosition,
     /// The number of actions since the start.
     pub actions: usize,
@@ -62,9 +62,9 @@ pub struct Solved {
 
 /// Why a run can't be graded.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Ungradable {
+pub enum GradingError {
     /// The challenge can't be begun.
-    Unplayable(Unplayable),
+    Unplayable(CourseError),
     /// The run does not begin where the challenge begins.
     OtherStart,
     /// The run does not reach its end: it was changed, or made by a version that played differently.
@@ -75,7 +75,7 @@ pub enum Ungradable {
     TooLong,
 }
 
-impl fmt::Display for Ungradable {
+impl fmt::Display for GradingError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Unplayable(why) => why.fmt(f),
@@ -92,7 +92,7 @@ impl fmt::Display for Ungradable {
     }
 }
 
-impl std::error::Error for Ungradable {}
+impl std::error::Error for GradingError {}
 
 impl Grader {
     /// A grader at the start of a challenge.
@@ -108,7 +108,7 @@ impl Grader {
         let at_start = Rc::new(run.clone());
         let start = run.position();
         let mut grader = Self { challenge, start, at_start, run, has_been, solved: None };
-        grader.look();
+        grader.check_goals();
         grader
     }
 
@@ -121,14 +121,14 @@ impl Grader {
             self.run = Playthrough::clone(&self.at_start);
             self.has_been.fill(false);
             self.solved = None;
-            self.look();
+            self.check_goals();
         }
         self.run.go_on_with(recording);
         for _ in 0..work {
             if !self.run.step_to(to) {
                 return true;
             }
-            self.look();
+            self.check_goals();
         }
         false
     }
@@ -139,17 +139,17 @@ impl Grader {
     }
 
     /// Checks the goals; called after every event.
-    fn look(&mut self) {
+    fn check_goals(&mut self) {
         if self.solved.is_some() {
             return;
         }
         let mut is_solved = true;
         for (goal, has_been) in self.challenge.goals.iter().zip(&mut self.has_been) {
             is_solved &= match goal.when {
-                When::Now => !is_solved || self.run.check(&goal.claim).is_ok(),
-                When::Once | When::Never => {
+                GoalTiming::Now => !is_solved || self.run.check(&goal.claim).is_ok(),
+                GoalTiming::Once | GoalTiming::Never => {
                     *has_been = *has_been || self.run.check(&goal.claim).is_ok();
-                    *has_been == (goal.when == When::Once)
+                    *has_been == (goal.when == GoalTiming::Once)
                 }
             };
         }
@@ -158,7 +158,8 @@ impl Grader {
         let is_within = self.challenge.limit.is_none_or(|most| actions <= most)
             && self.challenge.within.is_none_or(|most| time <= most);
         if is_solved && is_within {
-            self.solved = Some(Solved { position, actions, time, digest: self.run.digest() });
+            self.solved =
+                Some(SolutionPoint { position, actions, time, digest: self.run.digest() });
         }
     }
 
@@ -172,9 +173,9 @@ impl Grader {
         let mut goals = Vec::new();
         for (goal, has_been) in self.challenge.goals.iter().zip(&self.has_been) {
             goals.push(match goal.when {
-                When::Now => self.solved.is_some() || self.run.check(&goal.claim).is_ok(),
-                When::Once => *has_been,
-                When::Never => !has_been,
+                GoalTiming::Now => self.solved.is_some() || self.run.check(&goal.claim).is_ok(),
+                GoalTiming::Once => *has_been,
+                GoalTiming::Never => !has_been,
             });
         }
         let (actions, time) = self.spent(self.run.position());
@@ -193,7 +194,7 @@ pub struct Grading {
     /// The behaviors to try if the digest does not match, the next one last.
     untried: Vec<Behavior>,
     /// The result under the first behavior, returned if no other one matches either.
-    first: Option<Result<Grade, Ungradable>>,
+    first: Option<Result<Grade, GradingError>>,
 }
 
 impl Grading {
@@ -204,13 +205,13 @@ impl Grading {
         challenge: &Rc<Challenge>,
         recording: &Recording,
         end: RunPosition,
-    ) -> Result<Self, Ungradable> {
+    ) -> Result<Self, GradingError> {
         Self::with_behavior(challenge, recording, end, Behavior::NEWEST)
     }
 
     /// Like [`Grading::begin`], for a submitted run and the behavior that it names. If it names none, all behaviors are
     /// tried until the digest matches.
-    pub(crate) fn of(challenge: &Rc<Challenge>, run: &Bookmark) -> Result<Self, Ungradable> {
+    pub(crate) fn of(challenge: &Rc<Challenge>, run: &Bookmark) -> Result<Self, GradingError> {
         let done = run.done.unwrap_or(run.recording.actions.len());
         let end = RunPosition { instant: run.shown, done };
         let mut untried: Vec<Behavior> = match run.behavior {
@@ -228,8 +229,8 @@ impl Grading {
         recording: &Recording,
         end: RunPosition,
         mut untried: Vec<Behavior>,
-    ) -> Result<Self, Ungradable> {
-        let mut why = Ungradable::Diverged;
+    ) -> Result<Self, GradingError> {
+        let mut why = GradingError::Diverged;
         while let Some(behavior) = untried.pop() {
             match Self::with_behavior(challenge, recording, end, behavior) {
                 Ok(grading) => return Ok(Self { untried, ..grading }),
@@ -245,17 +246,17 @@ impl Grading {
         recording: &Recording,
         end: RunPosition,
         behavior: Behavior,
-    ) -> Result<Self, Ungradable> {
+    ) -> Result<Self, GradingError> {
         let mut playground = Playground::with_behavior(1, 1, behavior);
-        let start = challenge.play_set_up(&mut playground).map_err(Ungradable::Unplayable)?;
+        let start = challenge.play_set_up(&mut playground).map_err(GradingError::Unplayable)?;
         let done = start.recording.actions.len();
         let is_begun = recording.cluster_config == start.recording.cluster_config
             && recording.actions.get(..done) == Some(&start.recording.actions[..])
             && end >= start.position;
         let own = recording.actions.get(done..).filter(|_| is_begun);
-        let own = own.ok_or(Ungradable::OtherStart)?;
+        let own = own.ok_or(GradingError::OtherStart)?;
         if own.first().is_some_and(|first| first.when < start.position.instant) {
-            return Err(Ungradable::OtherStart);
+            return Err(GradingError::OtherStart);
         }
         // Programs are never allowed: their steps can take arbitrarily long, and this replay blocks the grader.
         let is_allowed = |action: &Action| {
@@ -263,10 +264,10 @@ impl Grading {
                 && challenge.permission.as_ref().is_none_or(|permission| permission.allows(action))
         };
         if let Some(timed) = own.iter().find(|timed| !is_allowed(&timed.action)) {
-            return Err(Ungradable::NotPermitted(timed.action.label()));
+            return Err(GradingError::NotPermitted(timed.action.label()));
         }
-        if end.instant.events > MOST_EVENTS {
-            return Err(Ungradable::TooLong);
+        if end.instant.events > MAX_EVENTS {
+            return Err(GradingError::TooLong);
         }
         let (grader, recording) = (Grader::new(Rc::clone(challenge), &start), recording.clone());
         Ok(Self { grader, recording, end, digest: None, untried: Vec::new(), first: None })
@@ -275,12 +276,12 @@ impl Grading {
     /// Grades at most `work` more events. Returns the grade once it is known.
     ///
     /// Fails if the replay does not reach the run's end.
-    pub fn go_on(&mut self, work: u32) -> Result<Option<Grade>, Ungradable> {
+    pub fn go_on(&mut self, work: u32) -> Result<Option<Grade>, GradingError> {
         if !self.grader.follow(&self.recording, self.end, work) {
             return Ok(None);
         }
         let is_there = self.grader.run.position() == self.end;
-        let graded = if is_there { Ok(self.grader.grade()) } else { Err(Ungradable::Diverged) };
+        let graded = if is_there { Ok(self.grader.grade()) } else { Err(GradingError::Diverged) };
         let solved = graded.as_ref().ok().and_then(|grade| grade.solved);
         if self.digest.is_none() || self.digest == solved.map(|solved| solved.digest) {
             return graded.map(Some);
@@ -293,7 +294,7 @@ impl Grading {
     }
 
     /// Grades the rest of the run.
-    pub fn finish(mut self) -> Result<Grade, Ungradable> {
+    pub fn finish(mut self) -> Result<Grade, GradingError> {
         loop {
             if let Some(grade) = self.go_on(u32::MAX)? {
                 return Ok(grade);
@@ -307,6 +308,6 @@ pub fn grade(
     challenge: &Rc<Challenge>,
     recording: &Recording,
     end: RunPosition,
-) -> Result<Grade, Ungradable> {
+) -> Result<Grade, GradingError> {
     Grading::begin(challenge, recording, end)?.finish()
 }

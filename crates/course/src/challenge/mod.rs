@@ -21,11 +21,11 @@ use kvorum_sim::cluster::ClusterConfig;
 use serde::{Deserialize, Serialize};
 
 use crate::directives::Directive;
-use crate::file::{CourseFile, Unplayable};
+use crate::file::{CourseError, CourseFile};
 use crate::{Heading, Slug};
 
 /// The maximum number of events of a set-up: less than a second of work.
-pub(super) const MOST_EVENTS: u64 = 150_000;
+pub(super) const MAX_SET_UP_EVENTS: u64 = 150_000;
 
 /// A goal for the visitor to reach in a prepared cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,13 +57,13 @@ pub struct Challenge {
 pub struct Goal {
     /// The text for people.
     pub told: String,
-    pub when: When,
+    pub when: GoalTiming,
     pub claim: Claim,
 }
 
 /// When a goal must hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum When {
+pub enum GoalTiming {
     /// At the instant at which the challenge is solved.
     Now,
     /// At any instant since the visitor began.
@@ -137,10 +137,10 @@ impl Challenge {
     /// Reads a challenge's file.
     ///
     /// Fails like [`CourseFile::parse`], and if the file is a lesson.
-    pub fn parse(text: &str) -> Result<Self, Unplayable> {
+    pub fn parse(text: &str) -> Result<Self, CourseError> {
         match CourseFile::parse(text)? {
             CourseFile::Challenge(challenge) => Ok(Rc::unwrap_or_clone(challenge)),
-            CourseFile::Lesson(_) => Err(Unplayable::Lacks("`#challenge`: it is a lesson")),
+            CourseFile::Lesson(_) => Err(CourseError::Lacks("`#challenge`: it is a lesson")),
         }
     }
 
@@ -187,18 +187,18 @@ impl Challenge {
     /// Replaces the playground's run with the set-up, keeping its behavior, and pauses where the visitor begins.
     ///
     /// Fails if a line of the set-up fails, or if the set-up takes too long.
-    pub fn play_set_up(&self, playground: &mut Playground) -> Result<Start, Unplayable> {
+    pub fn play_set_up(&self, playground: &mut Playground) -> Result<Start, CourseError> {
         let set_up = self.begin_set_up(playground)?;
         while !set_up.go_on(playground)? {}
         Ok(self.end_set_up(playground))
     }
 
     /// Begins a new run and the set-up in it.
-    fn begin_set_up(&self, playground: &mut Playground) -> Result<Playing, Unplayable> {
-        playground.found(self.cluster_config, Some(playground.behavior()));
+    fn begin_set_up(&self, playground: &mut Playground) -> Result<ScriptPlayback, CourseError> {
+        playground.start_new_cluster(self.cluster_config, Some(playground.behavior()));
         let paused = playground.apply(Input::Pause);
-        paused.map_err(|problem| Unplayable::SetUp(problem.to_string()))?;
-        Playing::begin(&self.set_up, playground)
+        paused.map_err(|problem| CourseError::SetUp(problem.to_string()))?;
+        ScriptPlayback::begin(&self.set_up, playground)
     }
 
     /// Applies the challenge's permissions after the set-up, and returns the visitor's start.
@@ -211,19 +211,19 @@ impl Challenge {
 
 /// A script that is played incrementally at top speed.
 #[derive(Debug)]
-pub(super) struct Playing {
+pub(super) struct ScriptPlayback {
     /// The event count at which the script is aborted.
     most: u64,
 }
 
-impl Playing {
+impl ScriptPlayback {
     /// Starts the script, and runs the lines that take no cluster time.
-    fn begin(script: &Script, playground: &mut Playground) -> Result<Self, Unplayable> {
-        let most = playground.instant().events + MOST_EVENTS;
+    fn begin(script: &Script, playground: &mut Playground) -> Result<Self, CourseError> {
+        let most = playground.instant().events + MAX_SET_UP_EVENTS;
         if !script.is_empty() {
             let _ = playground.apply(Input::Speed(Speed::UNBOUNDED));
             let begun = playground.apply(Input::Console(script.text().to_string()));
-            begun.map_err(|problem| Unplayable::SetUp(problem.to_string()))?;
+            begun.map_err(|problem| CourseError::SetUp(problem.to_string()))?;
         }
         Ok(Self { most })
     }
@@ -231,11 +231,11 @@ impl Playing {
     /// Plays the next batch of events. Returns whether the script has ended, which pauses the playground.
     ///
     /// Fails if a line fails, or if the script takes too long.
-    fn go_on(&self, playground: &mut Playground) -> Result<bool, Unplayable> {
+    fn go_on(&self, playground: &mut Playground) -> Result<bool, CourseError> {
         if playground.script_progress().is_none() {
             return Ok(true);
         }
-        let failed = |problem: kvorum_playground::Problem| Unplayable::SetUp(problem.to_string());
+        let failed = |problem: kvorum_playground::Problem| CourseError::SetUp(problem.to_string());
         // A broken property pauses the run, but the script has to continue.
         if !playground.is_playing() {
             playground.apply(Input::Play).map_err(failed)?;
@@ -243,15 +243,15 @@ impl Playing {
         playground.apply(Input::Advance(RealTime::from_micros(1))).map_err(failed)?;
         if playground.instant().events > self.most {
             let _ = playground.apply(Input::GiveUp);
-            return Err(Unplayable::SetUp("it takes too long".to_string()));
+            return Err(CourseError::SetUp("it takes too long".to_string()));
         }
         Ok(playground.script_progress().is_none())
     }
 }
 
 /// Plays a script at the highest speed to its end, and pauses there.
-pub(super) fn play(script: &Script, playground: &mut Playground) -> Result<(), Unplayable> {
-    let set_up = Playing::begin(script, playground)?;
+pub(super) fn play(script: &Script, playground: &mut Playground) -> Result<(), CourseError> {
+    let set_up = ScriptPlayback::begin(script, playground)?;
     while !set_up.go_on(playground)? {}
     Ok(())
 }

@@ -7,24 +7,24 @@ use kvorum_raft::Behavior;
 
 use crate::challenge::attempt::Attempt;
 use crate::challenge::grading::Grader;
-use crate::challenge::{Challenge, Playing, Start};
-use crate::file::Unplayable;
+use crate::challenge::{Challenge, ScriptPlayback, Start};
+use crate::file::CourseError;
 use crate::playthrough::Playthrough;
 
 /// The number of events per batch.
-const EVENTS: u32 = 500;
+const EVENTS_PER_BATCH: u32 = 500;
 
 /// A challenge whose set-up is being played.
 #[derive(Debug)]
 pub struct Preparation {
     challenge: Rc<Challenge>,
     playground: Playground,
-    way: Way,
+    way: Phase,
 }
 
 #[derive(Debug)]
-enum Way {
-    SetUp(Playing),
+enum Phase {
+    SetUp(ScriptPlayback),
     /// The start is known, and the run is replayed up to it for the grader.
     Grader(Start, Playthrough),
     Ready(Start, Grader),
@@ -32,13 +32,13 @@ enum Way {
 
 impl Preparation {
     /// Starts the set-up.
-    pub fn begin(challenge: Rc<Challenge>) -> Result<Self, Unplayable> {
+    pub fn begin(challenge: Rc<Challenge>) -> Result<Self, CourseError> {
         Self::with_behavior(challenge, Behavior::NEWEST)
     }
 
-    fn with_behavior(challenge: Rc<Challenge>, behavior: Behavior) -> Result<Self, Unplayable> {
+    fn with_behavior(challenge: Rc<Challenge>, behavior: Behavior) -> Result<Self, CourseError> {
         let mut playground = Playground::with_behavior(1, 1, behavior).in_small_pieces();
-        let way = Way::SetUp(challenge.begin_set_up(&mut playground)?);
+        let way = Phase::SetUp(challenge.begin_set_up(&mut playground)?);
         Ok(Self { challenge, playground, way })
     }
 
@@ -48,27 +48,27 @@ impl Preparation {
 
     /// Whether the visitor can begin.
     pub fn is_ready(&self) -> bool {
-        matches!(self.way, Way::Ready(..))
+        matches!(self.way, Phase::Ready(..))
     }
 
     /// Plays the next batch of events. Returns whether the visitor can begin.
-    pub fn go_on(&mut self) -> Result<bool, Unplayable> {
+    pub fn go_on(&mut self) -> Result<bool, CourseError> {
         match &mut self.way {
-            Way::SetUp(set_up) => {
+            Phase::SetUp(set_up) => {
                 if set_up.go_on(&mut self.playground)? {
                     let start = self.challenge.end_set_up(&mut self.playground);
                     let run = Playthrough::new(&start.recording, start.behavior);
-                    self.way = Way::Grader(start, run);
+                    self.way = Phase::Grader(start, run);
                 }
             }
-            Way::Grader(start, run) => {
-                let has_more = (0..EVENTS).all(|_| run.step_to(start.position));
+            Phase::Grader(start, run) => {
+                let has_more = (0..EVENTS_PER_BATCH).all(|_| run.step_to(start.position));
                 if !has_more {
                     let grader = Grader::at(Rc::clone(&self.challenge), run.clone());
-                    self.way = Way::Ready(start.clone(), grader);
+                    self.way = Phase::Ready(start.clone(), grader);
                 }
             }
-            Way::Ready(..) => {}
+            Phase::Ready(..) => {}
         }
         Ok(self.is_ready())
     }
@@ -79,13 +79,13 @@ impl Preparation {
         mut self,
         playground: &mut Playground,
         hints: usize,
-    ) -> Result<Option<Attempt>, Unplayable> {
+    ) -> Result<Option<Attempt>, CourseError> {
         if self.playground.behavior() != playground.behavior() {
             // The run was started by an older version of the page.
             self = Self::with_behavior(self.challenge, playground.behavior())?;
         }
         while !self.go_on()? {}
-        let Way::Ready(start, grader) = self.way else { return Ok(None) };
+        let Phase::Ready(start, grader) = self.way else { return Ok(None) };
         let (run, begun) = (playground.recording(), &start.recording);
         let is_begun = run.cluster_config == begun.cluster_config
             && run.actions.get(..begun.actions.len()) == Some(begun.actions.as_slice());
@@ -102,9 +102,9 @@ impl Preparation {
     /// Finishes the set-up, and replaces the playground's run with the challenge.
     ///
     /// On failure, the playground keeps its run.
-    pub fn finish(mut self, playground: &mut Playground) -> Result<Attempt, Unplayable> {
+    pub fn finish(mut self, playground: &mut Playground) -> Result<Attempt, CourseError> {
         loop {
-            if let Way::Ready(start, grader) = self.way {
+            if let Phase::Ready(start, grader) = self.way {
                 playground.take_over(self.playground);
                 return Ok(Attempt::new(self.challenge, playground.run_id(), start, grader));
             }

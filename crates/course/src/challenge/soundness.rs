@@ -8,19 +8,19 @@ use kvorum_playground::Playground;
 use kvorum_script::recording::{Instant, RunPosition};
 
 use crate::challenge::attempt::try_solution;
-use crate::challenge::grading::{Grader, Solved};
+use crate::challenge::grading::{Grader, SolutionPoint};
 use crate::challenge::{Challenge, Start};
-use crate::file::Unplayable;
+use crate::file::CourseError;
 
 /// How long the check waits without acting, in cluster time and in events.
-const IDLE: Duration = Duration::from_secs(60);
-const MOST_IDLE_EVENTS: u64 = 300_000;
+const IDLE_TIME: Duration = Duration::from_secs(60);
+const MAX_IDLE_EVENTS: u64 = 300_000;
 
 /// Why a challenge is not sound.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Unsound {
+pub enum SoundnessError {
     /// Its set-up or its solution can't be played.
-    Unplayable(Unplayable),
+    Unplayable(CourseError),
     /// The goal is met where the visitor begins.
     SolvedAtStart,
     /// The goal is met by doing nothing for a while.
@@ -32,7 +32,7 @@ pub enum Unsound {
     OverLimits(usize, Duration),
 }
 
-impl fmt::Display for Unsound {
+impl fmt::Display for SoundnessError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Unplayable(why) => why.fmt(f),
@@ -52,40 +52,41 @@ impl fmt::Display for Unsound {
     }
 }
 
-impl std::error::Error for Unsound {}
+impl std::error::Error for SoundnessError {}
 
 /// Checks a challenge by playing it. Returns how its own solution solves it.
-pub fn check_challenge(challenge: &Rc<Challenge>) -> Result<Solved, Unsound> {
-    let start = challenge.play_set_up(&mut Playground::new(1, 1)).map_err(Unsound::Unplayable)?;
+pub fn check_challenge(challenge: &Rc<Challenge>) -> Result<SolutionPoint, SoundnessError> {
+    let start =
+        challenge.play_set_up(&mut Playground::new(1, 1)).map_err(SoundnessError::Unplayable)?;
     if Grader::new(Rc::clone(challenge), &start).grade().solved.is_some() {
-        return Err(Unsound::SolvedAtStart);
+        return Err(SoundnessError::SolvedAtStart);
     }
     if is_solved_by_waiting(challenge, &start) {
-        return Err(Unsound::SolvedByWaiting);
+        return Err(SoundnessError::SolvedByWaiting);
     }
     if challenge.solution.is_empty() {
-        return Err(Unsound::NoSolution);
+        return Err(SoundnessError::NoSolution);
     }
-    let (grade, _, _) = try_solution(challenge).map_err(Unsound::Unplayable)?;
+    let (grade, _, _) = try_solution(challenge).map_err(SoundnessError::Unplayable)?;
     grade.solved.ok_or_else(|| {
         let goals = challenge.goals.iter().zip(&grade.goals);
         let missed = goals.filter(|(_, is_met)| !**is_met).map(|(goal, _)| goal.told.clone());
         let missed: Vec<String> = missed.collect();
         match missed.is_empty() {
-            true => Unsound::OverLimits(grade.actions, grade.time),
-            false => Unsound::Unsolved(missed),
+            true => SoundnessError::OverLimits(grade.actions, grade.time),
+            false => SoundnessError::Unsolved(missed),
         }
     })
 }
 
 fn is_solved_by_waiting(challenge: &Rc<Challenge>, start: &Start) -> bool {
     let RunPosition { instant: Instant { events, at }, done } = start.position;
-    let last = Instant { events: events + MOST_IDLE_EVENTS, at: at + IDLE };
+    let last = Instant { events: events + MAX_IDLE_EVENTS, at: at + IDLE_TIME };
     let mut grader = Grader::new(Rc::clone(challenge), start);
     loop {
         let is_over = grader.follow(&start.recording, RunPosition { instant: last, done }, 1_000);
         let grade = grader.grade();
-        if grade.solved.is_some() || is_over || grade.time >= IDLE {
+        if grade.solved.is_some() || is_over || grade.time >= IDLE_TIME {
             return grade.solved.is_some();
         }
     }

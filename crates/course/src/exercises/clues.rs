@@ -2,12 +2,12 @@
 //!
 //! The trial is replayed, and its steps are searched for the most common mistakes of students.
 
-use kvorum_playground::view::{LONG, excerpt};
+use kvorum_playground::view::{MAX_EXCERPT_CHARS, excerpt};
 use kvorum_raft::{MessageKind, NodeId};
 use kvorum_script::recording::{Instant, Recording};
 use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{Action, ProgramStep, Server};
-use kvorum_sim::program::{Does, Effect, Event, Plain, Wanted};
+use kvorum_sim::program::{ClientOp, Effect, EffectKind, Event, ProgramValue};
 use serde::{Deserialize, Serialize};
 
 /// Messages that the given code sends all the time, and that need no answer.
@@ -24,16 +24,16 @@ pub struct Clue {
 
 /// The program's steps in one trial.
 pub(super) struct Steps {
-    all: Vec<Seen>,
+    all: Vec<ObservedStep>,
     /// The index of the first step after the trial's last action.
     since: usize,
     has_crash: bool,
 }
 
-struct Seen {
+struct ObservedStep {
     step: ProgramStep,
     /// The node's memory after the step.
-    memory: Option<Plain>,
+    memory: Option<ProgramValue>,
 }
 
 impl Steps {
@@ -62,7 +62,7 @@ impl Steps {
     fn note(&mut self, run: &Run) {
         for step in run.cluster().program_steps() {
             let memory = run.cluster().server(step.node()).and_then(Server::memory).cloned();
-            self.all.push(Seen { step: step.clone(), memory });
+            self.all.push(ObservedStep { step: step.clone(), memory });
         }
     }
 
@@ -108,7 +108,7 @@ impl Steps {
         self.steps().filter(|step| step.after.stance.is_none()).find_map(|step| {
             let node = step.node();
             let is_stray =
-                |it: &&Effect| matches!(it.does, Does::Reply { id, .. } if !was_asked(node, id));
+                |it: &&Effect| matches!(it.does, EffectKind::Reply { id, .. } if !was_asked(node, id));
             let words = format!(
                 "{node} answers a client that has asked another node: that answer goes nowhere"
             );
@@ -120,17 +120,18 @@ impl Steps {
     fn unused_majority(&self) -> Option<Clue> {
         let recent = &self.all[self.since..];
         let mut votes = Vec::new();
-        for Seen { step, .. } in recent.iter().filter(|seen| seen.has_changed()) {
+        for ObservedStep { step, .. } in recent.iter().filter(|seen| seen.has_changed()) {
             let Some((MessageKind::RequestVoteResponse, from, answer)) = step.received() else {
                 continue;
             };
             let (node, term) = (step.node(), step.after.current_term?);
-            let is_granted = answer.get("voteGranted") == Some(&Plain::Bool(true));
+            let is_granted = answer.get("voteGranted") == Some(&ProgramValue::Bool(true));
             if is_granted && !votes.contains(&(node, term, from)) {
                 votes.push((node, term, from));
             }
             let count = 1 + votes.iter().filter(|it| (it.0, it.1) == (node, term)).count();
-            let leads = |later: &Seen| later.step.node() == node && later.step.after.is_leader();
+            let leads =
+                |later: &ObservedStep| later.step.node() == node && later.step.after.is_leader();
             if count * 2 > step.nodes() && !recent.iter().any(leads) {
                 let nodes = step.nodes();
                 return Some(Clue::of(format!(
@@ -146,10 +147,11 @@ impl Steps {
         let recent = &self.all[self.since..];
         let is_dead = |kind: &str| {
             let mut same = recent.iter().filter(|seen| seen.kind() == Some(kind));
-            !HEARTBEATS.contains(&kind) && same.all(Seen::is_silent)
+            !HEARTBEATS.contains(&kind) && same.all(ObservedStep::is_silent)
         };
-        let refuses = |seen: &Seen, field: &str| {
-            seen.step.received().and_then(|(.., it)| it.get(field)) == Some(&Plain::Bool(false))
+        let refuses = |seen: &ObservedStep, field: &str| {
+            seen.step.received().and_then(|(.., it)| it.get(field))
+                == Some(&ProgramValue::Bool(false))
         };
         // A refused vote needs no reaction, but refused entries do.
         let dead = recent
@@ -158,7 +160,7 @@ impl Steps {
         let seen = dead.min_by_key(|seen| !refuses(seen, "success"))?;
         let event = match &seen.step.event {
             Event::Receive { from, message } => {
-                format!("`{}` from {from}", excerpt(message, 4 * LONG))
+                format!("`{}` from {from}", excerpt(message, 4 * MAX_EXCERPT_CHARS))
             }
             _ => "the request".to_string(),
         };
@@ -169,7 +171,8 @@ impl Steps {
 
     fn unread_disk(&self) -> Option<Clue> {
         let first = self.all.first().filter(|seen| seen.step.nodes() == 1)?;
-        let is_restart = |seen: &&Seen| matches!(seen.step.event, Event::Start { saved: Some(_) });
+        let is_restart =
+            |seen: &&ObservedStep| matches!(seen.step.event, Event::Start { saved: Some(_) });
         let restart = self.all.iter().rfind(is_restart)?;
         let is_saved_in_time = self.early_answer().is_none();
         (is_saved_in_time && restart.memory == first.memory).then(|| {
@@ -182,13 +185,13 @@ impl Steps {
     fn early_answer(&self) -> Option<Clue> {
         let changes = self.all.iter().rev().filter(|it| it.has_changed() && it.step.nodes() <= 2);
         changes.map(|seen| &seen.step).find_map(|step| {
-            let Event::Request { wanted: Wanted::Write(write), .. } = &step.event else {
+            let Event::Request { wanted: ClientOp::Write(write), .. } = &step.event else {
                 return None;
             };
             let place =
-                |is_it: fn(&Does) -> bool| step.effects.iter().position(|it| is_it(&it.does));
-            let reply = place(|does| matches!(does, Does::Reply { .. }))?;
-            let how = match place(|does| matches!(does, Does::Save(_))) {
+                |is_it: fn(&EffectKind) -> bool| step.effects.iter().position(|it| is_it(&it.does));
+            let reply = place(|does| matches!(does, EffectKind::Reply { .. }))?;
+            let how = match place(|does| matches!(does, EffectKind::Save(_))) {
                 _ if step.nodes() == 2 => "at once, without waiting for the backup".to_string(),
                 None => "without saving it".to_string(),
                 Some(save) if save < reply => return None,
@@ -200,14 +203,17 @@ impl Steps {
     }
 }
 
-impl Seen {
+impl ObservedStep {
     fn has_changed(&self) -> bool {
         self.step.memory != self.memory
     }
 
     fn is_silent(&self) -> bool {
         let leaves = |it: &Effect| {
-            matches!(it.does, Does::Send { .. } | Does::Reply { .. } | Does::Redirect { .. })
+            matches!(
+                it.does,
+                EffectKind::Send { .. } | EffectKind::Reply { .. } | EffectKind::Redirect { .. }
+            )
         };
         !self.step.effects.iter().any(leaves)
     }

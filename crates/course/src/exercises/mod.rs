@@ -1,28 +1,28 @@
 //! *Build it*: eight exercises ("stages" for users) in which a student writes Raft. `docs/learn/build-it.md` describes them.
 //!
-//! A [`Stage`] has a program with gaps (`versions.rs` derives it and its solution from one source), and a scenario of
-//! faults that targets those gaps (`weather.rs`, played by `storm.rs`). A [`Trial`] runs a student's program through
-//! short trials of that scenario and gives a [`Verdict`]. `likeness.rs` compares programs.
+//! A [`Exercise`] has a program with gaps (`versions.rs` derives it and its solution from one source), and a scenario of
+//! faults that targets those gaps (`scenarios.rs`, played by `runner.rs`). A [`ExerciseProgram`] runs a student's program through
+//! short trials of that scenario and gives a [`Verdict`]. `similarity.rs` compares programs.
 
 mod clues;
-mod likeness;
-mod storm;
+mod runner;
+mod scenarios;
+mod similarity;
 mod table;
-mod trial;
+mod verdict;
 mod versions;
-mod weather;
 
+use crate::exercises::scenarios::ExerciseScenario;
 use crate::lesson::Slug;
-use crate::stages::weather::Weather;
 
-pub use crate::stages::clues::Clue;
-pub(super) use likeness::Shape;
-pub use table::STAGES;
-pub use trial::{Failed, STORMS, TIME_LIMIT, Trial, Verdict};
+pub use crate::exercises::clues::Clue;
+pub(super) use similarity::CodeFingerprint;
+pub use table::EXERCISES;
+pub use verdict::{ExerciseFailure, ExerciseProgram, TIME_LIMIT, TRIALS_PER_EXERCISE, Verdict};
 
 /// An exercise on the way from a single-node store to Raft.
 #[derive(Debug)]
-pub struct Stage {
+pub struct Exercise {
     /// From 1.
     pub number: usize,
     pub id: &'static str,
@@ -38,30 +38,30 @@ pub struct Stage {
     pub minutes: usize,
     /// `easy`, `medium` or `hard`.
     pub difficulty: &'static str,
-    /// If the exercise ends with a trial that no solution survives ([`Trial::epilogue`]), its explanation.
+    /// If the exercise ends with a trial that no solution survives ([`ExerciseProgram::epilogue`]), its explanation.
     pub epilogue: Option<&'static str>,
     /// All versions of its program.
     source: &'static str,
-    weather: Weather,
+    weather: ExerciseScenario,
 }
 
-impl PartialEq for Stage {
+impl PartialEq for Exercise {
     fn eq(&self, other: &Self) -> bool {
         self.number == other.number
     }
 }
 
-impl Eq for Stage {}
+impl Eq for Exercise {}
 
-impl Stage {
+impl Exercise {
     /// The exercise with this id or number.
     pub fn named(name: &str) -> Option<&'static Self> {
-        STAGES.iter().find(|stage| stage.id == name || name.parse() == Ok(stage.number))
+        EXERCISES.iter().find(|stage| stage.id == name || name.parse() == Ok(stage.number))
     }
 
     /// The exercise with this id, as used in progress, assignments and answers.
     pub fn of(id: &Slug) -> Option<&'static Self> {
-        STAGES.iter().find(|stage| stage.id == id.as_str())
+        EXERCISES.iter().find(|stage| stage.id == id.as_str())
     }
 
     /// # Panics
@@ -71,13 +71,13 @@ impl Stage {
         Slug::new(self.id).expect("the id of a stage")
     }
 
-    /// `Stage 3: Elect a leader`.
+    /// `Exercise 3: Elect a leader`.
     pub fn heading(&self) -> String {
         format!("Stage {}: {}", self.number, self.title)
     }
 
     pub fn next(&self) -> Option<&'static Self> {
-        STAGES.get(self.number)
+        EXERCISES.get(self.number)
     }
 
     /// The size of the cluster on which a student tries the program by hand.
@@ -101,12 +101,13 @@ impl Stage {
 
     /// Whether a program is the page's example `raft.js`, which passes the later exercises, too.
     pub(super) fn is_example(&self, program: &str) -> bool {
-        Shape::of(program) == Shape::of(&versions::version(self.source, (STAGES.len() + 1, false)))
+        CodeFingerprint::of(program)
+            == CodeFingerprint::of(&versions::version(self.source, (EXERCISES.len() + 1, false)))
             && self.number > 2
     }
 
     /// How many lines of the program with gaps were added, replaced or removed, apart from comments and spacing.
     pub fn lines_changed(&self, program: &str) -> usize {
-        likeness::lines_changed(&self.start(), program)
+        similarity::lines_changed(&self.start(), program)
     }
 }

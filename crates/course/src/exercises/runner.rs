@@ -20,10 +20,10 @@ use kvorum_sim::program::Source;
 const STREAM: u64 = 40;
 
 /// How long a trial waits for a demand to be met, in milliseconds. Shorter than the clients' timeout.
-const PATIENCE: u64 = 2_000;
+const DEMAND_TIMEOUT_MS: u64 = 2_000;
 
 /// About twenty times the events that a solution needs.
-const MOST_EVENTS: u64 = 3_000;
+const MAX_EVENTS: u64 = 3_000;
 
 /// Why a trial ends early.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,7 +40,7 @@ pub(super) enum Halt {
 
 pub(super) type Flow<T = ()> = Result<T, Halt>;
 
-pub(super) struct Storm<'a> {
+pub(super) struct TrialRunner<'a> {
     pub(super) replay: Replay,
     /// The explanation of a wrong answer to a client in the current phase of the trial.
     pub(super) wrong_answer: Option<&'static str>,
@@ -52,7 +52,7 @@ pub(super) struct Storm<'a> {
     goes_on: &'a dyn Fn() -> bool,
 }
 
-impl<'a> Storm<'a> {
+impl<'a> TrialRunner<'a> {
     pub(super) fn new(
         config: ClusterConfig,
         source: &Source,
@@ -107,7 +107,7 @@ impl<'a> Storm<'a> {
         let (end, goes_on) = (self.now + Duration::from_millis(millis), self.goes_on);
         let halt = |run: &Run| match run.violation() {
             Some(_) => Some(Halt::Broken),
-            None if run.cluster().events() > MOST_EVENTS => Some(Halt::Endless),
+            None if run.cluster().events() > MAX_EVENTS => Some(Halt::Endless),
             None => (!goes_on()).then_some(Halt::Stopped),
         };
         let is_over = self.replay.pass(end, |run| halt(run).is_none() && !holds(run.cluster()));
@@ -121,17 +121,17 @@ impl<'a> Storm<'a> {
     }
 
     fn demand(&mut self, unmet: &'static str, holds: impl Fn(&Cluster) -> bool) -> Flow {
-        if self.until(PATIENCE, holds)? { Ok(()) } else { Err(Halt::Unmet(unmet)) }
+        if self.until(DEMAND_TIMEOUT_MS, holds)? { Ok(()) } else { Err(Halt::Unmet(unmet)) }
     }
 
     /// Sets the latency of all links in milliseconds, and how many percent of the messages arrive twice.
     pub(super) fn network(&mut self, latency: RangeInclusive<u64>, twice: u32) {
         let duplicate = Chance::from_ppm(twice * 10_000);
-        self.act(Action::Network(LinkChange { duplicate, ..takes(latency) }));
+        self.act(Action::Network(LinkChange { duplicate, ..latency_change(latency) }));
     }
 
     pub(super) fn link(&mut self, from: NodeId, to: NodeId, latency: RangeInclusive<u64>) {
-        self.act(Action::Link { from, to, change: takes(latency) });
+        self.act(Action::Link { from, to, change: latency_change(latency) });
     }
 
     /// Cuts these nodes off from the others, replacing any earlier partition.
@@ -188,7 +188,11 @@ impl<'a> Storm<'a> {
 
     /// Sends a request from a new client without waiting for the answer. Without `via`, the client asks n1 first and
     /// any node later.
-    pub(super) fn tell(&mut self, via: Option<NodeId>, operation: Option<Operation>) -> ClientId {
+    pub(super) fn send_request(
+        &mut self,
+        via: Option<NodeId>,
+        operation: Option<Operation>,
+    ) -> ClientId {
         self.clients += 1;
         let client = ClientId::named(self.clients).unwrap_or(YOU);
         self.request(client, via, operation);
@@ -237,7 +241,7 @@ pub(super) fn get(key: &str) -> Option<Operation> {
     Some(Operation::Read { key: Key::new(key).ok()?, consistency: Consistency::Linearizable })
 }
 
-fn takes(millis: RangeInclusive<u64>) -> LinkChange {
+fn latency_change(millis: RangeInclusive<u64>) -> LinkChange {
     let latency = (Duration::from_millis(*millis.start()), Duration::from_millis(*millis.end()));
     LinkChange { latency: Some(latency), ..LinkChange::default() }
 }

@@ -5,24 +5,24 @@ use kvorum_determinism::time::Duration;
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{Action, Cluster, Server, ServerEvent};
 
-use crate::stages::storm::{Flow, Halt, Storm, get};
+use crate::exercises::runner::{Flow, Halt, TrialRunner, get};
 
 const N1: NodeId = NodeId(1);
 const N2: NodeId = NodeId(2);
 
 /// The recipe for an exercise's trials.
 #[derive(Debug)]
-pub(super) struct Weather {
+pub(super) struct ExerciseScenario {
     /// The cluster sizes, used in rotation.
     pub(super) sizes: &'static [u32],
-    pub(super) play: fn(&mut Storm) -> Flow,
+    pub(super) play: fn(&mut TrialRunner) -> Flow,
     /// Whether a failed trial is shrunk. In exercise 2, shrinking would keep a cut link but drop the crash that it
     /// models.
     pub(super) shrinks: bool,
 }
 
-impl Weather {
-    pub(super) const fn new(sizes: &'static [u32], play: fn(&mut Storm) -> Flow) -> Self {
+impl ExerciseScenario {
+    pub(super) const fn new(sizes: &'static [u32], play: fn(&mut TrialRunner) -> Flow) -> Self {
         Self { sizes, play, shrinks: true }
     }
 }
@@ -31,7 +31,7 @@ impl Weather {
 const WRONG_ANSWER: &str =
     "an answer is not the value that the earlier requests have left in the key";
 
-pub(super) fn store(storm: &mut Storm) -> Flow {
+pub(super) fn store(storm: &mut TrialRunner) -> Flow {
     storm.wrong_answer = Some(WRONG_ANSWER);
     for _ in 0..6 {
         let operation = storm.any("x");
@@ -54,7 +54,7 @@ pub(super) fn store(storm: &mut Storm) -> Flow {
     Ok(())
 }
 
-pub(super) fn backup(storm: &mut Storm) -> Flow {
+pub(super) fn backup(storm: &mut TrialRunner) -> Flow {
     storm.wrong_answer = Some(WRONG_ANSWER);
     for _ in 0..storm.draw(1..=4) {
         let operation = storm.any("x");
@@ -67,7 +67,7 @@ pub(super) fn backup(storm: &mut Storm) -> Flow {
         // The last messages of the node that dies never leave its machine.
         storm.act(Action::Cut { from: dead, to: left });
         let write = storm.set("x");
-        storm.tell(Some(N1), write);
+        storm.send_request(Some(N1), write);
         storm.wait(45..=60)?;
     }
     storm.act(Action::Kill(dead));
@@ -79,7 +79,7 @@ pub(super) fn backup(storm: &mut Storm) -> Flow {
 }
 
 /// A partition that defeats every program in which a node continues alone when its partner falls silent.
-pub(super) fn partition(storm: &mut Storm) -> Flow {
+pub(super) fn partition(storm: &mut TrialRunner) -> Flow {
     storm.wrong_answer = Some("a write that was answered during the partition is lost");
     let first = storm.set("x");
     storm.ask(N1, first)?;
@@ -93,7 +93,7 @@ pub(super) fn partition(storm: &mut Storm) -> Flow {
     storm.ask(N2, get("x"))
 }
 
-pub(super) fn election(storm: &mut Storm) -> Flow {
+pub(super) fn election(storm: &mut TrialRunner) -> Flow {
     let (nodes, twice) = (storm.nodes(), if storm.one_in(2) { 60 } else { 0 });
     storm.network(2..=12, twice);
     match storm.draw(0..=2) {
@@ -121,7 +121,7 @@ pub(super) fn election(storm: &mut Storm) -> Flow {
     storm.wait(15..=30)
 }
 
-pub(super) fn vote(storm: &mut Storm) -> Flow {
+pub(super) fn vote(storm: &mut TrialRunner) -> Flow {
     let nodes = storm.nodes();
     let (early, late, voter) = (nodes[0], nodes[1], nodes[2]);
     storm.network(2..=6, 0);
@@ -158,7 +158,7 @@ pub(super) fn vote(storm: &mut Storm) -> Flow {
 }
 
 /// The voter learns of a term from its leader, so it has not voted in it when a request of the term before arrives.
-fn outdated(storm: &mut Storm, early: NodeId, late: NodeId, voter: NodeId) -> Flow {
+fn outdated(storm: &mut TrialRunner, early: NodeId, late: NodeId, voter: NodeId) -> Flow {
     storm.link(late, voter, 110..=120);
     storm.act(Action::Cut { from: early, to: voter });
     storm.act(Action::Timeout(late));
@@ -171,7 +171,7 @@ fn outdated(storm: &mut Storm, early: NodeId, late: NodeId, voter: NodeId) -> Fl
     storm.leader(&[]).map(drop)
 }
 
-pub(super) fn log(storm: &mut Storm) -> Flow {
+pub(super) fn log(storm: &mut TrialRunner) -> Flow {
     let nodes = storm.nodes();
     storm.network(2..=6, 0);
     storm.favor(nodes[0])?;
@@ -198,7 +198,7 @@ pub(super) fn log(storm: &mut Storm) -> Flow {
     storm.ask(leader, get("k1"))
 }
 
-pub(super) fn repair(storm: &mut Storm) -> Flow {
+pub(super) fn repair(storm: &mut TrialRunner) -> Flow {
     let nodes = storm.nodes();
     storm.network(2..=6, 0);
     storm.favor(nodes[0])?;
@@ -222,7 +222,7 @@ pub(super) fn repair(storm: &mut Storm) -> Flow {
     storm.ask_or(unmet, leader, get(&format!("k{}", lost + 1)))
 }
 
-pub(super) fn commit(storm: &mut Storm) -> Flow {
+pub(super) fn commit(storm: &mut TrialRunner) -> Flow {
     let nodes = storm.nodes();
     storm.network(2..=6, 0);
     storm.favor(nodes[0])?;
@@ -246,7 +246,7 @@ pub(super) fn commit(storm: &mut Storm) -> Flow {
 }
 
 /// An entry of the first leader reaches a majority in a later term, and the second leader still replaces it.
-fn figure_8(storm: &mut Storm, first: NodeId, second: NodeId) -> Flow {
+fn figure_8(storm: &mut TrialRunner, first: NodeId, second: NodeId) -> Flow {
     storm.isolate(&[first]);
     writes(storm, first, 1)?;
     storm.favor(second)?;
@@ -258,7 +258,7 @@ fn figure_8(storm: &mut Storm, first: NodeId, second: NodeId) -> Flow {
     storm.favor(second)
 }
 
-pub(super) fn once(storm: &mut Storm) -> Flow {
+pub(super) fn once(storm: &mut TrialRunner) -> Flow {
     storm.wrong_answer =
         Some("a request was executed twice, or got another answer the second time");
     let nodes = storm.nodes();
@@ -275,7 +275,7 @@ pub(super) fn once(storm: &mut Storm) -> Flow {
         shown.map(|shown| shown.log_items().len()).min()
     };
     let before = shortest(storm.cluster());
-    let client = storm.tell(None, write);
+    let client = storm.send_request(None, write);
     storm.until(30, |cluster| shortest(cluster) > before)?;
     storm.act(Action::Kill(N1));
     let heirs: Vec<NodeId> = nodes.into_iter().filter(|node| *node != N1).collect();
@@ -296,10 +296,10 @@ pub(super) fn once(storm: &mut Storm) -> Flow {
 }
 
 /// Some clients write at about the same time, each to a key of its own.
-fn writes(storm: &mut Storm, via: NodeId, count: u64) -> Flow {
+fn writes(storm: &mut TrialRunner, via: NodeId, count: u64) -> Flow {
     for _ in 0..count {
         let write = storm.set_another();
-        storm.tell(Some(via), write);
+        storm.send_request(Some(via), write);
         storm.wait(2..=8)?;
     }
     Ok(())

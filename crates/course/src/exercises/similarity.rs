@@ -3,21 +3,21 @@
 use kvorum_determinism::digest::Digest;
 use strsim::generic_levenshtein;
 
-use crate::stages::Stage;
+use crate::exercises::Exercise;
 
-/// A program is distinctive if it differs from the starter code in `WRITTEN` tokens, and from the solution in `UNUSUAL`
+/// A program is distinctive if it differs from the starter code in `MIN_TOKENS_FROM_STARTER` tokens, and from the solution in `MIN_TOKENS_FROM_SOLUTION`
 /// tokens. Below that, students who fill a small gap correctly write the same code by chance.
-const WRITTEN: usize = 25;
-const UNUSUAL: usize = 8;
+const MIN_TOKENS_FROM_STARTER: usize = 25;
+const MIN_TOKENS_FROM_SOLUTION: usize = 8;
 
 const KEYWORDS: &str = "break case continue default delete do else false for function if in new null of return switch \
     this true typeof undefined while";
 
 /// A hash that is equal for programs that differ only in names, comments and layout.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Shape(u64);
+pub(crate) struct CodeFingerprint(u64);
 
-impl Shape {
+impl CodeFingerprint {
     pub(crate) fn of(program: &str) -> Self {
         // Fields and methods are numbered in the order of their first use.
         let mut fields = std::collections::BTreeMap::new();
@@ -34,14 +34,15 @@ impl Shape {
     }
 
     /// Whether two students would hardly write this program independently.
-    pub(crate) fn is_distinctive(stage: &Stage, program: &str) -> bool {
+    pub(crate) fn is_distinctive(stage: &Exercise, program: &str) -> bool {
         let own = skeleton(program);
         let differs = |other: &str, least: usize| {
             let theirs = skeleton(other);
             Self::of(other) != Self::of(program)
                 && (own.len().abs_diff(theirs.len()) >= least || distance(&own, &theirs) >= least)
         };
-        differs(&stage.start(), WRITTEN) && differs(&stage.solution(), UNUSUAL)
+        differs(&stage.start(), MIN_TOKENS_FROM_STARTER)
+            && differs(&stage.solution(), MIN_TOKENS_FROM_SOLUTION)
     }
 }
 
@@ -127,10 +128,13 @@ mod tests {
 
     #[test]
     fn names_comments_and_layout_leave_the_shape_as_it_is() {
-        let shape = Shape::of("if (a.x > 1) { b.y(\"//\", a.x); } // why");
-        assert_eq!(Shape::of("/* mine */ if(one.left>1)\n  über.right('//', c.left)"), shape);
+        let shape = CodeFingerprint::of("if (a.x > 1) { b.y(\"//\", a.x); } // why");
+        assert_eq!(
+            CodeFingerprint::of("/* mine */ if(one.left>1)\n  über.right('//', c.left)"),
+            shape
+        );
         for other in ["a.x >= 1) b.y('//', a.x", "a.x > 1) b.y('//', a.y", "a.x > 1) b.y('', a.x"] {
-            assert_ne!(Shape::of(&format!("if ({other})")), shape, "{other}");
+            assert_ne!(CodeFingerprint::of(&format!("if ({other})")), shape, "{other}");
         }
     }
 

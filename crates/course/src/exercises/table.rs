@@ -1,13 +1,13 @@
 //! The eight exercises and their texts.
 
-use crate::stages::weather::Weather;
-use crate::stages::{Stage, weather};
+use crate::exercises::scenarios::ExerciseScenario;
+use crate::exercises::{Exercise, scenarios};
 
 const RAFT: &str = include_str!("../../../../content/programs/stages/raft.js");
 
 /// All exercises, in order.
-pub static STAGES: [Stage; 8] = [
-    Stage {
+pub static EXERCISES: [Exercise; 8] = [
+    Exercise {
         number: 1,
         id: "build-store",
         title: "Answer a client alone",
@@ -26,9 +26,9 @@ pub static STAGES: [Stage; 8] = [
         difficulty: "easy",
         epilogue: None,
         source: include_str!("../../../../content/programs/stages/store.js"),
-        weather: Weather::new(&[1], weather::store),
+        weather: ExerciseScenario::new(&[1], scenarios::store),
     },
-    Stage {
+    Exercise {
         number: 2,
         id: "build-backup",
         title: "Copy to a backup",
@@ -49,9 +49,12 @@ pub static STAGES: [Stage; 8] = [
             n2 still has `v1`: the write is lost. No way to fill the gaps can prevent that.",
         ),
         source: include_str!("../../../../content/programs/stages/backup.js"),
-        weather: Weather { shrinks: false, ..Weather::new(&[2], weather::backup) },
+        weather: ExerciseScenario {
+            shrinks: false,
+            ..ExerciseScenario::new(&[2], scenarios::backup)
+        },
     },
-    Stage {
+    Exercise {
         number: 3,
         id: "build-election",
         title: "Elect a leader",
@@ -69,9 +72,9 @@ pub static STAGES: [Stage; 8] = [
         difficulty: "medium",
         epilogue: None,
         source: RAFT,
-        weather: Weather::new(&[3, 4, 5], weather::election),
+        weather: ExerciseScenario::new(&[3, 4, 5], scenarios::election),
     },
-    Stage {
+    Exercise {
         number: 4,
         id: "build-vote",
         title: "One vote a term, kept on disk",
@@ -89,9 +92,9 @@ pub static STAGES: [Stage; 8] = [
         difficulty: "medium",
         epilogue: None,
         source: RAFT,
-        weather: Weather::new(&[3], weather::vote),
+        weather: ExerciseScenario::new(&[3], scenarios::vote),
     },
-    Stage {
+    Exercise {
         number: 5,
         id: "build-log",
         title: "Replicate the log",
@@ -110,9 +113,9 @@ pub static STAGES: [Stage; 8] = [
         difficulty: "medium",
         epilogue: None,
         source: RAFT,
-        weather: Weather::new(&[3], weather::log),
+        weather: ExerciseScenario::new(&[3], scenarios::log),
     },
-    Stage {
+    Exercise {
         number: 6,
         id: "build-repair",
         title: "Repair a log that disagrees",
@@ -132,9 +135,9 @@ pub static STAGES: [Stage; 8] = [
         difficulty: "hard",
         epilogue: None,
         source: RAFT,
-        weather: Weather::new(&[3], weather::repair),
+        weather: ExerciseScenario::new(&[3], scenarios::repair),
     },
-    Stage {
+    Exercise {
         number: 7,
         id: "build-commit",
         title: "Commit only what is safe",
@@ -154,9 +157,9 @@ pub static STAGES: [Stage; 8] = [
         difficulty: "hard",
         epilogue: None,
         source: RAFT,
-        weather: Weather::new(&[3, 4, 3, 5], weather::commit),
+        weather: ExerciseScenario::new(&[3, 4, 3, 5], scenarios::commit),
     },
-    Stage {
+    Exercise {
         number: 8,
         id: "build-once",
         title: "Execute each request once",
@@ -175,6 +178,6 @@ pub static STAGES: [Stage; 8] = [
         difficulty: "medium",
         epilogue: None,
         source: RAFT,
-        weather: Weather::new(&[3], weather::once),
+        weather: ExerciseScenario::new(&[3], scenarios::once),
     },
 ];

@@ -12,27 +12,27 @@ use kvorum_sim::cluster::{Action, ClusterConfig};
 use kvorum_sim::program::{Source, engine};
 use serde::{Deserialize, Serialize};
 
-use crate::stages::clues::{Clue, Steps};
-use crate::stages::storm::{Flow, Halt, Storm};
-use crate::stages::{Stage, weather};
+use crate::exercises::clues::{Clue, Steps};
+use crate::exercises::runner::{Flow, Halt, TrialRunner};
+use crate::exercises::{Exercise, scenarios};
 
 /// The number of trials per exercise.
-pub const STORMS: u64 = 200;
+pub const TRIALS_PER_EXERCISE: u64 = 200;
 
 /// How long a grader waits for the trials of one program. A solution needs one or two seconds; only a program whose
 /// steps are hundreds of times slower reaches this limit.
 pub const TIME_LIMIT: RealTime = RealTime::from_secs(60);
 
 /// The effort for shrinking a failed trial: about a second.
-const EFFORT: Effort = Effort(8_000);
+const SHRINK_EFFORT: Effort = Effort(8_000);
 
 /// The real time that it takes to watch a failed trial.
-const PLAYED_IN: RealTime = RealTime::from_secs(15);
+const PLAYBACK_TIME: RealTime = RealTime::from_secs(15);
 
 /// A program that is handed in for an exercise.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Trial {
-    pub stage: &'static Stage,
+pub struct ExerciseProgram {
+    pub stage: &'static Exercise,
     pub source: Source,
 }
 
@@ -42,12 +42,12 @@ pub struct Verdict {
     /// The number of trials passed. No more are run after one in which the program stopped with an error.
     pub storms: u64,
     /// `None` if it has passed all.
-    pub failed: Option<Failed>,
+    pub failed: Option<ExerciseFailure>,
 }
 
 /// Why a program does not pass.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Failed {
+pub struct ExerciseFailure {
     /// A sentence without a full stop.
     pub why: String,
     /// The same without nodes and numbers: equal for equal mistakes.
@@ -61,14 +61,14 @@ pub struct Failed {
 }
 
 /// A trial that a program has not passed.
-struct Lost {
+struct FailedTrial {
     /// `None` if the trial ran to its end, but contains a step that Raft forbids.
     halt: Option<Halt>,
     wrong_answer: Option<&'static str>,
     replay: Replay,
 }
 
-impl Trial {
+impl ExerciseProgram {
     /// Runs `storms` trials. `goes_on` is called very often with the number of finished trials, and returns false to
     /// cancel.
     pub fn play(&self, storms: u64, goes_on: &dyn Fn(u64) -> bool) -> Verdict {
@@ -77,13 +77,13 @@ impl Trial {
 
     /// Runs all trials, and shrinks the one that failed.
     pub fn play_and_shrink(&self, goes_on: &dyn Fn(u64) -> bool) -> Verdict {
-        self.judge(STORMS, goes_on, true)
+        self.judge(TRIALS_PER_EXERCISE, goes_on, true)
     }
 
     /// Runs the partition that follows exercise 2, in which even a solution loses data.
-    pub fn epilogue(&self) -> Option<Failed> {
+    pub fn epilogue(&self) -> Option<ExerciseFailure> {
         self.stage.epilogue?;
-        Some(self.storm(0, weather::partition, &|| true)?.told())
+        Some(self.storm(0, scenarios::partition, &|| true)?.to_failure())
     }
 
     fn judge(&self, storms: u64, goes_on: &dyn Fn(u64) -> bool, shrinks: bool) -> Verdict {
@@ -92,12 +92,16 @@ impl Trial {
             Some(Err(failure)) => {
                 let lines = failure.place.iter().map(|(line, _)| *line).collect();
                 let why = format!("the program can't run: {}", failure.why);
-                let failed = Failed { why, lines, ..Failed::because("the program can't run") };
+                let failed = ExerciseFailure {
+                    why,
+                    lines,
+                    ..ExerciseFailure::because("the program can't run")
+                };
                 return Verdict { storms: 0, failed: Some(failed) };
             }
             None => return Verdict::not_played("there is no engine that runs programs"),
         }
-        let (mut passed, mut clearest) = (0, None::<Lost>);
+        let (mut passed, mut clearest) = (0, None::<FailedTrial>);
         for seed in 0..storms {
             let Some(lost) = self.storm(seed, self.stage.weather.play, &|| goes_on(seed)) else {
                 passed += 1;
@@ -115,7 +119,7 @@ impl Trial {
         }
         let shrinks = shrinks && self.stage.weather.shrinks;
         let failed = clearest.map(|lost| {
-            shrinks.then(|| self.shrunk(&lost)).flatten().unwrap_or_else(|| lost.told())
+            shrinks.then(|| self.shrunk(&lost)).flatten().unwrap_or_else(|| lost.to_failure())
         });
         Verdict { storms: passed, failed }
     }
@@ -123,15 +127,15 @@ impl Trial {
     fn storm(
         &self,
         seed: u64,
-        play: fn(&mut Storm) -> Flow,
+        play: fn(&mut TrialRunner) -> Flow,
         goes_on: &dyn Fn() -> bool,
-    ) -> Option<Lost> {
+    ) -> Option<FailedTrial> {
         let sizes = self.stage.weather.sizes;
         let nodes = sizes[usize::try_from(seed % sizes.len() as u64).unwrap_or(0)];
-        let mut storm = Storm::new(ClusterConfig { nodes, seed }, &self.source, goes_on);
+        let mut storm = TrialRunner::new(ClusterConfig { nodes, seed }, &self.source, goes_on);
         let halt = play(&mut storm).err();
-        let Storm { replay, wrong_answer, .. } = storm;
-        (halt.is_some() || replay.run().wrong_step().is_some()).then_some(Lost {
+        let TrialRunner { replay, wrong_answer, .. } = storm;
+        (halt.is_some() || replay.run().wrong_step().is_some()).then_some(FailedTrial {
             halt,
             wrong_answer,
             replay,
@@ -140,9 +144,10 @@ impl Trial {
 
     /// A smaller trial that breaks the same property. Shrinking can stray into faults that belong to a later exercise,
     /// so the result counts only if this exercise's solution survives it.
-    fn shrunk(&self, lost: &Lost) -> Option<Failed> {
+    fn shrunk(&self, lost: &FailedTrial) -> Option<ExerciseFailure> {
         let (_, violation) = lost.replay.run().violation()?;
-        let effort = if violation.property == Property::Program { Effort(0) } else { EFFORT };
+        let effort =
+            if violation.property == Property::Program { Effort(0) } else { SHRINK_EFFORT };
         let small = shrink(&lost.recording(), violation.property, effort, |_| {})?;
         let mut solved = Replay::new(small.recording.cluster_config);
         let source = Source::new(self.stage.solution());
@@ -154,22 +159,22 @@ impl Trial {
         solved.pass(small.shown.at, |_| true);
         let is_fair = solved.run().violation().is_none() && solved.run().wrong_step().is_none();
         let (violation, step) = (Some(small.violation), small.wrong_step.as_ref());
-        is_fair.then(|| lost.shown(violation, step, small.recording, small.shown))
+        is_fair.then(|| lost.failure_at(violation, step, small.recording, small.shown))
     }
 }
 
 /// The exercise's id, and the program from the second line on.
-impl fmt::Display for Trial {
+impl fmt::Display for ExerciseProgram {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}\n{}", self.stage.id, self.source.text())
     }
 }
 
-impl Trial {
+impl ExerciseProgram {
     /// Parses the output of [`Display`](fmt::Display).
     pub fn parse(text: &str) -> Option<Self> {
         let (id, program) = text.split_once('\n')?;
-        Some(Self { stage: Stage::named(id)?, source: Source::new(program) })
+        Some(Self { stage: Exercise::named(id)?, source: Source::new(program) })
     }
 }
 
@@ -185,11 +190,11 @@ impl Verdict {
 
     /// The verdict on a program whose trials could not be run.
     pub fn not_played(why: &str) -> Self {
-        Self { storms: 0, failed: Some(Failed::because(why)) }
+        Self { storms: 0, failed: Some(ExerciseFailure::because(why)) }
     }
 }
 
-impl Lost {
+impl FailedTrial {
     /// Lower is easier to understand: an error, then a broken property, a forbidden step, and a missing result. Shorter
     /// trials win ties.
     fn rank(&self) -> (u8, usize, u64) {
@@ -208,7 +213,7 @@ impl Lost {
         Recording { cluster_config, actions: self.replay.actions().to_vec() }
     }
 
-    fn told(&self) -> Failed {
+    fn to_failure(&self) -> ExerciseFailure {
         let violation = self.replay.run().violation().map(|(_, violation)| *violation);
         let (step, mut recording) = (self.replay.run().wrong_step(), self.recording());
         let shown = match (&step, violation) {
@@ -216,17 +221,17 @@ impl Lost {
             _ => self.replay.instant(),
         };
         recording.actions.retain(|timed| timed.when <= shown);
-        self.shown(violation, step.as_ref(), recording, shown)
+        self.failure_at(violation, step.as_ref(), recording, shown)
     }
 
     /// The failure that this recording shows at this instant.
-    fn shown(
+    fn failure_at(
         &self,
         violation: Option<Violation>,
         step: Option<&WrongStep>,
         recording: Recording,
         shown: Instant,
-    ) -> Failed {
+    ) -> ExerciseFailure {
         let why = self.why(violation, step);
         let steps = || Steps::of(&recording, shown);
         let clue = match (violation.map(|it| it.property), step, self.halt) {
@@ -240,9 +245,9 @@ impl Lost {
             Some(line) => vec![line],
             None => step.iter().flat_map(|step| &step.lines).map(|(line, _)| *line).collect(),
         };
-        let speed = Speed::passing(shown.at.since(Time::ZERO), PLAYED_IN);
+        let speed = Speed::passing(shown.at.since(Time::ZERO), PLAYBACK_TIME);
         let link = Bookmark { speed, ..Bookmark::new(recording, shown) }.to_fragment();
-        Failed { mistake: in_general(&why), why, clue, lines, link: Some(link) }
+        ExerciseFailure { mistake: in_general(&why), why, clue, lines, link: Some(link) }
     }
 
     fn why(&self, violation: Option<Violation>, step: Option<&WrongStep>) -> String {
@@ -257,7 +262,7 @@ impl Lost {
     }
 }
 
-impl Failed {
+impl ExerciseFailure {
     fn because(why: &str) -> Self {
         let (why, mistake) = (why.to_string(), why.to_string());
         Self { why, mistake, clue: None, lines: Vec::new(), link: None }
@@ -270,7 +275,7 @@ impl Failed {
 }
 
 /// `line 85: n2 votes for n1 in term 1, but has already voted for n2`.
-impl fmt::Display for Failed {
+impl fmt::Display for ExerciseFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.lines.iter().take(1).try_for_each(|line| write!(f, "line {line}: "))?;
         f.write_str(&self.why)?;

@@ -27,7 +27,7 @@ fn contains(range: &str, wanted: Version) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::STAGES;
+    use crate::EXERCISES;
 
     #[test]
     fn a_line_is_in_the_versions_that_the_mark_above_it_names() {
@@ -38,7 +38,7 @@ mod tests {
 
     #[test]
     fn the_stages_lead_to_the_whole_raft() {
-        let whole = version(STAGES[7].source, (9, false));
+        let whole = version(EXERCISES[7].source, (9, false));
         assert_eq!(whole, include_str!("../../../../content/programs/raft.js"));
     }
 }

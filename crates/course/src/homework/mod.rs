@@ -4,7 +4,7 @@
 //! An answer is a recording with the digest of the challenge's text. It is graded by replaying it, so it can't claim a
 //! result that its run does not reach. The answer to an exercise has a program instead (`programs.rs`).
 
-mod earlier;
+mod old_digests;
 mod programs;
 pub(super) mod solutions;
 
@@ -12,7 +12,7 @@ use std::fmt;
 use std::rc::Rc;
 
 use kvorum_determinism::digest::Digest;
-use kvorum_playground::formats::packed::{Unpackable, fragment, pack, unpack};
+use kvorum_playground::formats::packed::{UnpackError, fragment, pack, unpack};
 use kvorum_playground::{BadLink, Bookmark};
 use kvorum_raft::UnknownBehavior;
 use kvorum_script::has_program;
@@ -21,8 +21,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::catalog::Entry;
 use crate::challenge::Challenge;
-use crate::challenge::grading::{Grade, Grading, Solved, Ungradable};
-use crate::file::{CourseFile, Unplayable};
+use crate::challenge::grading::{Grade, Grading, GradingError, SolutionPoint};
+use crate::file::{CourseError, CourseFile};
 use crate::lesson::Slug;
 
 /// The prefixes of the URL fragments of an assignment and of an answer.
@@ -33,8 +33,8 @@ pub const ANSWER_MARK: &str = "answer=";
 const VERSION: &str = "1";
 
 /// The maximum number of parts of an assignment, and the maximum length of a name or a note, in characters.
-pub const MOST_PARTS: usize = 40;
-const LONGEST_NOTE: usize = 300;
+pub const MAX_ASSIGNMENT_PARTS: usize = 40;
+const MAX_NOTE_CHARS: usize = 300;
 
 /// The fragment of the first link to an assignment or an answer in a text.
 pub fn homework_in(text: &str) -> Option<String> {
@@ -98,7 +98,7 @@ pub enum BadHomework {
     /// There is no such lesson or challenge here.
     Unknown(String),
     /// A lesson or challenge in it can't be read.
-    Unplayable(Unplayable),
+    Unplayable(CourseError),
     /// The answer was made for another text of the challenge.
     OtherText,
     /// The challenge is not part of the assignment.
@@ -106,7 +106,7 @@ pub enum BadHomework {
     /// The answer embeds its own challenge with a program, which could run arbitrarily long.
     OwnProgram,
     /// The run in it can't be graded.
-    Ungradable(Ungradable),
+    Ungradable(GradingError),
 }
 
 impl fmt::Display for BadHomework {
@@ -141,13 +141,13 @@ impl fmt::Display for BadHomework {
 
 impl std::error::Error for BadHomework {}
 
-impl From<Unpackable> for BadHomework {
-    fn from(unpackable: Unpackable) -> Self {
+impl From<UnpackError> for BadHomework {
+    fn from(unpackable: UnpackError) -> Self {
         match unpackable {
-            Unpackable::NoMark => Self::NoLink,
-            Unpackable::Version(version) => Self::Version(version),
-            Unpackable::TooLong => Self::TooLong,
-            Unpackable::Damaged => Self::Damaged,
+            UnpackError::NoMark => Self::NoLink,
+            UnpackError::Version(version) => Self::Version(version),
+            UnpackError::TooLong => Self::TooLong,
+            UnpackError::Damaged => Self::Damaged,
         }
     }
 }
@@ -186,8 +186,8 @@ impl Assignment {
         let text = unpack(ASSIGNMENT_MARK, VERSION, link)?;
         let assignment: Self = serde_json::from_str(&text).map_err(|_| BadHomework::Damaged)?;
         let words = [&assignment.title, &assignment.note];
-        let is_long = words.iter().any(|words| words.chars().count() > LONGEST_NOTE);
-        if is_long || assignment.parts.len() > MOST_PARTS {
+        let is_long = words.iter().any(|words| words.chars().count() > MAX_NOTE_CHARS);
+        if is_long || assignment.parts.len() > MAX_ASSIGNMENT_PARTS {
             return Err(BadHomework::TooLong);
         }
         for part in assignment.parts.iter().filter(|part| part.stage().is_none()) {
@@ -199,7 +199,7 @@ impl Assignment {
 
 /// The serialized fields of an answer, except for its run.
 #[derive(Serialize, Deserialize)]
-struct Head {
+struct AnswerHeader {
     name: String,
     challenge: Slug,
     digest: u64,
@@ -213,7 +213,12 @@ struct Head {
 
 impl Answer {
     /// The answer for a challenge that a recording has solved.
-    pub fn new(challenge: &Challenge, recording: &Recording, solved: Solved, hints: usize) -> Self {
+    pub fn new(
+        challenge: &Challenge,
+        recording: &Recording,
+        solved: SolutionPoint,
+        hints: usize,
+    ) -> Self {
         let mut answer = Self::unsolved(challenge, recording, solved.position, hints);
         answer.run.digest = Some(solved.digest);
         answer
@@ -244,7 +249,7 @@ impl Answer {
 
     /// The fragment of a URL, without the `#`.
     pub fn to_fragment(&self) -> String {
-        let head = Head {
+        let head = AnswerHeader {
             name: self.name.clone(),
             challenge: self.challenge.clone(),
             digest: self.digest.0,
@@ -261,9 +266,9 @@ impl Answer {
     pub fn parse(link: &str) -> Result<Self, BadHomework> {
         let text = unpack(ANSWER_MARK, VERSION, link)?;
         let (head, run) = text.split_once('\n').ok_or(BadHomework::Damaged)?;
-        let Head { name, challenge, digest, hints, watched, minutes, own } =
+        let AnswerHeader { name, challenge, digest, hints, watched, minutes, own } =
             serde_json::from_str(head).map_err(|_| BadHomework::Damaged)?;
-        if name.chars().count() > LONGEST_NOTE {
+        if name.chars().count() > MAX_NOTE_CHARS {
             return Err(BadHomework::TooLong);
         }
         let run = Bookmark::from_text(run).map_err(|bad| match bad {
@@ -303,7 +308,7 @@ impl Answer {
     /// Checks that the answer was made for this text of the challenge.
     pub fn check_text(&self, challenge: &Challenge) -> Result<(), BadHomework> {
         let is_same =
-            challenge.digest() == self.digest || earlier::had_digest(challenge, self.digest);
+            challenge.digest() == self.digest || old_digests::had_digest(challenge, self.digest);
         match is_same && *challenge.id() == self.challenge {
             true => Ok(()),
             false => Err(BadHomework::OtherText),
@@ -319,7 +324,7 @@ impl Answer {
     pub fn confirm(&self, graded: Grade) -> Result<Grade, BadHomework> {
         match graded.solved {
             Some(solved) if Some(solved.digest) != self.run.digest => {
-                Err(BadHomework::Ungradable(Ungradable::Diverged))
+                Err(BadHomework::Ungradable(GradingError::Diverged))
             }
             _ => Ok(graded),
         }

@@ -7,7 +7,7 @@ use crate::catalog::Entry;
 use crate::challenge::Challenge;
 
 /// The challenges whose words have changed since version 0.2.0, each with the digest of its text in that version.
-const EARLIER: [(&str, u64); 12] = [
+const OLD_DIGESTS: [(&str, u64); 12] = [
     ("broken-lease", 0x7493_31d3_3c98_2384),
     ("erased-entry", 0x48d5_28e3_7a3c_ca7b),
     ("figure-8", 0x6235_be6a_c342_9d80),
@@ -26,7 +26,7 @@ const EARLIER: [(&str, u64); 12] = [
 /// it reuses a built-in id.
 pub(super) fn had_digest(challenge: &Challenge, digest: Digest) -> bool {
     let id = challenge.id().as_str();
-    EARLIER.contains(&(id, digest.0))
+    OLD_DIGESTS.contains(&(id, digest.0))
         && Entry::named(id).is_some_and(|entry| entry.text == challenge.text)
 }
 
@@ -36,7 +36,7 @@ mod tests {
 
     #[test]
     fn only_a_challenge_of_the_course_has_earlier_words() {
-        for (id, digest) in EARLIER {
+        for (id, digest) in OLD_DIGESTS {
             let text = Entry::named(id).expect("it is still in the course").text;
             let challenge = Challenge::parse(text).expect("a challenge");
             assert!(had_digest(&challenge, Digest(digest)), "{id}");

@@ -3,17 +3,17 @@
 
 use kvorum_determinism::digest::Digest;
 use kvorum_playground::{Bookmark, Program};
-use kvorum_script::recording::{Instant, Recording, Timed};
+use kvorum_script::recording::{Instant, Recording, TimedAction};
 use kvorum_sim::cluster::ClusterConfig;
 
+use crate::exercises::{Exercise, ExerciseProgram};
 use crate::homework::{Answer, Part};
-use crate::stages::{Stage, Trial};
 
 impl Part {
     /// The exercise, if this part is one. An exercise has no [`file`](Part::file).
-    pub fn stage(&self) -> Option<&'static Stage> {
+    pub fn stage(&self) -> Option<&'static Exercise> {
         match self {
-            Self::Known(id) => Stage::of(id),
+            Self::Known(id) => Exercise::of(id),
             Self::Own(_) => None,
         }
     }
@@ -21,10 +21,10 @@ impl Part {
 
 impl Answer {
     /// The answer that submits a program for an exercise, whether it passes or not.
-    pub fn for_stage(trial: &Trial) -> Self {
+    pub fn for_stage(trial: &ExerciseProgram) -> Self {
         let action = Program { nodes: Vec::new(), source: trial.source.clone() }.into_action();
         let cluster_config = ClusterConfig { nodes: trial.stage.nodes(), seed: 0 };
-        let actions = vec![Timed { when: Instant::default(), action }];
+        let actions = vec![TimedAction { when: Instant::default(), action }];
         Self {
             name: String::new(),
             challenge: trial.stage.slug(),
@@ -38,12 +38,15 @@ impl Answer {
     }
 
     /// The exercise that this answer is for, if any.
-    pub fn stage(&self) -> Option<&'static Stage> {
-        Stage::of(&self.challenge).filter(|_| self.own.is_none())
+    pub fn stage(&self) -> Option<&'static Exercise> {
+        Exercise::of(&self.challenge).filter(|_| self.own.is_none())
     }
 
     /// The answer's exercise and program.
-    pub fn trial(&self) -> Option<Trial> {
-        Some(Trial { stage: self.stage()?, source: Program::of(&self.run.recording)?.source })
+    pub fn trial(&self) -> Option<ExerciseProgram> {
+        Some(ExerciseProgram {
+            stage: self.stage()?,
+            source: Program::of(&self.run.recording)?.source,
+        })
     }
 }

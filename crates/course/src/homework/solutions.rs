@@ -3,7 +3,7 @@
 use kvorum_determinism::time::Duration;
 use serde::{Deserialize, Serialize};
 
-use crate::challenge::grading::Solved;
+use crate::challenge::grading::SolutionPoint;
 use crate::homework::Answer;
 use crate::lesson::Slug;
 
@@ -32,7 +32,7 @@ struct Solution {
 
 /// The storage format.
 #[derive(Serialize, Deserialize)]
-struct Kept {
+struct SolutionsFile {
     kvorum_solutions: u32,
     solutions: Vec<Solution>,
 }
@@ -58,7 +58,7 @@ impl Solution {
 
 impl Solutions {
     /// Adds an answer, unless a better one to the same text of the challenge is stored.
-    pub fn add(&mut self, answer: &Answer, solved: Solved) {
+    pub fn add(&mut self, answer: &Answer, solved: SolutionPoint) {
         let new = Solution::new(answer, solved.actions, solved.time);
         let known = self.0.iter().position(|known| known.challenge == new.challenge);
         let known = known.map(|place| self.0.remove(place));
@@ -80,13 +80,13 @@ impl Solutions {
 
     /// Serializes the solutions for storage.
     pub fn to_text(&self) -> String {
-        let kept = Kept { kvorum_solutions: VERSION, solutions: self.0.clone() };
+        let kept = SolutionsFile { kvorum_solutions: VERSION, solutions: self.0.clone() };
         serde_json::to_string(&kept).unwrap_or_default()
     }
 
     /// Parses the output of [`Solutions::to_text`]; `None` if it is damaged or of another version.
     pub fn parse(text: &str) -> Option<Self> {
-        let Kept { kvorum_solutions, solutions } = serde_json::from_str(text).ok()?;
+        let SolutionsFile { kvorum_solutions, solutions } = serde_json::from_str(text).ok()?;
         (kvorum_solutions == VERSION).then_some(Self(solutions))
     }
 }

@@ -8,17 +8,17 @@ use kvorum_determinism::time::{Duration, RealTime};
 use kvorum_playground::Speed;
 use kvorum_playground::formats::{Archive, Bookmark};
 use kvorum_raft::NodeId;
-use kvorum_script::recording::{Instant, Recording, Timed};
+use kvorum_script::recording::{Instant, Recording, TimedAction};
 use kvorum_script::{Failure, Runner};
 use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::Status;
 use kvorum_sim::counts::counted;
-use kvorum_sim::program::{Does, Event, Plain};
+use kvorum_sim::program::{EffectKind, Event, ProgramValue};
 
 use crate::Protocol;
 
 /// How long the run of an experiment takes to watch.
-const WATCHED: RealTime = RealTime::from_secs(20);
+const PLAYBACK_TIME: RealTime = RealTime::from_secs(20);
 
 /// A request or fault, applied to a cluster in which n1 has just served a write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,7 +33,7 @@ pub enum Experiment {
 
 /// The result of an experiment.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Measured {
+pub struct ExperimentResult {
     pub words: String,
     /// `None` for the cost of a request.
     pub service: Option<Service>,
@@ -97,7 +97,7 @@ impl Experiment {
     /// Runs the experiment on a protocol.
     ///
     /// Fails if a line of the script fails, for example because there is no engine for programs.
-    pub fn on(self, protocol: &Protocol) -> Result<Measured, Failure> {
+    pub fn on(self, protocol: &Protocol) -> Result<ExperimentResult, Failure> {
         let mut runner = Runner::default();
         // The other protocols begin with n1 by themselves.
         let election = if protocol.weakness.is_none() { "timeout n1" } else { "" };
@@ -113,7 +113,7 @@ impl Experiment {
             _ => serve(&mut runner).map(|(words, service)| (words, Some(service)))?,
         };
         runner.run_script("wait 150ms")?;
-        Ok(Measured { words, service, archive: archive(&runner, began) })
+        Ok(ExperimentResult { words, service, archive: archive(&runner, began) })
     }
 }
 
@@ -125,7 +125,7 @@ fn instant(run: &Run) -> Instant {
 /// caused by timers, so they don't count.
 fn cost(mut run: Run) -> String {
     let began = run.cluster().now();
-    let (mut on_the_way, mut messages) = (Vec::<(NodeId, NodeId, Plain)>::new(), 0);
+    let (mut on_the_way, mut messages) = (Vec::<(NodeId, NodeId, ProgramValue)>::new(), 0);
     let mut answered = began;
     let waits = |run: &Run| run.cluster().request_traces().next().is_some();
     while waits(&run) || !on_the_way.is_empty() {
@@ -147,7 +147,7 @@ fn cost(mut run: Run) -> String {
                 Event::Start { .. } | Event::Timer { .. } => false,
             };
             for effect in step.effects.iter().filter(|_| follows) {
-                if let Does::Send { to, message } = &effect.does {
+                if let EffectKind::Send { to, message } = &effect.does {
                     on_the_way.push((step.node(), *to, message.clone()));
                     messages += 1;
                 }
@@ -192,7 +192,7 @@ fn serve(runner: &mut Runner) -> Result<(String, Service), Failure> {
 
 /// The whole run, shown at the instant at which the experiment began.
 fn archive(runner: &Runner, began: Instant) -> Archive {
-    let timed = |done: &kvorum_script::Done| Timed {
+    let timed = |done: &kvorum_script::PerformedAction| TimedAction {
         when: Instant { events: done.events, at: done.at },
         action: done.action.clone(),
     };
@@ -203,5 +203,5 @@ fn archive(runner: &Runner, began: Instant) -> Archive {
     let mut archive = Archive::from(Bookmark::new(recording, end));
     archive.branches.iter_mut().for_each(|branch| branch.shown = began);
     let lasts = end.at.since(began.at).max(Duration::from_millis(300));
-    Archive { speed: Speed::passing(lasts, WATCHED), playing: true, ..archive }
+    Archive { speed: Speed::passing(lasts, PLAYBACK_TIME), playing: true, ..archive }
 }

@@ -7,7 +7,7 @@ use kvorum_search::Search;
 use kvorum_sim::check::Property;
 use kvorum_sim::cluster::FaultKind;
 
-pub use comparison::{Experiment, Measured, Service};
+pub use comparison::{Experiment, ExperimentResult, Service};
 
 /// A protocol that Kvorum has as a program.
 #[derive(Debug, PartialEq, Eq)]

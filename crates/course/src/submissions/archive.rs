@@ -8,13 +8,13 @@ use std::io::{Cursor, Read};
 use calamine::{Data, Reader, open_workbook_auto_from_rs};
 use zip::ZipArchive;
 
-use crate::collected::MOST_COLLECTED;
-use crate::collected::table::Rows;
+use crate::submissions::MAX_SUBMISSION_BYTES;
+use crate::submissions::table::Rows;
 
-const MOST_FILES: usize = 10_000;
+const MAX_FILES: usize = 10_000;
 
 /// The contents of an archive.
-pub(super) enum Opened {
+pub(super) enum ArchiveContents {
     Files(Vec<(String, Vec<u8>)>),
     Sheets(Vec<Rows>),
     /// The text of a word processor's document.
@@ -24,28 +24,28 @@ pub(super) enum Opened {
 const OLD_OFFICE: &[u8] = b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1";
 
 /// Whether a file is an archive, judging by its magic bytes.
-pub(super) fn is_one(bytes: &[u8]) -> bool {
+pub(super) fn has_archive_magic(bytes: &[u8]) -> bool {
     const ZIP: &[u8] = b"PK\x03\x04";
     const EMPTY_ZIP: &[u8] = b"PK\x05\x06";
     [ZIP, EMPTY_ZIP, OLD_OFFICE].iter().any(|begin| bytes.starts_with(begin))
 }
 
 /// Opens an archive; `None` if the file is not one.
-pub(super) fn open(bytes: &[u8]) -> Option<Result<Opened, &'static str>> {
+pub(super) fn open(bytes: &[u8]) -> Option<Result<ArchiveContents, &'static str>> {
     if bytes.starts_with(OLD_OFFICE) {
-        return Some(sheets(bytes).map(Opened::Sheets));
+        return Some(sheets(bytes).map(ArchiveContents::Sheets));
     }
-    is_one(bytes).then(|| unpack(bytes).and_then(|files| read(bytes, files)))
+    has_archive_magic(bytes).then(|| unpack(bytes).and_then(|files| read(bytes, files)))
 }
 
 /// Unpacks a ZIP file, with a limit on the total size.
 fn unpack(bytes: &[u8]) -> Result<Vec<(String, Vec<u8>)>, &'static str> {
     const DAMAGED: &str = "this archive is damaged";
     let mut archive = ZipArchive::new(Cursor::new(bytes)).map_err(|_| DAMAGED)?;
-    if archive.len() > MOST_FILES {
+    if archive.len() > MAX_FILES {
         return Err("this archive has too many files");
     }
-    let (mut files, mut left) = (Vec::new(), MOST_COLLECTED);
+    let (mut files, mut left) = (Vec::new(), MAX_SUBMISSION_BYTES);
     for place in 0..archive.len() {
         let file =
             archive.by_index(place).map_err(|_| "this archive is damaged or has a password")?;
@@ -63,18 +63,18 @@ fn unpack(bytes: &[u8]) -> Result<Vec<(String, Vec<u8>)>, &'static str> {
 }
 
 /// Distinguishes spreadsheets, text documents and plain archives by the files inside.
-fn read(bytes: &[u8], files: Vec<(String, Vec<u8>)>) -> Result<Opened, &'static str> {
+fn read(bytes: &[u8], files: Vec<(String, Vec<u8>)>) -> Result<ArchiveContents, &'static str> {
     let file = |name: &str| files.iter().find(|(known, _)| known == name).map(|(_, file)| file);
     let text = |name: &str| file(name).map(|file| String::from_utf8_lossy(file));
     let is_sheet = |name: &str| text(name).is_some_and(|kind| kind.contains("spreadsheet"));
     if file("xl/workbook.xml").or(file("xl/workbook.bin")).is_some() || is_sheet("mimetype") {
-        return sheets(bytes).map(Opened::Sheets);
+        return sheets(bytes).map(ArchiveContents::Sheets);
     }
     let written = ["word/document.xml", "content.xml"].into_iter().find_map(text);
-    let Some(written) = written else { return Ok(Opened::Files(files)) };
+    let Some(written) = written else { return Ok(ArchiveContents::Files(files)) };
     // The targets of the hyperlinks, which may differ from the visible text.
     let behind = text("word/_rels/document.xml.rels").unwrap_or_default();
-    Ok(Opened::Letter(format!("{behind}\n{}", without_tags(&written))))
+    Ok(ArchiveContents::Letter(format!("{behind}\n{}", without_tags(&written))))
 }
 
 /// The text of an XML file, one line per paragraph. Word processors may split a word with tags.

@@ -6,13 +6,13 @@ use base64ct::{Base64, Encoding};
 use kvorum_script::text::decode;
 
 /// The header of a part in Base64.
-const PACKED: &str = "content-transfer-encoding: base64";
+const BASE64_HEADER: &str = "content-transfer-encoding: base64";
 
 /// The text of an email, with its Base64 parts decoded and appended.
-pub(super) fn whole(text: &str) -> Cow<'_, str> {
+pub(super) fn with_decoded_parts(text: &str) -> Cow<'_, str> {
     let lower = text.to_ascii_lowercase();
     let mut whole = Cow::Borrowed(text);
-    for (at, _) in lower.match_indices(PACKED) {
+    for (at, _) in lower.match_indices(BASE64_HEADER) {
         // The body starts after the next empty line, and ends at another one or at a MIME boundary.
         let lines = text[at..].lines().map(str::trim).skip_while(|line| !line.is_empty()).skip(1);
         let part: String =

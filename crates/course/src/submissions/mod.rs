@@ -1,39 +1,39 @@
 //! The answers that a class has handed in: links in texts, mails and tables, in folders and archives.
 //!
-//! [`Collected::add`] takes each file as it was sent. It finds the answers, records the location of each and the text
-//! beside it, and lists the files that it skips. [`Judge`] grades the answers.
+//! [`Submissions::add`] takes each file as it was sent. It finds the answers, records the location of each and the text
+//! beside it, and lists the files that it skips. [`ClassGrader`] grades the answers.
 
 mod archive;
-mod letter;
+mod email;
 pub(super) mod report;
 mod table;
 
 use std::collections::BTreeMap;
 
-use kvorum_playground::MARK;
-use kvorum_playground::formats::packed::{packed_letters, places};
+use kvorum_playground::RUN_MARK;
+use kvorum_playground::formats::packed::{base64_payload, places};
 use kvorum_script::text::{Encoding, decode};
 
-use crate::collected::archive::Opened;
-use crate::collected::table::Rows;
 use crate::homework::{ANSWER_MARK, ASSIGNMENT_MARK, Answer, BadHomework};
+use crate::submissions::archive::ArchiveContents;
+use crate::submissions::table::Rows;
 
 /// The maximum size of a file, and of an archive's unpacked contents, in bytes.
-pub const MOST_COLLECTED: u64 = 64 << 20;
+pub const MAX_SUBMISSION_BYTES: u64 = 64 << 20;
 
 /// The reason for skipping a binary file such as a picture.
 const NO_TEXT: &str = "it is not text: ask for the link, or for a file that contains it";
 
 /// The maximum nesting depth of archives.
-const DEEPEST: usize = 3;
+const MAX_ARCHIVE_DEPTH: usize = 3;
 
 /// The markers of all kinds of links that students might hand in.
-const MARKS: [&str; 3] = [ANSWER_MARK, ASSIGNMENT_MARK, MARK];
+const MARKS: [&str; 3] = [ANSWER_MARK, ASSIGNMENT_MARK, RUN_MARK];
 
 /// The answers of a class, in the order in which they were found.
 #[derive(Clone, Debug, Default)]
-pub struct Collected {
-    pub answers: Vec<HandedIn>,
+pub struct Submissions {
+    pub answers: Vec<Submission>,
     /// The column names of all tables, except the columns with links.
     pub columns: Vec<String>,
     /// The delimiter of the last table. The spreadsheet program that wrote the table reads grades best with the same
@@ -47,17 +47,17 @@ pub struct Collected {
 
 /// A student's submission.
 #[derive(Clone, Debug)]
-pub struct HandedIn {
+pub struct Submission {
     /// The file, and its line if it has several.
     pub from: String,
     /// The text beside the link: in a table the person's name.
     pub beside: String,
-    /// The other cells of the row in a table, by [`Collected::columns`].
+    /// The other cells of the row in a table, by [`Submissions::columns`].
     pub cells: Vec<String>,
     pub answer: Result<Answer, NoAnswer>,
 }
 
-impl HandedIn {
+impl Submission {
     /// The student's name according to a table or a learning platform. Other text beside a link is unreliable.
     fn listed(&self) -> String {
         if self.cells.is_empty() { person(&self.from) } else { self.beside.clone() }
@@ -98,13 +98,13 @@ impl std::fmt::Display for NoAnswer {
 }
 
 /// A link in a text.
-struct Found<'t> {
+struct LinkMatch<'t> {
     at: usize,
     /// The text from the link's marker up to the next link.
     text: &'t str,
 }
 
-impl Collected {
+impl Submissions {
     /// Adds an answer's link that was given directly, not in a file.
     pub fn add_link(&mut self, from: &str, link: &str) {
         self.push(from.to_string(), String::new(), read(link));
@@ -126,7 +126,7 @@ impl Collected {
 
     /// Whether a file is an archive or an office document.
     pub fn is_archive(bytes: &[u8]) -> bool {
-        archive::is_one(bytes)
+        archive::has_archive_magic(bytes)
     }
 
     /// Adds a file. Its name may include folders.
@@ -137,19 +137,20 @@ impl Collected {
     /// Adds later submissions, such as a late answer or a newer copy of a table. Duplicates count once.
     pub fn merge(&mut self, later: Self) {
         let places: Vec<usize> = later.columns.iter().map(|head| self.column(head)).collect();
-        let mut again: BTreeMap<&str, Vec<&HandedIn>> = BTreeMap::new();
+        let mut again: BTreeMap<&str, Vec<&Submission>> = BTreeMap::new();
         later.answers.iter().for_each(|new| again.entry(&new.from).or_default().push(new));
         self.answers.retain(|old| {
             let is_open = old.answer == Err(NoAnswer::Missing);
-            let replaces =
-                |new: &&HandedIn| new.beside == old.beside && (is_open || new.answer == old.answer);
+            let replaces = |new: &&Submission| {
+                new.beside == old.beside && (is_open || new.answer == old.answer)
+            };
             !again.get(&*old.from).is_some_and(|new| new.iter().any(replaces))
         });
         for new in later.answers {
             let mut cells =
                 vec![String::new(); if new.cells.is_empty() { 0 } else { self.columns.len() }];
             places.iter().zip(new.cells).for_each(|(place, cell)| cells[*place] = cell);
-            self.answers.push(HandedIn { cells, ..new });
+            self.answers.push(Submission { cells, ..new });
         }
         self.delimiter = later.delimiter.or(self.delimiter);
         for (known, more) in [(&mut self.skipped, later.skipped), (&mut self.doubts, later.doubts)]
@@ -160,25 +161,25 @@ impl Collected {
     }
 
     fn add_at(&mut self, name: &str, bytes: &[u8], depth: usize) {
-        if is_litter(name) {
+        if is_system_file(name) {
             return self.skip(name, "a system file");
         }
-        if bytes.len() as u64 > MOST_COLLECTED {
+        if bytes.len() as u64 > MAX_SUBMISSION_BYTES {
             return self.skip(name, "it is too large for a class's answers");
         }
         match archive::open(bytes) {
             None => {}
-            Some(_) if depth == DEEPEST => {
+            Some(_) if depth == MAX_ARCHIVE_DEPTH => {
                 return self.skip(name, "too many archives inside archives");
             }
             Some(Err(why)) => return self.skip(name, why),
-            Some(Ok(Opened::Files(files))) => {
+            Some(Ok(ArchiveContents::Files(files))) => {
                 return files.iter().for_each(|(inner, bytes)| {
                     self.add_at(&format!("{name}/{inner}"), bytes, depth + 1);
                 });
             }
-            Some(Ok(Opened::Letter(text))) => return self.add_text(name, &text, true),
-            Some(Ok(Opened::Sheets(sheets))) => {
+            Some(Ok(ArchiveContents::Letter(text))) => return self.add_text(name, &text, true),
+            Some(Ok(ArchiveContents::Sheets(sheets))) => {
                 return sheets.iter().for_each(|rows| self.add_table(name, rows));
             }
         }
@@ -195,7 +196,11 @@ impl Collected {
                 self.delimiter = Some(delimiter);
                 self.add_table(name, &rows);
             }
-            None => self.add_text(name, &letter::whole(&text), is_letter(name, &text)),
+            None => self.add_text(
+                name,
+                &email::with_decoded_parts(&text),
+                is_email_or_markup(name, &text),
+            ),
         }
     }
 
@@ -220,7 +225,7 @@ impl Collected {
 
     fn push(&mut self, from: String, beside: String, answer: Result<Answer, NoAnswer>) {
         let beside = if beside.is_empty() { person(&from) } else { beside };
-        self.answers.push(HandedIn { from, beside, cells: Vec::new(), answer });
+        self.answers.push(Submission { from, beside, cells: Vec::new(), answer });
     }
 
     /// Adds the links of a text. An email or document may contain a link twice: as the target and as the visible text.
@@ -235,11 +240,11 @@ impl Collected {
         }
         let is_one = text.lines().filter(|line| !line.trim().is_empty()).count() == 1;
         let (mut line, mut counted) = (1, 0);
-        let mut found: Vec<(usize, String, &Found<'_>)> = Vec::new();
+        let mut found: Vec<(usize, String, &LinkMatch<'_>)> = Vec::new();
         for link in &links {
             line += text[counted..link.at].matches('\n').count();
             counted = link.at;
-            found.push((line, packed_letters(link.text), link));
+            found.push((line, base64_payload(link.text), link));
         }
         for near in found.chunk_by(|(one, ..), (other, ..)| is_letter || one == other) {
             for (place, (line, letters, link)) in near.iter().enumerate() {
@@ -299,8 +304,8 @@ impl Collected {
             }
             let beside = table::person(&heads, cells, &linked);
             let from = format!("{name}:{line}");
-            let found: Vec<Found<'_>> = cells.iter().flat_map(|cell| links(cell)).collect();
-            if found.is_empty() && table::sums_up(cells) {
+            let found: Vec<LinkMatch<'_>> = cells.iter().flat_map(|cell| links(cell)).collect();
+            if found.is_empty() && table::is_totals_row(cells) {
                 self.skip(&from, "it sums up the table");
                 continue;
             }
@@ -314,7 +319,7 @@ impl Collected {
             }
             for answer in answers {
                 let (from, beside, cells) = (from.clone(), beside.clone(), kept.clone());
-                self.answers.push(HandedIn { from, beside, cells, answer });
+                self.answers.push(Submission { from, beside, cells, answer });
             }
         }
     }
@@ -331,7 +336,7 @@ impl Collected {
 /// Reads the answer in a text that has one link.
 fn read(link: &str) -> Result<Answer, NoAnswer> {
     Answer::parse(link).map_err(|why| match why {
-        BadHomework::NoLink if link.starts_with(MARK.trim_end_matches('=')) => NoAnswer::Run,
+        BadHomework::NoLink if link.starts_with(RUN_MARK.trim_end_matches('=')) => NoAnswer::Run,
         BadHomework::NoLink if link.contains(ASSIGNMENT_MARK) => NoAnswer::Assignment,
         why => NoAnswer::Bad(why),
     })
@@ -345,16 +350,16 @@ fn person(name: &str) -> String {
 }
 
 /// All links of a text in their order.
-fn links(text: &str) -> Vec<Found<'_>> {
+fn links(text: &str) -> Vec<LinkMatch<'_>> {
     let mut starts: Vec<usize> =
         MARKS.iter().flat_map(|mark| places(text, mark)).map(|place| place.at).collect();
     starts.sort_unstable();
     let ends = starts.iter().skip(1).copied().chain([text.len()]);
-    starts.iter().zip(ends).map(|(at, end)| Found { at: *at, text: &text[*at..end] }).collect()
+    starts.iter().zip(ends).map(|(at, end)| LinkMatch { at: *at, text: &text[*at..end] }).collect()
 }
 
 /// Whether a file was added by an operating system, and not by a person.
-fn is_litter(name: &str) -> bool {
+fn is_system_file(name: &str) -> bool {
     let file = name.rsplit(['/', '\\']).next().unwrap_or_default();
     let known = ["desktop.ini", "thumbs.db", "icon\r"];
     file.starts_with('.')
@@ -364,7 +369,7 @@ fn is_litter(name: &str) -> bool {
 }
 
 /// Whether a text is an email or markup, where a link can appear both as a target and as visible text.
-fn is_letter(name: &str, text: &str) -> bool {
+fn is_email_or_markup(name: &str, text: &str) -> bool {
     let ending = name.rsplit('.').next().unwrap_or_default().to_lowercase();
     ["html", "htm", "eml", "md"].contains(&&*ending) || text.trim_start().starts_with('<')
 }
@@ -372,12 +377,12 @@ fn is_letter(name: &str, text: &str) -> bool {
 /// The words in front of a link in its line, as `Ada` in `Ada: http://...`.
 fn beside(text: &str) -> String {
     /// Longer text is a sentence, not a name.
-    const LONGEST: usize = 60;
+    const MAX_NAME_CHARS: usize = 60;
     let line = text.rsplit('\n').next().unwrap_or_default();
     let address = line.rfind(|c: char| c.is_whitespace() || "<>(\"';,|".contains(c));
     let words = address.map_or("", |at| &line[..at]);
     let is_edge = |c: char| !c.is_alphanumeric() && c != '.';
     let words = words.trim_matches(is_edge);
-    let is_name = !words.contains(['<', '=']) && words.chars().count() <= LONGEST;
+    let is_name = !words.contains(['<', '=']) && words.chars().count() <= MAX_NAME_CHARS;
     if is_name { words.to_string() } else { String::new() }
 }

@@ -7,16 +7,16 @@ use kvorum_playground::{Bookmark, Introduction};
 use serde::Serialize;
 
 use crate::challenge::Challenge;
-use crate::challenge::grading::{Grade, Grading, Solved};
-use crate::collected::{Collected, HandedIn};
-use crate::desk::spreadsheet::{as_csv, cell};
+use crate::challenge::grading::{Grade, Grading, SolutionPoint};
+use crate::exercises::{CodeFingerprint, Exercise, ExerciseProgram, TRIALS_PER_EXERCISE, Verdict};
 use crate::file::CourseFile;
 use crate::homework::{Answer, Assignment, BadHomework};
-use crate::stages::{STORMS, Shape, Stage, Trial, Verdict};
+use crate::submissions::{Submission, Submissions};
+use crate::teacher::spreadsheet::{as_csv, cell};
 
 /// An answer and how it was graded.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
-pub struct Row {
+pub struct GradeRow {
     /// The file and its line, or the number of the argument.
     pub from: String,
     /// The name that the student typed, or else the text beside the link.
@@ -59,7 +59,7 @@ pub struct Row {
 
 /// Grades answers by the challenges that a teacher has given out.
 #[derive(Clone, Debug, Default)]
-pub struct Judge {
+pub struct ClassGrader {
     /// The teacher's own challenges: an answer to one of these ids must be made for that text.
     own: Vec<Rc<Challenge>>,
     /// Whether only the assignment's tasks are accepted.
@@ -67,21 +67,21 @@ pub struct Judge {
     /// Where each run was first seen.
     runs: BTreeMap<String, String>,
     /// The exercises of the assignment.
-    stages: Vec<&'static Stage>,
-    /// Cached verdicts, keyed by the text of each `Trial`.
+    stages: Vec<&'static Exercise>,
+    /// Cached verdicts, keyed by the text of each `ExerciseProgram`.
     verdicts: BTreeMap<String, Verdict>,
     /// Where each program was first seen, keyed by exercise and fingerprint.
-    programs: BTreeMap<(usize, Shape), String>,
+    programs: BTreeMap<(usize, CodeFingerprint), String>,
 }
 
 /// An answer that is being graded.
 #[derive(Debug)]
-pub struct Judging {
-    row: Row,
+pub struct AnswerGrading {
+    row: GradeRow,
     work: Option<(Answer, Rc<Challenge>, Grading)>,
 }
 
-impl Judge {
+impl ClassGrader {
     /// Accepts answers to any challenge, including the teacher's own in `own`.
     pub fn new(own: Vec<Rc<Challenge>>) -> Self {
         Self { own, ..Self::default() }
@@ -101,34 +101,35 @@ impl Judge {
     }
 
     /// The distinct programs among these answers that have no verdict yet. Their trials take seconds, and a program can
-    /// be slow on purpose: run them in parallel with a time limit, and pass the results to [`Judge::learn`].
-    pub fn trials(&self, answers: &[HandedIn]) -> Vec<Trial> {
+    /// be slow on purpose: run them in parallel with a time limit, and pass the results to [`ClassGrader::learn`].
+    pub fn trials(&self, answers: &[Submission]) -> Vec<ExerciseProgram> {
         let mut seen = BTreeSet::new();
         let trials = answers.iter().filter_map(|handed| handed.answer.as_ref().ok()?.trial());
-        let is_due = |trial: &Trial| {
+        let is_due = |trial: &ExerciseProgram| {
             let text = trial.to_string();
             self.takes(trial.stage) && !self.verdicts.contains_key(&text) && seen.insert(text)
         };
         trials.filter(is_due).collect()
     }
 
-    pub fn learn(&mut self, trial: &Trial, verdict: Verdict) {
+    pub fn learn(&mut self, trial: &ExerciseProgram, verdict: Verdict) {
         self.verdicts.insert(trial.to_string(), verdict);
     }
 
-    fn takes(&self, stage: &Stage) -> bool {
+    fn takes(&self, stage: &Exercise) -> bool {
         !self.is_assigned || self.stages.contains(&stage)
     }
 
     /// Grades the answer to an exercise. Runs the trials now if the program has no verdict yet.
-    fn grade_program(&mut self, answer: &Answer, row: &mut Row) -> Result<(), BadHomework> {
+    fn grade_program(&mut self, answer: &Answer, row: &mut GradeRow) -> Result<(), BadHomework> {
         let trial = answer.trial().ok_or(BadHomework::Damaged)?;
         let (stage, program) = (trial.stage, trial.source.text());
         if !self.takes(stage) {
             return Err(BadHomework::NotAssigned);
         }
         let verdict = self.verdicts.entry(trial.to_string());
-        let Verdict { storms, failed } = verdict.or_insert_with(|| trial.play(STORMS, &|_| true));
+        let Verdict { storms, failed } =
+            verdict.or_insert_with(|| trial.play(TRIALS_PER_EXERCISE, &|_| true));
         (row.stage, row.storms) = (Some(stage.number), Some(*storms));
         (row.passed, row.lines) = (failed.is_none(), Some(stage.lines_changed(program)));
         if let Some(failed) = failed {
@@ -138,10 +139,12 @@ impl Judge {
             let introduction = Introduction::new(&stage.heading(), &note);
             row.storm = failed.storm().map(|storm| Bookmark { introduction, ..storm });
         }
-        let shape = (stage.number, Shape::of(program));
+        let shape = (stage.number, CodeFingerprint::of(program));
         match self.programs.get(&shape) {
             _ if stage.is_example(program) => row.same_as = "the example raft.js".to_string(),
-            Some(first) if Shape::is_distinctive(stage, program) => row.same_as.clone_from(first),
+            Some(first) if CodeFingerprint::is_distinctive(stage, program) => {
+                row.same_as.clone_from(first)
+            }
             Some(_) => {}
             None => drop(self.programs.insert(shape, row.from.clone())),
         }
@@ -149,19 +152,19 @@ impl Judge {
     }
 
     /// Begins to grade an answer.
-    pub fn begin(&mut self, handed: &HandedIn) -> Judging {
-        let mut row = Row {
+    pub fn begin(&mut self, handed: &Submission) -> AnswerGrading {
+        let mut row = GradeRow {
             from: handed.from.clone(),
             name: handed.beside.clone(),
             cells: handed.cells.clone(),
             listed: handed.listed(),
-            ..Row::default()
+            ..GradeRow::default()
         };
         let answer = match &handed.answer {
             Ok(answer) => answer.clone(),
             Err(why) => {
                 row.why = why.to_string();
-                return Judging { row, work: None };
+                return AnswerGrading { row, work: None };
             }
         };
         if !answer.name.is_empty() {
@@ -174,7 +177,7 @@ impl Judge {
             if let Err(why) = self.grade_program(&answer, &mut row) {
                 row.why = why.to_string();
             }
-            return Judging { row, work: None };
+            return AnswerGrading { row, work: None };
         }
         let run = answer.run.to_fragment();
         row.same_as = self.runs.get(&run).cloned().unwrap_or_default();
@@ -191,21 +194,23 @@ impl Judge {
             Ok((challenge, grading))
         });
         match begun {
-            Ok((challenge, grading)) => Judging { row, work: Some((answer, challenge, grading)) },
+            Ok((challenge, grading)) => {
+                AnswerGrading { row, work: Some((answer, challenge, grading)) }
+            }
             Err(why) => {
                 row.why = why.to_string();
-                Judging { row, work: None }
+                AnswerGrading { row, work: None }
             }
         }
     }
 
     /// A row for each task of the assignment that a student in `rows` has not handed in.
-    pub fn missing(&self, rows: &[Row]) -> Vec<Row> {
+    pub fn missing(&self, rows: &[GradeRow]) -> Vec<GradeRow> {
         if !self.is_assigned {
             return Vec::new();
         }
         let named = names(rows).into_iter().zip(rows).filter(|(_, row)| !row.challenge.is_empty());
-        let named: Vec<(&str, &Row)> = named.collect();
+        let named: Vec<(&str, &GradeRow)> = named.collect();
         let handed_in: BTreeSet<(String, &str)> =
             named.iter().map(|(name, row)| (person_key(name), &*row.challenge)).collect();
         let (mut seen, mut missing) = (BTreeSet::new(), Vec::new());
@@ -215,7 +220,7 @@ impl Judge {
                 if !handed_in.contains(&(person_key(name), id)) {
                     let (name, challenge) = (name.to_string(), id.to_string());
                     let (why, cells) = ("it was not handed in".to_string(), row.cells.clone());
-                    missing.push(Row { name, challenge, why, cells, ..Row::default() });
+                    missing.push(GradeRow { name, challenge, why, cells, ..GradeRow::default() });
                 }
             }
         }
@@ -230,19 +235,20 @@ pub(crate) fn person_key(name: &str) -> String {
 
 /// The student's name for each row. Students that a table lists separately stay separate even if their answers carry
 /// the same name: two can be called Alex, and one can hand in another's link.
-pub(crate) fn names(rows: &[Row]) -> Vec<&str> {
+pub(crate) fn names(rows: &[GradeRow]) -> Vec<&str> {
     let mut listed: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for row in rows.iter().filter(|row| !row.listed.is_empty()) {
         listed.entry(person_key(&row.name)).or_default().insert(person_key(&row.listed));
     }
-    let is_shared = |row: &Row| listed.get(&person_key(&row.name)).is_some_and(|all| all.len() > 1);
-    let is_apart = |row: &Row| !row.listed.is_empty() && is_shared(row);
+    let is_shared =
+        |row: &GradeRow| listed.get(&person_key(&row.name)).is_some_and(|all| all.len() > 1);
+    let is_apart = |row: &GradeRow| !row.listed.is_empty() && is_shared(row);
     rows.iter().map(|row| if is_apart(row) { &*row.listed } else { &*row.name }).collect()
 }
 
-impl Judging {
+impl AnswerGrading {
     /// Grades at most `work` more events. Returns the row once it is known.
-    pub fn go_on(&mut self, work: u32) -> Option<Row> {
+    pub fn go_on(&mut self, work: u32) -> Option<GradeRow> {
         let graded = match &mut self.work {
             None => return Some(self.row.clone()),
             Some((answer, _, grading)) => match grading.go_on(work) {
@@ -261,7 +267,7 @@ impl Judging {
     }
 
     /// Grades the rest of the run.
-    pub fn finish(mut self) -> Row {
+    pub fn finish(mut self) -> GradeRow {
         loop {
             if let Some(row) = self.go_on(u32::MAX) {
                 return row;
@@ -270,7 +276,7 @@ impl Judging {
     }
 }
 
-impl Row {
+impl GradeRow {
     /// `the same run as ada.txt`, if there is such an answer.
     pub fn likeness(&self) -> Option<String> {
         let what = if self.stage.is_some() { "program" } else { "run" };
@@ -284,7 +290,7 @@ impl Row {
 
     fn take(&mut self, grade: &Grade, challenge: &Challenge) {
         match grade.solved {
-            Some(Solved { actions, time, .. }) => {
+            Some(SolutionPoint { actions, time, .. }) => {
                 self.passed = true;
                 self.actions = Some(actions);
                 self.seconds = Some(time.as_millis() as f64 / 1_000.0);
@@ -304,7 +310,7 @@ impl Row {
 }
 
 /// The grades as CSV with a byte order mark. The columns of the submitted tables come first.
-pub fn grades_as_csv(rows: &[Row], of: &Collected) -> String {
+pub fn grades_as_csv(rows: &[GradeRow], of: &Submissions) -> String {
     let columns = &of.columns;
     const OWN: [&str; 12] = [
         "from",
@@ -324,7 +330,7 @@ pub fn grades_as_csv(rows: &[Row], of: &Collected) -> String {
     let more = if rows.iter().any(|row| row.stage.is_some()) { OF_STAGES.len() } else { 0 };
     let own = OWN.iter().chain(&OF_STAGES[..more]).map(ToString::to_string);
     let head = columns.iter().cloned().chain(own).collect();
-    let line = |row: &Row| {
+    let line = |row: &GradeRow| {
         let cells = (0..columns.len()).map(|place| cell(row.cells.get(place)));
         let own = [
             row.from.clone(),

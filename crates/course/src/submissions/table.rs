@@ -95,7 +95,7 @@ pub(super) fn person(heads: &[String], cells: &[String], linked: &[bool]) -> Str
 }
 
 /// Whether a row holds totals. "Sum" is not in the list, because it is also a name.
-pub(super) fn sums_up(cells: &[String]) -> bool {
+pub(super) fn is_totals_row(cells: &[String]) -> bool {
     const WORDS: [&str; 6] = ["total", "totals", "grand total", "average", "summe", "gesamt"];
     let mut words = cells.iter().map(|cell| cell.trim_matches(|it: char| !it.is_alphabetic()));
     words.find(|word| !word.is_empty()).is_some_and(|word| WORDS.contains(&&*word.to_lowercase()))

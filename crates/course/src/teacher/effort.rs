@@ -3,9 +3,9 @@
 use std::fmt;
 
 use crate::catalog::Entry;
+use crate::exercises::Exercise;
 use crate::file::CourseFile;
 use crate::homework::{Assignment, Part};
-use crate::stages::Stage;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Effort {
@@ -30,7 +30,7 @@ impl Entry {
     }
 }
 
-impl Stage {
+impl Exercise {
     pub fn effort(&self) -> Effort {
         Effort { minutes: self.minutes, difficulty: Some(self.difficulty) }
     }
@@ -42,7 +42,7 @@ impl Part {
         let text = match self {
             Self::Known(id) => {
                 let entry = Entry::named(id.as_str()).map(Entry::effort);
-                return entry.or_else(|| self.stage().map(Stage::effort));
+                return entry.or_else(|| self.stage().map(Exercise::effort));
             }
             Self::Own(text) => text,
         };

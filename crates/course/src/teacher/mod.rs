@@ -1,9 +1,9 @@
 //! Tools for teachers: the estimated effort of an assignment (`effort.rs`), a student's working time (`stopwatch.rs`),
-//! a class's answers by student and by task (`overview.rs`), printable worksheets (`sheet.rs`), and CSV output
+//! a class's answers by student and by task (`overview.rs`), printable worksheets (`worksheet.rs`), and CSV output
 //! (`spreadsheet.rs`).
 
 pub(super) mod effort;
 pub(super) mod overview;
-pub(super) mod sheet;
 pub(super) mod spreadsheet;
 pub(super) mod stopwatch;
+pub(super) mod worksheet;

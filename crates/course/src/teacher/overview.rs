@@ -8,16 +8,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use kvorum_sim::counts::counted;
 
 use crate::catalog::{CHALLENGES, Entry};
-use crate::collected::NoAnswer;
-use crate::collected::report::{Row, names, person_key};
-use crate::desk::spreadsheet::{as_csv, cell};
+use crate::exercises::{EXERCISES, Exercise};
 use crate::file::CourseFile;
 use crate::homework::{Assignment, Part};
 use crate::lesson::Slug;
-use crate::stages::{STAGES, Stage};
+use crate::submissions::NoAnswer;
+use crate::submissions::report::{GradeRow, names, person_key};
+use crate::teacher::spreadsheet::{as_csv, cell};
 
 /// Limits the table's width: an answer can name any task, and each task becomes a column.
-const MOST_TASKS: usize = 60;
+const MAX_TASKS: usize = 60;
 
 /// A class, by student and by task.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -27,7 +27,7 @@ pub struct Overview {
     /// In the order of their names.
     pub students: Vec<Student>,
     /// The tasks that some student did not solve without help, the most often failed first.
-    pub hurdles: Vec<Hurdle>,
+    pub hurdles: Vec<HardTask>,
 }
 
 /// A challenge or exercise that students hand in.
@@ -64,7 +64,7 @@ pub enum Mark {
 
 /// A task that was hard for the class.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Hurdle {
+pub struct HardTask {
     /// The index into the tasks.
     pub task: usize,
     /// The numbers of students who did not pass, handed nothing in, and passed with a hint or the solution.
@@ -78,7 +78,7 @@ pub struct Hurdle {
 }
 
 impl Mark {
-    fn of(row: &Row) -> Self {
+    fn of(row: &GradeRow) -> Self {
         match row.passed {
             true if row.watched => Self::AfterSolution,
             true if row.hints.is_some_and(|hints| hints > 0) => Self::WithHints,
@@ -103,7 +103,7 @@ impl Mark {
     }
 }
 
-impl Hurdle {
+impl HardTask {
     /// `Of 30 students: 9 did not pass, 2 handed nothing in.`
     pub fn words(&self, students: usize) -> String {
         let counts = [
@@ -119,12 +119,12 @@ impl Hurdle {
 
 impl Overview {
     /// The tasks are the assignment's challenges and exercises, or without an assignment all that were handed in.
-    pub fn of(rows: &[Row], assignment: Option<&Assignment>) -> Self {
+    pub fn of(rows: &[GradeRow], assignment: Option<&Assignment>) -> Self {
         let tasks = assignment.map_or_else(|| handed_in(rows), assigned);
         let students: Vec<Student> =
             by_student(rows).into_iter().map(|own| student(own, rows, &tasks)).collect();
         let hurdle = |task| hurdle(task, &students, rows, assignment.is_some());
-        let mut hurdles: Vec<Hurdle> = (0..tasks.len()).filter_map(hurdle).collect();
+        let mut hurdles: Vec<HardTask> = (0..tasks.len()).filter_map(hurdle).collect();
         hurdles.sort_by_key(|it| Reverse((it.failed, it.missing, it.helped)));
         Self { tasks, students, hurdles }
     }
@@ -155,8 +155,8 @@ fn assigned(assignment: &Assignment) -> Vec<Task> {
     assignment.parts.iter().filter_map(task).filter(|task| seen.insert(task.id.clone())).collect()
 }
 
-fn handed_in(rows: &[Row]) -> Vec<Task> {
-    let course = || CHALLENGES.iter().map(|it| it.id).chain(STAGES.iter().map(|it| it.id));
+fn handed_in(rows: &[GradeRow]) -> Vec<Task> {
+    let course = || CHALLENGES.iter().map(|it| it.id).chain(EXERCISES.iter().map(|it| it.id));
     let place = |id: &str| course().position(|known| known == id).unwrap_or(usize::MAX);
     let ids = rows.iter().map(|row| &*row.challenge).filter(|id| !id.is_empty());
     let ids: BTreeSet<(usize, &str)> = ids.map(|id| (place(id), id)).collect();
@@ -164,18 +164,18 @@ fn handed_in(rows: &[Row]) -> Vec<Task> {
         let known = Entry::named(id).map(|entry| entry.title().to_string());
         let title = known.or_else(|| {
             let id = Slug::new(id)?;
-            Some(Stage::of(&id).map_or_else(|| id.as_heading(), Stage::heading))
+            Some(Exercise::of(&id).map_or_else(|| id.as_heading(), Exercise::heading))
         });
         Task { id: id.to_string(), title: title.unwrap_or_default() }
     };
-    ids.into_iter().take(MOST_TASKS).map(task).collect()
+    ids.into_iter().take(MAX_TASKS).map(task).collect()
 }
 
 /// Each student's name and answers. Capitals and spaces in a name make no difference.
-fn by_student(rows: &[Row]) -> Vec<(String, Vec<usize>)> {
+fn by_student(rows: &[GradeRow]) -> Vec<(String, Vec<usize>)> {
     // A damaged link carries no name, so it takes the name of another answer in the same line.
     let named = || names(rows).into_iter().zip(rows);
-    let is_signed = |name: &str, row: &Row| !row.challenge.is_empty() && !name.is_empty();
+    let is_signed = |name: &str, row: &GradeRow| !row.challenge.is_empty() && !name.is_empty();
     let signed = named().filter(|(name, row)| is_signed(name, row));
     let signed: BTreeMap<&str, &str> = signed.map(|(name, row)| (&*row.from, name)).collect();
     let mut students: BTreeMap<String, (String, Vec<usize>)> = BTreeMap::new();
@@ -188,7 +188,7 @@ fn by_student(rows: &[Row]) -> Vec<(String, Vec<usize>)> {
     students.into_values().collect()
 }
 
-fn student((name, own): (String, Vec<usize>), rows: &[Row], tasks: &[Task]) -> Student {
+fn student((name, own): (String, Vec<usize>), rows: &[GradeRow], tasks: &[Task]) -> Student {
     let best = |task: &Task| {
         let of_task = own.iter().filter(|place| rows[**place].challenge == task.id);
         let marked = of_task.map(|place| (*place, Mark::of(&rows[*place])));
@@ -198,7 +198,7 @@ fn student((name, own): (String, Vec<usize>), rows: &[Row], tasks: &[Task]) -> S
     let counted = || best.iter().flatten().map(|(place, _)| &rows[*place]);
     let nothing = NoAnswer::Missing.to_string();
     let is_other =
-        |row: &&Row| row.why != nothing && tasks.iter().all(|task| task.id != row.challenge);
+        |row: &&GradeRow| row.why != nothing && tasks.iter().all(|task| task.id != row.challenge);
     Student {
         name,
         passed: counted().filter(|row| row.passed).count(),
@@ -209,7 +209,12 @@ fn student((name, own): (String, Vec<usize>), rows: &[Row], tasks: &[Task]) -> S
     }
 }
 
-fn hurdle(task: usize, students: &[Student], rows: &[Row], is_assigned: bool) -> Option<Hurdle> {
+fn hurdle(
+    task: usize,
+    students: &[Student],
+    rows: &[GradeRow],
+    is_assigned: bool,
+) -> Option<HardTask> {
     let best: Vec<(usize, Mark)> = students.iter().filter_map(|it| it.best[task]).collect();
     let with = |marks: &[Mark]| -> Vec<usize> {
         best.iter().filter(|(_, mark)| marks.contains(mark)).map(|(place, _)| *place).collect()
@@ -222,7 +227,7 @@ fn hurdle(task: usize, students: &[Student], rows: &[Row], is_assigned: bool) ->
     let mut mistakes: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
     for place in &failed {
         // For a program, `why` contains nodes and line numbers, which differ between students.
-        let Row { mistake, why, .. } = &rows[*place];
+        let GradeRow { mistake, why, .. } = &rows[*place];
         mistakes.entry(if mistake.is_empty() { why } else { mistake }).or_default().push(*place);
     }
     // On a tie, prefer a failed trial: it teaches more than a program that can't run.
@@ -232,11 +237,11 @@ fn hurdle(task: usize, students: &[Student], rows: &[Row], is_assigned: bool) ->
     let passed = || with(&[Mark::Passed, Mark::WithHints, Mark::AfterSolution]);
     let examples = most.map_or_else(passed, |(_, places)| places);
     let length =
-        |row: &Row| row.actions.or(row.storm.as_ref().map(|it| it.recording.actions.len()));
+        |row: &GradeRow| row.actions.or(row.storm.as_ref().map(|it| it.recording.actions.len()));
     let example =
         examples.into_iter().min_by_key(|place| length(&rows[*place]).unwrap_or(usize::MAX));
     let failed = failed.len();
-    (failed + missing + helped > 0).then_some(Hurdle {
+    (failed + missing + helped > 0).then_some(HardTask {
         task,
         failed,
         missing,

@@ -7,7 +7,7 @@ pub fn as_csv(records: impl IntoIterator<Item = Vec<String>>, delimiter: Option<
         .from_writer(Vec::new());
     for record in records {
         // Writing to memory never fails.
-        let _ = writer.write_record(record.iter().map(|cell| harmless(cell)));
+        let _ = writer.write_record(record.iter().map(|cell| escape_formula(cell)));
     }
     let bytes = writer.into_inner().unwrap_or_default();
     format!("\u{feff}{}", String::from_utf8_lossy(&bytes))
@@ -19,7 +19,7 @@ pub fn cell(number: Option<impl ToString>) -> String {
 }
 
 /// Escapes untrusted text so that a spreadsheet can't run it as a formula. Numbers stay numbers.
-fn harmless(cell: &str) -> String {
+fn escape_formula(cell: &str) -> String {
     let is_formula =
         cell.trim_start().starts_with(['=', '+', '-', '@']) || cell.starts_with(['\t', '\r']);
     if is_formula && cell.parse::<f64>().is_err() { format!("'{cell}") } else { cell.to_string() }

@@ -4,20 +4,20 @@
 use kvorum_playground::Playground;
 use kvorum_playground::view::{Motion, View};
 
-use crate::{Heading, Lesson, LessonStep, Player, Trouble};
+use crate::{Heading, Lesson, LessonStep, Player, StepProblem};
 
 /// How often a step is resumed before giving up: each broken property pauses it once.
-const MOST_PAUSES: usize = 20;
+const MAX_PAUSES: usize = 20;
 
 /// The questions of a lesson, with their answers.
 #[derive(Debug)]
-pub struct Sheet {
+pub struct Worksheet {
     pub heading: Heading,
-    pub questions: Vec<SheetQuestion>,
+    pub questions: Vec<WorksheetQuestion>,
 }
 
 #[derive(Debug)]
-pub struct SheetQuestion {
+pub struct WorksheetQuestion {
     /// The sentences that lead up to it.
     pub before: Vec<String>,
     /// The cluster at the time of the question.
@@ -34,21 +34,21 @@ pub struct SheetQuestion {
     pub notes: Vec<String>,
 }
 
-impl Sheet {
+impl Worksheet {
     /// Plays a lesson from its beginning to its end.
     ///
     /// Fails at the first step that can't be played, or whose question has no right answer.
     pub fn of(lesson: &Lesson) -> Result<Self, String> {
         let mut playground = Playground::new(1, 1);
         let mut player = Player::begin(lesson.clone(), &mut playground);
-        let (mut questions, mut before) = (Vec::<SheetQuestion>::new(), Vec::new());
+        let (mut questions, mut before) = (Vec::<WorksheetQuestion>::new(), Vec::new());
         for (number, step) in (1..).zip(&lesson.steps) {
             let LessonStep { sentence, choices, because, notes, .. } = step.clone();
             let asked = choices.map(|it| (it, playground.view(), playground.still_motion()));
             let right = finish_step(&mut player, &mut playground)
                 .map_err(|why| format!("step {number} of the lesson can't be played: {why}"))?;
             match (asked, questions.last_mut()) {
-                (Some((choices, view, motion)), _) => questions.push(SheetQuestion {
+                (Some((choices, view, motion)), _) => questions.push(WorksheetQuestion {
                     before: std::mem::take(&mut before),
                     view,
                     motion,
@@ -71,9 +71,9 @@ impl Sheet {
 /// Plays the current step to its end. Returns the choice that came true, if the step asks something.
 fn finish_step(player: &mut Player, playground: &mut Playground) -> Result<Option<usize>, String> {
     player.answer(None, playground);
-    for _ in 0..MOST_PAUSES {
+    for _ in 0..MAX_PAUSES {
         let caption = player.caption(playground);
-        if let Some(Trouble::Refused(why) | Trouble::Late(why)) = caption.trouble {
+        if let Some(StepProblem::Refused(why) | StepProblem::Late(why)) = caption.trouble {
             return Err(why);
         }
         if !caption.is_waiting {

@@ -4,8 +4,8 @@ use kvorum_playground::{Input, Permission, Playground, Speed};
 
 use super::FRAME;
 use crate::{
-    Assignment, Beginning, Challenge, Commands, Draft, DraftGoal, Fact, Part, Unfinished, Unsound,
-    When, facts, grade,
+    Assignment, Challenge, Commands, Draft, DraftError, DraftGoal, DraftStart, Fact, GoalTiming,
+    Part, SoundnessError, facts, grade,
 };
 
 fn types(playground: &mut Playground, line: &str) {
@@ -36,7 +36,7 @@ fn begun(seed: u64) -> Playground {
 /// A draft whose solution has been played: n2 leads instead of n1.
 fn draft() -> (Draft, Playground) {
     let mut playground = begun(7);
-    let beginning = Beginning::here(&playground);
+    let beginning = DraftStart::here(&playground);
     types(&mut playground, "transfer n2");
     plays(&mut playground, 30);
     let draft = Draft {
@@ -45,8 +45,8 @@ fn draft() -> (Draft, Playground) {
         solution: beginning.lines_to(&playground).unwrap(),
         start: Some(beginning),
         goals: vec![
-            goal("n2 leads :: now", When::Now, "n2 leads"),
-            goal("", When::Never, "n1 is down"),
+            goal("n2 leads :: now", GoalTiming::Now, "n2 leads"),
+            goal("", GoalTiming::Never, "n1 is down"),
         ],
         commands: Commands::AllBut("kill pause".to_string()),
         limit: "2 actions".to_string(),
@@ -57,7 +57,7 @@ fn draft() -> (Draft, Playground) {
     (draft, playground)
 }
 
-fn goal(told: &str, when: When, claim: &str) -> DraftGoal {
+fn goal(told: &str, when: GoalTiming, claim: &str) -> DraftGoal {
     DraftGoal { told: told.to_string(), when, claim: claim.to_string() }
 }
 
@@ -69,7 +69,10 @@ fn the_file_says_what_the_draft_says() {
     assert_eq!(challenge.id().as_str(), "own-another-leader");
     assert_eq!(challenge.task, "Make n2 lead.");
     let goals: Vec<_> = challenge.goals.iter().map(|goal| (&*goal.told, goal.when)).collect();
-    assert_eq!(goals, [("n2 leads : now", When::Now), ("never n1 is down", When::Never)]);
+    assert_eq!(
+        goals,
+        [("n2 leads : now", GoalTiming::Now), ("never n1 is down", GoalTiming::Never)]
+    );
     let forbidden = ["kill", "pause"].map(str::to_string).to_vec();
     assert_eq!(challenge.permission, Some(Permission::AllBut(forbidden)));
     assert_eq!((challenge.limit, challenge.par), (Some(2), 1));
@@ -96,22 +99,26 @@ fn what_is_unsound_or_unfinished_is_refused_with_its_reason() {
         change(&mut draft);
         draft.finish().unwrap_err()
     };
-    assert_eq!(with(&|draft| draft.start = None), Unfinished::Lacks("start"));
-    assert_eq!(with(&|draft| draft.goals.clear()), Unfinished::Lacks("goal"));
-    assert_eq!(with(&|draft| draft.solution.clear()), Unfinished::Lacks("solution"));
-    let goals =
-        |claim: &'static str| with(&move |draft| draft.goals = vec![goal("It", When::Now, claim)]);
-    assert_eq!(goals("n1 leads"), Unfinished::Unsound(Unsound::SolvedAtStart));
-    assert_eq!(goals("n3 leads"), Unfinished::Unsound(Unsound::Unsolved(vec!["It".to_string()])));
+    assert_eq!(with(&|draft| draft.start = None), DraftError::Lacks("start"));
+    assert_eq!(with(&|draft| draft.goals.clear()), DraftError::Lacks("goal"));
+    assert_eq!(with(&|draft| draft.solution.clear()), DraftError::Lacks("solution"));
+    let goals = |claim: &'static str| {
+        with(&move |draft| draft.goals = vec![goal("It", GoalTiming::Now, claim)])
+    };
+    assert_eq!(goals("n1 leads"), DraftError::Unsound(SoundnessError::SolvedAtStart));
+    assert_eq!(
+        goals("n3 leads"),
+        DraftError::Unsound(SoundnessError::Unsolved(vec!["It".to_string()]))
+    );
     let told = goals("n2 leeds").to_string();
     assert!(told.starts_with("`#goal It :: now n2 leeds` can't be read: expected"), "{told}");
     let waits = with(&|draft| {
         types_into(draft, "kill n1");
-        draft.goals = vec![goal("", When::Once, "term 2")];
+        draft.goals = vec![goal("", GoalTiming::Once, "term 2")];
     });
-    assert_eq!(waits, Unfinished::Unsound(Unsound::SolvedByWaiting));
+    assert_eq!(waits, DraftError::Unsound(SoundnessError::SolvedByWaiting));
     let slow = with(&|draft| draft.within = "1ms".to_string());
-    assert!(matches!(slow, Unfinished::Unsound(Unsound::OverLimits(1, _))), "{slow}");
+    assert!(matches!(slow, DraftError::Unsound(SoundnessError::OverLimits(1, _))), "{slow}");
     let forbidden = with(&|draft| draft.commands = Commands::Only("kill".to_string()));
     assert!(
         forbidden.to_string().contains("only these actions are allowed here: kill"),
@@ -125,7 +132,7 @@ fn types_into(draft: &mut Draft, line: &str) {
     types(&mut playground, "restart n3");
     plays(&mut playground, 60);
     types(&mut playground, line);
-    draft.start = Some(Beginning::here(&playground));
+    draft.start = Some(DraftStart::here(&playground));
 }
 
 #[test]
@@ -139,7 +146,7 @@ fn a_start_is_reached_again_wherever_a_run_is_stopped() {
         types(&mut playground, "set a b");
         types(&mut playground, "pause n2");
         plays(&mut playground, 7);
-        let start = Beginning::here(&playground);
+        let start = DraftStart::here(&playground);
         let digest = start.digest;
         let draft = Draft { start: Some(start), ..draft().0 };
         let challenge = Challenge::parse(&draft.file_text()).unwrap();
@@ -168,7 +175,7 @@ fn what_is_so_is_offered_and_first_what_is_new() {
 fn what_has_happened_is_offered_in_numbers() {
     let (draft, playground) = draft();
     let facts = facts(&playground, draft.start.as_ref()).unwrap();
-    let offers = |told: &str, when: When, claim: &str, is_new: bool| {
+    let offers = |told: &str, when: GoalTiming, claim: &str, is_new: bool| {
         let is_it = |fact: &&Fact| fact.told == told;
         let fact = facts.iter().find(is_it).unwrap_or_else(|| panic!("{told}: {facts:#?}"));
         let known = (fact.when, fact.claim.to_string(), fact.is_new);
@@ -178,17 +185,17 @@ fn what_has_happened_is_offered_in_numbers() {
     let goals = vec![
         offers(
             "At least 2 terms had a leader",
-            When::Now,
+            GoalTiming::Now,
             "count terms-with-leader at least 2",
             true,
         ),
         offers(
             "At least 1 write has succeeded",
-            When::Now,
+            GoalTiming::Now,
             "count acknowledged-writes at least 1",
             false,
         ),
-        offers("No write fails", When::Never, "count failed-writes at least 1", false),
+        offers("No write fails", GoalTiming::Never, "count failed-writes at least 1", false),
     ];
     assert!(!facts.iter().any(|fact| fact.claim.to_string().contains("count leaders")));
     let challenge = Draft { goals, ..draft }.finish().unwrap();

@@ -8,7 +8,7 @@ use kvorum_script::recording::RunPosition;
 
 use super::{FRAME, HEAD};
 use crate::{
-    Attempt, CHALLENGES, Challenge, Solutions, Ungradable, Unplayable, check_challenge, grade,
+    Attempt, CHALLENGES, Challenge, CourseError, GradingError, Solutions, check_challenge, grade,
     try_solution,
 };
 
@@ -55,10 +55,10 @@ fn what_is_forbidden_is_refused_and_never_graded() {
                 assert!(refused.is_err(), "{id}: {line}");
                 let mut recording = start.recording.clone();
                 let when = start.position.instant;
-                recording.actions.push(kvorum_script::recording::Timed { when, action });
+                recording.actions.push(kvorum_script::recording::TimedAction { when, action });
                 let end = RunPosition { done: recording.actions.len(), ..start.position };
                 let graded = grade(&challenge, &recording, end);
-                assert!(matches!(graded, Err(Ungradable::NotPermitted(_))), "{id}: {line}");
+                assert!(matches!(graded, Err(GradingError::NotPermitted(_))), "{id}: {line}");
             }
         }
     }
@@ -215,16 +215,16 @@ fn an_altered_recording_passes_only_if_it_reaches_the_goal_by_itself() {
     assert!(graded(&|_, _| {}).unwrap().solved.is_some());
     assert_eq!(
         graded(&|recording, _| recording.cluster_config.seed = 2),
-        Err(Ungradable::OtherStart)
+        Err(GradingError::OtherStart)
     );
     assert_eq!(
         graded(&|recording, _| drop(recording.actions.remove(0))),
-        Err(Ungradable::OtherStart)
+        Err(GradingError::OtherStart)
     );
     let late = graded(&|recording, _| recording.actions[own].when.at = Time::from_micros(1));
     assert!(late.is_err(), "{late:?}");
-    assert_eq!(graded(&|_, end| end.instant.events += 1), Err(Ungradable::Diverged));
-    assert_eq!(graded(&|_, end| end.instant.events += 10_000_000), Err(Ungradable::TooLong));
+    assert_eq!(graded(&|_, end| end.instant.events += 1), Err(GradingError::Diverged));
+    assert_eq!(graded(&|_, end| end.instant.events += 10_000_000), Err(GradingError::TooLong));
     let without = graded(&|recording, end| {
         recording.actions.pop();
         end.done -= 1;
@@ -238,7 +238,7 @@ fn a_challenge_from_elsewhere_that_can_not_be_begun_leaves_the_run() {
         let text = format!("{HEAD}#challenge\ncluster 51\n{line}\n#: a\n#goal now no leader\n");
         Challenge::parse(&text)
     };
-    assert!(matches!(parse("help"), Err(Unplayable::Misplaced(7, _))));
+    assert!(matches!(parse("help"), Err(CourseError::Misplaced(7, _))));
     for line in
         ["expect n1 leads", "kill n1 n1 n60", "clients 100 keys 9 writes 50% every 1ms\nwait 1000s"]
     {
@@ -246,7 +246,7 @@ fn a_challenge_from_elsewhere_that_can_not_be_begun_leaves_the_run() {
         let mut playground = Playground::new(5, 5);
         let run = playground.run_id();
         let why = Attempt::begin(challenge, &mut playground).unwrap_err();
-        assert!(matches!(why, Unplayable::SetUp(_)), "{line}: {why}");
+        assert!(matches!(why, CourseError::SetUp(_)), "{line}: {why}");
         assert_eq!(playground.run_id(), run, "{line}");
     }
 }

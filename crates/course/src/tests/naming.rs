@@ -28,7 +28,7 @@ fn named(sentence: &str) -> Vec<String> {
 }
 
 /// Whether the node's current state matches the sentence.
-fn is_so(playground: &Playground, node: &str, sentence: &str) -> bool {
+fn matches_sentence(playground: &Playground, node: &str, sentence: &str) -> bool {
     let view = playground.view();
     let says = |words: &str| sentence.contains(&format!("{node} {words}"));
     let leads = view.summary.leader.is_some_and(|leader| leader.to_string() == node);
@@ -56,7 +56,7 @@ fn whoever_a_sentence_names_does_it_within_its_step() {
                 if !told.iter().any(has_word)
                     && !is_acted_on
                     && !is_known
-                    && !is_so(&playground, &node, &step.sentence)
+                    && !matches_sentence(&playground, &node, &step.sentence)
                 {
                     wrong += &format!("\n{}: {node} in “{}”", entry.id, step.sentence);
                 }

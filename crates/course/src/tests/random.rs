@@ -3,22 +3,22 @@
 //! the recording, and whatever can be stored or shared opens to the same state.
 //!
 //! Each seed is one user who gives some dozens of inputs. `KVORUM_SEEDS=0..1000` sets the range of
-//! seeds; a seed that fails is printed, and should be added to [`FAILED`].
+//! seeds; a seed that fails is printed, and should be added to [`REGRESSION_SEEDS`].
 
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::history::operation_history::Operations;
 use kvorum_playground::view::{JobProgress, Speed, Spot};
-use kvorum_playground::{Archive, Bookmark, Input, Landmark, Playground, Problem, With};
+use kvorum_playground::{Archive, Bookmark, DiffBase, Input, Landmark, Playground, Problem};
 use kvorum_script::{Command as Line, Condition, Question, Wait, parse_line};
 use kvorum_sim::check::Property;
 use kvorum_sim::cluster::Action;
 
-use crate::{FAMOUS, Lesson, Player, Trouble};
+use crate::{COUNTEREXAMPLES, Lesson, Player, StepProblem};
 
 /// Seeds that once failed: a user returned to a position of another run, and time passed over recorded actions of the
 /// current one. Seed 33 finds the latter again without `rest` in `jobs/comparison.rs`.
-const FAILED: [u64; 4] = [33, 93, 229, 237];
+const REGRESSION_SEEDS: [u64; 4] = [33, 93, 229, 237];
 
 /// The seeds of every run of the tests.
 const SEEDS: std::ops::Range<u64> = 0..64;
@@ -90,9 +90,9 @@ const SCRIPTS: [&str; 10] = [
 ];
 
 /// Prints the command that reproduces a failure.
-struct Named(u64);
+struct SeedReporter(u64);
 
-impl Drop for Named {
+impl Drop for SeedReporter {
     fn drop(&mut self) {
         if std::thread::panicking() {
             let seed = self.0;
@@ -120,10 +120,10 @@ fn whatever_a_user_does_nothing_breaks_and_the_run_is_that_of_its_recording() {
     });
     let seeds: Vec<u64> = match seeds {
         Some(seeds) => seeds.collect(),
-        None => FAILED.into_iter().chain(SEEDS).collect(),
+        None => REGRESSION_SEEDS.into_iter().chain(SEEDS).collect(),
     };
     for seed in seeds {
-        let _named = Named(seed);
+        let _named = SeedReporter(seed);
         for lines in [LINES.to_vec(), [&LINES[..], &SCRIPTS].concat()] {
             let mut user = RandomUser::new(seed, lines);
             for _ in 0..INPUTS {
@@ -220,7 +220,7 @@ impl RandomUser {
         }
         match choice {
             0 => lesson.back(&mut self.playground),
-            1 if lesson.caption(&self.playground).trouble == Some(Trouble::Disturbed) => {
+            1 if lesson.caption(&self.playground).trouble == Some(StepProblem::Disturbed) => {
                 lesson.resume(&mut self.playground);
             }
             1 => lesson.go_on_by_itself(true),
@@ -304,7 +304,7 @@ impl RandomUser {
     /// A counterexample, a stored run, or a link; sometimes one with another state there.
     fn something_to_open(&mut self) -> Input {
         let mut archive = match (self.draw(3), self.rng.pick(&self.kept).cloned()) {
-            (0, _) | (_, None) => self.rng.pick(&FAMOUS).unwrap().archive().unwrap(),
+            (0, _) | (_, None) => self.rng.pick(&COUNTEREXAMPLES).unwrap().archive().unwrap(),
             (1, Some(_)) => {
                 Bookmark::parse(&self.playground.bookmark().to_fragment()).unwrap().into()
             }
@@ -354,7 +354,8 @@ impl RandomUser {
         let _ = (playground.motion(), playground.spacetime(), playground.verdicts());
         let Operations { since, .. } = playground.operations();
         assert!(since <= playground.now());
-        let _ = (playground.charts(), playground.pin(), playground.differences(None, With::Pin));
+        let _ =
+            (playground.charts(), playground.pin(), playground.differences(None, DiffBase::Pin));
         let _ = (playground.other_view(), playground.other_motion(), playground.parting());
         let _ = (playground.explanation(), playground.contradictions(), playground.rules());
         let _ = (playground.what_is_missing(), playground.repairs(), playground.messages(5));

@@ -8,8 +8,8 @@ use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
 use crate::{
-    Answer, Assignment, CHALLENGES, Challenge, Collected, Judge, Part, Row, grades_as_csv,
-    try_solution,
+    Answer, Assignment, CHALLENGES, Challenge, ClassGrader, GradeRow, Part, Submissions,
+    grades_as_csv, try_solution,
 };
 
 /// The links of a few persons: the solution of a challenge each.
@@ -26,24 +26,24 @@ fn link(text: &str, name: &str) -> String {
     format!("http://127.0.0.1:8080/#{}", answer.to_fragment())
 }
 
-fn collected(files: &[(&str, Vec<u8>)]) -> Collected {
-    let mut collected = Collected::default();
+fn collected(files: &[(&str, Vec<u8>)]) -> Submissions {
+    let mut collected = Submissions::default();
     files.iter().for_each(|(name, bytes)| collected.add(name, bytes));
     collected
 }
 
-fn of_text(name: &str, text: &str) -> Collected {
+fn of_text(name: &str, text: &str) -> Submissions {
     collected(&[(name, text.as_bytes().to_vec())])
 }
 
-fn graded(collected: &Collected, judge: &mut Judge) -> Vec<Row> {
+fn graded(collected: &Submissions, judge: &mut ClassGrader) -> Vec<GradeRow> {
     collected.answers.iter().map(|handed| judge.begin(handed).finish()).collect()
 }
 
 /// The source, the student and the result of each answer.
-fn told(collected: &Collected) -> Vec<String> {
-    let rows = graded(collected, &mut Judge::default());
-    let word = |row: &Row| if row.passed { "passed".to_string() } else { row.why.clone() };
+fn summaries(collected: &Submissions) -> Vec<String> {
+    let rows = graded(collected, &mut ClassGrader::default());
+    let word = |row: &GradeRow| if row.passed { "passed".to_string() } else { row.why.clone() };
     rows.iter().map(|row| format!("{} {}: {}", row.from, row.name, word(row))).collect()
 }
 
@@ -92,7 +92,7 @@ fn a_letter_is_one_answer_however_it_was_sent() {
             format!("Subject: mine\nContent-Transfer-Encoding: base64\n\n{}\n\n", packed(&link)),
         ),
     ] {
-        let told = told(&of_text(name, &text));
+        let told = summaries(&of_text(name, &text));
         assert_eq!(told.len(), 1, "{text}: {told:?}");
         assert!(told[0].ends_with("Ada: passed"), "{text}: {told:?}");
     }
@@ -109,7 +109,7 @@ fn the_lines_of_a_list_keep_their_numbers_and_names() {
         format!("l:6 Bjørn: {damaged}"),
         "l:7 Çelik: passed".to_string(),
     ];
-    assert_eq!(told(&of_text("l", &text)), expected);
+    assert_eq!(summaries(&of_text("l", &text)), expected);
 }
 
 #[test]
@@ -139,7 +139,7 @@ fn a_table_has_a_row_for_each_person_in_any_of_its_forms() {
             let text = title + &lines.collect::<String>();
             let class = of_text("class.csv", &text);
             assert_eq!(class.columns, ["Surname, first name", "Points"], "{text}");
-            let told = told(&class);
+            let told = summaries(&class);
             assert_eq!(told.len(), 4, "{text}: {told:?}");
             assert!(told[0].ends_with("Nobody: nothing was handed in"), "{told:?}");
             assert!(told[1..].iter().all(|row| row.ends_with(": passed")), "{told:?}");
@@ -157,7 +157,7 @@ fn a_table_with_titles_and_empty_lines_keeps_its_persons_and_their_lines() {
     );
     let nothing = "nothing was handed in";
     assert_eq!(
-        told(&of_text("t.csv", &text)),
+        summaries(&of_text("t.csv", &text)),
         [format!("t.csv:6 Zoe: {nothing}"), "t.csv:7 Ada: passed".to_string()]
     );
     let twice = of_text("t.csv", &format!("Name,Note,Note,Link\nAda,a,b,{}\n", links[0].1));
@@ -165,7 +165,7 @@ fn a_table_with_titles_and_empty_lines_keeps_its_persons_and_their_lines() {
     assert_eq!(twice.answers[0].cells, ["Ada", "a", "b"]);
     let nobody = of_text("t.csv", "Name,Link\nZoe,\nBob,\n");
     assert_eq!(
-        told(&nobody),
+        summaries(&nobody),
         [format!("t.csv:2 Zoe: {nothing}"), format!("t.csv:3 Bob: {nothing}")]
     );
 }
@@ -203,7 +203,7 @@ fn folders_archives_and_documents_are_looked_through_and_litter_is_named() {
     ]);
     let class = collected(&[("class.zip", class)]);
     assert_eq!(
-        told(&class),
+        summaries(&class),
         [
             "class.zip/Ada_1_assignsubmission_file/answer.txt Ada: passed",
             "class.zip/Bob_2/mine.docx Bjørn: passed",
@@ -221,7 +221,7 @@ fn folders_archives_and_documents_are_looked_through_and_litter_is_named() {
     moodle.complete();
     let picture =
         "m/Ada L_1_assignsubmission_file/shot.png Ada L: this file is not text: ask for the link";
-    assert_eq!(told(&moodle), ["m/Bob_2_assignsubmission_file/a.txt Ada: passed", picture]);
+    assert_eq!(summaries(&moodle), ["m/Bob_2_assignsubmission_file/a.txt Ada: passed", picture]);
 }
 
 #[test]
@@ -251,7 +251,7 @@ fn an_assignment_says_what_counts_and_what_is_missing() {
         link(CHALLENGES[0].text, "Ada"),
     ]
     .join("\n");
-    let mut judge = Judge::of(&assignment).unwrap();
+    let mut judge = ClassGrader::of(&assignment).unwrap();
     let rows = graded(&of_text("l", &text), &mut judge);
     let told: Vec<_> = rows.iter().map(|row| (row.passed, &*row.why)).collect();
     let other = "this answer was made for another version of the challenge";
@@ -271,15 +271,15 @@ fn an_assignment_says_what_counts_and_what_is_missing() {
 
 #[test]
 fn a_table_of_grades_has_no_formula_from_outside() {
-    let row = |name: &str| Row {
+    let row = |name: &str| GradeRow {
         from: "=a.txt".to_string(),
         name: name.to_string(),
         cells: vec!["-5".to_string()],
-        ..Row::default()
+        ..GradeRow::default()
     };
     let table = grades_as_csv(
         &[row(" =1+1"), row("@x"), row("Ada")],
-        &Collected { columns: vec!["+head".to_string()], ..Collected::default() },
+        &Submissions { columns: vec!["+head".to_string()], ..Submissions::default() },
     );
     assert!(table.starts_with("\u{feff}'+head,from,"), "{table}");
     assert!(
@@ -298,7 +298,7 @@ fn an_assignment_in_the_place_of_an_answer_is_named() {
     let mut collected = of_text("Ada.txt", &link);
     collected.add_link("link 1", &link);
     let why = "this is an assignment, not an answer: “Hand in…” creates the answer";
-    assert_eq!(told(&collected), [format!("Ada.txt : {why}"), format!("link 1 : {why}")]);
+    assert_eq!(summaries(&collected), [format!("Ada.txt : {why}"), format!("link 1 : {why}")]);
 }
 
 #[test]
@@ -306,7 +306,7 @@ fn the_time_in_a_form_is_nobody() {
     let link = link(CHALLENGES[0].text, "");
     let table =
         format!("Timestamp,Email,Link\n2031/03/14 9:26:53 PM GMT+1,1ada@example.org,{link}\n");
-    assert_eq!(told(&of_text("a.csv", &table)), ["a.csv:2 1ada@example.org: passed"]);
+    assert_eq!(summaries(&of_text("a.csv", &table)), ["a.csv:2 1ada@example.org: passed"]);
 }
 
 #[test]
@@ -319,7 +319,7 @@ fn later_files_are_added_and_a_newer_copy_of_a_table_counts_once() {
     class.merge(of_text("a.csv", &format!("Group;Name;Link\nA;Ada;{one}\nB;Bob;{two}\n")));
     let all =
         ["late.txt : passed", "late.txt : passed", "a.csv:2 Ada: passed", "a.csv:3 Bob: passed"];
-    assert_eq!(told(&class), all);
+    assert_eq!(summaries(&class), all);
     assert_eq!(class.columns, ["Name", "Group"]);
     assert_eq!(class.answers[3].cells, ["Bob", "B"]);
 }
@@ -327,11 +327,11 @@ fn later_files_are_added_and_a_newer_copy_of_a_table_counts_once() {
 #[test]
 fn a_link_that_is_pasted_again_counts_once_and_the_teacher_is_told() {
     let [one, two] = [0, 1].map(|place| link(CHALLENGES[place].text, "Ada"));
-    let mut class = Collected::default();
+    let mut class = Submissions::default();
     for link in [&one, &two, &one, &one] {
         class.paste(link);
     }
-    assert_eq!(told(&class), ["link 1 Ada: passed", "link 2 Ada: passed"]);
+    assert_eq!(summaries(&class), ["link 1 Ada: passed", "link 2 Ada: passed"]);
     let again = ("link 1".to_string(), "it came again, and counts once".to_string());
     assert_eq!(class.doubts, [again]);
 }
@@ -341,7 +341,7 @@ fn a_row_that_sums_up_a_table_is_nobody() {
     let link = link(CHALLENGES[0].text, "");
     let table = format!("Name;Points;Link\nTotal;1;{link}\nSum;2;\nTOTAL:;3;\n;Average 1.5;\n");
     let class = of_text("a.csv", &table);
-    assert_eq!(told(&class), ["a.csv:2 Total: passed", "a.csv:3 Sum: nothing was handed in"]);
+    assert_eq!(summaries(&class), ["a.csv:2 Total: passed", "a.csv:3 Sum: nothing was handed in"]);
     let skipped: Vec<_> = class.skipped.iter().map(|(row, why)| format!("{row}: {why}")).collect();
     assert_eq!(skipped, ["a.csv:4: it sums up the table", "a.csv:5: it sums up the table"]);
 }

@@ -5,9 +5,9 @@ use std::rc::Rc;
 use kvorum_playground::{Input, Playground};
 
 use super::HEAD;
-use crate::{Challenge, Preparation, Unplayable};
+use crate::{Challenge, CourseError, Preparation};
 
-fn challenge(set_up: &str) -> Result<Rc<Challenge>, Unplayable> {
+fn challenge(set_up: &str) -> Result<Rc<Challenge>, CourseError> {
     let text = format!("{HEAD}#challenge\ncluster 5\n{set_up}\n#: a\n#goal never n1 is down\n");
     Challenge::parse(&text).map(Rc::new)
 }
@@ -42,7 +42,8 @@ fn more_conditions_than_anybody_needs_are_refused() {
         ("repeat 201 { expect holds }".to_string(), 7),
         ("kill n2\nrepeat 67 { wait until n1 is down; expect holds; kill leader }".to_string(), 8),
     ] {
-        let refused = Unplayable::Misplaced(line, "there are too many conditions before this line");
+        let refused =
+            CourseError::Misplaced(line, "there are too many conditions before this line");
         assert_eq!(challenge(&set_up), Err(refused));
     }
     assert!(challenge(&"expect holds\n".repeat(200)).is_ok());

@@ -5,7 +5,7 @@ use kvorum_playground::Speed;
 use super::*;
 
 /// The maximum time that a step may play.
-const LONGEST_WAIT: RealTime = RealTime::from_secs(15);
+const MAX_WAIT: RealTime = RealTime::from_secs(15);
 
 #[test]
 fn at_the_automatic_speed_no_step_of_a_lesson_keeps_anybody_waiting() {
@@ -28,6 +28,6 @@ fn at_the_automatic_speed_no_step_of_a_lesson_keeps_anybody_waiting() {
         assert_eq!(playground.digest(), runner.run().cluster().digest(), "{}", entry.id);
     }
     waits.sort();
-    let long: Vec<_> = waits.iter().filter(|(wait, ..)| *wait > LONGEST_WAIT).collect();
+    let long: Vec<_> = waits.iter().filter(|(wait, ..)| *wait > MAX_WAIT).collect();
     assert!(long.is_empty(), "{long:?}");
 }

@@ -7,7 +7,7 @@ use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::{Archive, Input, Landmark, Playground, Speed};
 
-use super::{Extent, Teller};
+use super::{Extent, UpdateTracker};
 use crate::{ToParticipant, read, write};
 
 /// Console lines for the host.
@@ -47,13 +47,13 @@ fn draw(rng: &mut Rng) -> Input {
 
 /// A follower with its own connection.
 struct Participant {
-    teller: Teller,
+    teller: UpdateTracker,
     mirror: Playground,
 }
 
 impl Participant {
     fn new() -> Self {
-        Self { teller: Teller::new(Extent::Branch), mirror: Playground::new(5, 1) }
+        Self { teller: UpdateTracker::new(Extent::Branch), mirror: Playground::new(5, 1) }
     }
 
     fn hear(&mut self, host: &Playground) {
@@ -76,7 +76,7 @@ fn class(seed: u64) {
     host.apply(Input::Speed(Speed::new(1_000))).unwrap();
     let mut participants = vec![Participant::new(), Participant::new()];
     // Keep an archive as the hub does, which continues the run when the host is gone.
-    let (mut teller, mut kept) = (Teller::new(Extent::Run), host.archive());
+    let (mut teller, mut kept) = (UpdateTracker::new(Extent::Run), host.archive());
     for _ in 0..80 {
         // Some are refused.
         let _ = host.apply(draw(&mut rng));
@@ -130,7 +130,7 @@ fn a_class_reaches_its_hosts_state_whatever_that_does() {
 
 #[test]
 fn only_what_is_new_is_told() {
-    let (mut host, mut teller) = (Playground::new(3, 1), Teller::new(Extent::Run));
+    let (mut host, mut teller) = (Playground::new(3, 1), UpdateTracker::new(Extent::Run));
     let first = teller.news(&host).unwrap();
     assert!(Archive::parse(first.run.as_ref().unwrap()).is_ok() && first.lines.is_empty());
     assert_eq!(teller.news(&host), None);

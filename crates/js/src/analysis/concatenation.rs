@@ -18,7 +18,7 @@ use boa_engine::ast::visitor::{VisitWith, Visitor};
 use kvorum_sim::program::Failure;
 
 use super::Place;
-use super::tracing::{index, insert, start};
+use super::probes::{index, insert, start};
 
 /// The name of the setter, and the text that calls it.
 pub(crate) const JOINED: &str = "$joined";

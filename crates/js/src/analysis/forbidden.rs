@@ -21,7 +21,7 @@ use kvorum_sim::program::Failure;
 use super::{Place, place};
 use crate::failure::at;
 
-type Checked = ControlFlow<Failure>;
+type CheckResult = ControlFlow<Failure>;
 
 const ASYNC: &str =
     "a step can't wait: leave out `async`, and go on when a message or a timer comes";
@@ -38,89 +38,95 @@ pub(super) struct Rules {
 }
 
 impl Rules {
-    pub(super) fn check(&mut self, script: &Script) -> Checked {
+    pub(super) fn check(&mut self, script: &Script) -> CheckResult {
         script.visit_with(self)
     }
 }
 
-fn refuse(span: Span, why: &str) -> Checked {
+fn refuse(span: Span, why: &str) -> CheckResult {
     ControlFlow::Break(at(Some(place(span.start())), why))
 }
 
 impl<'ast> Visitor<'ast> for Rules {
     type BreakTy = Failure;
 
-    fn visit_function_body(&mut self, node: &'ast FunctionBody) -> Checked {
+    fn visit_function_body(&mut self, node: &'ast FunctionBody) -> CheckResult {
         self.functions.push(place(node.span().start()));
         node.visit_with(self)
     }
 
-    fn visit_reg_exp_literal(&mut self, node: &'ast RegExpLiteral) -> Checked {
+    fn visit_reg_exp_literal(&mut self, node: &'ast RegExpLiteral) -> CheckResult {
         refuse(
             node.span(),
             "regular expressions may have no end: use `includes`, `indexOf` or `split`",
         )
     }
 
-    fn visit_literal(&mut self, node: &'ast Literal) -> Checked {
+    fn visit_literal(&mut self, node: &'ast Literal) -> CheckResult {
         match node.kind() {
             LiteralKind::BigInt(_) => refuse(node.span(), "write the number without `n`"),
             _ => ControlFlow::Continue(()),
         }
     }
 
-    fn visit_binary(&mut self, node: &'ast Binary) -> Checked {
+    fn visit_binary(&mut self, node: &'ast Binary) -> CheckResult {
         if node.op() == BinaryOp::Arithmetic(ArithmeticOp::Exp) {
             return refuse(node.span(), POWER);
         }
         node.visit_with(self)
     }
 
-    fn visit_assign(&mut self, node: &'ast Assign) -> Checked {
+    fn visit_assign(&mut self, node: &'ast Assign) -> CheckResult {
         if node.op() == AssignOp::Exp {
             return refuse(node.span(), POWER);
         }
         node.visit_with(self)
     }
 
-    fn visit_class_expression(&mut self, node: &'ast ClassExpression) -> Checked {
+    fn visit_class_expression(&mut self, node: &'ast ClassExpression) -> CheckResult {
         refuse(node.span(), CLASS)
     }
 
-    fn visit_class_declaration(&mut self, node: &'ast ClassDeclaration) -> Checked {
+    fn visit_class_declaration(&mut self, node: &'ast ClassDeclaration) -> CheckResult {
         refuse(node.name().span(), CLASS)
     }
 
-    fn visit_async_arrow_function(&mut self, node: &'ast AsyncArrowFunction) -> Checked {
+    fn visit_async_arrow_function(&mut self, node: &'ast AsyncArrowFunction) -> CheckResult {
         refuse(node.span(), ASYNC)
     }
 
-    fn visit_async_function_expression(&mut self, node: &'ast AsyncFunctionExpression) -> Checked {
+    fn visit_async_function_expression(
+        &mut self,
+        node: &'ast AsyncFunctionExpression,
+    ) -> CheckResult {
         refuse(node.span(), ASYNC)
     }
 
     fn visit_async_function_declaration(
         &mut self,
         node: &'ast AsyncFunctionDeclaration,
-    ) -> Checked {
+    ) -> CheckResult {
         refuse(node.name().span(), ASYNC)
     }
 
     fn visit_async_generator_expression(
         &mut self,
         node: &'ast AsyncGeneratorExpression,
-    ) -> Checked {
+    ) -> CheckResult {
         refuse(node.span(), ASYNC)
     }
 
     fn visit_async_generator_declaration(
         &mut self,
         node: &'ast AsyncGeneratorDeclaration,
-    ) -> Checked {
+    ) -> CheckResult {
         refuse(node.name().span(), ASYNC)
     }
 
-    fn visit_object_method_definition(&mut self, node: &'ast ObjectMethodDefinition) -> Checked {
+    fn visit_object_method_definition(
+        &mut self,
+        node: &'ast ObjectMethodDefinition,
+    ) -> CheckResult {
         if matches!(node.kind(), MethodDefinitionKind::Async | MethodDefinitionKind::AsyncGenerator)
         {
             return refuse(node.body().span(), ASYNC);
@@ -128,11 +134,11 @@ impl<'ast> Visitor<'ast> for Rules {
         node.visit_with(self)
     }
 
-    fn visit_import_call(&mut self, node: &'ast ImportCall) -> Checked {
+    fn visit_import_call(&mut self, node: &'ast ImportCall) -> CheckResult {
         refuse(node.span(), "a program can't load anything: it is one text")
     }
 
-    fn visit_try(&mut self, node: &'ast Try) -> Checked {
+    fn visit_try(&mut self, node: &'ast Try) -> CheckResult {
         self.catches = true;
         node.visit_with(self)
     }

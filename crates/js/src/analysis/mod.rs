@@ -1,15 +1,15 @@
 //! Static analysis and instrumentation of a program's source, before any of it runs.
 //!
 //! A program is one object in parentheses. Constants and functions may surround it, but nothing that could keep state
-//! between steps, or run before a node starts (`outside.rs`). Some features of JavaScript are forbidden everywhere
-//! (`rules.rs`).
+//! between steps, or run before a node starts (`top_level.rs`). Some features of JavaScript are forbidden everywhere
+//! (`forbidden.rs`).
 
-mod joining;
-mod outside;
-mod rules;
+mod concatenation;
+mod forbidden;
+mod probes;
+mod redeclarations;
 mod syntax;
-mod tracing;
-mod twice;
+mod top_level;
 
 use std::ops::ControlFlow;
 use std::rc::Rc;
@@ -27,20 +27,20 @@ use boa_engine::interner::{Interner, ToInternedString};
 use boa_engine::parser::{Error, Parser};
 use kvorum_sim::program::Failure;
 
-use self::outside::Outside;
-use self::rules::Rules;
+use self::forbidden::Rules;
+use self::top_level::TopLevelChecker;
 use crate::failure::at;
 
-pub(crate) use self::joining::{JOINED, restore};
-pub(crate) use self::tracing::{Mark, NOTE, Traced, trace};
+pub(crate) use self::concatenation::{JOINED, restore};
+pub(crate) use self::probes::{InstrumentedSource, NOTE, Probe, trace};
 
 /// The maximum size of a source, in bytes.
-const LONGEST: usize = 200_000;
+const MAX_SOURCE_BYTES: usize = 200_000;
 
 /// The result of analyzing a program's source.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Outline {
-    /// The instrumented source that actually runs (`joining.rs`).
+    /// The instrumented source that actually runs (`concatenation.rs`).
     pub(crate) text: Rc<str>,
     /// The names of its constants.
     pub(crate) constants: Vec<String>,
@@ -64,7 +64,7 @@ impl Outline {
 
 /// Parses, checks and instruments a program.
 pub(crate) fn read(text: &str) -> Result<Outline, Failure> {
-    if text.len() > LONGEST {
+    if text.len() > MAX_SOURCE_BYTES {
         return Err(at(None, "the program is longer than 200 KB"));
     }
     if let Some(place) = syntax::too_deep(text) {
@@ -77,7 +77,7 @@ pub(crate) fn read(text: &str) -> Result<Outline, Failure> {
         return Err(failure);
     }
     let constants = outside(&script, &interner)?;
-    let measured = joining::measured(text, &script);
+    let measured = concatenation::measured(text, &script);
     // The engine's positions are not always right. Use the instrumented source only if it parses to the same program.
     let written = script.to_interned_string(&interner);
     let same = parse(&measured, &mut interner).ok().filter(|script| {
@@ -92,7 +92,7 @@ pub(crate) fn read(text: &str) -> Result<Outline, Failure> {
     Ok(Outline {
         text: text.into(),
         constants,
-        flaw: twice::declared_twice(&script, &interner),
+        flaw: redeclarations::declared_twice(&script, &interner),
         keeps_lists: !rules.catches,
         functions: rules.functions,
     })
@@ -106,7 +106,7 @@ fn parse(text: &str, interner: &mut Interner) -> Result<Script, Error> {
 
 /// Checks the top-level statements. Returns the names of the constants.
 fn outside(script: &Script, interner: &Interner) -> Result<Vec<String>, Failure> {
-    let mut outside = Outside::new(interner);
+    let mut outside = TopLevelChecker::new(interner);
     let (mut constants, mut objects) = (Vec::new(), 0);
     for item in script.statements().statements() {
         let checked = match item {

@@ -25,26 +25,26 @@ use super::{Place, parse, place};
 pub(crate) const NOTE: &str = "$at";
 
 /// An instrumented source, and the position of each of its probes.
-pub(crate) struct Traced {
+pub(crate) struct InstrumentedSource {
     pub(crate) text: String,
-    pub(crate) marks: Vec<Mark>,
+    pub(crate) marks: Vec<Probe>,
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Mark {
+pub(crate) struct Probe {
     pub(crate) place: Place,
     /// The source of the expression that may be undefined there.
     pub(crate) object: String,
 }
 
 /// Adds the probes to a program's source.
-pub(crate) fn trace(text: &str) -> Option<Traced> {
+pub(crate) fn trace(text: &str) -> Option<InstrumentedSource> {
     let script = parse(text, &mut Interner::default()).ok()?;
     let lines = text.split('\n').map(|line| line.chars().collect()).collect();
     let mut tracer = Tracer { lines, marks: Vec::new(), added: Vec::new(), statement: None };
     // This visitor never breaks.
     let _ = script.visit_with(&mut tracer);
-    Some(Traced { text: insert(text, tracer.added), marks: tracer.marks })
+    Some(InstrumentedSource { text: insert(text, tracer.added), marks: tracer.marks })
 }
 
 /// Inserts snippets at their positions.
@@ -67,7 +67,7 @@ pub(super) fn insert(text: &str, mut added: Vec<(Place, String)>) -> String {
 
 struct Tracer {
     lines: Vec<Vec<char>>,
-    marks: Vec<Mark>,
+    marks: Vec<Probe>,
     /// The snippets to insert, with their positions.
     added: Vec<(Place, String)>,
     /// The start of the current statement, which already has a probe.
@@ -88,7 +88,7 @@ impl Tracer {
 
     fn mark(&mut self, place: Place, object: &Expression) -> usize {
         let object = self.text(start(object), self.end(object));
-        self.marks.push(Mark { place, object });
+        self.marks.push(Probe { place, object });
         self.marks.len() - 1
     }
 

@@ -9,7 +9,7 @@ use super::{Place, parse, place};
 use crate::failure::{at, position};
 
 /// The maximum nesting depth of brackets: the parser recurses for each level.
-const DEEPEST: usize = 100;
+const MAX_BRACKET_DEPTH: usize = 100;
 
 pub(super) fn explain(text: &str, error: &Error) -> Failure {
     if let Some(failure) = exported(text).or_else(|| bare_object(text)) {
@@ -84,7 +84,7 @@ fn bare_object(text: &str) -> Option<Failure> {
 
 /// The position at which brackets exceed the depth limit.
 pub(super) fn too_deep(text: &str) -> Option<Place> {
-    brackets(text).get(DEEPEST).map(|(_, start)| position(text, *start))
+    brackets(text).get(MAX_BRACKET_DEPTH).map(|(_, start)| position(text, *start))
 }
 
 /// The brackets that are open at the end of the text, or where it exceeds the depth limit.
@@ -120,7 +120,7 @@ fn brackets(text: &str) -> Vec<(char, usize)> {
             }
             _ => {}
         }
-        if open.len() > DEEPEST {
+        if open.len() > MAX_BRACKET_DEPTH {
             break;
         }
     }

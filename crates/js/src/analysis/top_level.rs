@@ -18,28 +18,28 @@ use kvorum_sim::program::Failure;
 use super::place;
 use crate::failure::at;
 
-type Checked = ControlFlow<Failure>;
+type CheckResult = ControlFlow<Failure>;
 
 const RUNS: &str = "nothing of a program runs before its node starts: call this in `start`, or write the result here";
 
 /// Visits all code that is outside of functions.
-pub(super) struct Outside<'a> {
+pub(super) struct TopLevelChecker<'a> {
     interner: &'a Interner,
     /// Whether the visitor is inside the program's object, whose functions nothing calls yet.
     in_program: bool,
 }
 
-impl<'a> Outside<'a> {
+impl<'a> TopLevelChecker<'a> {
     pub(super) fn new(interner: &'a Interner) -> Self {
         Self { interner, in_program: false }
     }
 
-    pub(super) fn check_constants(&mut self, constants: &LexicalDeclaration) -> Checked {
+    pub(super) fn check_constants(&mut self, constants: &LexicalDeclaration) -> CheckResult {
         self.in_program = false;
         constants.visit_with(self)
     }
 
-    pub(super) fn check_program(&mut self, object: &Expression) -> Checked {
+    pub(super) fn check_program(&mut self, object: &Expression) -> CheckResult {
         self.in_program = true;
         object.visit_with(self)
     }
@@ -68,22 +68,22 @@ impl<'a> Outside<'a> {
     }
 }
 
-fn refuse(span: Span, why: &str) -> Checked {
+fn refuse(span: Span, why: &str) -> CheckResult {
     ControlFlow::Break(at(Some(place(span.start())), why))
 }
 
-impl<'ast> Visitor<'ast> for Outside<'_> {
+impl<'ast> Visitor<'ast> for TopLevelChecker<'_> {
     type BreakTy = Failure;
 
-    fn visit_function_expression(&mut self, _: &'ast FunctionExpression) -> Checked {
+    fn visit_function_expression(&mut self, _: &'ast FunctionExpression) -> CheckResult {
         ControlFlow::Continue(())
     }
 
-    fn visit_generator_expression(&mut self, _: &'ast GeneratorExpression) -> Checked {
+    fn visit_generator_expression(&mut self, _: &'ast GeneratorExpression) -> CheckResult {
         ControlFlow::Continue(())
     }
 
-    fn visit_arrow_function(&mut self, node: &'ast ArrowFunction) -> Checked {
+    fn visit_arrow_function(&mut self, node: &'ast ArrowFunction) -> CheckResult {
         if contains(node.body(), ContainsSymbol::This) {
             let why = "an arrow function has no `this` here: write name(node) { … }";
             return refuse(node.span(), why);
@@ -91,7 +91,10 @@ impl<'ast> Visitor<'ast> for Outside<'_> {
         ControlFlow::Continue(())
     }
 
-    fn visit_object_method_definition(&mut self, node: &'ast ObjectMethodDefinition) -> Checked {
+    fn visit_object_method_definition(
+        &mut self,
+        node: &'ast ObjectMethodDefinition,
+    ) -> CheckResult {
         let calculates =
             matches!(node.kind(), MethodDefinitionKind::Get | MethodDefinitionKind::Set);
         if calculates && !self.in_program {
@@ -100,7 +103,7 @@ impl<'ast> Visitor<'ast> for Outside<'_> {
         self.visit_property_name(node.name())
     }
 
-    fn visit_property_name(&mut self, node: &'ast PropertyName) -> Checked {
+    fn visit_property_name(&mut self, node: &'ast PropertyName) -> CheckResult {
         match node {
             PropertyName::Computed(name) => {
                 refuse(name.span(), "write the name of the field itself")
@@ -119,25 +122,25 @@ impl<'ast> Visitor<'ast> for Outside<'_> {
         }
     }
 
-    fn visit_call(&mut self, node: &'ast Call) -> Checked {
+    fn visit_call(&mut self, node: &'ast Call) -> CheckResult {
         if !self.is_harmless(node.function()) {
             return refuse(node.span(), RUNS);
         }
         node.visit_with(self)
     }
 
-    fn visit_new(&mut self, node: &'ast New) -> Checked {
+    fn visit_new(&mut self, node: &'ast New) -> CheckResult {
         if !self.is_harmless(node.constructor()) {
             return refuse(node.span(), RUNS);
         }
         node.arguments().iter().try_for_each(|given| self.visit_expression(given))
     }
 
-    fn visit_optional(&mut self, node: &'ast Optional) -> Checked {
+    fn visit_optional(&mut self, node: &'ast Optional) -> CheckResult {
         refuse(node.span(), RUNS)
     }
 
-    fn visit_tagged_template(&mut self, node: &'ast TaggedTemplate) -> Checked {
+    fn visit_tagged_template(&mut self, node: &'ast TaggedTemplate) -> CheckResult {
         refuse(node.span(), RUNS)
     }
 }

@@ -14,32 +14,36 @@ use std::sync::Arc;
 
 use boa_engine::builtins::map::ordered_map::OrderedMap;
 use boa_engine::{Context as Engine, JsObject, JsResult, JsValue, js_string};
-use kvorum_sim::program::Plain;
+use kvorum_sim::program::ProgramValue;
 
 use super::read::{Reader, address};
 use super::write::write_fields;
-use super::{Kinds, Largest, Refused};
-use crate::node::Now;
-use crate::realm::freeze;
+use super::{Prototypes, SizeLimit, ValueError};
+use crate::node::StepState;
+use crate::sandbox::freeze;
 
 /// A memory, both as a JavaScript object and as plain data.
-pub(crate) struct Kept {
+pub(crate) struct CachedMemory {
     pub(crate) object: JsObject,
-    pub(crate) plain: Plain,
+    pub(crate) plain: ProgramValue,
     lists: Lists,
 }
 
-impl Kept {
+impl CachedMemory {
     /// Makes the object of a memory.
-    pub(crate) fn new(plain: Plain, kinds: &Kinds, engine: &mut Engine) -> JsResult<Self> {
+    pub(crate) fn new(
+        plain: ProgramValue,
+        kinds: &Prototypes,
+        engine: &mut Engine,
+    ) -> JsResult<Self> {
         let object = write_fields(&plain, kinds.program.clone(), engine)?;
         Ok(Self { object, plain, lists: Lists::default() })
     }
 
     /// Whether `plain` is this very memory, compared by pointer.
-    pub(crate) fn is_of(&self, plain: &Plain) -> bool {
+    pub(crate) fn is_of(&self, plain: &ProgramValue) -> bool {
         match (&self.plain, plain) {
-            (Plain::Record(own), Plain::Record(other)) => Arc::ptr_eq(own, other),
+            (ProgramValue::Record(own), ProgramValue::Record(other)) => Arc::ptr_eq(own, other),
             _ => false,
         }
     }
@@ -52,13 +56,13 @@ impl Kept {
     /// Reads the memory after a step. Returns whether the object can be reused for the next step.
     pub(crate) fn read(
         &mut self,
-        kinds: &Kinds,
+        kinds: &Prototypes,
         keeps_lists: bool,
         engine: &mut Engine,
-    ) -> Result<bool, Refused> {
+    ) -> Result<bool, ValueError> {
         self.lists = engine.remove_data::<Lists>().map(|lists| *lists).unwrap_or_default();
         self.lists.begin(keeps_lists);
-        let mut reader = Reader::new(kinds, Largest::Memory, engine);
+        let mut reader = Reader::new(kinds, SizeLimit::Memory, engine);
         reader.lists = Some(&mut self.lists);
         self.plain = reader.value(&self.object.clone().into(), Some(&self.plain))?;
         Ok(reader.was_plain())
@@ -84,14 +88,15 @@ struct Map {
     has_objects: bool,
     /// The size of each entry, for the size limit.
     sizes: Vec<usize>,
-    plain: Arc<[(Plain, Plain)]>,
+    plain: Arc<[(ProgramValue, ProgramValue)]>,
 }
 
 impl Map {
     /// The number of leading entries that are certain to be unchanged.
     fn same(&self, object: &JsObject, map: &OrderedMap<JsValue>, engine: &Engine) -> usize {
-        let has_only_grown =
-            engine.get_data::<Now>().is_some_and(|now| !now.rewritten.contains(&address(object)));
+        let has_only_grown = engine
+            .get_data::<StepState>()
+            .is_some_and(|now| !now.rewritten.contains(&address(object)));
         if has_only_grown && !self.has_objects && self.object.as_ref() == Some(object) {
             return self.entries.len();
         }
@@ -109,7 +114,7 @@ struct List {
     elements: Vec<Element>,
     /// The size of each element, for the size limit.
     sizes: Vec<usize>,
-    plain: Arc<[Plain]>,
+    plain: Arc<[ProgramValue]>,
     /// The list's nesting depth in the memory.
     depth: usize,
 }
@@ -200,7 +205,7 @@ impl Lists {
 
 impl Reader<'_> {
     /// Reads a long list, skipping the prefix that is unchanged since the last read.
-    pub(super) fn long_list(&mut self, items: &[JsValue]) -> Result<Plain, Refused> {
+    pub(super) fn long_list(&mut self, items: &[JsValue]) -> Result<ProgramValue, ValueError> {
         let (place, last) = self.lists.as_mut().map(|lists| lists.next()).unwrap_or_default();
         let same = last.same(0, items);
         let List { mut elements, mut sizes, mut plain, .. } = last;
@@ -224,7 +229,7 @@ impl Reader<'_> {
             let depth = self.depth;
             lists.read[place] = List { elements, sizes, plain: Arc::clone(&plain), depth };
         }
-        Ok(Plain::List(plain))
+        Ok(ProgramValue::List(plain))
     }
 
     /// Reads a long map, skipping the entries that are unchanged since the last read.
@@ -232,7 +237,7 @@ impl Reader<'_> {
         &mut self,
         object: &JsObject,
         map: &OrderedMap<JsValue>,
-    ) -> Result<Plain, Refused> {
+    ) -> Result<ProgramValue, ValueError> {
         let last = self.lists.as_mut().and_then(|lists| lists.last_maps.pop()).unwrap_or_default();
         let same = last.same(object, map, self.engine);
         let Map { mut entries, mut sizes, mut plain, mut has_objects, .. } = last;
@@ -255,11 +260,11 @@ impl Reader<'_> {
             let (object, plain) = (Some(object.clone()), Arc::clone(&plain));
             lists.read_maps.push(Map { object, entries, has_objects, sizes, plain });
         }
-        Ok(Plain::Map(plain))
+        Ok(ProgramValue::Map(plain))
     }
 
     /// Reads a long list that a step saves or sends, reusing the elements that are cached with the memory.
-    pub(super) fn lent_list(&mut self, items: &[JsValue]) -> Result<Plain, Refused> {
+    pub(super) fn lent_list(&mut self, items: &[JsValue]) -> Result<ProgramValue, ValueError> {
         let Some(lists) = self.engine.remove_data::<Lists>() else {
             return self.new_list(items, &[]);
         };
@@ -267,7 +272,7 @@ impl Reader<'_> {
             Some((list, same)) => {
                 let counted = self.count(list.sizes[same.clone()].iter().sum());
                 if same.len() == items.len() && same.len() == list.plain.len() {
-                    counted.map(|()| Plain::List(Arc::clone(&list.plain)))
+                    counted.map(|()| ProgramValue::List(Arc::clone(&list.plain)))
                 } else {
                     counted.and_then(|()| self.new_list(items, &list.plain[same]))
                 }
@@ -279,12 +284,16 @@ impl Reader<'_> {
     }
 
     /// Reads a list whose first elements are already known.
-    fn new_list(&mut self, items: &[JsValue], known: &[Plain]) -> Result<Plain, Refused> {
+    fn new_list(
+        &mut self,
+        items: &[JsValue],
+        known: &[ProgramValue],
+    ) -> Result<ProgramValue, ValueError> {
         let mut read = Vec::with_capacity(items.len());
         read.extend_from_slice(known);
         for (at, item) in items.iter().enumerate().skip(known.len()) {
             read.push(self.item(at, item, None)?);
         }
-        Ok(Plain::List(read.into()))
+        Ok(ProgramValue::List(read.into()))
     }
 }

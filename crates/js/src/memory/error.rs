@@ -2,32 +2,32 @@
 
 use std::fmt::Write as _;
 
-use super::Largest;
+use super::SizeLimit;
 
 /// How many segments of a path are shown. The path into a cycle is as long as the depth limit.
-const LONGEST_WAY: usize = 6;
+const MAX_PATH_SEGMENTS: usize = 6;
 
 /// A value that can't be part of a node's memory or of a message.
 #[derive(Debug)]
-pub(crate) struct Refused {
-    why: Why,
+pub(crate) struct ValueError {
+    why: ValueErrorKind,
     /// The path to the value, innermost first: `.op`, `[3]`, `.log`.
     way: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Why {
+pub(crate) enum ValueErrorKind {
     /// The kind of value, with its article.
     Is(&'static str),
     Undefined,
     Gap,
     HasFields,
     Deep,
-    Large(Largest),
+    Large(SizeLimit),
     HalfLetter,
 }
 
-impl Refused {
+impl ValueError {
     /// The name of the outermost field of the path.
     pub(crate) fn field(&self) -> Option<&str> {
         self.way.last().and_then(|part| part.strip_prefix('.'))
@@ -42,29 +42,36 @@ impl Refused {
     /// The kind of value, such as `a function`.
     pub(crate) fn kind(&self) -> &'static str {
         match self.why {
-            Why::Is(kind) if self.way.is_empty() => kind,
+            ValueErrorKind::Is(kind) if self.way.is_empty() => kind,
             _ => "an object",
         }
     }
 
     /// ```this.log[3].check` is a function``, with what to write instead. `root` is the name of the whole.
     pub(crate) fn sentence(&self, root: &str) -> String {
-        let mut way: String = self.way.iter().rev().take(LONGEST_WAY).map(String::as_str).collect();
-        if self.way.len() > LONGEST_WAY {
+        let mut way: String =
+            self.way.iter().rev().take(MAX_PATH_SEGMENTS).map(String::as_str).collect();
+        if self.way.len() > MAX_PATH_SEGMENTS {
             way.push('…');
         }
         let mut sentence = format!("`{root}{way}` ");
         let end = match self.why {
-            Why::Is(kind) => {
+            ValueErrorKind::Is(kind) => {
                 let rest = "texts, numbers, lists, objects, Map and Set can be kept and sent";
                 return format!("{sentence}is {kind}: {rest}");
             }
-            Why::Undefined => "is undefined: check the names that it came from, or write null",
-            Why::Gap => "is a list with gaps: fill it with null, or use an object or a Map",
-            Why::HasFields => "is a list with fields: use an object",
-            Why::Deep => "contains itself, or goes more than 100 levels deep",
-            Why::HalfLetter => "has half of a letter in it: letters such as 😀 count as two",
-            Why::Large(largest) => {
+            ValueErrorKind::Undefined => {
+                "is undefined: check the names that it came from, or write null"
+            }
+            ValueErrorKind::Gap => {
+                "is a list with gaps: fill it with null, or use an object or a Map"
+            }
+            ValueErrorKind::HasFields => "is a list with fields: use an object",
+            ValueErrorKind::Deep => "contains itself, or goes more than 100 levels deep",
+            ValueErrorKind::HalfLetter => {
+                "has half of a letter in it: letters such as 😀 count as two"
+            }
+            ValueErrorKind::Large(largest) => {
                 let millions = largest.bytes() / 1_000_000;
                 // Writing to a `String` can't fail.
                 let _ = write!(sentence, "is larger than {millions} MB");
@@ -75,8 +82,8 @@ impl Refused {
     }
 }
 
-impl From<Why> for Refused {
-    fn from(why: Why) -> Self {
+impl From<ValueErrorKind> for ValueError {
+    fn from(why: ValueErrorKind) -> Self {
         Self { why, way: Vec::new() }
     }
 }

@@ -3,23 +3,23 @@
 //! A JavaScript value can be more than plain data: it can be referenced twice, have a prototype, or contain functions.
 //! Such values are either refused, or read as the next step will see them: as plain data without shared references.
 
-mod kept;
+mod cache;
+mod error;
 mod read;
-mod refused;
 mod write;
 
 use boa_engine::{Context as Engine, JsObject, JsString, JsValue};
-use kvorum_sim::program::Plain;
+use kvorum_sim::program::ProgramValue;
 
 use self::read::Reader;
 
-pub(crate) use self::kept::Kept;
+pub(crate) use self::cache::CachedMemory;
+pub(crate) use self::error::ValueError;
 pub(crate) use self::read::address;
-pub(crate) use self::refused::Refused;
 pub(crate) use self::write::write;
 
 /// The prototypes by which plain objects, arrays, maps and sets are recognized.
-pub(crate) struct Kinds {
+pub(crate) struct Prototypes {
     pub(crate) object: JsObject,
     pub(crate) list: JsObject,
     pub(crate) map: JsObject,
@@ -28,7 +28,7 @@ pub(crate) struct Kinds {
     pub(crate) program: JsObject,
 }
 
-impl Kinds {
+impl Prototypes {
     pub(crate) fn new(engine: &Engine, program: JsObject) -> Self {
         let constructors = engine.intrinsics().constructors();
         Self {
@@ -43,14 +43,14 @@ impl Kinds {
 
 /// A size limit for data, measured roughly as JSON bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Largest {
+pub(crate) enum SizeLimit {
     /// A message, or an argument of `node.log`.
     Message,
     /// A node's memory, or the contents of its disk.
     Memory,
 }
 
-impl Largest {
+impl SizeLimit {
     pub(crate) fn bytes(self) -> usize {
         match self {
             Self::Message => 1_000_000,
@@ -62,19 +62,19 @@ impl Largest {
 /// Reads the first memory of a node.
 pub(crate) fn read(
     object: &JsObject,
-    kinds: &Kinds,
+    kinds: &Prototypes,
     engine: &mut Engine,
-) -> Result<Plain, Refused> {
-    read_value(&object.clone().into(), kinds, Largest::Memory, engine).0
+) -> Result<ProgramValue, ValueError> {
+    read_value(&object.clone().into(), kinds, SizeLimit::Memory, engine).0
 }
 
 /// Reads a value without changing it. Also returns its size, as far as it was read.
 pub(crate) fn read_value(
     value: &JsValue,
-    kinds: &Kinds,
-    largest: Largest,
+    kinds: &Prototypes,
+    largest: SizeLimit,
     engine: &mut Engine,
-) -> (Result<Plain, Refused>, usize) {
+) -> (Result<ProgramValue, ValueError>, usize) {
     let mut reader = Reader::new(kinds, largest, engine);
     let read = reader.value(value, None);
     (read, reader.size.min(largest.bytes()))

@@ -7,27 +7,27 @@ use boa_engine::builtins::set::ordered_set::OrderedSet;
 use boa_engine::object::{IndexPropertyValues, PropertyMap};
 use boa_engine::property::PropertyKey;
 use boa_engine::{Context as Engine, JsObject, JsString, JsValue, JsVariant, js_string};
-use kvorum_sim::program::Plain;
+use kvorum_sim::program::ProgramValue;
 
-use super::kept::Lists;
-use super::refused::Why;
-use super::{Kinds, Largest, Refused};
+use super::cache::Lists;
+use super::error::ValueErrorKind;
+use super::{Prototypes, SizeLimit, ValueError};
 
 /// The maximum nesting depth of data.
-const DEEPEST: usize = 100;
+const MAX_DEPTH: usize = 100;
 
 /// The size charged for an empty list or object. It costs far more memory and time than its two brackets in JSON.
-const OBJECT: usize = 64;
+const OBJECT_BYTES: usize = 64;
 
-type Read<T = Plain> = Result<T, Refused>;
+type ReadResult<T = ProgramValue> = Result<T, ValueError>;
 
-type Field = (Arc<str>, Plain);
+type Field = (Arc<str>, ProgramValue);
 
 /// Reads one value recursively. Parts that equal the previous value share its allocations.
 pub(super) struct Reader<'a> {
     pub(super) engine: &'a mut Engine,
-    kinds: &'a Kinds,
-    largest: Largest,
+    kinds: &'a Prototypes,
+    largest: SizeLimit,
     pub(super) depth: usize,
     /// About as many bytes as JSON would take.
     pub(super) size: usize,
@@ -40,7 +40,7 @@ pub(super) struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    pub(super) fn new(kinds: &'a Kinds, largest: Largest, engine: &'a mut Engine) -> Self {
+    pub(super) fn new(kinds: &'a Prototypes, largest: SizeLimit, engine: &'a mut Engine) -> Self {
         let (met, is_special) = (Vec::new(), false);
         Self { engine, kinds, largest, depth: 0, size: 0, lists: None, met, is_special }
     }
@@ -51,27 +51,27 @@ impl<'a> Reader<'a> {
         !self.is_special && self.met.windows(2).all(|pair| pair[0] != pair[1])
     }
 
-    pub(super) fn value(&mut self, value: &JsValue, before: Option<&Plain>) -> Read {
+    pub(super) fn value(&mut self, value: &JsValue, before: Option<&ProgramValue>) -> ReadResult {
         self.count(4)?;
         Ok(match value.variant() {
-            JsVariant::Null => Plain::Null,
-            JsVariant::Undefined => return Err(Why::Undefined.into()),
-            JsVariant::Boolean(is) => Plain::Bool(is),
-            JsVariant::Integer32(whole) => Plain::Number(f64::from(whole)),
+            JsVariant::Null => ProgramValue::Null,
+            JsVariant::Undefined => return Err(ValueErrorKind::Undefined.into()),
+            JsVariant::Boolean(is) => ProgramValue::Bool(is),
+            JsVariant::Integer32(whole) => ProgramValue::Number(f64::from(whole)),
             // Normalize NaN: its bit pattern differs between platforms.
-            JsVariant::Float64(number) if number.is_nan() => Plain::Number(f64::NAN),
-            JsVariant::Float64(number) => Plain::Number(number),
+            JsVariant::Float64(number) if number.is_nan() => ProgramValue::Number(f64::NAN),
+            JsVariant::Float64(number) => ProgramValue::Number(number),
             JsVariant::String(text) => {
                 self.count(text.len())?;
-                Plain::Text(share(&text, before.and_then(text_in))?)
+                ProgramValue::Text(share(&text, before.and_then(text_in))?)
             }
-            JsVariant::Symbol(_) => return Err(Why::Is("a symbol").into()),
-            JsVariant::BigInt(_) => return Err(Why::Is("a BigInt").into()),
+            JsVariant::Symbol(_) => return Err(ValueErrorKind::Is("a symbol").into()),
+            JsVariant::BigInt(_) => return Err(ValueErrorKind::Is("a BigInt").into()),
             JsVariant::Object(object) => {
-                self.count(OBJECT)?;
+                self.count(OBJECT_BYTES)?;
                 self.depth += 1;
-                if self.depth > DEEPEST {
-                    return Err(Why::Deep.into());
+                if self.depth > MAX_DEPTH {
+                    return Err(ValueErrorKind::Deep.into());
                 }
                 let read = self.object(&object, before);
                 self.depth -= 1;
@@ -80,15 +80,15 @@ impl<'a> Reader<'a> {
         })
     }
 
-    pub(super) fn count(&mut self, bytes: usize) -> Read<()> {
+    pub(super) fn count(&mut self, bytes: usize) -> ReadResult<()> {
         self.size += bytes;
         if self.size > self.largest.bytes() {
-            return Err(Why::Large(self.largest).into());
+            return Err(ValueErrorKind::Large(self.largest).into());
         }
         Ok(())
     }
 
-    fn object(&mut self, object: &JsObject, before: Option<&Plain>) -> Read {
+    fn object(&mut self, object: &JsObject, before: Option<&ProgramValue>) -> ReadResult {
         if self.lists.is_some() {
             self.meet(object);
         }
@@ -115,7 +115,8 @@ impl<'a> Reader<'a> {
         {
             return self.set(&set, before);
         }
-        Err(Why::Is(if object.is_callable() { "a function" } else { "no plain data" }).into())
+        Err(ValueErrorKind::Is(if object.is_callable() { "a function" } else { "no plain data" })
+            .into())
     }
 
     /// Records an object's address, to detect shared references.
@@ -125,9 +126,9 @@ impl<'a> Reader<'a> {
         self.met.push(address(object));
     }
 
-    fn record(&mut self, object: &JsObject, before: Option<&Plain>) -> Read {
+    fn record(&mut self, object: &JsObject, before: Option<&ProgramValue>) -> ReadResult {
         let old = match before {
-            Some(Plain::Record(fields)) => &**fields,
+            Some(ProgramValue::Record(fields)) => &**fields,
             _ => &[],
         };
         let has_indexes = object.borrow().properties().index_property_keys().next().is_some();
@@ -141,12 +142,14 @@ impl<'a> Reader<'a> {
             let name = match &key {
                 PropertyKey::String(name) => name.clone(),
                 PropertyKey::Index(index) => js_string!(index.get().to_string()),
-                PropertyKey::Symbol(_) => return Err(Why::Is("an object with symbols").into()),
+                PropertyKey::Symbol(_) => {
+                    return Err(ValueErrorKind::Is("an object with symbols").into());
+                }
             };
             let within =
-                |refused: Refused| refused.within(format!(".{}", name.to_std_string_lossy()));
+                |refused: ValueError| refused.within(format!(".{}", name.to_std_string_lossy()));
             let Some(value) = property.as_ref().and_then(|property| property.value()) else {
-                return Err(within(Why::Is("calculated by a function").into()));
+                return Err(within(ValueErrorKind::Is("calculated by a function").into()));
             };
             if value.is_undefined() {
                 self.forget(object, key);
@@ -161,8 +164,8 @@ impl<'a> Reader<'a> {
         }
         let same =
             |(old, new): (&Field, &Field)| Arc::ptr_eq(&old.0, &new.0) && is_same(&old.1, &new.1);
-        Ok(Plain::Record(match before {
-            Some(Plain::Record(old))
+        Ok(ProgramValue::Record(match before {
+            Some(ProgramValue::Record(old))
                 if old.len() == fields.len() && old.iter().zip(&fields).all(same) =>
             {
                 Arc::clone(old)
@@ -178,12 +181,13 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn list(&mut self, list: &JsObject, before: Option<&Plain>) -> Read {
+    fn list(&mut self, list: &JsObject, before: Option<&ProgramValue>) -> ReadResult {
         let borrowed = list.borrow();
         let properties = borrowed.properties();
         let length = length(properties);
-        let numbers = |numbers: &mut dyn Iterator<Item = f64>| numbers.map(Plain::Number).collect();
-        let items: Vec<Plain> = match properties.index_property_values() {
+        let numbers =
+            |numbers: &mut dyn Iterator<Item = f64>| numbers.map(ProgramValue::Number).collect();
+        let items: Vec<ProgramValue> = match properties.index_property_values() {
             IndexPropertyValues::DenseI32(items) => {
                 numbers(&mut items.as_slice().iter().copied().map(f64::from))
             }
@@ -194,10 +198,10 @@ impl<'a> Reader<'a> {
             IndexPropertyValues::DenseElement(items) => {
                 let items = items.as_slice();
                 if borrowed.shape().keys().len() > 1 {
-                    return Err(Why::HasFields.into());
+                    return Err(ValueErrorKind::HasFields.into());
                 }
                 if length != items.len() {
-                    return Err(Why::Gap.into());
+                    return Err(ValueErrorKind::Gap.into());
                 }
                 return self.elements(items, before);
             }
@@ -205,24 +209,29 @@ impl<'a> Reader<'a> {
             _ => return self.slow_list(list, length, before),
         };
         if borrowed.shape().keys().len() > 1 {
-            return Err(Why::HasFields.into());
+            return Err(ValueErrorKind::HasFields.into());
         }
         if length != items.len() {
-            return Err(Why::Gap.into());
+            return Err(ValueErrorKind::Gap.into());
         }
         self.count(4 * items.len())?;
         Ok(shared_list(items, before))
     }
 
-    fn slow_list(&mut self, list: &JsObject, length: usize, before: Option<&Plain>) -> Read {
+    fn slow_list(
+        &mut self,
+        list: &JsObject,
+        length: usize,
+        before: Option<&ProgramValue>,
+    ) -> ReadResult {
         let keys = list.own_property_keys(self.engine).unwrap_or_default();
         let is_index = |key: &&PropertyKey| matches!(key, PropertyKey::Index(_));
         let indices = keys.iter().take_while(is_index).count();
         if length != indices {
-            return Err(Why::Gap.into());
+            return Err(ValueErrorKind::Gap.into());
         }
         if keys.len() > indices + 1 {
-            return Err(Why::HasFields.into());
+            return Err(ValueErrorKind::HasFields.into());
         }
         let values = keys[..indices].iter().map(|key| {
             let property = list.borrow().properties().get(key);
@@ -232,14 +241,14 @@ impl<'a> Reader<'a> {
         self.elements(&values, before)
     }
 
-    fn elements(&mut self, items: &[JsValue], before: Option<&Plain>) -> Read {
+    fn elements(&mut self, items: &[JsValue], before: Option<&ProgramValue>) -> ReadResult {
         if self.lists.as_ref().is_some_and(|lists| lists.keeps(items)) {
             return self.long_list(items);
         }
         if self.lists.is_none() && before.is_none() && Lists::is_worth_keeping(items) {
             return self.lent_list(items);
         }
-        let old = before.and_then(Plain::as_list).unwrap_or_default();
+        let old = before.and_then(ProgramValue::as_list).unwrap_or_default();
         let mut read = Vec::with_capacity(items.len());
         for (place, item) in items.iter().enumerate() {
             read.push(self.item(place, item, old.get(place))?);
@@ -247,7 +256,12 @@ impl<'a> Reader<'a> {
         Ok(shared_list(read, before))
     }
 
-    pub(super) fn item(&mut self, place: usize, item: &JsValue, old: Option<&Plain>) -> Read {
+    pub(super) fn item(
+        &mut self,
+        place: usize,
+        item: &JsValue,
+        old: Option<&ProgramValue>,
+    ) -> ReadResult {
         self.value(item, old).map_err(|refused| refused.within(format!("[{place}]")))
     }
 
@@ -255,13 +269,13 @@ impl<'a> Reader<'a> {
         &mut self,
         object: &JsObject,
         map: &OrderedMap<JsValue>,
-        before: Option<&Plain>,
-    ) -> Read {
+        before: Option<&ProgramValue>,
+    ) -> ReadResult {
         if self.lists.is_some() && Lists::is_long(map.len()) {
             return self.long_map(object, map);
         }
         let old = match before {
-            Some(Plain::Map(entries)) => &**entries,
+            Some(ProgramValue::Map(entries)) => &**entries,
             _ => &[],
         };
         let mut entries = Vec::with_capacity(map.len());
@@ -269,11 +283,11 @@ impl<'a> Reader<'a> {
             let old = old.get(entries.len());
             entries.push(self.entry(key, value, old)?);
         }
-        let same = |(old, new): (&(Plain, Plain), &(Plain, Plain))| {
+        let same = |(old, new): (&(ProgramValue, ProgramValue), &(ProgramValue, ProgramValue))| {
             is_same(&old.0, &new.0) && is_same(&old.1, &new.1)
         };
-        Ok(Plain::Map(match before {
-            Some(Plain::Map(old))
+        Ok(ProgramValue::Map(match before {
+            Some(ProgramValue::Map(old))
                 if old.len() == entries.len() && old.iter().zip(&entries).all(same) =>
             {
                 Arc::clone(old)
@@ -286,29 +300,29 @@ impl<'a> Reader<'a> {
         &mut self,
         key: &JsValue,
         value: &JsValue,
-        old: Option<&(Plain, Plain)>,
-    ) -> Read<(Plain, Plain)> {
+        old: Option<&(ProgramValue, ProgramValue)>,
+    ) -> ReadResult<(ProgramValue, ProgramValue)> {
         let name = || match key.as_string() {
             Some(name) => format!(".get({:?})", name.to_std_string_lossy()),
             None => ".get(…)".to_owned(),
         };
-        let within = |refused: Refused| refused.within(name());
+        let within = |refused: ValueError| refused.within(name());
         let plain = self.value(key, old.map(|(key, _)| key)).map_err(within)?;
         let value = self.value(value, old.map(|(_, value)| value)).map_err(within)?;
         Ok((plain, value))
     }
 
-    fn set(&mut self, set: &OrderedSet, before: Option<&Plain>) -> Read {
+    fn set(&mut self, set: &OrderedSet, before: Option<&ProgramValue>) -> ReadResult {
         let old = match before {
-            Some(Plain::Set(items)) => &**items,
+            Some(ProgramValue::Set(items)) => &**items,
             _ => &[],
         };
         let mut items = Vec::with_capacity(set.len());
         for item in set.iter() {
             items.push(self.value(item, old.get(items.len()))?);
         }
-        Ok(Plain::Set(match before {
-            Some(Plain::Set(old)) if are_same(old, &items) => Arc::clone(old),
+        Ok(ProgramValue::Set(match before {
+            Some(ProgramValue::Set(old)) if are_same(old, &items) => Arc::clone(old),
             _ => items.into(),
         }))
     }
@@ -318,7 +332,7 @@ impl<'a> Reader<'a> {
 fn length(list: &PropertyMap) -> usize {
     let length = list.get(&js_string!("length").into());
     let length = length.and_then(|length| length.value().and_then(JsValue::as_number));
-    let length = length.and_then(|length| Plain::Number(length).as_whole());
+    let length = length.and_then(|length| ProgramValue::Number(length).as_whole());
     length.and_then(|length| usize::try_from(length).ok()).unwrap_or_default()
 }
 
@@ -328,15 +342,15 @@ pub(crate) fn address(object: &JsObject) -> usize {
     place.cast::<()>() as usize
 }
 
-fn text_in(plain: &Plain) -> Option<&Arc<str>> {
+fn text_in(plain: &ProgramValue) -> Option<&Arc<str>> {
     match plain {
-        Plain::Text(text) => Some(text),
+        ProgramValue::Text(text) => Some(text),
         _ => None,
     }
 }
 
 /// Converts a string, reusing the allocation of `before` if it is equal.
-fn share(text: &JsString, before: Option<&Arc<str>>) -> Read<Arc<str>> {
+fn share(text: &JsString, before: Option<&Arc<str>>) -> ReadResult<Arc<str>> {
     if let Some(latin) = text.as_str().as_latin1()
         && latin.is_ascii()
     {
@@ -345,34 +359,35 @@ fn share(text: &JsString, before: Option<&Arc<str>>) -> Read<Arc<str>> {
             _ => String::from_utf8_lossy(latin).into(),
         });
     }
-    let text = text.to_std_string().map_err(|_| Refused::from(Why::HalfLetter))?;
+    let text = text.to_std_string().map_err(|_| ValueError::from(ValueErrorKind::HalfLetter))?;
     Ok(match before {
         Some(before) if **before == *text => Arc::clone(before),
         _ => text.into(),
     })
 }
 
-fn shared_list(items: Vec<Plain>, before: Option<&Plain>) -> Plain {
+fn shared_list(items: Vec<ProgramValue>, before: Option<&ProgramValue>) -> ProgramValue {
     match before {
-        Some(Plain::List(old)) if are_same(old, &items) => Plain::List(Arc::clone(old)),
-        _ => Plain::List(items.into()),
+        Some(ProgramValue::List(old)) if are_same(old, &items) => {
+            ProgramValue::List(Arc::clone(old))
+        }
+        _ => ProgramValue::List(items.into()),
     }
 }
 
-fn are_same(old: &[Plain], new: &[Plain]) -> bool {
+fn are_same(old: &[ProgramValue], new: &[ProgramValue]) -> bool {
     old.len() == new.len() && old.iter().zip(new).all(|(old, new)| is_same(old, new))
 }
 
 /// Shallow equality. That is enough, because equal parts already share their allocations.
-fn is_same(old: &Plain, new: &Plain) -> bool {
+fn is_same(old: &ProgramValue, new: &ProgramValue) -> bool {
     match (old, new) {
-        (Plain::Text(old), Plain::Text(new)) => Arc::ptr_eq(old, new),
-        (Plain::List(old), Plain::List(new)) | (Plain::Set(old), Plain::Set(new)) => {
-            Arc::ptr_eq(old, new)
-        }
-        (Plain::Record(old), Plain::Record(new)) => Arc::ptr_eq(old, new),
-        (Plain::Map(old), Plain::Map(new)) => Arc::ptr_eq(old, new),
-        (Plain::Null | Plain::Bool(_) | Plain::Number(_), _) => old == new,
+        (ProgramValue::Text(old), ProgramValue::Text(new)) => Arc::ptr_eq(old, new),
+        (ProgramValue::List(old), ProgramValue::List(new))
+        | (ProgramValue::Set(old), ProgramValue::Set(new)) => Arc::ptr_eq(old, new),
+        (ProgramValue::Record(old), ProgramValue::Record(new)) => Arc::ptr_eq(old, new),
+        (ProgramValue::Map(old), ProgramValue::Map(new)) => Arc::ptr_eq(old, new),
+        (ProgramValue::Null | ProgramValue::Bool(_) | ProgramValue::Number(_), _) => old == new,
         _ => false,
     }
 }

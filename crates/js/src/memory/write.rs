@@ -4,22 +4,22 @@ use boa_engine::builtins::object::OrdinaryObject;
 use boa_engine::object::builtins::{JsArray, JsMap, JsSet};
 use boa_engine::property::PropertyKey;
 use boa_engine::{Context as Engine, JsObject, JsResult, JsValue, js_string};
-use kvorum_sim::program::Plain;
+use kvorum_sim::program::ProgramValue;
 
 /// Makes a value that shares nothing with any other.
-pub(crate) fn write(plain: &Plain, engine: &mut Engine) -> JsResult<JsValue> {
+pub(crate) fn write(plain: &ProgramValue, engine: &mut Engine) -> JsResult<JsValue> {
     Ok(match plain {
-        Plain::Null => JsValue::null(),
-        Plain::Bool(is) => JsValue::new(*is),
-        Plain::Number(number) => write_number(*number),
-        Plain::Text(text) => js_string!(&**text).into(),
-        Plain::List(items) => JsArray::from_iter(write_all(items, engine)?, engine).into(),
-        Plain::Set(items) => JsSet::from_iter(write_all(items, engine)?, engine).into(),
-        Plain::Record(_) => {
+        ProgramValue::Null => JsValue::null(),
+        ProgramValue::Bool(is) => JsValue::new(*is),
+        ProgramValue::Number(number) => write_number(*number),
+        ProgramValue::Text(text) => js_string!(&**text).into(),
+        ProgramValue::List(items) => JsArray::from_iter(write_all(items, engine)?, engine).into(),
+        ProgramValue::Set(items) => JsSet::from_iter(write_all(items, engine)?, engine).into(),
+        ProgramValue::Record(_) => {
             let object = engine.intrinsics().constructors().object().prototype();
             write_fields(plain, object, engine)?.into()
         }
-        Plain::Map(entries) => {
+        ProgramValue::Map(entries) => {
             let map = JsMap::new(engine);
             for (key, value) in entries.iter() {
                 map.set(write(key, engine)?, write(value, engine)?, engine)?;
@@ -29,18 +29,18 @@ pub(crate) fn write(plain: &Plain, engine: &mut Engine) -> JsResult<JsValue> {
     })
 }
 
-fn write_all(items: &[Plain], engine: &mut Engine) -> JsResult<Vec<JsValue>> {
+fn write_all(items: &[ProgramValue], engine: &mut Engine) -> JsResult<Vec<JsValue>> {
     items.iter().map(|item| write(item, engine)).collect()
 }
 
 /// Makes an object with the fields of a record, and with `parent` as its prototype.
 pub(super) fn write_fields(
-    record: &Plain,
+    record: &ProgramValue,
     parent: JsObject,
     engine: &mut Engine,
 ) -> JsResult<JsObject> {
     let object = JsObject::new(engine.root_shape(), parent, OrdinaryObject).upcast();
-    if let Plain::Record(fields) = record {
+    if let ProgramValue::Record(fields) = record {
         for (name, value) in fields.iter() {
             let value = write(value, engine)?;
             object.create_data_property_or_throw(

@@ -12,22 +12,22 @@ use boa_engine::{
 };
 
 use super::replace;
+use crate::analysis::JOINED;
 use crate::failure::Limit;
-use crate::memory::{Largest, address};
-use crate::node::Now;
-use crate::reading::JOINED;
+use crate::memory::{SizeLimit, address};
+use crate::node::StepState;
 
 /// The maximum number of characters that built-ins may process in one step.
-const MOST_WORK: usize = 20_000_000;
+const MAX_WORK: usize = 20_000_000;
 
 /// A list element costs as much as this many characters. Characters that are only copied cost this many times less.
-const ELEMENT: usize = 16;
+const ELEMENT_COST: usize = 16;
 
 /// The fixed cost of each call of a guarded built-in.
-const CALL: usize = 50;
+const CALL_COST: usize = 50;
 
 /// The maximum nesting depth of JSON.
-const DEEPEST_TEXT: usize = 100;
+const MAX_JSON_DEPTH: usize = 100;
 
 /// The check that runs before a built-in.
 #[derive(Clone, Copy)]
@@ -39,7 +39,7 @@ enum Guard {
 }
 
 /// Replaces the built-ins with guarded versions.
-pub(super) fn put(engine: &mut Engine) -> JsResult<()> {
+pub(super) fn install_guards(engine: &mut Engine) -> JsResult<()> {
     let constructors = engine.intrinsics().constructors();
     let (lists, texts) = (constructors.array().prototype(), constructors.string().prototype());
     let (maps, sets) = (constructors.map().prototype(), constructors.set().prototype());
@@ -97,12 +97,12 @@ pub(super) fn put(engine: &mut Engine) -> JsResult<()> {
     guard(&json, js_string!("parse").into(), Guard::Work(parsed), engine)
 }
 
-/// Adds the setter that measures each concatenated string (`reading/joining.rs`).
+/// Adds the setter that measures each concatenated string (`analysis/joining.rs`).
 pub(super) fn measure_joins(engine: &mut Engine) -> JsResult<()> {
     let measure = NativeFunction::from_fn_ptr(|_, given, engine| {
         if let Some(text) = given.get_or_undefined(0).as_string()
-            && (text.len() > Largest::Memory.bytes()
-                || spend(text.len() / ELEMENT, engine).is_err())
+            && (text.len() > SizeLimit::Memory.bytes()
+                || spend(text.len() / ELEMENT_COST, engine).is_err())
         {
             return Err(Limit::Text.raise(engine));
         }
@@ -147,7 +147,7 @@ fn change(
     let before = size();
     let result = original.call(this, given, engine);
     if size() <= before
-        && let Some(now) = engine.host_defined_mut().get_mut::<Now>()
+        && let Some(now) = engine.host_defined_mut().get_mut::<StepState>()
     {
         now.rewritten.insert(address(&object));
     }
@@ -157,13 +157,13 @@ fn change(
 /// Charges work to the current step, and fails if the step exceeds its limit.
 pub(crate) fn spend(work: usize, engine: &mut Engine) -> JsResult<()> {
     // There is no current step while the top-level code runs.
-    let before = engine.get_data::<Now>().map_or(0, |now| now.work);
-    let work = before.saturating_add(CALL).saturating_add(work);
-    if work > MOST_WORK {
+    let before = engine.get_data::<StepState>().map_or(0, |now| now.work);
+    let work = before.saturating_add(CALL_COST).saturating_add(work);
+    if work > MAX_WORK {
         let why = "the lists or texts are too long for one step";
         return Err(JsNativeError::range().with_message(why).into());
     }
-    if let Some(now) = engine.host_defined_mut().get_mut::<Now>() {
+    if let Some(now) = engine.host_defined_mut().get_mut::<StepState>() {
         now.work = work;
     }
     Ok(())
@@ -196,7 +196,7 @@ fn joined(this: &JsValue, given: &[JsValue]) -> usize {
 /// The engine counts each repetition as a loop iteration, and would misreport too many as an endless loop.
 fn repeated(this: &JsValue, given: &[JsValue]) -> usize {
     let times = number(given, 0);
-    let is_a_loop = times as u64 > super::MOST_ROUNDS;
+    let is_a_loop = times as u64 > super::MAX_LOOP_ITERATIONS;
     if is_a_loop { usize::MAX } else { length(this).saturating_mul(times) }
 }
 
@@ -216,15 +216,16 @@ fn parsed(_: &JsValue, given: &[JsValue]) -> usize {
         }
         deepest = deepest.max(depth);
     }
-    if deepest > DEEPEST_TEXT { usize::MAX } else { text.len() }
+    if deepest > MAX_JSON_DEPTH { usize::MAX } else { text.len() }
 }
 
 /// The deep size of a value, counting shared parts each time; `usize::MAX` if it is nested too deeply.
 fn parts(value: &JsValue) -> usize {
     fn add(value: &JsValue, depth: usize, found: &mut usize) {
-        *found = found.saturating_add(ELEMENT + if value.is_string() { length(value) } else { 0 });
+        *found =
+            found.saturating_add(ELEMENT_COST + if value.is_string() { length(value) } else { 0 });
         let Some(object) = value.as_object() else { return };
-        if depth > DEEPEST_TEXT || *found > MOST_WORK {
+        if depth > MAX_JSON_DEPTH || *found > MAX_WORK {
             *found = usize::MAX;
             return;
         }
@@ -251,7 +252,7 @@ fn length(value: &JsValue) -> usize {
     }
     let Some(object) = value.as_object() else { return 0 };
     let length = object.borrow().properties().get(&js_string!("length").into());
-    length.and_then(|length| length.value().map(whole)).unwrap_or_default() * ELEMENT
+    length.and_then(|length| length.value().map(whole)).unwrap_or_default() * ELEMENT_COST
 }
 
 fn number(given: &[JsValue], place: usize) -> usize {
@@ -265,7 +266,7 @@ fn number(given: &[JsValue], place: usize) -> usize {
 )]
 fn whole(value: &JsValue) -> usize {
     // Capped, so that arithmetic also works with the 32 bits of WebAssembly.
-    (value.as_number().unwrap_or_default() as usize).min(MOST_WORK)
+    (value.as_number().unwrap_or_default() as usize).min(MAX_WORK)
 }
 
 fn name(key: &PropertyKey) -> String {

@@ -4,10 +4,10 @@ use boa_engine::{
     Context as Engine, JsArgs, JsObject, JsResult, JsValue, NativeFunction, js_string,
 };
 
-type OfOne = fn(f64) -> f64;
-type OfTwo = fn(f64, f64) -> f64;
+type UnaryFn = fn(f64) -> f64;
+type BinaryFn = fn(f64, f64) -> f64;
 
-const OF_ONE: [(&str, OfOne); 18] = [
+const UNARY: [(&str, UnaryFn); 18] = [
     ("acos", libm::acos),
     ("acosh", libm::acosh),
     ("asin", libm::asin),
@@ -28,19 +28,20 @@ const OF_ONE: [(&str, OfOne); 18] = [
     ("tanh", libm::tanh),
 ];
 
-const OF_TWO: [(&str, OfTwo); 3] = [("atan2", libm::atan2), ("hypot", libm::hypot), ("pow", power)];
+const BINARY: [(&str, BinaryFn); 3] =
+    [("atan2", libm::atan2), ("hypot", libm::hypot), ("pow", power)];
 
 /// An object that holds all the replacements.
 pub(super) fn functions(engine: &mut Engine) -> JsResult<JsObject> {
     let object = JsObject::with_object_proto(engine.intrinsics());
-    for (name, function) in OF_ONE {
+    for (name, function) in UNARY {
         let native = NativeFunction::from_copy_closure(move |_, given, engine| {
             Ok(JsValue::new(function(given.get_or_undefined(0).to_number(engine)?)))
         });
         let native = native.to_js_function(engine.realm());
         object.create_data_property_or_throw(js_string!(name), native, engine)?;
     }
-    for (name, function) in OF_TWO {
+    for (name, function) in BINARY {
         let native = NativeFunction::from_copy_closure(move |_, given, engine| {
             let one = given.get_or_undefined(0).to_number(engine)?;
             Ok(JsValue::new(function(one, given.get_or_undefined(1).to_number(engine)?)))

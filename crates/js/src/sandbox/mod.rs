@@ -20,17 +20,17 @@ use boa_engine::{
     NativeFunction, Source, js_string,
 };
 
-use crate::reading::{Mark, NOTE, Outline};
-use crate::{node, walk};
+use crate::analysis::{NOTE, Outline, Probe};
+use crate::{node, step_trace};
 
 pub(crate) use self::freeze::freeze;
 pub(crate) use self::guards::spend;
 
 /// The maximum number of loop iterations in one function call.
-pub(crate) const MOST_ROUNDS: u64 = 100_000;
+pub(crate) const MAX_LOOP_ITERATIONS: u64 = 100_000;
 
 /// The maximum call depth. Each level also uses the native stack.
-pub(crate) const DEEPEST_CALL: usize = 200;
+pub(crate) const MAX_CALL_DEPTH: usize = 200;
 
 /// Creates a context with these limits on instructions and loop iterations, and the `node` object for programs. The
 /// caller must freeze the globals after the program's top-level code has run.
@@ -38,15 +38,15 @@ pub(crate) fn new(instructions: usize, rounds: u64) -> JsResult<(Engine, JsValue
     let mut engine = Engine::builder()
         .instructions_remaining(instructions)
         .clock(Rc::new(FixedClock::from_millis(0)))
-        .host_hooks(Rc::new(NoCodeInTexts))
+        .host_hooks(Rc::new(NoEval))
         .module_loader(Rc::new(IdleModuleLoader))
         .build()?;
     engine.strict(true);
     let limits = engine.runtime_limits_mut();
     limits.set_loop_iteration_limit(rounds);
-    limits.set_recursion_limit(DEEPEST_CALL);
+    limits.set_recursion_limit(MAX_CALL_DEPTH);
 
-    guards::put(&mut engine)?;
+    guards::install_guards(&mut engine)?;
     let math = math::functions(&mut engine)?;
     let node = node::functions(&mut engine)?;
     let prelude = Source::from_bytes(include_str!("prelude.js"));
@@ -61,24 +61,24 @@ pub(crate) fn new(instructions: usize, rounds: u64) -> JsResult<(Engine, JsValue
 }
 
 /// The last probe that an instrumented program has passed.
-struct Note(usize);
+struct LastProbe(usize);
 
 /// Registers the probe function. It returns its second argument, which is evaluated before the probe.
-pub(crate) fn take_notes(engine: &mut Engine) -> JsResult<()> {
+pub(crate) fn register_probe(engine: &mut Engine) -> JsResult<()> {
     let note = NativeFunction::from_fn_ptr(|_, given, engine| {
         let note = given.get_or_undefined(0).to_u32(engine)? as usize;
-        engine.insert_data(Note(note));
-        let mark = engine.get_data::<Rc<[Mark]>>().and_then(|marks| marks.get(note));
+        engine.insert_data(LastProbe(note));
+        let mark = engine.get_data::<Rc<[Probe]>>().and_then(|marks| marks.get(note));
         if let Some((line, _)) = mark.map(|mark| mark.place) {
-            walk::pass(line, engine);
+            step_trace::pass(line, engine);
         }
         Ok(given.get_or_undefined(1).clone())
     });
     engine.register_global_callable(js_string!(NOTE), 2, note)
 }
 
-pub(crate) fn last_note(engine: &Engine) -> Option<usize> {
-    engine.get_data::<Note>().map(|note| note.0)
+pub(crate) fn last_probe(engine: &Engine) -> Option<usize> {
+    engine.get_data::<LastProbe>().map(|note| note.0)
 }
 
 /// Evaluates a program's source. Returns the value of its last expression.
@@ -93,9 +93,9 @@ pub(crate) fn constants(engine: &mut Engine, outline: &Outline) -> JsResult<JsVa
 }
 
 /// Forbids `eval` and `new Function("…")`.
-struct NoCodeInTexts;
+struct NoEval;
 
-impl HostHooks for NoCodeInTexts {
+impl HostHooks for NoEval {
     fn ensure_can_compile_strings(
         &self,
         _realm: Realm,

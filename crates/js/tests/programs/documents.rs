@@ -3,7 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a test that fails says where")]
 
 use kvorum_js::JavaScript;
-use kvorum_script::{Runner, Telling};
+use kvorum_script::{Runner, Verbosity};
 use kvorum_search::Search;
 use kvorum_sim::check::Property;
 use kvorum_sim::cluster::Action;
@@ -22,7 +22,7 @@ fn the_first_program_passes_its_script_and_storms() {
     install(&JavaScript);
     assert_eq!(block("js"), include_str!("../../../../content/programs/store.js").trim_end());
     let program = Source::new(block("js"));
-    let mut runner = Runner::with_program(Telling::Summary, program.clone());
+    let mut runner = Runner::with_program(Verbosity::Summary, program.clone());
     runner.run_script(block("kvorum")).unwrap();
     let first = [Action::Program { nodes: Vec::new(), source: program }];
     let search = Search { wanted: Some(Property::Linearizability), ..Search::default() };

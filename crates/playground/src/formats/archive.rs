@@ -12,7 +12,7 @@ use kvorum_determinism::digest::Digest;
 use kvorum_determinism::sorted::SortedSet;
 use kvorum_determinism::time::Time;
 use kvorum_raft::Behavior;
-use kvorum_script::recording::{Instant, LIMITS, Recording, Unusable, VERSION};
+use kvorum_script::recording::{Instant, LIMITS, Recording, RecordingError, VERSION};
 use kvorum_sim::cluster::Action;
 use kvorum_sim::program::Source;
 
@@ -22,7 +22,7 @@ use crate::history::names::{letters, tidy_name};
 use crate::view::Speed;
 
 /// The maximum length of an archive's text, in bytes.
-pub const MOST_BYTES: usize = LIMITS.bytes;
+pub const MAX_ARCHIVE_BYTES: usize = LIMITS.bytes;
 
 /// A run to store.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -95,26 +95,26 @@ impl Archive {
 
     /// Parses a text written by [`Display`](fmt::Display), or a single recording.
     ///
-    /// Fails like [`Recording::parse`] for each branch; with [`Unusable::TooLong`] for too many bytes or branches; and
-    /// with [`Unusable::Damaged`] if the checksum is wrong, a branch forks from a missing one, or two branches name
+    /// Fails like [`Recording::parse`] for each branch; with [`RecordingError::TooLong`] for too many bytes or branches; and
+    /// with [`RecordingError::Damaged`] if the checksum is wrong, a branch forks from a missing one, or two branches name
     /// different behaviors.
-    pub fn parse(text: &str) -> Result<Self, Unusable> {
-        if text.len() > MOST_BYTES {
-            return Err(Unusable::TooLong);
+    pub fn parse(text: &str) -> Result<Self, RecordingError> {
+        if text.len() > MAX_ARCHIVE_BYTES {
+            return Err(RecordingError::TooLong);
         }
         let text = text.trim_start();
         check_sum(text)?;
         let mut archive = Self::default();
         for (first_line, chunk) in chunks(text) {
             if archive.branches.len() == LIMITS.branches {
-                return Err(Unusable::TooLong);
+                return Err(RecordingError::TooLong);
             }
             let read = Recording::parse_with_behavior(chunk);
             let (recording, behavior) = read.map_err(|error| error.moved(first_line))?;
             if archive.branches.is_empty() {
                 archive.behavior = behavior;
             } else if archive.behavior != behavior {
-                return Err(Unusable::Damaged);
+                return Err(RecordingError::Damaged);
             }
             archive.read_branch(recording, chunk).map_err(|error| error.moved(first_line))?;
         }
@@ -122,7 +122,7 @@ impl Archive {
         let is_unknown =
             |branch: &ArchivedBranch| branch.left.is_some_and(|(from, _)| from >= count);
         if archive.branches.iter().any(is_unknown) {
-            return Err(Unusable::Damaged);
+            return Err(RecordingError::Damaged);
         }
         Ok(archive)
     }
@@ -143,7 +143,7 @@ impl Archive {
         }
     }
 
-    fn read_branch(&mut self, recording: Recording, chunk: &str) -> Result<(), Unusable> {
+    fn read_branch(&mut self, recording: Recording, chunk: &str) -> Result<(), RecordingError> {
         let place = self.branches.len();
         let last = recording.actions.last().map_or(Instant::default(), |last| last.when);
         let mut branch = ArchivedBranch {
@@ -161,7 +161,7 @@ impl Archive {
         for (number, line) in chunk.lines().enumerate() {
             let Some(words) = line.strip_prefix("#: ") else { continue };
             let words = if words.trim_end().contains(' ') { words.trim_end() } else { words };
-            let wrong = Unusable::Line(number + 1);
+            let wrong = RecordingError::Line(number + 1);
             let (what, rest) = words.split_once(' ').ok_or(wrong.clone())?;
             match what {
                 "checksum" => {}
@@ -191,7 +191,7 @@ impl Archive {
         }
         let far = branch.played.max(branch.shown).max(last);
         if far.events > LIMITS.events || far.at > LIMITS.time {
-            return Err(Unusable::TooFar);
+            return Err(RecordingError::TooFar);
         }
         self.branches.push(branch);
         Ok(())
@@ -199,7 +199,7 @@ impl Archive {
 }
 
 /// Checks the checksum, if there is one.
-fn check_sum(text: &str) -> Result<(), Unusable> {
+fn check_sum(text: &str) -> Result<(), RecordingError> {
     let Some(rest) = text.strip_prefix(VERSION).map(|rest| rest.trim_start_matches(['\r', '\n']))
     else {
         return Ok(());
@@ -217,7 +217,7 @@ fn check_sum(text: &str) -> Result<(), Unusable> {
     if is_right(rest) || is_right(&tidied(|line| line)) || is_right(&tidied(str::trim_end)) {
         return Ok(());
     }
-    Err(Unusable::Damaged)
+    Err(RecordingError::Damaged)
 }
 
 const CHECKSUM: &str = "#: checksum ";
@@ -365,9 +365,12 @@ mod tests {
         let text = archive().to_string();
         let whole_lines = text.match_indices('\n').map(|(at, _)| at + 1);
         for at in whole_lines.filter(|at| *at < text.len()).skip(2) {
-            assert_eq!(Archive::parse(&text[..at]), Err(Unusable::Damaged), "{at}");
+            assert_eq!(Archive::parse(&text[..at]), Err(RecordingError::Damaged), "{at}");
         }
-        assert_eq!(Archive::parse(&text.replace("kill n1", "kill n2")), Err(Unusable::Damaged));
+        assert_eq!(
+            Archive::parse(&text.replace("kill n1", "kill n2")),
+            Err(RecordingError::Damaged)
+        );
         let edited: String = text
             .lines()
             .filter(|line| !line.contains("checksum"))
@@ -377,15 +380,18 @@ mod tests {
             "without the checksum line the rest may be changed"
         );
         let refused = |from: &str, to: &str| Archive::parse(&edited.replacen(from, to, 1)).err();
-        assert_eq!(refused("left 0", "left 7"), Some(Unusable::Damaged));
-        assert_eq!(refused("#: shown 300", "#: shown x"), Some(Unusable::Line(4)));
-        assert_eq!(refused("#: left 0 ", "#: left 0 1 "), Some(Unusable::Line(11)));
-        assert_eq!(refused("#: played 900", "#: played 99999999999"), Some(Unusable::TooFar));
+        assert_eq!(refused("left 0", "left 7"), Some(RecordingError::Damaged));
+        assert_eq!(refused("#: shown 300", "#: shown x"), Some(RecordingError::Line(4)));
+        assert_eq!(refused("#: left 0 ", "#: left 0 1 "), Some(RecordingError::Line(11)));
+        assert_eq!(refused("#: played 900", "#: played 99999999999"), Some(RecordingError::TooFar));
         assert_eq!(
             refused("seed 9", "seed x").map(|error| error.to_string().contains("line 6")),
             Some(true)
         );
-        assert_eq!(Archive::parse(&"x".repeat(MOST_BYTES + 1)), Err(Unusable::TooLong));
+        assert_eq!(
+            Archive::parse(&"x".repeat(MAX_ARCHIVE_BYTES + 1)),
+            Err(RecordingError::TooLong)
+        );
     }
 
     #[test]

@@ -54,12 +54,12 @@ impl Entry {
 
 /// The entries of the run that is shown, and of the one that is being opened from the storage.
 #[derive(Debug, Default)]
-pub struct Keeping {
+pub struct StorageEntries {
     shown: Option<(RunId, Entry)>,
     coming: Option<(RunId, Entry)>,
 }
 
-impl Keeping {
+impl StorageEntries {
     /// Registers that a run is being opened from an entry. The opening may still fail.
     pub fn expect(&mut self, run: RunId, entry: Entry) {
         self.coming = Some((run, entry));
@@ -107,13 +107,13 @@ mod tests {
     use kvorum_sim::cluster::Action;
 
     use crate::formats::Archive;
-    use crate::formats::entry::{Entry, Keeping};
+    use crate::formats::entry::{Entry, StorageEntries};
     use crate::{Input, Playground};
 
     /// A page without a browser: a playground whose runs are saved.
     struct Page {
         playground: Playground,
-        keeping: Keeping,
+        keeping: StorageEntries,
         /// The saved texts by their ids.
         kept: BTreeMap<String, String>,
         drawn: u32,
@@ -130,7 +130,7 @@ mod tests {
             }
             let kept = BTreeMap::from([("old".to_string(), before.archive().to_string())]);
             let playground = Playground::new(3, 8);
-            let mut page = Self { playground, keeping: Keeping::default(), kept, drawn: 0 };
+            let mut page = Self { playground, keeping: StorageEntries::default(), kept, drawn: 0 };
             page.act(1);
             page.save();
             page

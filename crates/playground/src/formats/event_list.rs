@@ -1,13 +1,13 @@
 //! The event log as text, and as a table in CSV by RFC 4180.
 
-use super::export::{Told, seconds};
+use super::export::{NodeSentence, seconds};
 
 /// The names of the columns.
-pub(crate) const CSV_HEAD: &str = "seconds,topic,node,detail,event\r\n";
+pub(crate) const CSV_HEADER: &str = "seconds,topic,node,detail,event\r\n";
 
 /// Adds a line for each sentence, except details.
-pub(crate) fn write_lines(text: &mut String, told: &[Told]) {
-    for Told { sentence, .. } in told.iter().filter(|told| !told.sentence.detail) {
+pub(crate) fn write_lines(text: &mut String, told: &[NodeSentence]) {
+    for NodeSentence { sentence, .. } in told.iter().filter(|told| !told.sentence.detail) {
         // A value may have several lines.
         let line = sentence.text.replace(['\r', '\n'], " ");
         *text += &format!("{} s  {line}\n", seconds(sentence.at));
@@ -15,8 +15,8 @@ pub(crate) fn write_lines(text: &mut String, told: &[Told]) {
 }
 
 /// Adds a row for each sentence.
-pub(crate) fn write_rows(text: &mut String, told: &[Told]) {
-    for Told { node, sentence } in told {
+pub(crate) fn write_rows(text: &mut String, told: &[NodeSentence]) {
+    for NodeSentence { node, sentence } in told {
         let node = node.map_or(String::new(), |node| node.to_string());
         let detail = if sentence.detail { "yes" } else { "no" };
         let (at, topic) = (seconds(sentence.at), sentence.topic.name());

@@ -15,7 +15,7 @@ use crate::history::LogLine;
 use crate::view::{MessageEnd, Sentence, type_of};
 
 /// The maximum size of a file exported from the page, in bytes. Browsers and spreadsheets can still open that much.
-pub const MOST_EXPORTED: usize = 64 * 1024 * 1024;
+pub const MAX_EXPORT_BYTES: usize = 64 * 1024 * 1024;
 
 /// A text format for exporting a run to other tools.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -112,30 +112,30 @@ impl std::error::Error for TooLong {}
 pub struct Step<'a> {
     pub at: Time,
     /// The message that a node or a client received.
-    pub received: Option<Mail>,
+    pub received: Option<ExportedMessage>,
     /// The step's sentences in the event log.
-    pub told: Vec<Told>,
+    pub told: Vec<NodeSentence>,
     /// The messages that were sent, in the order of their ids.
-    pub sent: Vec<Mail>,
+    pub sent: Vec<ExportedMessage>,
     /// The client operations that began or ended.
     pub calls: &'a [CallEvent],
 }
 
 /// A sentence of the event log, and the node that it is mainly about.
 #[derive(Debug)]
-pub struct Told {
+pub struct NodeSentence {
     pub(crate) node: Option<NodeId>,
     pub(crate) sentence: Sentence,
 }
 
-impl Told {
+impl NodeSentence {
     pub fn of(line: LogLine<'_>) -> Self {
         Self { node: line.node(), sentence: line.sentence() }
     }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Mail {
+pub struct ExportedMessage {
     pub id: u64,
     /// `AppendEntries`, `request`.
     pub kind: Cow<'static, str>,
@@ -143,7 +143,7 @@ pub struct Mail {
     pub to: MessageEnd,
 }
 
-impl Mail {
+impl ExportedMessage {
     pub(crate) fn of(flight: &Flight) -> Self {
         let own = if let Body::Program(message) = &flight.body { type_of(message) } else { None };
         let kind = own.map_or(flight.body.kind().name().into(), Cow::Owned);
@@ -164,7 +164,7 @@ impl Writer {
     pub(crate) fn new(format: Format) -> Self {
         match format {
             Format::Text => Self::Text(String::new()),
-            Format::Csv => Self::Csv(event_list::CSV_HEAD.to_string()),
+            Format::Csv => Self::Csv(event_list::CSV_HEADER.to_string()),
             Format::Jepsen => Self::Jepsen(jepsen::ClientHistory::default()),
             Format::ShiViz => Self::ShiViz(shiviz::MessageLog::default()),
         }

@@ -17,7 +17,7 @@ use kvorum_sim::cluster::{Answer, CallEvent, Operation, RequestId};
 pub(crate) struct ClientHistory {
     /// By key, in the order of their first operations.
     registers: Vec<Register>,
-    pending: BTreeMap<RequestId, Pending>,
+    pending: BTreeMap<RequestId, PendingOperation>,
     /// Each client's idle Jepsen processes.
     free: BTreeMap<ClientId, BTreeSet<u64>>,
     /// The number of processes.
@@ -47,7 +47,7 @@ pub(crate) fn registers(text: &str) -> Vec<(&str, &str)> {
 
 /// An operation without an answer.
 #[derive(Debug)]
-struct Pending {
+struct PendingOperation {
     client: ClientId,
     /// A Jepsen process has one operation at a time, and none after an `:info`. So one client may need several
     /// processes.
@@ -82,7 +82,7 @@ impl ClientHistory {
                         self.processes - 1
                     });
                     let pending =
-                        Pending { client: *client, process, operation: operation.clone() };
+                        PendingOperation { client: *client, process, operation: operation.clone() };
                     self.write(at, ":invoke", &pending, None);
                     self.pending.insert(*id, pending);
                 }
@@ -98,8 +98,8 @@ impl ClientHistory {
         }
     }
 
-    fn write(&mut self, at: Time, kind: &str, pending: &Pending, answer: Option<&Answer>) {
-        let Pending { client, process, operation } = pending;
+    fn write(&mut self, at: Time, kind: &str, pending: &PendingOperation, answer: Option<&Answer>) {
+        let PendingOperation { client, process, operation } = pending;
         let Some((function, key, value)) = parts(operation, answer) else { return };
         let why = answer.filter(|_| kind != ":ok");
         let why = why.map_or(String::new(), |why| format!(", :error {}", quoted(&why.to_string())));

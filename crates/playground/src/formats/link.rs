@@ -10,11 +10,11 @@ use std::iter::Peekable;
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::{Behavior, UnknownBehavior};
-use kvorum_script::recording::{Instant, LIMITS, Recording, Timed};
+use kvorum_script::recording::{Instant, LIMITS, Recording, TimedAction};
 use kvorum_script::{Command, parse_recorded};
 use kvorum_sim::cluster::ClusterConfig;
 
-use super::packed::{Unpackable, pack, unpack};
+use super::packed::{UnpackError, pack, unpack};
 use crate::history::Introduction;
 use crate::view::Speed;
 
@@ -60,7 +60,7 @@ impl LinkStart {
 }
 
 /// The prefix of a link's fragment.
-pub const MARK: &str = "run=";
+pub const RUN_MARK: &str = "run=";
 
 /// The version of the link format; it follows the prefix.
 const VERSION: &str = "1";
@@ -126,16 +126,16 @@ impl Bookmark {
 
     /// The fragment of a URL, without the `#`.
     pub fn to_fragment(&self) -> String {
-        pack(MARK, VERSION, &self.to_text())
+        pack(RUN_MARK, VERSION, &self.to_text())
     }
 
     /// Parses a link, or only its fragment. [`BadLink`] lists why that can fail.
     pub fn parse(link: &str) -> Result<Self, BadLink> {
-        let text = unpack(MARK, VERSION, link).map_err(|unpackable| match unpackable {
-            Unpackable::NoMark => BadLink::NoLink,
-            Unpackable::Version(version) => BadLink::Version(version),
-            Unpackable::TooLong => BadLink::TooLong,
-            Unpackable::Damaged => BadLink::Damaged,
+        let text = unpack(RUN_MARK, VERSION, link).map_err(|unpackable| match unpackable {
+            UnpackError::NoMark => BadLink::NoLink,
+            UnpackError::Version(version) => BadLink::Version(version),
+            UnpackError::TooLong => BadLink::TooLong,
+            UnpackError::Damaged => BadLink::Damaged,
         })?;
         Self::from_text(&text)
     }
@@ -159,7 +159,7 @@ impl Bookmark {
             text.push_str(&format!("\nstart {}", self.start.name()));
         }
         let mut last = Instant::default();
-        for Timed { when, action } in &self.recording.actions {
+        for TimedAction { when, action } in &self.recording.actions {
             let (events, micros) = (when.events - last.events, when.at.since(last.at).as_micros());
             text.push_str(&format!("\n{events} {micros} {action}"));
             last = *when;
@@ -250,13 +250,13 @@ fn read_introduction<'a>(
     Ok((Introduction::new(title, &note.join("\n")), start))
 }
 
-fn read_line(line: &str, last: Instant) -> Option<Timed> {
+fn read_line(line: &str, last: Instant) -> Option<TimedAction> {
     let mut words = line.splitn(3, ' ');
     let events = last.events.checked_add(words.next()?.parse().ok()?)?;
     let at = last.at + Duration::from_micros(words.next()?.parse().ok()?);
     match parse_recorded(words.next()?) {
         Some(Command::Act { action, background: false }) => {
-            Some(Timed { when: Instant { events, at }, action })
+            Some(TimedAction { when: Instant { events, at }, action })
         }
         _ => None,
     }
@@ -274,7 +274,7 @@ mod tests {
         let timed = |(events, micros, line): &(u64, u64, &str)| {
             let when = Instant { events: *events, at: Time::from_micros(*micros) };
             let Ok(Some(Command::Act { action, .. })) = parse_line(line) else { panic!("{line}") };
-            Timed { when, action }
+            TimedAction { when, action }
         };
         let recording = Recording {
             cluster_config: ClusterConfig { nodes: 5, seed: 42 },
@@ -342,10 +342,10 @@ mod tests {
         assert_eq!(Bookmark::parse("#run=1"), Err(BadLink::Damaged));
         let other = whole.replacen("1.", "7.", 1);
         assert_eq!(Bookmark::parse(&other), Err(BadLink::Version("7".to_string())));
-        for length in MARK.len() + 2..whole.len() {
+        for length in RUN_MARK.len() + 2..whole.len() {
             assert!(Bookmark::parse(&whole[..length]).is_err(), "{length} characters");
         }
-        for at in MARK.len() + 2..whole.len() {
+        for at in RUN_MARK.len() + 2..whole.len() {
             let mut bytes = whole.clone().into_bytes();
             bytes[at] = if bytes[at] == b'A' { b'B' } else { b'A' };
             let altered = String::from_utf8(bytes).unwrap();

@@ -15,7 +15,7 @@ use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_with_limit};
 
 /// Why a text can't be unpacked.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Unpackable {
+pub enum UnpackError {
     /// It has no such mark.
     NoMark,
     /// Its version is not supported.
@@ -35,14 +35,14 @@ pub fn pack(mark: &str, version: &str, text: &str) -> String {
 }
 
 /// Finds the first link or bare fragment with this mark, and unpacks it.
-pub fn unpack(mark: &str, version: &str, text: &str) -> Result<String, Unpackable> {
-    let place = places(text, mark).next().ok_or(Unpackable::NoMark)?;
+pub fn unpack(mark: &str, version: &str, text: &str) -> Result<String, UnpackError> {
+    let place = places(text, mark).next().ok_or(UnpackError::NoMark)?;
     unpack_at(version, &text[place.behind..])
 }
 
 /// The location of a link's fragment in a text.
 #[derive(Clone, Copy, Debug)]
-pub struct Place {
+pub struct LinkLocation {
     /// The first byte of its mark.
     pub at: usize,
     /// The first byte after the mark.
@@ -50,7 +50,7 @@ pub struct Place {
 }
 
 /// The places of all links with this mark.
-pub fn places<'t>(text: &'t str, mark: &'t str) -> impl Iterator<Item = Place> + 't {
+pub fn places<'t>(text: &'t str, mark: &'t str) -> impl Iterator<Item = LinkLocation> + 't {
     let name = mark.strip_suffix('=').unwrap_or(mark);
     text.match_indices(name).filter_map(move |(at, name)| {
         // `rerun=1.` is not a link, but `%23run%3D1.` is.
@@ -62,7 +62,7 @@ pub fn places<'t>(text: &'t str, mark: &'t str) -> impl Iterator<Item = Place> +
         let mut after = equals.map(|sign| behind + sign.len());
         let is_version = |after: &usize| text[*after..].starts_with(|c: char| c.is_ascii_digit());
         let behind = after.find(is_version).filter(|_| is_whole)?;
-        Some(Place { at, behind })
+        Some(LinkLocation { at, behind })
     })
 }
 
@@ -74,33 +74,33 @@ pub fn fragment(text: &str, mark: &str) -> Option<String> {
 }
 
 /// The Base64 payload of the link at the start of a text.
-pub fn packed_letters(text: &str) -> String {
+pub fn base64_payload(text: &str) -> String {
     text.split_once('.').map(|(_, rest)| letters(rest)).unwrap_or_default()
 }
 
 /// Unpacks a link, given the text after its mark.
-fn unpack_at(version: &str, link: &str) -> Result<String, Unpackable> {
+fn unpack_at(version: &str, link: &str) -> Result<String, UnpackError> {
     let digits = link.find(|c: char| !c.is_ascii_digit()).unwrap_or(link.len());
     let (other, rest) = link.split_at(digits);
-    let rest = rest.strip_prefix('.').ok_or(Unpackable::Damaged)?;
+    let rest = rest.strip_prefix('.').ok_or(UnpackError::Damaged)?;
     if other != version {
-        return Err(Unpackable::Version(other.chars().take(12).collect()));
+        return Err(UnpackError::Version(other.chars().take(12).collect()));
     }
     let mut packed = letters(rest);
     let is_cut = packed.len() >= LIMITS.link;
     packed.truncate(LIMITS.link);
-    let bytes = decode(packed).ok_or(Unpackable::Damaged)?;
-    let (checksum, packed) = bytes.split_first_chunk::<4>().ok_or(Unpackable::Damaged)?;
+    let bytes = decode(packed).ok_or(UnpackError::Damaged)?;
+    let (checksum, packed) = bytes.split_first_chunk::<4>().ok_or(UnpackError::Damaged)?;
     let text = decompress_to_vec_with_limit(packed, LIMITS.branch_bytes);
     let text = text.map_err(|error| match error.status {
-        TINFLStatus::HasMoreOutput => Unpackable::TooLong,
-        _ if is_cut => Unpackable::TooLong,
-        _ => Unpackable::Damaged,
+        TINFLStatus::HasMoreOutput => UnpackError::TooLong,
+        _ if is_cut => UnpackError::TooLong,
+        _ => UnpackError::Damaged,
     })?;
     if Digest::of(&text).0.to_le_bytes()[..4] != checksum[..] {
-        return Err(Unpackable::Damaged);
+        return Err(UnpackError::Damaged);
     }
-    String::from_utf8(text).map_err(|_| Unpackable::Damaged)
+    String::from_utf8(text).map_err(|_| UnpackError::Damaged)
 }
 
 /// Collects Base64 characters up to the first one that can't belong to a link. Skips the line wrapping of mail clients:
@@ -202,11 +202,11 @@ mod tests {
             for end in "run=1.".len()..link.len() {
                 for tail in ["", ".", ")"] {
                     let cut = format!("{}{tail}", &link[..end]);
-                    assert_eq!(unpack("run=", "1", &cut), Err(Unpackable::Damaged), "{cut}");
+                    assert_eq!(unpack("run=", "1", &cut), Err(UnpackError::Damaged), "{cut}");
                 }
                 // Trailing letters may happen to complete the link, but must never yield a different text.
                 let followed = unpack("run=", "1", &format!("{}\nAda", &link[..end]));
-                assert!(followed == Err(Unpackable::Damaged) || followed.as_ref() == Ok(&text));
+                assert!(followed == Err(UnpackError::Damaged) || followed.as_ref() == Ok(&text));
             }
         }
     }
@@ -214,7 +214,7 @@ mod tests {
     #[test]
     fn words_that_only_look_like_a_mark_are_no_link() {
         for text in ["rerun=1.AAAA", "run=", "run", "a run = 1.AAAA", "run=fast", "trun%3D1."] {
-            assert_eq!(unpack("run=", "1", text), Err(Unpackable::NoMark), "{text}");
+            assert_eq!(unpack("run=", "1", text), Err(UnpackError::NoMark), "{text}");
         }
         let (link, text) = samples().last().expect("a sample");
         assert_eq!(unpack("run=", "1", &format!("run=fast, see {link}")), Ok(text));

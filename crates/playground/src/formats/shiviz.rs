@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use kvorum_determinism::time::Time;
 
-use super::export::{Mail, Step, Told, seconds};
+use super::export::{ExportedMessage, NodeSentence, Step, seconds};
 use crate::view::MessageEnd;
 
 /// The regular expression with which ShiViz parses the log.
@@ -42,16 +42,17 @@ impl MessageLog {
 
     /// Adds a step: first the received message, then the nodes' events, then the sent messages.
     pub(crate) fn take(&mut self, step: &Step<'_>) {
-        if let Some(Mail { id, kind, from, to }) = step.received.clone() {
+        if let Some(ExportedMessage { id, kind, from, to }) = step.received.clone() {
             let seen = self.under_way.remove(&id).unwrap_or_default();
             self.write(step.at, to, &seen, &format!("receives {kind} {id} from {from}"));
         }
-        for Told { node, sentence } in step.told.iter().filter(|told| !told.sentence.detail) {
+        for NodeSentence { node, sentence } in step.told.iter().filter(|told| !told.sentence.detail)
+        {
             if let Some(node) = node {
                 self.write(sentence.at, MessageEnd::Node(*node), &[], &sentence.text);
             }
         }
-        for Mail { id, kind, from, to } in &step.sent {
+        for ExportedMessage { id, kind, from, to } in &step.sent {
             let clock = self.write(step.at, *from, &[], &format!("sends {kind} {id} to {to}"));
             self.under_way.insert(*id, clock);
         }

@@ -4,14 +4,14 @@ use std::collections::VecDeque;
 
 use kvorum_raft::{Index, NodeId, Note};
 use kvorum_script::recording::RunPosition;
-use kvorum_sim::cluster::{Fault, What};
+use kvorum_sim::cluster::{FactKind, Fault};
 
 /// The maximum number of changes that are kept; enough for more than an hour of a quiet cluster.
-const KEPT: usize = 10_000;
+const MAX_CHANGES: usize = 10_000;
 
 /// A kind of change at a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Change {
+pub(crate) enum NodeChange {
     /// It was created or restarted.
     Started,
     Role,
@@ -26,10 +26,10 @@ pub(crate) enum Change {
     Installed,
 }
 
-impl Change {
-    fn of(what: &What) -> Option<(NodeId, Self)> {
+impl NodeChange {
+    fn of(what: &FactKind) -> Option<(NodeId, Self)> {
         Some(match what {
-            What::Server(node, note) => {
+            FactKind::Server(node, note) => {
                 let change = match note {
                     Note::AskedForPreVotes { .. }
                     | Note::BecameLeader { .. }
@@ -43,12 +43,12 @@ impl Change {
                 };
                 (*node, change)
             }
-            What::Started(node)
-            | What::Fault(Fault::Restarted { node, .. } | Fault::Relaunched { node, .. }) => {
+            FactKind::Started(node)
+            | FactKind::Fault(Fault::Restarted { node, .. } | Fault::Relaunched { node, .. }) => {
                 (*node, Self::Started)
             }
-            What::SwitchedOff(node)
-            | What::Fault(
+            FactKind::SwitchedOff(node)
+            | FactKind::Fault(
                 Fault::Killed { node, .. }
                 | Fault::Wiped(node)
                 | Fault::Stopped { node, .. }
@@ -73,16 +73,16 @@ impl Change {
 
 /// The changes of all nodes of a branch, the oldest first.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Changes {
-    kept: VecDeque<(RunPosition, NodeId, Change)>,
+pub(crate) struct NodeChanges {
+    kept: VecDeque<(RunPosition, NodeId, NodeChange)>,
     forgotten: bool,
 }
 
-impl Changes {
+impl NodeChanges {
     /// Adds a fact that was reported at this position, if it is such a change.
-    pub(crate) fn note(&mut self, position: RunPosition, what: &What) {
-        let Some((node, change)) = Change::of(what) else { return };
-        if self.kept.len() == KEPT {
+    pub(crate) fn note(&mut self, position: RunPosition, what: &FactKind) {
+        let Some((node, change)) = NodeChange::of(what) else { return };
+        if self.kept.len() == MAX_CHANGES {
             self.kept.pop_front();
             self.forgotten = true;
         }
@@ -100,7 +100,7 @@ impl Changes {
         &self,
         node: NodeId,
         end: RunPosition,
-    ) -> impl Iterator<Item = (RunPosition, Change)> {
+    ) -> impl Iterator<Item = (RunPosition, NodeChange)> {
         let first_after = self.kept.partition_point(|(position, ..)| *position <= end);
         let ours = self.kept.range(..first_after).rev().filter(move |(_, of, _)| *of == node);
         ours.map(|(position, _, change)| (*position, *change))
@@ -112,7 +112,7 @@ impl Changes {
         &self,
         node: NodeId,
         end: RunPosition,
-        wanted: impl Fn(Change) -> bool,
+        wanted: impl Fn(NodeChange) -> bool,
     ) -> Option<RunPosition> {
         let last = self.of(node, end).find(|(_, change)| wanted(*change));
         last.map(|(position, _)| position).or_else(|| (!self.forgotten).then(RunPosition::default))

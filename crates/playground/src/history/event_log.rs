@@ -6,12 +6,12 @@ use std::rc::Rc;
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
 use kvorum_sim::check::Violation;
-use kvorum_sim::cluster::{Fact, Topic, What};
+use kvorum_sim::cluster::{Fact, FactKind, Topic};
 
-use crate::view::{Broken, Sentence};
+use crate::view::{Sentence, ViolationSummary};
 
 /// The number of facts that are kept.
-const FACTS: usize = 500;
+const MAX_FACTS: usize = 500;
 
 /// The latest facts as of an instant. They are formatted only when they are displayed.
 #[derive(Clone, Debug, Default)]
@@ -53,9 +53,9 @@ impl EventLog {
         let oldest_of_many = |is_kind: fn(&LogItem) -> bool| {
             let mut items = self.latest.iter().enumerate().filter(|(_, it)| is_kind(it));
             let (oldest, _) = items.next()?;
-            items.nth(FACTS / 3).map(|_| oldest)
+            items.nth(MAX_FACTS / 3).map(|_| oldest)
         };
-        if self.latest.len() == FACTS
+        if self.latest.len() == MAX_FACTS
             && let Some(place) =
                 oldest_of_many(LogItem::is_loss).or_else(|| oldest_of_many(LogItem::is_printed))
         {
@@ -83,7 +83,7 @@ impl EventLog {
     }
 
     fn keep(&mut self, told: LogItem) {
-        let is_full = self.latest.len() == FACTS;
+        let is_full = self.latest.len() == MAX_FACTS;
         let mut room = if is_full { self.latest.pop_front() } else { None };
         // Reuse the oldest item's allocation, unless a keyframe shares it.
         if let Some(free) = room.as_mut().and_then(Rc::get_mut) {
@@ -96,17 +96,17 @@ impl EventLog {
     }
 
     /// Whether all retained items are newer than `earlier`.
-    pub(crate) fn has_left_behind(&self, earlier: &Self) -> bool {
-        self.count >= earlier.count + FACTS as u64
+    pub(crate) fn is_entirely_after(&self, earlier: &Self) -> bool {
+        self.count >= earlier.count + MAX_FACTS as u64
     }
 
-    /// Drops everything that [`has_left_behind`](Self::has_left_behind) compares.
+    /// Drops everything that [`is_entirely_after`](Self::has_left_behind) compares.
     pub(crate) fn forget(&mut self) {
         self.latest = VecDeque::new();
     }
 
     /// The property that broke last, and how many are broken if there are several.
-    pub(crate) fn violation(&self) -> Option<Broken> {
+    pub(crate) fn violation(&self) -> Option<ViolationSummary> {
         let (property, told) = self.violation.as_ref()?;
         let mut sentence = told.sentence(0).text;
         let mut what = property.to_string();
@@ -114,7 +114,7 @@ impl EventLog {
             sentence += &format!(" {} properties are broken in total.", self.broken);
             what = format!("{} properties", self.broken);
         }
-        Some(Broken { what, sentence })
+        Some(ViolationSummary { what, sentence })
     }
 
     /// The last event that is not a detail, in plain words; empty if there is none.
@@ -157,7 +157,7 @@ impl LogLine<'_> {
 
     /// Whether a program has written it with `node.log`.
     pub fn is_logged(self) -> bool {
-        matches!(self.item, LogItem::Fact(Fact { what: What::Said { .. }, .. }))
+        matches!(self.item, LogItem::Fact(Fact { what: FactKind::Said { .. }, .. }))
     }
 
     /// Whether a caption or a summary shows it: it is neither a detail nor a line that a process printed.
@@ -187,11 +187,11 @@ impl LogLine<'_> {
 
 impl LogItem {
     fn is_loss(&self) -> bool {
-        matches!(self, Self::Fact(Fact { what: What::Lost { .. }, .. }))
+        matches!(self, Self::Fact(Fact { what: FactKind::Lost { .. }, .. }))
     }
 
     fn is_printed(&self) -> bool {
-        matches!(self, Self::Fact(Fact { what: What::Printed { is_problem: false, .. }, .. }))
+        matches!(self, Self::Fact(Fact { what: FactKind::Printed { is_problem: false, .. }, .. }))
     }
 
     fn sentence(&self, id: u64) -> Sentence {

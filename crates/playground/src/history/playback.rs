@@ -6,28 +6,30 @@ use std::collections::VecDeque;
 use kvorum_raft::{Behavior, NodeId};
 use kvorum_script::recording::{Instant, RunPosition};
 use kvorum_sim::check::Run;
-use kvorum_sim::cluster::{Action, ClusterConfig, Handling, Refused, RequestId, RequestTrace};
+use kvorum_sim::cluster::{
+    Action, ActionError, ClusterConfig, MessageAction, RequestId, RequestTrace,
+};
 use kvorum_sim::program::engine;
 
 use crate::history::event_index::EventIndex;
 use crate::history::event_log::EventLog;
-use crate::history::message_trace::{MessageTraces, Touch};
+use crate::history::message_trace::{EventFootprint, MessageTraces};
 use crate::history::operation_history::OperationHistory;
 
 /// The number of manual requests that are shown.
 pub(crate) const MAX_REQUEST_TRACES: usize = 5;
 
-/// Work is counted in events. An action counts as one event, plus one per `WORK_OF_SERVERS` nodes and one per
-/// `WORK_OF_FLIGHTS` inspected messages in flight.
-const WORK_OF_SERVERS: u64 = 8;
-const WORK_OF_FLIGHTS: u64 = 16;
+/// Work is counted in events. An action counts as one event, plus one per `NODES_PER_WORK_UNIT` nodes and one per
+/// `MESSAGES_PER_WORK_UNIT` inspected messages in flight.
+const NODES_PER_WORK_UNIT: u64 = 8;
+const MESSAGES_PER_WORK_UNIT: u64 = 16;
 
 /// The additional work of a step of a program.
-pub(crate) const WORK_OF_PROGRAMS: u64 = 10;
+pub(crate) const WORK_PER_PROGRAM_STEP: u64 = 10;
 
 /// Whether an action may drop messages in flight.
-fn takes_away(action: &Action) -> bool {
-    matches!(action, Action::Mail { handling: Handling::Drop, .. })
+fn drops_messages(action: &Action) -> bool {
+    matches!(action, Action::Mail { handling: MessageAction::Drop, .. })
 }
 
 /// Everything that belongs to an instant.
@@ -41,7 +43,7 @@ pub struct Playback {
     pub(crate) ended: VecDeque<RequestTrace>,
     /// The number of the branch's actions that were done.
     pub done: usize,
-    /// The work to get here, in events; see [`WORK_OF_SERVERS`] and [`WORK_OF_FLIGHTS`].
+    /// The work to get here, in events; see [`NODES_PER_WORK_UNIT`] and [`MESSAGES_PER_WORK_UNIT`].
     pub(crate) work: u64,
     /// The node whose program had the latest effects, and the source lines that caused them.
     pub(crate) ran: Option<(NodeId, Vec<u32>)>,
@@ -66,9 +68,9 @@ impl Playback {
     }
 
     /// Whether the retained recent past is entirely newer than `earlier`.
-    pub(crate) fn has_left_behind(&self, earlier: &Self) -> bool {
-        self.event_log.has_left_behind(&earlier.event_log)
-            && self.message_traces.has_left_behind(&earlier.message_traces)
+    pub(crate) fn is_entirely_after(&self, earlier: &Self) -> bool {
+        self.event_log.is_entirely_after(&earlier.event_log)
+            && self.message_traces.is_entirely_after(&earlier.message_traces)
     }
 
     /// The work to get here, in events.
@@ -86,13 +88,13 @@ impl Playback {
     }
 
     /// Performs an action. If the cluster refuses it, the cluster is unchanged.
-    pub(crate) fn act(&mut self, action: &Action) -> Result<Option<RequestId>, Refused> {
+    pub(crate) fn act(&mut self, action: &Action) -> Result<Option<RequestId>, ActionError> {
         let cluster = self.run.cluster();
         let in_flight =
-            if takes_away(action) { MessageTraces::flights(cluster) } else { Vec::new() };
+            if drops_messages(action) { MessageTraces::flights(cluster) } else { Vec::new() };
         self.work += 1
-            + cluster.servers().len() as u64 / WORK_OF_SERVERS
-            + in_flight.len() as u64 / WORK_OF_FLIGHTS;
+            + cluster.servers().len() as u64 / NODES_PER_WORK_UNIT
+            + in_flight.len() as u64 / MESSAGES_PER_WORK_UNIT;
         let request = self.run.apply(action)?;
         self.event_log.has_programs |= matches!(action, Action::Program { .. });
         self.message_traces.acted(self.run.cluster(), in_flight);
@@ -102,9 +104,9 @@ impl Playback {
 
     /// Handles the next event.
     pub(crate) fn step(&mut self) {
-        let touch = Touch::ahead(self.run.cluster_mut());
+        let touch = EventFootprint::ahead(self.run.cluster_mut());
         self.run.step();
-        self.work += 1 + WORK_OF_PROGRAMS * self.run.cluster().program_steps().len() as u64;
+        self.work += 1 + WORK_PER_PROGRAM_STEP * self.run.cluster().program_steps().len() as u64;
         self.message_traces.happened(self.run.cluster(), touch);
         self.operation_history.happened(&self.run);
     }
@@ -123,7 +125,7 @@ impl Playback {
     }
 
     /// Moves the new facts and violations into the event log and the index. Returns the manual requests that ended.
-    pub(crate) fn take_notes(
+    pub(crate) fn collect_facts(
         &mut self,
         mut event_index: Option<&mut EventIndex>,
     ) -> Vec<RequestTrace> {

@@ -3,18 +3,18 @@
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::Time;
 use kvorum_raft::Behavior;
-use kvorum_script::recording::{Instant, RunPosition, Timed};
+use kvorum_script::recording::{Instant, RunPosition, TimedAction};
 use kvorum_sim::cluster::{Action, ClusterConfig};
 
 use crate::history::Introduction;
 use crate::history::branch::{BranchHistory, Destination};
-use crate::history::limits::{HEAD_BYTES, Limit};
+use crate::history::limits::{Limit, MAX_HEADER_BYTES};
 use crate::history::names::letters;
 use crate::history::playback::Playback;
 use crate::view::{RunId, Spot};
 
 /// How many of the most recently shown branches keep their keyframes and marks. A long branch takes a megabyte or more.
-pub(crate) const WHOLE: usize = 8;
+pub(crate) const MAX_UNFOLDED_BRANCHES: usize = 8;
 
 /// A run: all its branches, and the playback of the one that is shown.
 #[derive(Debug)]
@@ -37,7 +37,7 @@ pub(crate) struct Branch {
     pub(crate) left: Option<(usize, Time)>,
     pub(crate) history: BranchHistory,
     /// The instant to resume at when the user returns to this branch.
-    pub(crate) left_at: LeftAt,
+    pub(crate) left_at: ResumePoint,
     /// Whether it was deleted. It stays in the list, since positions refer to branches by index.
     pub(crate) is_gone: bool,
     /// Whether the user has seen the remark that it diverges from its recording.
@@ -46,7 +46,7 @@ pub(crate) struct Branch {
 
 /// The instant at which a branch was left.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct LeftAt {
+pub(crate) struct ResumePoint {
     pub(crate) instant: Instant,
     /// The number of actions performed by then, if more are recorded at that same instant.
     pub(crate) done: Option<usize>,
@@ -54,7 +54,7 @@ pub(crate) struct LeftAt {
     pub(crate) digest: Option<Digest>,
 }
 
-impl LeftAt {
+impl ResumePoint {
     /// The instant that `playback` of a branch shows.
     pub(crate) fn of(history: &BranchHistory, playback: &Playback) -> Self {
         let (instant, done) = (playback.instant(), history.done_of_the_instant(playback));
@@ -74,13 +74,13 @@ impl Branch {
     fn new(name: String, left: Option<(usize, Time)>, history: BranchHistory) -> Self {
         // An inherited divergence was already reported on the parent branch.
         let is_told = history.differs_from.is_some();
-        Self { name, left, history, left_at: LeftAt::default(), is_gone: false, is_told }
+        Self { name, left, history, left_at: ResumePoint::default(), is_gone: false, is_told }
     }
 
     /// Records a divergence if the digest at `left_at` differs from the stored one.
     pub(crate) fn check(&mut self, playback: &Playback) {
-        let LeftAt { instant, digest, .. } = self.left_at;
-        let is_there = LeftAt::of(&self.history, playback);
+        let ResumePoint { instant, digest, .. } = self.left_at;
+        let is_there = ResumePoint::of(&self.history, playback);
         if is_there.instant == instant && digest.is_some() && is_there.digest != digest {
             self.history.note_difference(instant.events);
         }
@@ -144,7 +144,7 @@ impl ShownRun {
     /// Prepares to show another branch.
     pub(crate) fn leave_branch(&mut self, seen: u64) {
         let branch = &mut self.branches[self.current];
-        branch.left_at = LeftAt::of(&branch.history, &self.playback);
+        branch.left_at = ResumePoint::of(&branch.history, &self.playback);
         branch.history.seen = seen;
     }
 
@@ -154,7 +154,7 @@ impl ShownRun {
         let whole = branches.filter(|(_, branch)| !branch.history.is_folded());
         let mut whole: Vec<_> = whole.map(|(place, branch)| (branch.history.seen, place)).collect();
         tiny_sort::unstable::sort(&mut whole);
-        let over = whole.len().saturating_sub(WHOLE);
+        let over = whole.len().saturating_sub(MAX_UNFOLDED_BRANCHES);
         let is_used = |place: usize| place == self.current || is_used(place);
         let unused = whole.into_iter().filter(|(_, place)| !is_used(*place));
         let unused: Vec<usize> = unused.take(over).map(|(_, place)| place).collect();
@@ -172,14 +172,15 @@ impl ShownRun {
         if playback.position().done + actions.len() > history.limits.actions {
             return Err(Limit::Actions);
         }
-        let timed = |action: &Action| Timed { when: playback.instant(), action: action.clone() };
+        let timed =
+            |action: &Action| TimedAction { when: playback.instant(), action: action.clone() };
         let bytes: usize = actions.iter().map(|action| timed(action).bytes()).sum();
         let done =
             if forks { history.bytes_until(playback.position().done) } else { history.bytes() };
-        if HEAD_BYTES + done + bytes > history.limits.branch_bytes {
+        if MAX_HEADER_BYTES + done + bytes > history.limits.branch_bytes {
             return Err(Limit::BranchBytes);
         }
-        let fork = if forks { HEAD_BYTES + done } else { 0 };
+        let fork = if forks { MAX_HEADER_BYTES + done } else { 0 };
         self.check_bytes(fork + bytes)
     }
 
@@ -189,12 +190,12 @@ impl ShownRun {
         if there >= self.history().limits.branches {
             return Err(Limit::Branches);
         }
-        self.check_bytes(HEAD_BYTES + self.history().bytes_until(done))
+        self.check_bytes(MAX_HEADER_BYTES + self.history().bytes_until(done))
     }
 
     fn check_bytes(&self, more: usize) -> Result<(), Limit> {
         let branches = self.branches.iter();
-        let bytes: usize = branches.map(|branch| HEAD_BYTES + branch.history.bytes()).sum();
+        let bytes: usize = branches.map(|branch| MAX_HEADER_BYTES + branch.history.bytes()).sum();
         if bytes + more > self.history().limits.bytes {
             return Err(Limit::Bytes);
         }
@@ -203,7 +204,7 @@ impl ShownRun {
 
     /// Fails if the branch has reached its limit of time or events.
     pub(crate) fn check_time(&self) -> Result<(), Limit> {
-        match self.history().stands_at(&self.playback) {
+        match self.history().limit_reached(&self.playback) {
             Some(limit) => Err(limit),
             None => Ok(()),
         }

@@ -13,19 +13,19 @@ use std::collections::VecDeque;
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::Rule;
-use kvorum_script::recording::{RunPosition, Timed};
+use kvorum_script::recording::{RunPosition, TimedAction};
 use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::Action;
 
 use crate::history::branch::Destination;
 use crate::history::playback::Playback;
 use crate::history::run::ShownRun;
-use crate::jobs::STEPS;
-use crate::jobs::causality::Reasons;
+use crate::jobs::WORK_PER_PIECE;
+use crate::jobs::causality::CauseCache;
 use crate::view::{Spot, TurningPoint};
 
 /// The time after the original break up to which a trial is played.
-const AFTER: Duration = Duration::from_secs(1);
+const TRIAL_MARGIN: Duration = Duration::from_secs(1);
 
 /// A bisection in progress.
 #[derive(Debug)]
@@ -43,19 +43,19 @@ pub(crate) struct Bisection {
     /// The size of the last step backwards, in events.
     stride: u64,
     trials: u64,
-    stage: Stage,
+    stage: TrialPhase,
 }
 
 #[derive(Debug)]
-enum Stage {
+enum TrialPhase {
     /// Playing up to the instant from which the trial starts.
     SettingOut { events: u64, playback: Box<Playback> },
     /// Playing from there on; `left` are the actions still to be repeated.
-    Trying { from: Spot, run: Box<Run>, left: VecDeque<Timed> },
+    Trying { from: Spot, run: Box<Run>, left: VecDeque<TimedAction> },
 }
 
 /// The next step after a trial.
-enum Next {
+enum BisectionStep {
     Try(u64),
     Found(Spot),
     Never,
@@ -66,28 +66,28 @@ impl Bisection {
     /// [`TurningPoint`] that has no position and gives the reason.
     pub(crate) fn new(
         run: &ShownRun,
-        reasons: &Reasons,
+        reasons: &CauseCache,
         name: &'static str,
     ) -> Result<Self, TurningPoint> {
         let Some((property, until, breaks)) = break_to_avoid(run, reasons, name) else {
-            return Err(told(name, None, format!("{name} holds at this instant.")));
+            return Err(new_turning_point(name, None, format!("{name} holds at this instant.")));
         };
         if !has_rules_off(run, breaks.done) {
             let text = "No rule was changed in this run, so restoring the rules could not have prevented the \
             violation.";
-            return Err(told(name, None, text.to_string()));
+            return Err(new_turning_point(name, None, text.to_string()));
         }
         let breaks = breaks.instant.events;
         Ok(Self {
             property,
             branch: run.current,
             actions: run.history().recording.actions.len(),
-            until: until + AFTER,
+            until: until + TRIAL_MARGIN,
             breaks,
             holds: None,
             stride: 1,
             trials: 0,
-            stage: Stage::new(run, run.current, breaks.saturating_sub(1)),
+            stage: TrialPhase::new(run, run.current, breaks.saturating_sub(1)),
         })
     }
 
@@ -95,26 +95,26 @@ impl Bisection {
     pub(crate) fn go_on(&mut self, run: &mut ShownRun) -> Option<TurningPoint> {
         let (from, is_broken) = self.try_on(run)?;
         match self.judged(from, is_broken) {
-            Next::Try(events) => {
-                self.stage = Stage::new(run, self.branch, events);
+            BisectionStep::Try(events) => {
+                self.stage = TrialPhase::new(run, self.branch, events);
                 None
             }
-            Next::Found(spot) => {
+            BisectionStep::Found(spot) => {
                 let property = self.property;
                 let text = format!(
                     "The violation was still avoidable here: with all rules of Raft restored at this instant, and \
                     all later actions repeated, {property} still holds a second after it had broken. One event \
                     later, it breaks anyway."
                 );
-                Some(told(property.name(), Some(spot), text))
+                Some(new_turning_point(property.name(), Some(spot), text))
             }
-            Next::Never => {
+            BisectionStep::Never => {
                 let name = self.property.name();
                 let text = format!(
                     "The rules alone do not prevent the violation: even with all of them on from the beginning, the \
                     same actions break {name}."
                 );
-                Some(told(name, None, text))
+                Some(new_turning_point(name, None, text))
             }
         }
     }
@@ -123,19 +123,19 @@ impl Bisection {
     /// property broke.
     fn try_on(&mut self, run: &mut ShownRun) -> Option<(Spot, bool)> {
         match &mut self.stage {
-            Stage::SettingOut { events, playback } => {
+            TrialPhase::SettingOut { events, playback } => {
                 let history = &mut run.branches[self.branch].history;
-                if history.approach(playback, Destination::Events(*events), STEPS) {
+                if history.approach(playback, Destination::Events(*events), WORK_PER_PIECE) {
                     let position = playback.position();
                     let from = Spot { run: run.id, branch: self.branch, position };
                     let later = &history.recording.actions[position.done..self.actions];
                     let left = later.iter().filter(|timed| !is_rule(timed)).cloned().collect();
                     let run = Box::new(with_all_rules(playback.run.clone()));
-                    self.stage = Stage::Trying { from, run, left };
+                    self.stage = TrialPhase::Trying { from, run, left };
                 }
                 None
             }
-            Stage::Trying { from, run, left } => {
+            TrialPhase::Trying { from, run, left } => {
                 play(run, left, self.property, self.until).map(|is_broken| (*from, is_broken))
             }
         }
@@ -148,7 +148,7 @@ impl Bisection {
     }
 
     /// Narrows the search range with the result of a trial.
-    fn judged(&mut self, from: Spot, is_broken: bool) -> Next {
+    fn judged(&mut self, from: Spot, is_broken: bool) -> BisectionStep {
         self.trials += 1;
         if is_broken {
             self.breaks = from.position.instant.events;
@@ -156,21 +156,23 @@ impl Bisection {
             self.holds = Some(from);
         }
         match self.holds {
-            Some(holds) if holds.position.instant.events + 1 >= self.breaks => Next::Found(holds),
-            Some(holds) => Next::Try(holds.position.instant.events.midpoint(self.breaks)),
-            None if self.breaks == 0 => Next::Never,
+            Some(holds) if holds.position.instant.events + 1 >= self.breaks => {
+                BisectionStep::Found(holds)
+            }
+            Some(holds) => BisectionStep::Try(holds.position.instant.events.midpoint(self.breaks)),
+            None if self.breaks == 0 => BisectionStep::Never,
             None => {
                 self.stride *= 2;
-                Next::Try(self.breaks.saturating_sub(self.stride))
+                BisectionStep::Try(self.breaks.saturating_sub(self.stride))
             }
         }
     }
 }
 
-impl Stage {
+impl TrialPhase {
     /// A trial from an instant, at its beginning.
     fn new(run: &ShownRun, branch: usize, events: u64) -> Self {
-        let playback = run.branches[branch].history.set_out(Destination::Events(events), None);
+        let playback = run.branches[branch].history.start_seek(Destination::Events(events), None);
         Self::SettingOut { events, playback: Box::new(playback) }
     }
 }
@@ -179,7 +181,7 @@ impl Stage {
 /// an earlier explanation.
 fn break_to_avoid(
     run: &ShownRun,
-    reasons: &Reasons,
+    reasons: &CauseCache,
     name: &str,
 ) -> Option<(Property, Time, RunPosition)> {
     let property = Property::named(name)?;
@@ -200,13 +202,13 @@ fn has_rules_off(run: &ShownRun, done: usize) -> bool {
     })
 }
 
-fn told(property: &'static str, spot: Option<Spot>, text: String) -> TurningPoint {
+fn new_turning_point(property: &'static str, spot: Option<Spot>, text: String) -> TurningPoint {
     let at = spot.map(|spot| spot.position.instant.at);
     TurningPoint { property, spot, at, text }
 }
 
 /// Whether the action switches a rule.
-fn is_rule(timed: &Timed) -> bool {
+fn is_rule(timed: &TimedAction) -> bool {
     matches!(timed.action, Action::Rule { .. })
 }
 
@@ -225,11 +227,11 @@ fn with_all_rules(mut run: Run) -> Run {
 /// Plays the next piece of a trial. Once it is over, returns whether the property broke.
 fn play(
     run: &mut Run,
-    left: &mut VecDeque<Timed>,
+    left: &mut VecDeque<TimedAction>,
     property: Property,
     until: Time,
 ) -> Option<bool> {
-    for _ in 0..STEPS {
+    for _ in 0..WORK_PER_PIECE {
         if run.violation_of(property).is_some() {
             return Some(true);
         }
@@ -281,12 +283,12 @@ mod tests {
     fn played_from(playground: &Playground, events: u64) -> bool {
         let history = &playground.shown.run.branches[0].history;
         let mut history = history.clone();
-        let mut playback = history.set_out(Destination::Events(events), None);
-        while !history.approach(&mut playback, Destination::Events(events), STEPS) {}
+        let mut playback = history.start_seek(Destination::Events(events), None);
+        while !history.approach(&mut playback, Destination::Events(events), WORK_PER_PIECE) {}
         let later = &history.recording.actions[playback.position().done..];
         let mut left = later.iter().filter(|timed| !is_rule(timed)).cloned().collect();
         let property = Property::LeaderCompleteness;
-        let until = playground.run().violation_of(property).unwrap().0 + AFTER;
+        let until = playground.run().violation_of(property).unwrap().0 + TRIAL_MARGIN;
         let mut run = with_all_rules(playback.run);
         loop {
             if let Some(is_broken) = play(&mut run, &mut left, property, until) {

@@ -12,13 +12,13 @@ use kvorum_sim::cluster::{Cluster, Server};
 use crate::history::branch::{BranchHistory, Destination};
 use crate::history::playback::Playback;
 use crate::history::run::ShownRun;
-use crate::jobs::STEPS;
+use crate::jobs::WORK_PER_PIECE;
 use crate::projection::difference::of_clusters;
-use crate::view::{ComparisonView, Parting, PartingStep};
+use crate::view::{BranchDivergence, ComparisonView, DivergentStep};
 
 /// The maximum number of steps for which two branches with different actions are followed without a
 /// difference.
-const MOST_STEPS: u32 = 20_000;
+const MAX_COMPARED_STEPS: u32 = 20_000;
 
 /// The number of messages in flight that can be compared in the time of an event.
 const MESSAGES_PER_EVENT: usize = 16;
@@ -51,7 +51,7 @@ enum DivergenceSearch {
         theirs: Box<Playback>,
         left: u32,
     },
-    Over(Parting),
+    Over(BranchDivergence),
 }
 
 impl Comparison {
@@ -63,7 +63,7 @@ impl Comparison {
     /// Begins to compare the branch that is shown with another.
     pub(crate) fn new(run: &ShownRun, with: usize) -> Self {
         let shown = Destination::Time(run.playback.instant().at);
-        let playback = run.branches[with].history.set_out(shown, None);
+        let playback = run.branches[with].history.start_seek(shown, None);
         let (ours, search) = (run.current, DivergenceSearch::new(run, run.current, with));
         Self { with, ours, playback, is_there: false, search }
     }
@@ -95,10 +95,10 @@ impl Comparison {
             return false;
         }
         if self.playback.instant().at > wanted {
-            self.playback = history.set_out(to, None);
+            self.playback = history.start_seek(to, None);
         }
         let (was_there, events) = (self.is_there, self.playback.instant().events);
-        self.is_there = history.approach(&mut self.playback, to, STEPS);
+        self.is_there = history.approach(&mut self.playback, to, WORK_PER_PIECE);
         self.playback.instant().events != events || self.is_there != was_there
     }
 
@@ -108,9 +108,10 @@ impl Comparison {
             DivergenceSearch::Over(_) => return false,
             DivergenceSearch::SettingOut { branch, playback, act } => {
                 let history = &mut run.branches[*branch].history;
-                if history.approach(playback, Destination::Act(*act), STEPS) {
+                if history.approach(playback, Destination::Act(*act), WORK_PER_PIECE) {
                     let (ours, theirs) = (playback.clone(), playback.clone());
-                    self.search = DivergenceSearch::Following { ours, theirs, left: MOST_STEPS };
+                    self.search =
+                        DivergenceSearch::Following { ours, theirs, left: MAX_COMPARED_STEPS };
                 }
             }
             DivergenceSearch::Following { ours, theirs, left } => {
@@ -121,13 +122,13 @@ impl Comparison {
                 };
                 let mut work = 0;
                 // Only program steps can reach this much work within one piece.
-                let most = ours.work() + theirs.work() + 2 * u64::from(STEPS);
-                while work < STEPS / 2 && ours.work() + theirs.work() < most {
-                    work += 1 + to_look_at(ours) + to_look_at(theirs);
+                let most = ours.work() + theirs.work() + 2 * u64::from(WORK_PER_PIECE);
+                while work < WORK_PER_PIECE / 2 && ours.work() + theirs.work() < most {
+                    work += 1 + message_work(ours) + message_work(theirs);
                     *left = left.saturating_sub(1);
                     let met =
                         meet((&mut mine.history, &mut *ours), (&mut other.history, &mut *theirs));
-                    let parting = met.or((*left == 0).then_some(Parting::Nowhere));
+                    let parting = met.or((*left == 0).then_some(BranchDivergence::Nowhere));
                     if let Some(parting) = parting {
                         self.search = DivergenceSearch::Over(parting);
                         break;
@@ -166,12 +167,12 @@ impl DivergenceSearch {
         let (mine, others) = (actions(ours), actions(theirs));
         let act = mine.iter().zip(others).take_while(|(mine, other)| mine == other).count();
         let branch = match (mine.get(act), others.get(act)) {
-            (None, None) => return Self::Over(Parting::Nowhere),
+            (None, None) => return Self::Over(BranchDivergence::Nowhere),
             (Some(mine), Some(other)) if other.when < mine.when => theirs,
             (Some(_), _) => ours,
             (None, Some(_)) => theirs,
         };
-        let playback = run.branches[branch].history.set_out(Destination::Act(act), None);
+        let playback = run.branches[branch].history.start_seek(Destination::Act(act), None);
         Self::SettingOut { branch, playback: Box::new(playback), act }
     }
 }
@@ -181,7 +182,7 @@ impl DivergenceSearch {
 fn meet(
     (history, ours): (&mut BranchHistory, &mut Playback),
     (other, theirs): (&mut BranchHistory, &mut Playback),
-) -> Option<Parting> {
+) -> Option<BranchDivergence> {
     if let Some(act) = history.act_next(ours)
         && other.act_next(theirs) == Some(act)
     {
@@ -196,7 +197,7 @@ fn meet(
     if is_same(ours, theirs) {
         let (mine, other) = (step(history, ours), step(other, theirs));
         return match (&mine, &other) {
-            (None, None) => Some(Parting::Nowhere),
+            (None, None) => Some(BranchDivergence::Nowhere),
             (Some(_), Some(_)) if is_same(ours, theirs) => None,
             _ => Some(parting(mine, other)),
         };
@@ -208,7 +209,7 @@ fn meet(
 }
 
 /// The work of comparing the messages in flight, in events.
-fn to_look_at(playback: &Playback) -> u32 {
+fn message_work(playback: &Playback) -> u32 {
     let flights = playback.run.cluster().network().flights().count();
     u32::try_from(flights / MESSAGES_PER_EVENT).unwrap_or(u32::MAX)
 }
@@ -222,13 +223,13 @@ fn rest(playback: &mut Playback, until: Time) {
 }
 
 /// Two steps that differ, each with the first text that the other does not have, if any.
-fn parting(ours: Option<PlayedStep>, theirs: Option<PlayedStep>) -> Parting {
+fn parting(ours: Option<PlayedStep>, theirs: Option<PlayedStep>) -> BranchDivergence {
     let told = |step: &PlayedStep, other: Option<&PlayedStep>| {
         let is_own = |text: &&String| other.is_none_or(|other| !other.told.contains(text));
         let text = step.told.iter().find(is_own).or(step.told.first()).cloned();
-        PartingStep { at: step.instant.at, events: step.instant.events, text }
+        DivergentStep { at: step.instant.at, events: step.instant.events, text }
     };
-    Parting::At {
+    BranchDivergence::At {
         ours: ours.as_ref().map(|step| told(step, theirs.as_ref())),
         theirs: theirs.as_ref().map(|step| told(step, ours.as_ref())),
     }

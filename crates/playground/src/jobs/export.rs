@@ -7,26 +7,28 @@ use std::fmt::Debug;
 
 use kvorum_determinism::time::Duration;
 use kvorum_script::recording::RunPosition;
-use kvorum_sim::cluster::{Cluster, Endpoint, Flight, Status, Upcoming};
+use kvorum_sim::cluster::{Cluster, Endpoint, Flight, NextEvent, Status};
 
-use crate::formats::export::{Format, MOST_EXPORTED, Mail, Step, Told, TooLong, Writer};
+use crate::formats::export::{
+    ExportedMessage, Format, MAX_EXPORT_BYTES, NodeSentence, Step, TooLong, Writer,
+};
 use crate::history::branch::{BranchHistory, Destination};
 use crate::history::playback::Playback;
-use crate::jobs::STEPS;
+use crate::jobs::WORK_PER_PIECE;
 use crate::projection::{cluster, motion};
 use crate::view::{MarkKind, Motion, View};
 
 /// A branch or a trace that is replayed from its beginning, in pieces.
 pub trait Replay: Debug {
     /// Plays the next piece, and calls `look` for each step. Returns whether the replay is complete.
-    fn go_on(&mut self, look: &mut dyn FnMut(&Step<'_>, &Aftermath<'_>)) -> bool;
+    fn go_on(&mut self, look: &mut dyn FnMut(&Step<'_>, &StepResult<'_>)) -> bool;
 
     /// The progress, in percent.
     fn percent(&self) -> u64;
 }
 
 /// The result of a step.
-pub struct Aftermath<'a> {
+pub struct StepResult<'a> {
     /// The marks that it has made on the timeline.
     pub marks: &'a [MarkKind],
     /// Builds the view of the cluster after the step.
@@ -44,10 +46,10 @@ pub struct Export {
 
 impl Export {
     pub fn new(replay: Box<dyn Replay>, format: Format) -> Self {
-        Self { replay, writer: Writer::new(format), most: MOST_EXPORTED }
+        Self { replay, writer: Writer::new(format), most: MAX_EXPORT_BYTES }
     }
 
-    /// Sets the maximum length in bytes, instead of [`MOST_EXPORTED`].
+    /// Sets the maximum length in bytes, instead of [`MAX_EXPORT_BYTES`].
     #[must_use]
     pub fn at_most(self, most: usize) -> Self {
         Self { most, ..self }
@@ -97,8 +99,8 @@ impl BranchReplay {
 
 /// Each event and each action is a step.
 impl Replay for BranchReplay {
-    fn go_on(&mut self, look: &mut dyn FnMut(&Step<'_>, &Aftermath<'_>)) -> bool {
-        let most = self.playback.work() + u64::from(STEPS);
+    fn go_on(&mut self, look: &mut dyn FnMut(&Step<'_>, &StepResult<'_>)) -> bool {
+        let most = self.playback.work() + u64::from(WORK_PER_PIECE);
         while self.playback.work() < most {
             let before = self.playback.position();
             let cluster = self.playback.run.cluster_mut();
@@ -109,7 +111,7 @@ impl Replay for BranchReplay {
             }
             let cluster = self.playback.run.cluster();
             let is_event = cluster.events() > before.instant.events;
-            let told = self.playback.event_log.lines(self.told, 0).map(Told::of).collect();
+            let told = self.playback.event_log.lines(self.told, 0).map(NodeSentence::of).collect();
             self.told = self.playback.event_log.numbers().end;
             let step = Step {
                 at: cluster.now(),
@@ -120,7 +122,7 @@ impl Replay for BranchReplay {
             };
             let marks: Vec<_> = self.history.event_index.kinds_after(before).collect();
             let stage = || (cluster::of_playback(&self.playback), motion::motion(cluster, None));
-            look(&step, &Aftermath { marks: &marks, stage: &stage });
+            look(&step, &StepResult { marks: &marks, stage: &stage });
         }
         false
     }
@@ -132,13 +134,13 @@ impl Replay for BranchReplay {
 }
 
 /// The message that the next event hands to its receiver, if any.
-fn arriving(cluster: &mut Cluster) -> Option<Mail> {
+fn arriving(cluster: &mut Cluster) -> Option<ExportedMessage> {
     let flight = match cluster.upcoming()?.1 {
-        Upcoming::Inbox { mail, .. } => return mail.map(Mail::of),
-        Upcoming::Mail(flight) if flight.lost.is_none() => flight,
+        NextEvent::Inbox { mail, .. } => return mail.map(ExportedMessage::of),
+        NextEvent::Mail(flight) if flight.lost.is_none() => flight,
         _ => return None,
     };
-    let (mail, from, to) = (Mail::of(flight), flight.from, flight.to);
+    let (mail, from, to) = (ExportedMessage::of(flight), flight.from, flight.to);
     let is_cut = matches!((from, to), (Endpoint::Node(from), Endpoint::Node(to)) if cluster.network().is_cut(from, to));
     // A paused or slow node queues the message and handles it later.
     let is_ready = match to {
@@ -151,13 +153,14 @@ fn arriving(cluster: &mut Cluster) -> Option<Mail> {
 }
 
 /// The messages in flight whose ids are greater than `sent`.
-fn sent_after(cluster: &Cluster, sent: u64) -> Vec<Mail> {
+fn sent_after(cluster: &Cluster, sent: u64) -> Vec<ExportedMessage> {
     let network = cluster.network();
     if network.sent() == sent {
         return Vec::new();
     }
     let is_new = |flight: &&Flight| flight.id.0 > sent;
-    let mut new: Vec<Mail> = network.flights().filter(is_new).map(Mail::of).collect();
+    let mut new: Vec<ExportedMessage> =
+        network.flights().filter(is_new).map(ExportedMessage::of).collect();
     new.sort_unstable_by_key(|mail| mail.id);
     new
 }

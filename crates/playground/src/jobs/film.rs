@@ -7,34 +7,34 @@ use kvorum_determinism::time::Time;
 
 use crate::history::branch::{BranchHistory, Destination};
 use crate::history::playback::Playback;
-use crate::jobs::STEPS;
+use crate::jobs::WORK_PER_PIECE;
 use crate::projection::{cluster, motion};
 use crate::view::Frame;
 
 /// A source of frames: a branch, or a trace.
-pub trait Footage: Debug {
+pub trait FrameSource: Debug {
     /// Plays the next piece on the way to an instant. Returns its frame once it is reached.
     fn approach(&mut self, at: Time) -> Option<Frame>;
 }
 
 /// A branch, and how far it was played.
 #[derive(Debug)]
-pub(crate) struct BranchFootage {
+pub(crate) struct BranchFrames {
     history: BranchHistory,
     playback: Playback,
 }
 
-impl BranchFootage {
+impl BranchFrames {
     pub(crate) fn new(history: BranchHistory, from: Time) -> Self {
-        let playback = history.set_out(Destination::Time(from), None);
+        let playback = history.start_seek(Destination::Time(from), None);
         Self { history, playback }
     }
 }
 
-impl Footage for BranchFootage {
+impl FrameSource for BranchFrames {
     fn approach(&mut self, at: Time) -> Option<Frame> {
         let Self { history, playback } = self;
-        history.approach(playback, Destination::Time(at), STEPS).then(|| Frame {
+        history.approach(playback, Destination::Time(at), WORK_PER_PIECE).then(|| Frame {
             at: playback.instant().at,
             sentence: playback.event_log.caption(),
             view: cluster::of_playback(playback),
@@ -46,7 +46,7 @@ impl Footage for BranchFootage {
 /// A job that produces the frames of an animation, one at a time.
 #[derive(Debug)]
 pub struct Film {
-    footage: Box<dyn Footage>,
+    footage: Box<dyn FrameSource>,
     from: Time,
     to: Time,
     /// The total number of frames, and the number produced so far.
@@ -55,7 +55,7 @@ pub struct Film {
 }
 
 impl Film {
-    pub fn new(footage: Box<dyn Footage>, (from, to): (Time, Time), frames: u32) -> Self {
+    pub fn new(footage: Box<dyn FrameSource>, (from, to): (Time, Time), frames: u32) -> Self {
         Self { footage, from, to, frames, made: 0 }
     }
 

@@ -1,7 +1,6 @@
 //! Long-running jobs. They are done in pieces while real time advances, and there is at most one at
 //! a time. A job gets a run and returns a result. It has no access to the playground.
 
-pub(crate) mod awaiting;
 pub(crate) mod bisect;
 pub mod causality;
 pub(crate) mod comparison;
@@ -11,6 +10,7 @@ pub(crate) mod opening;
 pub(crate) mod rerun;
 pub(crate) mod seek;
 pub(crate) mod storyboard;
+pub(crate) mod wait;
 
 use bisect::Bisection;
 use causality::Inquiry;
@@ -19,7 +19,7 @@ use rerun::Rerun;
 use seek::Seek;
 
 /// The work of one piece of a job, in events.
-pub const STEPS: u32 = 4_000;
+pub const WORK_PER_PIECE: u32 = 4_000;
 
 /// A long-running job.
 #[derive(Debug)]

@@ -14,8 +14,8 @@ use kvorum_script::recording::Instant;
 use crate::formats::archive::{Archive, ArchivedBranch};
 use crate::history::branch::{BranchHistory, Destination};
 use crate::history::playback::Playback;
-use crate::history::run::{Branch, LeftAt, ShownRun};
-use crate::jobs::STEPS;
+use crate::history::run::{Branch, ResumePoint, ShownRun};
+use crate::jobs::WORK_PER_PIECE;
 use crate::view::RunId;
 
 /// A run that is being opened.
@@ -38,14 +38,14 @@ struct Attempt {
     playback: Playback,
     /// The end of the branch, up to which it is played first.
     end: Instant,
-    stage: Stage,
+    stage: AttemptPhase,
     /// Whether this attempt is accepted even if it diverges.
     is_last: bool,
 }
 
 /// The phase of an attempt.
 #[derive(Clone, Copy, Debug)]
-enum Stage {
+enum AttemptPhase {
     /// It plays up to the end that was recorded.
     ToEnd,
     /// It has diverged, and performs the remaining actions by time.
@@ -136,30 +136,30 @@ impl Attempt {
         let (history, playback) =
             BranchHistory::of(branch.recording.clone(), behavior, branch.played);
         let end = branch.shown.max(history.end());
-        Self { history, playback, end, stage: Stage::ToEnd, is_last: false }
+        Self { history, playback, end, stage: AttemptPhase::ToEnd, is_last: false }
     }
 
     /// Plays the next piece. Returns `Some` once the attempt has arrived or diverged.
     fn go_on(&mut self, branch: &ArchivedBranch) -> Option<Outcome> {
         let Self { history, playback, end, stage, is_last } = self;
         let to = match stage {
-            Stage::ToEnd => Destination::Instant(*end),
-            Stage::Rest => Destination::Time(end.at),
-            Stage::Back(to) => *to,
+            AttemptPhase::ToEnd => Destination::Instant(*end),
+            AttemptPhase::Rest => Destination::Time(end.at),
+            AttemptPhase::Back(to) => *to,
         };
-        if !history.approach(playback, to, STEPS) {
+        if !history.approach(playback, to, WORK_PER_PIECE) {
             return None;
         }
         match stage {
-            Stage::ToEnd => {
+            AttemptPhase::ToEnd => {
                 let is_there = history.compare(playback.instant(), *end);
                 if is_there && history.acts_after(playback) {
                     history.note_difference(end.events);
                 }
             }
-            Stage::Rest => history.settle_end(playback),
-            Stage::Back(_) => {
-                let here = LeftAt::of(history, playback);
+            AttemptPhase::Rest => history.settle_end(playback),
+            AttemptPhase::Back(_) => {
+                let here = ResumePoint::of(history, playback);
                 if branch.digest.is_some_and(|digest| here.digest != Some(digest)) {
                     history.note_difference(branch.shown.events);
                 }
@@ -169,22 +169,22 @@ impl Attempt {
             return Some(Outcome::Differs);
         }
         let back = match (*stage, history.differs_from) {
-            (Stage::Back(_), _) => return Some(Outcome::Arrived),
-            (Stage::ToEnd, Some(_)) => {
-                *stage = Stage::Rest;
+            (AttemptPhase::Back(_), _) => return Some(Outcome::Arrived),
+            (AttemptPhase::ToEnd, Some(_)) => {
+                *stage = AttemptPhase::Rest;
                 return None;
             }
-            (Stage::Rest, _) => Destination::Time(branch.shown.at),
-            (Stage::ToEnd, None) => branch.left_at().destination(),
+            (AttemptPhase::Rest, _) => Destination::Time(branch.shown.at),
+            (AttemptPhase::ToEnd, None) => branch.left_at().destination(),
         };
-        *stage = Stage::Back(back);
-        *playback = history.set_out(back, None);
+        *stage = AttemptPhase::Back(back);
+        *playback = history.start_seek(back, None);
         None
     }
 }
 
 impl ArchivedBranch {
-    fn left_at(&self) -> LeftAt {
-        LeftAt { instant: self.shown, done: self.done, digest: self.digest }
+    fn left_at(&self) -> ResumePoint {
+        ResumePoint { instant: self.shown, done: self.done, digest: self.digest }
     }
 }

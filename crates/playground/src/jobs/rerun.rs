@@ -6,12 +6,12 @@
 use std::collections::VecDeque;
 
 use kvorum_determinism::time::Time;
-use kvorum_script::recording::{Instant, Timed};
+use kvorum_script::recording::{Instant, TimedAction};
 
 use crate::history::Program;
 use crate::history::branch::{BranchHistory, Destination};
 use crate::history::playback::Playback;
-use crate::jobs::STEPS;
+use crate::jobs::WORK_PER_PIECE;
 
 /// A rerun in progress.
 #[derive(Debug)]
@@ -19,7 +19,7 @@ pub(crate) struct Rerun {
     pub(crate) history: BranchHistory,
     pub(crate) playback: Playback,
     /// The actions that are still to be done.
-    actions: VecDeque<Timed>,
+    actions: VecDeque<TimedAction>,
     end: Time,
     shown: Time,
     /// Whether the end was reached, and the rerun is seeking back to `shown`.
@@ -39,14 +39,14 @@ impl Rerun {
     pub(crate) fn go_on(&mut self) -> bool {
         let shown = Destination::Time(self.shown);
         if self.returns {
-            return self.history.approach(&mut self.playback, shown, STEPS);
+            return self.history.approach(&mut self.playback, shown, WORK_PER_PIECE);
         }
-        let most = self.playback.work() + u64::from(STEPS);
+        let most = self.playback.work() + u64::from(WORK_PER_PIECE);
         while self.playback.work() < most {
             self.record_if_due();
             if self.history.go_on(&mut self.playback, self.end).is_none() {
                 self.history.rest(&mut self.playback, self.end);
-                self.playback = self.history.set_out(shown, Some(&self.playback));
+                self.playback = self.history.start_seek(shown, Some(&self.playback));
                 self.returns = true;
                 break;
             }
@@ -58,9 +58,9 @@ impl Rerun {
     fn record_if_due(&mut self) {
         let next = self.playback.run.cluster_mut().next_time().unwrap_or(Time::END);
         let events = self.playback.instant().events;
-        let is_due = |timed: &mut Timed| (timed.when.at, timed.when.events) <= (next, events);
-        if let Some(Timed { when, action }) = self.actions.pop_front_if(is_due) {
-            self.history.add(vec![Timed { when: Instant { events, ..when }, action }]);
+        let is_due = |timed: &mut TimedAction| (timed.when.at, timed.when.events) <= (next, events);
+        if let Some(TimedAction { when, action }) = self.actions.pop_front_if(is_due) {
+            self.history.add(vec![TimedAction { when: Instant { events, ..when }, action }]);
         }
     }
 

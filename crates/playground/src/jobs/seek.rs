@@ -8,7 +8,7 @@ use kvorum_script::recording::{Instant, RunPosition};
 use crate::history::branch::Destination;
 use crate::history::playback::Playback;
 use crate::history::run::ShownRun;
-use crate::jobs::STEPS;
+use crate::jobs::WORK_PER_PIECE;
 use crate::view::Landmark;
 
 /// A seek in progress.
@@ -33,7 +33,7 @@ pub(crate) enum Arrival {
 
 /// The result of a seek.
 #[derive(Debug)]
-pub(crate) struct Arrived {
+pub(crate) struct SeekResult {
     pub(crate) playback: Playback,
     pub(crate) branch: usize,
     pub(crate) then: Arrival,
@@ -47,7 +47,7 @@ impl Seek {
     /// Starts a seek to a destination on a branch.
     pub(crate) fn new(run: &ShownRun, branch: usize, to: Destination, then: Arrival) -> Self {
         let here = (branch == run.current).then_some(&run.playback);
-        let playback = run.branches[branch].history.set_out(to, here);
+        let playback = run.branches[branch].history.start_seek(to, here);
         let began = playback.instant().events;
         Self { playback, began, branch, to, then }
     }
@@ -55,11 +55,11 @@ impl Seek {
     /// Plays the next piece. Returns whether it has arrived.
     pub(crate) fn go_on(&mut self, run: &mut ShownRun) -> bool {
         let history = &mut run.branches[self.branch].history;
-        history.approach(&mut self.playback, self.to, STEPS)
+        history.approach(&mut self.playback, self.to, WORK_PER_PIECE)
     }
 
     /// The result, once it has arrived.
-    pub(crate) fn into_arrived(self, run: &ShownRun) -> Arrived {
+    pub(crate) fn into_arrived(self, run: &ShownRun) -> SeekResult {
         let Self { playback, branch, to, then, .. } = self;
         let missing = run.branches[branch].history.missing_landmark(to);
         let wanted = match to {
@@ -69,14 +69,14 @@ impl Seek {
             _ => None,
         };
         let missed = wanted.filter(|wanted| playback.instant() != *wanted);
-        Arrived { playback, branch, then, missing, missed }
+        SeekResult { playback, branch, then, missing, missed }
     }
 
     /// The progress, in percent.
     pub(crate) fn percent(&self, run: &ShownRun) -> u64 {
         let Self { playback, began, branch, to, .. } = self;
         let history = &run.branches[*branch].history;
-        let target = history.kept_after(*to).unwrap_or(history.end()).events.max(began + 1);
+        let target = history.keyframe_after(*to).unwrap_or(history.end()).events.max(began + 1);
         let gone = (playback.instant().events - began) * 100 / (target - began);
         gone.min(99)
     }

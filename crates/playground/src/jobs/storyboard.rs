@@ -4,11 +4,11 @@
 use kvorum_sim::cluster::Topic;
 
 use crate::formats::export::Step;
-use crate::jobs::export::{Aftermath, Replay};
+use crate::jobs::export::{Replay, StepResult};
 use crate::view::{KeyInstant, MarkKind, Storyboard};
 
 /// The maximum number of instants in a storyboard: about twenty pages.
-const MOST: usize = 60;
+const MAX_INSTANTS: usize = 60;
 
 /// The kinds of marks that make an instant a key instant, the most important first.
 const KINDS: [MarkKind; 5] =
@@ -16,24 +16,24 @@ const KINDS: [MarkKind; 5] =
 
 /// A job that builds a [`Storyboard`].
 #[derive(Debug)]
-pub struct Sketch {
+pub struct StoryboardJob {
     replay: Box<dyn Replay>,
-    chosen: Chosen,
+    chosen: InstantSelection,
 }
 
 /// The instants selected so far. If there are too many, only every second one of the most frequent kind stays, then
 /// every fourth.
 #[derive(Debug, Default)]
-struct Chosen {
+struct InstantSelection {
     /// Each with its number among those of its kind.
     instants: Vec<(usize, KeyInstant)>,
     /// For each of [`KINDS`]: the number seen, and the sampling interval.
     kinds: [(usize, usize); KINDS.len()],
 }
 
-impl Sketch {
+impl StoryboardJob {
     pub fn new(replay: Box<dyn Replay>) -> Self {
-        let chosen = Chosen { instants: Vec::new(), kinds: [(0, 1); KINDS.len()] };
+        let chosen = InstantSelection { instants: Vec::new(), kinds: [(0, 1); KINDS.len()] };
         Self { replay, chosen }
     }
 
@@ -70,8 +70,8 @@ fn key_kind(step: &Step<'_>, marks: &[MarkKind]) -> Option<usize> {
     KINDS.iter().position(|kind| marks.contains(kind) && (*kind != MarkKind::Commit || is_client))
 }
 
-impl Chosen {
-    fn take(&mut self, kind: usize, step: &Step<'_>, after: &Aftermath<'_>) {
+impl InstantSelection {
+    fn take(&mut self, kind: usize, step: &Step<'_>, after: &StepResult<'_>) {
         let plain = step.told.iter().filter(|told| !told.sentence.detail);
         let sentences = plain.map(|told| told.sentence.text.clone());
         // Merge simultaneous steps of one kind, as when several nodes are killed.
@@ -90,7 +90,7 @@ impl Chosen {
         let ((view, motion), sentences) = ((after.stage)(), sentences.collect());
         let instant = KeyInstant { at: step.at, kind: KINDS[kind], sentences, view, motion };
         self.instants.push((*count - 1, instant));
-        if self.instants.len() > MOST {
+        if self.instants.len() > MAX_INSTANTS {
             self.thin_out();
         }
     }

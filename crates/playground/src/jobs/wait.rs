@@ -1,28 +1,28 @@
 //! Waits of scripts and lessons: for an answer, a condition, or a span of time.
 
 use kvorum_determinism::time::{Duration, Time};
-use kvorum_script::{Condition, InVain, Wait};
+use kvorum_script::{Condition, Wait, WaitTimeout};
 use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{Answer, RequestId, RequestTrace};
 
 /// A wait in progress: its target, its start, and its timeout.
 #[derive(Debug)]
-pub(crate) struct Awaited {
-    pub(crate) what: What,
+pub(crate) struct PendingWait {
+    pub(crate) what: WaitTarget,
     pub(crate) since: Time,
     /// The timeout, if the script gives one.
     pub(crate) at_most: Option<Duration>,
 }
 
 #[derive(Debug)]
-pub(crate) enum What {
+pub(crate) enum WaitTarget {
     Answer(RequestId),
     Met(Condition),
     /// The end of a span of time.
     End,
 }
 
-impl Awaited {
+impl PendingWait {
     /// Whether the wait is satisfied, after an event that ended the requests `finished`. `last` is the latest answer to
     /// the client that asked last. Always `false` for a span of time, which ends at its deadline.
     pub(crate) fn has_come(
@@ -32,9 +32,9 @@ impl Awaited {
         last: Option<&Answer>,
     ) -> bool {
         match &self.what {
-            What::Answer(id) => finished.iter().any(|request_trace| request_trace.id == *id),
-            What::Met(condition) => condition.has_come(run, last),
-            What::End => false,
+            WaitTarget::Answer(id) => finished.iter().any(|request_trace| request_trace.id == *id),
+            WaitTarget::Met(condition) => condition.has_come(run, last),
+            WaitTarget::End => false,
         }
     }
 
@@ -50,20 +50,24 @@ impl Awaited {
     /// Describes the unmet condition; `None` if there is none.
     pub(crate) fn what_is_missing(&self, run: &mut Run, last: Option<&Answer>) -> Option<String> {
         Some(match &self.what {
-            What::Answer(_) => "an answer".to_string(),
-            What::Met(Condition::Met(expect)) => expect.check(run, last).err()?.to_string(),
-            What::Met(condition) => condition.to_string(),
-            What::End => return None,
+            WaitTarget::Answer(_) => "an answer".to_string(),
+            WaitTarget::Met(Condition::Met(expect)) => expect.check(run, last).err()?.to_string(),
+            WaitTarget::Met(condition) => condition.to_string(),
+            WaitTarget::End => return None,
         })
     }
 
     /// The error for a wait that has reached its deadline; `None` for a span of time, which can't time out.
-    pub(crate) fn in_vain(&self, run: &mut Run, last: Option<&Answer>) -> Option<InVain> {
+    pub(crate) fn timeout_error(
+        &self,
+        run: &mut Run,
+        last: Option<&Answer>,
+    ) -> Option<WaitTimeout> {
         let (what, instead) = match &self.what {
-            What::Answer(_) => ("an answer".to_string(), None),
-            What::Met(condition) => (condition.to_string(), condition.check(run, last).err()),
-            What::End => return None,
+            WaitTarget::Answer(_) => ("an answer".to_string(), None),
+            WaitTarget::Met(condition) => (condition.to_string(), condition.check(run, last).err()),
+            WaitTarget::End => return None,
         };
-        Some(InVain { limit: self.limit(), what, instead })
+        Some(WaitTimeout { limit: self.limit(), what, instead })
     }
 }

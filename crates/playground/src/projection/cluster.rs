@@ -16,8 +16,9 @@ use kvorum_sim::cluster::{
 use crate::history::playback::{MAX_REQUEST_TRACES, Playback};
 use crate::projection::{program, request_trace};
 use crate::view::{
-    Broken, Committed, EntryText, EntryView, FollowerView, LONG, LinkView, Modified, NetworkView,
-    NodeView, ProgressStateView, RoleView, Safety, StoreHead, Summary, Verdict, View, cut,
+    CommittedData, EntryText, EntryView, FollowerView, LinkView, MAX_EXCERPT_CHARS, NetworkView,
+    NodeView, ProgressStateView, RaftDeviation, RoleView, Safety, StoreHead, Summary, Verdict,
+    View, ViolationSummary, cut,
 };
 
 /// The number of last log entries in a card's data.
@@ -29,7 +30,7 @@ pub(super) const STORE_HEAD: usize = 100;
 /// The part of a view that belongs to an instant of one branch.
 pub(crate) fn of_playback(playback: &Playback) -> View {
     let cluster = playback.run.cluster();
-    let mut heads = Heads::default();
+    let mut heads = StoreHeadCache::default();
     let mut view = View {
         summary: summary(cluster, playback.event_log.violation()),
         nodes: nodes(cluster, &mut heads),
@@ -75,7 +76,7 @@ pub(crate) fn verdicts(run: &Run) -> Vec<Verdict> {
 }
 
 /// Appends a hint to a violation if a disk has lost writes that it had reported as durable.
-fn blamed(cluster: &Cluster, mut broken: Broken) -> Broken {
+fn with_disk_hint(cluster: &Cluster, mut broken: ViolationSummary) -> ViolationSummary {
     let lost = cluster.servers().filter(|server| server.disk().lost() > 0);
     let liars: Vec<String> = lost.map(|server| server.id().to_string()).collect();
     if !liars.is_empty() {
@@ -87,7 +88,7 @@ fn blamed(cluster: &Cluster, mut broken: Broken) -> Broken {
     broken
 }
 
-fn summary(cluster: &Cluster, violation: Option<Broken>) -> Summary {
+fn summary(cluster: &Cluster, violation: Option<ViolationSummary>) -> Summary {
     let members = cluster.members();
     // A node that is down has its term on disk.
     let term = |server: &Server| {
@@ -114,13 +115,13 @@ fn summary(cluster: &Cluster, violation: Option<Broken>) -> Summary {
         members: members.voters().len(),
         running: members.voters().iter().filter(is_up).count(),
         modified: modified(cluster),
-        violation: violation.map(|broken| blamed(cluster, broken)),
+        violation: violation.map(|broken| with_disk_hint(cluster, broken)),
         ..Summary::default()
     }
 }
 
 /// Which rules deviate from Raft and which disks lie, or that some did earlier.
-fn modified(cluster: &Cluster) -> Modified {
+fn modified(cluster: &Cluster) -> RaftDeviation {
     let rules = cluster.settings().rules;
     let rules = Rule::TABLE
         .iter()
@@ -131,13 +132,13 @@ fn modified(cluster: &Cluster) -> Modified {
     let liars = liars.map(|server| format!("disk of {} lies", server.id()));
     let switched: Vec<String> = rules.chain(liars).collect();
     match (switched.is_empty(), cluster.is_modified()) {
-        (false, _) => Modified::Rules(switched.join(", ")),
-        (true, true) => Modified::Before,
-        (true, false) => Modified::No,
+        (false, _) => RaftDeviation::Rules(switched.join(", ")),
+        (true, true) => RaftDeviation::Before,
+        (true, false) => RaftDeviation::No,
     }
 }
 
-pub(crate) fn nodes(cluster: &Cluster, heads: &mut Heads) -> Vec<NodeView> {
+pub(crate) fn nodes(cluster: &Cluster, heads: &mut StoreHeadCache) -> Vec<NodeView> {
     let view = |server| node_view(cluster, server, heads);
     let mut nodes: Vec<NodeView> = cluster.servers().map(view).collect();
     for node in &mut nodes {
@@ -152,7 +153,7 @@ pub(crate) fn nodes(cluster: &Cluster, heads: &mut Heads) -> Vec<NodeView> {
     nodes
 }
 
-fn node_view(cluster: &Cluster, server: &Server, heads: &mut Heads) -> NodeView {
+fn node_view(cluster: &Cluster, server: &Server, heads: &mut StoreHeadCache) -> NodeView {
     match (server.node(), server.store()) {
         (Some(node), Some(store)) => {
             NodeView { store: heads.of(store), ..running_view(server, node, store) }
@@ -287,16 +288,19 @@ fn tail(log: &Log, safety: impl Fn(u64) -> Safety) -> Vec<EntryView> {
 
 /// A cache of store previews by digest, for one view: most nodes have the same entries.
 #[derive(Default)]
-pub(crate) struct Heads(Vec<(Digest, StoreHead)>);
+pub(crate) struct StoreHeadCache(Vec<(Digest, StoreHead)>);
 
-impl Heads {
+impl StoreHeadCache {
     fn of(&mut self, store: &Store) -> StoreHead {
         let digest = store.digest();
         if let Some((_, head)) = self.0.iter().find(|(known, _)| *known == digest) {
             return StoreHead::clone(head);
         }
         let pair = |(key, value): (&kvorum_raft::store::Key, &kvorum_raft::store::Value)| {
-            (cut(key.to_string()), cut(value.as_str().chars().take(LONG + 1).collect()))
+            (
+                cut(key.to_string()),
+                cut(value.as_str().chars().take(MAX_EXCERPT_CHARS + 1).collect()),
+            )
         };
         let head: StoreHead = store.entries().take(STORE_HEAD).map(pair).collect();
         self.0.push((digest, StoreHead::clone(&head)));
@@ -312,7 +316,7 @@ pub(super) fn short(digest: Digest) -> String {
 
 /// The committed data: the store of the node that has applied the most entries, even if it has stopped since. The
 /// leader wins a tie.
-fn committed(cluster: &Cluster, heads: &mut Heads) -> Option<Committed> {
+fn committed(cluster: &Cluster, heads: &mut StoreHeadCache) -> Option<CommittedData> {
     let running = || {
         let running = cluster.servers().filter(|server| server.status() == Status::Running);
         running.filter_map(|server| Some((server.node()?, server.store()?)))
@@ -330,7 +334,7 @@ fn committed(cluster: &Cluster, heads: &mut Heads) -> Option<Committed> {
         meant.map(|(node, _)| node.id()).collect()
     };
     let digest = store.digest();
-    Some(Committed {
+    Some(CommittedData {
         lagging: names(&|node, _| lags(node)),
         differing: names(&|node, other| !lags(node) && other.digest() != digest),
         entries: heads.of(store),
@@ -393,7 +397,7 @@ fn request_traces(playback: &Playback) -> Vec<crate::view::RequestTraceView> {
     });
     request_traces.truncate(MAX_REQUEST_TRACES);
     let copies = |leader, index| copies(cluster, leader, index);
-    let copies: Option<request_trace::Copies> =
+    let copies: Option<request_trace::ReplicaCounter> =
         if cluster.has_programs() { None } else { Some(&copies) };
     request_traces
         .into_iter()

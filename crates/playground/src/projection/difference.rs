@@ -12,12 +12,12 @@ use kvorum_determinism::sorted::SortedSet;
 use kvorum_raft::{Index, Log, NodeId, count};
 use kvorum_sim::cluster::{Cluster, Server, what};
 
-use crate::projection::cluster::{Heads, nodes};
+use crate::projection::cluster::{StoreHeadCache, nodes};
 use crate::projection::program::{Pairs, store_of};
 use crate::view::{NodeDifference, NodeView, Spot, cut};
 
 /// The maximum number of log entries or keys in one row.
-const MOST: usize = 4;
+const MAX_ROW_ITEMS: usize = 4;
 
 /// A field's name and its two values.
 type Row = (&'static str, String, String);
@@ -31,7 +31,7 @@ pub(crate) struct Pin {
 
 /// The state with which a node is compared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum With {
+pub enum DiffBase {
     /// Itself, at the pinned instant.
     Pin,
     /// Another node, at the instant that is shown.
@@ -40,7 +40,7 @@ pub enum With {
 
 /// The differences between the nodes of the same name in two clusters.
 pub(crate) fn of_clusters(one: &Cluster, other: &Cluster) -> Vec<NodeDifference> {
-    let mut heads = Heads::default();
+    let mut heads = StoreHeadCache::default();
     let (ones, others) = (nodes(one, &mut heads), nodes(other, &mut heads));
     let ids: SortedSet<NodeId> = ones.iter().chain(&others).map(|node| node.id).collect();
     let difference = |id| {
@@ -52,7 +52,7 @@ pub(crate) fn of_clusters(one: &Cluster, other: &Cluster) -> Vec<NodeDifference>
 
 /// The differences of each node from this one.
 pub(crate) fn of_nodes(cluster: &Cluster, with: NodeId) -> Vec<NodeDifference> {
-    let nodes = nodes(cluster, &mut Heads::default());
+    let nodes = nodes(cluster, &mut StoreHeadCache::default());
     let difference = |node: &NodeView| {
         let rows = rows(State::of(cluster, &nodes, with), State::of(cluster, &nodes, node.id));
         (!rows.is_empty()).then_some(NodeDifference { id: node.id, rows })
@@ -160,7 +160,7 @@ fn entries(log: &Log, from: u64) -> String {
         let what = cut(what(&entry.payload));
         Some(format!("{index} of term {}: {what}", entry.term))
     };
-    list((from..=last).filter_map(entry).take(MOST), last + 1 - from)
+    list((from..=last).filter_map(entry).take(MAX_ROW_ITEMS), last + 1 - from)
 }
 
 /// The keys whose values differ.
@@ -181,7 +181,7 @@ fn store_row(one: State, other: State) -> Option<Row> {
                 Some(value) => cut(format!("{key} = {value}")),
                 None => cut(format!("without {key}")),
             };
-            list(keys.iter().map(pair).take(MOST), keys.len() as u64)
+            list(keys.iter().map(pair).take(MAX_ROW_ITEMS), keys.len() as u64)
         }
     };
     (!keys.is_empty()).then(|| ("store", words(one), words(other)))

@@ -64,7 +64,7 @@ fn repair(server: &Server) -> impl Iterator<Item = Action> {
 fn detail(cluster: &Cluster, flight: &Flight) -> MessageDetail {
     let data = if let Body::Program(data) = &flight.body { Some(data.clone()) } else { None };
     let mut fields: Vec<_> = match &data {
-        Some(data) => vec![("message", excerpt(data, MessageDetail::LONGEST))],
+        Some(data) => vec![("message", excerpt(data, MessageDetail::MAX_VALUE_CHARS))],
         None => flight
             .body
             .fields()

@@ -8,4 +8,4 @@ pub(crate) mod program;
 pub mod request_trace;
 pub mod rules;
 
-pub use difference::With;
+pub use difference::DiffBase;

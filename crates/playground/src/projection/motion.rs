@@ -3,19 +3,19 @@
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_raft::Message;
 use kvorum_sim::cluster::{Body, Cluster, Flight, Status};
-use kvorum_sim::program::Plain;
+use kvorum_sim::program::ProgramValue;
 
 use crate::view::{MessageView, Motion, Shape, TimeScale, label_of_type, term_of, type_of};
 
 /// The minimum real time that a viewer needs to read a label.
-const READABLE: RealTime = RealTime::from_millis(150);
+const MIN_LABEL_TIME: RealTime = RealTime::from_millis(150);
 
 /// Everything that moves, as of now, at a playback speed or paused (`None`). A message that arrives
 /// before it could be read has no label.
 pub(crate) fn motion(cluster: &Cluster, passing: Option<TimeScale>) -> Motion {
     let now = cluster.now();
-    // The cluster time that passes in `READABLE`.
-    let readable = passing.map_or(Duration::ZERO, |scale| scale.covers(READABLE));
+    // The cluster time that passes in `MIN_LABEL_TIME`.
+    let readable = passing.map_or(Duration::ZERO, |scale| scale.covers(MIN_LABEL_TIME));
     let mut messages: Vec<MessageView> =
         cluster.network().flights().map(|flight| message(flight, now, readable)).collect();
     tiny_sort::unstable::sort_by_key(&mut messages, |message| message.id);
@@ -66,9 +66,11 @@ fn label(body: &Body) -> String {
 /// The indexes of the entries in a program's message, if it uses the Raft paper's field names; for other messages, the
 /// type.
 #[inline(never)]
-fn label_of_program(shape: Shape, message: &Plain) -> String {
-    let entries = message.get("entries").and_then(Plain::as_list).map_or(0, <[Plain]>::len) as u64;
-    let before = message.get("prevLogIndex").and_then(Plain::as_whole);
+fn label_of_program(shape: Shape, message: &ProgramValue) -> String {
+    let entries =
+        message.get("entries").and_then(ProgramValue::as_list).map_or(0, <[ProgramValue]>::len)
+            as u64;
+    let before = message.get("prevLogIndex").and_then(ProgramValue::as_whole);
     match (shape, before, entries) {
         (Shape::Append, Some(before), 1) => (before + 1).to_string(),
         (Shape::Append, Some(before), _) => format!("{}-{}", before + 1, before + entries),

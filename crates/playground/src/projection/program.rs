@@ -6,17 +6,17 @@ use std::sync::Arc;
 use kvorum_determinism::digest::Digester;
 use kvorum_raft::{NodeId, count};
 use kvorum_sim::check::Property;
-use kvorum_sim::cluster::{Cluster, Server, Stance, Status};
-use kvorum_sim::program::Plain;
+use kvorum_sim::cluster::{Cluster, RoleKind, Server, Status};
+use kvorum_sim::program::ProgramValue;
 
 use super::cluster::{LOG_TAIL, STORE_HEAD, short};
 use crate::view::{
-    Committed, EntryText, EntryView, FollowerView, LONG, NodeView, Part, Parts, ProgramView,
-    ProgressStateView, RoleView, Safety, StoreHead, Summary, excerpt, fields,
+    CommittedData, EntryText, EntryView, FollowerView, MAX_EXCERPT_CHARS, NodeView, Part, Parts,
+    ProgramView, ProgressStateView, RoleView, Safety, StoreHead, Summary, excerpt, fields,
 };
 
 /// The maximum number of fields on a card.
-const ON_CARD: usize = 4;
+const MAX_CARD_FIELDS: usize = 4;
 
 /// The keys of a store with their values, in the order of the keys.
 pub(crate) type Pairs<'a> = Vec<(&'a str, &'a str)>;
@@ -25,13 +25,13 @@ pub(crate) type Pairs<'a> = Vec<(&'a str, &'a str)>;
 #[inline(never)]
 pub(super) fn node_view(cluster: &Cluster, server: &Server, blank: NodeView) -> NodeView {
     let saved = server.saved();
-    let on_disk = saved.as_ref().unwrap_or(&Plain::Null);
+    let on_disk = saved.as_ref().unwrap_or(&ProgramValue::Null);
     let state = server.memory().unwrap_or(on_disk);
     let parts = parts_in(server, state);
     let role = server.shown().map(|shown| match shown.stance {
-        Some(Stance::Leader) => RoleView::Leader,
-        Some(Stance::Candidate) => RoleView::Candidate,
-        Some(Stance::Follower) => RoleView::Follower,
+        Some(RoleKind::Leader) => RoleView::Leader,
+        Some(RoleKind::Candidate) => RoleView::Candidate,
+        Some(RoleKind::Follower) => RoleView::Follower,
         None => RoleView::Running,
     });
     let is_mixed = cluster.servers().any(|server| server.program().is_none());
@@ -57,7 +57,7 @@ pub(super) fn node_view(cluster: &Cluster, server: &Server, blank: NodeView) -> 
         store: store.as_ref().map(head).unwrap_or_default(),
         store_len: store.as_ref().map_or(0, Vec::len),
         memory: server.memory().cloned(),
-        failure: server.failure().map(|failure| excerpt(failure, 4 * LONG)),
+        failure: server.failure().map(|failure| excerpt(failure, 4 * MAX_EXCERPT_CHARS)),
         program: Some(ProgramView { parts, is_mixed, card, saved: saved.clone(), timers }),
         ..blank
     }
@@ -79,12 +79,15 @@ pub(crate) fn parts(cluster: &Cluster) -> Parts {
     Parts::of(|part| all.iter().any(|parts| parts.has(part)))
 }
 
-fn parts_in(server: &Server, state: &Plain) -> Parts {
+fn parts_in(server: &Server, state: &ProgramValue) -> Parts {
     Parts::of(|part| match part {
         Part::Role => server.shown().is_some_and(|shown| shown.stance.is_some()),
-        Part::Term | Part::Commit => state.get(part.field()).and_then(Plain::as_whole).is_some(),
+        Part::Term | Part::Commit => {
+            state.get(part.field()).and_then(ProgramValue::as_whole).is_some()
+        }
         Part::Vote => {
-            state.get(part.field()) == Some(&Plain::Null) || node_in(state, part.field()).is_some()
+            state.get(part.field()) == Some(&ProgramValue::Null)
+                || node_in(state, part.field()).is_some()
         }
         Part::Log => log_in(state).is_some(),
         Part::Store => store_of(server).is_some(),
@@ -92,16 +95,16 @@ fn parts_in(server: &Server, state: &Plain) -> Parts {
 }
 
 /// A whole number in an object; 0 if there is none.
-fn number(data: &Plain, name: &str) -> u64 {
-    data.get(name).and_then(Plain::as_whole).unwrap_or_default()
+fn number(data: &ProgramValue, name: &str) -> u64 {
+    data.get(name).and_then(ProgramValue::as_whole).unwrap_or_default()
 }
 
-fn node_in(data: &Plain, name: &str) -> Option<NodeId> {
+fn node_in(data: &ProgramValue, name: &str) -> Option<NodeId> {
     data.get(name)?.as_str()?.strip_prefix('n')?.parse().ok().map(NodeId)
 }
 
 /// The entries of `log`, from index 1 on; `None` if it is no list of entries with terms.
-pub(crate) fn log_in(data: &Plain) -> Option<&[Plain]> {
+pub(crate) fn log_in(data: &ProgramValue) -> Option<&[ProgramValue]> {
     let entries = data.get("log")?.as_list()?;
     match entries.split_first() {
         Some((first, rest)) => {
@@ -111,8 +114,8 @@ pub(crate) fn log_in(data: &Plain) -> Option<&[Plain]> {
     }
 }
 
-fn tail(log: &[Plain], on_disk: &[Plain], committed: u64) -> Vec<EntryView> {
-    let view = |(place, entry): (usize, &Plain)| {
+fn tail(log: &[ProgramValue], on_disk: &[ProgramValue], committed: u64) -> Vec<EntryView> {
+    let view = |(place, entry): (usize, &ProgramValue)| {
         let index = place as u64 + 1;
         let safety = match on_disk.get(place) {
             _ if index <= committed => Safety::Committed,
@@ -131,17 +134,17 @@ fn tail(log: &[Plain], on_disk: &[Plain], committed: u64) -> Vec<EntryView> {
 
 /// The number for a node in a field such as `matchIndex`, which is an object or a `Map`.
 #[inline(never)]
-pub(crate) fn index_for(memory: &Plain, field: &str, node: NodeId) -> Option<u64> {
+pub(crate) fn index_for(memory: &ProgramValue, field: &str, node: NodeId) -> Option<u64> {
     let name = node.to_string();
     match memory.get(field)? {
-        Plain::Map(entries) => {
+        ProgramValue::Map(entries) => {
             entries.iter().find(|(key, _)| key.as_str() == Some(&name))?.1.as_whole()
         }
         object => object.get(&name)?.as_whole(),
     }
 }
 
-fn followers(cluster: &Cluster, leader: NodeId, memory: &Plain) -> Vec<FollowerView> {
+fn followers(cluster: &Cluster, leader: NodeId, memory: &ProgramValue) -> Vec<FollowerView> {
     let view = |id| {
         let (match_index, next_index) =
             (index_for(memory, "matchIndex", id)?, index_for(memory, "nextIndex", id)?);
@@ -151,40 +154,41 @@ fn followers(cluster: &Cluster, leader: NodeId, memory: &Plain) -> Vec<FollowerV
 }
 
 /// The fields that the memory lists in `card`. Without `card`, a node that has no log shows its first other fields.
-fn card(state: &Plain, parts: Parts) -> Vec<(String, String)> {
-    let words = |(name, value): (&str, &Plain)| {
+fn card(state: &ProgramValue, parts: Parts) -> Vec<(String, String)> {
+    let words = |(name, value): (&str, &ProgramValue)| {
         let value = match value {
-            Plain::Text(text) => excerpt(text, LONG),
-            Plain::Map(entries) => format!("Map({})", entries.len()),
-            other => excerpt(other, LONG),
+            ProgramValue::Text(text) => excerpt(text, MAX_EXCERPT_CHARS),
+            ProgramValue::Map(entries) => format!("Map({})", entries.len()),
+            other => excerpt(other, MAX_EXCERPT_CHARS),
         };
-        (excerpt(&name, LONG), value)
+        (excerpt(&name, MAX_EXCERPT_CHARS), value)
     };
-    if let Some(names) = state.get("card").and_then(Plain::as_list) {
+    if let Some(names) = state.get("card").and_then(ProgramValue::as_list) {
         let named = names
             .iter()
-            .filter_map(Plain::as_str)
+            .filter_map(ProgramValue::as_str)
             .filter_map(|name| Some((name, state.get(name)?)));
-        return named.take(ON_CARD).map(words).collect();
+        return named.take(MAX_CARD_FIELDS).map(words).collect();
     }
     // Without a log, a card shows neither the commit index nor the size of the store.
     let shown = Parts::of(|part| parts.has(part) && !matches!(part, Part::Commit | Part::Store));
-    let is_other = |(name, _): &&(Arc<str>, Plain)| !parts.has(Part::Log) && !shown.covers(name);
+    let is_other =
+        |(name, _): &&(Arc<str>, ProgramValue)| !parts.has(Part::Log) && !shown.covers(name);
     fields(state)
         .iter()
         .filter(is_other)
-        .take(ON_CARD)
+        .take(MAX_CARD_FIELDS)
         .map(|(name, value)| words((name, value)))
         .collect()
 }
 
 /// The field `store`, if it is a `Map` or an object of texts.
-pub(crate) fn store_in(memory: &Plain) -> Option<Pairs<'_>> {
+pub(crate) fn store_in(memory: &ProgramValue) -> Option<Pairs<'_>> {
     let pairs: Option<Pairs> = match memory.get("store")? {
-        Plain::Map(entries) => {
+        ProgramValue::Map(entries) => {
             entries.iter().map(|(key, value)| key.as_str().zip(value.as_str())).collect()
         }
-        Plain::Record(fields) => {
+        ProgramValue::Record(fields) => {
             fields.iter().map(|(key, value)| Some((&**key, value.as_str()?))).collect()
         }
         _ => None,
@@ -209,7 +213,7 @@ fn head(store: &Pairs) -> StoreHead {
     store
         .iter()
         .take(STORE_HEAD)
-        .map(|(key, value)| (excerpt(key, LONG), excerpt(value, LONG)))
+        .map(|(key, value)| (excerpt(key, MAX_EXCERPT_CHARS), excerpt(value, MAX_EXCERPT_CHARS)))
         .collect()
 }
 
@@ -224,7 +228,7 @@ fn digest(store: &Pairs) -> String {
 /// The store of the running node that has applied the most entries. Ties go to the leader, then to the first of the
 /// largest stores.
 #[inline(never)]
-pub(super) fn committed(cluster: &Cluster, nodes: &[NodeView]) -> Option<Committed> {
+pub(super) fn committed(cluster: &Cluster, nodes: &[NodeView]) -> Option<CommittedData> {
     let executed = |node: &NodeView| match &node.memory {
         Some(memory) if memory.get("lastApplied").is_none() => node.commit_index,
         _ => node.last_applied,
@@ -238,7 +242,7 @@ pub(super) fn committed(cluster: &Cluster, nodes: &[NodeView]) -> Option<Committ
     let lags = |node: &NodeView| executed(node) < executed(first);
     let lagging = stores.iter().filter(|(node, _)| lags(node));
     let differing = stores.iter().filter(|(node, other)| !lags(node) && other != store);
-    Some(Committed {
+    Some(CommittedData {
         lagging: lagging.map(|(node, _)| node.id).collect(),
         differing: differing.map(|(node, _)| node.id).collect(),
         entries: StoreHead::clone(&first.store),

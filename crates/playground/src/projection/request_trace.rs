@@ -8,13 +8,13 @@ use kvorum_sim::cluster::{Answer, Consistency, Hop, Operation, RequestTrace, YOU
 use crate::view::{AnswerKind, AnswerView, HopView, RequestTraceView};
 
 /// Returns how many nodes have a leader's entry, and how many are needed; `None` if unknown.
-pub(crate) type Copies<'a> = &'a dyn Fn(NodeId, u64) -> Option<(usize, usize)>;
+pub(crate) type ReplicaCounter<'a> = &'a dyn Fn(NodeId, u64) -> Option<(usize, usize)>;
 
 /// The view of a request as of `now`. `copies` is `None` for programs, which may need neither a leader nor a majority.
 pub fn request_trace(
     request_trace: &RequestTrace,
     now: Time,
-    copies: Option<Copies>,
+    copies: Option<ReplicaCounter>,
 ) -> RequestTraceView {
     let began = request_trace.hops.first().map_or(now, |(at, _)| *at);
     let ended = request_trace.answer.as_ref().map(|(at, _)| *at);
@@ -115,7 +115,7 @@ fn replace_last(hops: &mut [HopView], title: &str) {
 }
 
 /// The hops that will follow if nothing fails.
-fn ahead(request_trace: &RequestTrace, copies: Option<Copies>) -> Vec<HopView> {
+fn ahead(request_trace: &RequestTrace, copies: Option<ReplicaCounter>) -> Vec<HopView> {
     let future = |label: String, title: String| HopView { label, title, at: None, failed: false };
     let is_direct = copies.is_none()
         || matches!(

@@ -48,7 +48,7 @@ pub fn properties() -> impl Iterator<Item = &'static str> {
 /// All rules, with their state at this instant.
 pub(crate) fn rules(cluster: &Cluster) -> Vec<RuleView> {
     let rules = cluster.settings().rules;
-    let view = |about: &kvorum_raft::About| RuleView {
+    let view = |about: &kvorum_raft::RuleInfo| RuleView {
         name: about.name,
         title: about.title,
         guards: about.guards,

@@ -20,13 +20,13 @@ impl Playground {
             return Err(Problem::NoBranch);
         }
         self.shown.comparison = Some(Comparison::new(&self.shown.run, with));
-        self.go_on_comparing();
+        self.continue_comparison();
         Ok(())
     }
 
     /// Continues the comparison, if there is one, and follows the instant that is shown.
     #[inline(never)]
-    pub(crate) fn go_on_comparing(&mut self) {
+    pub(crate) fn continue_comparison(&mut self) {
         let Some(mut comparison) = self.shown.comparison.take() else { return };
         let (with, ours) = comparison.branches();
         if ours != self.shown.run.current {

@@ -10,16 +10,16 @@ use kvorum_script::{Answers, Command, Curl, CurlAnswer, GRAMMAR, parse_line, par
 use kvorum_sim::cluster::{Action, Answer, RequestId, RequestTrace, YOU};
 use kvorum_sim::counts::counted;
 
-use crate::input::Class;
+use crate::input::InputClass;
 use crate::view::{ConsoleKind, ConsoleLine, Explanation, cut};
 use crate::{Playground, Problem};
 
 /// The maximum number of lines that are kept.
-const LINES: usize = 500;
+const MAX_LINES: usize = 500;
 
 /// The format in which an answer is printed.
 #[derive(Clone, Copy, Debug)]
-enum Style {
+enum AnswerStyle {
     Plain,
     Curl,
 }
@@ -30,7 +30,7 @@ pub(crate) struct Console {
     lines: VecDeque<ConsoleLine>,
     next_id: u64,
     /// Pending requests, each with the id that its answer's line gets if nothing is printed in between.
-    asked: SortedMap<RequestId, (Style, u64)>,
+    asked: SortedMap<RequestId, (AnswerStyle, u64)>,
     answers: Answers,
 }
 
@@ -42,7 +42,7 @@ impl Console {
     }
 
     /// Registers a request whose answer is to be printed.
-    fn awaits(&mut self, id: RequestId, style: Style) {
+    fn awaits(&mut self, id: RequestId, style: AnswerStyle) {
         self.asked.insert(id, (style, self.next_id));
     }
 
@@ -50,7 +50,7 @@ impl Console {
     pub(crate) fn answered(&mut self, request_trace: &RequestTrace, answer: &Answer) {
         let client = request_trace.client;
         match self.asked.remove(&request_trace.id) {
-            Some((Style::Plain, next)) => {
+            Some((AnswerStyle::Plain, next)) => {
                 // If other lines were printed in between, repeat the request.
                 let request = (next != self.next_id).then(|| request_trace.operation.to_string());
                 let client = (client != YOU).then(|| client.to_string());
@@ -58,7 +58,7 @@ impl Console {
                 let words: Vec<String> = words.into_iter().flatten().collect();
                 self.print(ConsoleKind::Output, words.join(": "));
             }
-            Some((Style::Curl, _)) => self.print_curl(&CurlAnswer::from_answer(answer)),
+            Some((AnswerStyle::Curl, _)) => self.print_curl(&CurlAnswer::from_answer(answer)),
             None => {}
         }
         self.answers.ended(client, answer);
@@ -95,13 +95,13 @@ impl Console {
     }
 
     /// Prints that the search for an explanation was canceled.
-    pub(crate) fn asked_in_vain(&mut self) {
+    pub(crate) fn print_inquiry_canceled(&mut self) {
         let text = "The search for the causes was stopped.".to_string();
-        self.says(text);
+        self.print_output(text);
     }
 
     /// Prints what was typed.
-    pub(crate) fn echoes(&mut self, line: &str) {
+    pub(crate) fn print_input(&mut self, line: &str) {
         // The command `program` contains the whole text of a program.
         let shorten = |line: &str| {
             let words = line.split('"').next().unwrap_or_default();
@@ -116,16 +116,16 @@ impl Console {
         );
     }
 
-    pub(crate) fn says(&mut self, text: String) {
+    pub(crate) fn print_output(&mut self, text: String) {
         self.print(ConsoleKind::Output, text);
     }
 
-    pub(crate) fn complains(&mut self, problem: &Problem) {
+    pub(crate) fn print_error(&mut self, problem: &Problem) {
         self.print(ConsoleKind::Error, problem.to_string());
     }
 
     fn print(&mut self, kind: ConsoleKind, text: String) {
-        if self.lines.len() == LINES {
+        if self.lines.len() == MAX_LINES {
             self.lines.pop_front();
         }
         self.lines.push_back(ConsoleLine { id: self.next_id, kind, text });
@@ -134,12 +134,12 @@ impl Console {
 }
 
 /// The input class of a line or a script, decided by its first command.
-pub(crate) fn class_of(text: &str) -> Class {
+pub(crate) fn class_of(text: &str) -> InputClass {
     let commands = parse_script(text).unwrap_or_default();
     match commands.first() {
-        Some((_, Command::Cluster(..))) => Class::BeginsRun,
-        None | Some((_, Command::Help)) => Class::Playback,
-        Some(_) => Class::AtInstant,
+        Some((_, Command::Cluster(..))) => InputClass::BeginsRun,
+        None | Some((_, Command::Help)) => InputClass::Playback,
+        Some(_) => InputClass::AtInstant,
     }
 }
 
@@ -159,11 +159,11 @@ impl Playground {
         let result = if text.contains('\n') {
             self.run_script(text)
         } else {
-            self.console.echoes(text);
+            self.console.print_input(text);
             self.type_line(text)
         };
         if let Err(problem) = &result {
-            self.console.complains(problem);
+            self.console.print_error(problem);
         }
         result
     }
@@ -187,16 +187,16 @@ impl Playground {
     /// Prints a line that can't be executed at the moment, and why.
     pub(crate) fn refuse_line(&mut self, line: &str, problem: &Problem) {
         self.revision += 1;
-        self.console.echoes(line.trim());
-        self.console.complains(problem);
+        self.console.print_input(line.trim());
+        self.console.print_error(problem);
     }
 
     /// Performs an action and prints a confirmation; for a request, prints the answer when it arrives.
     pub(crate) fn act_in_console(&mut self, action: &Action) -> Result<Option<RequestId>, Problem> {
         let request = self.act(action)?;
         match request {
-            Some(id) => self.console.awaits(id, Style::Plain),
-            None => self.console.says(format!("done: {}", action.label())),
+            Some(id) => self.console.awaits(id, AnswerStyle::Plain),
+            None => self.console.print_output(format!("done: {}", action.label())),
         }
         Ok(request)
     }
@@ -205,27 +205,27 @@ impl Playground {
     pub(crate) fn execute(&mut self, command: Command) -> Result<(), Problem> {
         match command {
             Command::Cluster(cluster_config, behavior) => {
-                self.found(cluster_config, behavior);
+                self.start_new_cluster(cluster_config, behavior);
                 let nodes = counted(cluster_config.nodes.into(), "node", "nodes");
-                self.console.says(format!("a new cluster of {nodes}"));
+                self.console.print_output(format!("a new cluster of {nodes}"));
             }
             Command::Act { action, .. } => drop(self.act_in_console(&action)?),
             Command::Together(actions) => {
                 self.act_all(&actions)?;
                 let done: Vec<String> = actions.iter().map(ToString::to_string).collect();
-                self.console.says(format!("done: {}", done.join(", ")));
+                self.console.print_output(format!("done: {}", done.join(", ")));
             }
             Command::Curl(curl) => drop(self.curl(curl)?),
             Command::Expect(expect) => {
                 let answer = self.console.last_answer().cloned();
                 let met = expect.check(&mut self.shown.run.playback.run, answer.as_ref());
                 met.map_err(|unmet| Problem::Unmet(unmet.to_string()))?;
-                self.console.says("as expected".to_string());
+                self.console.print_output("as expected".to_string());
             }
             Command::Why(question) => self.ask_why(question, true),
             Command::Help => {
                 for form in GRAMMAR {
-                    self.console.says(format!("{} : {}", form.syntax, form.help));
+                    self.console.print_output(format!("{} : {}", form.syntax, form.help));
                 }
             }
             // `script_run` handles these.
@@ -245,7 +245,7 @@ impl Playground {
             }
         };
         let request = self.act(&Action::Request { client: YOU, operation, via: curl.via })?;
-        request.into_iter().for_each(|id| self.console.awaits(id, Style::Curl));
+        request.into_iter().for_each(|id| self.console.awaits(id, AnswerStyle::Curl));
         Ok(request)
     }
 }

@@ -18,18 +18,18 @@ impl Playground {
         self.playing = false;
         let inquiry = self.shown.reasons.ask(&self.shown.run, question, for_console);
         self.end_job();
-        self.go_on_asking(inquiry);
+        self.continue_inquiry(inquiry);
     }
 
     /// Drops a question that was not answered yet.
-    pub(crate) fn give_up_asking(&mut self, inquiry: &Inquiry) {
+    pub(crate) fn cancel_inquiry(&mut self, inquiry: &Inquiry) {
         if inquiry.for_console {
-            self.console.asked_in_vain();
+            self.console.print_inquiry_canceled();
         }
     }
 
     /// Plays the next piece of the replay for an explanation.
-    pub(crate) fn go_on_asking(&mut self, inquiry: Inquiry) {
+    pub(crate) fn continue_inquiry(&mut self, inquiry: Inquiry) {
         self.revision += 1;
         if !inquiry.go_on(&mut self.shown.reasons, &self.shown.run) {
             self.job = Some(Job::Asking(inquiry));
@@ -63,13 +63,16 @@ impl Playground {
             }
             Ok(bisection) => {
                 self.end_job();
-                self.go_on_bisecting(Box::new(bisection))
+                self.continue_bisection(Box::new(bisection))
             }
         }
     }
 
     /// Plays the next piece of a trial; once the turning point is found, seeks to it.
-    pub(crate) fn go_on_bisecting(&mut self, mut bisection: Box<Bisection>) -> Result<(), Problem> {
+    pub(crate) fn continue_bisection(
+        &mut self,
+        mut bisection: Box<Bisection>,
+    ) -> Result<(), Problem> {
         self.revision += 1;
         match bisection.go_on(&mut self.shown.run) {
             None => {
@@ -80,7 +83,7 @@ impl Playground {
                 let spot = found.spot;
                 self.shown.turning_point = Some(found);
                 let Some(spot) = spot else { return Ok(()) };
-                self.set_out(spot.branch, Destination::Position(spot.position), Arrival::Show)
+                self.start_seek(spot.branch, Destination::Position(spot.position), Arrival::Show)
             }
         }
     }

@@ -3,7 +3,7 @@
 //! A new job or a new run cancels the running job. While a run is being opened, changes to the current run are refused,
 //! since they would be lost as soon as the other run is open.
 
-use crate::input::Class;
+use crate::input::InputClass;
 use crate::jobs::Job;
 use crate::view::JobProgress;
 use crate::{Input, Playground, Problem};
@@ -18,41 +18,44 @@ impl Playground {
     /// Cancels the running job.
     pub(crate) fn end_job(&mut self) {
         if let Some(Job::Asking(inquiry)) = self.job.take() {
-            self.give_up_asking(&inquiry);
+            self.cancel_inquiry(&inquiry);
         }
     }
 
     /// Does the next piece of a job.
-    pub(crate) fn go_on_with(&mut self, job: Job) -> Result<(), Problem> {
+    pub(crate) fn continue_job(&mut self, job: Job) -> Result<(), Problem> {
         self.revision += 1;
         match job {
-            Job::Opening(opening) => self.go_on_opening(opening),
-            Job::Seeking(seek) => self.go_on_seeking(seek),
+            Job::Opening(opening) => self.continue_opening(opening),
+            Job::Seeking(seek) => self.continue_seek(seek),
             Job::Rerunning(rerun) => {
-                self.go_on_rerunning(rerun);
+                self.continue_rerun(rerun);
                 Ok(())
             }
             Job::Asking(inquiry) => {
-                self.go_on_asking(inquiry);
+                self.continue_inquiry(inquiry);
                 Ok(())
             }
-            Job::Bisecting(bisection) => self.go_on_bisecting(bisection),
+            Job::Bisecting(bisection) => self.continue_bisection(bisection),
         }
     }
 
     /// Checks that an input is allowed during the running job or on a mirror. First finishes a short seek if the input
     /// needs its destination.
-    pub(crate) fn make_way_for(&mut self, input: &Input) -> Result<(), Problem> {
+    pub(crate) fn admit_input(&mut self, input: &Input) -> Result<(), Problem> {
         let class = input.class();
-        if self.is_mirror() && !matches!(class, Class::Time | Class::Mirrors) {
+        if self.is_mirror() && !matches!(class, InputClass::Time | InputClass::Mirrors) {
             return Err(Problem::IsMirror);
         }
         match (&self.job, class) {
-            (Some(Job::Opening(_)), Class::Seeks | Class::AtInstant | Class::OfRun) => {
-                Err(Problem::Opening)
+            (
+                Some(Job::Opening(_)),
+                InputClass::Seeks | InputClass::AtInstant | InputClass::OfRun,
+            ) => Err(Problem::Opening),
+            (Some(Job::Seeking(_)), InputClass::AtInstant) => self.finish_seeking(),
+            (Some(Job::Rerunning(_)), InputClass::Seeks | InputClass::AtInstant) => {
+                Err(Problem::Seeking)
             }
-            (Some(Job::Seeking(_)), Class::AtInstant) => self.finish_seeking(),
-            (Some(Job::Rerunning(_)), Class::Seeks | Class::AtInstant) => Err(Problem::Seeking),
             // A new job replaces the running one once it has begun.
             (
                 Some(
@@ -63,13 +66,13 @@ impl Playground {
                     | Job::Bisecting(_),
                 )
                 | None,
-                Class::Time
-                | Class::Playback
-                | Class::Seeks
-                | Class::AtInstant
-                | Class::OfRun
-                | Class::BeginsRun
-                | Class::Mirrors,
+                InputClass::Time
+                | InputClass::Playback
+                | InputClass::Seeks
+                | InputClass::AtInstant
+                | InputClass::OfRun
+                | InputClass::BeginsRun
+                | InputClass::Mirrors,
             ) => Ok(()),
         }
     }

@@ -4,17 +4,17 @@
 //! Also returns to an earlier position, so that a step can be repeated.
 
 use kvorum_determinism::time::{Duration, Time};
-use kvorum_script::{Claim, Command, Condition, Unmet, Wait};
+use kvorum_script::{Claim, Command, Condition, UnmetExpectation, Wait};
 use kvorum_sim::cluster::{Action, RequestTrace};
 
 use crate::history::branch::Destination;
-use crate::jobs::awaiting::{Awaited, What};
 use crate::jobs::seek::Arrival;
+use crate::jobs::wait::{PendingWait, WaitTarget};
 use crate::view::Spot;
 use crate::{Playground, Problem};
 
 /// The cluster time after which a wait without its own limit counts as overdue.
-const PATIENCE: Duration = Duration::from_secs(5);
+const DEFAULT_WAIT_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Playground {
     /// Executes a script command. For a request or a wait, plays until it ends. An `expect` waits instead of failing,
@@ -55,25 +55,25 @@ impl Playground {
         let request = self.act(action)?;
         self.shown.awaited = None;
         if let Some(id) = request {
-            self.begin_waiting(What::Answer(id), None);
+            self.begin_waiting(WaitTarget::Answer(id), None);
         }
         Ok(())
     }
 
     fn wait_for(&mut self, condition: Condition, at_most: Option<Duration>) {
-        self.begin_waiting(What::Met(condition), at_most);
-        self.look_for_awaited(&[]);
+        self.begin_waiting(WaitTarget::Met(condition), at_most);
+        self.poll_wait(&[]);
     }
 
-    fn begin_waiting(&mut self, what: What, at_most: Option<Duration>) {
+    fn begin_waiting(&mut self, what: WaitTarget, at_most: Option<Duration>) {
         let since = self.run().cluster().now();
-        self.shown.awaited = Some(Awaited { what, since, at_most });
+        self.shown.awaited = Some(PendingWait { what, since, at_most });
         self.playing = true;
     }
 
     /// Pauses if the awaited condition is met; called after every event, with the requests that it
     /// ended.
-    pub(crate) fn look_for_awaited(&mut self, finished: &[RequestTrace]) {
+    pub(crate) fn poll_wait(&mut self, finished: &[RequestTrace]) {
         let Some(awaited) = &self.shown.awaited else { return };
         let last = self.console.last_answer();
         if awaited.has_come(&mut self.shown.run.playback.run, finished, last) {
@@ -89,7 +89,9 @@ impl Playground {
     /// Whether the current wait is overdue, so that its condition may never be met.
     pub fn waits_too_long(&self) -> bool {
         let now = self.run().cluster().now();
-        let is_late = |awaited: &Awaited| now > awaited.since + awaited.at_most.unwrap_or(PATIENCE);
+        let is_late = |awaited: &PendingWait| {
+            now > awaited.since + awaited.at_most.unwrap_or(DEFAULT_WAIT_TIMEOUT)
+        };
         self.shown.awaited.as_ref().is_some_and(is_late)
     }
 
@@ -100,7 +102,7 @@ impl Playground {
     }
 
     /// Checks a claim at the current instant. The error describes the actual state.
-    pub fn check(&mut self, claim: &Claim) -> Result<(), Unmet> {
+    pub fn check(&mut self, claim: &Claim) -> Result<(), UnmetExpectation> {
         claim.check(&mut self.shown.run.playback.run, self.console.last_answer())
     }
 
@@ -116,6 +118,6 @@ impl Playground {
             return Err(Problem::NoBranch);
         }
         (self.shown.awaited, self.playing) = (None, false);
-        self.set_out(spot.branch, Destination::Position(spot.position), Arrival::Show)
+        self.start_seek(spot.branch, Destination::Position(spot.position), Arrival::Show)
     }
 }

@@ -6,7 +6,7 @@
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::{Duration, RealTime};
 use kvorum_raft::Behavior;
-use kvorum_script::recording::{Instant, Recording, RunPosition, Timed};
+use kvorum_script::recording::{Instant, Recording, RunPosition, TimedAction};
 
 use crate::history::branch::{BranchHistory, Destination};
 use crate::history::run::ShownRun;
@@ -16,11 +16,11 @@ use crate::{EVENTS_PER_ADVANCE, Permission, Playground, Problem};
 
 /// A message to a playground that mirrors another one.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Mirror {
+pub enum MirrorUpdate {
     /// The source shows this run, or this branch of its run.
     Run(Recording, Behavior),
     /// The source has appended these actions.
-    Actions(Vec<Timed>),
+    Actions(Vec<TimedAction>),
     /// The source's current position.
     Position {
         instant: Instant,
@@ -37,7 +37,7 @@ pub enum Mirror {
 
 /// The position to be shown, and the cluster's digest there.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Target {
+pub(crate) struct MirrorTarget {
     position: RunPosition,
     digest: Option<Digest>,
     /// Whether the mirror's digest there differed from the source's.
@@ -47,11 +47,11 @@ pub(crate) struct Target {
 }
 
 /// The commands that are allowed on a mirror. The source answers them.
-const REQUESTS: [&str; 2] = ["set", "get"];
+const ALLOWED_COMMANDS: [&str; 2] = ["set", "get"];
 
 /// The real time that a mirror takes to reach a new position. It is slightly longer than the interval between updates,
 /// so that playback is smooth.
-const BEHIND: RealTime = RealTime::from_millis(110);
+const CATCH_UP_TIME: RealTime = RealTime::from_millis(110);
 
 impl Playground {
     /// Whether this playground mirrors another one.
@@ -73,18 +73,23 @@ impl Playground {
 
     /// Applies an update from the source. A nearby position is approached smoothly; any other is reached by a seek.
     #[inline(never)]
-    pub(crate) fn mirror(&mut self, mirror: Mirror) -> Result<(), Problem> {
+    pub(crate) fn mirror(&mut self, mirror: MirrorUpdate) -> Result<(), Problem> {
         match mirror {
-            Mirror::Run(recording, behavior) => {
+            MirrorUpdate::Run(recording, behavior) => {
                 self.take_recording(recording, behavior);
                 let position = self.shown.run.playback.position();
                 let left = RealTime::ZERO;
-                self.mirrored = Some(Target { position, digest: None, has_diverged: false, left });
-                let permitted = REQUESTS.map(ToString::to_string).to_vec();
+                self.mirrored =
+                    Some(MirrorTarget { position, digest: None, has_diverged: false, left });
+                let permitted = ALLOWED_COMMANDS.map(ToString::to_string).to_vec();
                 self.shown.permission = Some(Permission::Only(permitted));
             }
-            Mirror::Actions(actions) if self.is_mirror() => self.shown.run.parts().0.add(actions),
-            Mirror::Position { instant, done, digest, playing, speed } if self.is_mirror() => {
+            MirrorUpdate::Actions(actions) if self.is_mirror() => {
+                self.shown.run.parts().0.add(actions)
+            }
+            MirrorUpdate::Position { instant, done, digest, playing, speed }
+                if self.is_mirror() =>
+            {
                 (self.playing, self.speed) = (playing, speed);
                 let by_then = || {
                     let actions = &self.recording().actions;
@@ -92,15 +97,16 @@ impl Playground {
                 };
                 let position = RunPosition { instant, done: done.unwrap_or_else(by_then) };
                 let (digest, has_diverged) = (Some(digest), self.has_diverged());
-                self.mirrored = Some(Target { position, digest, has_diverged, left: BEHIND });
+                self.mirrored =
+                    Some(MirrorTarget { position, digest, has_diverged, left: CATCH_UP_TIME });
                 if self.progress().is_none() && !self.is_near(position) {
                     let to = Destination::Position(position);
-                    self.set_out(self.shown.run.current, to, Arrival::Show)?;
+                    self.start_seek(self.shown.run.current, to, Arrival::Show)?;
                 }
             }
             // Ignore updates until a run has arrived.
-            Mirror::Actions(_) | Mirror::Position { .. } => {}
-            Mirror::End => {
+            MirrorUpdate::Actions(_) | MirrorUpdate::Position { .. } => {}
+            MirrorUpdate::End => {
                 self.end_job();
                 if self.mirrored.take().is_some() {
                     self.shown.permission = None;
@@ -126,7 +132,7 @@ impl Playground {
         let known = self.recording();
         let beginning = (known.cluster_config, self.behavior());
         if !self.is_mirror() || beginning != (recording.cluster_config, behavior) {
-            let id = self.draw_id();
+            let id = self.allocate_run_id();
             let mut run = ShownRun::of_new_cluster(id, recording.cluster_config, behavior);
             (run.branches[0].history, run.playback) =
                 BranchHistory::of(recording, behavior, Instant::default());
@@ -140,7 +146,7 @@ impl Playground {
         let parting = next.into_iter().flatten().min().unwrap_or(here.instant);
         if here.done > shared || here.instant > parting {
             let last = RunPosition { instant: parting.min(here.instant), done: shared };
-            let playback = self.history().set_out(Destination::Position(last), None);
+            let playback = self.history().start_seek(Destination::Position(last), None);
             self.show(playback);
         }
         let (history, playback) = self.shown.run.parts();
@@ -156,14 +162,14 @@ impl Playground {
         }
         let destination = Destination::Position(to);
         if !self.is_near(to) {
-            return self.set_out(self.shown.run.current, destination, Arrival::Show);
+            return self.start_seek(self.shown.run.current, destination, Arrival::Show);
         }
         self.revision += 1;
         let (history, playback) = self.shown.run.parts();
         let way = u128::from(to.instant.at.since(here.instant.at).as_micros());
         let part = way * real.as_micros() / target.left.as_micros().max(1);
         let left = target.left.saturating_sub(real);
-        self.mirrored = Some(Target { left, ..target });
+        self.mirrored = Some(MirrorTarget { left, ..target });
         let until =
             here.instant.at + Duration::from_micros(u64::try_from(part).unwrap_or(u64::MAX));
         if !left.is_zero() && until < to.instant.at {
@@ -177,7 +183,7 @@ impl Playground {
         let digest = playback.run.cluster().digest();
         let has_diverged = !is_there || target.digest.is_some_and(|expected| expected != digest);
         // Check the digest only once for each position.
-        self.mirrored = Some(Target { has_diverged, digest: None, ..target });
+        self.mirrored = Some(MirrorTarget { has_diverged, digest: None, ..target });
         Ok(())
     }
 }
@@ -188,14 +194,15 @@ mod tests {
     use crate::Input;
 
     fn told(other: &Playground) -> [Input; 2] {
-        let position = Mirror::Position {
+        let position = MirrorUpdate::Position {
             instant: other.instant(),
             done: other.done_of_the_instant(),
             digest: other.digest(),
             playing: other.is_playing(),
             speed: other.speed(),
         };
-        [Mirror::Run(other.recording().clone(), other.behavior()), position].map(Input::Mirror)
+        [MirrorUpdate::Run(other.recording().clone(), other.behavior()), position]
+            .map(Input::Mirror)
     }
 
     /// A source that has played for a second, and its mirror.
@@ -226,7 +233,7 @@ mod tests {
         assert_eq!(mirror.apply(Input::Play), Err(Problem::IsMirror));
         assert_eq!(mirror.digest(), other.digest());
 
-        mirror.apply(Input::Mirror(Mirror::End)).unwrap();
+        mirror.apply(Input::Mirror(MirrorUpdate::End)).unwrap();
         assert_eq!(mirror.now(), other.now(), "it goes on from that very instant");
         mirror.apply(kill()).unwrap();
         assert_eq!(mirror.view().branches.len(), 1);
@@ -244,7 +251,7 @@ mod tests {
         mirror.apply(position).unwrap();
         let way = other.now().since(from).as_micros();
         let parts = (0..11).map(|_| {
-            mirror.apply(Input::Advance(BEHIND / 11)).unwrap();
+            mirror.apply(Input::Advance(CATCH_UP_TIME / 11)).unwrap();
             11 * mirror.now().since(from).as_micros() / way
         });
         assert_eq!(parts.collect::<Vec<_>>(), [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 11]);
@@ -256,12 +263,13 @@ mod tests {
         let (other, mut mirror) = both();
         assert!(!mirror.has_diverged());
         let [_, position] = told(&other);
-        let Input::Mirror(Mirror::Position { instant, done, digest, playing, speed }) = position
+        let Input::Mirror(MirrorUpdate::Position { instant, done, digest, playing, speed }) =
+            position
         else {
             panic!("a position");
         };
         let digest = Digest(digest.0 ^ 1);
-        let wrong = Mirror::Position { instant, done, digest, playing, speed };
+        let wrong = MirrorUpdate::Position { instant, done, digest, playing, speed };
         mirror.apply(Input::Mirror(wrong)).unwrap();
         settle(&mut mirror);
         assert!(mirror.has_diverged());

@@ -5,10 +5,10 @@
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
-use kvorum_script::recording::Timed;
+use kvorum_script::recording::TimedAction;
 use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::Server;
-use kvorum_sim::program::{Plain, Source, engine};
+use kvorum_sim::program::{ProgramValue, Source, engine};
 
 use crate::history::Program;
 use crate::history::run::Branch;
@@ -17,14 +17,14 @@ use crate::jobs::rerun::Rerun;
 use crate::{Playground, Problem};
 
 /// The name of the branch with the previous program.
-const BEFORE: &str = "Before the change";
+const PREVIOUS_BRANCH_NAME: &str = "Before the change";
 
-/// Longer values are not quoted in a [`Change`].
-const SHORT_VALUE: usize = 16;
+/// Longer values are not quoted in a [`ProgramChange`].
+const MAX_QUOTED_VALUE_BYTES: usize = 16;
 
 /// The effect of a program change on the cluster, at the instant that was shown.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Change {
+pub struct ProgramChange {
     pub at: Time,
     /// The branch with the previous program, and the one with the new program.
     pub before: usize,
@@ -42,7 +42,7 @@ impl Playground {
     }
 
     /// The effect of the last change of the program, while its branch is shown.
-    pub fn change(&self) -> Option<&Change> {
+    pub fn change(&self) -> Option<&ProgramChange> {
         self.shown.change.as_ref().filter(|change| change.after == self.branch())
     }
 
@@ -68,7 +68,7 @@ impl Playground {
         engine().ok_or(Problem::NeedsEngine)?.check(&program.source).map_err(Problem::Program)?;
         match self.program() {
             None => {
-                self.found(self.recording().cluster_config, None);
+                self.start_new_cluster(self.recording().cluster_config, None);
                 self.act(&action)?;
             }
             Some(own) if own == program => self.end_job(),
@@ -83,7 +83,7 @@ impl Playground {
 
     /// Plays the next piece of a rerun, and shows it once it has arrived.
     #[inline(never)]
-    pub(crate) fn go_on_rerunning(&mut self, mut rerun: Box<Rerun>) {
+    pub(crate) fn continue_rerun(&mut self, mut rerun: Box<Rerun>) {
         if !rerun.go_on() {
             self.job = Some(Job::Rerunning(rerun));
             return;
@@ -93,7 +93,7 @@ impl Playground {
         let (old, new) = (self.run(), &playback.run);
         let (nodes, restored) = (differing_nodes(old, new), restored(old, new));
         let broken = old.violations().len() - restored.len();
-        self.shown.change = Some(Change { at: self.now(), before, after, nodes, restored });
+        self.shown.change = Some(ProgramChange { at: self.now(), before, after, nodes, restored });
         self.shown.comparison = None;
         for (place, branch) in self.shown.run.branches.iter_mut().enumerate() {
             if place != before && is_outdated(branch, &history.recording.actions) {
@@ -104,21 +104,23 @@ impl Playground {
         self.begin_branch(history, &playback);
         let branches = &mut self.shown.run.branches;
         branches[after].left = Some((before, Time::ZERO));
-        if branches[before].name != BEFORE {
-            branches[after].name = std::mem::replace(&mut branches[before].name, BEFORE.into());
+        if branches[before].name != PREVIOUS_BRANCH_NAME {
+            branches[after].name =
+                std::mem::replace(&mut branches[before].name, PREVIOUS_BRANCH_NAME.into());
         }
         self.show(playback);
-        self.stop_at_what_breaks(broken);
+        self.pause_on_new_violation(broken);
     }
 }
 
 /// Whether a branch only preserves an earlier program: the user has neither renamed it nor added actions to it.
-fn is_outdated(branch: &Branch, actions: &[Timed]) -> bool {
+fn is_outdated(branch: &Branch, actions: &[TimedAction]) -> bool {
     let own = &branch.history.recording.actions;
-    let is_same =
-        |(one, other): (&Timed, &Timed)| one.when.at == other.when.at && one.action == other.action;
+    let is_same = |(one, other): (&TimedAction, &TimedAction)| {
+        one.when.at == other.when.at && one.action == other.action
+    };
     !branch.is_gone
-        && branch.name == BEFORE
+        && branch.name == PREVIOUS_BRANCH_NAME
         && own.len() <= actions.len()
         && own.iter().zip(actions).skip(1).all(is_same)
 }
@@ -142,9 +144,13 @@ fn differing_nodes(old: &Run, new: &Run) -> Vec<(NodeId, Vec<String>)> {
     new.cluster().servers().filter_map(differences).collect()
 }
 
-fn differing_fields(before: &Plain, now: &Plain) -> Vec<String> {
-    let (Plain::Record(old), Plain::Record(new)) = (before, now) else { return Vec::new() };
-    let short = |value: &Plain| Some(value.to_string()).filter(|text| text.len() <= SHORT_VALUE);
+fn differing_fields(before: &ProgramValue, now: &ProgramValue) -> Vec<String> {
+    let (ProgramValue::Record(old), ProgramValue::Record(new)) = (before, now) else {
+        return Vec::new();
+    };
+    let short = |value: &ProgramValue| {
+        Some(value.to_string()).filter(|text| text.len() <= MAX_QUOTED_VALUE_BYTES)
+    };
     let changed = new.iter().filter_map(|(name, value)| match before.get(name) {
         None => Some(format!("{name} is new")),
         Some(old) if old == value => None,

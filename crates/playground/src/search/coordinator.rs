@@ -12,8 +12,8 @@ use kvorum_determinism::time::RealTime;
 
 use crate::formats::Archive;
 use crate::history::Program;
-use crate::search::order::Order;
-use crate::search::shard::{Find, Search, Shard, Size, WorkerReport};
+use crate::search::order::WorkerTask;
+use crate::search::shard::{Search, SearchHit, Shard, Size, WorkerReport};
 
 /// The id of a worker of one search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,7 +59,7 @@ pub enum Stage {
     Searching,
     /// This seed breaks the property; its run is being shrunk and has this size now.
     Shrinking(u64, Option<Size>),
-    Found(Box<Find>),
+    Found(Box<SearchHit>),
     /// All seeds were tried, and nothing was found.
     Over,
     /// The user stopped it; this seed had been found by then.
@@ -69,7 +69,7 @@ pub enum Stage {
 
 /// The page's next task after a report, apart from terminating workers that are no longer active.
 #[derive(Debug, PartialEq)]
-pub enum News {
+pub enum SearchUpdate {
     /// Nothing; at most the progress has changed.
     Progress,
     /// Open this run: it plays from its beginning until the property breaks.
@@ -109,8 +109,8 @@ impl Coordinator {
     }
 
     /// The message for the worker of this shard.
-    pub fn order(&self, shard: Shard) -> Order {
-        Order { shard, program: self.program.clone() }
+    pub fn order(&self, shard: Shard) -> WorkerTask {
+        WorkerTask { shard, program: self.program.clone() }
     }
 
     /// The first seed of a search for which the user asked for `asked`: repeating the same search
@@ -149,9 +149,9 @@ impl Coordinator {
     }
 
     /// Handles the report `text` of a worker.
-    pub fn hear(&mut self, worker: WorkerId, text: &str, now: RealTime) -> News {
+    pub fn hear(&mut self, worker: WorkerId, text: &str, now: RealTime) -> SearchUpdate {
         if !self.is_at_work(worker) {
-            return News::Progress;
+            return SearchUpdate::Progress;
         }
         self.take_time(now);
         match WorkerReport::parse(text) {
@@ -172,7 +172,9 @@ impl Coordinator {
             Some(WorkerReport::Small(find)) => {
                 let archive = find.archive();
                 self.end(Stage::Found(find));
-                return archive.map_or(News::Progress, |archive| News::Opens(Box::new(archive)));
+                return archive.map_or(SearchUpdate::Progress, |archive| {
+                    SearchUpdate::Opens(Box::new(archive))
+                });
             }
             Some(WorkerReport::Over) => {
                 self.at_work.retain(|other| *other != worker);
@@ -182,16 +184,16 @@ impl Coordinator {
             }
             None => return self.fail(worker, text.strip_prefix("failed ").unwrap_or(text)),
         }
-        News::Progress
+        SearchUpdate::Progress
     }
 
     /// Handles the failure of a worker, which ends the search.
-    pub fn fail(&mut self, worker: WorkerId, why: &str) -> News {
+    pub fn fail(&mut self, worker: WorkerId, why: &str) -> SearchUpdate {
         if !self.is_at_work(worker) {
-            return News::Progress;
+            return SearchUpdate::Progress;
         }
         self.end(Stage::Failed(why.to_string()));
-        News::Fails(why.to_string())
+        SearchUpdate::Fails(why.to_string())
     }
 
     /// Stops the search on the user's request.
@@ -266,17 +268,21 @@ mod tests {
     #[test]
     fn the_first_find_ends_the_other_workers_and_is_opened_when_it_is_small() {
         let (mut coordinator, workers) = begun();
-        assert_eq!(coordinator.hear(workers[0], "ran 4 900", ms(1_500)), News::Progress);
+        assert_eq!(coordinator.hear(workers[0], "ran 4 900", ms(1_500)), SearchUpdate::Progress);
         let told = finds();
         let (last, before) = told.split_last().unwrap();
         for text in before {
-            assert_eq!(coordinator.hear(workers[1], text, ms(3_000)), News::Progress, "{text}");
+            assert_eq!(
+                coordinator.hear(workers[1], text, ms(3_000)),
+                SearchUpdate::Progress,
+                "{text}"
+            );
         }
         assert!(matches!(coordinator.status().stage, Stage::Shrinking(1, Some(_))));
         let at_work = workers.iter().filter(|worker_id| coordinator.is_at_work(**worker_id));
         assert_eq!(at_work.collect::<Vec<_>>(), [&workers[1]]);
 
-        let News::Opens(archive) = coordinator.hear(workers[1], last, ms(7_500)) else {
+        let SearchUpdate::Opens(archive) = coordinator.hear(workers[1], last, ms(7_500)) else {
             panic!("{last}")
         };
         assert!(archive.playing);
@@ -297,9 +303,9 @@ mod tests {
         assert!(matches!(shrinking.stage, Stage::Shrinking(1, _)), "{shrinking:?}");
         // These reports were sent before the worker was terminated.
         for text in ["ran 7 100", "found 2", "smaller 3 1 9", "over", "nonsense"] {
-            assert_eq!(coordinator.hear(workers[0], text, ms(9_000)), News::Progress);
+            assert_eq!(coordinator.hear(workers[0], text, ms(9_000)), SearchUpdate::Progress);
         }
-        assert_eq!(coordinator.fail(workers[2], "it stopped"), News::Progress);
+        assert_eq!(coordinator.fail(workers[2], "it stopped"), SearchUpdate::Progress);
         assert_eq!(coordinator.status(), &shrinking);
 
         // A worker of the search before is ignored too, whatever its place.
@@ -308,7 +314,7 @@ mod tests {
         for (worker_id, text) in
             workers.iter().flat_map(|worker_id| told.iter().map(move |it| (worker_id, it)))
         {
-            assert_eq!(coordinator.hear(*worker_id, text, ms(11_000)), News::Progress);
+            assert_eq!(coordinator.hear(*worker_id, text, ms(11_000)), SearchUpdate::Progress);
         }
         assert_eq!(coordinator.status(), &searching);
     }
@@ -362,9 +368,9 @@ mod tests {
         assert_eq!(coordinator.status().shrunk, ms(2_000), "it is stopped once");
 
         let (mut coordinator, workers) = begun();
-        let fails = News::Fails("no memory is left".to_string());
+        let fails = SearchUpdate::Fails("no memory is left".to_string());
         assert_eq!(coordinator.hear(workers[1], "failed no memory is left", ms(2_000)), fails);
         assert_eq!(coordinator.status().stage, Stage::Failed("no memory is left".to_string()));
-        assert_eq!(coordinator.hear(workers[0], "found 3", ms(2_000)), News::Progress);
+        assert_eq!(coordinator.hear(workers[0], "found 3", ms(2_000)), SearchUpdate::Progress);
     }
 }

@@ -11,7 +11,7 @@ use crate::search::shard::{Shard, WorkerReport};
 
 /// A worker's task.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Order {
+pub struct WorkerTask {
     /// With [`Search::for_programs`](crate::swarm::Search::for_programs), a program faces the same trials as in `kvorum
     /// swarm --program`.
     pub shard: Shard,
@@ -19,7 +19,7 @@ pub struct Order {
     pub program: Option<Program>,
 }
 
-impl Order {
+impl WorkerTask {
     /// Tries the seeds of its shard, and reports through `tell`. Trials of programs are slow, so each one is reported.
     pub fn run(self, tell: &mut dyn FnMut(&WorkerReport)) {
         let Some(program) = self.program else { return self.shard.run(tell) };
@@ -38,7 +38,7 @@ impl Order {
 }
 
 /// The line of the shard. A line such as `program 1 3` and the text of the program may follow.
-impl fmt::Display for Order {
+impl fmt::Display for WorkerTask {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.shard.fmt(f)?;
         let Some(Program { nodes, source }) = &self.program else { return Ok(()) };

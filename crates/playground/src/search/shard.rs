@@ -9,7 +9,7 @@ use std::fmt;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_raft::Rule;
 use kvorum_script::recording::{Instant, Recording};
-use kvorum_search::{Effort, Finding, Shrunk, shrink};
+use kvorum_search::{Effort, Finding, ShrunkRun, shrink};
 use kvorum_sim::check::Property;
 use kvorum_sim::cluster::Action;
 
@@ -17,17 +17,17 @@ use crate::formats::{Archive, Bookmark};
 use crate::projection::rules::RuleView;
 use crate::view::Speed;
 
-pub use kvorum_search::{MOST_NODES, Search, Size};
+pub use kvorum_search::{MAX_SWARM_NODES, Search, Size};
 pub use kvorum_sim::cluster::FaultKind;
 
 /// The number of events between two progress reports.
-const TELLING: u64 = 100_000;
+const EVENTS_PER_REPORT: u64 = 100_000;
 
 /// The effort for shrinking, in events: a few seconds in a browser.
 const EFFORT: Effort = Effort(3_000_000);
 
 /// The real time that playing a found run takes, within the bounds of the speed.
-const PLAYED_IN: RealTime = RealTime::from_secs(15);
+const PLAYBACK_TIME: RealTime = RealTime::from_secs(15);
 
 /// A worker's share of a search.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,14 +49,14 @@ pub enum WorkerReport {
     /// The size of the shrunk run so far.
     Smaller(Size),
     /// The run can't be shrunk further.
-    Small(Box<Find>),
+    Small(Box<SearchHit>),
     /// All seeds were tried.
     Over,
 }
 
 /// A run that breaks a property.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Find {
+pub struct SearchHit {
     pub seed: u64,
     pub property: Property,
     /// When it breaks.
@@ -70,7 +70,7 @@ pub struct Find {
 impl Shard {
     /// Tries the seeds of its share, and reports through `tell`.
     pub fn run(self, tell: &mut dyn FnMut(&WorkerReport)) {
-        self.run_with(&[], (TELLING, EFFORT), tell);
+        self.run_with(&[], (EVENTS_PER_REPORT, EFFORT), tell);
     }
 
     /// Like `run`, with actions that start each run, and a custom report interval and shrinking effort.
@@ -120,7 +120,7 @@ impl Shard {
             tell(&WorkerReport::Smaller(size));
         });
         let Some(small) = small else { return false };
-        tell(&WorkerReport::Small(Box::new(Find::new(seed, property, small))));
+        tell(&WorkerReport::Small(Box::new(SearchHit::new(seed, property, small))));
         true
     }
 }
@@ -138,7 +138,7 @@ pub fn search(
     Search { aimed_at: switched.clone(), switched, wanted, most_nodes, faults }
 }
 
-impl Find {
+impl SearchHit {
     /// The run from its beginning, playing; it pauses where the property breaks.
     pub fn archive(&self) -> Option<Archive> {
         let mut archive = Archive::from(Bookmark::parse(&self.link).ok()?);
@@ -150,9 +150,9 @@ impl Find {
         Some(archive)
     }
 
-    fn new(seed: u64, property: Property, small: Shrunk) -> Self {
-        let Shrunk { recording, shown, digest, before, after, .. } = small;
-        let speed = Speed::passing(shown.at.since(Time::ZERO), PLAYED_IN);
+    fn new(seed: u64, property: Property, small: ShrunkRun) -> Self {
+        let ShrunkRun { recording, shown, digest, before, after, .. } = small;
+        let speed = Speed::passing(shown.at.since(Time::ZERO), PLAYBACK_TIME);
         let at = shown.at;
         let bookmark = Bookmark { digest: Some(digest), speed, ..Bookmark::new(recording, shown) };
         Self { seed, property, at, before, after, link: bookmark.to_fragment() }
@@ -216,7 +216,7 @@ impl fmt::Display for WorkerReport {
             Self::Found { seed } => write!(f, "found {seed}"),
             Self::Smaller(size) => write!(f, "smaller {}", words(size)),
             Self::Small(find) => {
-                let Find { seed, property, at, before, after, link } = find.as_ref();
+                let SearchHit { seed, property, at, before, after, link } = find.as_ref();
                 let (at, before, after) = (at.as_micros(), words(before), words(after));
                 write!(f, "small {seed} {property} {at} {before} {after} {link}")
             }
@@ -241,7 +241,7 @@ impl WorkerReport {
             ["smaller", rest @ ..] => Self::Smaller(size(rest)?),
             ["small", seed, property, at, sizes @ .., link] => {
                 let (before, after) = sizes.split_at_checked(3)?;
-                Self::Small(Box::new(Find {
+                Self::Small(Box::new(SearchHit {
                     seed: number(seed)?,
                     property: Property::named(property)?,
                     at: Time::from_micros(number(at)?),

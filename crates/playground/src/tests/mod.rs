@@ -3,10 +3,12 @@
 pub(crate) mod driver;
 
 use kvorum_raft::NodeId;
-use kvorum_sim::cluster::{Handling, MessageId, Which};
+use kvorum_sim::cluster::{MessageAction, MessageId, MessageRef};
 
 use super::*;
-use crate::view::{AnswerKind, Broken, ConsoleKind, Modified, RoleView, Safety, Shape, Status};
+use crate::view::{
+    AnswerKind, ConsoleKind, RaftDeviation, RoleView, Safety, Shape, Status, ViolationSummary,
+};
 
 fn line(playground: &mut Playground, line: &str) -> Result<(), Problem> {
     playground.apply(Input::Console(line.to_string()))
@@ -294,12 +296,12 @@ fn a_partition_shows_its_sides() {
 #[test]
 fn a_run_with_a_switched_rule_stays_marked_as_modified() {
     let mut playground = Playground::new(3, 1);
-    assert_eq!(playground.view().summary.modified, Modified::No);
+    assert_eq!(playground.view().summary.modified, RaftDeviation::No);
     line(&mut playground, "rule step-down off").unwrap();
-    let off = Modified::Rules("step-down off".to_string());
+    let off = RaftDeviation::Rules("step-down off".to_string());
     assert_eq!(playground.view().summary.modified, off);
     line(&mut playground, "rule step-down on").unwrap();
-    assert_eq!(playground.view().summary.modified, Modified::Before);
+    assert_eq!(playground.view().summary.modified, RaftDeviation::Before);
 }
 
 #[test]
@@ -320,7 +322,7 @@ fn a_broken_property_stops_the_run_and_says_what_broke() {
     line(&mut playground, "clients 5 keys 2 writes 80% every 5ms").unwrap();
     pass(&mut playground, 3_000);
     assert!(!playground.is_playing());
-    let Broken { what, sentence } = playground.view().summary.violation.unwrap();
+    let ViolationSummary { what, sentence } = playground.view().summary.violation.unwrap();
     assert!(sentence.contains("log-matching") && !sentence.contains("in all"), "{sentence}");
     assert_eq!(what, "log-matching");
     // The summary names the latest violation, and says that there are others.
@@ -328,7 +330,7 @@ fn a_broken_property_stops_the_run_and_says_what_broke() {
         playground.apply(Input::Play).unwrap();
         pass(&mut playground, 100);
     }
-    let Broken { what, sentence } = playground.view().summary.violation.unwrap();
+    let ViolationSummary { what, sentence } = playground.view().summary.violation.unwrap();
     assert!(!sentence.contains("log-matching"), "{sentence}");
     assert!(sentence.ends_with(" 2 properties are broken in total."), "{sentence}");
     assert_eq!(what, "2 properties");
@@ -365,14 +367,14 @@ fn a_message_in_flight_can_be_inspected_delayed_and_dropped() {
     assert!(message.sent_at <= playground.now() && playground.now() < message.arrives_at);
     let names: Vec<&str> = message.fields.iter().map(|(name, _)| *name).collect();
     assert_eq!(names, ["term", "last_log_index", "last_log_term"]);
-    let mail = |handling| Action::Mail { which: Which::Numbered(MessageId(id)), handling };
-    let later = Handling::Delay(Duration::from_millis(50));
+    let mail = |handling| Action::Mail { which: MessageRef::Numbered(MessageId(id)), handling };
+    let later = MessageAction::Delay(Duration::from_millis(50));
     playground.apply(Input::Act(mail(later))).unwrap();
     let delayed = playground.message(id).unwrap();
     assert_eq!(delayed.arrives_at, message.arrives_at + Duration::from_millis(50));
-    playground.apply(Input::Act(mail(Handling::Drop))).unwrap();
+    playground.apply(Input::Act(mail(MessageAction::Drop))).unwrap();
     assert_eq!(playground.message(id), None);
-    assert!(playground.apply(Input::Act(mail(Handling::Drop))).is_err(), "it is gone");
+    assert!(playground.apply(Input::Act(mail(MessageAction::Drop))).is_err(), "it is gone");
 }
 
 #[test]

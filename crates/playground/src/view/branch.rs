@@ -53,21 +53,21 @@ pub struct ComparisonView {
     /// The instant of the other branch: the one that is shown, or its end if that is earlier.
     pub at: Time,
     /// Where the two diverge; `None` while that is being computed.
-    pub parting: Option<Parting>,
+    pub parting: Option<BranchDivergence>,
     /// The nodes that differ; `None` while the other branch is played up to `at`.
     pub nodes: Option<Vec<NodeDifference>>,
 }
 
 /// Where two branches diverge.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Parting {
+pub enum BranchDivergence {
     /// They are the same as far as both were played.
     Nowhere,
     /// The first step that differs, in each; `None` where a branch was not played this far.
-    At { ours: Option<PartingStep>, theirs: Option<PartingStep> },
+    At { ours: Option<DivergentStep>, theirs: Option<DivergentStep> },
 }
 
-impl Parting {
+impl BranchDivergence {
     /// When they diverge.
     pub fn at(&self) -> Option<Time> {
         match self {
@@ -79,7 +79,7 @@ impl Parting {
 
 /// A step of a branch.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct PartingStep {
+pub struct DivergentStep {
     pub at: Time,
     /// The number of events before and including it.
     pub events: u64,

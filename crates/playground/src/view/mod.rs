@@ -23,10 +23,10 @@ use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::NodeId;
 
 pub use branch::{
-    BranchView, ComparisonView, JobProgress, MarkKind, MarkView, NodeDifference, Parting,
-    PartingStep, PinView, ScriptProgress, TermView, Timeline,
+    BranchDivergence, BranchView, ComparisonView, DivergentStep, JobProgress, MarkKind, MarkView,
+    NodeDifference, PinView, ScriptProgress, TermView, Timeline,
 };
-pub use kvorum_sim::cluster::{Awaited, Blocked, BlockedOn, DiskState, Status, Topic};
+pub use kvorum_sim::cluster::{Blockage, BlockedOn, DiskState, DiskWaiter, Status, Topic};
 pub use landmark::Landmark;
 pub(crate) use motion::term_of;
 pub use motion::{MessageDetail, MessageEnd, MessageView, Motion, Shape, WireText};
@@ -40,10 +40,6 @@ pub use storyboard::{Frame, KeyInstant, Storyboard};
 pub use verdict::{
     CauseKind, CauseView, Contradiction, ContraryFact, Explanation, TurningPoint, Verdict,
 };
-
-/// An earlier name of [`NodeId`].
-#[deprecated(since = "0.3.0", note = "views contain a `NodeId`, whose field is the number")]
-pub type NodeNumber = NodeId;
 
 /// The first key-value pairs of a store. Equal stores share the allocation.
 pub type StoreHead = Arc<[(String, String)]>;
@@ -63,7 +59,7 @@ pub struct View {
     /// partition.
     pub sides: Vec<Vec<NodeId>>,
     /// `None` while no node runs.
-    pub committed: Option<Committed>,
+    pub committed: Option<CommittedData>,
     /// The latest manual requests, the newest first.
     pub request_traces: Vec<RequestTraceView>,
     pub network: NetworkView,
@@ -104,7 +100,7 @@ pub struct ClockView {
 
 /// Whether a run deviates from Raft.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum Modified {
+pub enum RaftDeviation {
     #[default]
     No,
     /// The rules that are off and the disks that lie now: `step-down off, disk of n2 lies`.
@@ -113,7 +109,7 @@ pub enum Modified {
     Before,
 }
 
-impl fmt::Display for Modified {
+impl fmt::Display for RaftDeviation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::No => "",
@@ -136,9 +132,9 @@ pub struct Summary {
     pub members: usize,
     /// Members that run.
     pub running: usize,
-    pub modified: Modified,
+    pub modified: RaftDeviation,
     /// `None` while all properties hold.
-    pub violation: Option<Broken>,
+    pub violation: Option<ViolationSummary>,
     /// The parts that any node has.
     pub parts: Parts,
     /// Whether any node runs a program.
@@ -151,7 +147,7 @@ pub struct Summary {
 
 /// The broken properties, for the summary.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Broken {
+pub struct ViolationSummary {
     /// `election-safety`, `2 properties`.
     pub what: String,
     /// A sentence about the latest violation.
@@ -160,7 +156,7 @@ pub struct Broken {
 
 /// The committed data, taken from the node that has applied the most entries.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Committed {
+pub struct CommittedData {
     /// The running nodes that have applied fewer entries.
     pub lagging: Vec<NodeId>,
     /// The running nodes that have applied as many entries but hold different data. Empty unless a rule is broken.
@@ -304,11 +300,11 @@ pub enum ConsoleKind {
 }
 
 /// The longest text of an entry, in characters.
-pub const LONG: usize = 80;
+pub const MAX_EXCERPT_CHARS: usize = 80;
 
-/// Cuts a text to [`LONG`] characters.
+/// Cuts a text to [`MAX_EXCERPT_CHARS`] characters.
 pub(crate) fn cut(mut text: String) -> String {
-    if let Some((at, _)) = text.char_indices().nth(LONG) {
+    if let Some((at, _)) = text.char_indices().nth(MAX_EXCERPT_CHARS) {
         text.truncate(at);
         text.push('…');
     }

@@ -4,9 +4,9 @@ use std::fmt;
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::store::ClientId;
-use kvorum_raft::{Appended, Message, MessageKind, NodeId};
+use kvorum_raft::{AppendResult, Message, MessageKind, NodeId};
 use kvorum_sim::cluster::{Body, Endpoint, YOU};
-use kvorum_sim::program::Plain;
+use kvorum_sim::program::ProgramValue;
 
 use super::{excerpt, fields, type_of};
 
@@ -98,7 +98,7 @@ pub struct MessageDetail {
     pub lost: Option<String>,
     pub fields: Vec<(&'static str, String)>,
     /// The message itself, if a program has sent it.
-    pub data: Option<Plain>,
+    pub data: Option<ProgramValue>,
     /// The message as a real process has sent it.
     pub text: Option<WireText>,
 }
@@ -120,7 +120,7 @@ impl MessageDetail {
     pub const ENDED: &str = "too late to hold";
 
     /// The longest value of a program's message that is shown, in characters.
-    pub(crate) const LONGEST: usize = 240;
+    pub(crate) const MAX_VALUE_CHARS: usize = 240;
 
     /// Whether it is no longer in flight, so that it can only be read.
     pub fn has_ended(&self) -> bool {
@@ -135,7 +135,7 @@ impl MessageDetail {
 
     /// The names and values on its card: the first fields of a program's message, or else `fields`.
     pub fn rows(&self) -> Vec<(String, String)> {
-        const MOST: usize = 20;
+        const MAX_ROWS: usize = 20;
         let own = self.data.as_ref().map_or(&[][..], fields);
         if own.is_empty() {
             return self
@@ -146,10 +146,10 @@ impl MessageDetail {
         }
         let rows = own
             .iter()
-            .take(MOST)
-            .map(|(name, value)| (excerpt(name, 40), excerpt(value, Self::LONGEST)));
-        let more =
-            (own.len() > MOST).then(|| ("…".to_string(), format!("{} more", own.len() - MOST)));
+            .take(MAX_ROWS)
+            .map(|(name, value)| (excerpt(name, 40), excerpt(value, Self::MAX_VALUE_CHARS)));
+        let more = (own.len() > MAX_ROWS)
+            .then(|| ("…".to_string(), format!("{} more", own.len() - MAX_ROWS)));
         rows.chain(more).collect()
     }
 
@@ -181,12 +181,12 @@ impl Shape {
                 }
                 Message::AppendEntries { entries, .. } if entries.is_empty() => Self::Heartbeat,
                 Message::AppendEntries { .. } => Self::Append,
-                Message::AppendEntriesResponse { result: Appended::Matched { .. }, .. }
+                Message::AppendEntriesResponse { result: AppendResult::Matched { .. }, .. }
                 | Message::InstallSnapshotResponse { .. } => Self::AppendOk,
                 Message::InstallSnapshot { .. } => Self::Snapshot,
                 Message::TimeoutNow => Self::Handover,
                 Message::AppendEntriesResponse {
-                    result: Appended::Conflict { .. } | Appended::Outdated,
+                    result: AppendResult::Conflict { .. } | AppendResult::Outdated,
                     ..
                 } => Self::AppendRefused,
             },
@@ -196,10 +196,11 @@ impl Shape {
 
 /// The shape of a program's Raft message, derived from the paper's field names.
 impl Shape {
-    fn of_program(kind: MessageKind, message: &Plain) -> Self {
-        let says = |name: &str| matches!(message.get(name), Some(Plain::Bool(true)));
-        let has_entries =
-            || message.get("entries").and_then(Plain::as_list).is_some_and(|it| !it.is_empty());
+    fn of_program(kind: MessageKind, message: &ProgramValue) -> Self {
+        let says = |name: &str| matches!(message.get(name), Some(ProgramValue::Bool(true)));
+        let has_entries = || {
+            message.get("entries").and_then(ProgramValue::as_list).is_some_and(|it| !it.is_empty())
+        };
         match kind {
             MessageKind::PreVote | MessageKind::RequestVote => Self::VoteRequest,
             MessageKind::PreVoteResponse | MessageKind::RequestVoteResponse
@@ -223,7 +224,9 @@ impl Shape {
 pub(crate) fn term_of(body: &Body) -> u64 {
     match body {
         Body::Raft(envelope) => envelope.term.0,
-        Body::Program(message) => message.get("term").and_then(Plain::as_whole).unwrap_or_default(),
+        Body::Program(message) => {
+            message.get("term").and_then(ProgramValue::as_whole).unwrap_or_default()
+        }
         Body::Request(_) | Body::Answer(_) => 0,
     }
 }

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::{Config, NodeId, Payload};
-use kvorum_sim::cluster::{Blocked, DiskState, Status, what};
-use kvorum_sim::program::Plain;
+use kvorum_sim::cluster::{Blockage, DiskState, Status, what};
+use kvorum_sim::program::ProgramValue;
 
 use super::program::entry_words;
 use super::{Part, Parts, ProcessView, ProgramView, StoreHead, cut};
@@ -103,9 +103,9 @@ pub struct NodeView {
     /// The state of its disk.
     pub disk: DiskState,
     /// The reason why the node waits, if it does.
-    pub blocked: Option<Blocked>,
+    pub blocked: Option<Blockage>,
     /// The memory of its program, if it runs one.
-    pub memory: Option<Plain>,
+    pub memory: Option<ProgramValue>,
     /// Why its program has ended by itself, or why a real node does not answer.
     pub failure: Option<String>,
     /// `None` for a node that runs Kvorum's own Raft.
@@ -219,7 +219,7 @@ pub enum EntryText {
     /// The text that was read from the wire of an observed cluster.
     Told(Arc<str>),
     /// An element of a program's `log`.
-    Program(Plain),
+    Program(ProgramValue),
 }
 
 impl fmt::Display for EntryText {

@@ -4,9 +4,9 @@ use std::fmt::{self, Write};
 use std::sync::Arc;
 
 use kvorum_determinism::time::Time;
-use kvorum_sim::program::Plain;
+use kvorum_sim::program::ProgramValue;
 
-use super::LONG;
+use super::MAX_EXCERPT_CHARS;
 
 /// A part of Raft's state. Kvorum's own nodes have all parts; a program has those that its memory names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -72,15 +72,15 @@ pub struct ProgramView {
     /// The fields for its card, each with a short text of its value.
     pub card: Vec<(String, String)>,
     /// The data on its disk.
-    pub saved: Option<Plain>,
+    pub saved: Option<ProgramValue>,
     /// When each timer runs out, in true time.
     pub timers: Vec<(Arc<str>, Time)>,
 }
 
 /// The fields of an object; other data has none.
-pub fn fields(data: &Plain) -> &[(Arc<str>, Plain)] {
+pub fn fields(data: &ProgramValue) -> &[(Arc<str>, ProgramValue)] {
     match data {
-        Plain::Record(fields) => fields,
+        ProgramValue::Record(fields) => fields,
         _ => &[],
     }
 }
@@ -109,7 +109,7 @@ pub fn excerpt(data: &dyn fmt::Display, most: usize) -> String {
 
 /// The `type` of a message, as one short line.
 #[inline(never)]
-pub fn type_of(message: &Plain) -> Option<String> {
+pub fn type_of(message: &ProgramValue) -> Option<String> {
     let name = message.get("type")?.as_str().filter(|name| !name.is_empty())?;
     Some(excerpt(&name, 40).replace(char::is_control, " "))
 }
@@ -121,7 +121,7 @@ pub fn label_of_type(name: &str) -> String {
 
 /// An entry of a log, without its term.
 #[inline(never)]
-pub(super) fn entry_words(entry: &Plain) -> String {
+pub(super) fn entry_words(entry: &ProgramValue) -> String {
     let rest = fields(entry).iter().filter(|(name, _)| **name != *"term");
-    excerpt(&Plain::Record(rest.cloned().collect()), LONG)
+    excerpt(&ProgramValue::Record(rest.cloned().collect()), MAX_EXCERPT_CHARS)
 }

@@ -19,7 +19,7 @@ use maelstrom::protocol::Message;
 use maelstrom::{Node, Result, Runtime, done};
 use tokio::sync::Mutex;
 
-use self::messages::{Asker, Body};
+use self::messages::{Body, Requester};
 use self::raft::Raft;
 
 /// How often the timers are checked.
@@ -62,7 +62,7 @@ impl Node for Handler {
             Ok(())
         } else if let Ok(command) = message.body.as_obj() {
             let via = runtime.node_id().to_string();
-            let asker = Asker { client: message.src, id: message.body.msg_id, via };
+            let asker = Requester { client: message.src, id: message.body.msg_id, via };
             self.step(&runtime, |raft| raft.request(asker, command)).await
         } else if let Ok(body) = message.body.as_obj::<Body>() {
             self.step(&runtime, |raft| raft.receive(&message.src, body)).await

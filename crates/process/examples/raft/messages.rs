@@ -21,7 +21,7 @@ pub(crate) struct Entry {
 
 /// The client that waits for an answer, the `msg_id` of its request, and the node that it has asked.
 #[derive(Deserialize, Serialize)]
-pub(crate) struct Asker {
+pub(crate) struct Requester {
     pub(crate) client: String,
     pub(crate) id: u64,
     pub(crate) via: String,
@@ -44,12 +44,12 @@ pub(crate) enum Body {
     AppendEntriesRes(Appended),
     /// A follower passes a request on to the leader.
     Forward {
-        asker: Asker,
+        asker: Requester,
         command: Command,
     },
     /// The leader's answer to a forwarded request.
     Relay {
-        asker: Asker,
+        asker: Requester,
         result: Value,
     },
 }

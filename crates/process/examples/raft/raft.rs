@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use crate::disk::Disk;
-use crate::messages::{Append, Appended, Asker, Body, Command, Entry};
+use crate::messages::{Append, Appended, Body, Command, Entry, Requester};
 
 const HEARTBEAT: Duration = Duration::from_millis(150);
 /// The shortest election timeout. The longest is twice as long.
@@ -39,7 +39,7 @@ pub(crate) struct Raft {
     /// The values, by the JSON text of their keys.
     store: BTreeMap<String, Value>,
     /// The clients that wait, by the index and the term of their entries.
-    waiting: BTreeMap<usize, (u64, Asker)>,
+    waiting: BTreeMap<usize, (u64, Requester)>,
     /// The messages to send, each with its destination.
     pub(crate) outbox: Vec<(String, Value)>,
 }
@@ -112,7 +112,7 @@ impl Raft {
         Ok(())
     }
 
-    pub(crate) fn request(&mut self, asker: Asker, command: Command) -> Result<()> {
+    pub(crate) fn request(&mut self, asker: Requester, command: Command) -> Result<()> {
         match &self.role {
             Role::Leader { .. } => {
                 self.waiting.insert(self.disk.log.len(), (self.disk.term, asker));
@@ -273,7 +273,7 @@ impl Raft {
         }
     }
 
-    fn answer(&mut self, asker: Asker, mut result: Value) {
+    fn answer(&mut self, asker: Requester, mut result: Value) {
         if asker.via == self.me {
             result["in_reply_to"] = asker.id.into();
             self.outbox.push((asker.client, result));

@@ -4,19 +4,19 @@ use anyhow::{Context, Result, bail};
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Action;
 use kvorum_trace::check_action;
-use kvorum_trace::trace::Told;
+use kvorum_trace::trace::TraceAnswer;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
-use super::api::{Failed, number};
+use super::api::{ApiError, number};
 use super::cluster::Cluster;
 
 /// The delay before retrying a request that etcd can't serve yet.
-const AGAIN: std::time::Duration = std::time::Duration::from_millis(500);
+const RETRY_DELAY: std::time::Duration = std::time::Duration::from_millis(500);
 
 impl Cluster {
     /// Performs an action. Returns the answer if it is a client's request.
-    pub(super) async fn perform(&self, action: &Action) -> Result<Option<Told>> {
+    pub(super) async fn perform(&self, action: &Action) -> Result<Option<TraceAnswer>> {
         check_action(action)?;
         match action {
             Action::Request { client, operation, via } => {
@@ -46,7 +46,7 @@ impl Cluster {
             Action::Transfer(node) => return self.transfer(*node).await.map(|()| None),
             _ => bail!("a real etcd can't do this"),
         }
-        self.journal.did(action);
+        self.journal.record_action(action);
         Ok(None)
     }
 
@@ -71,12 +71,12 @@ impl Cluster {
         }
         let ports = self.addresses.of_node(number).context("it was removed")?;
         self.start_process(number, ports, false)?;
-        self.journal.did(action);
-        sleep(AGAIN * 2).await;
+        self.journal.record_action(action);
+        sleep(RETRY_DELAY * 2).await;
         if !self.processes.runs(number) {
             bail!(
                 "{node} stopped again right after its restart: {}",
-                self.processes.last_words(number)
+                self.processes.fatal_error(number)
             );
         }
         Ok(())
@@ -98,19 +98,19 @@ impl Cluster {
             bail!("nodes are named n1 to n{}", kvorum_sim::cluster::MAX_NODES);
         }
         let ports = self.addresses.add(number)?;
-        self.open_gate(number, ports).await?;
+        self.start_proxy(number, ports).await?;
         let url = format!("http://127.0.0.1:{}", ports.gate);
         let question = json!({ "peerURLs": [url], "isLearner": is_learner });
         if let Err(error) = self.ask_leader("cluster/member/add", &question).await {
             self.addresses.remove(number)?;
             return Err(error);
         }
-        self.is_known_to_all(number).await;
+        self.wait_until_known_to_all(number).await;
         self.start_member(number, ports, true)?;
-        if self.has_begun(number).await {
+        if self.wait_until_started(number).await {
             return Ok(());
         }
-        let said = self.processes.last_words(number);
+        let said = self.processes.fatal_error(number);
         // A member that never runs would only make majorities harder to reach.
         self.remove(node).await.with_context(|| format!("{node} could not start: {said}"))?;
         bail!("{node} could not start, and was removed again: {said}")
@@ -118,33 +118,34 @@ impl Cluster {
 
     /// Waits until every running member lists the new one. A new member compares its member list with that of the first
     /// peer that answers, and exits if they differ.
-    async fn is_known_to_all(&self, new: u32) {
-        let patience = self.options.pace.patience();
+    async fn wait_until_known_to_all(&self, new: u32) {
+        let patience = self.options.pace.client_timeout();
         let until = Instant::now() + patience;
         for (node, ports) in self.addresses.all() {
             let runs = || self.processes.runs(node) && !self.processes.is_paused(node);
             while node != new && runs() && Instant::now() < until {
                 let question = json!({ "linearizable": false });
                 let answer =
-                    self.api.ask(&ports.url(), "cluster/member/list", &question, AGAIN).await;
+                    self.api.ask(&ports.url(), "cluster/member/list", &question, RETRY_DELAY).await;
                 if answer.is_ok_and(|answer| self.member(&answer, new).is_some()) {
                     break;
                 }
-                sleep(AGAIN / 10).await;
+                sleep(RETRY_DELAY / 10).await;
             }
         }
     }
 
     /// Waits until a new member reports its status or exits. Returns whether it runs.
-    async fn has_begun(&self, node: u32) -> bool {
-        let until = Instant::now() + self.options.pace.patience();
+    async fn wait_until_started(&self, node: u32) -> bool {
+        let until = Instant::now() + self.options.pace.client_timeout();
         let Some(ports) = self.addresses.of_node(node) else { return false };
         while self.processes.runs(node) && Instant::now() < until {
-            let answer = self.api.ask(&ports.url(), "maintenance/status", &json!({}), AGAIN).await;
+            let answer =
+                self.api.ask(&ports.url(), "maintenance/status", &json!({}), RETRY_DELAY).await;
             if answer.is_ok() {
                 return true;
             }
-            sleep(AGAIN / 5).await;
+            sleep(RETRY_DELAY / 5).await;
         }
         self.processes.runs(node)
     }
@@ -159,7 +160,7 @@ impl Cluster {
         }
         self.processes.wipe(number)?;
         self.addresses.remove(number)?;
-        self.journal.tell(self.journal.look(|cluster| cluster.members_without(node)));
+        self.journal.record(self.journal.look(|cluster| cluster.members_without(node)));
         Ok(())
     }
 
@@ -190,20 +191,22 @@ impl Cluster {
 
     /// Sends a request to the leader, with retries: etcd refuses a membership change until all members are healthy.
     async fn ask_leader(&self, path: &str, question: &Value) -> Result<Value> {
-        let patience = self.options.pace.patience();
+        let patience = self.options.pace.client_timeout();
         let until = Instant::now() + patience * 2;
-        let mut last = Failed::Unanswered;
+        let mut last = ApiError::Unanswered;
         while Instant::now() < until {
             let leader = self.journal.look(|cluster| cluster.leader());
             let ports = leader.and_then(|leader| self.addresses.of_node(leader.0));
             if let Some(ports) = ports {
                 match self.api.ask(&ports.url(), path, question, patience).await {
                     Ok(answer) => return Ok(answer),
-                    Err(Failed::Refused(why)) if !is_early(&why) => bail!("etcd refuses: {why}"),
+                    Err(ApiError::Refused(why)) if !is_temporary(&why) => {
+                        bail!("etcd refuses: {why}")
+                    }
                     Err(failed) => last = failed,
                 }
             }
-            sleep(AGAIN).await;
+            sleep(RETRY_DELAY).await;
         }
         match self.journal.look(|cluster| cluster.leader()) {
             None => bail!("there is no leader, so this can't be done now"),
@@ -213,7 +216,7 @@ impl Cluster {
 }
 
 /// Whether a refusal is temporary.
-fn is_early(why: &str) -> bool {
+fn is_temporary(why: &str) -> bool {
     ["unhealthy", "not enough started", "in sync with leader", "not leader"]
         .iter()
         .any(|words| why.contains(words))

@@ -19,10 +19,10 @@ use tokio::time::timeout;
 use super::credentials::Credentials;
 
 /// The size limit of a response, in bytes.
-const MOST: usize = 16 * 1024 * 1024;
+const MAX_RESPONSE_BYTES: usize = 16 * 1024 * 1024;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Failed {
+pub(super) enum ApiError {
     /// Timed out: the request may or may not have taken effect.
     Unanswered,
     /// The connection failed, perhaps after the request had arrived.
@@ -31,7 +31,7 @@ pub(super) enum Failed {
     Refused(String),
 }
 
-impl fmt::Display for Failed {
+impl fmt::Display for ApiError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Unanswered => write!(f, "no answer came in time"),
@@ -41,7 +41,7 @@ impl fmt::Display for Failed {
     }
 }
 
-impl std::error::Error for Failed {}
+impl std::error::Error for ApiError {}
 
 pub(super) struct Api {
     http: Client<HttpsConnector<HttpConnector>, Body>,
@@ -79,12 +79,12 @@ impl Api {
         path: &str,
         question: &Value,
         patience: Duration,
-    ) -> Result<Value, Failed> {
+    ) -> Result<Value, ApiError> {
         let answer = async {
             let token = self.token().clone();
             let answer = self.post(url, path, question, token).await;
             // Log in only on demand: logging in needs a majority, and tokens expire.
-            let wants_login = matches!(&answer, Err(Failed::Refused(why)) if lacks_right(why));
+            let wants_login = matches!(&answer, Err(ApiError::Refused(why)) if is_auth_error(why));
             let Some((name, password)) = self.login.as_ref().filter(|_| wants_login) else {
                 return answer;
             };
@@ -94,7 +94,7 @@ impl Api {
             self.token().clone_from(&token);
             self.post(url, path, question, token).await
         };
-        timeout(patience, answer).await.unwrap_or(Err(Failed::Unanswered))
+        timeout(patience, answer).await.unwrap_or(Err(ApiError::Unanswered))
     }
 
     async fn post(
@@ -103,7 +103,7 @@ impl Api {
         path: &str,
         question: &Value,
         token: Option<String>,
-    ) -> Result<Value, Failed> {
+    ) -> Result<Value, ApiError> {
         let mut request = Request::post(format!("{url}/v3/{path}"))
             .header(header::CONTENT_TYPE, "application/json");
         if let Some(token) = token {
@@ -112,7 +112,8 @@ impl Api {
         let request = request.body(Body::from(question.to_string())).map_err(broken)?;
         let response = self.http.request(request).await.map_err(broken)?;
         let status = response.status();
-        let bytes = to_bytes(Body::new(response.into_body()), MOST).await.map_err(broken)?;
+        let bytes =
+            to_bytes(Body::new(response.into_body()), MAX_RESPONSE_BYTES).await.map_err(broken)?;
         match serde_json::from_slice(&bytes) {
             Ok(answer) if status.is_success() => Ok(answer),
             Ok(answer) => Err(refusal(&answer)),
@@ -120,7 +121,7 @@ impl Api {
                 let text = String::from_utf8_lossy(&bytes);
                 let said: String =
                     text.trim().lines().take(1).flat_map(str::chars).take(160).collect();
-                Err(Failed::Broken(format!(
+                Err(ApiError::Broken(format!(
                     "the answer is not from the JSON API of etcd 3.4 or later ({status}: {said})"
                 )))
             }
@@ -129,16 +130,16 @@ impl Api {
 }
 
 /// Whether etcd refused for lack of authentication or permission, so that the request had no effect.
-pub(super) fn lacks_right(why: &str) -> bool {
+pub(super) fn is_auth_error(why: &str) -> bool {
     ["permission denied", "user name is empty", "auth"].iter().any(|words| why.contains(words))
 }
 
 /// Keeps only the root cause, such as `Connection refused`, which is the most useful part.
-fn broken(error: impl std::error::Error + Send + Sync + 'static) -> Failed {
-    Failed::Broken(anyhow::Error::new(error).root_cause().to_string())
+fn broken(error: impl std::error::Error + Send + Sync + 'static) -> ApiError {
+    ApiError::Broken(anyhow::Error::new(error).root_cause().to_string())
 }
 
-fn refusal(answer: &Value) -> Failed {
+fn refusal(answer: &Value) -> ApiError {
     let why =
         answer.get("error").or(answer.get("message")).and_then(Value::as_str).unwrap_or_default();
     // After these errors, the outcome is unknown.
@@ -147,9 +148,9 @@ fn refusal(answer: &Value) -> Failed {
             .iter()
             .any(|words| why.contains(words));
     if is_open {
-        Failed::Unanswered
+        ApiError::Unanswered
     } else {
-        Failed::Refused(why.trim_start_matches("etcdserver: ").to_string())
+        ApiError::Refused(why.trim_start_matches("etcdserver: ").to_string())
     }
 }
 

@@ -10,16 +10,16 @@ use anyhow::{Context, Result, anyhow, bail};
 use futures_util::future::BoxFuture;
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Action;
-use kvorum_trace::What;
-use kvorum_trace::trace::{About, System, Told};
+use kvorum_trace::TraceEventKind;
+use kvorum_trace::trace::{System, SystemInfo, TraceAnswer};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 
 use super::api::Api;
-use super::members::{Addresses, LOCK, Ports};
-use super::processes::{Others, Processes};
-use super::program::Program;
-use super::proxy::{Gate, Http, http, serve};
+use super::executable::EtcdExecutable;
+use super::ports::{Addresses, LOCK, Ports};
+use super::processes::{InitialCluster, Processes};
+use super::proxy::{Http, MemberProxy, http, serve};
 use crate::live::network::Network;
 use crate::live::{Journal, Live, Requests, span};
 
@@ -56,7 +56,7 @@ impl Pace {
     }
 
     /// The client timeout: somewhat longer than an election may take.
-    pub(super) const fn patience(self) -> Duration {
+    pub(super) const fn client_timeout(self) -> Duration {
         match self {
             Self::Slow => Duration::from_secs(15),
             Self::Fast => Duration::from_secs(5),
@@ -71,7 +71,7 @@ impl Pace {
 
 #[derive(Clone, Debug)]
 pub struct Options {
-    pub program: Program,
+    pub program: EtcdExecutable,
     /// The data folder.
     pub data: PathBuf,
     /// The number of members, unless the data folder already holds a cluster.
@@ -124,11 +124,11 @@ impl Cluster {
         })?;
         let lock = lock(&folder)?;
         if options.is_new {
-            Addresses::forget(&folder)?;
+            Addresses::delete_data(&folder)?;
         }
         let addresses = Arc::new(Addresses::of(&folder, options.members)?);
         let (program, pace) = (options.program.clone(), options.pace);
-        let journal = Arc::new(Journal::new(About {
+        let journal = Arc::new(Journal::new(SystemInfo {
             engine: format!("etcd {}", program.version),
             heartbeat: span(pace.heartbeat()),
             election_timeout: span(pace.election_timeout()),
@@ -138,7 +138,7 @@ impl Cluster {
                 .all()
                 .keys()
                 .any(|node| folder.join(format!("n{node}")).exists()),
-            ..About::default()
+            ..SystemInfo::default()
         }));
         let cluster = Arc::new(Self {
             network: Arc::new(Network::new(Arc::clone(&journal), options.latency)),
@@ -153,16 +153,16 @@ impl Cluster {
             addresses,
         });
         cluster.start_all().await?;
-        cluster.goes_on(Arc::clone(&cluster).watch());
+        cluster.spawn_task(Arc::clone(&cluster).watch());
         Ok(cluster)
     }
 
     async fn start_all(&self) -> Result<()> {
         let members = self.addresses.all();
         let voters = members.keys().copied().collect();
-        self.journal.tell(What::Members { voters, learners: Vec::new() });
+        self.journal.record(TraceEventKind::Members { voters, learners: Vec::new() });
         for (node, ports) in &members {
-            self.open_gate(*node, *ports).await?;
+            self.start_proxy(*node, *ports).await?;
         }
         let is_new = members.keys().all(|node| !self.processes.has_data(*node));
         for (node, ports) in members {
@@ -170,15 +170,15 @@ impl Cluster {
                 self.start_member(node, ports, false)?;
             } else {
                 // Its disk was wiped in an earlier run. If started, it would found a cluster of its own.
-                self.journal.tell(What::Started { node });
-                self.journal.did(&Action::Wipe(NodeId(node)));
+                self.journal.record(TraceEventKind::Started { node });
+                self.journal.record_action(&Action::Wipe(NodeId(node)));
             }
         }
         Ok(())
     }
 
     /// Starts a member's proxy, on the port that its peers connect to.
-    pub(super) async fn open_gate(&self, node: u32, ports: Ports) -> Result<()> {
+    pub(super) async fn start_proxy(&self, node: u32, ports: Ports) -> Result<()> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, ports.gate)).await.with_context(|| {
             format!(
                 "Another program uses port {}, which belongs to n{node} of this cluster. Stop that program, or start \
@@ -186,20 +186,20 @@ impl Cluster {
                 ports.gate
             )
         })?;
-        let gate = Gate {
+        let gate = MemberProxy {
             node,
             network: Arc::clone(&self.network),
             addresses: Arc::clone(&self.addresses),
             http: self.http.clone(),
         };
-        self.goes_on(serve(listener, gate));
+        self.spawn_task(serve(listener, gate));
         Ok(())
     }
 
     /// Starts a member for the first time in this run. With `joins`, it joins an existing cluster.
     pub(super) fn start_member(&self, node: u32, ports: Ports, joins: bool) -> Result<()> {
         self.start_process(node, ports, joins)?;
-        self.journal.tell(What::Started { node });
+        self.journal.record(TraceEventKind::Started { node });
         Ok(())
     }
 
@@ -210,10 +210,10 @@ impl Cluster {
         let all = all.map(|(node, ports)| format!("n{node}=http://127.0.0.1:{}", port(ports)));
         let initial_cluster = all.collect::<Vec<_>>().join(",");
         let ports = Ports { gate: port(ports), ..ports };
-        self.processes.start(node, ports, &Others { initial_cluster, exists: joins })
+        self.processes.start(node, ports, &InitialCluster { initial_cluster, exists: joins })
     }
 
-    fn goes_on(&self, task: impl Future<Output = ()> + Send + 'static) {
+    fn spawn_task(&self, task: impl Future<Output = ()> + Send + 'static) {
         self.tasks.lock().unwrap_or_else(PoisonError::into_inner).spawn(task);
     }
 
@@ -240,7 +240,7 @@ impl Live for Cluster {
         &self.journal
     }
 
-    fn act<'a>(&'a self, action: &'a Action) -> BoxFuture<'a, Result<Option<Told>>> {
+    fn act<'a>(&'a self, action: &'a Action) -> BoxFuture<'a, Result<Option<TraceAnswer>>> {
         Box::pin(self.perform(action))
     }
 

@@ -12,20 +12,20 @@ use axum::http::Uri;
 use futures_util::future::{BoxFuture, join_all};
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{Action, MAX_NODES};
-use kvorum_trace::What;
-use kvorum_trace::trace::{About, Health, Status, System, Told};
+use kvorum_trace::TraceEventKind;
+use kvorum_trace::trace::{Health, Status, System, SystemInfo, TraceAnswer};
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-use super::api::{Api, Failed, lacks_right, number, status};
+use super::api::{Api, ApiError, is_auth_error, number, status};
 use super::credentials::Credentials;
 use crate::live::{Journal, Live, Requests, unanswered};
 
 /// How often each endpoint is polled.
-const EVERY: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-const PATIENCE: Duration = Duration::from_secs(5);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The endpoints of one cluster.
 pub struct Endpoints {
@@ -34,13 +34,13 @@ pub struct Endpoints {
     requests: Requests,
     /// Etcd's id of the cluster.
     id: u64,
-    known: Mutex<Known>,
+    known: Mutex<KnownMembers>,
     watchers: Mutex<JoinSet<()>>,
 }
 
 /// The membership that was last written to the journal.
 #[derive(Default)]
-struct Known {
+struct KnownMembers {
     /// Maps etcd's member ids to node numbers. Numbers are never reused.
     numbers: BTreeMap<u64, u32>,
     /// The current members.
@@ -56,7 +56,7 @@ struct Member {
 }
 
 /// An endpoint's answers to `maintenance/status`, and to `cluster/member/list` unless it refuses that, as a learner does.
-type Answers = (Value, Option<Value>);
+type PollResponses = (Value, Option<Value>);
 
 impl Endpoints {
     /// Starts watching. An address is a URL, or a host with or without a port. Fails if no endpoint answers, or if they
@@ -72,7 +72,7 @@ impl Endpoints {
         let answers: Vec<_> = urls.iter().zip(answers).collect();
         let answered = || answers.iter().filter_map(|(url, it)| Some((url, it.as_ref().ok()?)));
         let Some((first, (said, Some(list)))) = answered().find(|(_, it)| it.1.is_some()) else {
-            let why = |(url, answer): &(_, Result<_, Failed>)| match answer {
+            let why = |(url, answer): &(_, Result<_, ApiError>)| match answer {
                 Ok(_) => {
                     format!("\n  {url}: it does not list the members; name a member with a vote")
                 }
@@ -86,10 +86,10 @@ impl Endpoints {
         {
             bail!("{first} and {other} belong to different clusters.");
         }
-        let journal = Arc::new(Journal::new(About {
+        let journal = Arc::new(Journal::new(SystemInfo {
             engine: format!("etcd {}", said["version"].as_str().unwrap_or_default()),
             system: if may_write { System::WritableEndpoints } else { System::Endpoints },
-            ..About::default()
+            ..SystemInfo::default()
         }));
         let requests = Requests::new(Arc::clone(&journal), Duration::ZERO);
         let (known, watchers) = Default::default();
@@ -113,13 +113,13 @@ impl Endpoints {
         lock(&self.known).members.values().map(line).collect()
     }
 
-    fn take(&self, url: &str, answers: Result<Answers, Failed>) {
+    fn take(&self, url: &str, answers: Result<PollResponses, ApiError>) {
         let (said, list) = match answers {
             Ok((said, _)) if number(&said["header"], "cluster_id") != self.id => {
-                return self.is_lost(url, "another cluster answers at its address");
+                return self.mark_unreachable(url, "another cluster answers at its address");
             }
             Ok(answers) => answers,
-            Err(why) => return self.is_lost(url, &why.to_string()),
+            Err(why) => return self.mark_unreachable(url, &why.to_string()),
         };
         // A member that was cut off may have an old list.
         let id = number(&said["header"], "member_id");
@@ -137,25 +137,25 @@ impl Endpoints {
         let errors = said["errors"].as_array().into_iter().flatten().filter_map(Value::as_str);
         let errors = errors.map(|error| error.trim().to_string()).collect();
         let (url, name) = (url.to_string(), member.health.name.clone());
-        self.has_health(member, Health { node, name, url, problem: None, errors });
+        self.set_health(member, Health { node, name, url, problem: None, errors });
         if member.status.replace(status.clone()).as_ref() != Some(&status) {
-            self.journal.tell(What::Status(status));
+            self.journal.record(TraceEventKind::Status(status));
         }
     }
 
-    fn is_lost(&self, url: &str, why: &str) {
+    fn mark_unreachable(&self, url: &str, why: &str) {
         let is_there = |it: &&mut Member| it.endpoint.as_deref().unwrap_or(&it.health.url) == url;
         for member in lock(&self.known).members.values_mut().filter(is_there) {
             member.status = None;
             let health = Health { problem: Some(why.to_string()), ..member.health.clone() };
-            self.has_health(member, Health { errors: Vec::new(), ..health });
+            self.set_health(member, Health { errors: Vec::new(), ..health });
         }
     }
 
-    fn has_health(&self, member: &mut Member, health: Health) {
+    fn set_health(&self, member: &mut Member, health: Health) {
         if member.health != health {
             member.health = health.clone();
-            self.journal.tell(What::Health(health));
+            self.journal.record(TraceEventKind::Health(health));
         }
     }
 
@@ -173,9 +173,9 @@ impl Endpoints {
             numbered.insert(*known.numbers.entry(number(member, "ID")).or_insert(next), member);
         }
         let (learners, voters) = numbered.keys().partition(|it| numbered[*it]["isLearner"] == true);
-        let members = What::Members { voters, learners };
+        let members = TraceEventKind::Members { voters, learners };
         if self.journal.look(|cluster| cluster.members()) != members {
-            self.journal.tell(members);
+            self.journal.record(members);
         }
         known.members.retain(|node, _| numbered.contains_key(node));
         for (node, listed) in numbered {
@@ -187,7 +187,7 @@ impl Endpoints {
                 health.url = text(&listed["clientURLs"][0]);
                 health.problem = Some("no endpoint that you named answers for it".to_string());
             }
-            self.has_health(member, health);
+            self.set_health(member, health);
         }
     }
 
@@ -202,7 +202,7 @@ impl Endpoints {
     }
 
     /// The named member, or the leader, or any that answers.
-    fn whom(&self, via: Option<NodeId>) -> Result<(NodeId, String)> {
+    fn pick_member(&self, via: Option<NodeId>) -> Result<(NodeId, String)> {
         let with_endpoint = |node| Some((node, self.endpoint(node)?));
         if let Some(node) = via {
             return with_endpoint(node).with_context(|| format!("{node} can't be reached"));
@@ -214,15 +214,17 @@ impl Endpoints {
         nodes.into_iter().find_map(with_endpoint).context("no member can be reached")
     }
 
-    async fn perform(&self, action: &Action) -> Result<Option<Told>> {
+    async fn perform(&self, action: &Action) -> Result<Option<TraceAnswer>> {
         self.journal.system().check_action(action)?;
         match action {
             Action::Request { client, operation, via } => {
-                let (node, url) = self.whom(*via)?;
+                let (node, url) = self.pick_member(*via)?;
                 let answer = async {
-                    match self.api.operate((node.0, &url), operation, PATIENCE).await {
+                    match self.api.operate((node.0, &url), operation, REQUEST_TIMEOUT).await {
                         Ok(told) => told,
-                        Err(Failed::Refused(why)) if lacks_right(&why) => Told::Failed(why),
+                        Err(ApiError::Refused(why)) if is_auth_error(&why) => {
+                            TraceAnswer::Failed(why)
+                        }
                         Err(_) => unanswered(operation),
                     }
                 };
@@ -234,7 +236,9 @@ impl Endpoints {
                 let (id, _) = id.with_context(|| format!("there is no node {node}"))?;
                 let url = self.endpoint_of_leader().context("no leader can be reached")?;
                 let question = json!({ "targetID": id.to_string() });
-                self.api.ask(&url, "maintenance/transfer-leadership", &question, PATIENCE).await?;
+                self.api
+                    .ask(&url, "maintenance/transfer-leadership", &question, REQUEST_TIMEOUT)
+                    .await?;
                 Ok(None)
             }
             _ => bail!("Kvorum did not start this cluster, and leaves it alone"),
@@ -249,15 +253,15 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 /// Polls one endpoint. Each has its own task, so that a silent one delays no other.
 async fn watch(cluster: Weak<Endpoints>, url: String) {
     loop {
-        sleep(EVERY).await;
+        sleep(POLL_INTERVAL).await;
         let Some(cluster) = cluster.upgrade() else { return };
         cluster.take(&url, look(&cluster.api, &url).await);
     }
 }
 
-async fn look(api: &Api, url: &str) -> Result<Answers, Failed> {
-    let said = api.ask(url, "maintenance/status", &json!({}), PATIENCE).await?;
-    let list = api.ask(url, "cluster/member/list", &json!({}), PATIENCE).await;
+async fn look(api: &Api, url: &str) -> Result<PollResponses, ApiError> {
+    let said = api.ask(url, "maintenance/status", &json!({}), REQUEST_TIMEOUT).await?;
+    let list = api.ask(url, "cluster/member/list", &json!({}), REQUEST_TIMEOUT).await;
     Ok((said, list.ok()))
 }
 
@@ -298,7 +302,7 @@ impl Live for Endpoints {
         &self.journal
     }
 
-    fn act<'a>(&'a self, action: &'a Action) -> BoxFuture<'a, Result<Option<Told>>> {
+    fn act<'a>(&'a self, action: &'a Action) -> BoxFuture<'a, Result<Option<TraceAnswer>>> {
         Box::pin(self.perform(action))
     }
 

@@ -6,13 +6,13 @@ use anyhow::{Context, Result, bail};
 use tokio::process::Command;
 
 #[derive(Clone, Debug)]
-pub struct Program {
+pub struct EtcdExecutable {
     pub(super) file: PathBuf,
     /// For example `3.5.1`.
     pub(super) version: String,
 }
 
-impl Program {
+impl EtcdExecutable {
     /// Runs `file --version`. Fails unless it is etcd 3.4 or later.
     pub async fn at(file: &Path) -> Result<Self> {
         let output = Command::new(file).arg("--version").output().await.with_context(|| {

@@ -11,7 +11,7 @@ use prost::Message as _;
 use super::raftpb::{APP, Entry, Message};
 
 /// The size limit of a frame, in bytes. Etcd itself refuses longer ones.
-const MOST: u64 = 512 * 1024 * 1024;
+const MAX_FRAME_BYTES: u64 = 512 * 1024 * 1024;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stream {
@@ -53,7 +53,7 @@ struct Reader<'a> {
     at: usize,
 }
 
-enum No {
+enum FrameError {
     /// The frame is incomplete.
     More,
     /// The bytes are malformed.
@@ -61,24 +61,25 @@ enum No {
 }
 
 impl<'a> Reader<'a> {
-    fn take(&mut self, length: usize) -> Result<&'a [u8], No> {
-        let part = self.bytes.get(self.at..self.at.saturating_add(length)).ok_or(No::More)?;
+    fn take(&mut self, length: usize) -> Result<&'a [u8], FrameError> {
+        let part =
+            self.bytes.get(self.at..self.at.saturating_add(length)).ok_or(FrameError::More)?;
         self.at += length;
         Ok(part)
     }
 
-    fn number(&mut self) -> Result<u64, No> {
-        let bytes = self.take(8)?.try_into().map_err(|_| No::Sense)?;
+    fn number(&mut self) -> Result<u64, FrameError> {
+        let bytes = self.take(8)?.try_into().map_err(|_| FrameError::Sense)?;
         Ok(u64::from_be_bytes(bytes))
     }
 
     /// Reads a length-prefixed part.
-    fn part(&mut self) -> Result<&'a [u8], No> {
+    fn part(&mut self) -> Result<&'a [u8], FrameError> {
         let length = self.number()?;
-        if length > MOST {
-            return Err(No::Sense);
+        if length > MAX_FRAME_BYTES {
+            return Err(FrameError::Sense);
         }
-        self.take(usize::try_from(length).map_err(|_| No::Sense)?)
+        self.take(usize::try_from(length).map_err(|_| FrameError::Sense)?)
     }
 }
 
@@ -92,7 +93,7 @@ impl Frames {
         self.waiting.extend_from_slice(bytes);
     }
 
-    fn read(&mut self) -> Result<(Content, usize), No> {
+    fn read(&mut self) -> Result<(Content, usize), FrameError> {
         let mut reader = Reader { bytes: &self.waiting, at: 0 };
         let message = match self.stream {
             Stream::Message => decode(reader.part()?)?,
@@ -102,7 +103,7 @@ impl Frames {
                     let count = reader.number()?;
                     let mut entries = Vec::new();
                     for _ in 0..count {
-                        entries.push(Entry::decode(reader.part()?).map_err(|_| No::Sense)?);
+                        entries.push(Entry::decode(reader.part()?).map_err(|_| FrameError::Sense)?);
                     }
                     let (term, index) = (self.term, self.index);
                     let commit = reader.number()?;
@@ -117,7 +118,7 @@ impl Frames {
                     }
                 }
                 [2] => decode(reader.part()?)?,
-                _ => return Err(No::Sense),
+                _ => return Err(FrameError::Sense),
             },
         };
         let length = reader.at;
@@ -138,11 +139,11 @@ impl Iterator for Frames {
         if self.waiting.is_empty() {
             return None;
         }
-        let read = if self.is_lost { Err(No::Sense) } else { self.read() };
+        let read = if self.is_lost { Err(FrameError::Sense) } else { self.read() };
         let (content, length) = match read {
             Ok(read) => read,
-            Err(No::More) => return None,
-            Err(No::Sense) => {
+            Err(FrameError::More) => return None,
+            Err(FrameError::Sense) => {
                 self.is_lost = true;
                 (Content::Undecoded, self.waiting.len())
             }
@@ -153,15 +154,15 @@ impl Iterator for Frames {
     }
 }
 
-fn decode(bytes: &[u8]) -> Result<Message, No> {
-    Message::decode(bytes).map_err(|_| No::Sense)
+fn decode(bytes: &[u8]) -> Result<Message, FrameError> {
+    Message::decode(bytes).map_err(|_| FrameError::Sense)
 }
 
 impl Frame {
     /// The frame's message; `None` for keepalives and undecoded frames.
     pub fn message(&self) -> Option<RaftMessage> {
         match &self.content {
-            Content::Message(message) => Some(message.told()),
+            Content::Message(message) => Some(message.to_observed()),
             Content::Alive | Content::Undecoded => None,
         }
     }
@@ -191,7 +192,7 @@ impl Frame {
 
 /// Decodes the body of a request that carries a single message.
 pub(super) fn single(body: &[u8]) -> Option<RaftMessage> {
-    Message::decode(body).ok().map(|message| message.told())
+    Message::decode(body).ok().map(|message| message.to_observed())
 }
 
 impl Frames {

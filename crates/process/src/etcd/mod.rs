@@ -12,10 +12,10 @@ mod api;
 mod cluster;
 mod credentials;
 mod endpoints;
+mod executable;
 mod frames;
-mod members;
+mod ports;
 mod processes;
-mod program;
 mod proxy;
 mod raftpb;
 mod requests;
@@ -28,8 +28,8 @@ pub use crate::live::run_script;
 pub use cluster::{Cluster, Options, Pace};
 pub use credentials::Credentials;
 pub use endpoints::Endpoints;
+pub use executable::EtcdExecutable;
 pub use frames::{Frame, Frames, Stream};
-pub use program::Program;
 
 /// Parses a script into commands with their line numbers. Fails at the first line that is invalid or that etcd does not
 /// support.

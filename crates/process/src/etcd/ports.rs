@@ -30,7 +30,7 @@ impl Ports {
 }
 
 #[derive(Default, Serialize, Deserialize)]
-struct Kept {
+struct PortsFile {
     /// The version of this file.
     kvorum_etcd: u32,
     members: BTreeMap<u32, Ports>,
@@ -39,7 +39,7 @@ struct Kept {
 /// The addresses of all members, kept in a file beside their data.
 pub(super) struct Addresses {
     file: PathBuf,
-    kept: Mutex<Kept>,
+    kept: Mutex<PortsFile>,
 }
 
 const VERSION: u32 = 1;
@@ -55,14 +55,14 @@ impl Addresses {
         let file = folder.join(FILE);
         let is_new = "Use `--new` to start a new cluster.";
         let kept = match fs::read_to_string(&file) {
-            Ok(text) => serde_json::from_str::<Kept>(&text)
+            Ok(text) => serde_json::from_str::<PortsFile>(&text)
                 .ok()
                 .filter(|kept| kept.kvorum_etcd == VERSION && !kept.members.is_empty())
                 .with_context(|| format!("This version can't read {}. {is_new}", file.display()))?,
             Err(_) if has_others(folder) => return Err(not_own(folder)),
             Err(_) => {
                 let ports = (1..=members).map(|node| Ok((node, free_ports()?)));
-                Kept { kvorum_etcd: VERSION, members: ports.collect::<Result<_>>()? }
+                PortsFile { kvorum_etcd: VERSION, members: ports.collect::<Result<_>>()? }
             }
         };
         let addresses = Self { file, kept: Mutex::new(kept) };
@@ -71,7 +71,7 @@ impl Addresses {
     }
 
     /// Deletes the members' data, and nothing else. Fails if the folder holds unrelated files and no cluster.
-    pub(super) fn forget(folder: &Path) -> Result<()> {
+    pub(super) fn delete_data(folder: &Path) -> Result<()> {
         if !folder.join(FILE).exists() && has_others(folder) {
             return Err(not_own(folder));
         }
@@ -89,7 +89,7 @@ impl Addresses {
         Ok(())
     }
 
-    fn lock(&self) -> MutexGuard<'_, Kept> {
+    fn lock(&self) -> MutexGuard<'_, PortsFile> {
         self.kept.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

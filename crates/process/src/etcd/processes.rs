@@ -8,17 +8,17 @@ use std::process::Stdio;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use anyhow::{Context, Result, bail};
-use kvorum_trace::What;
+use kvorum_trace::TraceEventKind;
 use tokio::process::{Child, Command};
 use tokio::sync::{mpsc, oneshot};
 
 use super::cluster::Pace;
-use super::members::Ports;
-use super::program::Program;
+use super::executable::EtcdExecutable;
+use super::ports::Ports;
 use crate::live::Journal;
 use crate::platform::{self, Signal};
 
-struct Running {
+struct RunningProcess {
     pid: u32,
     is_paused: bool,
     /// Asks the supervising task to kill the process. The task replies once the process has exited.
@@ -27,15 +27,15 @@ struct Running {
 
 /// All processes, by their members' numbers.
 pub(super) struct Processes {
-    program: Program,
+    program: EtcdExecutable,
     folder: PathBuf,
     pace: Pace,
     journal: Arc<Journal>,
-    running: Arc<Mutex<BTreeMap<u32, Running>>>,
+    running: Arc<Mutex<BTreeMap<u32, RunningProcess>>>,
 }
 
 /// How a member finds the others when it is started.
-pub(super) struct Others {
+pub(super) struct InitialCluster {
     /// `n1=http://127.0.0.1:1234,...`, with itself.
     pub(super) initial_cluster: String,
     /// Whether the member joins an existing cluster.
@@ -44,7 +44,7 @@ pub(super) struct Others {
 
 impl Processes {
     pub(super) fn new(
-        program: Program,
+        program: EtcdExecutable,
         folder: PathBuf,
         pace: Pace,
         journal: Arc<Journal>,
@@ -52,12 +52,12 @@ impl Processes {
         Self { program, folder, pace, journal, running: Arc::default() }
     }
 
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<u32, Running>> {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<u32, RunningProcess>> {
         lock(&self.running)
     }
 
     /// Starts a member's process, and a task that supervises it.
-    pub(super) fn start(&self, node: u32, ports: Ports, others: &Others) -> Result<()> {
+    pub(super) fn start(&self, node: u32, ports: Ports, others: &InitialCluster) -> Result<()> {
         let log = self.log(node);
         let written =
             File::create(&log).with_context(|| format!("{} can't be written.", log.display()))?;
@@ -71,7 +71,7 @@ impl Processes {
             .with_context(|| format!("{} can't be started.", self.program.file.display()))?;
         let pid = child.id().context("A process stopped as soon as it started.")?;
         let (end, mut ends) = mpsc::channel::<oneshot::Sender<()>>(1);
-        self.lock().insert(node, Running { pid, is_paused: false, end });
+        self.lock().insert(node, RunningProcess { pid, is_paused: false, end });
         let (running, journal) = (Arc::clone(&self.running), Arc::clone(&self.journal));
         tokio::spawn(async move {
             tokio::select! {
@@ -79,8 +79,8 @@ impl Processes {
                     lock(&running).remove(&node);
                     let signal = ended.ok().and_then(platform::ending_signal);
                     let by_signal = signal.map(|signal| format!("by signal {signal}"));
-                    let said = by_signal.unwrap_or_else(|| last_words(&log));
-                    journal.tell(What::Ended { node, said });
+                    let said = by_signal.unwrap_or_else(|| fatal_error(&log));
+                    journal.record(TraceEventKind::Ended { node, said });
                 }
                 Some(answer) = ends.recv() => {
                     kill(&mut child).await;
@@ -93,7 +93,7 @@ impl Processes {
         Ok(())
     }
 
-    fn command(&self, node: u32, ports: Ports, others: &Others) -> Command {
+    fn command(&self, node: u32, ports: Ports, others: &InitialCluster) -> Command {
         let url = |port: u16| format!("http://127.0.0.1:{port}");
         let mut command = match cfg!(target_os = "linux") {
             // Make the kernel kill etcd when this process exits, for whatever reason.
@@ -178,8 +178,8 @@ impl Processes {
     }
 
     /// The fatal error in a member's log; empty if there is none.
-    pub(super) fn last_words(&self, node: u32) -> String {
-        last_words(&self.log(node))
+    pub(super) fn fatal_error(&self, node: u32) -> String {
+        fatal_error(&self.log(node))
     }
 
     fn data(&self, node: u32) -> PathBuf {
@@ -196,12 +196,14 @@ async fn kill(child: &mut Child) {
     let _ = child.kill().await;
 }
 
-fn lock(running: &Mutex<BTreeMap<u32, Running>>) -> MutexGuard<'_, BTreeMap<u32, Running>> {
+fn lock(
+    running: &Mutex<BTreeMap<u32, RunningProcess>>,
+) -> MutexGuard<'_, BTreeMap<u32, RunningProcess>> {
     running.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The last fatal error in a log. Etcd writes each line as JSON, with `msg` and `error`.
-fn last_words(log: &Path) -> String {
+fn fatal_error(log: &Path) -> String {
     let text = fs::read_to_string(log).unwrap_or_default();
     let reason = |line: &str| {
         let line: serde_json::Value = serde_json::from_str(line).ok()?;

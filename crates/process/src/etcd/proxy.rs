@@ -25,8 +25,8 @@ use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::time::{Instant, sleep_until};
 
 use super::frames::{Frame, Frames, Stream, single};
-use super::members::Addresses;
-use crate::live::network::{Link, Network, Verdict};
+use super::ports::Addresses;
+use crate::live::network::{DeliveryDecision, Link, Network};
 
 /// The client that passes requests on.
 pub(super) type Http = Client<HttpConnector, Body>;
@@ -38,17 +38,17 @@ pub(super) fn http() -> Http {
 }
 
 /// The limit of frames in flight per stream. Beyond it the sender blocks, as on a slow network.
-const QUEUE: usize = 512;
+const MAX_QUEUED_FRAMES: usize = 512;
 
 /// The delay before retrying a receiver whose buffer is full.
-const AGAIN: Duration = Duration::from_millis(20);
+const RETRY_DELAY: Duration = Duration::from_millis(20);
 
 /// The size limit of a single message, in bytes. Snapshots have their own route.
-const MOST: usize = 64 * 1024 * 1024;
+const MAX_MESSAGE_BYTES: usize = 64 * 1024 * 1024;
 
 /// The proxy in front of one member.
 #[derive(Clone)]
-pub(super) struct Gate {
+pub(super) struct MemberProxy {
     /// The member behind this proxy.
     pub(super) node: u32,
     pub(super) network: Arc<Network>,
@@ -57,13 +57,13 @@ pub(super) struct Gate {
 }
 
 /// Serves until the task is aborted.
-pub(super) async fn serve(listener: TcpListener, gate: Gate) {
+pub(super) async fn serve(listener: TcpListener, gate: MemberProxy) {
     let router = Router::new().fallback(pass).with_state(gate);
     // `axum::serve` never returns.
     let _ = axum::serve(listener, router).await;
 }
 
-async fn pass(State(gate): State<Gate>, request: Request) -> Response {
+async fn pass(State(gate): State<MemberProxy>, request: Request) -> Response {
     let Some(caller) = gate.caller(request.headers()) else { return gate.forward(request).await };
     let (in_, out) = ((caller, gate.node), (gate.node, caller));
     let path = request.uri().path();
@@ -83,7 +83,7 @@ fn cut() -> Response {
     (StatusCode::BAD_GATEWAY, "the link is cut\n").into_response()
 }
 
-impl Gate {
+impl MemberProxy {
     /// The calling member, identified by the peer URL that it advertises.
     fn caller(&self, headers: &HeaderMap) -> Option<u32> {
         let urls = headers.get("x-peerurls")?.to_str().ok()?;
@@ -108,7 +108,7 @@ impl Gate {
     /// Proxies a request that carries a single message.
     async fn single(&self, request: Request, link: Link) -> Response {
         let (parts, body) = request.into_parts();
-        let Ok(body) = to_bytes(body, MOST).await else { return cut() };
+        let Ok(body) = to_bytes(body, MAX_MESSAGE_BYTES).await else { return cut() };
         let Some(message) = single(&body) else {
             self.network.undecoded(link);
             return self.forward(Request::from_parts(parts, body.into())).await;
@@ -167,9 +167,9 @@ impl Gate {
         loop {
             let due = match self.network.verdict(id) {
                 _ if self.network.is_cut(link) => return Fate::Cut,
-                Verdict::Goes => return Fate::Arrived,
-                Verdict::Dropped => return Fate::Dropped,
-                Verdict::Waits(due) => due,
+                DeliveryDecision::Goes => return Fate::Arrived,
+                DeliveryDecision::Dropped => return Fate::Dropped,
+                DeliveryDecision::Waits(due) => due,
             };
             tokio::select! {
                 () = sleep_until(due) => {}
@@ -189,8 +189,8 @@ impl Gate {
             return response;
         }
         let (parts, body) = response.into_parts();
-        let (to, from) = channel(QUEUE);
-        let carrier = Carrier {
+        let (to, from) = channel(MAX_QUEUED_FRAMES);
+        let carrier = StreamRelay {
             network: Arc::clone(&self.network),
             link,
             ids,
@@ -220,7 +220,7 @@ fn stream_of(
 }
 
 /// Relays the frames of one stream.
-struct Carrier {
+struct StreamRelay {
     network: Arc<Network>,
     link: Link,
     /// The ids of the sender and of the receiver.
@@ -233,7 +233,7 @@ struct Carrier {
     has_gap: bool,
 }
 
-impl Carrier {
+impl StreamRelay {
     async fn carry(mut self, mut body: BodyDataStream) {
         let mut changes = self.network.changes();
         let mut is_open = true;
@@ -246,7 +246,7 @@ impl Carrier {
                 return self.breaks_off();
             }
             tokio::select! {
-                bytes = body.next(), if is_open && self.waiting.len() < QUEUE => match bytes {
+                bytes = body.next(), if is_open && self.waiting.len() < MAX_QUEUED_FRAMES => match bytes {
                     Some(Ok(bytes)) => self.take(&bytes),
                     Some(Err(_)) | None => is_open = false,
                 },
@@ -275,11 +275,11 @@ impl Carrier {
     /// Forwards the frames that are due, in order. Returns when to check again.
     fn pass_on(&mut self) -> Option<Instant> {
         while let Some((id, frame)) = self.waiting.front() {
-            let verdict = id.map_or(Verdict::Goes, |id| self.network.verdict(id));
+            let verdict = id.map_or(DeliveryDecision::Goes, |id| self.network.verdict(id));
             match verdict {
-                Verdict::Waits(due) => return Some(due),
-                Verdict::Dropped => self.has_gap = true,
-                Verdict::Goes => {
+                DeliveryDecision::Waits(due) => return Some(due),
+                DeliveryDecision::Dropped => self.has_gap = true,
+                DeliveryDecision::Goes => {
                     let has_gap = self.has_gap && id.is_some();
                     let bytes = if has_gap {
                         frame.whole(self.ids.0, self.ids.1)
@@ -293,13 +293,13 @@ impl Carrier {
                             place.send(Ok(bytes));
                             self.has_gap &= !has_gap;
                         }
-                        Err(TrySendError::Full(())) => return Some(Instant::now() + AGAIN),
+                        Err(TrySendError::Full(())) => return Some(Instant::now() + RETRY_DELAY),
                         Err(TrySendError::Closed(())) => return None,
                     }
                 }
             }
             if let Some((Some(id), _)) = self.waiting.pop_front()
-                && verdict == Verdict::Dropped
+                && verdict == DeliveryDecision::Dropped
             {
                 self.network.ends(id, Fate::Dropped);
             }
@@ -320,7 +320,7 @@ mod tests {
     use std::net::Ipv4Addr;
 
     use axum::routing::get;
-    use kvorum_trace::trace::About;
+    use kvorum_trace::trace::SystemInfo;
 
     use super::*;
     use crate::live::Journal;
@@ -348,10 +348,10 @@ mod tests {
         let router =
             Router::new().route("/raft/stream/msgapp/2", get(move || async move { pieces() }));
         tokio::spawn(async move { axum::serve(member, router).await });
-        let journal = Arc::new(Journal::new(About::default()));
+        let journal = Arc::new(Journal::new(SystemInfo::default()));
         let network = Arc::new(Network::new(Arc::clone(&journal), Duration::from_millis(5)));
         let (at, port) = listener().await;
-        tokio::spawn(serve(at, Gate { node: 1, network, addresses, http: http() }));
+        tokio::spawn(serve(at, MemberProxy { node: 1, network, addresses, http: http() }));
         let request = Request::get(format!("http://127.0.0.1:{port}/raft/stream/msgapp/2"))
             .header("X-PeerURLs", format!("http://127.0.0.1:{}", ports[&2].gate))
             .body(Body::empty())

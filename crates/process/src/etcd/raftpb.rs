@@ -80,17 +80,17 @@ struct Request {
     #[prost(message, optional, tag = "6")]
     txn: Option<Txn>,
     #[prost(message, optional, tag = "7")]
-    compaction: Option<Nothing>,
+    compaction: Option<EmptyMessage>,
     #[prost(message, optional, tag = "8")]
-    lease_grant: Option<Nothing>,
+    lease_grant: Option<EmptyMessage>,
     #[prost(message, optional, tag = "9")]
-    lease_revoke: Option<Nothing>,
+    lease_revoke: Option<EmptyMessage>,
     #[prost(message, optional, tag = "10")]
-    alarm: Option<Nothing>,
+    alarm: Option<EmptyMessage>,
     #[prost(message, optional, tag = "1300")]
-    cluster_version_set: Option<Nothing>,
+    cluster_version_set: Option<EmptyMessage>,
     #[prost(message, optional, tag = "1301")]
-    member_attr_set: Option<Nothing>,
+    member_attr_set: Option<EmptyMessage>,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
@@ -127,7 +127,7 @@ struct Compare {
 
 /// A field of which only the presence matters.
 #[derive(Clone, Copy, PartialEq, prost::Message)]
-struct Nothing {}
+struct EmptyMessage {}
 
 /// The message type of an append (`MsgApp`).
 pub(super) const APP: i32 = 3;
@@ -158,7 +158,7 @@ const KINDS: [Kind; 17] = [
 
 impl Message {
     /// Converts to the trace's form of a message.
-    pub(super) fn told(&self) -> RaftMessage {
+    pub(super) fn to_observed(&self) -> RaftMessage {
         let kind = usize::try_from(self.kind - 2).ok().and_then(|kind| KINDS.get(kind));
         let metadata = self.snapshot.as_ref().and_then(|snapshot| snapshot.metadata);
         let metadata = metadata.filter(|_| kind == Some(&Kind::Snap));
@@ -167,7 +167,7 @@ impl Message {
             term: self.term,
             log_term: metadata.map_or(self.log_term, |it| it.term),
             index: metadata.map_or(self.index, |it| it.index),
-            entries: self.entries.iter().map(Entry::told).collect(),
+            entries: self.entries.iter().map(Entry::to_observed).collect(),
             commit: self.commit,
             reject: self.reject,
             reject_hint: self.reject_hint,
@@ -178,7 +178,7 @@ impl Message {
 }
 
 impl Entry {
-    fn told(&self) -> kvorum_trace::Entry {
+    fn to_observed(&self) -> kvorum_trace::Entry {
         let what = match self.kind {
             0 if self.data.is_empty() => "empty".to_string(),
             0 => command(&self.data),

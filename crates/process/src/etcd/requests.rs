@@ -5,10 +5,10 @@ use std::time::Duration;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{ClientId, Command};
 use kvorum_sim::cluster::{Consistency, Operation};
-use kvorum_trace::trace::Told;
+use kvorum_trace::trace::TraceAnswer;
 use serde_json::{Value, json};
 
-use super::api::{Api, Failed, decoded, encoded, number};
+use super::api::{Api, ApiError, decoded, encoded, number};
 use super::cluster::Cluster;
 use crate::live::unanswered;
 
@@ -19,11 +19,11 @@ impl Cluster {
         client: ClientId,
         operation: &Operation,
         via: Option<NodeId>,
-    ) -> Told {
-        let to = via.map_or_else(|| self.whom(), |node| node.0);
+    ) -> TraceAnswer {
+        let to = via.map_or_else(|| self.default_target(), |node| node.0);
         let answer = async {
             let Some(ports) = self.addresses.of_node(to) else { return unanswered(operation) };
-            let patience = self.options.pace.patience();
+            let patience = self.options.pace.client_timeout();
             let answer = self.api.operate((to, &ports.url()), operation, patience).await;
             answer.unwrap_or_else(|_| unanswered(operation))
         };
@@ -31,7 +31,7 @@ impl Cluster {
     }
 
     /// The default target of a request: the leader, or any running member.
-    fn whom(&self) -> u32 {
+    fn default_target(&self) -> u32 {
         let leader = self.journal.look(|cluster| cluster.leader()).map(|node| node.0);
         let is_up = |node: &u32| self.processes.runs(*node) && !self.processes.is_paused(*node);
         let any = || self.addresses.all().into_keys().find(is_up);
@@ -46,19 +46,21 @@ impl Api {
         (node, url): (u32, &str),
         operation: &Operation,
         patience: Duration,
-    ) -> Result<Told, Failed> {
-        let (path, question) = question(operation).ok_or(Failed::Unanswered)?;
+    ) -> Result<TraceAnswer, ApiError> {
+        let (path, question) = api_request(operation).ok_or(ApiError::Unanswered)?;
         match self.ask(url, path, &question, patience).await {
-            Ok(answer) => Ok(told(operation, &answer)),
+            Ok(answer) => Ok(parse_response(operation, &answer)),
             // A learner serves only stale reads.
-            Err(Failed::Refused(why)) if why.contains("for learner") => Ok(Told::NoVote { node }),
+            Err(ApiError::Refused(why)) if why.contains("for learner") => {
+                Ok(TraceAnswer::NoVote { node })
+            }
             Err(failed) => Err(failed),
         }
     }
 }
 
 /// The API path and request body for an operation.
-fn question(operation: &Operation) -> Option<(&'static str, Value)> {
+fn api_request(operation: &Operation) -> Option<(&'static str, Value)> {
     Some(match operation {
         Operation::Write(Command::Set { key, value }) => {
             ("kv/put", json!({ "key": encoded(key.as_str()), "value": encoded(value.as_str()) }))
@@ -81,22 +83,22 @@ fn question(operation: &Operation) -> Option<(&'static str, Value)> {
     })
 }
 
-fn told(operation: &Operation, answer: &Value) -> Told {
+fn parse_response(operation: &Operation, answer: &Value) -> TraceAnswer {
     let found = |answer: &Value| {
         answer.get("kvs")?.get(0).map(|kv| decoded(kv, "value").unwrap_or_default())
     };
     match operation {
         Operation::Write(Command::Delete { .. }) if number(answer, "deleted") == 0 => {
-            Told::NotFound
+            TraceAnswer::NotFound
         }
-        Operation::Write(Command::Delete { .. }) => Told::Deleted,
+        Operation::Write(Command::Delete { .. }) => TraceAnswer::Deleted,
         Operation::Write(Command::Cas { .. })
             if answer.get("succeeded") != Some(&Value::Bool(true)) =>
         {
             let range = answer.pointer("/responses/0/response_range");
-            Told::Mismatch(range.and_then(found))
+            TraceAnswer::Mismatch(range.and_then(found))
         }
-        Operation::Read { .. } => Told::Value(found(answer)),
-        _ => Told::Written,
+        Operation::Read { .. } => TraceAnswer::Value(found(answer)),
+        _ => TraceAnswer::Written,
     }
 }

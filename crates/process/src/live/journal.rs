@@ -4,25 +4,25 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_sim::cluster::Action;
-use kvorum_trace::trace::{About, System};
-use kvorum_trace::{TraceEvent, What, trace};
+use kvorum_trace::trace::{System, SystemInfo};
+use kvorum_trace::{TraceEvent, TraceEventKind, trace};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
 /// The size limit of the trace that is kept for pages that connect later, in bytes.
-const KEPT: usize = 48 * 1024 * 1024;
+const MAX_TRACE_BYTES: usize = 48 * 1024 * 1024;
 
 /// The trace so far. Writing never waits for a reader.
 pub struct Journal {
     system: System,
     began: Instant,
-    written: Mutex<Written>,
+    written: Mutex<TraceBuffer>,
     /// Grows with every event.
     version: watch::Sender<u64>,
 }
 
 #[derive(Default)]
-struct Written {
+struct TraceBuffer {
     text: String,
     /// The offset of `text` in the whole trace, after old events were discarded.
     forgotten: usize,
@@ -32,7 +32,7 @@ struct Written {
 
 impl Journal {
     /// Starts a trace, with now as time zero.
-    pub(crate) fn new(about: About) -> Self {
+    pub(crate) fn new(about: SystemInfo) -> Self {
         let (version, _) = watch::channel(0);
         let journal = Self {
             system: about.system,
@@ -40,7 +40,7 @@ impl Journal {
             written: Mutex::default(),
             version,
         };
-        journal.tell(What::Begun(About { began_ms: now_ms(), ..about }));
+        journal.record(TraceEventKind::Begun(SystemInfo { began_ms: now_ms(), ..about }));
         journal
     }
 
@@ -54,7 +54,7 @@ impl Journal {
         self.after(0).0
     }
 
-    fn lock(&self) -> MutexGuard<'_, Written> {
+    fn lock(&self) -> MutexGuard<'_, TraceBuffer> {
         self.written.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -64,14 +64,14 @@ impl Journal {
     }
 
     /// Records an event at the current time.
-    pub fn tell(&self, what: What) {
+    pub fn record(&self, what: TraceEventKind) {
         {
             let mut written = self.lock();
             // Under the lock, so that times never go back.
             let event = TraceEvent { at: self.time_of(Instant::now()), what };
             written.cluster.apply(&event);
             written.text.push_str(&trace::write(&event));
-            if written.text.len() > KEPT {
+            if written.text.len() > MAX_TRACE_BYTES {
                 written.forget_half();
             }
         }
@@ -79,8 +79,8 @@ impl Journal {
     }
 
     /// Records that an action was performed.
-    pub fn did(&self, action: &Action) {
-        self.tell(What::Done { action: action.to_string() });
+    pub fn record_action(&self, action: &Action) {
+        self.record(TraceEventKind::Done { action: action.to_string() });
     }
 
     /// Calls `look` with the cluster's observed state.
@@ -118,7 +118,7 @@ fn now_ms() -> u64 {
     now.ok().and_then(|now| u64::try_from(now.as_millis()).ok()).unwrap_or_default()
 }
 
-impl Written {
+impl TraceBuffer {
     /// Replaces the older half of the trace with events that summarize the cluster's state at the cut.
     fn forget_half(&mut self) {
         let middle = self.text.len() / 2;
@@ -154,9 +154,9 @@ mod tests {
 
     #[test]
     fn what_is_forgotten_is_retold_as_it_was_then() {
-        let mut written = Written::default();
+        let mut written = TraceBuffer::default();
         let statuses = (1..=8).map(|term| {
-            What::Status(Status {
+            TraceEventKind::Status(Status {
                 node: 1,
                 term,
                 leader: None,
@@ -164,8 +164,10 @@ mod tests {
                 last_applied: term,
             })
         });
-        let members = What::Members { voters: vec![1], learners: Vec::new() };
-        for what in [What::Begun(About::default()), members].into_iter().chain(statuses) {
+        let members = TraceEventKind::Members { voters: vec![1], learners: Vec::new() };
+        for what in
+            [TraceEventKind::Begun(SystemInfo::default()), members].into_iter().chain(statuses)
+        {
             let event = TraceEvent { at: Time::ZERO, what };
             written.cluster.apply(&event);
             written.text.push_str(&trace::write(&event));
@@ -175,7 +177,7 @@ mod tests {
         let terms: Vec<u64> = told
             .iter()
             .filter_map(|event| match &event.what {
-                What::Status(status) => Some(status.term),
+                TraceEventKind::Status(status) => Some(status.term),
                 _ => None,
             })
             .collect();

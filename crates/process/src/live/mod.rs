@@ -14,12 +14,12 @@ use std::sync::Arc;
 use anyhow::Result;
 use futures_util::future::BoxFuture;
 use kvorum_sim::cluster::Action;
-use kvorum_trace::trace::Told;
+use kvorum_trace::trace::TraceAnswer;
 
 pub use journal::Journal;
 pub use journal::span;
 pub(crate) use requests::{Requests, unanswered};
-pub use script::{Script, read_script, run_script};
+pub use script::{LiveScriptRunner, read_script, run_script};
 
 /// A cluster that runs in real time.
 pub trait Live: Send + Sync + 'static {
@@ -27,7 +27,7 @@ pub trait Live: Send + Sync + 'static {
     fn journal(&self) -> &Arc<Journal>;
 
     /// Performs an action. For a client's request, waits for the answer and returns it.
-    fn act<'a>(&'a self, action: &'a Action) -> BoxFuture<'a, Result<Option<Told>>>;
+    fn act<'a>(&'a self, action: &'a Action) -> BoxFuture<'a, Result<Option<TraceAnswer>>>;
 
     /// Stops the processes that Kvorum started, and stops watching.
     fn end(&self) -> BoxFuture<'_, ()>;

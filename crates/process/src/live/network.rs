@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use kvorum_raft::NodeId;
-use kvorum_sim::cluster::{Action, Handling, MessageId, Which};
+use kvorum_sim::cluster::{Action, MessageAction, MessageId, MessageRef};
 use kvorum_trace::trace::{Fate, Mail};
-use kvorum_trace::{RaftMessage, What};
+use kvorum_trace::{RaftMessage, TraceEventKind};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -41,7 +41,7 @@ struct Flight {
 
 /// The decision about the message at the head of a stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Verdict {
+pub(crate) enum DeliveryDecision {
     Goes,
     /// Hold it until this instant.
     Waits(Instant),
@@ -62,14 +62,18 @@ impl Network {
     pub(crate) fn send(&self, link: Link, message: RaftMessage) -> u64 {
         let (id, due) = self.launch();
         let ((from, to), arrives_at) = (link, self.journal.time_of(due));
-        self.journal.tell(What::Sent(Mail { id, from, to, arrives_at, message }));
+        self.journal.record(TraceEventKind::Sent(Mail { id, from, to, arrives_at, message }));
         id
     }
 
     /// Sends a copy of a message that is in flight. Returns the copy's number.
     pub(crate) fn copy(&self, id: u64) -> u64 {
         let (copy, due) = self.launch();
-        self.journal.tell(What::Duplicated { id, copy, arrives_at: self.journal.time_of(due) });
+        self.journal.record(TraceEventKind::Duplicated {
+            id,
+            copy,
+            arrives_at: self.journal.time_of(due),
+        });
         copy
     }
 
@@ -81,27 +85,27 @@ impl Network {
         (id, due)
     }
 
-    pub(crate) fn verdict(&self, id: u64) -> Verdict {
+    pub(crate) fn verdict(&self, id: u64) -> DeliveryDecision {
         self.verdict_at(id, Instant::now())
     }
 
-    pub(crate) fn verdict_at(&self, id: u64, now: Instant) -> Verdict {
+    pub(crate) fn verdict_at(&self, id: u64, now: Instant) -> DeliveryDecision {
         match self.lock().flights.get(&id) {
-            Some(flight) if flight.is_dropped => Verdict::Dropped,
-            Some(flight) if flight.due > now => Verdict::Waits(flight.due),
-            Some(_) | None => Verdict::Goes,
+            Some(flight) if flight.is_dropped => DeliveryDecision::Dropped,
+            Some(flight) if flight.due > now => DeliveryDecision::Waits(flight.due),
+            Some(_) | None => DeliveryDecision::Goes,
         }
     }
 
     /// Records a message's fate, and removes it from those in flight.
     pub(crate) fn ends(&self, id: u64, fate: Fate) {
         if self.lock().flights.remove(&id).is_some() {
-            self.journal.tell(What::Over { id, fate });
+            self.journal.record(TraceEventKind::Over { id, fate });
         }
     }
 
     pub(crate) fn undecoded(&self, (from, to): Link) {
-        self.journal.tell(What::Undecoded { from, to });
+        self.journal.record(TraceEventKind::Undecoded { from, to });
     }
 
     pub(crate) fn is_cut(&self, link: Link) -> bool {
@@ -125,7 +129,7 @@ impl Network {
         {
             bail!("a partition needs two groups");
         }
-        self.journal.did(action);
+        self.journal.record_action(action);
         let cuts = self.journal.look(|it| it.cuts().map(|(from, to)| (from.0, to.0)).collect());
         self.lock().cuts = cuts;
         self.change();
@@ -134,34 +138,35 @@ impl Network {
 
     /// Drops, delays or delivers a message, and returns its id. The caller makes the [copy](Self::copy) for a
     /// duplicate. Fails if no such message is in flight.
-    pub(crate) fn handle(&self, which: Which, handling: Handling) -> Result<u64> {
+    pub(crate) fn handle(&self, which: MessageRef, handling: MessageAction) -> Result<u64> {
         let id = match which {
-            Which::Numbered(id) => Some(id.0),
-            Which::Oldest { kind, from, to } => {
+            MessageRef::Numbered(id) => Some(id.0),
+            MessageRef::Oldest { kind, from, to } => {
                 self.journal.look(|cluster| cluster.oldest_message(kind, from, to))
             }
         };
         let id = id.filter(|id| self.reschedule(*id, handling));
         let id = id.context("no such message is in flight")?;
-        if let Handling::Delay(_) = handling {
-            self.journal.tell(What::Held { id });
+        if let MessageAction::Delay(_) = handling {
+            self.journal.record(TraceEventKind::Held { id });
         }
-        self.journal.did(&Action::Mail { which: Which::Numbered(MessageId(id)), handling });
+        self.journal
+            .record_action(&Action::Mail { which: MessageRef::Numbered(MessageId(id)), handling });
         self.change();
         Ok(id)
     }
 
     /// Returns whether the message is still in flight.
-    fn reschedule(&self, id: u64, handling: Handling) -> bool {
+    fn reschedule(&self, id: u64, handling: MessageAction) -> bool {
         let mut state = self.lock();
         let Some(flight) = state.flights.get_mut(&id) else { return false };
         match handling {
-            Handling::Drop => flight.is_dropped = true,
-            Handling::Delay(span) => {
+            MessageAction::Drop => flight.is_dropped = true,
+            MessageAction::Delay(span) => {
                 flight.due = Instant::now() + Duration::from_micros(span.as_micros());
             }
-            Handling::Deliver => flight.due = Instant::now(),
-            Handling::Duplicate => {}
+            MessageAction::Deliver => flight.due = Instant::now(),
+            MessageAction::Duplicate => {}
         }
         true
     }

@@ -7,8 +7,8 @@ use std::time::Duration;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::ClientId;
 use kvorum_sim::cluster::{Action, Operation};
-use kvorum_trace::What;
-use kvorum_trace::trace::Told;
+use kvorum_trace::TraceEventKind;
+use kvorum_trace::trace::TraceAnswer;
 use tokio::time::{Instant, sleep};
 
 use super::Journal;
@@ -34,24 +34,28 @@ impl Requests {
         operation: &Operation,
         via: Option<NodeId>,
         to: u32,
-        answer: impl Future<Output = Told>,
-    ) -> Told {
+        answer: impl Future<Output = TraceAnswer>,
+    ) -> TraceAnswer {
         let request = self.count.fetch_add(1, Ordering::Relaxed) + 1;
         let action = Action::Request { client, operation: operation.clone(), via }.to_string();
         let arrival = || self.journal.time_of(Instant::now() + self.latency);
-        self.journal.tell(What::Asked { request, action, to, arrives_at: arrival() });
+        self.journal.record(TraceEventKind::Asked { request, action, to, arrives_at: arrival() });
         sleep(self.latency).await;
         let answer = answer.await;
-        if !matches!(answer, Told::Unknown | Told::Unread) {
-            self.journal.tell(What::Replied { request, arrives_at: arrival() });
+        if !matches!(answer, TraceAnswer::Unknown | TraceAnswer::Unread) {
+            self.journal.record(TraceEventKind::Replied { request, arrives_at: arrival() });
             sleep(self.latency).await;
         }
-        self.journal.tell(What::Answered { request, answer: answer.clone() });
+        self.journal.record(TraceEventKind::Answered { request, answer: answer.clone() });
         answer
     }
 }
 
 /// The outcome of an operation that got no answer.
-pub(crate) fn unanswered(operation: &Operation) -> Told {
-    if matches!(operation, Operation::Read { .. }) { Told::Unread } else { Told::Unknown }
+pub(crate) fn unanswered(operation: &Operation) -> TraceAnswer {
+    if matches!(operation, Operation::Read { .. }) {
+        TraceAnswer::Unread
+    } else {
+        TraceAnswer::Unknown
+    }
 }

@@ -16,17 +16,17 @@ use tokio::time::{Instant, timeout_at};
 use super::{Journal, Live};
 
 /// How long an expectation may take to be met: observations lag behind the real cluster.
-const PATIENCE: Duration = Duration::from_secs(15);
+const EXPECT_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// A sink for output lines.
-pub(super) type Print = Arc<dyn Fn(String) + Send + Sync>;
+pub(super) type OutputSink = Arc<dyn Fn(String) + Send + Sync>;
 
 /// Executes script commands on a real cluster.
 #[derive(Clone)]
-pub struct Script {
+pub struct LiveScriptRunner {
     cluster: Arc<dyn Live>,
     answers: Arc<Mutex<Answers>>,
-    print: Print,
+    print: OutputSink,
 }
 
 /// Parses a script into commands with their line numbers. Fails at the first line that is invalid or that `system` does
@@ -48,8 +48,8 @@ pub fn read_script(text: &str, system: System) -> Result<Vec<(usize, Command)>> 
     Ok(commands)
 }
 
-impl Script {
-    pub fn new(cluster: Arc<dyn Live>, print: Print) -> Self {
+impl LiveScriptRunner {
+    pub fn new(cluster: Arc<dyn Live>, print: OutputSink) -> Self {
         Self { cluster, answers: Arc::default(), print }
     }
 
@@ -103,7 +103,7 @@ impl Script {
             Command::Expect(expect) => {
                 let is_decided =
                     matches!(expect, Expect::Answer(_) | Expect::Holds | Expect::Linearizable);
-                let limit = if is_decided { Duration::ZERO } else { PATIENCE };
+                let limit = if is_decided { Duration::ZERO } else { EXPECT_TIMEOUT };
                 self.wait(&Condition::Met(expect.clone()), limit)
                     .await
                     .context("not as expected")?;
@@ -163,12 +163,12 @@ impl Script {
 }
 
 /// Prints events as sentences, as `kvorum run` does for a simulated cluster.
-struct Story {
+struct EventPrinter {
     cluster: kvorum_trace::Cluster,
     read: usize,
 }
 
-impl Story {
+impl EventPrinter {
     fn tell(&mut self, journal: &Journal) {
         let (text, read) = journal.after(self.read);
         self.read = read;
@@ -187,8 +187,8 @@ impl Story {
 /// is broken, unless the script expects a violation.
 pub async fn run_script(cluster: Arc<impl Live>, text: &str) -> Result<()> {
     let commands = read_script(text, cluster.journal().system())?;
-    let mut story = Story { cluster: kvorum_trace::Cluster::default(), read: 0 };
-    let script = Script::new(cluster, Arc::new(|line| println!("  {line}")));
+    let mut story = EventPrinter { cluster: kvorum_trace::Cluster::default(), read: 0 };
+    let script = LiveScriptRunner::new(cluster, Arc::new(|line| println!("  {line}")));
     let expects_violation =
         commands.iter().any(|(_, it)| matches!(it, Command::Expect(Expect::Violates(_))));
     for (number, command) in commands {

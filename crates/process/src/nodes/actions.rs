@@ -5,8 +5,8 @@ use std::fs;
 use anyhow::{Context, Result, bail, ensure};
 use kvorum_raft::NodeId;
 use kvorum_raft::store::ClientId;
-use kvorum_sim::cluster::{Action, Handling, Operation};
-use kvorum_trace::trace::{System, Told};
+use kvorum_sim::cluster::{Action, MessageAction, Operation};
+use kvorum_trace::trace::{System, TraceAnswer};
 
 use super::cluster::Cluster;
 use super::node::Node;
@@ -14,7 +14,7 @@ use super::protocol::{self, UNAVAILABLE};
 use crate::live::unanswered;
 
 impl Cluster {
-    pub(super) async fn perform(&self, action: &Action) -> Result<Option<Told>> {
+    pub(super) async fn perform(&self, action: &Action) -> Result<Option<TraceAnswer>> {
         System::Program.check_action(action)?;
         match action {
             Action::Request { client, operation, via } => {
@@ -25,7 +25,7 @@ impl Cluster {
             }
             Action::Mail { which, handling } => {
                 let id = self.post.network.handle(*which, *handling)?;
-                if *handling == Handling::Duplicate {
+                if *handling == MessageAction::Duplicate {
                     self.post.duplicate(id);
                 }
                 return Ok(None);
@@ -43,7 +43,7 @@ impl Cluster {
             Action::Resume(node) => self.pause(*node, false)?,
             _ => bail!("a cluster of processes can't do this"),
         }
-        self.journal.did(action);
+        self.journal.record_action(action);
         Ok(None)
     }
 
@@ -78,21 +78,21 @@ impl Cluster {
         client: ClientId,
         operation: &Operation,
         via: Option<NodeId>,
-    ) -> Result<Told> {
+    ) -> Result<TraceAnswer> {
         let body = protocol::request(operation).context("Maelstrom has no such request")?;
         let mut told = unanswered(operation);
-        for node in self.whom(via)? {
+        for node in self.request_targets(via)? {
             let mut is_unavailable = false;
             let answer = async {
                 let Some(answer) = self.call(client.0, node, body.clone()).await else {
                     return unanswered(operation);
                 };
                 is_unavailable = protocol::error_code(&answer) == Some(UNAVAILABLE);
-                protocol::told(operation, &answer).unwrap_or_else(|sentence| {
+                protocol::parse_answer(operation, &answer).unwrap_or_else(|sentence| {
                     self.nodes()
                         .get(&node)
                         .into_iter()
-                        .for_each(|it| it.complain(sentence.clone()));
+                        .for_each(|it| it.report_problem(sentence.clone()));
                     unanswered(operation)
                 })
             };
@@ -104,7 +104,7 @@ impl Cluster {
         Ok(told)
     }
 
-    fn whom(&self, via: Option<NodeId>) -> Result<Vec<u32>> {
+    fn request_targets(&self, via: Option<NodeId>) -> Result<Vec<u32>> {
         if let Some(node) = via.or_else(|| self.journal.look(|cluster| cluster.leader())) {
             return self.runs(node).map(|_| vec![node.0]);
         }

@@ -9,19 +9,19 @@ use std::time::Duration;
 use anyhow::{Result, bail, ensure};
 use futures_util::future::BoxFuture;
 use kvorum_sim::cluster::Action;
-use kvorum_trace::trace::{About, System, Told};
-use kvorum_trace::{Dialect, What, trace};
+use kvorum_trace::trace::{System, SystemInfo, TraceAnswer};
+use kvorum_trace::{Dialect, TraceEventKind, trace};
 use serde_json::Value;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::Program;
 use super::node::Node;
-use super::post::{Hold, Post};
+use super::router::{HoldRule, MessageRouter};
 use crate::live::{Journal, Live, Requests, span};
 
 /// The largest cluster: as many nodes as Maelstrom's exercises use.
-pub const MOST_NODES: u32 = 25;
+pub const MAX_PROCESS_NODES: u32 = 25;
 
 #[derive(Clone, Debug)]
 pub struct Options {
@@ -54,7 +54,7 @@ impl Options {
 pub struct Cluster {
     pub(super) options: Options,
     pub(super) journal: Arc<Journal>,
-    pub(super) post: Arc<Post>,
+    pub(super) post: Arc<MessageRouter>,
     pub(super) requests: Requests,
     /// The nodes that were started and not killed.
     nodes: Mutex<BTreeMap<u32, Node>>,
@@ -67,21 +67,27 @@ impl Cluster {
     pub async fn start(options: Options) -> Result<Arc<Self>> {
         let count = options.nodes;
         ensure!(
-            (1..=MOST_NODES).contains(&count),
-            "A cluster of processes can have 1 to {MOST_NODES} nodes, not {count}."
+            (1..=MAX_PROCESS_NODES).contains(&count),
+            "A cluster of processes can have 1 to {MAX_PROCESS_NODES} nodes, not {count}."
         );
-        let journal = Arc::new(Journal::new(About {
+        let journal = Arc::new(Journal::new(SystemInfo {
             engine: options.program.title(),
             latency: span(options.latency),
             system: System::Program,
             has_old_data: (1..=count).any(|node| {
                 fs::read_dir(options.folder(node)).is_ok_and(|mut files| files.next().is_some())
             }),
-            ..About::default()
+            ..SystemInfo::default()
         }));
-        journal.tell(What::Members { voters: (1..=count).collect(), learners: Vec::new() });
-        let post =
-            Arc::new(Post::new(Arc::clone(&journal), options.latency, options.dialect.clone()));
+        journal.record(TraceEventKind::Members {
+            voters: (1..=count).collect(),
+            learners: Vec::new(),
+        });
+        let post = Arc::new(MessageRouter::new(
+            Arc::clone(&journal),
+            options.latency,
+            options.dialect.clone(),
+        ));
         let cluster = Self {
             requests: Requests::new(Arc::clone(&journal), options.latency),
             nodes: Mutex::default(),
@@ -92,7 +98,7 @@ impl Cluster {
         };
         for node in 1..=count {
             cluster.start_node(node)?;
-            cluster.journal.tell(What::Started { node });
+            cluster.journal.record(TraceEventKind::Started { node });
         }
         cluster.is_ready().await?;
         Ok(Arc::new(cluster))
@@ -120,7 +126,7 @@ impl Cluster {
                 bail!(
                     "No node of `{}` has started.{}",
                     self.options.program,
-                    self.story_of_first()
+                    self.output_of_first_node()
                 );
             }
             sleep(Duration::from_millis(10)).await;
@@ -128,12 +134,12 @@ impl Cluster {
     }
 
     /// The last output of n1, for an error message. The other nodes run the same program.
-    fn story_of_first(&self) -> String {
+    fn output_of_first_node(&self) -> String {
         let events = trace::read(&self.journal.trace()).unwrap_or_default();
         let lines = events.into_iter().filter_map(|event| match event.what {
-            What::Printed { node: 1, line } => Some(format!("\n  n1 | {line}")),
-            What::Problem { node: 1, sentence } => Some(format!("\n  n1: {sentence}")),
-            What::Ended { node: 1, said } => Some(format!("\n  n1 has ended: {said}.")),
+            TraceEventKind::Printed { node: 1, line } => Some(format!("\n  n1 | {line}")),
+            TraceEventKind::Problem { node: 1, sentence } => Some(format!("\n  n1: {sentence}")),
+            TraceEventKind::Ended { node: 1, said } => Some(format!("\n  n1 has ended: {said}.")),
             _ => None,
         });
         let lines: Vec<_> = lines.collect();
@@ -155,7 +161,7 @@ impl Cluster {
     }
 
     /// Sets or removes the rule that delays new messages, and returns the former one.
-    pub(crate) fn replace_hold(&self, hold: Option<Hold>) -> Option<Hold> {
+    pub(crate) fn replace_hold(&self, hold: Option<HoldRule>) -> Option<HoldRule> {
         self.post.replace_hold(hold)
     }
 
@@ -176,7 +182,7 @@ impl Live for Cluster {
         &self.journal
     }
 
-    fn act<'a>(&'a self, action: &'a Action) -> BoxFuture<'a, Result<Option<Told>>> {
+    fn act<'a>(&'a self, action: &'a Action) -> BoxFuture<'a, Result<Option<TraceAnswer>>> {
         Box::pin(self.perform(action))
     }
 

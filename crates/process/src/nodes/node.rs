@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use kvorum_trace::What;
+use kvorum_trace::TraceEventKind;
 use serde_json::Value;
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{ChildStderr, ChildStdin, ChildStdout};
@@ -14,39 +14,39 @@ use tokio::task::{JoinHandle, coop};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::Options;
-use super::post::{Inbox, Post};
 use super::process::{Process, explains_better};
 use super::protocol::{self, Message, shortened};
+use super::router::{Inbox, MessageRouter};
 use crate::live::Journal;
 use crate::platform;
 
 /// The longest line that is read, in bytes.
-const LINE: usize = 4 * 1024 * 1024;
+const MAX_LINE_BYTES: usize = 4 * 1024 * 1024;
 
 /// The rate limit of each pipe: lines and bytes per second.
-const RATE: (usize, usize) = (2_000, 2 * LINE);
+const RATE_LIMIT: (usize, usize) = (2_000, 2 * MAX_LINE_BYTES);
 
 /// How many characters of a line on stderr are kept.
-const PRINTED: usize = 1_000;
+const MAX_STDERR_CHARS: usize = 1_000;
 
 /// How many problems of one process are reported.
-const PROBLEMS: usize = 5;
+const MAX_PROBLEMS: usize = 5;
 
 /// How often to check whether a process has exited. Closed pipes are no reliable sign: a child may keep them open.
-const POLL: Duration = Duration::from_millis(25);
+const EXIT_POLL_INTERVAL: Duration = Duration::from_millis(25);
 
 /// A node whose process was started. Dropping it kills the process, and discards its unread output.
 pub(super) struct Node {
-    life: Arc<Life>,
+    life: Arc<Incarnation>,
     task: JoinHandle<()>,
     pub(super) is_paused: bool,
 }
 
-struct Life {
+struct Incarnation {
     node: u32,
     nodes: u32,
     journal: Arc<Journal>,
-    post: Arc<Post>,
+    post: Arc<MessageRouter>,
     state: Mutex<State>,
 }
 
@@ -67,7 +67,7 @@ impl Node {
         node: u32,
         options: &Options,
         journal: &Arc<Journal>,
-        post: &Arc<Post>,
+        post: &Arc<MessageRouter>,
     ) -> Result<Self> {
         let folder = options.folder(node);
         std::fs::create_dir_all(&folder)
@@ -78,7 +78,7 @@ impl Node {
         let inbox = post.open(node);
         let init = post.call(0, node, protocol::init(node, options.nodes));
         let init = init.context("a new inbox takes no message")?;
-        let life = Arc::new(Life {
+        let life = Arc::new(Incarnation {
             node,
             nodes: options.nodes,
             journal: Arc::clone(journal),
@@ -87,7 +87,8 @@ impl Node {
         });
         let (of_task, patience) = (Arc::clone(&life), options.patience);
         let task = tokio::spawn(async move {
-            let talk = async { tokio::join!(feed(stdin, inbox), of_task.greet(init, patience)) };
+            let talk =
+                async { tokio::join!(feed(stdin, inbox), of_task.wait_for_init(init, patience)) };
             of_task.live(talk, output).await;
         });
         Ok(Self { life, task, is_paused: false })
@@ -110,8 +111,8 @@ impl Node {
     }
 
     /// Reports a protocol violation of this node.
-    pub(super) fn complain(&self, sentence: String) {
-        self.life.complain(sentence);
+    pub(super) fn report_problem(&self, sentence: String) {
+        self.life.report_problem(sentence);
     }
 }
 
@@ -123,7 +124,7 @@ impl Drop for Node {
     }
 }
 
-impl Life {
+impl Incarnation {
     fn lock(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -153,7 +154,7 @@ impl Life {
         let words = shortened(&self.lock().last_words, 200);
         let said = if words.is_empty() { how } else { format!("{how}, after `{words}`") };
         self.lock().has_ended = true;
-        self.journal.tell(What::Ended { node: self.node, said });
+        self.journal.record(TraceEventKind::Ended { node: self.node, said });
     }
 
     async fn ended(&self) -> ExitStatus {
@@ -161,17 +162,17 @@ impl Life {
             let ended = self.lock().process.as_mut().and_then(Process::ended);
             match ended {
                 Some(status) => return status,
-                None => sleep(POLL).await,
+                None => sleep(EXIT_POLL_INTERVAL).await,
             }
         }
     }
 
     /// Waits for the answer to `init`.
-    async fn greet(&self, mut init: oneshot::Receiver<Value>, patience: Duration) {
+    async fn wait_for_init(&self, mut init: oneshot::Receiver<Value>, patience: Duration) {
         let answer = match timeout(patience, &mut init).await {
             Ok(answer) => answer,
             Err(_) => {
-                self.complain(format!(
+                self.report_problem(format!(
                     "it has not answered `init`, line 1 of its input, after {} s. It must print `init_ok` as one line, and \
                     flush stdout.",
                     patience.as_secs_f32()
@@ -184,7 +185,9 @@ impl Life {
             self.lock().is_ready = true;
         } else {
             let answer = shortened(&answer.to_string(), 120);
-            self.complain(format!("it answers `init` with `{answer}`, instead of `init_ok`."));
+            self.report_problem(format!(
+                "it answers `init` with `{answer}`, instead of `init_ok`."
+            ));
         }
     }
 
@@ -193,21 +196,21 @@ impl Life {
         let (mut lines, mut has_flooded) = (Lines::new(stdout), false);
         while let Some(line) = lines.next().await {
             let sent = match line.trim_start_matches('\u{feff}').trim() {
-                _ if lines.is_cut => Err(format!("is longer than {} MB.", LINE >> 20)),
+                _ if lines.is_cut => Err(format!("is longer than {} MB.", MAX_LINE_BYTES >> 20)),
                 "" => Ok(()),
                 line => Message::read(line, self.node, self.nodes)
                     .and_then(|message| self.post.send(self.node, message)),
             };
             if let Err(why) = sent {
-                self.complain(format!("line {} of its output {why}", lines.number));
+                self.report_problem(format!("line {} of its output {why}", lines.number));
             }
             if let Some(until) = lines.is_too_fast() {
                 if !std::mem::replace(&mut has_flooded, true) {
-                    self.complain(format!(
+                    self.report_problem(format!(
                         "it floods the network at line {} of its output. Kvorum slows it down to {} messages and {} MB a second.",
                         lines.number,
-                        RATE.0,
-                        RATE.1 >> 20
+                        RATE_LIMIT.0,
+                        RATE_LIMIT.1 >> 20
                     ));
                 }
                 sleep_until(until).await;
@@ -221,20 +224,20 @@ impl Life {
         while let Some(line) = lines.next().await {
             if lines.is_too_fast().is_some() {
                 if !std::mem::replace(&mut has_flooded, true) {
-                    self.complain(format!(
+                    self.report_problem(format!(
                         "it floods stderr at line {}. Kvorum keeps {} lines a second, and leaves out the rest.",
-                        lines.number, RATE.0
+                        lines.number, RATE_LIMIT.0
                     ));
                 }
                 continue;
             }
             // Leave room for color codes, which are stripped next.
-            let line = &line[..line.floor_char_boundary(8 * PRINTED)];
-            let line = shortened(&anstream::adapter::strip_str(line).to_string(), PRINTED);
+            let line = &line[..line.floor_char_boundary(8 * MAX_STDERR_CHARS)];
+            let line = shortened(&anstream::adapter::strip_str(line).to_string(), MAX_STDERR_CHARS);
             let line = line.trim_end().to_string();
             if !line.is_empty() {
                 self.remember(&line);
-                self.journal.tell(What::Printed { node: self.node, line });
+                self.journal.record(TraceEventKind::Printed { node: self.node, line });
             }
         }
     }
@@ -246,17 +249,17 @@ impl Life {
         }
     }
 
-    fn complain(&self, mut sentence: String) {
+    fn report_problem(&self, mut sentence: String) {
         let problems = {
             let mut state = self.lock();
             state.problems += 1;
             state.problems
         };
-        if problems == PROBLEMS {
+        if problems == MAX_PROBLEMS {
             sentence += " Further problems of this process are not reported.";
         }
-        if problems <= PROBLEMS {
-            self.journal.tell(What::Problem { node: self.node, sentence });
+        if problems <= MAX_PROBLEMS {
+            self.journal.record(TraceEventKind::Problem { node: self.node, sentence });
         }
     }
 }
@@ -275,7 +278,7 @@ struct Lines<R> {
     pipe: BufReader<R>,
     /// The number of the last line, from 1.
     number: u64,
-    /// Whether the last line was longer than [`LINE`]. Its rest is skipped.
+    /// Whether the last line was longer than [`MAX_LINE_BYTES`]. Its rest is skipped.
     is_cut: bool,
     /// The end of the current second, and the lines and bytes in it.
     second: (Instant, usize, usize),
@@ -308,17 +311,21 @@ impl<R: AsyncRead + Unpin> Lines<R> {
         Some(String::from_utf8_lossy(&line).into_owned())
     }
 
-    /// Reads up to the next newline, but at most [`LINE`] bytes.
+    /// Reads up to the next newline, but at most [`MAX_LINE_BYTES`] bytes.
     async fn piece(&mut self) -> Option<Vec<u8>> {
         let mut bytes = Vec::new();
-        let read = (&mut self.pipe).take(LINE as u64).read_until(b'\n', &mut bytes).await.ok()?;
-        self.is_cut = read == LINE && !bytes.ends_with(b"\n");
+        let read = (&mut self.pipe)
+            .take(MAX_LINE_BYTES as u64)
+            .read_until(b'\n', &mut bytes)
+            .await
+            .ok()?;
+        self.is_cut = read == MAX_LINE_BYTES && !bytes.ends_with(b"\n");
         (read > 0).then_some(bytes)
     }
 
     /// The end of the current second, if the rate limit was exceeded in it.
     fn is_too_fast(&self) -> Option<Instant> {
         let (until, lines, bytes) = self.second;
-        (lines > RATE.0 || bytes > RATE.1).then_some(until)
+        (lines > RATE_LIMIT.0 || bytes > RATE_LIMIT.1).then_some(until)
     }
 }

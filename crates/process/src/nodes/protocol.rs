@@ -4,7 +4,7 @@ use std::fmt;
 
 use kvorum_raft::store::Command;
 use kvorum_sim::cluster::Operation;
-use kvorum_trace::trace::Told;
+use kvorum_trace::trace::TraceAnswer;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
@@ -19,7 +19,7 @@ pub const NO_SUCH_KEY: u64 = 20;
 pub const OTHER_VALUE: u64 = 22;
 
 /// Definite errors: the request had no effect.
-const DEFINITE: [(u64, &str); 9] = [
+const DEFINITE_ERRORS: [(u64, &str); 9] = [
     (1, "node not found"),
     (NOT_SUPPORTED, "not supported"),
     (UNAVAILABLE, "temporarily unavailable"),
@@ -128,7 +128,7 @@ fn typed(text: &str) -> Value {
 
 /// Parses the body of an answer to `operation`. If it does not fit the operation, the error is a sentence about the
 /// node.
-pub fn told(operation: &Operation, body: &Value) -> Result<Told, String> {
+pub fn parse_answer(operation: &Operation, body: &Value) -> Result<TraceAnswer, String> {
     let asked = match operation {
         Operation::Read { .. } => "read",
         Operation::Write(Command::Cas { .. }) => "cas",
@@ -137,10 +137,10 @@ pub fn told(operation: &Operation, body: &Value) -> Result<Told, String> {
     let answered = body["type"].as_str().unwrap_or_default();
     if answered.strip_suffix("_ok") == Some(asked) {
         return Ok(match &body["value"] {
-            _ if asked != "read" => Told::Written,
-            Value::Null => Told::Value(None),
-            Value::String(text) => Told::Value(Some(text.clone())),
-            other => Told::Value(Some(other.to_string())),
+            _ if asked != "read" => TraceAnswer::Written,
+            Value::Null => TraceAnswer::Value(None),
+            Value::String(text) => TraceAnswer::Value(Some(text.clone())),
+            other => TraceAnswer::Value(Some(other.to_string())),
         });
     }
     let Some(code) = error_code(body) else {
@@ -149,13 +149,13 @@ pub fn told(operation: &Operation, body: &Value) -> Result<Told, String> {
             "it answers `{asked}` with `{body}`, instead of `{asked}_ok` or an `error` with a code."
         ));
     };
-    Ok(match (asked, code, DEFINITE.iter().find(|(definite, _)| *definite == code)) {
-        ("read", NO_SUCH_KEY, _) => Told::Value(None),
-        ("cas", NO_SUCH_KEY, _) => Told::Mismatch(None),
-        ("cas", OTHER_VALUE, _) => Told::Differed,
+    Ok(match (asked, code, DEFINITE_ERRORS.iter().find(|(definite, _)| *definite == code)) {
+        ("read", NO_SUCH_KEY, _) => TraceAnswer::Value(None),
+        ("cas", NO_SUCH_KEY, _) => TraceAnswer::Mismatch(None),
+        ("cas", OTHER_VALUE, _) => TraceAnswer::Differed,
         (_, _, Some((_, name))) => {
             let text = body["text"].as_str().filter(|text| !text.is_empty()).unwrap_or(name);
-            Told::Failed(format!("{} (error {code})", shortened(text, 120)))
+            TraceAnswer::Failed(format!("{} (error {code})", shortened(text, 120)))
         }
         (_, _, None) => unanswered(operation),
     })
@@ -168,7 +168,7 @@ pub fn error_code(body: &Value) -> Option<u64> {
 
 /// Whether this is the body of an error which guarantees that the request had no effect.
 pub fn is_definite_error(body: &Value) -> bool {
-    DEFINITE.iter().any(|(code, _)| error_code(body) == Some(*code))
+    DEFINITE_ERRORS.iter().any(|(code, _)| error_code(body) == Some(*code))
 }
 
 /// Truncates a program's text to `most` characters, and replaces control characters, which a terminal would interpret.

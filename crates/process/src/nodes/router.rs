@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use kvorum_sim::cluster::{Handling, MessageId, Which};
+use kvorum_sim::cluster::{MessageAction, MessageId, MessageRef};
 use kvorum_trace::trace::Fate;
 use kvorum_trace::{Dialect, Interpreter, RaftMessage};
 use serde_json::Value;
@@ -15,19 +15,19 @@ use tokio::time::{Instant, sleep_until};
 use super::protocol::{self, Address, Message};
 use super::services::Services;
 use crate::live::Journal;
-use crate::live::network::{Link, Network, Verdict};
+use crate::live::network::{DeliveryDecision, Link, Network};
 
 /// How many bytes may wait for a node that does not read, or is paused. Further messages are lost.
-const WAITING: usize = 32 * 1024 * 1024;
+const MAX_INBOX_BYTES: usize = 32 * 1024 * 1024;
 
-/// A line that waits for a process, with its share of [`WAITING`].
-type Waiting = (String, OwnedSemaphorePermit);
+/// A line that waits for a process, with its share of [`MAX_INBOX_BYTES`].
+type QueuedLine = (String, OwnedSemaphorePermit);
 
 /// The lines that wait for a process.
-pub(super) type Inbox = mpsc::UnboundedReceiver<Waiting>;
+pub(super) type Inbox = mpsc::UnboundedReceiver<QueuedLine>;
 
 /// The message router of one cluster.
-pub(super) struct Post {
+pub(super) struct MessageRouter {
     pub(super) network: Network,
     state: Mutex<State>,
     /// Wakes the delivery task.
@@ -37,18 +37,18 @@ pub(super) struct Post {
 struct State {
     interpreter: Interpreter,
     services: Services,
-    inboxes: BTreeMap<u32, (mpsc::UnboundedSender<Waiting>, Arc<Semaphore>)>,
+    inboxes: BTreeMap<u32, (mpsc::UnboundedSender<QueuedLine>, Arc<Semaphore>)>,
     /// The messages in flight, by their ids in the network.
-    letters: BTreeMap<u64, Letter>,
+    letters: BTreeMap<u64, InFlightMessage>,
     /// The waiting clients, by the `msg_id` of their requests.
     callers: BTreeMap<u64, oneshot::Sender<Value>>,
     /// The last id given to a line or a request.
     count: u64,
-    hold: Option<Hold>,
+    hold: Option<HoldRule>,
 }
 
 /// A rule that delays messages as they are sent. A task that watches the journal can be too late for that.
-pub(crate) struct Hold {
+pub(crate) struct HoldRule {
     pub(crate) applies: fn(&RaftMessage) -> bool,
     pub(crate) span: kvorum_determinism::time::Duration,
     /// The ids of the delayed messages.
@@ -56,12 +56,12 @@ pub(crate) struct Hold {
 }
 
 #[derive(Clone)]
-struct Letter {
+struct InFlightMessage {
     link: Link,
     line: String,
 }
 
-impl Post {
+impl MessageRouter {
     pub(super) fn new(journal: Arc<Journal>, latency: Duration, dialect: Dialect) -> Self {
         let state = State {
             interpreter: Interpreter::new(dialect),
@@ -80,14 +80,14 @@ impl Post {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(super) fn replace_hold(&self, hold: Option<Hold>) -> Option<Hold> {
+    pub(super) fn replace_hold(&self, hold: Option<HoldRule>) -> Option<HoldRule> {
         std::mem::replace(&mut self.lock().hold, hold)
     }
 
     /// A new inbox for a node.
     pub(super) fn open(&self, node: u32) -> Inbox {
         let (to, inbox) = mpsc::unbounded_channel();
-        self.lock().inboxes.insert(node, (to, Arc::new(Semaphore::new(WAITING))));
+        self.lock().inboxes.insert(node, (to, Arc::new(Semaphore::new(MAX_INBOX_BYTES))));
         inbox
     }
 
@@ -126,11 +126,11 @@ impl Post {
                 let hold = state.hold.as_mut().filter(|hold| (hold.applies)(&message));
                 let id = self.network.send(link, message);
                 if let Some(hold) = hold {
-                    let which = Which::Numbered(MessageId(id));
-                    hold.held.extend(self.network.handle(which, Handling::Delay(hold.span)));
+                    let which = MessageRef::Numbered(MessageId(id));
+                    hold.held.extend(self.network.handle(which, MessageAction::Delay(hold.span)));
                 }
                 let line = protocol::line(state.number(), &src, &dest, written);
-                state.letters.insert(id, Letter { link, line });
+                state.letters.insert(id, InFlightMessage { link, line });
                 self.posted.notify_one();
             }
             Address::Client => {
@@ -178,13 +178,15 @@ impl Post {
         for (id, letter) in &state.letters {
             match self.network.verdict_at(*id, now) {
                 _ if self.network.is_cut(letter.link) => over.push((*id, Fate::Cut)),
-                Verdict::Dropped => over.push((*id, Fate::Dropped)),
-                Verdict::Goes => over.push((*id, Fate::Arrived)),
-                Verdict::Waits(due) => next = Some(next.map_or(due, |next| next.min(due))),
+                DeliveryDecision::Dropped => over.push((*id, Fate::Dropped)),
+                DeliveryDecision::Goes => over.push((*id, Fate::Arrived)),
+                DeliveryDecision::Waits(due) => next = Some(next.map_or(due, |next| next.min(due))),
             }
         }
         for (id, fate) in over {
-            let Some(Letter { link: (_, to), line }) = state.letters.remove(&id) else { continue };
+            let Some(InFlightMessage { link: (_, to), line }) = state.letters.remove(&id) else {
+                continue;
+            };
             let is_lost = fate == Fate::Arrived && !state.deliver(to, line);
             self.network.ends(id, if is_lost { Fate::Unreachable } else { fate });
         }

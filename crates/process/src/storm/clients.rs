@@ -11,7 +11,7 @@ use kvorum_raft::store::ClientId;
 use kvorum_sim::cluster::Status;
 use tokio::time::{Instant, sleep_until};
 
-use super::workloads::Requests;
+use super::workloads::WorkloadState;
 use super::{Failure, Storm};
 
 /// The average number of requests in a beat.
@@ -22,7 +22,7 @@ const STREAM: u64 = 1;
 
 /// A client's number, and the node that it asks.
 #[derive(Clone, Copy)]
-pub(super) struct Asker {
+pub(super) struct ClientRoute {
     pub(super) client: u32,
     pub(super) node: NodeId,
 }
@@ -55,7 +55,7 @@ impl Storm {
                     if let Some(node) = focus.or_else(|| own.pick(&self.reachable()).copied())
                         && let Some(client) = idle.pop_first()
                     {
-                        waiting.push(self.ask(Asker { client, node }, own));
+                        waiting.push(self.ask(ClientRoute { client, node }, own));
                     }
                 }
                 else => return Ok(()),
@@ -72,10 +72,10 @@ impl Storm {
     }
 
     /// Sends one request. Returns the client, which is idle again.
-    async fn ask(&self, asker: Asker, mut rng: Rng) -> Result<u32, Failure> {
+    async fn ask(&self, asker: ClientRoute, mut rng: Rng) -> Result<u32, Failure> {
         match &self.requests {
-            Requests::Store(keys) => self.ask_store(keys, asker, &mut rng).await,
-            Requests::Judged(judge) => {
+            WorkloadState::Store(keys) => self.ask_store(keys, asker, &mut rng).await,
+            WorkloadState::Judged(judge) => {
                 let request = judge.borrow_mut().request(&mut rng);
                 self.call(judge, asker, request).await?;
             }
@@ -85,8 +85,8 @@ impl Storm {
 
     pub(super) async fn final_reads(&self) -> Result<(), Failure> {
         match &self.requests {
-            Requests::Store(keys) => self.read_all_keys(keys).await,
-            Requests::Judged(judge) => self.read_all_nodes(judge).await,
+            WorkloadState::Store(keys) => self.read_all_keys(keys).await,
+            WorkloadState::Judged(judge) => self.read_all_nodes(judge).await,
         }
     }
 

@@ -24,12 +24,12 @@ use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
 use kvorum_sim::check::Property;
-use kvorum_trace::What;
-use kvorum_trace::trace::About;
+use kvorum_trace::TraceEventKind;
+use kvorum_trace::trace::SystemInfo;
 use tokio::time::{Instant, sleep, timeout};
 
 use self::watch::events;
-use self::workloads::Requests;
+use self::workloads::WorkloadState;
 use crate::live::{Journal, Live};
 use crate::{etcd, nodes};
 
@@ -96,7 +96,7 @@ struct Storm {
     rng: RefCell<Rng>,
     /// The node that gets half of all requests during the current fault.
     focus: Cell<Option<NodeId>>,
-    requests: Requests,
+    requests: WorkloadState,
     /// When the latest successful request began; reads don't count.
     served: tokio::sync::watch::Sender<Instant>,
     counts: RefCell<Counts>,
@@ -106,10 +106,10 @@ impl Storm {
     fn new(target: Target, plan: Plan) -> Self {
         let journal = target.live.journal();
         let about = events(&journal.trace(), "begun").find_map(|event| match event.what {
-            What::Begun(about) => Some(about),
+            TraceEventKind::Begun(about) => Some(about),
             _ => None,
         });
-        let About { election_timeout, latency, began_ms, .. } = about.unwrap_or_default();
+        let SystemInfo { election_timeout, latency, began_ms, .. } = about.unwrap_or_default();
         let beat = Duration::from_micros(election_timeout.max(latency * 10).as_micros());
         let first_key = if plan.has_old_data { began_ms } else { 0 };
         Self {
@@ -118,7 +118,7 @@ impl Storm {
             until: Cell::new(Instant::now()),
             rng: RefCell::new(Rng::new(plan.seed, 0)),
             focus: Cell::default(),
-            requests: Requests::new(plan.workload, first_key),
+            requests: WorkloadState::new(plan.workload, first_key),
             served: tokio::sync::watch::Sender::new(Instant::now()),
             counts: RefCell::default(),
             target,
@@ -150,7 +150,7 @@ impl Storm {
     }
 
     /// Waits until a request that begins from now on has succeeded.
-    async fn serves(&self) {
+    async fn wait_until_serving(&self) {
         let since = Instant::now();
         // Can't fail: `self` holds the sender.
         let _ = self.served.subscribe().wait_for(|began| *began > since).await;
@@ -158,11 +158,15 @@ impl Storm {
 
     async fn must_serve(&self, when: &str) -> Result<(), Failure> {
         let what = format!("no {} succeeded {when}", self.plan.workload.main_request());
-        self.patiently(&what, self.serves()).await
+        self.with_liveness_timeout(&what, self.wait_until_serving()).await
     }
 
     /// Awaits `work` on a cluster without faults. A timeout is a liveness failure, described by `what`.
-    async fn patiently<T>(&self, what: &str, work: impl Future<Output = T>) -> Result<T, Failure> {
+    async fn with_liveness_timeout<T>(
+        &self,
+        what: &str,
+        work: impl Future<Output = T>,
+    ) -> Result<T, Failure> {
         let patience = self.beat * self.plan.patience;
         timeout(patience, work).await.map_err(|_| {
             let sentence = format!("{what}, though clients tried for {} s", patience.as_secs());
@@ -180,7 +184,7 @@ impl Storm {
         let text;
         (text, *read) = self.journal().after(*read);
         events(&text, "ended").find_map(|event| match event.what {
-            What::Ended { node, said } => {
+            TraceEventKind::Ended { node, said } => {
                 let sentence = format!("n{node} ended by itself: {said}");
                 Some(Failure::new(Property::Program.name(), event.at, sentence))
             }

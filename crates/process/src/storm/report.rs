@@ -6,15 +6,15 @@ use std::{fmt, fs};
 use kvorum_determinism::time::Time;
 use kvorum_sim::check::Property;
 use kvorum_sim::counts::{counted, grouped};
-use kvorum_trace::What;
+use kvorum_trace::TraceEventKind;
 
-use super::faults::MOST_BYTES;
+use super::faults::MAX_RECORDING_BYTES;
 use super::watch::events;
-use super::workloads::Requests;
+use super::workloads::WorkloadState;
 use super::{Fault, Storm, Workload};
 
 /// How many of the nodes' problems a report repeats.
-const PROBLEMS: usize = 10;
+const MAX_PROBLEMS: usize = 10;
 
 /// The result of a storm. Its `Display` has the storm's own verdicts; the recording has those of the journal's judges.
 #[derive(Clone, Debug)]
@@ -69,7 +69,7 @@ impl Storm {
         let mut holding = vec![Property::Program.name()];
         if let Some(Ok(())) = end {
             holding.push(Property::Liveness.name());
-            if let Requests::Judged(judge) = &self.requests {
+            if let WorkloadState::Judged(judge) = &self.requests {
                 holding.push(judge.borrow().property());
             }
         }
@@ -79,7 +79,8 @@ impl Storm {
         if let Some(Failure { property, sentence, facts, .. }) = &failure {
             let facts = (!facts.is_empty()).then(|| format!(" ({})", facts.join("; ")));
             let sentence = format!("{sentence}{}", facts.unwrap_or_default());
-            self.journal().tell(What::Violated { property: property.to_string(), sentence });
+            self.journal()
+                .record(TraceEventKind::Violated { property: property.to_string(), sentence });
         }
         let mut report = Report {
             recording: self.journal().trace(),
@@ -95,10 +96,10 @@ impl Storm {
 
     fn notes(&self, report: &Report) -> Vec<String> {
         let problems = events(&report.recording, "problem").filter_map(|event| match event.what {
-            What::Problem { node, sentence } => Some(format!("n{node}: {sentence}")),
+            TraceEventKind::Problem { node, sentence } => Some(format!("n{node}: {sentence}")),
             _ => None,
         });
-        let mut notes: Vec<_> = problems.take(PROBLEMS).collect();
+        let mut notes: Vec<_> = problems.take(MAX_PROBLEMS).collect();
         let follows = |fault| !report.has_passed() && report.counts.faults.contains_key(&fault);
         let hints = [
             (
@@ -116,7 +117,7 @@ impl Storm {
                 is a Raft, name its messages with --mapping.",
             ),
             (
-                report.recording.len() > MOST_BYTES,
+                report.recording.len() > MAX_RECORDING_BYTES,
                 "The faults ended early, because the recording is full. Run more storms with other seeds.",
             ),
         ];

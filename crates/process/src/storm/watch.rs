@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use kvorum_trace::trace::Mail;
-use kvorum_trace::{TraceEvent, What, trace};
+use kvorum_trace::{TraceEvent, TraceEventKind, trace};
 use tokio::sync::watch;
 
 use crate::live::Journal;
@@ -16,14 +16,14 @@ pub(super) fn events<'a>(text: &'a str, kind: &str) -> impl Iterator<Item = Trac
 }
 
 /// Yields the messages that nodes send after its creation.
-pub(super) struct Watch<'a> {
+pub(super) struct MessageWatcher<'a> {
     journal: &'a Journal,
     news: watch::Receiver<u64>,
     read: usize,
     unseen: VecDeque<Mail>,
 }
 
-impl<'a> Watch<'a> {
+impl<'a> MessageWatcher<'a> {
     pub(super) fn new(journal: &'a Journal) -> Self {
         let (news, (_, read)) = (journal.listen(), journal.after(usize::MAX));
         Self { journal, news, read, unseen: VecDeque::new() }
@@ -39,7 +39,7 @@ impl<'a> Watch<'a> {
             let text;
             (text, self.read) = self.journal.after(self.read);
             self.unseen.extend(events(&text, "sent").filter_map(|event| match event.what {
-                What::Sent(mail) => Some(mail),
+                TraceEventKind::Sent(mail) => Some(mail),
                 _ => None,
             }));
         }

@@ -9,11 +9,11 @@ use std::collections::BTreeSet;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{Command, Value};
 use kvorum_sim::cluster::{Consistency, Operation};
-use kvorum_sim::program::{Does, Wanted};
-use kvorum_trace::trace::Told;
+use kvorum_sim::program::{ClientOp, EffectKind};
+use kvorum_trace::trace::TraceAnswer;
 use serde_json::Value as Json;
 
-use crate::nodes::protocol::{request as question, told};
+use crate::nodes::protocol::{parse_answer, request as question};
 
 /// The requests of one run.
 #[derive(Default)]
@@ -32,7 +32,7 @@ struct Attempt {
 }
 
 /// The outcome that an answer reports.
-enum Said {
+enum AnswerOutcome {
     /// Executed; holds the key's previous value.
     Found(Option<Value>),
     Refused,
@@ -45,16 +45,16 @@ impl Clients {
         &mut self,
         to: NodeId,
         request: u64,
-        wanted: &Wanted,
+        wanted: &ClientOp,
     ) -> Result<Option<(String, Json)>, String> {
         let operation = match wanted.clone() {
-            Wanted::Read(key) => Operation::Read { key, consistency: Consistency::Linearizable },
-            Wanted::Write(command) => Operation::Write(command),
+            ClientOp::Read(key) => Operation::Read { key, consistency: Consistency::Linearizable },
+            ClientOp::Write(command) => Operation::Write(command),
         };
         let mut body = question(&operation).ok_or_else(|| {
             format!("it can't be asked for `{operation}`: Maelstrom's protocol has no delete.")
         })?;
-        if matches!(wanted, Wanted::Write(_)) && !self.begun.insert(request) {
+        if matches!(wanted, ClientOp::Write(_)) && !self.begun.insert(request) {
             return Ok(None);
         }
         self.attempts.push(Attempt { request, to, operation, is_answered: false });
@@ -68,13 +68,13 @@ impl Clients {
         &mut self,
         at: NodeId,
         (client, body): (&str, &Json),
-        relay: impl FnOnce(NodeId) -> Does,
-    ) -> Result<Option<Does>, String> {
+        relay: impl FnOnce(NodeId) -> EffectKind,
+    ) -> Result<Option<EffectKind>, String> {
         let place = body["in_reply_to"].as_u64().and_then(|id| id.checked_sub(1));
         let attempt = place.and_then(|place| self.attempts.get_mut(usize::try_from(place).ok()?));
         let attempt = attempt.filter(|attempt| client == format!("c{}", attempt.request));
         let attempt = attempt.ok_or("has no `in_reply_to` with a `msg_id` of this client")?;
-        let said = said(&attempt.operation, body)?;
+        let said = parse_outcome(&attempt.operation, body)?;
         if attempt.to != at {
             return Ok(Some(relay(attempt.to)));
         }
@@ -83,28 +83,33 @@ impl Clients {
         }
         let id = attempt.request;
         Ok(match said {
-            Said::Found(before) => Some(Does::Reply { id, before }),
-            Said::Refused => {
+            AnswerOutcome::Found(before) => Some(EffectKind::Reply { id, before }),
+            AnswerOutcome::Refused => {
                 self.begun.remove(&id);
-                Some(Does::Redirect { id, to: None })
+                Some(EffectKind::Redirect { id, to: None })
             }
-            Said::Unknown => None,
+            AnswerOutcome::Unknown => None,
         })
     }
 }
 
-fn said(operation: &Operation, body: &Json) -> Result<Said, String> {
+fn parse_outcome(operation: &Operation, body: &Json) -> Result<AnswerOutcome, String> {
     let found = |text: String| match Value::new(text) {
-        Ok(value) => Ok(Said::Found(Some(value))),
+        Ok(value) => Ok(AnswerOutcome::Found(Some(value))),
         Err(why) => Err(format!("has a value that no client has written ({why})")),
     };
-    let told = told(operation, body).map_err(|_| format!("is no answer to `{operation}`"))?;
+    let told =
+        parse_answer(operation, body).map_err(|_| format!("is no answer to `{operation}`"))?;
     match (told, operation) {
-        (Told::Written, Operation::Write(Command::Cas { old, .. })) => found(old.to_string()),
-        (Told::Written | Told::Value(None) | Told::Mismatch(None), _) => Ok(Said::Found(None)),
-        (Told::Value(Some(text)), _) => found(text),
+        (TraceAnswer::Written, Operation::Write(Command::Cas { old, .. })) => {
+            found(old.to_string())
+        }
+        (TraceAnswer::Written | TraceAnswer::Value(None) | TraceAnswer::Mismatch(None), _) => {
+            Ok(AnswerOutcome::Found(None))
+        }
+        (TraceAnswer::Value(Some(text)), _) => found(text),
         // Simulated clients infer from the previous value whether the CAS succeeded.
-        (Told::Differed, Operation::Write(Command::Cas { old, .. })) => {
+        (TraceAnswer::Differed, Operation::Write(Command::Cas { old, .. })) => {
             let value = &body["value"];
             let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
             if value.is_null() || text == old.as_str() {
@@ -112,7 +117,7 @@ fn said(operation: &Operation, body: &Json) -> Result<Said, String> {
             }
             found(text)
         }
-        (Told::Failed(_), _) => Ok(Said::Refused),
-        _ => Ok(Said::Unknown),
+        (TraceAnswer::Failed(_), _) => Ok(AnswerOutcome::Refused),
+        _ => Ok(AnswerOutcome::Unknown),
     }
 }

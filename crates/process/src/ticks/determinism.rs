@@ -7,20 +7,20 @@ use kvorum_determinism::digest::Digest;
 use super::excerpt;
 
 /// How much output is remembered, in bytes. A trial writes about one megabyte.
-const MOST_BYTES: usize = 8 << 20;
+const MAX_REMEMBERED_BYTES: usize = 8 << 20;
 
 /// The output of each step, by the digest of all of the node's input so far.
 #[derive(Default)]
-pub(super) struct Repeats {
+pub(super) struct DeterminismCheck {
     lines: BTreeMap<Digest, Vec<(u32, String)>>,
     bytes: usize,
 }
 
-impl Repeats {
+impl DeterminismCheck {
     /// Compares a step's numbered output lines with those of an earlier step with the same input.
     pub(super) fn check(&mut self, input: Digest, lines: Vec<(u32, String)>) -> Result<(), String> {
         let Some(earlier) = self.lines.get(&input) else {
-            if self.bytes > MOST_BYTES {
+            if self.bytes > MAX_REMEMBERED_BYTES {
                 *self = Self::default();
             }
             self.bytes += lines.iter().map(|(_, line)| line.len()).sum::<usize>();

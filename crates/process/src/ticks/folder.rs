@@ -5,13 +5,13 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use base64ct::{Base64, Encoding};
-use kvorum_sim::program::Plain;
+use kvorum_sim::program::ProgramValue;
 
 use crate::scratch::Scratch;
 
-/// The size limit of a folder. Each file counts as at least `SMALLEST` bytes.
-const MOST_BYTES: usize = 5_000_000;
-const SMALLEST: usize = 5_000;
+/// The size limit of a folder. Each file counts as at least `MIN_FILE_BYTES` bytes.
+const MAX_FOLDER_BYTES: usize = 5_000_000;
+const MIN_FILE_BYTES: usize = 5_000;
 
 /// The sorted paths in a folder, each with its content; `None` for a subfolder.
 type Files = Vec<(String, Option<Vec<u8>>)>;
@@ -36,7 +36,7 @@ impl Folder {
     }
 
     /// Replaces the content with the simulated disk's copy.
-    pub(super) fn restore(&mut self, saved: Option<&Plain>) -> io::Result<()> {
+    pub(super) fn restore(&mut self, saved: Option<&ProgramValue>) -> io::Result<()> {
         for entry in fs::read_dir(&self.path)? {
             let entry = entry?;
             match entry.file_type()?.is_dir() {
@@ -44,7 +44,7 @@ impl Folder {
                 false => fs::remove_file(entry.path())?,
             }
         }
-        let saved = saved.and_then(Plain::as_list).unwrap_or_default();
+        let saved = saved.and_then(ProgramValue::as_list).unwrap_or_default();
         self.files = saved.iter().filter_map(from_disk).collect();
         self.files.iter().try_for_each(|(name, bytes)| match bytes {
             Some(bytes) => fs::write(self.path.join(name), bytes),
@@ -53,15 +53,15 @@ impl Folder {
     }
 
     /// The content, if it has changed. Modification times are too coarse to detect that.
-    pub(super) fn change(&mut self) -> io::Result<Option<Plain>> {
-        let (mut files, mut room) = (Files::new(), MOST_BYTES);
+    pub(super) fn change(&mut self) -> io::Result<Option<ProgramValue>> {
+        let (mut files, mut room) = (Files::new(), MAX_FOLDER_BYTES);
         read(&self.path, "", &mut files, &mut room)?;
         files.sort_unstable();
         if files == self.files {
             return Ok(None);
         }
         self.files = files;
-        Ok(Some(Plain::List(self.files.iter().map(for_disk).collect())))
+        Ok(Some(ProgramValue::List(self.files.iter().map(for_disk).collect())))
     }
 }
 
@@ -70,9 +70,10 @@ fn read(folder: &Path, prefix: &str, files: &mut Files, room: &mut usize) -> io:
         let entry = entry?;
         let name = format!("{prefix}{}", entry.file_name().to_string_lossy());
         let about = entry.metadata()?;
-        let size = usize::try_from(about.len()).unwrap_or(usize::MAX).max(SMALLEST);
+        let size = usize::try_from(about.len()).unwrap_or(usize::MAX).max(MIN_FILE_BYTES);
         *room = room.checked_sub(size).ok_or_else(|| {
-            let (megabytes, count) = (MOST_BYTES / 1_000_000, MOST_BYTES / SMALLEST);
+            let (megabytes, count) =
+                (MAX_FOLDER_BYTES / 1_000_000, MAX_FOLDER_BYTES / MIN_FILE_BYTES);
             io::Error::other(format!("it has more than {megabytes} MB, or more than {count} files"))
         })?;
         if about.is_dir() {
@@ -85,15 +86,15 @@ fn read(folder: &Path, prefix: &str, files: &mut Files, room: &mut usize) -> io:
     Ok(())
 }
 
-fn for_disk((name, bytes): &(String, Option<Vec<u8>>)) -> Plain {
+fn for_disk((name, bytes): &(String, Option<Vec<u8>>)) -> ProgramValue {
     let content = bytes.as_deref().map(|bytes| match str::from_utf8(bytes) {
-        Ok(text) => ("text", Plain::text(text)),
-        Err(_) => ("base64", Plain::text(&Base64::encode_string(bytes))),
+        Ok(text) => ("text", ProgramValue::text(text)),
+        Err(_) => ("base64", ProgramValue::text(&Base64::encode_string(bytes))),
     });
-    Plain::record([("name", Plain::text(name))].into_iter().chain(content))
+    ProgramValue::record([("name", ProgramValue::text(name))].into_iter().chain(content))
 }
 
-fn from_disk(file: &Plain) -> Option<(String, Option<Vec<u8>>)> {
+fn from_disk(file: &ProgramValue) -> Option<(String, Option<Vec<u8>>)> {
     let field = |name| file.get(name)?.as_str();
     let text = field("text").map(|text| text.as_bytes().to_vec());
     Some((field("name")?.to_owned(), text.or_else(|| Base64::decode_vec(field("base64")?).ok())))

@@ -2,16 +2,21 @@
 //! Raft's also gets the paper's field names, which the judges and scenarios rely on.
 
 use kvorum_raft::NodeId;
-use kvorum_sim::program::Plain;
+use kvorum_sim::program::ProgramValue;
 use kvorum_trace::{Kind, RaftMessage};
 use serde_json::Value;
 
 use crate::nodes::protocol::Message;
 
 /// Wraps a message. Entries are exposed only with `shows_log`, since the judges compare them with the sender's log.
-pub(super) fn pack(from: NodeId, message: &Message, raft: &RaftMessage, shows_log: bool) -> Plain {
-    let (term, agrees) = (("term", number(raft.term)), Plain::Bool(!raft.reject));
-    let kind = ("type", Plain::text(raft.kind.name()));
+pub(super) fn pack(
+    from: NodeId,
+    message: &Message,
+    raft: &RaftMessage,
+    shows_log: bool,
+) -> ProgramValue {
+    let (term, agrees) = (("term", number(raft.term)), ProgramValue::Bool(!raft.reject));
+    let kind = ("type", ProgramValue::text(raft.kind.name()));
     // The interpreter writes 0 for a term that it can't find.
     let has_terms =
         (raft.index == 0 || raft.log_term > 0) && raft.entries.iter().all(|it| it.term > 0);
@@ -23,14 +28,15 @@ pub(super) fn pack(from: NodeId, message: &Message, raft: &RaftMessage, shows_lo
         }
         Kind::VoteResp => vec![kind, term, ("voteGranted", agrees)],
         Kind::App if shows_log && has_terms => {
-            let entries = raft.entries.iter().map(|it| Plain::record([("term", number(it.term))]));
+            let entries =
+                raft.entries.iter().map(|it| ProgramValue::record([("term", number(it.term))]));
             vec![
                 kind,
                 term,
                 ("prevLogIndex", number(raft.index)),
                 ("prevLogTerm", number(raft.log_term)),
                 ("leaderCommit", number(raft.commit)),
-                ("entries", Plain::List(entries.collect())),
+                ("entries", ProgramValue::List(entries.collect())),
             ]
         }
         Kind::App | Kind::Heartbeat => vec![kind, term],
@@ -38,32 +44,35 @@ pub(super) fn pack(from: NodeId, message: &Message, raft: &RaftMessage, shows_lo
         _ => Vec::new(),
     };
     // A node that forwards a request may keep the client as its sender.
-    fields.extend((message.src != from.to_string()).then(|| ("src", Plain::text(&message.src))));
-    fields.push(("body", Plain::text(message.written.get())));
-    Plain::record(fields)
+    fields.extend(
+        (message.src != from.to_string()).then(|| ("src", ProgramValue::text(&message.src))),
+    );
+    fields.push(("body", ProgramValue::text(message.written.get())));
+    ProgramValue::record(fields)
 }
 
 /// Wraps an answer for relay to the node that the client asked: in the simulation, only that node can answer.
-pub(super) fn pack_answer(message: &Message) -> Plain {
-    let (client, body) = (Plain::text(&message.dest), Plain::text(message.written.get()));
-    Plain::record([("client", client), ("body", body)])
+pub(super) fn pack_answer(message: &Message) -> ProgramValue {
+    let (client, body) =
+        (ProgramValue::text(&message.dest), ProgramValue::text(message.written.get()));
+    ProgramValue::record([("client", client), ("body", body)])
 }
 
 /// The sender and the body of a message for a process.
-pub(super) fn unpack(from: NodeId, message: &Plain) -> (String, &str) {
-    let field = |name| message.get(name).and_then(Plain::as_str);
+pub(super) fn unpack(from: NodeId, message: &ProgramValue) -> (String, &str) {
+    let field = |name| message.get(name).and_then(ProgramValue::as_str);
     (field("src").map_or_else(|| from.to_string(), str::to_owned), field("body").unwrap_or("{}"))
 }
 
 /// The client and the body of an answer.
-pub(super) fn unpack_answer(message: &Plain) -> Option<(&str, Value)> {
+pub(super) fn unpack_answer(message: &ProgramValue) -> Option<(&str, Value)> {
     Some((message.get("client")?.as_str()?, body(message)?))
 }
 
-pub(super) fn body(message: &Plain) -> Option<Value> {
+pub(super) fn body(message: &ProgramValue) -> Option<Value> {
     serde_json::from_str(message.get("body")?.as_str()?).ok()
 }
 
-pub(super) fn number(whole: u64) -> Plain {
-    Plain::Number(whole as f64)
+pub(super) fn number(whole: u64) -> ProgramValue {
+    ProgramValue::Number(whole as f64)
 }

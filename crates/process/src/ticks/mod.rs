@@ -5,21 +5,21 @@
 //!
 //! # Design
 //!
-//! Only the command line can name a program ([`name`]). A run contains only a placeholder [`Source`], so no script,
+//! Only the command line can name a program ([`register`]). A run contains only a placeholder [`Source`], so no script,
 //! link or recording can start a process.
 //!
 //! A node's memory is in its process; the world has only what the node reports. So a run can't be rewound to a
 //! keyframe, and a thread plays one run at a time. That is enough for scripts, search and shrinking, which play each
 //! run from its beginning. Each thread reuses its processes for the next run, if the program allows it.
 //!
-//! A process that exits is a finding of its run. Any other protocol violation ([`trouble`]) aborts the command.
+//! A process that exits is a finding of its run. Any other protocol violation ([`protocol_error`]) aborts the command.
 
 mod clients;
-mod conversation;
+mod determinism;
 mod folder;
 mod messages;
 mod node;
-mod repeats;
+mod process_io;
 mod state;
 mod trace;
 
@@ -32,12 +32,14 @@ use std::thread::{self, ThreadId};
 use kvorum_determinism::time::Time;
 use kvorum_js::JavaScript;
 use kvorum_raft::NodeId;
-use kvorum_sim::program::{Context, Does, Engine, Event, Failure, Plain, Source, Stepped, Way};
+use kvorum_sim::program::{
+    Context, EffectKind, Engine, Event, Failure, ProgramValue, Source, StepOutput, StepTrace,
+};
 use kvorum_trace::{Dialect, Interpreter};
 
 use self::clients::Clients;
-use self::node::{Node, Shared, Step};
-use self::repeats::Repeats;
+use self::determinism::DeterminismCheck;
+use self::node::{Node, SharedState, Step};
 use crate::nodes::Program;
 use crate::nodes::process::explains_better;
 use crate::nodes::protocol::shortened;
@@ -50,14 +52,14 @@ const QUOTED_LINES: usize = 20;
 /// The placeholder for the registered program in a run.
 static SOURCE: LazyLock<Source> = LazyLock::new(|| Source::new("// a process"));
 
-static NAMED: OnceLock<Named> = OnceLock::new();
-static TROUBLE: OnceLock<(ThreadId, String)> = OnceLock::new();
+static REGISTERED: OnceLock<RegisteredProgram> = OnceLock::new();
+static PROTOCOL_ERROR: OnceLock<(ThreadId, String)> = OnceLock::new();
 
 thread_local! {
     static CLUSTER: RefCell<Option<Cluster>> = const { RefCell::new(None) };
 }
 
-struct Named {
+struct RegisteredProgram {
     program: Program,
     dialect: Dialect,
 }
@@ -65,34 +67,34 @@ struct Named {
 /// The processes of a thread.
 struct Cluster {
     nodes: BTreeMap<NodeId, Node>,
-    shared: Shared,
+    shared: SharedState,
 }
 
 /// Why a step has failed, in a sentence that follows the node's name.
-enum Stop {
+enum StepError {
     Ended(String),
     Trouble(String),
 }
 
 /// Registers the program for this invocation of the CLI, and returns its placeholder for runs.
-pub fn name(program: &Program, dialect: Dialect) -> Source {
-    NAMED.get_or_init(|| Named { program: program.clone(), dialect });
+pub fn register(program: &Program, dialect: Dialect) -> Source {
+    REGISTERED.get_or_init(|| RegisteredProgram { program: program.clone(), dialect });
     SOURCE.clone()
 }
 
 /// The first protocol error, if there was one. All later steps fail at once.
-pub fn trouble() -> Option<&'static str> {
-    TROUBLE.get().map(|(_, text)| text.as_str())
+pub fn protocol_error() -> Option<&'static str> {
+    PROTOCOL_ERROR.get().map(|(_, text)| text.as_str())
 }
 
 /// Whether the protocol error happened in a run of this thread.
-pub fn has_caused_trouble() -> bool {
-    TROUBLE.get().is_some_and(|(thread, _)| *thread == thread::current().id())
+pub fn has_caused_protocol_error() -> bool {
+    PROTOCOL_ERROR.get().is_some_and(|(thread, _)| *thread == thread::current().id())
 }
 
 /// Records a protocol error, unless there already is one.
-fn keep_trouble(text: String) {
-    TROUBLE.get_or_init(|| (thread::current().id(), text));
+fn record_protocol_error(text: String) {
+    PROTOCOL_ERROR.get_or_init(|| (thread::current().id(), text));
 }
 
 /// Ends the processes of this thread. Its next run starts new ones.
@@ -101,9 +103,9 @@ pub fn end_processes() {
 }
 
 /// Runs the program that the command line names, or else JavaScript.
-pub struct Programs;
+pub struct CliEngine;
 
-impl Engine for Programs {
+impl Engine for CliEngine {
     fn check(&self, source: &Source) -> Result<(), Failure> {
         JavaScript.check(source)
     }
@@ -111,18 +113,18 @@ impl Engine for Programs {
     fn step(
         &self,
         source: &Source,
-        memory: Option<&Plain>,
+        memory: Option<&ProgramValue>,
         context: &Context,
         event: &Event,
-    ) -> Stepped {
-        let Some(named) = NAMED.get() else {
+    ) -> StepOutput {
+        let Some(named) = REGISTERED.get() else {
             return JavaScript.step(source, memory, context, event);
         };
         if source.digest() != SOURCE.digest() {
-            keep_trouble("The command `program` does not work with `--on`.".into());
+            record_protocol_error("The command `program` does not work with `--on`.".into());
         }
-        if trouble().is_some() {
-            return Stepped::failed("the command ends");
+        if protocol_error().is_some() {
+            return StepOutput::failed("the command ends");
         }
         CLUSTER.with_borrow_mut(|cluster| {
             cluster.get_or_insert_with(|| Cluster::new(named)).step(named, memory, context, event)
@@ -132,31 +134,31 @@ impl Engine for Programs {
     fn follow(
         &self,
         source: &Source,
-        memory: Option<&Plain>,
+        memory: Option<&ProgramValue>,
         context: &Context,
         event: &Event,
-    ) -> Way {
-        match NAMED.get() {
-            Some(_) => Way::default(),
+    ) -> StepTrace {
+        match REGISTERED.get() {
+            Some(_) => StepTrace::default(),
             None => JavaScript.follow(source, memory, context, event),
         }
     }
 }
 
 impl Cluster {
-    fn new(named: &Named) -> Self {
-        let (clients, repeats) = (Clients::default(), Repeats::default());
+    fn new(named: &RegisteredProgram) -> Self {
+        let (clients, repeats) = (Clients::default(), DeterminismCheck::default());
         let interpreter = Interpreter::new(named.dialect.clone());
-        Self { nodes: BTreeMap::new(), shared: Shared { clients, interpreter, repeats } }
+        Self { nodes: BTreeMap::new(), shared: SharedState { clients, interpreter, repeats } }
     }
 
     fn step(
         &mut self,
-        named: &Named,
-        memory: Option<&Plain>,
+        named: &RegisteredProgram,
+        memory: Option<&ProgramValue>,
         context: &Context,
         event: &Event,
-    ) -> Stepped {
+    ) -> StepOutput {
         // A new run begins.
         if matches!(event, Event::Start { .. }) && context.now == Time::ZERO {
             self.shared.clients = Clients::default();
@@ -172,31 +174,31 @@ impl Cluster {
         };
         let result = node.and_then(|node| node.handle(&named.program, event, &mut step));
         let Step { memory, mut effects, input, .. } = step;
-        let Err(stop) = result else { return Stepped { memory, effects, failed: None } };
-        effects.retain(|effect| matches!(effect.does, Does::Log(_)));
+        let Err(stop) = result else { return StepOutput { memory, effects, failed: None } };
+        effects.retain(|effect| matches!(effect.does, EffectKind::Log(_)));
         let printed = effects.iter().filter_map(|effect| match &effect.does {
-            Does::Log(words) if !words.trim().is_empty() => Some(excerpt(words)),
+            EffectKind::Log(words) if !words.trim().is_empty() => Some(excerpt(words)),
             _ => None,
         });
         let why = explain(stop, context.id, &input, &printed.collect::<Vec<_>>());
-        Stepped { memory: before, effects, ..Stepped::failed(&why) }
+        StepOutput { memory: before, effects, ..StepOutput::failed(&why) }
     }
 }
 
 /// Describes why a step failed, with the process's stderr. Records a protocol error, which aborts the command.
-fn explain(stop: Stop, node: NodeId, input: &str, printed: &[String]) -> String {
+fn explain(stop: StepError, node: NodeId, input: &str, printed: &[String]) -> String {
     let last = printed
         .iter()
         .reduce(|earlier, line| if explains_better(line, earlier) { line } else { earlier });
     match (stop, last) {
-        (Stop::Ended(why), Some(last)) => format!("{why} after printing `{last}`"),
-        (Stop::Ended(why), None) => why,
-        (Stop::Trouble(why), _) => {
+        (StepError::Ended(why), Some(last)) => format!("{why} after printing `{last}`"),
+        (StepError::Ended(why), None) => why,
+        (StepError::Trouble(why), _) => {
             let last = &printed[printed.len().saturating_sub(QUOTED_LINES)..];
             let input = (!input.is_empty()).then(|| format!("\n  input:  {}", excerpt(input)));
             let last = last.iter().map(|line| format!("\n  stderr: {line}"));
             let quoted: String = input.into_iter().chain(last).collect();
-            keep_trouble(format!("{node}: {why}{quoted}"));
+            record_protocol_error(format!("{node}: {why}{quoted}"));
             why
         }
     }

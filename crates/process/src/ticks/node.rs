@@ -3,18 +3,18 @@
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::Duration;
 use kvorum_raft::NodeId;
-use kvorum_sim::program::{Context, Does, Effect, Event, Plain};
+use kvorum_sim::program::{Context, Effect, EffectKind, Event, ProgramValue};
 use kvorum_trace::Interpreter;
 use serde::Deserialize;
 use serde_json::Value;
 
 use super::clients::Clients;
-use super::conversation::Conversation;
+use super::determinism::DeterminismCheck;
 use super::folder::Folder;
 use super::messages::{pack, pack_answer, unpack, unpack_answer};
-use super::repeats::Repeats;
-use super::state::Done;
-use super::{Stop, excerpt};
+use super::process_io::ProcessIo;
+use super::state::DoneMessage;
+use super::{StepError, excerpt};
 use crate::nodes::Program;
 use crate::nodes::protocol::{self, Address, Message};
 
@@ -25,28 +25,28 @@ const TICK: &str = "tick";
 const KVORUM: &str = "c0";
 
 /// A step keeps only this many of its last lines on stderr. The next limit applies to each line.
-const MOST_PRINTED: usize = 100;
-const MOST_LETTERS: usize = 1_000;
+const MAX_STDERR_LINES: usize = 100;
+const MAX_STDERR_CHARS: usize = 1_000;
 
 /// The state that all nodes of a run share.
-pub(super) struct Shared {
+pub(super) struct SharedState {
     pub(super) clients: Clients,
     pub(super) interpreter: Interpreter,
-    pub(super) repeats: Repeats,
+    pub(super) repeats: DeterminismCheck,
 }
 
 pub(super) struct Node {
     /// Declared first, so that the process is killed before its folder is removed.
-    process: Option<Conversation>,
+    process: Option<ProcessIo>,
     folder: Folder,
     /// Whether the process accepts another `init`.
     is_reusable: bool,
-    life: Life,
+    life: Incarnation,
 }
 
 /// A node's state since its last `init`.
 #[derive(Default)]
-struct Life {
+struct Incarnation {
     /// The digest of the folder at the start and of all input.
     input: Digest,
     /// The numbers of lines on stdin, stdout and stderr.
@@ -62,8 +62,8 @@ struct Life {
 /// A step in progress.
 pub(super) struct Step<'a> {
     pub(super) context: &'a Context,
-    pub(super) shared: &'a mut Shared,
-    pub(super) memory: Plain,
+    pub(super) shared: &'a mut SharedState,
+    pub(super) memory: ProgramValue,
     pub(super) effects: Vec<Effect>,
     /// The line that the process got.
     pub(super) input: String,
@@ -76,9 +76,9 @@ impl Step<'_> {
 }
 
 impl Node {
-    pub(super) fn new() -> Result<Self, Stop> {
-        let folder = Folder::new().map_err(|why| Stop::Trouble(format!("{why:#}")))?;
-        Ok(Self { process: None, folder, is_reusable: false, life: Life::default() })
+    pub(super) fn new() -> Result<Self, StepError> {
+        let folder = Folder::new().map_err(|why| StepError::Trouble(format!("{why:#}")))?;
+        Ok(Self { process: None, folder, is_reusable: false, life: Incarnation::default() })
     }
 
     /// Handles an event. On an error, the last effects hold the process's stderr.
@@ -87,22 +87,23 @@ impl Node {
         program: &Program,
         event: &Event,
         step: &mut Step<'_>,
-    ) -> Result<(), Stop> {
+    ) -> Result<(), StepError> {
         let id = step.context.id;
         match event {
             Event::Start { saved } => self.start(program, saved.as_ref(), step),
             Event::Timer { .. } => self.tick(step),
             Event::Request { id: request, wanted } => {
-                match step.shared.clients.ask(id, *request, wanted).map_err(Stop::Trouble)? {
+                match step.shared.clients.ask(id, *request, wanted).map_err(StepError::Trouble)? {
                     Some((client, body)) => self.exchange(&client, &body.to_string(), step),
                     None => Ok(()),
                 }
             }
             Event::Receive { from, message } => {
                 if let Some((client, body)) = unpack_answer(message) {
-                    let relay = |to| Does::Send { to, message: message.clone() };
+                    let relay = |to| EffectKind::Send { to, message: message.clone() };
                     let does = step.shared.clients.answer(id, (client, &body), relay);
-                    step.effects.extend(does.map_err(Stop::Trouble)?.map(|it| self.effect(it)));
+                    step.effects
+                        .extend(does.map_err(StepError::Trouble)?.map(|it| self.effect(it)));
                     return Ok(());
                 }
                 let (src, body) = unpack(*from, message);
@@ -114,28 +115,31 @@ impl Node {
     fn start(
         &mut self,
         program: &Program,
-        saved: Option<&Plain>,
+        saved: Option<&ProgramValue>,
         step: &mut Step<'_>,
-    ) -> Result<(), Stop> {
+    ) -> Result<(), StepError> {
         self.process.take_if(|_| !self.is_reusable);
         self.folder.restore(saved).map_err(trouble("its folder can't be written"))?;
         if self.process.is_none() {
-            let process = Conversation::start(program, self.folder.path());
-            self.process = Some(process.map_err(|why| Stop::Trouble(format!("{why:#}")))?);
+            let process = ProcessIo::start(program, self.folder.path());
+            self.process = Some(process.map_err(|why| StepError::Trouble(format!("{why:#}")))?);
         }
-        self.life = Life { input: saved.map(Plain::digest).unwrap_or_default(), ..Life::default() };
+        self.life = Incarnation {
+            input: saved.map(ProgramValue::digest).unwrap_or_default(),
+            ..Incarnation::default()
+        };
         let mut init = protocol::init(step.context.id.0, step.nodes());
         init["msg_id"] = 1.into();
         // 31 bits fit an integer in every language.
         init["seed"] = (step.context.seed >> 33).into();
         self.exchange(KVORUM, &init.to_string(), step).map_err(|stop| match stop {
             // An exit at a start without saved data is not caused by a fault, so it is no finding.
-            Stop::Ended(why) if saved.is_none() => Stop::Trouble(why),
+            StepError::Ended(why) if saved.is_none() => StepError::Trouble(why),
             stop => stop,
         })
     }
 
-    fn tick(&mut self, step: &mut Step<'_>) -> Result<(), Stop> {
+    fn tick(&mut self, step: &mut Step<'_>) -> Result<(), StepError> {
         let early = self.life.due.unwrap_or_default().saturating_sub(self.now(step.context));
         if early > 0 {
             // The action `timeout` fired the timer early. Advance the node's clock and set the timer again, or the
@@ -158,35 +162,36 @@ impl Node {
             Some(due) => {
                 let at = due.saturating_sub(self.life.ahead).saturating_mul(1_000);
                 let after = Duration::from_micros(at.saturating_sub(context.now.as_micros()));
-                Does::SetTimer { name, after }
+                EffectKind::SetTimer { name, after }
             }
-            None => Does::StopTimer { name },
+            None => EffectKind::StopTimer { name },
         })
     }
 
     /// An effect, attributed to the last line of output.
-    fn effect(&self, does: Does) -> Effect {
+    fn effect(&self, does: EffectKind) -> Effect {
         Effect { line: self.life.written, does }
     }
 
     /// Gives the process a message, and reads up to its `done`.
-    fn exchange(&mut self, src: &str, body: &str, step: &mut Step<'_>) -> Result<(), Stop> {
+    fn exchange(&mut self, src: &str, body: &str, step: &mut Step<'_>) -> Result<(), StepError> {
         let (src, id, now) = (Value::from(src), step.context.id, self.now(step.context));
         self.life.read += 1;
         let number = self.life.read;
         step.input =
             format!(r#"{{"id":{number},"src":{src},"dest":"{id}","now":{now},"body":{body}}}"#);
         self.life.input = self.life.input.then(step.input.as_bytes());
-        let mut process = self.process.take().ok_or(Stop::Trouble("it has no process.".into()))?;
-        process.tell(&step.input);
+        let mut process =
+            self.process.take().ok_or(StepError::Trouble("it has no process.".into()))?;
+        process.send_line(&step.input);
         let result = self.read_step(&mut process, step);
         let printed = process.take_printed();
-        let skipped = printed.len().saturating_sub(MOST_PRINTED);
+        let skipped = printed.len().saturating_sub(MAX_STDERR_LINES);
         for (place, words) in printed.into_iter().enumerate() {
             self.life.printed += 1;
             let log = Effect {
                 line: self.life.printed,
-                does: Does::Log(protocol::shortened(&words, MOST_LETTERS).into()),
+                does: EffectKind::Log(protocol::shortened(&words, MAX_STDERR_CHARS).into()),
             };
             step.effects.extend((place >= skipped).then_some(log));
         }
@@ -194,31 +199,31 @@ impl Node {
         self.process = Some(process);
         // It is unknown whether the step saved or sent first. The program gets the benefit of the doubt.
         let saved = self.folder.change().map_err(trouble("its folder can't be copied"))?;
-        step.effects.splice(..0, saved.map(|files| self.effect(Does::Save(files))));
+        step.effects.splice(..0, saved.map(|files| self.effect(EffectKind::Save(files))));
         Ok(())
     }
 
-    fn read_step(&mut self, process: &mut Conversation, step: &mut Step<'_>) -> Result<(), Stop> {
+    fn read_step(&mut self, process: &mut ProcessIo, step: &mut Step<'_>) -> Result<(), StepError> {
         let mut lines = Vec::new();
         loop {
             let number = self.life.written + 1;
             let before = |why| format!("before line {number} of its output, {why}");
             let line = process.line().map_err(|stop| match stop {
-                Stop::Ended(why) => Stop::Ended(before(why)),
-                Stop::Trouble(why) => Stop::Trouble(before(why)),
+                StepError::Ended(why) => StepError::Ended(before(why)),
+                StepError::Trouble(why) => StepError::Trouble(before(why)),
             })?;
             self.life.written = number;
             if line.trim().is_empty() {
                 continue;
             }
-            let wrong = |why| Stop::Trouble(format!("line {number} of its output {why}"));
+            let wrong = |why| StepError::Trouble(format!("line {number} of its output {why}"));
             let message = Message::read(&line, step.context.id.0, step.nodes()).map_err(wrong)?;
             let quoted = |why| wrong(format!("{why}.\n  output: {}", excerpt(&line)));
             let is_done = self.take(&message, step).map_err(quoted)?;
             lines.push((number, line));
             if is_done {
                 let repeats = &mut step.shared.repeats;
-                return repeats.check(self.life.input, lines).map_err(Stop::Trouble);
+                return repeats.check(self.life.input, lines).map_err(StepError::Trouble);
             }
         }
     }
@@ -231,11 +236,14 @@ impl Node {
             Address::Node(to) => {
                 let raft = step.shared.interpreter.understand(id.0, to, &message.body);
                 let shows_log = step.memory.get("log").is_some();
-                Some(Does::Send { to: NodeId(to), message: pack(id, message, &raft, shows_log) })
+                Some(EffectKind::Send {
+                    to: NodeId(to),
+                    message: pack(id, message, &raft, shows_log),
+                })
             }
             Address::Client if message.dest == KVORUM => return self.take_own(&message.body, step),
             Address::Client => {
-                let relay = |to| Does::Send { to, message: pack_answer(message) };
+                let relay = |to| EffectKind::Send { to, message: pack_answer(message) };
                 step.shared.clients.answer(id, (&message.dest, &message.body), relay)?
             }
             Address::Service(_) => {
@@ -259,7 +267,7 @@ impl Node {
                     .into(),
             ),
             Some("done") if self.life.has_asked_for_ticks => {
-                let done = Done::deserialize(body).map_err(|why| format!("can't be read ({why})"))?;
+                let done = DoneMessage::deserialize(body).map_err(|why| format!("can't be read ({why})"))?;
                 if self.life.due != done.next_tick {
                     self.life.due = done.next_tick;
                     step.effects.push(self.timer(step.context));
@@ -273,6 +281,6 @@ impl Node {
     }
 }
 
-fn trouble(what: &str) -> impl FnOnce(std::io::Error) -> Stop {
-    move |error| Stop::Trouble(format!("{what}: {error}."))
+fn trouble(what: &str) -> impl FnOnce(std::io::Error) -> StepError {
+    move |error| StepError::Trouble(format!("{what}: {error}."))
 }

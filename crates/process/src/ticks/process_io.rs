@@ -6,22 +6,22 @@ use std::path::Path;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use super::Stop;
+use super::StepError;
 use crate::nodes::Program;
 use crate::nodes::process::{Pipes, Process};
 use crate::platform;
 
 /// The timeout of a step. The first step gets longer, since the program may have to be compiled.
-const PATIENCE: Duration = Duration::from_secs(10);
-const FIRST_PATIENCE: Duration = Duration::from_secs(60);
+const STEP_TIMEOUT: Duration = Duration::from_secs(10);
+const FIRST_STEP_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The limit of a step's output on stdout.
-const MOST_BYTES: usize = 5_000_000;
+const MAX_STDOUT_BYTES: usize = 5_000_000;
 
 /// Only this many of the last bytes of a step's stderr are kept.
-const KEPT_BYTES: usize = 64 * 1024;
+const MAX_STDERR_BYTES: usize = 64 * 1024;
 
-pub(super) struct Conversation {
+pub(super) struct ProcessIo {
     process: Process,
     pipes: Pipes,
     unsent: Vec<u8>,
@@ -39,7 +39,7 @@ fn real_time() -> Instant {
     Instant::now()
 }
 
-impl Conversation {
+impl ProcessIo {
     pub(super) fn start(program: &Program, folder: &Path) -> anyhow::Result<Self> {
         let (process, pipes) = Process::start(program, folder)?;
         platform::set_nonblocking(&pipes.stdin, &pipes.stderr)?;
@@ -50,16 +50,16 @@ impl Conversation {
             output: Vec::new(),
             taken: 0,
             printed: Vec::new(),
-            buffer: vec![0; KEPT_BYTES],
+            buffer: vec![0; MAX_STDERR_BYTES],
             began: real_time(),
-            patience: FIRST_PATIENCE,
+            patience: FIRST_STEP_TIMEOUT,
         })
     }
 
     /// Begins a step with this line.
-    pub(super) fn tell(&mut self, line: &str) {
+    pub(super) fn send_line(&mut self, line: &str) {
         if self.taken > 0 {
-            self.patience = PATIENCE;
+            self.patience = STEP_TIMEOUT;
         }
         self.output.drain(..take(&mut self.taken));
         self.began = real_time();
@@ -69,7 +69,7 @@ impl Conversation {
     }
 
     /// Waits for the next line of stdout.
-    pub(super) fn line(&mut self) -> Result<String, Stop> {
+    pub(super) fn line(&mut self) -> Result<String, StepError> {
         let mut searched = self.taken;
         loop {
             let mut rest = &self.output[searched..];
@@ -78,9 +78,11 @@ impl Conversation {
                 self.taken = searched;
                 return Ok(String::from_utf8_lossy(line).into_owned());
             }
-            if self.output.len() > MOST_BYTES {
-                let most = MOST_BYTES / 1_000_000;
-                return Err(Stop::Trouble(format!("it writes more than {most} MB in one step.")));
+            if self.output.len() > MAX_STDOUT_BYTES {
+                let most = MAX_STDOUT_BYTES / 1_000_000;
+                return Err(StepError::Trouble(format!(
+                    "it writes more than {most} MB in one step."
+                )));
             }
             self.receive()?;
         }
@@ -109,14 +111,15 @@ impl Conversation {
         let read = self.pipes.stderr.read(&mut self.buffer);
         if let Ok(count) = read {
             self.printed.extend_from_slice(&self.buffer[..count]);
-            self.printed.drain(..self.printed.len().saturating_sub(KEPT_BYTES));
+            self.printed.drain(..self.printed.len().saturating_sub(MAX_STDERR_BYTES));
         }
         !matches!(read, Ok(0))
     }
 
     /// Waits for more output on stdout. Meanwhile it serves the other pipes, so that the process never blocks on them.
-    fn receive(&mut self) -> Result<(), Stop> {
-        let failed = |error: io::Error| Stop::Trouble(format!("its output can't be read: {error}"));
+    fn receive(&mut self) -> Result<(), StepError> {
+        let failed =
+            |error: io::Error| StepError::Trouble(format!("its output can't be read: {error}"));
         let mut has_stderr = true;
         while let Some(left) = self.patience.checked_sub(real_time() - self.began) {
             let has_unsent = !self.unsent.is_empty();
@@ -136,14 +139,14 @@ impl Conversation {
         if self.process.ended().is_some() {
             return Err(self.ended());
         }
-        Err(Stop::Trouble(format!(
+        Err(StepError::Trouble(format!(
             "it has not written `done` within {} s of real time. Look for an endless loop, or for output that is not flushed.",
             self.patience.as_secs()
         )))
     }
 
     /// Waits briefly for the exit of a process that has closed stdout.
-    fn ended(&mut self) -> Stop {
+    fn ended(&mut self) -> StepError {
         let status = (0..2_000).find_map(|_| {
             sleep(Duration::from_millis(1));
             self.process.ended()
@@ -152,7 +155,7 @@ impl Conversation {
         if self.printed.last().is_some_and(|last| *last != b'\n') {
             self.printed.push(b'\n');
         }
-        Stop::Ended(match status {
+        StepError::Ended(match status {
             Some(status) => format!("its process has ended ({status})"),
             None => "its process has closed stdout".to_owned(),
         })

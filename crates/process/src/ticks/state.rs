@@ -1,6 +1,6 @@
 //! The message `done`, which ends a step: the time of the next tick, and the node's state as the world's judges read it.
 
-use kvorum_sim::program::Plain;
+use kvorum_sim::program::ProgramValue;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -8,7 +8,7 @@ use super::messages::number;
 
 /// The body of `done`.
 #[derive(Deserialize)]
-pub(super) struct Done {
+pub(super) struct DoneMessage {
     pub(super) next_tick: Option<u64>,
     state: Option<String>,
     current_term: Option<u64>,
@@ -19,30 +19,32 @@ pub(super) struct Done {
     log: Option<Vec<Value>>,
 }
 
-impl Done {
+impl DoneMessage {
     /// The node's memory after the step, with the paper's field names. The error completes a sentence that begins with
     /// "line 3 of its output".
-    pub(super) fn memory(self, before: &Plain) -> Result<Plain, String> {
+    pub(super) fn memory(self, before: &ProgramValue) -> Result<ProgramValue, String> {
         let roles = ["follower", "candidate", "leader"];
         if self.state.as_deref().is_some_and(|state| !roles.contains(&state)) {
             return Err("has a `state` that is not follower, candidate or leader".into());
         }
         let log = self.whole_log(before.get("log"))?;
-        let voted_for = self.voted_for.as_deref().map_or(Plain::Null, Plain::text);
+        let voted_for = self.voted_for.as_deref().map_or(ProgramValue::Null, ProgramValue::text);
         let fields = [
-            ("state", self.state.as_deref().map(Plain::text)),
+            ("state", self.state.as_deref().map(ProgramValue::text)),
             ("currentTerm", self.current_term.map(number)),
             ("votedFor", self.current_term.map(|_| voted_for)),
             // Without the log, the judges would take it for an index beyond the last entry.
             ("commitIndex", self.commit_index.filter(|_| log.is_some()).map(number)),
             ("log", log),
         ];
-        Ok(Plain::record(fields.into_iter().filter_map(|(name, value)| Some((name, value?)))))
+        Ok(ProgramValue::record(
+            fields.into_iter().filter_map(|(name, value)| Some((name, value?))),
+        ))
     }
 
-    fn whole_log(&self, before: Option<&Plain>) -> Result<Option<Plain>, String> {
+    fn whole_log(&self, before: Option<&ProgramValue>) -> Result<Option<ProgramValue>, String> {
         let Some(entries) = &self.log else { return Ok(before.cloned()) };
-        let known = before.and_then(Plain::as_list).unwrap_or_default();
+        let known = before.and_then(ProgramValue::as_list).unwrap_or_default();
         let kept = known.get(..self.log_kept).ok_or_else(|| {
             let (kept, known) = (self.log_kept, known.len());
             format!("has `log_kept` {kept}, but the log reported since `init` has {known} entries")
@@ -51,12 +53,15 @@ impl Done {
             return Ok(before.cloned());
         }
         let log = kept.iter().cloned().map(Ok).chain(entries.iter().map(entry));
-        Ok(Some(Plain::List(log.collect::<Result<_, _>>()?)))
+        Ok(Some(ProgramValue::List(log.collect::<Result<_, _>>()?)))
     }
 }
 
 /// An entry as the judges compare it: its term and its JSON.
-fn entry(entry: &Value) -> Result<Plain, String> {
+fn entry(entry: &Value) -> Result<ProgramValue, String> {
     let term = entry["term"].as_u64().ok_or("has an entry without a `term` in its `log`")?;
-    Ok(Plain::record([("term", number(term)), ("json", Plain::text(&entry.to_string()))]))
+    Ok(ProgramValue::record([
+        ("term", number(term)),
+        ("json", ProgramValue::text(&entry.to_string())),
+    ]))
 }

@@ -7,17 +7,16 @@ use kvorum_raft::{Behavior, NodeId};
 use kvorum_script::recording::{Instant, Recording};
 use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{
-    Action, Answer, Body, CallEvent, Endpoint, Fact, Fault, Flight, Loss, MessageId,
-    What as Happened,
+    Action, Answer, Body, CallEvent, Endpoint, Fact, FactKind, Fault, Flight, Loss, MessageId,
 };
-use kvorum_trace::trace::{About, Fate, Mail, System, Told, write};
-use kvorum_trace::{Interpreter, TraceEvent, What};
+use kvorum_trace::trace::{Fate, Mail, System, SystemInfo, TraceAnswer, write};
+use kvorum_trace::{Interpreter, TraceEvent, TraceEventKind};
 
-use super::{NAMED, messages};
+use super::{REGISTERED, messages};
 
 /// Plays a run of the named program up to `end`, and returns its trace.
 pub fn trace(recording: &Recording, behavior: Behavior, end: Instant) -> String {
-    let Some(named) = NAMED.get() else { return String::new() };
+    let Some(named) = REGISTERED.get() else { return String::new() };
     let mut tracer = Tracer {
         run: Run::with_behavior(recording.cluster_config, behavior),
         interpreter: Interpreter::new(named.dialect.clone()),
@@ -27,10 +26,14 @@ pub fn trace(recording: &Recording, behavior: Behavior, end: Instant) -> String 
         text: String::new(),
     };
     let engine = format!("{} in simulated time", named.program.title());
-    tracer.tell(What::Begun(About { engine, system: System::Program, ..About::default() }));
+    tracer.record(TraceEventKind::Begun(SystemInfo {
+        engine,
+        system: System::Program,
+        ..SystemInfo::default()
+    }));
     let voters: Vec<u32> = (1..=recording.cluster_config.nodes).collect();
-    tracer.tell(What::Members { voters: voters.clone(), learners: Vec::new() });
-    voters.into_iter().for_each(|node| tracer.tell(What::Started { node }));
+    tracer.record(TraceEventKind::Members { voters: voters.clone(), learners: Vec::new() });
+    voters.into_iter().for_each(|node| tracer.record(TraceEventKind::Started { node }));
     for timed in &recording.actions {
         tracer.pass_to(timed.when);
         tracer.act(&timed.action);
@@ -52,7 +55,7 @@ struct Tracer {
 }
 
 impl Tracer {
-    fn tell(&mut self, what: What) {
+    fn record(&mut self, what: TraceEventKind) {
         self.text += &write(&TraceEvent { at: self.run.cluster().now(), what });
     }
 
@@ -75,7 +78,7 @@ impl Tracer {
             Action::Network(_) | Action::Link { .. } | Action::Timeout(_) | Action::Mail { .. }
         );
         if is_setting {
-            self.tell(What::Done { action: action.to_string() });
+            self.record(TraceEventKind::Done { action: action.to_string() });
         }
         self.look();
     }
@@ -87,14 +90,17 @@ impl Tracer {
         let facts: Vec<Fact> = self.run.cluster_mut().take_facts().collect();
         let ended: Vec<_> = self.flights.extract_if(.., |id| !now.contains_key(id)).collect();
         for id in ended {
-            self.tell(What::Over { id: id.0, fate: fate(&facts) });
+            self.record(TraceEventKind::Over { id: id.0, fate: fate(&facts) });
         }
         let new = now.split_off(&MessageId(self.sent + 1));
         self.sent = self.run.cluster().network().sent();
         for call in self.run.cluster().calls().to_vec() {
             self.call(call, &new);
         }
-        facts.into_iter().filter_map(|fact| seen(fact.what)).for_each(|what| self.tell(what));
+        facts
+            .into_iter()
+            .filter_map(|fact| trace_event(fact.what))
+            .for_each(|what| self.record(what));
         new.into_values().for_each(|flight| self.sent(flight));
         // Record violations explicitly: the simulation's judges also see the nodes' memories, so the messages alone may
         // not show them.
@@ -102,11 +108,11 @@ impl Tracer {
             self.violations += 1;
             if let Some(step) = self.run.wrong_step().filter(|_| self.violations == 1) {
                 let sentence = format!("its first wrong step was at {}: it {}", step.at, step.what);
-                self.tell(What::Problem { node: step.node.0, sentence });
+                self.record(TraceEventKind::Problem { node: step.node.0, sentence });
             }
             let (property, sentence) =
                 (violation.property.to_string(), violation.evidence.to_string());
-            self.tell(What::Violated { property, sentence });
+            self.record(TraceEventKind::Violated { property, sentence });
         }
     }
 
@@ -122,10 +128,13 @@ impl Tracer {
                 // The script language has no names for the clients of a workload.
                 let client = ClientId::named(client.0).unwrap_or(client);
                 let action = Action::Request { client, operation, via: None }.to_string();
-                self.tell(What::Asked { request: id.0, action, to, arrives_at });
+                self.record(TraceEventKind::Asked { request: id.0, action, to, arrives_at });
             }
             CallEvent::Ended { id, answer, .. } => {
-                self.tell(What::Answered { request: id.0, answer: told(&answer) });
+                self.record(TraceEventKind::Answered {
+                    request: id.0,
+                    answer: observed_answer(&answer),
+                });
             }
         }
     }
@@ -136,11 +145,17 @@ impl Tracer {
             (Body::Program(message), Endpoint::Node(NodeId(from)), Endpoint::Node(NodeId(to))) => {
                 let body = messages::body(message).unwrap_or_default();
                 let message = self.interpreter.understand(from, to, &body);
-                self.tell(What::Sent(Mail { id: flight.id.0, from, to, arrives_at, message }));
+                self.record(TraceEventKind::Sent(Mail {
+                    id: flight.id.0,
+                    from,
+                    to,
+                    arrives_at,
+                    message,
+                }));
                 self.flights.insert(flight.id);
             }
             (Body::Answer(answer), ..) if !answer.is_redirect() && flight.lost.is_none() => {
-                self.tell(What::Replied { request: answer.id.0, arrives_at });
+                self.record(TraceEventKind::Replied { request: answer.id.0, arrives_at });
             }
             _ => {}
         }
@@ -150,7 +165,7 @@ impl Tracer {
 /// The fate of a message, from the facts of the event that ended its flight.
 fn fate(facts: &[Fact]) -> Fate {
     let loss = facts.iter().find_map(|fact| match fact.what {
-        Happened::Lost { loss, .. } => Some(loss),
+        FactKind::Lost { loss, .. } => Some(loss),
         _ => None,
     });
     match loss {
@@ -162,15 +177,15 @@ fn fate(facts: &[Fact]) -> Fate {
 }
 
 /// The event of a trace for a fact that the messages don't show.
-fn seen(what: Happened) -> Option<What> {
+fn trace_event(what: FactKind) -> Option<TraceEventKind> {
     let fault = match what {
-        Happened::Said { node, words, .. } => {
-            return Some(What::Printed { node: node.0, line: words.to_string() });
+        FactKind::Said { node, words, .. } => {
+            return Some(TraceEventKind::Printed { node: node.0, line: words.to_string() });
         }
-        Happened::Failed(node, failure) => {
-            return Some(What::Ended { node: node.0, said: failure.to_string() });
+        FactKind::Failed(node, failure) => {
+            return Some(TraceEventKind::Ended { node: node.0, said: failure.to_string() });
         }
-        Happened::Fault(fault) => fault,
+        FactKind::Fault(fault) => fault,
         _ => return None,
     };
     let action = match fault {
@@ -184,21 +199,24 @@ fn seen(what: Happened) -> Option<What> {
         Fault::Cut(from, to) => Action::Cut { from, to },
         Fault::Mended(from, to) => Action::Mend { from, to },
         Fault::Stopped { node, .. } => {
-            return Some(What::Ended { node: node.0, said: "its disk has refused a write".into() });
+            return Some(TraceEventKind::Ended {
+                node: node.0,
+                said: "its disk has refused a write".into(),
+            });
         }
         _ => return None,
     };
-    Some(What::Done { action: action.to_string() })
+    Some(TraceEventKind::Done { action: action.to_string() })
 }
 
-fn told(answer: &Answer) -> Told {
+fn observed_answer(answer: &Answer) -> TraceAnswer {
     match answer {
-        Answer::Outcome(Outcome::Written) => Told::Written,
+        Answer::Outcome(Outcome::Written) => TraceAnswer::Written,
         Answer::Outcome(Outcome::Mismatch(found)) => {
-            Told::Mismatch(found.as_ref().map(ToString::to_string))
+            TraceAnswer::Mismatch(found.as_ref().map(ToString::to_string))
         }
-        Answer::Value(found) => Told::Value(found.as_ref().map(ToString::to_string)),
-        Answer::Unread => Told::Unread,
-        _ => Told::Unknown,
+        Answer::Value(found) => TraceAnswer::Value(found.as_ref().map(ToString::to_string)),
+        Answer::Unread => TraceAnswer::Unread,
+        _ => TraceAnswer::Unknown,
     }
 }

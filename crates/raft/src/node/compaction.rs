@@ -18,21 +18,22 @@ use kvorum_determinism::time::Time;
 use super::leader::ProgressState;
 use super::{Node, Role};
 use crate::{
-    Data, Effects, GivenUp, Index, Message, NodeId, Note, Position, Snapshot, SnapshotInfo, count,
+    Data, Effects, Index, Message, NodeId, Note, Position, Snapshot, SnapshotAbort, SnapshotInfo,
+    count,
 };
 
 /// The most entries before a snapshot that a log keeps for followers that catch up.
-const MOST_KEPT: u64 = 5_000;
+const MAX_RETAINED_ENTRIES: u64 = 5_000;
 
 /// A snapshot that is coming in.
 #[derive(Clone, Debug)]
-pub(super) struct Incoming {
+pub(super) struct IncomingSnapshot {
     about: SnapshotInfo,
     bytes: Vec<u8>,
 }
 
 /// The fields of an InstallSnapshot.
-pub(super) struct Install {
+pub(super) struct InstallSnapshotArgs {
     pub(super) about: SnapshotInfo,
     pub(super) offset: u64,
     pub(super) part: Data,
@@ -61,13 +62,13 @@ impl Node {
         self.snapshot = Some(Snapshot::new(last, config, data));
         self.disk.snapshot_changed();
         let newest = last.index.get();
-        let needed = self.needed_after(now).max(newest.saturating_sub(MOST_KEPT));
+        let needed = self.needed_after(now).max(newest.saturating_sub(MAX_RETAINED_ENTRIES));
         let base = Index::new(newest.saturating_sub(keep).min(needed));
         if let Some(base) = self.log.position(base) {
             self.log.begin_after(base);
         }
         effects.notes.push(Note::TookSnapshot { last, kept: self.log.len() as u64 });
-        self.give_up_sendings(now, effects);
+        self.abort_useless_snapshots(now, effects);
     }
 
     /// The lowest index reached by a responsive follower that is catching up. The log must retain all later entries.
@@ -83,7 +84,7 @@ impl Node {
 
     /// Aborts snapshot transfers that have become useless: the follower is silent and the entries after the snapshot
     /// are compacted, so it would need a newer snapshot anyway.
-    fn give_up_sendings(&mut self, now: Time, effects: &mut Effects) {
+    fn abort_useless_snapshots(&mut self, now: Time, effects: &mut Effects) {
         let patience = self.settings.election_timeout_max;
         let base = self.log.base().map(|base| base.index);
         let Role::Leader(leader) = &mut self.role else { return };
@@ -92,7 +93,7 @@ impl Node {
                 && Some(last.index) < base
                 && !progress.is_heard(now, patience)
             {
-                let (follower, why) = (*follower, GivenUp::Silent);
+                let (follower, why) = (*follower, SnapshotAbort::Silent);
                 effects.notes.push(Note::GaveUpSnapshot { follower, last, why });
                 progress.state = ProgressState::Probe { waiting: true };
             }
@@ -143,10 +144,10 @@ impl Node {
             effects.notes.push(Note::IgnoredAnswer { from, round, begun: leader.round });
             return;
         }
-        leader.heard(now, from, round);
+        leader.record_response(now, from, round);
         let Some(progress) = leader.followers.get_mut(&from) else { return };
         if installed {
-            if progress.matched(Some(last.index), self.commit_index) {
+            if progress.record_match(Some(last.index), self.commit_index) {
                 self.advance_commit_index(now, effects);
                 self.go_on_with_transfer(effects);
                 self.pursue_goals(now, effects);
@@ -170,10 +171,10 @@ impl Node {
         &mut self,
         now: Time,
         from: NodeId,
-        install: Install,
+        install: InstallSnapshotArgs,
         effects: &mut Effects,
     ) {
-        let Install { about, offset, part, done, round } = install;
+        let InstallSnapshotArgs { about, offset, part, done, round } = install;
         self.recognise_leader(now, from, effects);
         let last = about.last;
         if Some(last.index) <= self.commit_index {
@@ -189,7 +190,7 @@ impl Node {
             return;
         }
         if coming != Some(&about) {
-            self.incoming = Some(Incoming { about: about.clone(), bytes: Vec::new() });
+            self.incoming = Some(IncomingSnapshot { about: about.clone(), bytes: Vec::new() });
         }
         let Some(incoming) = &mut self.incoming else { return };
         let in_order = offset == incoming.bytes.len() as u64;

@@ -86,7 +86,7 @@ impl Node {
 
     /// The last part of every step: asks for the write that makes the step durable, and sends the messages
     /// that wait for no write.
-    pub(super) fn settle(&mut self, effects: &mut Effects) {
+    pub(super) fn flush_to_disk(&mut self, effects: &mut Effects) {
         let voted_for = self.voted_for.filter(|_| self.obeys(Rule::VoteOnDisk));
         let disk = &mut self.disk;
         if disk.term_or_vote_changed || disk.log_changed_from.is_some() || disk.snapshot_changed {
@@ -144,7 +144,7 @@ mod tests {
 
     use super::*;
     use crate::{
-        Config, Durable, Entry, Input, Log, Message, NodeId, Payload, Position, Settings, Term,
+        Config, DurableState, Entry, Input, Log, Message, NodeId, Payload, Position, Settings, Term,
     };
 
     /// Without the rules a leader may have another entry where this server's snapshot ends.
@@ -152,7 +152,7 @@ mod tests {
     fn the_disk_has_what_the_log_has_whatever_is_broken() {
         let position = |number| Index::new(number).map(|index| Position { term: Term(2), index });
         let log = Log::new(position(5), Vec::new());
-        let mut disk = Durable { current_term: Term(2), log, ..Durable::default() };
+        let mut disk = DurableState { current_term: Term(2), log, ..DurableState::default() };
         let mut settings = Settings::default();
         settings.rules.set(Rule::MajorityQuorum, false);
         settings.lapses.add_rules(settings.rules);

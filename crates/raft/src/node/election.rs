@@ -40,7 +40,7 @@ impl Candidate {
 
 /// The request that a node may refuse because it still has a leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Asked {
+pub(super) enum ElectionRequest {
     /// To take a higher term over.
     HigherTerm,
     /// To say whether it would vote in the next term.
@@ -51,7 +51,7 @@ pub(super) enum Asked {
 
 impl Node {
     /// Whether this node may start an election. Voters may; learners and nodes without a configuration may not.
-    pub(super) fn may_stand(&self) -> bool {
+    pub(super) fn may_start_election(&self) -> bool {
         if self.obeys(Rule::FirstNodeLeads) {
             return self.config().voters().first() == Some(&self.id);
         }
@@ -60,22 +60,26 @@ impl Node {
 
     /// Leader stickiness: the reason to refuse `asked`, if this node has heard (or may have heard) from a leader within
     /// the minimum election timeout (thesis, section 4.2.3). Leases rely on this (section 6.4.1).
-    pub(super) fn reason_to_stay(&self, now: Time, asked: Asked) -> Option<RefusedVote> {
+    pub(super) fn stickiness_refusal(
+        &self,
+        now: Time,
+        asked: ElectionRequest,
+    ) -> Option<RefusedVote> {
         let in_force = self.obeys(Rule::LeaderStickiness);
         let heard_lately = now < self.sticky_until;
         let (stays, why) = match (asked, self.leader()) {
             // The leader of the previous term may still hold a lease.
-            (Asked::Vote, _) => (in_force && heard_lately, RefusedVote::HeardLately),
-            (Asked::PreVote, Some(leader)) => {
+            (ElectionRequest::Vote, _) => (in_force && heard_lately, RefusedVote::HeardLately),
+            (ElectionRequest::PreVote, Some(leader)) => {
                 // PreVote demands this by itself: a server that hears a leader needs no election (section
                 // 9.6).
                 (heard_lately || leader == self.id, RefusedVote::HasLeader(leader))
             }
-            (Asked::HigherTerm, Some(leader)) if leader == self.id => {
+            (ElectionRequest::HigherTerm, Some(leader)) if leader == self.id => {
                 let patience = self.settings.election_timeout_min;
                 (in_force && self.hears_quorum(now, patience), RefusedVote::HasLeader(leader))
             }
-            (Asked::HigherTerm, Some(leader)) => {
+            (ElectionRequest::HigherTerm, Some(leader)) => {
                 (in_force && heard_lately, RefusedVote::HasLeader(leader))
             }
             (_, None) => (in_force && heard_lately, RefusedVote::JustStarted),
@@ -86,7 +90,7 @@ impl Node {
     /// Starts a PreVote round, or an election at once if the rules skip PreVote.
     pub(super) fn on_election_timeout(&mut self, now: Time, effects: &mut Effects) {
         if !self.obeys(Rule::PreVote) || self.obeys(Rule::FirstNodeLeads) {
-            self.stand_for_election(now, false, effects);
+            self.start_election(now, false, effects);
             return;
         }
         let waited = now.since(self.election.set_at);
@@ -98,7 +102,7 @@ impl Node {
         for voter in self.other_voters() {
             effects.messages.push(self.envelope(voter, Message::PreVote { last }));
         }
-        let grants = self.reason_to_stay(now, Asked::PreVote).is_none();
+        let grants = self.stickiness_refusal(now, ElectionRequest::PreVote).is_none();
         self.on_pre_vote_response(now, self.id, grants, effects);
     }
 
@@ -115,7 +119,7 @@ impl Node {
         let old_term = RefusedVote::OldTerm { current_term: self.current_term };
         let refused = (term < self.current_term)
             .then_some(old_term)
-            .or_else(|| self.reason_to_stay(now, Asked::PreVote))
+            .or_else(|| self.stickiness_refusal(now, ElectionRequest::PreVote))
             .or_else(|| self.newer_log(last));
         effects.notes.push(Note::AnsweredPreVote { candidate, term: term.next(), refused });
         let response = Message::PreVoteResponse { vote_granted: refused.is_none() };
@@ -136,7 +140,7 @@ impl Node {
         }
         candidate.votes.insert(from);
         if self.votes().is_some_and(Agreement::decides) {
-            self.stand_for_election(now, false, effects);
+            self.start_election(now, false, effects);
         }
     }
 
@@ -147,7 +151,7 @@ impl Node {
     /// Figure 2, candidates: a new term, a vote for itself, a new timeout, and a request for votes,
     /// which leaves when term and vote are on disk.
     /// With `transfer` the leader has asked for it.
-    pub(super) fn stand_for_election(&mut self, now: Time, transfer: bool, effects: &mut Effects) {
+    pub(super) fn start_election(&mut self, now: Time, transfer: bool, effects: &mut Effects) {
         let waited = now.since(self.election.set_at);
         if self.obeys(Rule::TermGrows) || self.current_term == Term::default() {
             self.enter_term(self.current_term.next());
@@ -182,7 +186,7 @@ impl Node {
         let waits = !transfer && self.voted_for != Some(candidate);
         let refused = self
             .reason_to_refuse(candidate, term, last)
-            .or_else(|| self.reason_to_stay(now, Asked::Vote).filter(|_| waits));
+            .or_else(|| self.stickiness_refusal(now, ElectionRequest::Vote).filter(|_| waits));
         if let Some(why) = refused {
             effects.notes.push(Note::RefusedVote { candidate, term, why });
             let response = Message::RequestVoteResponse { vote_granted: false };
@@ -270,7 +274,7 @@ impl Node {
     pub(super) fn count_own_vote(&mut self, now: Time, effects: &mut Effects) {
         let Role::Candidate(Candidate { transfer, .. }) = self.role else { return };
         // Leader stickiness applies to the candidate's own vote too.
-        let free = transfer || self.reason_to_stay(now, Asked::Vote).is_none();
+        let free = transfer || self.stickiness_refusal(now, ElectionRequest::Vote).is_none();
         if free && (!self.awaits_disk() || !self.obeys(Rule::VoteOnDisk)) {
             self.on_vote(now, self.id, true, effects);
         }
@@ -280,7 +284,7 @@ impl Node {
     /// higher term has already done so.
     pub(super) fn recognise_leader(&mut self, now: Time, leader: NodeId, effects: &mut Effects) {
         assert!(
-            !self.is_leader() || !self.counts_on(Invariant::OneLeader),
+            !self.is_leader() || !self.can_assert(Invariant::OneLeader),
             "{} and {leader} lead the same term",
             self.id
         );
@@ -297,7 +301,7 @@ impl Node {
         effects.notes.extend(self.votes().map(|votes| Note::BecameLeader { term, votes }));
         let mut leader = Leader::new(now, now + self.settings.heartbeat_interval);
         let next_index = Index::after(self.log.last_index());
-        leader.follow(now, self.id, self.config(), next_index);
+        leader.track_members(now, self.id, self.config(), next_index);
         self.role = Role::Leader(leader);
         // Section 8: a no-op entry commits the entries left over from earlier terms.
         if self.obeys(Rule::NoOp) {

@@ -26,12 +26,12 @@ pub struct Leader {
     /// Set once the leader has sent TimeoutNow in this term, after which it can't rely on a lease.
     pub(super) lease_is_void: bool,
     /// A cache; `None` when its inputs have changed and it must be recomputed.
-    pub(super) answered: Option<Answered>,
+    pub(super) answered: Option<QuorumAck>,
 }
 
 /// The latest heartbeat round that a majority, including the leader, has acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Answered {
+pub(super) struct QuorumAck {
     /// The round's number.
     pub(super) round: Option<u64>,
     /// The round's start time, from which the lease runs (thesis, section 6.4.1).
@@ -108,7 +108,7 @@ impl Progress {
     }
 
     /// Records that the follower's durable log matches up to `match_index`. Returns whether that is progress.
-    pub(super) fn matched(
+    pub(super) fn record_match(
         &mut self,
         match_index: Option<Index>,
         commit_index: Option<Index>,
@@ -139,9 +139,9 @@ pub enum ProgressState {
 impl Leader {
     /// Begins a round of AppendEntries. A majority of responses to it proves that this node was still leader at `now`.
     pub(super) fn begin_round(&mut self, now: Time) {
-        const ANSWERABLE: usize = 64;
+        const MAX_EARLIER_ROUNDS: usize = 64;
         self.earlier_rounds.push_back((self.round, self.round_began));
-        if self.earlier_rounds.len() > ANSWERABLE {
+        if self.earlier_rounds.len() > MAX_EARLIER_ROUNDS {
             self.earlier_rounds.pop_front();
         }
         self.round += 1;
@@ -150,7 +150,7 @@ impl Leader {
     }
 
     /// Records a follower's response to `round`, which must have begun.
-    pub(super) fn heard(&mut self, now: Time, from: NodeId, round: u64) {
+    pub(super) fn record_response(&mut self, now: Time, from: NodeId, round: u64) {
         let began = if round == self.round {
             Some(self.round_began)
         } else {
@@ -174,7 +174,13 @@ impl Leader {
     }
 
     /// Keeps the progress of exactly the other members; new ones begin at `next_index`.
-    pub(super) fn follow(&mut self, now: Time, own: NodeId, config: &Config, next_index: Index) {
+    pub(super) fn track_members(
+        &mut self,
+        now: Time,
+        own: NodeId,
+        config: &Config,
+        next_index: Index,
+    ) {
         self.answered = None;
         self.followers.retain(|follower, _| config.contains(*follower));
         for member in config.members().filter(|member| *member != own) {
@@ -200,10 +206,10 @@ mod tests {
         let at = Time::from_micros;
         let follower = NodeId(2);
         let mut leader = Leader::new(at(0), at(0));
-        leader.follow(at(0), NodeId(1), &Config::new([NodeId(1), follower]), Index::FIRST);
+        leader.track_members(at(0), NodeId(1), &Config::new([NodeId(1), follower]), Index::FIRST);
         let answered = |leader: &Leader, round| {
             let mut leader = leader.clone();
-            leader.heard(at(999), follower, round);
+            leader.record_response(at(999), follower, round);
             leader.followers[&follower].answered_what_left_at
         };
         (1..=64).for_each(|round| leader.begin_round(at(round)));

@@ -24,8 +24,8 @@ use kvorum_determinism::time::Time;
 use super::leader::ProgressState;
 use super::{Node, Role};
 use crate::{
-    Accepted, Change, Config, Effects, Index, Log, NodeId, Note, Payload, Refusal, Rule, StepDown,
-    TransferEnd,
+    Change, ChangeProgress, Config, Effects, Index, Log, NodeId, Note, Payload, Refusal, Rule,
+    StepDown, TransferEnd,
 };
 
 /// The next step of a membership change.
@@ -104,7 +104,7 @@ impl Node {
         now: Time,
         change: &Change,
         effects: &mut Effects,
-    ) -> Result<Accepted, Refusal> {
+    ) -> Result<ChangeProgress, Refusal> {
         let Role::Leader(leader) = &self.role else { return Err(self.not_leader()) };
         if leader.goals.contains(change) {
             return Err(Refusal::ChangeInProgress);
@@ -136,7 +136,7 @@ impl Node {
         now: Time,
         change: &Change,
         effects: &mut Effects,
-    ) -> Result<Accepted, Refusal> {
+    ) -> Result<ChangeProgress, Refusal> {
         let waits = !self.config_is_committed() && self.obeys(Rule::OneChangeAtATime)
             || !self.has_committed_own_term() && self.obeys(Rule::CommitBeforeChange);
         if waits {
@@ -150,11 +150,11 @@ impl Node {
         }
         self.check_open()?;
         match step {
-            NextStep::CatchUp(id) => Ok(Accepted::CatchingUp(id)),
+            NextStep::CatchUp(id) => Ok(ChangeProgress::CatchingUp(id)),
             NextStep::Propose(config) => {
                 let position = self.propose(now, Payload::Config(config.clone()), effects)?;
                 effects.notes.push(Note::ProposedConfig { config, position });
-                Ok(Accepted::Proposed(position))
+                Ok(ChangeProgress::Proposed(position))
             }
         }
     }
@@ -166,7 +166,7 @@ impl Node {
             return;
         }
         for goal in leader.goals.clone() {
-            if !matches!(self.next_step(now, &goal, effects), Ok(Accepted::CatchingUp(_))) {
+            if !matches!(self.next_step(now, &goal, effects), Ok(ChangeProgress::CatchingUp(_))) {
                 break;
             }
         }

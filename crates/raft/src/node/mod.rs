@@ -15,14 +15,14 @@ use kvorum_determinism::time::{Duration, Time};
 
 use super::invariants::Invariant;
 use super::{
-    Config, Durable, Effects, Entry, Envelope, Index, Input, Log, Message, NodeId, Note, Payload,
-    ReadAnswer, Refusal, Rule, Settings, SharedEntries, Snapshot, StepDown, Term,
+    Config, DurableState, Effects, Entry, Envelope, Index, Input, Log, Message, NodeId, Note,
+    Payload, ReadAnswer, Refusal, Rule, Settings, SharedEntries, Snapshot, StepDown, Term,
 };
-use compaction::{Incoming, Install};
+use compaction::{IncomingSnapshot, InstallSnapshotArgs};
 use disk_promises::DiskPromises;
-use election::{Asked, Candidate};
+use election::{Candidate, ElectionRequest};
 use membership::Configs;
-use replication::Append;
+use replication::AppendEntriesArgs;
 
 pub use leader::{Leader, Progress, ProgressState};
 pub use transfer::Transfer;
@@ -31,7 +31,9 @@ pub use transfer::Transfer;
 #[derive(Clone, Debug)]
 pub enum Role {
     /// Answers to leaders and candidates; knows its leader once it has heard from it.
-    Follower { leader: Option<NodeId> },
+    Follower {
+        leader: Option<NodeId>,
+    },
     Candidate(Candidate),
     Leader(Leader),
 }
@@ -58,7 +60,7 @@ pub struct Node {
     /// The node grants no vote before this time, because it has heard from a leader, or may have.
     sticky_until: Time,
     /// A snapshot that is coming in.
-    incoming: Option<Incoming>,
+    incoming: Option<IncomingSnapshot>,
     disk: DiskPromises,
 }
 
@@ -84,13 +86,13 @@ impl Node {
         id: NodeId,
         settings: Settings,
         initial: Config,
-        durable: Durable,
+        durable: DurableState,
         rng: Rng,
         now: Time,
     ) -> Self {
-        let Durable { current_term, voted_for, snapshot, log } = durable;
+        let DurableState { current_term, voted_for, snapshot, log } = durable;
         assert!(
-            !settings.lapses.spare(Invariant::SortedTerms)
+            !settings.lapses.preserves(Invariant::SortedTerms)
                 || log.entries().is_sorted_by_key(|entry: &Entry| entry.term),
             "{id}: terms never decrease along a log"
         );
@@ -141,8 +143,8 @@ impl Node {
             Input::Snapshot { data, keep } => self.compact(now, data, keep, effects),
             Input::Transfer(to) => effects.transfer = Some(self.begin_transfer(now, to, effects)),
         }
-        self.settle(effects);
-        self.take_note_of_answers();
+        self.flush_to_disk(effects);
+        self.refresh_quorum_ack();
         self.deadline = self.find_deadline();
     }
 
@@ -163,7 +165,7 @@ impl Node {
                 let transfer = leader.transfer.map(|transfer| transfer.deadline);
                 Some(transfer.map_or(leader.heartbeat_due, |at| at.min(leader.heartbeat_due)))
             }
-            _ if self.may_stand() => Some(self.election.deadline),
+            _ if self.may_start_election() => Some(self.election.deadline),
             _ => None,
         }
     }
@@ -171,7 +173,7 @@ impl Node {
     /// Sets the election timer to run out at `now`; the next `Input::Tick` acts on it. Returns `false` for a
     /// leader and for a server outside its configuration, which have no election timer.
     pub fn expire_election_timer(&mut self, now: Time) -> bool {
-        if matches!(self.role, Role::Leader(_)) || !self.may_stand() {
+        if matches!(self.role, Role::Leader(_)) || !self.may_start_election() {
             return false;
         }
         self.election.deadline = now;
@@ -188,7 +190,7 @@ impl Node {
         let index = Index::after(self.last_applied);
         let entry = self.log.get(index);
         assert!(
-            entry.is_some() || !self.counts_on(Invariant::CommittedStays),
+            entry.is_some() || !self.can_assert(Invariant::CommittedStays),
             "{}: entry {index} is committed and must be in the log",
             self.id
         );
@@ -217,7 +219,7 @@ impl Node {
     fn receive(&mut self, now: Time, envelope: Envelope, effects: &mut Effects) {
         let Envelope { from, term, message, .. } = envelope;
         if term > self.current_term
-            && let Some(why) = self.reason_to_stay(now, Asked::HigherTerm)
+            && let Some(why) = self.stickiness_refusal(now, ElectionRequest::HigherTerm)
         {
             // The server does not even take over the term (thesis, section 4.2.3).
             match message {
@@ -257,7 +259,7 @@ impl Node {
                 }
             }
             Message::AppendEntries { prev, entries, leader_commit, round } => {
-                let append = Append { prev, entries, leader_commit, round };
+                let append = AppendEntriesArgs { prev, entries, leader_commit, round };
                 self.on_append_entries(now, from, term, append, effects);
             }
             Message::AppendEntriesResponse { result, round } => {
@@ -270,7 +272,7 @@ impl Node {
                     self.answer_old_leader(from, round, effects);
                     return;
                 }
-                let install = Install { about, offset, part, done, round };
+                let install = InstallSnapshotArgs { about, offset, part, done, round };
                 self.on_install_snapshot(now, from, install, effects);
             }
             Message::InstallSnapshotResponse { last, received, installed, round } => {
@@ -293,8 +295,8 @@ impl Node {
     }
 
     /// Whether the invariant can be asserted: none of its assumptions was ever broken.
-    fn counts_on(&self, invariant: Invariant) -> bool {
-        self.settings.lapses.spare(invariant)
+    fn can_assert(&self, invariant: Invariant) -> bool {
+        self.settings.lapses.preserves(invariant)
     }
 
     /// Moves on to a later term, in which no vote is cast yet.
@@ -355,7 +357,7 @@ impl Node {
         if let Role::Leader(leader) = &mut self.role {
             leader.answered = None;
         }
-        self.take_note_of_answers();
+        self.refresh_quorum_ack();
         self.deadline = self.find_deadline();
     }
 
@@ -424,7 +426,7 @@ impl Node {
 
     /// When its election timer was set, and when it runs out; `None` where it has none.
     pub fn election_timer(&self) -> Option<(Time, Time)> {
-        let running = !self.is_leader() && self.may_stand();
+        let running = !self.is_leader() && self.may_start_election();
         running.then_some((self.election.set_at, self.election.deadline))
     }
 }

@@ -11,21 +11,21 @@
 
 use kvorum_determinism::time::Time;
 
-use super::leader::Answered;
+use super::leader::QuorumAck;
 use super::{Node, Role};
 use crate::quorum::reached_by_majority;
-use crate::{Certainty, Effects, Index, Note, ReadAnswer, ReadId, ReadMode, Rule};
+use crate::{Effects, Index, Note, ReadAnswer, ReadId, ReadMode, ReadProof, Rule};
 
 /// A read that the leader has accepted but not yet confirmed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct PendingRead {
     pub(super) id: ReadId,
     pub(super) mode: ReadMode,
-    pub(super) stage: Stage,
+    pub(super) stage: ReadPhase,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Stage {
+pub(super) enum ReadPhase {
     /// Waits for the first commit of the leader's term.
     Waiting,
     /// Waits for a majority to answer this round or a later one.
@@ -44,7 +44,7 @@ impl Node {
             effects.reads.push(ReadAnswer::Ready { id, read_index: last_applied });
             return;
         }
-        state.reads.push_back(PendingRead { id, mode, stage: Stage::Waiting });
+        state.reads.push_back(PendingRead { id, mode, stage: ReadPhase::Waiting });
         self.confirm_reads(now, effects);
     }
 
@@ -57,7 +57,7 @@ impl Node {
         }
         debug_assert_eq!(
             leader.answered,
-            self.find_answered(),
+            self.compute_quorum_ack(),
             "{}: must be updated after each change",
             self.id
         );
@@ -66,7 +66,7 @@ impl Node {
     }
 
     /// Computes the latest round that a majority has acknowledged.
-    fn find_answered(&self) -> Option<Answered> {
+    fn compute_quorum_ack(&self) -> Option<QuorumAck> {
         let Role::Leader(leader) = &self.role else { return None };
         let (config, rules) = (self.config(), self.settings.rules);
         let round = |id| match leader.followers.get(&id) {
@@ -77,16 +77,16 @@ impl Node {
             Some(progress) => progress.answered_what_left_at,
             None => (id == self.id).then_some(leader.round_began),
         };
-        Some(Answered {
+        Some(QuorumAck {
             round: reached_by_majority(config, rules, round),
             what_left_at: reached_by_majority(config, rules, what_left_at),
         })
     }
 
     /// Refills the cache `Leader::answered` if it was invalidated.
-    pub(super) fn take_note_of_answers(&mut self) {
+    pub(super) fn refresh_quorum_ack(&mut self) {
         if matches!(&self.role, Role::Leader(leader) if leader.answered.is_none()) {
-            let answered = self.find_answered();
+            let answered = self.compute_quorum_ack();
             if let Role::Leader(leader) = &mut self.role {
                 leader.answered = answered;
             }
@@ -99,18 +99,18 @@ impl Node {
         if matches!(&self.role, Role::Leader(leader) if leader.reads.is_empty()) {
             return;
         }
-        self.take_note_of_answers();
+        self.refresh_quorum_ack();
         self.serve_by_lease(now, effects);
         if self.start_confirming() {
             self.heartbeat(now, effects);
-            self.take_note_of_answers();
+            self.refresh_quorum_ack();
         }
         let unasked = !self.obeys(Rule::ReadConfirmation);
         let Role::Leader(leader) = &mut self.role else {
             return;
         };
         while let Some(PendingRead { id, stage, .. }) = leader.reads.front().copied() {
-            let Stage::Confirming { read_index, round } = stage else {
+            let ReadPhase::Confirming { read_index, round } = stage else {
                 break;
             };
             let answered = leader.answered.and_then(|answered| answered.round);
@@ -119,7 +119,7 @@ impl Node {
                 break;
             }
             leader.reads.pop_front();
-            let by = if unasked { Certainty::None } else { Certainty::Round };
+            let by = if unasked { ReadProof::None } else { ReadProof::Round };
             effects.notes.push(Note::ConfirmedRead { read_index, by });
             effects.reads.push(ReadAnswer::Ready { id, read_index });
         }
@@ -138,7 +138,7 @@ impl Node {
         leader.reads.retain(|read| {
             let served = read.mode == ReadMode::Lease;
             if served {
-                effects.notes.push(Note::ConfirmedRead { read_index, by: Certainty::Lease });
+                effects.notes.push(Note::ConfirmedRead { read_index, by: ReadProof::Lease });
                 effects.reads.push(ReadAnswer::Ready { id: read.id, read_index });
             }
             !served
@@ -163,8 +163,8 @@ impl Node {
         };
         let round = leader.round + 1;
         let mut any = false;
-        for read in leader.reads.iter_mut().filter(|read| read.stage == Stage::Waiting) {
-            read.stage = Stage::Confirming { read_index, round };
+        for read in leader.reads.iter_mut().filter(|read| read.stage == ReadPhase::Waiting) {
+            read.stage = ReadPhase::Confirming { read_index, round };
             any = true;
         }
         any

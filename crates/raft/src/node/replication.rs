@@ -13,12 +13,12 @@ use super::{Node, Role};
 use crate::invariants::Invariant;
 use crate::quorum::{is_majority, reached_by_majority};
 use crate::{
-    Appended, Data, Effects, Entry, GivenUp, Index, Message, NodeId, Note, Payload, Position,
-    Refusal, Rule, StepDown, Term, count,
+    AppendResult, Data, Effects, Entry, Index, Message, NodeId, Note, Payload, Position, Refusal,
+    Rule, SnapshotAbort, StepDown, Term, count,
 };
 
 /// The fields of an AppendEntries.
-pub(super) struct Append {
+pub(super) struct AppendEntriesArgs {
     pub(super) prev: Option<Position>,
     pub(super) entries: Vec<Entry>,
     pub(super) leader_commit: Option<Index>,
@@ -84,7 +84,7 @@ impl Node {
         if let Some(config) = config {
             if let Role::Leader(leader) = &mut self.role {
                 // A new server has nothing: the leader learns by probing where to begin.
-                leader.follow(now, self.id, &config, position.index);
+                leader.track_members(now, self.id, &config, position.index);
             }
             self.adopt_config(position.index, config);
         } else {
@@ -183,12 +183,12 @@ impl Node {
         &mut self,
         now: Time,
         from: NodeId,
-        result: Appended,
+        result: AppendResult,
         round: u64,
         effects: &mut Effects,
     ) {
         // A response to an earlier term's request proves nothing: round numbers restart in each term.
-        if result == Appended::Outdated {
+        if result == AppendResult::Outdated {
             return;
         }
         let Role::Leader(leader) = &mut self.role else {
@@ -198,16 +198,16 @@ impl Node {
             effects.notes.push(Note::IgnoredAnswer { from, round, begun: leader.round });
             return;
         }
-        leader.heard(now, from, round);
+        leader.record_response(now, from, round);
         let Some(progress) = leader.followers.get_mut(&from) else {
             return;
         };
         match result {
-            Appended::Matched { match_index } => {
+            AppendResult::Matched { match_index } => {
                 let sending = progress.sending();
-                let grew = progress.matched(match_index, self.commit_index);
+                let grew = progress.record_match(match_index, self.commit_index);
                 if let Some(last) = sending.filter(|_| progress.sending().is_none()) {
-                    let (follower, why) = (from, GivenUp::Overtaken);
+                    let (follower, why) = (from, SnapshotAbort::Overtaken);
                     effects.notes.push(Note::GaveUpSnapshot { follower, last, why });
                 }
                 if grew {
@@ -217,10 +217,10 @@ impl Node {
                 }
                 self.send_append(from, false, effects);
             }
-            Appended::Conflict { rejected, conflict_term, first } => {
+            AppendResult::Conflict { rejected, conflict_term, first } => {
                 self.step_back(from, rejected, conflict_term, first, effects);
             }
-            Appended::Outdated => {}
+            AppendResult::Outdated => {}
         }
         self.confirm_reads(now, effects);
     }
@@ -315,10 +315,10 @@ impl Node {
         now: Time,
         from: NodeId,
         term: Term,
-        append: Append,
+        append: AppendEntriesArgs,
         effects: &mut Effects,
     ) {
-        let Append { prev, entries, leader_commit, round } = append;
+        let AppendEntriesArgs { prev, entries, leader_commit, round } = append;
         if term < self.current_term {
             self.answer_old_leader(from, round, effects);
             return;
@@ -342,7 +342,7 @@ impl Node {
             effects.notes.extend(commit_index.map(|last| Note::LearnedCommit { last }));
             self.after_commit(now, effects);
         }
-        let result = Appended::Matched { match_index };
+        let result = AppendResult::Matched { match_index };
         let response = self.envelope(from, Message::AppendEntriesResponse { result, round });
         if self.obeys(Rule::LogOnDisk) {
             self.disk.promise(response);
@@ -353,17 +353,17 @@ impl Node {
 
     /// An old leader steps down when it gets an answer of the newer term.
     pub(super) fn answer_old_leader(&self, from: NodeId, round: u64, effects: &mut Effects) {
-        let response = Message::AppendEntriesResponse { result: Appended::Outdated, round };
+        let response = Message::AppendEntriesResponse { result: AppendResult::Outdated, round };
         effects.messages.push(self.envelope(from, response));
     }
 
-    fn conflict(&self, prev: Position) -> Appended {
+    fn conflict(&self, prev: Position) -> AppendResult {
         let conflict_term = self.log.term_at(prev.index);
         let first = match conflict_term {
             Some(_) => self.log.first_index_of_term_at(prev.index),
             None => Index::after(self.log.last_index()),
         };
-        Appended::Conflict { rejected: prev.index, conflict_term, first }
+        AppendResult::Conflict { rejected: prev.index, conflict_term, first }
     }
 
     /// Deletes what conflicts and appends what is missing, and nothing else: an AppendEntries that
@@ -395,7 +395,7 @@ impl Node {
             };
             // Ignores compacted entries: a leader that lacks committed entries may send lower terms after them.
             assert!(
-                !self.counts_on(Invariant::SortedTerms)
+                !self.can_assert(Invariant::SortedTerms)
                     || self.log.entries().last().is_none_or(|last| last.term <= entry.term),
                 "{}: terms never decrease along a log",
                 self.id
@@ -416,7 +416,7 @@ impl Node {
 
     fn truncate_from(&mut self, index: Index, effects: &mut Effects) {
         assert!(
-            Some(index) > self.commit_index || !self.counts_on(Invariant::CommittedStays),
+            Some(index) > self.commit_index || !self.can_assert(Invariant::CommittedStays),
             "{}: entry {index} is committed and must not be deleted",
             self.id
         );

@@ -106,7 +106,7 @@ impl Node {
     /// Starts an election at the leader's request, without waiting for the timer and without PreVote.
     pub(super) fn on_timeout_now(&mut self, now: Time, effects: &mut Effects) {
         if !self.is_leader() && self.config().is_voter(self.id) {
-            self.stand_for_election(now, true, effects);
+            self.start_election(now, true, effects);
         }
     }
 }

@@ -18,7 +18,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use clients::Sessions;
 
 pub use clients::{ClientId, Request, Seq, SessionId, Stamp};
-pub use snapshot::Damaged;
+pub use snapshot::SnapshotError;
 
 /// A key: 1 to 256 bytes of UTF-8. Cheap to clone.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

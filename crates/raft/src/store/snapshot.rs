@@ -14,11 +14,11 @@ use super::clients::Sessions;
 use super::{Key, Store, Value, entry_digest};
 
 /// The beginning of every snapshot; the last byte is the version.
-const MARK: [u8; 8] = *b"kvorumS\x01";
+const MAGIC: [u8; 8] = *b"kvorumS\x01";
 
 /// Why bytes are not a snapshot of a store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Damaged {
+pub enum SnapshotError {
     /// They do not begin like a snapshot.
     NoSnapshot,
     /// Their version is not supported.
@@ -29,7 +29,7 @@ pub enum Damaged {
     Content,
 }
 
-impl fmt::Display for Damaged {
+impl fmt::Display for SnapshotError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NoSnapshot => write!(f, "this is not a snapshot of a store"),
@@ -37,7 +37,7 @@ impl fmt::Display for Damaged {
                 write!(
                     f,
                     "this snapshot has version {version}, but only version {} is supported",
-                    MARK[7]
+                    MAGIC[7]
                 )
             }
             Self::Checksum => write!(f, "this snapshot is damaged: its checksum does not match"),
@@ -48,7 +48,7 @@ impl fmt::Display for Damaged {
     }
 }
 
-impl std::error::Error for Damaged {}
+impl std::error::Error for SnapshotError {}
 
 /// The content of a snapshot.
 #[derive(Serialize, Deserialize)]
@@ -65,30 +65,30 @@ impl Store {
         let content = Content { entries: self.entries.clone(), sessions };
         let content = postcard::to_allocvec(&content).unwrap_or_default();
         let checksum = Digest::of(&content).0.to_le_bytes();
-        [&MARK[..], &checksum, &content].concat()
+        [&MAGIC[..], &checksum, &content].concat()
     }
 
     /// Restores the store from a snapshot's bytes.
     #[inline(never)]
-    pub fn restore(bytes: &[u8]) -> Result<Self, Damaged> {
-        let (mark, rest) = bytes.split_first_chunk::<8>().ok_or(Damaged::NoSnapshot)?;
-        if mark[..7] != MARK[..7] {
-            return Err(Damaged::NoSnapshot);
+    pub fn restore(bytes: &[u8]) -> Result<Self, SnapshotError> {
+        let (mark, rest) = bytes.split_first_chunk::<8>().ok_or(SnapshotError::NoSnapshot)?;
+        if mark[..7] != MAGIC[..7] {
+            return Err(SnapshotError::NoSnapshot);
         }
-        if mark[7] != MARK[7] {
-            return Err(Damaged::Version(mark[7]));
+        if mark[7] != MAGIC[7] {
+            return Err(SnapshotError::Version(mark[7]));
         }
-        let (checksum, content) = rest.split_first_chunk::<8>().ok_or(Damaged::Checksum)?;
+        let (checksum, content) = rest.split_first_chunk::<8>().ok_or(SnapshotError::Checksum)?;
         if Digest::of(content).0.to_le_bytes() != *checksum {
-            return Err(Damaged::Checksum);
+            return Err(SnapshotError::Checksum);
         }
-        let content: Content = postcard::from_bytes(content).map_err(|_| Damaged::Content)?;
+        let content: Content = postcard::from_bytes(content).map_err(|_| SnapshotError::Content)?;
         let Content { entries, sessions } = content;
         let legal = |(key, value): (&Key, &Value)| {
             Key::new(key.as_str()).is_ok() && Value::new(value.as_str()).is_ok()
         };
         if !entries.iter().all(legal) {
-            return Err(Damaged::Content);
+            return Err(SnapshotError::Content);
         }
         let digests = entries.iter().map(|(key, value)| entry_digest(key, value));
         let entries_digest = digests.fold(0, |sum, digest| sum ^ digest);

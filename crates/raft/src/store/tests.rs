@@ -166,10 +166,10 @@ fn a_damaged_snapshot_is_refused_with_a_reason() {
     let mut store = Store::new();
     store.apply(&request(1, set("k", "a")));
     let whole = store.snapshot(true);
-    assert_eq!(Store::restore(b""), Err(Damaged::NoSnapshot));
-    assert_eq!(Store::restore(b"something else"), Err(Damaged::NoSnapshot));
-    assert_eq!(Store::restore(&whole[..12]), Err(Damaged::Checksum));
-    assert_eq!(Store::restore(&whole[..whole.len() - 1]), Err(Damaged::Checksum));
+    assert_eq!(Store::restore(b""), Err(SnapshotError::NoSnapshot));
+    assert_eq!(Store::restore(b"something else"), Err(SnapshotError::NoSnapshot));
+    assert_eq!(Store::restore(&whole[..12]), Err(SnapshotError::Checksum));
+    assert_eq!(Store::restore(&whole[..whole.len() - 1]), Err(SnapshotError::Checksum));
     for at in 0..whole.len() {
         let mut bytes = whole.clone();
         bytes[at] ^= 1;
@@ -177,7 +177,7 @@ fn a_damaged_snapshot_is_refused_with_a_reason() {
     }
     let mut newer = whole;
     newer[7] = 9;
-    assert_eq!(Store::restore(&newer), Err(Damaged::Version(9)));
+    assert_eq!(Store::restore(&newer), Err(SnapshotError::Version(9)));
 }
 
 #[test]
@@ -188,8 +188,8 @@ fn a_whole_snapshot_of_what_no_store_can_hold_is_refused() {
         Store::restore(&store.snapshot(true)).err()
     };
     assert_eq!(holding(key("k"), value("v")), None);
-    assert_eq!(holding(Key(String::new().into()), value("v")), Some(Damaged::Content));
-    assert_eq!(holding(key("k"), Value("v".repeat(65_537).into())), Some(Damaged::Content));
+    assert_eq!(holding(Key(String::new().into()), value("v")), Some(SnapshotError::Content));
+    assert_eq!(holding(key("k"), Value("v".repeat(65_537).into())), Some(SnapshotError::Content));
 }
 
 #[test]

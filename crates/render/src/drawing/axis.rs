@@ -1,6 +1,6 @@
 //! The horizontal time axis, as in the page's diagrams (`src/canvas/axis.rs`).
 
-use super::svg::{Svg, Type};
+use super::svg::{Svg, TextStyle};
 use crate::format::clock::clock_text;
 use crate::geometry::axis::Axis;
 
@@ -14,7 +14,7 @@ pub(super) fn draw_axis(svg: &mut Svg, axis: &Axis, (top, bottom): (f64, f64)) {
         at += step;
         let x = axis.x(at);
         svg.line((x, top), (x, bottom), &format!("stroke=\"{line}\""));
-        let style = Type::mono(12.0).at("middle");
+        let style = TextStyle::mono(12.0).at("middle");
         let middle = x.clamp(30.0, axis.right - 10.0);
         svg.text((middle, bottom + 15.0), style, faint, &clock_text(at));
     }

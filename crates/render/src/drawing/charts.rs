@@ -4,12 +4,12 @@ use kvorum_playground::history::charts::{Charts, Interval};
 use kvorum_playground::view::Parts;
 
 use super::WIDTH;
-use super::svg::{Svg, Type};
+use super::svg::{Svg, TextStyle};
 use crate::format::clock::seconds;
 use crate::format::decimals::decimal;
 use crate::geometry::plots;
 use crate::geometry::plots::{BANDS, Plots};
-use crate::geometry::scale::{Decades, HEIGHT, most};
+use crate::geometry::scale::{Decades, HEIGHT, scale_max};
 use crate::geometry::span::Span;
 
 const LEFT: f64 = 90.0;
@@ -19,7 +19,7 @@ const NAME: f64 = 34.0;
 const LINES: f64 = 130.0;
 
 /// An SVG path's data and attributes.
-type Drawn = (String, String);
+type StyledPath = (String, String);
 
 /// Draws the charts for one span of a branch.
 pub(super) fn charts(charts: &Charts, parts: Parts, span: Span, title: &str) -> String {
@@ -40,7 +40,7 @@ pub(super) fn charts(charts: &Charts, parts: Parts, span: Span, title: &str) -> 
         let anchor = ["start", "middle", "middle", "middle", "end"][usize::from(part)];
         let words = seconds(span.from + span.width / 4 * u64::from(part));
         let at = (x, height + 22.0);
-        svg.text(at, Type::mono(12.0).at(anchor), faint, &words);
+        svg.text(at, TextStyle::mono(12.0).at(anchor), faint, &words);
     }
     svg.finish()
 }
@@ -52,7 +52,7 @@ fn draw_throughput(svg: &mut Svg, plots: &Plots<'_>, has_commits: bool) {
     let answers = plots.steps(rate(|interval| interval.answers));
     let commits =
         if has_commits { plots.steps(rate(|interval| interval.commits)) } else { Vec::new() };
-    let most = most([&answers, &commits], 1_000);
+    let most = scale_max([&answers, &commits], 1_000);
     let y = |rate| HEIGHT - rate * HEIGHT / most;
     let color = svg.colors.get("message-client");
     let paths = [
@@ -80,7 +80,7 @@ fn draw_latency(svg: &mut Svg, plots: &Plots<'_>, top: f64) {
 
 fn draw_elections(svg: &mut Svg, plots: &Plots<'_>, top: f64) {
     let candidacies = plots.steps(|interval| Some(interval.candidacies));
-    let most = most([&candidacies, &[]], 1).max(2);
+    let most = scale_max([&candidacies, &[]], 1).max(2);
     let ink = svg.colors.get("ink-soft");
     let mut paths = vec![(plots.bars(&candidacies, most, BANDS.0 - 4), format!("fill=\"{ink}\""))];
     let mut names = Vec::new();
@@ -98,7 +98,7 @@ fn draw_elections(svg: &mut Svg, plots: &Plots<'_>, top: f64) {
     let unit = (WIDTH - LEFT - RIGHT) / plots::WIDTH as f64;
     for (left, name) in names {
         let at = (LEFT + left as f64 * unit + 8.0, top + NAME + LINES * 0.62);
-        svg.text(at, Type::sans(13.0).bold(), on_term, &name);
+        svg.text(at, TextStyle::sans(13.0).bold(), on_term, &name);
     }
 }
 
@@ -107,14 +107,14 @@ fn line(color: &str, dashes: &str) -> String {
 }
 
 /// Draws a chart whose paths are in the units of [`Plots`].
-fn draw_chart(svg: &mut Svg, top: f64, name: &str, ticks: &[String], paths: &[Drawn]) {
+fn draw_chart(svg: &mut Svg, top: f64, name: &str, ticks: &[String], paths: &[StyledPath]) {
     let (ink, faint, grid) =
         (svg.colors.get("ink"), svg.colors.get("ink-faint"), svg.colors.get("line"));
-    svg.text((LEFT, top + 22.0), Type::sans(14.0).bold(), ink, name);
+    svg.text((LEFT, top + 22.0), TextStyle::sans(14.0).bold(), ink, name);
     for (place, tick) in ticks.iter().enumerate() {
         let y = top + NAME + LINES * place as f64 / (ticks.len() - 1).max(1) as f64;
         svg.line((LEFT, y), (WIDTH - RIGHT, y), &format!("stroke=\"{grid}\""));
-        svg.text((LEFT - 8.0, y + 4.0), Type::mono(12.0).at("end"), faint, tick);
+        svg.text((LEFT - 8.0, y + 4.0), TextStyle::mono(12.0).at("end"), faint, tick);
     }
     let scale = ((WIDTH - LEFT - RIGHT) / plots::WIDTH as f64, LINES / HEIGHT as f64);
     svg.open(&format!(

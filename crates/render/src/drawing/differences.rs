@@ -3,7 +3,7 @@
 use kvorum_playground::view::NodeDifference;
 
 use super::WIDTH;
-use super::svg::{Svg, Type, cut};
+use super::svg::{Svg, TextStyle, cut};
 
 const ROW: f64 = 24.0;
 /// The left edges of the columns.
@@ -16,7 +16,8 @@ pub(super) fn differences(nodes: &[NodeDifference], heads: [&str; 2], title: &st
     let mut svg = Svg::new((WIDTH, rows * ROW + 30.0), title);
     let (ink, faint, line) =
         (svg.colors.get("ink"), svg.colors.get("ink-faint"), svg.colors.get("line"));
-    let (small, value, name) = (Type::sans(13.0), Type::mono(13.0), Type::sans(16.0).bold());
+    let (small, value, name) =
+        (TextStyle::sans(13.0), TextStyle::mono(13.0), TextStyle::sans(16.0).bold());
     let mut y = 32.0;
     if nodes.is_empty() {
         svg.text((COLUMNS[0], y), small, faint, "Nothing differs.");

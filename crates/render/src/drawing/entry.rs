@@ -2,7 +2,7 @@
 
 use kvorum_playground::view::{EntryView, Safety};
 
-use super::svg::{Svg, Type};
+use super::svg::{Svg, TextStyle};
 use crate::geometry::layout::Rect;
 use crate::geometry::message_path::Point;
 
@@ -24,7 +24,7 @@ pub(super) fn draw_entry(
     let block = Rect::around(x + width / 2.0, top + 9.5, (width, 19.0));
     let paint = format!("fill=\"{fill}\" stroke=\"{color}\" stroke-width=\"1.5\"{dashes}");
     svg.rect(&block, 5.0, &paint);
-    svg.text((block.x, top + 13.5), Type::mono(11.0).bold().at("middle"), ink, label);
+    svg.text((block.x, top + 13.5), TextStyle::mono(11.0).bold().at("middle"), ink, label);
     if entry.safety == Safety::Committed {
         let line = format!("stroke=\"{commit}\" stroke-width=\"3\"");
         let (from, to) = (x - gap / 2.0, x + width + gap / 2.0);

@@ -4,7 +4,7 @@ use gif::{DisposalMethod, Encoder, EncodingError, Repeat};
 use kvorum_playground::view::Frame;
 
 use super::stage::stage;
-use super::svg::{Svg, Type, cut};
+use super::svg::{Svg, TextStyle, cut};
 use crate::format::clock::clock_text;
 
 /// The size of a frame in pixels, and how much of its height is below the stage.
@@ -17,7 +17,7 @@ pub fn frame(Frame { at, sentence, view, motion }: &Frame) -> String {
     let mut svg = Svg::new((width, height), "");
     svg.picture(&stage(view, motion, (width, height - CAPTION), ""), (0.0, 0.0));
     let (ink, soft) = (svg.colors.get("ink"), svg.colors.get("ink-soft"));
-    let (clock, words) = (Type::mono(15.0).bold(), Type::sans(14.0));
+    let (clock, words) = (TextStyle::mono(15.0).bold(), TextStyle::sans(14.0));
     svg.text((16.0, height - 30.0), clock, ink, &clock_text(*at));
     let [first, second] = two_lines(sentence, ((width - 146.0) / words.letter()) as usize);
     svg.text((130.0, height - 30.0), words, soft, first);
@@ -56,7 +56,7 @@ impl Animation {
     /// If the number of pixels does not match [`SIZE`].
     pub fn add(&mut self, pixels: Vec<u8>, is_last: bool) -> Result<(), EncodingError> {
         /// The speed of color quantization, from 1 (best) to 30 (fastest).
-        const QUICK: i32 = 30;
+        const QUANTIZER_SPEED: i32 = 30;
 
         let width = usize::from(SIZE.0);
         assert_eq!(pixels.len(), width * usize::from(SIZE.1) * 4, "a frame is whole");
@@ -74,7 +74,7 @@ impl Animation {
         // All of them are within the size of a frame.
         let side = |side: usize| u16::try_from(side).unwrap_or(u16::MAX);
         let (width, height) = (side(area.width), side(area.height));
-        let mut frame = gif::Frame::from_rgba_speed(width, height, &mut changed, QUICK);
+        let mut frame = gif::Frame::from_rgba_speed(width, height, &mut changed, QUANTIZER_SPEED);
         (frame.left, frame.top) = (side(area.left), side(area.top));
         frame.delay = if is_last { self.delay.saturating_add(200) } else { self.delay };
         frame.dispose = DisposalMethod::Keep;

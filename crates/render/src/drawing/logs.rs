@@ -4,7 +4,7 @@ use kvorum_playground::view::{NodeView, RoleView, View};
 
 use super::WIDTH;
 use super::entry::draw_entry;
-use super::svg::{Svg, Type, cut};
+use super::svg::{Svg, TextStyle, cut};
 use crate::format::words::log_words;
 
 const LEFT: f64 = 190.0;
@@ -22,11 +22,11 @@ pub(super) fn logs(view: &View, title: &str) -> String {
     let most = ((WIDTH - LEFT - 20.0) / COLUMN) as u64;
     let first = (last + 1).saturating_sub(most).max(1);
     let x = |index: u64| LEFT + COLUMN * (index - first) as f64;
-    let (small, name) = (Type::sans(12.0), Type::sans(16.0).bold());
+    let (small, name) = (TextStyle::sans(12.0), TextStyle::sans(16.0).bold());
     svg.text((20.0, 28.0), small, faint, "Node");
     for index in first..=last {
         let at = (x(index) + COLUMN / 2.0, 28.0);
-        svg.text(at, Type::mono(12.0).at("middle"), faint, &index.to_string());
+        svg.text(at, TextStyle::mono(12.0).at("middle"), faint, &index.to_string());
     }
     let leader = view.nodes.iter().find(|node| node.role == Some(RoleView::Leader));
     let follower = |node: &NodeView| {

@@ -7,10 +7,10 @@ use kvorum_playground::view::MarkKind;
 
 use super::WIDTH;
 use super::axis::draw_axis;
-use super::svg::{Svg, Type};
+use super::svg::{Svg, TextStyle};
 use crate::geometry::layout::Rect;
 use crate::geometry::operations::{
-    BOTTOM, Chart, LEFT, THICK, TITLE, TOP, height, room_beside, shortened,
+    BAR_HEIGHT, BOTTOM, Chart, LEFT, TITLE, TOP, height, room_beside, shortened,
 };
 use crate::geometry::signs;
 
@@ -27,7 +27,7 @@ pub(super) fn operations(
     if operations.keys.is_empty() {
         let faint = svg.colors.get("ink-faint");
         let words = "No client has sent a request yet.";
-        svg.text((LEFT + 10.0, TOP + 30.0), Type::sans(14.0), faint, words);
+        svg.text((LEFT + 10.0, TOP + 30.0), TextStyle::sans(14.0), faint, words);
     }
     chart.keys(operations).for_each(|(top, history)| draw_key(&mut svg, &chart, top, history));
     svg.finish()
@@ -44,7 +44,7 @@ fn draw_key(svg: &mut Svg, chart: &Chart, top: f64, history: &KeyHistory) {
         _ => ("fault", " ✕ no order"),
     };
     let (color, words) = (svg.colors.get(color), format!("{}{mark}", shortened(&history.key)));
-    svg.text((LEFT + 2.0, top + TITLE / 2.0 + 5.0), Type::sans(13.0).bold(), color, &words);
+    svg.text((LEFT + 2.0, top + TITLE / 2.0 + 5.0), TextStyle::sans(13.0).bold(), color, &words);
     let is_seen = |bar: &&Bar| chart.bar(top, bar).1 > LEFT;
     for (place, bar) in history.bars.iter().enumerate().filter(|(_, bar)| is_seen(bar)) {
         draw_bar(svg, chart, top, bar, contrary.contains(&place));
@@ -63,7 +63,7 @@ fn draw_bar(svg: &mut Svg, chart: &Chart, top: f64, bar: &Bar, is_contrary: bool
     let opacity = if bar.ended.is_none() { "0.6" } else { "1" };
     let dashes = if !bar.is_judged || bar.is_unknown { "4 3" } else { "none" };
     let width = if is_contrary { 3.0 } else { 1.5 };
-    let place = Rect::around(left.midpoint(right), middle, (right - left, THICK));
+    let place = Rect::around(left.midpoint(right), middle, (right - left, BAR_HEIGHT));
     let paint = format!(
         "fill=\"{fill}\" stroke=\"{color}\" stroke-width=\"{width}\" stroke-dasharray=\"{dashes}\" opacity=\"{opacity}\""
     );
@@ -96,7 +96,7 @@ fn draw_label(
     bar: &Bar,
     is_contrary: bool,
 ) {
-    let style = Type::mono(12.0);
+    let style = TextStyle::mono(12.0);
     let (left, right, middle) = chart.bar(top, bar);
     let text = format!("{}: {}", bar.client, shortened(&bar.label));
     let letters = f64::from(u32::try_from(text.chars().count()).unwrap_or(u32::MAX));

@@ -8,7 +8,7 @@ use kvorum_raft::NodeId;
 use super::svg::Svg;
 use crate::format::words::side_letter;
 use crate::geometry::layout::Layout;
-use crate::geometry::message_path::{self, Point, barrier, far};
+use crate::geometry::message_path::{self, Point, barrier, distance_between};
 use crate::geometry::partition_outline::{between, enclosure, ground};
 use crate::geometry::signs;
 
@@ -37,7 +37,7 @@ pub(super) fn draw_sides(svg: &mut Svg, layout: &Layout, sides: &[Vec<NodeId>]) 
         svg.path(outline(&shape), &attributes);
     }
     // Two courses of bricks, each shifted by half a brick.
-    let length = far(from, to).max(1.0);
+    let length = distance_between(from, to).max(1.0);
     let across = (-(to.1 - from.1) / length, (to.0 - from.0) / length);
     let moved = |by: f64| {
         let shift = |point: Point| (point.0 + across.0 * by, point.1 + across.1 * by);
@@ -97,8 +97,8 @@ pub(super) fn draw_links(svg: &mut Svg, view: &View, layout: &Layout) {
         svg.line(from, to, &format!("{style} stroke-width=\"1.25\""));
         for link in &view.links {
             match (link.from, link.to) {
-                ends if ends == (a, b) => draw_way(svg, view, link, (from, to)),
-                ends if ends == (b, a) => draw_way(svg, view, link, (to, from)),
+                ends if ends == (a, b) => draw_link_direction(svg, view, link, (from, to)),
+                ends if ends == (b, a) => draw_link_direction(svg, view, link, (to, from)),
                 _ => {}
             }
         }
@@ -118,7 +118,7 @@ pub(super) fn draw_links(svg: &mut Svg, view: &View, layout: &Layout) {
 }
 
 /// Draws the faults of one direction of a link on its first half.
-fn draw_way(svg: &mut Svg, view: &View, link: &LinkView, (start, end): (Point, Point)) {
+fn draw_link_direction(svg: &mut Svg, view: &View, link: &LinkView, (start, end): (Point, Point)) {
     let (is_slow, odd) = (link.latency.1 > view.network.latency.1, svg.colors.get("link-odd"));
     let style = match link.loss > 0 {
         true => "stroke-width=\"3.5\" stroke-dasharray=\"2.5 6\" stroke-linecap=\"round\"",

@@ -4,7 +4,7 @@
 
 use kvorum_determinism::time::Duration;
 use kvorum_playground::view::Part;
-use kvorum_playground::{Exportable, With};
+use kvorum_playground::{DiffBase, Exportable};
 use kvorum_raft::NodeId;
 
 use super::stage::{PICTURE, stage};
@@ -13,7 +13,7 @@ use super::{charts, differences, logs, operations, spacetime};
 use crate::format::clock::clock_text;
 use crate::format::words::NO_LOGS;
 use crate::geometry::operations::known_span;
-use crate::geometry::spacetime::SHOWN;
+use crate::geometry::spacetime::DEFAULT_SPAN;
 use crate::geometry::span::Span;
 
 /// A view that can be a picture.
@@ -30,7 +30,7 @@ pub enum Picture {
 
 /// The user's settings for the views.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Chosen {
+pub struct PictureOptions {
     /// How much time the space-time diagram shows.
     pub spacetime: Duration,
     /// How much time the clients' operations cover; `None` for all.
@@ -38,12 +38,17 @@ pub struct Chosen {
     /// The visible part of the charts; `None` for the whole branch.
     pub charts: Option<Span>,
     /// Which node is compared, or all; and with what.
-    pub compared: (Option<NodeId>, With),
+    pub compared: (Option<NodeId>, DiffBase),
 }
 
-impl Default for Chosen {
+impl Default for PictureOptions {
     fn default() -> Self {
-        Self { spacetime: SHOWN, operations: None, charts: None, compared: (None, With::Pin) }
+        Self {
+            spacetime: DEFAULT_SPAN,
+            operations: None,
+            charts: None,
+            compared: (None, DiffBase::Pin),
+        }
     }
 }
 
@@ -94,7 +99,7 @@ impl Picture {
     pub fn draw(
         self,
         source: &dyn Exportable,
-        chosen: &Chosen,
+        chosen: &PictureOptions,
         title: &str,
     ) -> Result<String, &'static str> {
         let (now, view) = (source.now(), source.view());
@@ -131,11 +136,11 @@ impl Picture {
                 let (node, with) = chosen.compared;
                 let pinned = playground.pin().map(|pin| format!("pinned, {}", clock_text(pin.at)));
                 let (one, other) = match with {
-                    With::Pin => (
+                    DiffBase::Pin => (
                         pinned.ok_or("Pin an instant first, or choose two nodes to compare.")?,
                         format!("shown, {}", clock_text(now)),
                     ),
-                    With::Node(node) => (node.to_string(), "each of the others".to_string()),
+                    DiffBase::Node(node) => (node.to_string(), "each of the others".to_string()),
                 };
                 let nodes = playground.differences(node, with);
                 differences::differences(&nodes, [&one, &other], title)

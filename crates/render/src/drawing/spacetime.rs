@@ -6,7 +6,7 @@ use kvorum_playground::view::{MarkKind, MessageEnd, Shape, Status};
 use kvorum_raft::NodeId;
 
 use super::axis::{draw_axis, within};
-use super::svg::{Svg, Type};
+use super::svg::{Svg, TextStyle};
 use super::{WIDTH, message};
 use crate::geometry::axis::Axis;
 use crate::geometry::signs;
@@ -23,7 +23,7 @@ pub(super) fn spacetime(diagram: &Spacetime, span: Duration, title: &str) -> Str
     let chart = Chart::new(diagram, span, size);
     let mut svg = Svg::new(size, title);
     draw_axis(&mut svg, &chart.axis, (TOP - 12.0, size.1 - BOTTOM + 6.0));
-    let name = Type::sans(13.0).bold().at("end");
+    let name = TextStyle::sans(13.0).bold().at("end");
     for lane in &chart.lanes {
         let (place, words, color) = match lane {
             Some(node) => (MessageEnd::Node(*node), node.to_string(), "ink"),

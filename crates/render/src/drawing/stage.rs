@@ -5,7 +5,7 @@ use std::f64::consts::TAU;
 use kvorum_playground::view::{DiskState, Motion, NodeView, Part, RoleView, Status, View};
 
 use super::entry::draw_entry;
-use super::svg::{Svg, Type, cut};
+use super::svg::{Svg, TextStyle, cut};
 use super::{message, partition};
 use crate::format::words::{
     blocked_words, committed_words, empty_log_words, role_words, shown_vote, side_letter,
@@ -49,7 +49,7 @@ pub fn stage(view: &View, motion: &Motion, (width, height): (f64, f64), title: &
 
 /// A small label whose left end is at this point, on the edge of a card.
 fn draw_tag(svg: &mut Svg, (x, y): (f64, f64), words: &str, (ground, ink): (&str, &str)) {
-    let style = Type::sans(11.0).bold().at("middle");
+    let style = TextStyle::sans(11.0).bold().at("middle");
     let letters = f64::from(u32::try_from(words.chars().count()).unwrap_or(40));
     let width = letters * style.letter() + 14.0;
     let place = Rect::around(x + width / 2.0, y, (width, 18.0));
@@ -66,7 +66,7 @@ fn draw_centre(svg: &mut Svg, view: &View, layout: &Layout) {
     let color = |name| svg.colors.get(name);
     let (surface, line, ink, faint) =
         (color("surface"), color("line"), color("ink"), color("ink-faint"));
-    let (small, row) = (Type::sans(13.0).at("middle"), Type::mono(13.0));
+    let (small, row) = (TextStyle::sans(13.0).at("middle"), TextStyle::mono(13.0));
     let words = committed_words(view.committed.as_ref());
     let (entries, len) =
         view.committed.as_ref().map_or((&[][..], 0), |store| (&store.entries[..], store.len));
@@ -94,7 +94,7 @@ fn draw_centre(svg: &mut Svg, view: &View, layout: &Layout) {
 fn draw_client(svg: &mut Svg, name: &str, place: &Rect) {
     let (surface, color) = (svg.colors.get("surface"), svg.colors.get("message-client"));
     svg.rect(place, 12.0, &format!("fill=\"{surface}\" stroke=\"{color}\" stroke-width=\"1.5\""));
-    let style = Type::sans(12.0).bold().at("middle");
+    let style = TextStyle::sans(12.0).bold().at("middle");
     svg.text((place.x, place.y + 4.0), style, color, name);
 }
 
@@ -180,7 +180,7 @@ impl Card<'_> {
     }
 
     /// Draws the term on its color, with its right end at this point.
-    fn draw_term(&self, svg: &mut Svg, (right, top): (f64, f64), words: &str, style: Type) {
+    fn draw_term(&self, svg: &mut Svg, (right, top): (f64, f64), words: &str, style: TextStyle) {
         if !self.node.has(Part::Term) {
             return;
         }
@@ -196,22 +196,27 @@ impl Card<'_> {
     /// Name, role and term alone, as far as there is room.
     fn draw_small(&self, svg: &mut Svg) {
         /// The least width of a card that has room for a badge beside its role.
-        const ROOMY: f64 = 100.0;
+        const MIN_WIDTH_FOR_BADGE: f64 = 100.0;
 
         let Self { node, place, .. } = self;
         let (mut left, top, ink) = (place.left() + 5.0, place.top(), svg.colors.get("ink"));
         let right = left + place.width - 10.0;
-        if place.width >= ROOMY {
+        if place.width >= MIN_WIDTH_FOR_BADGE {
             self.draw_badge(svg, (left, top + 7.0), 24.0);
             left += 29.0;
         }
-        let (name, role) = (Type::sans(13.0).bold(), Type::sans(10.0));
+        let (name, role) = (TextStyle::sans(13.0).bold(), TextStyle::sans(10.0));
         svg.text((left, top + 16.0), name, ink, &node.id.to_string());
         if place.height < 36.0 {
             return;
         }
         if place.width > 60.0 {
-            self.draw_term(svg, (right, top + 4.0), &format!("T{}", node.term), Type::mono(10.0));
+            self.draw_term(
+                svg,
+                (right, top + 4.0),
+                &format!("T{}", node.term),
+                TextStyle::mono(10.0),
+            );
         }
         let words = cut(&role_words(node), role, right - left + 2.0);
         svg.text((left, top + 30.0), role, self.role_color(svg), &words);
@@ -224,12 +229,12 @@ impl Card<'_> {
         let color = |name| svg.colors.get(name);
         let (ink, soft, fault) = (color("ink"), color("ink-soft"), color("fault"));
         let (surface, waiting) = (color("surface"), color("role-candidate"));
-        let (small, mono) = (Type::sans(12.0), Type::mono(12.0));
+        let (small, mono) = (TextStyle::sans(12.0), TextStyle::mono(12.0));
         let is_full = self.density == Density::Full;
         let badge = if is_full { 36.0 } else { 30.0 };
         self.draw_badge(svg, (left, top + 10.0), badge);
         let beside = left + badge + 8.0;
-        svg.text((beside, top + 26.0), Type::sans(18.0).bold(), ink, &node.id.to_string());
+        svg.text((beside, top + 26.0), TextStyle::sans(18.0).bold(), ink, &node.id.to_string());
         self.draw_term(svg, (right, top + 9.0), &format!("term {}", node.term), mono);
         let vote = shown_vote(node).filter(|_| is_full).map(|vote| format!("vote {vote}"));
         let letters = vote.as_ref().map_or(0, String::len);
@@ -250,7 +255,7 @@ impl Card<'_> {
         let bottom = top + place.height;
         svg.text((left, bottom - 14.0), mono, soft, &digest);
         if let Some(blocked) = &node.blocked {
-            let words = cut(&blocked_words(&blocked.on), Type::sans(11.0), place.width - 40.0);
+            let words = cut(&blocked_words(&blocked.on), TextStyle::sans(11.0), place.width - 40.0);
             draw_tag(svg, (left, bottom), &words, (surface, waiting));
         } else if node.disk != DiskState::Good {
             draw_tag(svg, (left, bottom), &format!("disk {}", node.disk), (surface, fault));
@@ -261,7 +266,7 @@ impl Card<'_> {
     fn draw_program(&self, svg: &mut Svg, (left, mut y): Point) {
         let Self { node, place, .. } = self;
         let card = node.program.iter().flat_map(|program| &program.card);
-        let (style, room) = (Type::mono(11.0), place.width - 24.0);
+        let (style, room) = (TextStyle::mono(11.0), place.width - 24.0);
         let (words, gap, color): (Vec<String>, _, _) = match &node.failure {
             Some(failure) => (failure.split(' ').map(String::from).collect(), " ", "fault"),
             None => (card.map(|(name, value)| format!("{name} {value}")).collect(), " · ", "ink"),
@@ -292,7 +297,7 @@ impl Card<'_> {
         let faint = svg.colors.get("ink-faint");
         if node.log.is_empty() {
             let nothing = empty_log_words(node);
-            return svg.text((left, top + 14.0), Type::sans(12.0), faint, nothing);
+            return svg.text((left, top + 14.0), TextStyle::sans(12.0), faint, nothing);
         }
         let digits = f64::from(node.log_len.max(1).ilog10() + 1);
         let width = (11.0 + 6.8 * digits).max(19.0);
@@ -301,7 +306,7 @@ impl Card<'_> {
         let most = (room / (width + 4.0)).floor().clamp(1.0, 20.0) as usize;
         let mut x = left;
         if node.log_len > most as u64 {
-            svg.text((x, top + 14.0), Type::sans(12.0), faint, "…");
+            svg.text((x, top + 14.0), TextStyle::sans(12.0), faint, "…");
             x += 14.0;
         }
         for entry in node.log.iter().rev().take(most).rev() {

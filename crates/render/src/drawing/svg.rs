@@ -17,7 +17,7 @@ pub(super) struct Svg {
 
 /// The font and alignment of a text.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Type {
+pub(super) struct TextStyle {
     /// In pixels.
     pub(super) size: f64,
     pub(super) is_bold: bool,
@@ -26,7 +26,7 @@ pub(super) struct Type {
     pub(super) anchor: &'static str,
 }
 
-impl Type {
+impl TextStyle {
     pub(super) const fn sans(size: f64) -> Self {
         Self { size, is_bold: false, is_mono: false, anchor: "start" }
     }
@@ -124,14 +124,14 @@ impl Svg {
         }
         if !label.is_empty() {
             let color = self.colors.of(Color::OnTerm, own);
-            self.text((0.0, 4.0), Type::mono(11.0).bold().at("middle"), color, label);
+            self.text((0.0, 4.0), TextStyle::mono(11.0).bold().at("middle"), color, label);
         }
         self.close();
     }
 
     /// A text on its baseline.
-    pub(super) fn text(&mut self, (x, y): Point, style: Type, color: &str, text: &str) {
-        let Type { size, is_bold, is_mono, anchor } = style;
+    pub(super) fn text(&mut self, (x, y): Point, style: TextStyle, color: &str, text: &str) {
+        let TextStyle { size, is_bold, is_mono, anchor } = style;
         let weight = if is_bold { " font-weight=\"700\"" } else { "" };
         let family = if is_mono {
             format!(" font-family=\"{}\"", escaped(self.colors.get("mono")))
@@ -163,7 +163,7 @@ pub fn escaped(text: &str) -> String {
 }
 
 /// Truncates a text to fit into `room` pixels.
-pub(super) fn cut(text: &str, style: Type, room: f64) -> String {
+pub(super) fn cut(text: &str, style: TextStyle, room: f64) -> String {
     // A card or a stage is a few hundred letters wide at most.
     let most = (room / style.letter()).clamp(1.0, 1_000.0) as usize;
     if text.chars().count() <= most {

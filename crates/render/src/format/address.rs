@@ -4,7 +4,7 @@
 use kvorum_playground::Speed;
 
 /// The largest cluster that the page can start.
-pub const MOST_NODES: u32 = 51;
+pub const MAX_START_NODES: u32 = 51;
 
 /// The value of a parameter of a query such as `?seed=42&paused`.
 pub fn parameter(query: &str, name: &str) -> Option<String> {
@@ -15,14 +15,14 @@ pub fn parameter(query: &str, name: &str) -> Option<String> {
 
 /// The start options from the URL.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Beginning {
+pub struct StartOptions {
     pub nodes: u32,
     pub seed: u64,
     pub speed: Option<Speed>,
     pub paused: bool,
 }
 
-impl Beginning {
+impl StartOptions {
     /// From a query such as `?seed=42&nodes=7&speed=50&paused`; `chance` gives the seed where there is none. Values that
     /// make no sense are ignored.
     pub fn asked_for(query: &str, chance: impl FnOnce() -> u64) -> Self {
@@ -31,7 +31,7 @@ impl Beginning {
         let nodes = number("nodes").and_then(|nodes| u32::try_from(nodes).ok());
         let speed = number("speed").and_then(|speed| u32::try_from(speed).ok());
         Self {
-            nodes: nodes.filter(|nodes| (1..=MOST_NODES).contains(nodes)).unwrap_or(5),
+            nodes: nodes.filter(|nodes| (1..=MAX_START_NODES).contains(nodes)).unwrap_or(5),
             seed: number("seed").unwrap_or_else(chance),
             speed: speed.map(Speed::new),
             paused: get("paused").is_some_and(|value| value != "0" && value != "false"),

@@ -25,8 +25,8 @@ pub enum Piece<'a> {
 
 /// Truncates long commands and values (in backticks), for places with little room.
 pub fn brief(text: &str) -> String {
-    const LONGEST: usize = 60;
-    let part = |(number, part): (usize, &str)| match part.char_indices().nth(LONGEST) {
+    const MAX_CODE_CHARS: usize = 60;
+    let part = |(number, part): (usize, &str)| match part.char_indices().nth(MAX_CODE_CHARS) {
         Some((end, _)) if number % 2 == 1 => format!("{}…", &part[..end]),
         _ => part.to_string(),
     };
@@ -66,7 +66,7 @@ fn name_nodes<'a>(text: &'a str, pieces: &mut Vec<Piece<'a>>) {
 }
 
 /// The byte ranges at which `sought`, which must be lowercase, occurs in a text.
-pub fn found(text: &str, sought: &str) -> Vec<Range<usize>> {
+pub fn find_matches(text: &str, sought: &str) -> Vec<Range<usize>> {
     // Lowercase only ASCII letters, so that byte offsets stay the same.
     let text = text.to_ascii_lowercase();
     text.match_indices(sought).map(|(at, part)| at..at + part.len()).collect()

@@ -1,7 +1,7 @@
 //! The page's words for roles, for the safety of an entry and for the sides of a partition.
 
 use kvorum_playground::view::{
-    Awaited, BlockedOn, Committed, NodeView, Part, RoleView, Safety, Shape, Status,
+    BlockedOn, CommittedData, DiskWaiter, NodeView, Part, RoleView, Safety, Shape, Status,
 };
 use kvorum_raft::NodeId;
 use kvorum_sim::counts::counted;
@@ -90,9 +90,9 @@ pub fn log_words(node: &NodeView, follower: Option<(u64, u64)>) -> String {
     }
 }
 
-/// The heading above the committed data: `Committed data`, `Committed data · n3 lags`.
-pub fn committed_words(committed: Option<&Committed>) -> String {
-    let Some(Committed { lagging, differing, len, .. }) = committed else {
+/// The heading above the committed data: `CommittedData data`, `CommittedData data · n3 lags`.
+pub fn committed_words(committed: Option<&CommittedData>) -> String {
+    let Some(CommittedData { lagging, differing, len, .. }) = committed else {
         return "No node runs".to_string();
     };
     if *len == 0 && differing.is_empty() {
@@ -115,8 +115,12 @@ pub fn committed_words(committed: Option<&Committed>) -> String {
 /// The reason why a node is blocked, for its card.
 pub fn blocked_words(on: &BlockedOn) -> String {
     match on {
-        BlockedOn::Disk(Awaited::OwnVote | Awaited::Vote(_)) => "vote waits for disk".to_string(),
-        BlockedOn::Disk(Awaited::OwnCopy | Awaited::Answer(_)) => "waits for disk".to_string(),
+        BlockedOn::Disk(DiskWaiter::OwnVote | DiskWaiter::Vote(_)) => {
+            "vote waits for disk".to_string()
+        }
+        BlockedOn::Disk(DiskWaiter::OwnCopy | DiskWaiter::Answer(_)) => {
+            "waits for disk".to_string()
+        }
         BlockedOn::LostEntries { leader, .. } => format!("lost entries {leader} expects"),
         BlockedOn::Unheard { leader } => format!("can't answer {leader}"),
         BlockedOn::Votes { in_reach, .. } => {

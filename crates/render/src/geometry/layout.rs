@@ -86,7 +86,7 @@ const SIZES: [Size; 17] = [
 ];
 
 /// The most nodes that are shown as full cards.
-const MOST_FULL: usize = 9;
+const MAX_FULL_CARDS: usize = 9;
 
 impl Rect {
     /// A rectangle around a point.
@@ -143,7 +143,7 @@ impl Layout {
         let (width, height) = (width.max(180.0), height.max(172.0));
         let sizes = || {
             let most = nodes.len();
-            SIZES.iter().filter(move |size| most <= MOST_FULL || size.3 == Density::Compact)
+            SIZES.iter().filter(move |size| most <= MAX_FULL_CARDS || size.3 == Density::Compact)
         };
         let curves = [2.0, 2.6, 3.6, 6.0].map(Curve::new);
         let attempt = |size, strict| Self::attempt((width, height), nodes, size, strict, &curves);
@@ -201,7 +201,7 @@ impl Layout {
             let small = if width < 500.0 { 132.0 } else { 184.0 };
             let (centre, centre_rows) = Self::middle(width, height, small, &places)
                 .or(Some((Rect::around(width / 2.0, height / 2.0, (small, 0.0)), 0)))
-                .filter(|(_, rows)| !strict || *rows >= Self::least_rows(width))?;
+                .filter(|(_, rows)| !strict || *rows >= Self::min_rows(width))?;
             let taken = [&places[..], &[centre]].concat();
             let [you, clients] = Self::free_places(width, height, YOU, &taken)
                 .or_else(|| (!strict).then_some([centre; 2]))?;
@@ -264,7 +264,7 @@ impl Layout {
     }
 
     /// How many rows the box in the middle must have at least: half a phone has no room for two.
-    fn least_rows(width: f64) -> usize {
+    fn min_rows(width: f64) -> usize {
         if width < 250.0 { 1 } else { 2 }
     }
 
@@ -272,7 +272,7 @@ impl Layout {
     /// cards there is most room.
     fn middle(width: f64, height: f64, wide: f64, cards: &[Rect]) -> Option<(Rect, usize)> {
         let shifts = [0.0, 0.03, -0.03, 0.06, -0.06, 0.1, -0.1, 0.15, -0.15, 0.2, -0.2];
-        (Self::least_rows(width)..=8).rev().find_map(|rows| {
+        (Self::min_rows(width)..=8).rev().find_map(|rows| {
             let tall = CENTRE_HEAD + CENTRE_ROW * f64::from(u8::try_from(rows).unwrap_or(2));
             shifts.iter().find_map(|shift| {
                 let place = Rect::around(width / 2.0, height * (0.5 + shift), (wide, tall));

@@ -83,8 +83,9 @@ pub fn message_at(
     at: Point,
     reach: f64,
 ) -> Option<u64> {
-    let distance =
-        |message: &MessageView| Some((message.id, far(position(message, layout, is_still)?, at)));
+    let distance = |message: &MessageView| {
+        Some((message.id, distance_between(position(message, layout, is_still)?, at)))
+    };
     // Of two messages at the same place the later one is drawn on top.
     nearest(messages.iter().rev().filter_map(distance), reach)
 }
@@ -104,7 +105,7 @@ pub fn link_at(
 ) -> Option<(NodeId, NodeId)> {
     let distance = |(a, b)| {
         let (from, to) = link(layout, a, b)?;
-        Some(((a, b), far(closest(from, to, at), at)))
+        Some(((a, b), distance_between(closest(from, to, at), at)))
     };
     nearest(links.filter_map(distance), reach)
 }
@@ -122,11 +123,11 @@ pub fn lines(
     leader: Option<NodeId>,
     odd: impl Iterator<Item = (NodeId, NodeId)>,
 ) -> Vec<(NodeId, NodeId)> {
-    const MOST: usize = 9;
+    const MAX_FULL_MESH_NODES: usize = 9;
     let odd: SortedSet<_> = odd.map(|(a, b)| (a.min(b), a.max(b))).collect();
     let drawn = |(a, b): &(NodeId, NodeId)| {
         let led = leader == Some(*a) || leader == Some(*b);
-        layout.nodes.len() <= MOST || led || odd.contains(&(*a, *b))
+        layout.nodes.len() <= MAX_FULL_MESH_NODES || led || odd.contains(&(*a, *b))
     };
     pairs(layout).filter(drawn).collect()
 }
@@ -146,7 +147,7 @@ pub fn link_signs(
 /// The SVG path data for a cut direction of a link: a line from `start` that ends at a crossbar before the middle.
 pub fn barrier(start: Point, end: Point) -> String {
     let at = (start.0 + (end.0 - start.0) * 0.4, start.1 + (end.1 - start.1) * 0.4);
-    let length = far(start, end).max(1.0);
+    let length = distance_between(start, end).max(1.0);
     let across = (-(end.1 - start.1) / length * 8.0, (end.0 - start.0) / length * 8.0);
     format!(
         "M{:.1} {:.1}L{:.1} {:.1}M{:.1} {:.1}L{:.1} {:.1}",
@@ -174,7 +175,7 @@ fn along(from: Point, to: Point, part: f64) -> Point {
     (from.0 + (to.0 - from.0) * part, from.1 + (to.1 - from.1) * part)
 }
 
-pub fn far(a: Point, b: Point) -> f64 {
+pub fn distance_between(a: Point, b: Point) -> f64 {
     (a.0 - b.0).hypot(a.1 - b.1)
 }
 

@@ -15,7 +15,7 @@ pub const TITLE: f64 = 26.0;
 pub const ROW: f64 = 28.0;
 pub const GAP: f64 = 12.0;
 /// The height of a bar.
-pub const THICK: f64 = 20.0;
+pub const BAR_HEIGHT: f64 = 20.0;
 
 /// The shortest span that shows all known operations.
 pub fn known_span(operations: &Operations, now: Time) -> Duration {
@@ -77,8 +77,8 @@ pub fn room_beside(dot: Option<f64>, (left, right): (f64, f64), wide: f64) -> Op
 
 /// Truncates a text to fit into a diagram.
 pub fn shortened(text: &str) -> String {
-    const MOST: usize = 28;
-    match text.char_indices().nth(MOST) {
+    const MAX_CHARS: usize = 28;
+    match text.char_indices().nth(MAX_CHARS) {
         Some((end, _)) => format!("{}…", &text[..end]),
         None => text.to_string(),
     }

@@ -7,7 +7,7 @@
 use kvorum_raft::NodeId;
 
 use crate::geometry::layout::{Layout, Rect};
-use crate::geometry::message_path::{Point, closest, far};
+use crate::geometry::message_path::{Point, closest, distance_between};
 
 /// The two sides of a line: the nodes whose cards have their middle on its left, and the others. One
 /// of them is empty where the line separates nobody.
@@ -19,7 +19,7 @@ pub fn divide(layout: &Layout, from: Point, to: Point) -> [Vec<NodeId>; 2] {
 
 /// Extends the line through two points in both directions, by the stage's width plus height.
 pub fn extended(layout: &Layout, from: Point, to: Point) -> (Point, Point) {
-    let length = far(from, to).max(1.0);
+    let length = distance_between(from, to).max(1.0);
     let (dx, dy) = ((to.0 - from.0) / length, (to.1 - from.1) / length);
     let reach = layout.width + layout.height;
     let beyond = |sign: f64| (from.0 + dx * reach * sign, from.1 + dy * reach * sign);
@@ -55,7 +55,9 @@ fn gap(a: &[Point], b: &[Point]) -> Option<(Point, Point)> {
         .into_iter()
         .flat_map(|(from, to)| b.iter().map(move |corner| (closest(from, to, *corner), *corner)));
     let both = from_a.chain(from_b);
-    both.min_by(|one, other| far(one.0, one.1).total_cmp(&far(other.0, other.1)))
+    both.min_by(|one, other| {
+        distance_between(one.0, one.1).total_cmp(&distance_between(other.0, other.1))
+    })
 }
 
 /// The pairs of cards to connect so that a side is joined by the shortest corridors (Prim's spanning tree).
@@ -64,7 +66,8 @@ pub fn corridors(layout: &Layout, side: &[NodeId]) -> Vec<(Rect, Rect)> {
     let mut lonely: Vec<Rect> = cards.copied().collect();
     let mut joined: Vec<Rect> = lonely.pop().into_iter().collect();
     let mut ways = Vec::new();
-    let length = |(_, from, to): &(usize, Rect, Rect)| far((from.x, from.y), (to.x, to.y));
+    let length =
+        |(_, from, to): &(usize, Rect, Rect)| distance_between((from.x, from.y), (to.x, to.y));
     while !lonely.is_empty() {
         let all = lonely.iter().enumerate();
         let all = all.flat_map(|(at, to)| joined.iter().map(move |from| (at, *from, *to)));
@@ -77,17 +80,17 @@ pub fn corridors(layout: &Layout, side: &[NodeId]) -> Vec<(Rect, Rect)> {
 }
 
 /// Cards of a side within this distance share one enclosure, since no walls fit between them.
-const HALL: f64 = 48.0;
+const MAX_SHARED_GAP: f64 = 48.0;
 
 /// The area inside a side's wall, as closed shapes that touch: its cards and the corridors between them.
 pub fn enclosure(layout: &Layout, side: &[NodeId]) -> Vec<Vec<Point>> {
     let cards = side.iter().filter_map(|node| layout.node(*node));
     let cards = cards.map(|card| corners(card, 0.0).to_vec());
     let ways = corridors(layout, side).into_iter().map(|(from, to)| {
-        if apart(&from, &to) > HALL {
+        if apart(&from, &to) > MAX_SHARED_GAP {
             return vec![(from.x, from.y), (to.x, to.y)];
         }
-        around_all([from, to].iter().flat_map(|card| corners(card, 0.0)).collect())
+        convex_hull([from, to].iter().flat_map(|card| corners(card, 0.0)).collect())
     });
     cards.chain(ways).collect()
 }
@@ -117,11 +120,11 @@ fn corners(card: &Rect, pad: f64) -> [Point; 4] {
 /// The convex hull of a side's cards.
 fn hull(layout: &Layout, side: &[NodeId]) -> Vec<Point> {
     let cards = side.iter().filter_map(|node| layout.node(*node));
-    around_all(cards.flat_map(|card| corners(card, 4.0)).collect())
+    convex_hull(cards.flat_map(|card| corners(card, 4.0)).collect())
 }
 
 /// The convex hull of some points (Andrew's monotone chain), turning right as the corners of a card do.
-fn around_all(mut points: Vec<Point>) -> Vec<Point> {
+fn convex_hull(mut points: Vec<Point>) -> Vec<Point> {
     tiny_sort::stable::sort_by(&mut points, |a, b| a.0.total_cmp(&b.0).then(a.1.total_cmp(&b.1)));
     let mut outline: Vec<Point> = Vec::new();
     let backwards: Vec<Point> = points.iter().rev().copied().collect();

@@ -13,7 +13,7 @@ pub const HEIGHT: u64 = 100;
 pub type ChartStep = (Time, Time, Option<u64>);
 
 /// The top of the scale: a round number that is at least every value and `least`.
-pub fn most(series: [&[ChartStep]; 2], least: u64) -> u64 {
+pub fn scale_max(series: [&[ChartStep]; 2], least: u64) -> u64 {
     let greatest = series.iter().flat_map(|steps| steps.iter().filter_map(|(.., value)| *value));
     round_up(greatest.max().unwrap_or_default().max(least), 1)
 }

@@ -232,7 +232,7 @@ pub const SLOW: Sign =
 pub const LOSSY: Sign =
     &[GAP, Line("m0-6.5c3 4 4.5 6 4.5 8.5a4.5 4.5 0 0 1-9 0c0-2.5 1.5-4.5 4.5-8.5z", Own, 1.75)];
 
-const MOST_LETTERS: usize = 12;
+const MAX_LABEL_CHARS: usize = 12;
 
 /// The path of a part that carries this label: `W` in the table is half of the label's width.
 pub fn path(path: &'static str, label: &str) -> Cow<'static, str> {
@@ -244,7 +244,7 @@ pub fn path(path: &'static str, label: &str) -> Cow<'static, str> {
 
 fn half_width(label: &str) -> f64 {
     // At most 12 letters: it fits.
-    (label.len().min(MOST_LETTERS) as f64 * 3.4).max(4.0)
+    (label.len().min(MAX_LABEL_CHARS) as f64 * 3.4).max(4.0)
 }
 
 /// How far the sign of a message with this label reaches from its middle, across and down.

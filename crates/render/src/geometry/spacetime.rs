@@ -15,7 +15,7 @@ pub const TOP: f64 = 34.0;
 pub const BOTTOM: f64 = 26.0;
 
 /// The default span of time.
-pub const SHOWN: Duration = Duration::from_millis(200);
+pub const DEFAULT_SPAN: Duration = Duration::from_millis(200);
 
 /// The positions in the diagram.
 #[derive(Clone, Debug)]

@@ -12,16 +12,16 @@ pub struct Span {
 }
 
 /// The minimum span without zooming, so that the beginning of a branch is not magnified.
-const NARROWEST: Duration = Duration::from_secs(1);
+const MIN_UNZOOMED_WIDTH: Duration = Duration::from_secs(1);
 
 /// The span at maximum zoom.
-const LEAST_WIDTH: Duration = Duration::from_millis(20);
+const MIN_WIDTH: Duration = Duration::from_millis(20);
 
 impl Span {
     /// The whole branch up to `end`, or a window of `width` that contains `now`. The window only moves when `now` nears
     /// its edge.
     pub fn new(now: Time, end: Time, width: Option<Duration>) -> Self {
-        let whole = extent(end.max(now).since(Time::ZERO)).max(NARROWEST);
+        let whole = extent(end.max(now).since(Time::ZERO)).max(MIN_UNZOOMED_WIDTH);
         let Some(width) = width.filter(|width| *width < whole) else {
             return Self { from: Time::ZERO, width: whole };
         };
@@ -34,13 +34,13 @@ impl Span {
 
     /// Whether part of a branch that ends at `end` is outside the span.
     pub fn hides_some(self, end: Time) -> bool {
-        self.from > Time::ZERO || self.to() < end.max(Time::ZERO + NARROWEST)
+        self.from > Time::ZERO || self.to() < end.max(Time::ZERO + MIN_UNZOOMED_WIDTH)
     }
 
     /// The next round width when zooming in or out; `None` for the whole branch.
     pub fn zoomed(self, closer: bool, end: Time) -> Option<Duration> {
         if closer {
-            return Some(round_below(self.width).max(LEAST_WIDTH));
+            return Some(round_below(self.width).max(MIN_WIDTH));
         }
         Some(extent(self.width)).filter(|width| *width < extent(end.since(Time::ZERO)))
     }

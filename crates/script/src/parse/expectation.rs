@@ -1,10 +1,10 @@
 //! Parses `wait` and `expect`.
 
-use kvorum_sim::check::{Counted, Property};
+use kvorum_sim::check::{Metric, Property};
 use winnow::prelude::ModalResult;
 use winnow::stream::Stream;
 
-use super::super::{Bound, Condition, Expect, ExpectedAnswer, Scope, Standing, Wait};
+use super::super::{Bound, Condition, Expect, ExpectedAnswer, NodeCondition, Scope, Wait};
 use super::members::nodes;
 use super::values::{
     duration, index, key, node, node_or, number, read_duration, read_node, read_term, term, value,
@@ -105,7 +105,7 @@ pub(crate) fn expect(input: In<'_, '_>) -> ModalResult<Expect> {
         }
         "count" => {
             let what = "something to count, such as `terms-without-leader`";
-            let counted = name(input, what, Counted::TABLE.into_iter())?;
+            let counted = name(input, what, Metric::TABLE.into_iter())?;
             let bound = bound(input, "`least` or `most`, and a number")?;
             Expect::Count { counted, bound, number: number(input)? }
         }
@@ -153,17 +153,17 @@ fn bound(input: In<'_, '_>, what: &'static str) -> ModalResult<Bound> {
     name(input, what, [("least", Bound::AtLeast), ("most", Bound::AtMost)].into_iter())
 }
 
-fn standing(input: In<'_, '_>) -> ModalResult<Standing> {
+fn standing(input: In<'_, '_>) -> ModalResult<NodeCondition> {
     if optional(input, "is") {
         let states = [
-            ("candidate", Standing::Candidate),
-            ("down", Standing::Down),
-            ("paused", Standing::Paused),
-            ("removed", Standing::Removed),
+            ("candidate", NodeCondition::Candidate),
+            ("down", NodeCondition::Down),
+            ("paused", NodeCondition::Paused),
+            ("removed", NodeCondition::Removed),
         ];
         return name(input, "`candidate`, `down`, `paused` or `removed`", states.into_iter());
     }
-    let states = [("leads", Standing::Leads), ("follows", Standing::Follows)];
+    let states = [("leads", NodeCondition::Leads), ("follows", NodeCondition::Follows)];
     name(input, "`leads`, `follows` or `is`", states.into_iter())
 }
 

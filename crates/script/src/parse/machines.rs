@@ -5,7 +5,7 @@ use kvorum_sim::cluster::{Action, ClockChange, DiskState, Status};
 use winnow::prelude::ModalResult;
 
 use super::super::Command;
-use super::super::names::all;
+use super::super::aliases::all;
 use super::members::nodes;
 use super::values::{duration, node, offset, rate};
 use super::words::{In, at_end, expected, name, optional, skip_space};

@@ -1,7 +1,7 @@
 //! Parses actions on the network: partitions, links, and messages in flight.
 
 use kvorum_raft::{MessageKind, NodeId};
-use kvorum_sim::cluster::{Action, Handling, LinkChange, MessageId, Which};
+use kvorum_sim::cluster::{Action, LinkChange, MessageAction, MessageId, MessageRef};
 use winnow::prelude::ModalResult;
 use winnow::stream::Stream;
 
@@ -24,12 +24,12 @@ pub(crate) fn partition(input: In<'_, '_>) -> ModalResult<Command> {
 }
 
 pub(crate) fn cut(input: In<'_, '_>) -> ModalResult<Command> {
-    let ways = ways(input)?.into_iter();
+    let ways = directions(input)?.into_iter();
     Ok(act_all(ways.map(|(from, to)| Action::Cut { from, to }).collect()))
 }
 
 pub(crate) fn mend(input: In<'_, '_>) -> ModalResult<Command> {
-    let ways = ways(input)?.into_iter();
+    let ways = directions(input)?.into_iter();
     Ok(act_all(ways.map(|(from, to)| Action::Mend { from, to }).collect()))
 }
 
@@ -38,18 +38,18 @@ pub(crate) fn network(input: In<'_, '_>) -> ModalResult<Command> {
 }
 
 pub(crate) fn link(input: In<'_, '_>) -> ModalResult<Command> {
-    let ways = ways(input)?;
+    let ways = directions(input)?;
     let change = link_change(input)?;
     Ok(act_all(ways.into_iter().map(|(from, to)| Action::Link { from, to, change }).collect()))
 }
 
 pub(crate) fn delay(input: In<'_, '_>) -> ModalResult<Command> {
     let which = which(input)?;
-    Ok(act(Action::Mail { which, handling: Handling::Delay(duration(input)?) }))
+    Ok(act(Action::Mail { which, handling: MessageAction::Delay(duration(input)?) }))
 }
 
 /// Parses an action on a message that needs no further arguments.
-pub(crate) fn mail(handling: Handling, input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn mail(handling: MessageAction, input: In<'_, '_>) -> ModalResult<Command> {
     Ok(act(Action::Mail { which: which(input)?, handling }))
 }
 
@@ -80,7 +80,7 @@ fn arrow(input: In<'_, '_>) -> ModalResult<(NodeId, NodeId)> {
 }
 
 /// Parses one direction of a link, or both.
-fn ways(input: In<'_, '_>) -> ModalResult<Vec<(NodeId, NodeId)>> {
+fn directions(input: In<'_, '_>) -> ModalResult<Vec<(NodeId, NodeId)>> {
     skip_space(input);
     if let Some((one, other)) = joined(input, &BOTH) {
         return Ok(vec![(one, other), (other, one)]);
@@ -98,8 +98,8 @@ fn ways(input: In<'_, '_>) -> ModalResult<Vec<(NodeId, NodeId)>> {
 }
 
 /// Parses a message, given by its kind and link or by its number.
-fn which(input: In<'_, '_>) -> ModalResult<Which> {
-    enum Named {
+fn which(input: In<'_, '_>) -> ModalResult<MessageRef> {
+    enum MessageSelector {
         Kind(MessageKind),
         Number(u64),
     }
@@ -108,14 +108,14 @@ fn which(input: In<'_, '_>) -> ModalResult<Which> {
     let named = word(input, what, |text| {
         let kind = kinds.clone().find(|(name, _)| *name == text).map(|(_, kind)| kind);
         let number = || text.strip_prefix('m')?.parse().ok();
-        kind.map(Named::Kind).or_else(|| number().map(Named::Number))
+        kind.map(MessageSelector::Kind).or_else(|| number().map(MessageSelector::Number))
     });
     let named = named.map_err(|error| one_of(input, error, kinds.clone().map(|(name, _)| name)))?;
     match named {
-        Named::Number(number) => Ok(Which::Numbered(MessageId(number))),
-        Named::Kind(kind) => {
+        MessageSelector::Number(number) => Ok(MessageRef::Numbered(MessageId(number))),
+        MessageSelector::Kind(kind) => {
             let (from, to) = arrow(input)?;
-            Ok(Which::Oldest { kind, from, to })
+            Ok(MessageRef::Oldest { kind, from, to })
         }
     }
 }

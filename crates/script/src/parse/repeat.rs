@@ -8,16 +8,16 @@ use super::command;
 use super::words::{In, comes, expected, skip_space, word};
 
 /// The most commands that a line can expand to.
-const MOST: usize = 1_000;
+const MAX_COMMANDS: usize = 1_000;
 
 /// Commands that are not allowed inside `repeat`.
-const OUTSIDE: [&str; 5] = ["repeat", "cluster", "at", "why", "help"];
+const NOT_REPEATABLE: [&str; 5] = ["repeat", "cluster", "at", "why", "help"];
 
 pub(crate) fn repeat(input: In<'_, '_>) -> ModalResult<Command> {
     skip_space(input);
     let start = input.checkpoint();
     let times = word(input, "a number of times from 1 to 1000", |text| {
-        text.parse().ok().filter(|times| (1..=MOST).contains(times))
+        text.parse().ok().filter(|times| (1..=MAX_COMMANDS).contains(times))
     })?;
     skip_space(input);
     if !input.starts_with('{') {
@@ -27,7 +27,7 @@ pub(crate) fn repeat(input: In<'_, '_>) -> ModalResult<Command> {
     input.state.in_braces = true;
     let commands = commands(input)?;
     input.state.in_braces = false;
-    if times * commands.len() > MOST {
+    if times * commands.len() > MAX_COMMANDS {
         input.reset(&start);
         return Err(expected(input, "fewer repeats, with at most 1000 commands in total"));
     }
@@ -39,7 +39,7 @@ fn commands(input: In<'_, '_>) -> ModalResult<Vec<Command>> {
     let mut commands = Vec::new();
     loop {
         skip_space(input);
-        if comes(input, &OUTSIDE) {
+        if comes(input, &NOT_REPEATABLE) {
             return Err(expected(input, "an action, a wait or an expectation"));
         }
         commands.push(command(input)?);

@@ -12,56 +12,56 @@ use super::values::{client, key, node, value};
 use super::words::{In, name, optional, word};
 
 /// An operation, and the node to send it to, if one is named.
-pub(crate) type Asked = (Operation, Option<NodeId>);
+pub(crate) type ParsedRequest = (Operation, Option<NodeId>);
 
 /// Reads what comes after a request's name.
-pub(crate) type ReadAsked = fn(In<'_, '_>) -> ModalResult<Asked>;
+pub(crate) type RequestParser = fn(In<'_, '_>) -> ModalResult<ParsedRequest>;
 
 /// The requests about a key, which are all that a named client can send.
-pub(crate) const ABOUT_KEYS: [(&str, ReadAsked); 4] =
+pub(crate) const KEY_REQUESTS: [(&str, RequestParser); 4] =
     [("set", set), ("get", get), ("delete", delete), ("cas", cas)];
 
 /// A request of the user's own client.
-pub(crate) fn own(asked: ReadAsked, input: In<'_, '_>) -> ModalResult<Command> {
+pub(crate) fn own(asked: RequestParser, input: In<'_, '_>) -> ModalResult<Command> {
     request(ClientId::YOU, asked, input)
 }
 
 /// A request of a named client.
 pub(crate) fn named(input: In<'_, '_>) -> ModalResult<Command> {
     let client = client(input)?;
-    let asked = name(input, "`set`, `get`, `delete` or `cas`", ABOUT_KEYS.into_iter())?;
+    let asked = name(input, "`set`, `get`, `delete` or `cas`", KEY_REQUESTS.into_iter())?;
     request(client, asked, input)
 }
 
-fn request(client: ClientId, asked: ReadAsked, input: In<'_, '_>) -> ModalResult<Command> {
+fn request(client: ClientId, asked: RequestParser, input: In<'_, '_>) -> ModalResult<Command> {
     let (operation, via) = asked(input)?;
     Ok(in_background(input, Action::Request { client, operation, via }))
 }
 
-pub(crate) fn set(input: In<'_, '_>) -> ModalResult<Asked> {
+pub(crate) fn set(input: In<'_, '_>) -> ModalResult<ParsedRequest> {
     let (key, value) = (key(input)?, value(input)?);
     write(input, store::Command::Set { key, value })
 }
 
-pub(crate) fn get(input: In<'_, '_>) -> ModalResult<Asked> {
+pub(crate) fn get(input: In<'_, '_>) -> ModalResult<ParsedRequest> {
     let key = key(input)?;
     let from = if optional(input, "from") { Some(node(input)?) } else { None };
     let consistency = consistency(input);
     Ok((Operation::Read { key, consistency }, from))
 }
 
-pub(crate) fn delete(input: In<'_, '_>) -> ModalResult<Asked> {
+pub(crate) fn delete(input: In<'_, '_>) -> ModalResult<ParsedRequest> {
     let key = key(input)?;
     write(input, store::Command::Delete { key })
 }
 
-pub(crate) fn cas(input: In<'_, '_>) -> ModalResult<Asked> {
+pub(crate) fn cas(input: In<'_, '_>) -> ModalResult<ParsedRequest> {
     let key = key(input)?;
     let (old, new) = (value(input)?, value(input)?);
     write(input, store::Command::Cas { key, old, new })
 }
 
-fn write(input: In<'_, '_>, command: store::Command) -> ModalResult<Asked> {
+fn write(input: In<'_, '_>, command: store::Command) -> ModalResult<ParsedRequest> {
     let via = if optional(input, "via") { Some(node(input)?) } else { None };
     Ok((Operation::Write(command), via))
 }

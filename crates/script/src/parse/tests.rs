@@ -1,6 +1,6 @@
 use kvorum_determinism::time::Duration;
 
-use super::super::{Nobody, Wait};
+use super::super::{AliasError, Wait};
 use super::values::read_duration;
 use super::*;
 
@@ -266,7 +266,7 @@ fn names_stand_for_the_servers_of_the_instant() {
     assert_eq!(Ok(resolve("restart all").unwrap()), parse_line("restart n3").map(Option::unwrap));
     assert_eq!(Ok(resolve("pause all").unwrap()), parse_line("pause n1 n2").map(Option::unwrap));
     assert_eq!(Ok(resolve("wipe all").unwrap()), parse_line("wipe n1 n2 n3").map(Option::unwrap));
-    assert_eq!(resolve("resume all"), Err(Nobody::Is("resume")));
+    assert_eq!(resolve("resume all"), Err(AliasError::Is("resume")));
     let expected = parse_line("set color red via n2 &").map(Option::unwrap);
     assert_eq!(Ok(resolve("set color red via leader &").unwrap()), expected);
 }

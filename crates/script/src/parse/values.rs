@@ -7,7 +7,7 @@ use kvorum_raft::{Index, NodeId, Term};
 use kvorum_sim::cluster::{Offset, Rate};
 use winnow::prelude::ModalResult;
 
-use super::super::names::leader;
+use super::super::aliases::leader;
 use super::words::{In, measured, word};
 
 pub(crate) fn node(input: In<'_, '_>) -> ModalResult<NodeId> {

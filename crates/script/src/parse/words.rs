@@ -9,23 +9,23 @@ use winnow::prelude::{ModalResult, Parser};
 use winnow::stream::{Stateful, Stream};
 use winnow::token::{any, none_of, take_till, take_while};
 
-use super::super::names::{Names, Nobody};
+use super::super::aliases::{AliasError, Aliases};
 
 /// The rest of a line, with the parser's state.
-pub(crate) type Words<'i> = Stateful<&'i str, Reading>;
+pub(crate) type Words<'i> = Stateful<&'i str, ParserState>;
 
 /// The input of a parser.
 pub(crate) type In<'a, 'i> = &'a mut Words<'i>;
 
 /// The parser's state.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Reading {
+pub(crate) struct ParserState {
     /// How `leader` and `all` are resolved.
-    pub(crate) names: Names,
+    pub(crate) names: Aliases,
     /// Whether an alias was parsed whose nodes are not known yet.
     pub(crate) stands_in: bool,
     /// The alias that matched no node.
-    pub(crate) nobody: Option<Nobody>,
+    pub(crate) nobody: Option<AliasError>,
     /// Whether the words are inside of braces, where `;` and `}` end a command.
     pub(crate) in_braces: bool,
     /// Whether Kvorum wrote the line, rather than a person.
@@ -68,7 +68,7 @@ pub(crate) fn word<T>(
 }
 
 /// The characters of quantities and their ranges: `5 ms .. 15 ms`.
-const OF_MEASURES: &str = "0123456789.,%-–…msuµ";
+const QUANTITY_CHARS: &str = "0123456789.,%-–…msuµ";
 
 /// The next word with its unit, read by `read`; also where people write spaces in it.
 pub(crate) fn measured<T>(
@@ -77,13 +77,13 @@ pub(crate) fn measured<T>(
     read: impl Fn(&str) -> Option<T>,
 ) -> ModalResult<T> {
     /// Enough for `5 ms .. 15 ms`.
-    const MOST_WORDS: usize = 5;
+    const MAX_WORDS: usize = 5;
     skip_space(input);
     let (start, mut text, mut found) = (input.checkpoint(), String::new(), None);
-    for _ in 0..MOST_WORDS {
+    for _ in 0..MAX_WORDS {
         skip_space(input);
         match bare(input) {
-            Ok(part) if part.chars().all(|c| OF_MEASURES.contains(c)) => text += part,
+            Ok(part) if part.chars().all(|c| QUANTITY_CHARS.contains(c)) => text += part,
             _ => break,
         }
         if let Some(value) = read(&text) {

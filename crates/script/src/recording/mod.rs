@@ -13,7 +13,7 @@ use kvorum_determinism::time::Time;
 use kvorum_raft::{Behavior, UnknownBehavior};
 use kvorum_sim::cluster::{Action, ClusterConfig, DiskState};
 
-use crate::{Command, Done, KNOWN_BEHAVIOR, Mistake, Runner, parse_script};
+use crate::{Command, KNOWN_BEHAVIOR, Mistake, PerformedAction, Runner, parse_script};
 
 pub use limits::{LIMITS, Limits};
 
@@ -47,7 +47,7 @@ pub struct RunPosition {
 
 /// An action and its instant.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Timed {
+pub struct TimedAction {
     pub when: Instant,
     pub action: Action,
 }
@@ -58,7 +58,7 @@ pub struct Timed {
 pub struct Recording {
     pub cluster_config: ClusterConfig,
     /// In the order of time.
-    pub actions: Vec<Timed>,
+    pub actions: Vec<TimedAction>,
 }
 
 /// The first line of the text; another version is refused.
@@ -66,7 +66,7 @@ pub const VERSION: &str = "# Kvorum recording, version 1";
 
 /// Why a text is not a recording.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Unusable {
+pub enum RecordingError {
     /// It does not begin like a recording.
     NoRecording,
     /// Its version is not supported.
@@ -85,7 +85,7 @@ pub enum Unusable {
     Damaged,
 }
 
-impl fmt::Display for Unusable {
+impl fmt::Display for RecordingError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NoRecording => {
@@ -111,16 +111,16 @@ impl fmt::Display for Unusable {
     }
 }
 
-impl std::error::Error for Unusable {}
+impl std::error::Error for RecordingError {}
 
-impl From<Mistake> for Unusable {
+impl From<Mistake> for RecordingError {
     fn from(mistake: Mistake) -> Self {
         let number = mistake.found.parse().ok().filter(|_| mistake.expected == KNOWN_BEHAVIOR);
         number.map_or(Self::Mistake(mistake), |number| Self::Newer(UnknownBehavior(number)))
     }
 }
 
-impl Unusable {
+impl RecordingError {
     /// The same error, `lines` lines further down.
     pub fn moved(self, lines: usize) -> Self {
         match self {
@@ -136,7 +136,7 @@ impl Unusable {
 impl Recording {
     /// The recording of everything that a script has done so far.
     pub fn of(runner: &Runner) -> Self {
-        let timed = |Done { events, at, action }: &Done| Timed {
+        let timed = |PerformedAction { events, at, action }: &PerformedAction| TimedAction {
             when: Instant { events: *events, at: *at },
             action: action.clone(),
         };
@@ -146,35 +146,35 @@ impl Recording {
 
     /// Parses a recording's text. Fails on an unknown header or behavior, a syntax error, a line that is not allowed or
     /// out of order, or too many bytes or actions.
-    pub fn parse(text: &str) -> Result<Self, Unusable> {
+    pub fn parse(text: &str) -> Result<Self, RecordingError> {
         Self::parse_with_behavior(text).map(|(recording, _)| recording)
     }
 
     /// Like [`Recording::parse`], but also returns the behavior that the text names.
-    pub fn parse_with_behavior(text: &str) -> Result<(Self, Option<Behavior>), Unusable> {
+    pub fn parse_with_behavior(text: &str) -> Result<(Self, Option<Behavior>), RecordingError> {
         let first = text.lines().next().unwrap_or_default().trim();
         if first != VERSION {
             let other = first.starts_with("# Kvorum recording");
             return Err(if other {
-                Unusable::Version(first.chars().take(60).collect())
+                RecordingError::Version(first.chars().take(60).collect())
             } else {
-                Unusable::NoRecording
+                RecordingError::NoRecording
             });
         }
         if text.len() > LIMITS.bytes {
-            return Err(Unusable::TooLong);
+            return Err(RecordingError::TooLong);
         }
         let mut lines = parse_script(text)?.into_iter();
         let Some((_, Command::Cluster(cluster_config, behavior))) = lines.next() else {
-            return Err(Unusable::Line(2));
+            return Err(RecordingError::Line(2));
         };
         Ok((Self { cluster_config, actions: timed(lines, &[])? }, behavior))
     }
 
     /// Parses lines that continue this recording, with the same checks as [`Recording::parse`].
-    pub fn parse_more(&self, lines: &str) -> Result<Vec<Timed>, Unusable> {
+    pub fn parse_more(&self, lines: &str) -> Result<Vec<TimedAction>, RecordingError> {
         if lines.len() > LIMITS.bytes {
-            return Err(Unusable::TooLong);
+            return Err(RecordingError::TooLong);
         }
         timed(parse_script(lines)?.into_iter(), &self.actions)
     }
@@ -184,22 +184,22 @@ impl Recording {
 /// too many.
 fn timed(
     lines: impl Iterator<Item = (usize, Command)>,
-    known: &[Timed],
-) -> Result<Vec<Timed>, Unusable> {
+    known: &[TimedAction],
+) -> Result<Vec<TimedAction>, RecordingError> {
     let mut last = known.last().map_or(Instant::default(), |last| last.when);
     let mut actions = Vec::new();
     for (number, command) in lines {
         let Command::At { at, events: Some(events), action } = command else {
-            return Err(Unusable::Line(number));
+            return Err(RecordingError::Line(number));
         };
         let when = Instant { events, at };
         if when.events < last.events || when.at < last.at {
-            return Err(Unusable::Line(number));
+            return Err(RecordingError::Line(number));
         }
         if known.len() + actions.len() == LIMITS.actions {
-            return Err(Unusable::TooLong);
+            return Err(RecordingError::TooLong);
         }
-        actions.push(Timed { when, action });
+        actions.push(TimedAction { when, action });
         last = when;
     }
     Ok(actions)
@@ -255,7 +255,7 @@ impl fmt::Display for Recording {
     }
 }
 
-impl Timed {
+impl TimedAction {
     /// The number of bytes that it adds to a recording's text, at most.
     pub fn bytes(&self) -> usize {
         // Deviations from Raft are named once more at the top.
@@ -265,7 +265,7 @@ impl Timed {
     }
 }
 
-impl fmt::Display for Timed {
+impl fmt::Display for TimedAction {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Instant { events, at } = self.when;
         write!(f, "at {} {events} {}", at.since(Time::ZERO), self.action)
@@ -283,7 +283,7 @@ mod tests {
         for line in ["rule no-op off", "wipe n2", "disk n3 lies", "disk n3 full", "kill n1"] {
             let text = format!("{VERSION}\ncluster 3 seed 9\nat 1s 100 {line}\n");
             let recording = Recording::parse(&text).unwrap();
-            let parts: usize = recording.actions.iter().map(Timed::bytes).sum();
+            let parts: usize = recording.actions.iter().map(TimedAction::bytes).sum();
             assert!(recording.to_string().len() <= head + parts, "{line}");
         }
     }
@@ -307,8 +307,12 @@ mod tests {
         recording.actions.extend(more);
         let whole = format!("{text}at 1s 100 kill n2\nat 2s 200 heal\n");
         assert_eq!(recording.to_string(), whole);
-        assert_eq!(recording.parse_more("at 1s 100 heal"), Err(Unusable::Line(1)), "in its past");
-        assert_eq!(recording.parse_more("cluster 3 seed 9"), Err(Unusable::Line(1)));
+        assert_eq!(
+            recording.parse_more("at 1s 100 heal"),
+            Err(RecordingError::Line(1)),
+            "in its past"
+        );
+        assert_eq!(recording.parse_more("cluster 3 seed 9"), Err(RecordingError::Line(1)));
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use std::sync::mpsc::Sender;
 
-use kvorum_hub_protocol::{Asked, FromHub, FromPage, LIMITS};
+use kvorum_hub_protocol::{FromHub, FromPage, LIMITS, LiveRequest};
 use kvorum_script::CurlAnswer;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::timeout;
@@ -24,7 +24,7 @@ pub(crate) type ParticipantId = String;
 pub(super) enum Message {
     /// A request from a terminal or a participant.
     Ask {
-        request: Asked,
+        request: LiveRequest,
         by: Option<ParticipantId>,
         answer: oneshot::Sender<CurlAnswer>,
     },
@@ -53,7 +53,7 @@ pub(crate) struct Handle {
 impl Handle {
     /// Sends a terminal's or participant's request to the player of the live run. Always answers, if need be with a
     /// timeout.
-    pub(crate) async fn ask(&self, request: Asked, by: Option<ParticipantId>) -> CurlAnswer {
+    pub(crate) async fn ask(&self, request: LiveRequest, by: Option<ParticipantId>) -> CurlAnswer {
         let (answer, answered) = oneshot::channel();
         self.tell(Message::Ask { request, by, answer });
         let gone = |_| CurlAnswer::unavailable("the cluster is no longer running".to_string());

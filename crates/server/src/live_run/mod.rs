@@ -16,7 +16,8 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result};
 use kvorum_determinism::time::RealTime;
 use kvorum_hub_protocol::{
-    Asked, Brings, Extent, FromHub, FromPage, KeptAs, LIMITS, News, Position, Teller,
+    Extent, FromHub, FromPage, LIMITS, LiveRequest, OfferedRun, Position, RunUpdate, StorageEntry,
+    UpdateTracker,
 };
 use kvorum_playground::{Archive, Input, OutsideAnswer, Playground, Speed, Ticket};
 use kvorum_process::platform;
@@ -34,11 +35,11 @@ pub(crate) use handle::{Handle, PageId, ParticipantId, ToPage};
 const TICK: Duration = Duration::from_millis(20);
 
 /// How often the class gets an update.
-const TELL: Duration = Duration::from_millis(100);
+const BROADCAST_INTERVAL: Duration = Duration::from_millis(100);
 
 /// How long the hub keeps playing after the last request, or after the host left. Then it pauses: a run that nobody
 /// watches would only take longer for the next page to open.
-const AWAKE: Duration = Duration::from_secs(10);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// As fast as real time.
 const REAL_SPEED: Speed = Speed::new(1_000);
@@ -61,13 +62,13 @@ impl Handle {
 }
 
 /// A request that waits for its answer.
-struct Waiting {
+struct PendingRequest {
     answer: oneshot::Sender<CurlAnswer>,
     /// The page that the request was forwarded to, and the request. `None` if the hub's own cluster handles it.
-    passed_on: Option<(PageId, Asked)>,
+    passed_on: Option<(PageId, LiveRequest)>,
 }
 
-impl Waiting {
+impl PendingRequest {
     fn is_passed_to(&self, page: PageId) -> bool {
         self.passed_on.as_ref().is_some_and(|(asked, _)| *asked == page)
     }
@@ -91,19 +92,19 @@ struct LiveRun {
     is_class_new: bool,
     broadcast: watch::Sender<Broadcast>,
     /// Produces the class's updates while the hub plays. `told_at` is the time of the last update.
-    teller: Teller,
+    teller: UpdateTracker,
     told_at: Instant,
     /// Until when the hub's own cluster plays.
     awake_until: Instant,
     /// Where a browser has saved the run, if one has.
-    kept_as: Option<KeptAs>,
+    kept_as: Option<StorageEntry>,
     /// The speed that the last host had chosen.
     speed: Speed,
     /// Whether a terminal has sent a request, or a page has played the run.
     is_used: bool,
     /// The position at which the last host left the run, until a terminal changes it.
     left_at: Option<Position>,
-    waiting: BTreeMap<u64, Waiting>,
+    waiting: BTreeMap<u64, PendingRequest>,
     last_ticket: u64,
     last_page: u64,
 }
@@ -118,9 +119,9 @@ impl LiveRun {
             class,
             is_class_new: true,
             broadcast,
-            teller: Teller::new(Extent::Branch),
+            teller: UpdateTracker::new(Extent::Branch),
             told_at: Instant::now(),
-            awake_until: Instant::now() + AWAKE,
+            awake_until: Instant::now() + IDLE_TIMEOUT,
             kept_as: None,
             speed: Speed::Automatic,
             is_used: false,
@@ -136,18 +137,18 @@ impl LiveRun {
         let mut last = Instant::now();
         loop {
             match messages.recv_timeout(TICK.saturating_sub(last.elapsed())) {
-                Ok(message) => self.hear(message),
+                Ok(message) => self.handle_message(message),
                 Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => return,
             }
             if last.elapsed() >= TICK {
                 self.pass(std::mem::replace(&mut last, Instant::now()).elapsed());
-                self.tell_class();
+                self.update_class();
             }
         }
     }
 
-    fn hear(&mut self, message: Message) {
+    fn handle_message(&mut self, message: Message) {
         match message {
             Message::Ask { request, by: None, answer } => {
                 let request = match &mut self.class {
@@ -175,10 +176,10 @@ impl LiveRun {
                 // The page may have disconnected.
                 let _ = page.send(PageId(self.last_page));
             }
-            Message::Said { page, message, to } => self.hear_page(page, message, to),
+            Message::Said { page, message, to } => self.handle_page_message(page, message, to),
             Message::Left { page } => {
                 if self.run_of(page).is_some() {
-                    self.go_on_alone();
+                    self.take_run_back();
                 }
                 self.end_requests_to(page);
             }
@@ -208,9 +209,9 @@ impl LiveRun {
     }
 
     /// Broadcasts the progress of the hub's run, and any change of the class.
-    fn tell_class(&mut self) {
+    fn update_class(&mut self) {
         let Some((class, _)) = &self.class else { return };
-        if self.told_at.elapsed() < TELL {
+        if self.told_at.elapsed() < BROADCAST_INTERVAL {
             return;
         }
         self.told_at = Instant::now();
@@ -244,7 +245,7 @@ impl LiveRun {
         }
     }
 
-    fn ask(&mut self, request: Asked, answer: oneshot::Sender<CurlAnswer>) {
+    fn ask(&mut self, request: LiveRequest, answer: oneshot::Sender<CurlAnswer>) {
         self.waiting.retain(|_, waiting| !waiting.answer.is_closed());
         if self.waiting.len() >= LIMITS.waiting {
             let body = format!("{} requests are already waiting for an answer", LIMITS.waiting);
@@ -256,11 +257,11 @@ impl LiveRun {
         if let Player::Page { page, to, .. } = &self.player {
             if to.try_send(request.to_host(ticket)).is_ok() {
                 let passed_on = Some((*page, request));
-                self.waiting.insert(ticket, Waiting { answer, passed_on });
+                self.waiting.insert(ticket, PendingRequest { answer, passed_on });
                 return;
             }
             // The host's queue is closed or full: take the run back.
-            self.go_on_alone();
+            self.take_run_back();
         }
         if self.has_open_question() {
             let body = "the lesson has asked a question, and the cluster waits for the host";
@@ -268,12 +269,12 @@ impl LiveRun {
             return drop(answer.send(CurlAnswer::unavailable(body.to_string())));
         }
         let Player::Hub(playground) = &mut self.player else { return };
-        self.awake_until = Instant::now() + AWAKE;
+        self.awake_until = Instant::now() + IDLE_TIMEOUT;
         match request.ask(Ticket(ticket), playground) {
             Some(at_once) => drop(answer.send(at_once)),
             None => {
                 (self.is_used, self.left_at) = (true, None);
-                self.waiting.insert(ticket, Waiting { answer, passed_on: None });
+                self.waiting.insert(ticket, PendingRequest { answer, passed_on: None });
             }
         }
     }
@@ -287,18 +288,18 @@ impl LiveRun {
     }
 
     /// Removes and returns the request with this ticket, if it was forwarded to `page`.
-    fn take_asked(&mut self, page: PageId, ticket: u64) -> Option<Waiting> {
+    fn take_asked(&mut self, page: PageId, ticket: u64) -> Option<PendingRequest> {
         self.waiting.get(&ticket)?.is_passed_to(page).then(|| self.waiting.remove(&ticket))?
     }
 
     /// Handles a page's message. A former host may still answer its open requests; only the current host may change the
     /// run or the class.
-    fn hear_page(&mut self, page: PageId, message: FromPage, to: ToPage) {
+    fn handle_page_message(&mut self, page: PageId, message: FromPage, to: ToPage) {
         match message {
             FromPage::Offer { brings, token } => {
                 let is_host = self.class.as_ref().is_none_or(|(_, known)| known.is(&token));
                 if is_host {
-                    self.offered(page, brings, to);
+                    self.handle_offer(page, brings, to);
                 } else {
                     // A page without the token becomes a participant. It may have disconnected.
                     let _ = to.try_send(FromHub::Hosted);
@@ -324,17 +325,17 @@ impl LiveRun {
                 self.broadcast.send_modify(|now| now.look(look));
             }
             FromPage::Class(command) if self.run_of(page).is_some() => {
-                self.class.iter_mut().for_each(|(class, _)| class.obey(command.clone()));
+                self.class.iter_mut().for_each(|(class, _)| class.apply_command(command.clone()));
                 self.is_class_new = true;
             }
             FromPage::KeptAs(_) | FromPage::Look(_) | FromPage::Class(_) => {}
-            FromPage::Leave if self.run_of(page).is_some() => self.go_on_alone(),
+            FromPage::Leave if self.run_of(page).is_some() => self.take_run_back(),
             FromPage::Leave => {}
         }
     }
 
     /// Applies an update of the run, if this page is the host.
-    fn shows(&mut self, page: PageId, news: News) {
+    fn shows(&mut self, page: PageId, news: RunUpdate) {
         let has_class = self.class.is_some();
         let Some(run) = self.run_of(page) else { return };
         if let Err(why) = news.note_in(run) {
@@ -343,12 +344,12 @@ impl LiveRun {
         let alone = (has_class && news.run.is_some()).then(|| run.shown_alone().to_string());
         self.left_at = Some(news.position);
         if has_class {
-            self.broadcast.send_modify(|now| now.show(News { run: alone, ..news }));
+            self.broadcast.send_modify(|now| now.show(RunUpdate { run: alone, ..news }));
         }
     }
 
     /// Handles a page's offer to play the run. The first page to offer becomes the host.
-    fn offered(&mut self, page: PageId, brings: Brings, to: ToPage) {
+    fn handle_offer(&mut self, page: PageId, brings: OfferedRun, to: ToPage) {
         let Player::Hub(playground) = &mut self.player else {
             // The page may have disconnected.
             let _ = to.try_send(FromHub::Hosted);
@@ -359,10 +360,10 @@ impl LiveRun {
         let (answers, mut run) = (playground.take_outside_answers(), playground.archive());
         (run.speed, run.playing) = (self.speed, true);
         let has_it = match brings {
-            Brings::Nothing => false,
-            Brings::Kept => !self.is_used,
-            Brings::Run => true,
-            Brings::Left(position) => self.left_at == Some(position),
+            OfferedRun::Nothing => false,
+            OfferedRun::Kept => !self.is_used,
+            OfferedRun::Run => true,
+            OfferedRun::Left(position) => self.left_at == Some(position),
         };
         let live_run =
             kvorum_hub_protocol::LiveRun { text: run.to_string(), kept_as: self.kept_as.clone() };
@@ -376,7 +377,7 @@ impl LiveRun {
     }
 
     /// Takes the run back from the host, and continues at the host's last position.
-    fn go_on_alone(&mut self) {
+    fn take_run_back(&mut self) {
         let mut playground = Playground::new(NODES, SEED);
         if let Player::Page { run, .. } = &self.player {
             self.speed = run.speed;
@@ -391,7 +392,7 @@ impl LiveRun {
             self.broadcast.send_modify(|now| now.look(Vec::new()));
         }
         self.teller.begin_anew();
-        self.awake_until = Instant::now() + AWAKE;
+        self.awake_until = Instant::now() + IDLE_TIMEOUT;
     }
 
     /// Fails the open requests of a page that has disconnected.

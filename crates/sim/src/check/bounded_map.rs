@@ -2,20 +2,20 @@
 
 use std::collections::VecDeque;
 
-/// At most `MOST` values in the order of their keys. Keyframes clone it, and new keys mostly come
+/// At most `CAPACITY` values in the order of their keys. Keyframes clone it, and new keys mostly come
 /// at the end, so it is one contiguous buffer.
 #[derive(Clone, Debug)]
-pub(super) struct Latest<K, V, const MOST: usize> {
+pub(super) struct BoundedMap<K, V, const CAPACITY: usize> {
     items: VecDeque<(K, V)>,
 }
 
-impl<K, V, const MOST: usize> Default for Latest<K, V, MOST> {
+impl<K, V, const CAPACITY: usize> Default for BoundedMap<K, V, CAPACITY> {
     fn default() -> Self {
         Self { items: VecDeque::new() }
     }
 }
 
-impl<K: Copy + Ord, V: Copy, const MOST: usize> Latest<K, V, MOST> {
+impl<K: Copy + Ord, V: Copy, const CAPACITY: usize> BoundedMap<K, V, CAPACITY> {
     /// The value stored for this key.
     pub(super) fn get(&self, key: K) -> Option<&V> {
         self.find(key).ok().map(|at| &self.items[at].1)
@@ -50,7 +50,7 @@ impl<K: Copy + Ord, V: Copy, const MOST: usize> Latest<K, V, MOST> {
 
     fn insert_at(&mut self, at: usize, key: K, value: V) {
         self.items.insert(at, (key, value));
-        if self.items.len() > MOST {
+        if self.items.len() > CAPACITY {
             self.items.pop_front();
         }
     }
@@ -62,7 +62,7 @@ mod tests {
 
     #[test]
     fn the_lowest_keys_are_dropped_first_in_any_order_of_insertion() {
-        let mut latest = Latest::<u8, char, 3>::default();
+        let mut latest = BoundedMap::<u8, char, 3>::default();
         for (key, value) in [(5, 'e'), (3, 'c'), (4, 'd'), (3, 'x')] {
             latest.insert(key, value);
         }

@@ -13,40 +13,40 @@ use kvorum_determinism::sorted::SortedMap;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::{Index, Node, NodeId, Progress, Role, Term, count};
 
-use super::liveness::is_well;
+use super::liveness::is_healthy;
 use super::property::{Evidence, Property, Violation, broken};
 use crate::cluster::Cluster;
 
 /// How long a follower may make no progress under good conditions.
-const PATIENCE: Duration = Duration::from_secs(8);
+const PROGRESS_TIMEOUT: Duration = Duration::from_secs(8);
 
-/// The highest latency of a good link: sixteen round trips fit into [`PATIENCE`].
-const SLOWEST: Duration = Duration::from_millis(250);
+/// The highest latency of a good link: sixteen round trips fit into [`PROGRESS_TIMEOUT`].
+const MAX_LATENCY: Duration = Duration::from_millis(250);
 
-/// A follower is left behind once its lag has grown in `GROWTHS` consecutive periods of [`PATIENCE`] and exceeds `MANY`
+/// A follower is left behind once its lag has grown in `MAX_LAG_GROWTHS` consecutive periods of [`PROGRESS_TIMEOUT`] and exceeds `MAX_LAG`
 /// entries. This tolerates bursts of requests.
-const GROWTHS: u32 = 3;
-const MANY: u64 = 200;
+const MAX_LAG_GROWTHS: u32 = 3;
+const MAX_LAG: u64 = 200;
 
 /// The servers that are behind.
 #[derive(Clone, Debug, Default)]
 pub struct CatchUp {
-    behind: SortedMap<NodeId, Behind>,
+    behind: SortedMap<NodeId, LaggingFollower>,
 }
 
 /// A server that is behind, although connected to its leader.
 #[derive(Clone, Copy, Debug)]
-struct Behind {
+struct LaggingFollower {
     pair: Pair,
-    furthest: Reached,
+    furthest: FollowerProgress,
     /// When it last made progress.
     since: Time,
-    distance: Distance,
+    distance: LagTrend,
 }
 
 /// How many entries a follower lacks, over time.
 #[derive(Clone, Copy, Debug)]
-struct Distance {
+struct LagTrend {
     /// When the lag started to grow.
     since: Time,
     /// The start of the current period; `least` and `before` are the minimum lag in this period and the previous one.
@@ -57,7 +57,7 @@ struct Distance {
     growths: u32,
 }
 
-impl Distance {
+impl LagTrend {
     fn new(now: Time) -> Self {
         Self { since: now, began: now, least: u64::MAX, before: u64::MAX, growths: 0 }
     }
@@ -65,7 +65,7 @@ impl Distance {
     /// Records the current lag. Returns whether the follower keeps falling further behind.
     fn measure(&mut self, now: Time, missing: u64) -> bool {
         self.least = self.least.min(missing);
-        if now.since(self.began) <= PATIENCE {
+        if now.since(self.began) <= PROGRESS_TIMEOUT {
             return false;
         }
         if self.least <= self.before && self.before != u64::MAX {
@@ -74,7 +74,7 @@ impl Distance {
         }
         self.growths += u32::from(self.before != u64::MAX);
         (self.before, self.least, self.began) = (self.least, u64::MAX, now);
-        self.growths >= GROWTHS && missing > MANY
+        self.growths >= MAX_LAG_GROWTHS && missing > MAX_LAG
     }
 }
 
@@ -89,7 +89,7 @@ struct Pair {
 
 /// The progress of a follower.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Reached {
+struct FollowerProgress {
     /// The last entry known to match.
     match_index: Option<Index>,
     /// From here backwards the leader searches for where the logs agree.
@@ -98,7 +98,7 @@ struct Reached {
     received: u64,
 }
 
-impl Reached {
+impl FollowerProgress {
     fn of(progress: &Progress, follower: &Node) -> Self {
         let received = follower.incoming_snapshot().map_or(0, |(_, bytes)| bytes);
         let Progress { match_index, next_index, .. } = *progress;
@@ -133,7 +133,7 @@ impl CatchUp {
         for (id, progress) in state.followers() {
             let follower = cluster.server(*id).filter(|follower| {
                 progress.match_index < node.log().last_index()
-                    && [*follower, server].into_iter().all(|one| is_well(cluster, one))
+                    && [*follower, server].into_iter().all(|one| is_healthy(cluster, one))
                     && is_connected(cluster, server.id(), *id)
             });
             let Some((follower, state)) = follower.and_then(|it| Some((it, it.node()?))) else {
@@ -142,8 +142,13 @@ impl CatchUp {
             };
             let lives = (server.incarnation(), follower.incarnation());
             let pair = Pair { leader: server.id(), term: node.current_term(), lives };
-            let reached = Reached::of(progress, state);
-            let new = Behind { pair, furthest: reached, since: now, distance: Distance::new(now) };
+            let reached = FollowerProgress::of(progress, state);
+            let new = LaggingFollower {
+                pair,
+                furthest: reached,
+                since: now,
+                distance: LagTrend::new(now),
+            };
             let known = self.behind.or_insert_with(*id, || new);
             let missing = count(node.log().last_index()) - count(progress.match_index);
             if known.pair != pair {
@@ -154,7 +159,7 @@ impl CatchUp {
                 found = broken(Property::CatchUp, evidence);
             } else if known.furthest.improve(reached) {
                 known.since = now;
-            } else if now.since(known.since) > PATIENCE {
+            } else if now.since(known.since) > PROGRESS_TIMEOUT {
                 let evidence =
                     Evidence::LeftBehind { node: *id, leader: pair.leader, since: known.since };
                 found = broken(Property::CatchUp, evidence);
@@ -169,7 +174,7 @@ fn is_connected(cluster: &Cluster, one: NodeId, other: NodeId) -> bool {
     let network = cluster.network();
     let arrives = |from, to| {
         let link = network.link(from, to);
-        link.latency_max <= SLOWEST && link.loss.as_ppm() <= 20_000 && !network.is_cut(from, to)
+        link.latency_max <= MAX_LATENCY && link.loss.as_ppm() <= 20_000 && !network.is_cut(from, to)
     };
     arrives(one, other) && arrives(other, one)
 }
@@ -182,8 +187,8 @@ mod tests {
     use super::super::Run;
     use super::*;
     use crate::cluster::{
-        Action, ClusterConfig, Consistency, Endpoint, Handling, LinkChange, MailKind, MessageId,
-        Timing, Which, Workload,
+        Action, ClusterConfig, Consistency, Endpoint, LinkChange, MailKind, MessageAction,
+        MessageId, MessageRef, Timing, Workload,
     };
 
     fn index(number: u64) -> Index {
@@ -192,7 +197,7 @@ mod tests {
 
     /// Whether each of these steps is progress.
     fn is_progress(history: &[(u64, u64, u64)]) -> bool {
-        let reached = |(matches, next, received): (u64, u64, u64)| Reached {
+        let reached = |(matches, next, received): (u64, u64, u64)| FollowerProgress {
             match_index: Index::new(matches),
             next_index: index(next),
             received,
@@ -216,7 +221,7 @@ mod tests {
     #[test]
     fn a_distance_that_only_grows_is_told_apart_from_one_that_comes_and_goes() {
         let falls = |missing: fn(u64) -> u64| {
-            let mut distance = Distance::new(Time::ZERO);
+            let mut distance = LagTrend::new(Time::ZERO);
             (0..600).any(|step| {
                 let now = Time::from_micros(step * 200_000);
                 distance.measure(now, missing(step))
@@ -289,7 +294,7 @@ mod tests {
             });
             let answers: Vec<MessageId> = answers.map(|flight| flight.id).collect();
             for id in answers.into_iter().filter(|_| loses) {
-                let (which, handling) = (Which::Numbered(id), Handling::Drop);
+                let (which, handling) = (MessageRef::Numbered(id), MessageAction::Drop);
                 run.apply(&Action::Mail { which, handling }).unwrap();
             }
             if run.cluster().now() >= next {

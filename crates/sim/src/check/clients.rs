@@ -4,16 +4,16 @@ use kvorum_determinism::sorted::SortedMap;
 use kvorum_raft::store::{Seq, SessionId};
 use kvorum_raft::{Index, NodeId};
 
-use super::latest::Latest;
+use super::bounded_map::BoundedMap;
 use super::property::{Evidence, Property, Violation, broken};
 use crate::cluster::RequestId;
 
 /// The number of requests stored per session. A client waits for one before it sends the next, so a
 /// duplicate is never far behind.
-const REQUESTS: usize = 128;
+const MAX_REQUESTS_PER_SESSION: usize = 128;
 
 /// The number of answered writes that are stored.
-const WRITES: usize = 1_024;
+const MAX_ANSWERED_WRITES: usize = 1_024;
 
 /// A request: session and sequence number.
 type Request = (SessionId, Seq);
@@ -22,9 +22,9 @@ type Request = (SessionId, Seq);
 #[derive(Clone, Debug, Default)]
 pub struct Clients {
     /// The index at which each request was executed first.
-    executed: SortedMap<SessionId, Latest<Seq, Index, REQUESTS>>,
+    executed: SortedMap<SessionId, BoundedMap<Seq, Index, MAX_REQUESTS_PER_SESSION>>,
     /// Answered writes, by their index in the log.
-    answered: Latest<Index, Request, WRITES>,
+    answered: BoundedMap<Index, Request, MAX_ANSWERED_WRITES>,
 }
 
 impl Clients {
@@ -116,7 +116,7 @@ mod tests {
 
     #[test]
     fn a_duplicate_is_recognised_while_its_request_is_stored() {
-        let remembered = REQUESTS as u64;
+        let remembered = MAX_REQUESTS_PER_SESSION as u64;
         let mut clients = Clients::default();
         for seq in 1..=remembered {
             assert_eq!(applies(&mut clients, 1, seq, seq, true), None);
@@ -129,7 +129,7 @@ mod tests {
 
     #[test]
     fn a_lost_write_is_recognised_while_its_answer_is_stored() {
-        let remembered = WRITES as u64;
+        let remembered = MAX_ANSWERED_WRITES as u64;
         let mut clients = Clients::default();
         let answer = |clients: &mut Clients, at| {
             assert_eq!(applies(clients, 1, at, at, true), None);

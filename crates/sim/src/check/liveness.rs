@@ -16,7 +16,7 @@ const INTERVAL: Duration = Duration::from_millis(200);
 
 /// How long there may be no progress under good conditions: more than twenty times the longest
 /// default election timeout.
-const PATIENCE: Duration = Duration::from_secs(8);
+const PROGRESS_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// The judge of liveness.
 #[derive(Clone, Debug, Default)]
@@ -55,7 +55,7 @@ impl Liveness {
             return Ok(());
         }
         let since = *self.waiting_since.get_or_insert(now);
-        if now.since(since) <= PATIENCE {
+        if now.since(since) <= PROGRESS_TIMEOUT {
             return Ok(());
         }
         match cluster.has_programs() {
@@ -69,7 +69,8 @@ impl Liveness {
 fn is_done(cluster: &Cluster) -> bool {
     if cluster.has_programs() {
         // A client that has just given up, and soon asks again, still waits.
-        let asks_soon = cluster.workload().is_some_and(|clients| clients.every <= PATIENCE / 8);
+        let asks_soon =
+            cluster.workload().is_some_and(|clients| clients.every <= PROGRESS_TIMEOUT / 8);
         return !asks_soon && cluster.calls().is_empty() && !cluster.has_roaming_request();
     }
     let leader = cluster.leader().and_then(|id| cluster.server(id)).and_then(Server::node);
@@ -84,7 +85,7 @@ fn has_good_conditions(cluster: &Cluster) -> bool {
     let config = cluster.members();
     let soon = cluster.settings().election_timeout_min / 4;
     let well: Vec<NodeId> =
-        cluster.servers().filter(|server| is_well(cluster, server)).map(Server::id).collect();
+        cluster.servers().filter(|server| is_healthy(cluster, server)).map(Server::id).collect();
     let network = cluster.network();
     let open = |from: NodeId, to: NodeId| {
         let link = network.link(from, to);
@@ -107,7 +108,7 @@ fn has_good_conditions(cluster: &Cluster) -> bool {
 }
 
 /// Whether a server runs, with a disk, a processor and a clock that are fast enough.
-pub(super) fn is_well(cluster: &Cluster, server: &Server) -> bool {
+pub(super) fn is_healthy(cluster: &Cluster, server: &Server) -> bool {
     let soon = cluster.settings().election_timeout_min / 4;
     server.status() == Status::Running
         && server.disk().fsync() <= soon

@@ -7,11 +7,11 @@
 //! Liveness and catching up are checked at intervals. A search for one property leaves out the judge of
 //! linearizability, which costs more than all others, unless the search is for that property ([`Run::about`]).
 
+mod bounded_map;
 mod catch_up;
 mod changes;
 mod clients;
 mod invariants;
-mod latest;
 mod linearizability;
 mod liveness;
 mod property;
@@ -25,8 +25,8 @@ use kvorum_determinism::time::Time;
 use kvorum_raft::{Behavior, Index, Node, NodeId};
 
 use crate::cluster::{
-    Action, Answer, CallEvent, Cluster, ClusterConfig, Operation, Refused, RequestId, Server,
-    ServerEvent, Shown, Status, Touched,
+    Action, ActionError, Answer, CallEvent, Cluster, ClusterConfig, Operation, RaftFields,
+    RequestId, Server, ServerEvent, Status, TouchedNodes,
 };
 use steps::Steps;
 
@@ -34,12 +34,12 @@ pub use catch_up::CatchUp;
 pub use changes::Changes;
 pub use clients::Clients;
 pub use invariants::{Invariants, Observation};
-pub use linearizability::{Linearizability, Order, conflict};
+pub use linearizability::{Linearizability, Linearization, conflict};
 pub use liveness::Liveness;
 pub use property::{Evidence, Property, Violation};
 pub use servers::Servers;
 pub use steps::WrongStep;
-pub use tally::{Counted, SLOW, Tally};
+pub use tally::{Metric, SLOW_WRITE_THRESHOLD, Tally};
 
 /// A cluster with its judges.
 #[derive(Clone, Debug)]
@@ -113,16 +113,16 @@ impl Run {
     }
 
     /// The current value of a counter.
-    pub fn count(&self, counted: Counted) -> u64 {
+    pub fn count(&self, counted: Metric) -> u64 {
         match counted {
-            Counted::Leaders => {
+            Metric::Leaders => {
                 // A program can lead without terms.
                 let leads = |it: &&Server| {
                     it.leads().is_some() || it.shown().is_some_and(|shown| shown.is_leader())
                 };
                 self.cluster.servers().filter(leads).count() as u64
             }
-            Counted::OverwrittenEntries => self.invariants.overwritten_entries(),
+            Metric::OverwrittenEntries => self.invariants.overwritten_entries(),
             _ => self.tally.count(counted, self.cluster.now()),
         }
     }
@@ -135,15 +135,15 @@ impl Run {
 
     /// Handles one event and judges it. Returns what it touched, or `None` if nothing will ever
     /// happen again.
-    pub fn step(&mut self) -> Option<Touched> {
+    pub fn step(&mut self) -> Option<TouchedNodes> {
         self.cluster.forget_deeds();
         let touched = self.cluster.step()?;
         self.judge_programs();
         self.judge_server_events();
         match touched {
-            Touched::Nobody => {}
-            Touched::Server(node) => self.judge(node),
-            Touched::Anybody => self.judge_all(),
+            TouchedNodes::Nobody => {}
+            TouchedNodes::Server(node) => self.judge(node),
+            TouchedNodes::Anybody => self.judge_all(),
         }
         self.judge_clients();
         if self.liveness.is_due(self.cluster.now()) {
@@ -162,7 +162,7 @@ impl Run {
     }
 
     /// Performs an action and judges the result. Fails like [`Cluster::apply`].
-    pub fn apply(&mut self, action: &Action) -> Result<Option<RequestId>, Refused> {
+    pub fn apply(&mut self, action: &Action) -> Result<Option<RequestId>, ActionError> {
         self.cluster.forget_deeds();
         let result = self.cluster.apply(action);
         if matches!(action, Action::Mail { .. }) {
@@ -391,7 +391,7 @@ fn observation<'a>(server: &'a Server, cluster: &'a Cluster) -> Option<Observati
 #[inline(never)]
 fn observation_of_program<'a>(
     server: &Server,
-    shown: &'a Shown,
+    shown: &'a RaftFields,
     cluster: &'a Cluster,
 ) -> Option<Observation<'a>> {
     shown.stance?;

@@ -35,7 +35,7 @@ pub(super) enum Event {
 
 /// A preview of the next event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Upcoming<'a> {
+pub enum NextEvent<'a> {
     /// A server's election timeout, or a leader's heartbeat.
     Timer(NodeId),
     /// A message arrives or is lost.
@@ -56,9 +56,9 @@ pub enum Upcoming<'a> {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Queue {
     /// Events that were scheduled in time order, mostly the long timers of clients. This keeps the heap small.
-    in_order: VecDeque<Scheduled>,
+    in_order: VecDeque<ScheduledEvent>,
     /// The others.
-    heap: BinaryHeap<Reverse<Scheduled>>,
+    heap: BinaryHeap<Reverse<ScheduledEvent>>,
     scheduled: u64,
     /// The workload's generation, incremented at each change.
     pub(super) workloads: u64,
@@ -66,44 +66,44 @@ pub(super) struct Queue {
 
 /// An event in the queue.
 #[derive(Clone, Copy, Debug)]
-struct Scheduled {
+struct ScheduledEvent {
     at: Time,
     /// The sequence number, which breaks ties.
     number: u64,
     event: Event,
 }
 
-impl Scheduled {
+impl ScheduledEvent {
     /// The sort key: time and sequence number, packed for a single comparison.
     fn place(&self) -> u128 {
         u128::from(self.at.as_micros()) << 64 | u128::from(self.number)
     }
 }
 
-impl Ord for Scheduled {
+impl Ord for ScheduledEvent {
     fn cmp(&self, other: &Self) -> Ordering {
         self.place().cmp(&other.place())
     }
 }
 
-impl PartialOrd for Scheduled {
+impl PartialOrd for ScheduledEvent {
     fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
         Some(self.cmp(other))
     }
 }
 
-impl PartialEq for Scheduled {
+impl PartialEq for ScheduledEvent {
     fn eq(&self, other: &Self) -> bool {
         self.place() == other.place()
     }
 }
 
-impl Eq for Scheduled {}
+impl Eq for ScheduledEvent {}
 
 impl Queue {
     pub(super) fn push(&mut self, at: Time, event: Event) {
         self.scheduled += 1;
-        let scheduled = Scheduled { at, number: self.scheduled, event };
+        let scheduled = ScheduledEvent { at, number: self.scheduled, event };
         if self.in_order.back().is_none_or(|last| last.at <= at) {
             self.in_order.push_back(scheduled);
         } else {

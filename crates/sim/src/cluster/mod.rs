@@ -6,7 +6,7 @@
 //!
 //! `actions` has everything that can be done to a cluster, `machine` its machines, `network.rs` the messages between
 //! them, `clients` the clients, and `facts` the cluster's reports. `event.rs` is the queue of scheduled events, and
-//! `next.rs` finds the one that happens next.
+//! `next_event.rs` finds the one that happens next.
 
 mod actions;
 mod clients;
@@ -14,7 +14,7 @@ mod event;
 mod facts;
 mod machine;
 mod network;
-mod next;
+mod next_event;
 
 use std::sync::Arc;
 
@@ -23,34 +23,34 @@ use kvorum_determinism::sorted::{SortedMap, SortedSet};
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::store::{ClientId, Seq, SessionId, Store};
 use kvorum_raft::{
-    Behavior, ByNode, Change, Config, Durable, Effects, Envelope, Index, Input, Message, Node,
+    Behavior, ByNode, Change, Config, DurableState, Effects, Envelope, Index, Input, Message, Node,
     NodeId, Note, Settings, Term,
 };
 
 use actions::chaos::Chaos;
 use clients::client::Clients;
 use event::{Event, Queue};
-use machine::apply::Decoded;
+use machine::apply::RequestCache;
 use machine::server::Process;
 
-pub use actions::action::{Action, ClockChange, Handling, Refused, Timing, Which};
+pub use actions::action::{Action, ActionError, ClockChange, MessageAction, MessageRef, Timing};
 pub use actions::chaos::{FaultKind, FaultMix, drift, later_fault};
 pub use clients::client::{
-    Answer, CLIENT_PATIENCE, CallEvent, ClientAnswer, Consistency, Hop, Operation, Postponement,
+    Answer, CLIENT_TIMEOUT, CallEvent, ClientAnswer, Consistency, Hop, Operation, Postponement,
     Reply, RequestId, RequestTrace,
 };
 pub use clients::workload::Workload;
-pub use event::Upcoming;
-pub use facts::blocked::{Awaited, Blocked, BlockedOn, Obstacle, ObstacleKind};
-pub use facts::fact::{Fact, Fault, MailKind, Topic, What};
+pub use event::NextEvent;
+pub use facts::blocked::{Blockage, BlockedOn, DiskWaiter, Obstacle, ObstacleKind};
+pub use facts::fact::{Fact, FactKind, Fault, MailKind, Topic};
 pub use facts::fields::{Field, Value as FieldValue, what};
-pub use facts::programs::Shift;
+pub use facts::programs::RaftChange;
 pub use machine::clock::{Clock, Offset, Rate};
-pub use machine::disk::{Disk, DiskState, Recovered};
+pub use machine::disk::{Disk, DiskRecovery, DiskState};
 pub use machine::program_step::ProgramStep;
+pub use machine::raft_fields::{RaftFields, RoleKind};
 pub use machine::server::{Server, Status};
-pub use machine::shown::{Shown, Stance};
-pub use machine::wal::{Unreadable, decode as decode_write};
+pub use machine::wal::{RecordError, decode as decode_write};
 pub use network::{Body, Endpoint, Flight, Link, LinkChange, Loss, MessageId, Network};
 
 /// The most servers of a cluster.
@@ -70,7 +70,7 @@ pub struct ClusterConfig {
 
 /// The nodes whose state an event may have changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Touched {
+pub enum TouchedNodes {
     /// No server.
     Nobody,
     /// This server's state may have changed.
@@ -81,18 +81,18 @@ pub enum Touched {
 
 /// How often nodes take snapshots automatically.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Snapshots {
+pub struct SnapshotPolicy {
     /// After so many applied entries; `None` for never.
     pub every: Option<u64>,
 }
 
-impl Default for Snapshots {
+impl Default for SnapshotPolicy {
     fn default() -> Self {
         Self { every: Some(256) }
     }
 }
 
-impl Snapshots {
+impl SnapshotPolicy {
     /// How many entries before a snapshot stay in the log, for followers that are a little behind.
     fn keep(self) -> u64 {
         self.every.unwrap_or_default() / 4
@@ -125,7 +125,7 @@ pub struct Cluster {
     /// Caches the earliest timer of all nodes.
     first_timer: Option<(Time, NodeId)>,
     /// The nodes touched since `first_timer` was computed.
-    touched: Touched,
+    touched: TouchedNodes,
     servers: ByNode<Server>,
     /// The highest node id so far. Ids are never reused: a vote or an acknowledgment of an earlier node may still be in
     /// the network.
@@ -136,7 +136,7 @@ pub struct Cluster {
     workload_rng: Rng,
     chaos: Chaos,
     settings: Settings,
-    snapshots: Snapshots,
+    snapshots: SnapshotPolicy,
     /// How long a client session lasts that is not used.
     session_lasts: Duration,
     disk_rng: Rng,
@@ -155,7 +155,7 @@ pub struct Cluster {
     calls: Vec<CallEvent>,
     server_events: Vec<ServerEvent>,
     program_steps: Vec<ProgramStep>,
-    decoded: Decoded,
+    decoded: RequestCache,
     /// Kept between steps for its allocations.
     effects: Option<Box<Effects>>,
 }
@@ -184,7 +184,7 @@ impl Cluster {
             queue: Queue::default(),
             next: None,
             first_timer: None,
-            touched: Touched::Anybody,
+            touched: TouchedNodes::Anybody,
             servers: ByNode::new(),
             last_name: NodeId(size),
             network: Network::new(Rng::new(cluster_config.seed, NETWORK_STREAM)),
@@ -193,7 +193,7 @@ impl Cluster {
             workload_rng: Rng::new(cluster_config.seed, WORKLOAD_STREAM),
             chaos: Chaos::new(cluster_config.seed),
             settings: Settings::of(behavior),
-            snapshots: Snapshots::default(),
+            snapshots: SnapshotPolicy::default(),
             session_lasts: Duration::from_secs(60),
             disk_rng: Rng::new(cluster_config.seed, DISK_STREAM),
             sides: Vec::new(),
@@ -206,7 +206,7 @@ impl Cluster {
             calls: Vec::new(),
             server_events: Vec::new(),
             program_steps: Vec::new(),
-            decoded: Decoded::default(),
+            decoded: RequestCache::default(),
             effects: None,
         };
         for id in config.voters() {
@@ -217,7 +217,7 @@ impl Cluster {
     }
 
     /// Handles the next event, and returns the nodes that it touched. `None` if no event is pending.
-    pub fn step(&mut self) -> Option<Touched> {
+    pub fn step(&mut self) -> Option<TouchedNodes> {
         let (at, event) = self.next_event()?;
         self.next = None;
         self.now = at;
@@ -228,11 +228,11 @@ impl Cluster {
         }
         self.touched = match event {
             Event::Timer(node) | Event::Fsync(node, _) | Event::Inbox(node, _) => {
-                Touched::Server(node)
+                TouchedNodes::Server(node)
             }
             // `deliver` marks a message's receiver as touched.
-            Event::Mail(..) | Event::ClientTimer(..) | Event::Turn(..) => Touched::Nobody,
-            Event::Chaos(_) => Touched::Anybody,
+            Event::Mail(..) | Event::ClientTimer(..) | Event::Turn(..) => TouchedNodes::Nobody,
+            Event::Chaos(_) => TouchedNodes::Anybody,
         };
         let node = match event {
             Event::Timer(node) => self.tick(node),
@@ -250,17 +250,17 @@ impl Cluster {
                 None
             }
             Event::Chaos(_) => {
-                self.let_chaos_act();
-                return Some(Touched::Anybody);
+                self.inject_chaos();
+                return Some(TouchedNodes::Anybody);
             }
         };
         let is_down =
             |id| self.servers.get(&id).is_some_and(|server| server.status() == Status::Down);
         Some(match node {
-            None => Touched::Nobody,
+            None => TouchedNodes::Nobody,
             // A process that has ended holds no lease any more.
-            Some(id) if is_down(id) => Touched::Anybody,
-            Some(id) => Touched::Server(id),
+            Some(id) if is_down(id) => TouchedNodes::Anybody,
+            Some(id) => TouchedNodes::Server(id),
         })
     }
 
@@ -286,7 +286,7 @@ impl Cluster {
         effects.clear();
         self.effects = Some(effects);
         if is_blocked {
-            self.tell_blocked(id);
+            self.report_blocked(id);
         }
         Some(seen)
     }
@@ -295,20 +295,20 @@ impl Cluster {
         let server = self.servers.get_mut(&id)?;
         server.busy_until = server.busy_until.max(self.now) + server.cpu;
         if server.hosted.is_some() {
-            return self.ring(id);
+            return self.fire_timer(id);
         }
         // If a candidate's timer expires, its election has failed: report why.
         let may_wait = server.node().is_some_and(Node::may_wait_for_others);
         let stepped = self.step_node(id, Input::Tick);
         if may_wait {
-            self.tell_blocked(id);
+            self.report_blocked(id);
         }
         stepped
     }
 
     fn carry_out(&mut self, id: NodeId, effects: &mut Effects) {
         let at = self.now;
-        self.tell_notes(id, &mut effects.notes);
+        self.report_notes(id, &mut effects.notes);
         if let Some(write) = effects.write.take()
             && let Some(server) = self.servers.get_mut(&id)
             && server.disk.submit(at, write)
@@ -341,23 +341,23 @@ impl Cluster {
         for answer in effects.reads.drain(..) {
             self.finish_read(id, answer);
         }
-        self.send_askers_on(id);
+        self.redirect_waiting_clients(id);
     }
 
     /// Reports a step's notes as facts. A node that has lost entries, or whose responses are lost, rejects the leader's
     /// entries again and again; that is reported only once.
-    fn tell_notes(&mut self, id: NodeId, notes: &mut Vec<Note>) {
+    fn report_notes(&mut self, id: NodeId, notes: &mut Vec<Note>) {
         let refuses = notes.iter().any(|note| matches!(note, Note::Conflicted { .. }));
-        if refuses && self.has_told_refusals(id) {
+        if refuses && self.has_reported_refusals(id) {
             notes.retain(|note| !matches!(note, Note::Conflicted { .. }));
         }
         if !self.is_quiet {
             let at = self.now;
-            let tell = |note| Fact { at, what: What::Server(id, note) };
+            let tell = |note| Fact { at, what: FactKind::Server(id, note) };
             self.facts.extend(notes.drain(..).map(tell));
         }
         if refuses {
-            self.tell_blocked(id);
+            self.report_blocked(id);
         }
     }
 
@@ -371,7 +371,7 @@ impl Cluster {
         self.queue.push(departure.at, Event::Mail(departure.slot, departure.id));
     }
 
-    fn tell(&mut self, what: What) {
+    fn report(&mut self, what: FactKind) {
         if !self.is_quiet {
             self.facts.push(Fact { at: self.now, what });
         }
@@ -400,10 +400,10 @@ impl Cluster {
     }
 
     /// Starts the process of a machine with what is on its disk.
-    fn boot(&mut self, id: NodeId) -> Recovered {
+    fn boot(&mut self, id: NodeId) -> DiskRecovery {
         let (now, settings, seed) = (self.now, self.settings, self.cluster_config.seed);
         let Some(server) = self.servers.get_mut(&id) else {
-            return Recovered::default();
+            return DiskRecovery::default();
         };
         server.incarnation += 1;
         server.paused = false;
@@ -416,7 +416,7 @@ impl Cluster {
             self.start_program(id, program, Rng::new(seed, stream));
             return recovered;
         }
-        let durable: Durable = server.disk.durable().clone();
+        let durable: DurableState = server.disk.durable().clone();
         let rng = Rng::new(seed, stream);
         let snapshot = durable.snapshot.as_ref();
         let store = snapshot.map(|snapshot| Store::restore(snapshot.data.as_bytes()));

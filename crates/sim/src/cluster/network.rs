@@ -12,10 +12,10 @@ use kvorum_raft::store::ClientId;
 use kvorum_raft::{Envelope, MessageKind, NodeId};
 use slab::Slab;
 
-use super::actions::action::Which;
+use super::actions::action::MessageRef;
 use super::clients::client::{ClientAnswer, ClientRequest};
-use super::machine::shown::kind_of;
-use crate::program::Plain;
+use super::machine::raft_fields::kind_of;
+use crate::program::ProgramValue;
 
 /// Where a message comes from or goes to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -30,7 +30,7 @@ pub enum Body {
     /// Between servers.
     Raft(Envelope),
     /// Between servers that run a program.
-    Program(Plain),
+    Program(ProgramValue),
     /// From a client to a server.
     Request(ClientRequest),
     /// From a server to a client.
@@ -344,10 +344,10 @@ impl Network {
         Some(flight)
     }
 
-    pub(super) fn find(&self, which: Which) -> Option<Slot> {
+    pub(super) fn find(&self, which: MessageRef) -> Option<Slot> {
         let is_meant = |flight: &Flight| match which {
-            Which::Numbered(id) => flight.id == id,
-            Which::Oldest { kind, from, to } => {
+            MessageRef::Numbered(id) => flight.id == id,
+            MessageRef::Oldest { kind, from, to } => {
                 flight.body.raft_kind() == Some(kind)
                     && flight.from == Endpoint::Node(from)
                     && flight.to == Endpoint::Node(to)

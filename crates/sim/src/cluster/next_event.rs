@@ -2,24 +2,24 @@
 
 use kvorum_determinism::time::Time;
 
-use super::event::{Event, Upcoming};
-use super::{Cluster, Server, Touched};
+use super::event::{Event, NextEvent};
+use super::{Cluster, Server, TouchedNodes};
 
 impl Cluster {
     /// The next event and its time. An action before then may change it.
-    pub fn upcoming(&mut self) -> Option<(Time, Upcoming<'_>)> {
+    pub fn upcoming(&mut self) -> Option<(Time, NextEvent<'_>)> {
         let (at, event) = self.next_event()?;
         let upcoming = match event {
-            Event::Timer(node) => Upcoming::Timer(node),
-            Event::Mail(slot, id) => Upcoming::Mail(self.network.flight(slot, id)?),
-            Event::Fsync(node, _) => Upcoming::Fsync(node),
+            Event::Timer(node) => NextEvent::Timer(node),
+            Event::Mail(slot, id) => NextEvent::Mail(self.network.flight(slot, id)?),
+            Event::Fsync(node, _) => NextEvent::Fsync(node),
             Event::Inbox(node, _) => {
                 let mail = self.servers.get(&node).and_then(Server::waiting_mail);
-                Upcoming::Inbox { node, mail }
+                NextEvent::Inbox { node, mail }
             }
-            Event::ClientTimer(request, _) => Upcoming::ClientTimer(request),
-            Event::Turn(client, _) => Upcoming::Turn(client),
-            Event::Chaos(_) => Upcoming::Chaos,
+            Event::ClientTimer(request, _) => NextEvent::ClientTimer(request),
+            Event::Turn(client, _) => NextEvent::Turn(client),
+            Event::Chaos(_) => NextEvent::Chaos,
         };
         Some((at, upcoming))
     }
@@ -62,8 +62,8 @@ impl Cluster {
     fn next_timer(&mut self) -> Option<(Time, Event)> {
         let all = |cluster: &Self| cluster.servers.values().filter_map(Server::next_timer).min();
         self.first_timer = match (self.touched, self.first_timer) {
-            (Touched::Nobody, first) => first,
-            (Touched::Server(node), Some(first)) => {
+            (TouchedNodes::Nobody, first) => first,
+            (TouchedNodes::Server(node), Some(first)) => {
                 let own = self.servers.get(&node).and_then(Server::next_timer);
                 match own {
                     Some(own) if own <= first => Some(own),
@@ -73,7 +73,7 @@ impl Cluster {
             }
             _ => all(self),
         };
-        self.touched = Touched::Nobody;
+        self.touched = TouchedNodes::Nobody;
         debug_assert_eq!(self.first_timer, all(self), "no other node was touched");
         self.first_timer.map(|(at, id)| (at.max(self.now), Event::Timer(id)))
     }

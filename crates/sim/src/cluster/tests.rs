@@ -63,23 +63,23 @@ fn refused_actions_change_nothing() {
         ..LinkChange::default()
     };
     let bad = [
-        (Action::Remove(n1), Refused::Last(n1)),
-        (Action::Kill(n9), Refused::Unknown(n9)),
-        (Action::Restart(n1), Refused::Running(n1)),
-        (Action::Resume(n1), Refused::Running(n1)),
-        (Action::Add(n1), Refused::Exists(n1)),
-        (Action::Cut { from: n1, to: n1 }, Refused::SameNode(n1)),
-        (Action::Partition(vec![vec![n1]]), Refused::OneGroup),
-        (Action::Partition(vec![vec![n1], vec![n1]]), Refused::TwoGroups(n1)),
-        (Action::Network(same), Refused::BadTiming),
-        (Action::Timeout(n1), Refused::NoTimer(n1)),
+        (Action::Remove(n1), ActionError::Last(n1)),
+        (Action::Kill(n9), ActionError::Unknown(n9)),
+        (Action::Restart(n1), ActionError::Running(n1)),
+        (Action::Resume(n1), ActionError::Running(n1)),
+        (Action::Add(n1), ActionError::Exists(n1)),
+        (Action::Cut { from: n1, to: n1 }, ActionError::SameNode(n1)),
+        (Action::Partition(vec![vec![n1]]), ActionError::OneGroup),
+        (Action::Partition(vec![vec![n1], vec![n1]]), ActionError::TwoGroups(n1)),
+        (Action::Network(same), ActionError::BadTiming),
+        (Action::Timeout(n1), ActionError::NoTimer(n1)),
         (
             Action::Request { client: YOU, operation: set("k", "v"), via: Some(n9) },
-            Refused::Unknown(n9),
+            ActionError::Unknown(n9),
         ),
         (
             Action::Request { client: ClientId(1), operation: set("k", "v"), via: None },
-            Refused::NoName(ClientId(1)),
+            ActionError::NoName(ClientId(1)),
         ),
     ];
     for (action, refused) in bad {

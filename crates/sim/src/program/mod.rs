@@ -6,14 +6,14 @@
 //!
 //! # Design
 //!
-//! A node's memory is [`Plain`] data, so that it can be copied, compared, shown and judged without the engine. An
+//! A node's memory is [`ProgramValue`] data, so that it can be copied, compared, shown and judged without the engine. An
 //! [`Engine`] runs programs. Engines are large and most runs need none, so this package only defines the trait, and the
 //! application [installs](install) an implementation. An engine may cache, but a step must depend only on the source,
 //! the memory, the context and the event.
 
 mod patch;
-mod plain;
 pub mod remote;
+mod value;
 
 use std::fmt;
 use std::sync::{Arc, OnceLock};
@@ -24,7 +24,7 @@ use kvorum_raft::NodeId;
 use kvorum_raft::store::{Command, Key, Value};
 use serde::{Deserialize, Serialize};
 
-pub use plain::Plain;
+pub use value::ProgramValue;
 
 /// The source code of a program. Cheap to clone.
 #[derive(Clone, PartialEq, Eq)]
@@ -73,18 +73,18 @@ pub struct Context {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Event {
     /// The node has started; `saved` is the data on its disk.
-    Start { saved: Option<Plain> },
+    Start { saved: Option<ProgramValue> },
     /// The timer of this name has run out.
     Timer { name: Arc<str> },
     /// A message of another node has arrived.
-    Receive { from: NodeId, message: Plain },
+    Receive { from: NodeId, message: ProgramValue },
     /// A client's request. The client may retry with the same `id` if it gets no answer.
-    Request { id: u64, wanted: Wanted },
+    Request { id: u64, wanted: ClientOp },
 }
 
 /// The operation that a client requests.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Wanted {
+pub enum ClientOp {
     Read(Key),
     Write(Command),
 }
@@ -93,19 +93,19 @@ pub enum Wanted {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Effect {
     pub line: u32,
-    pub does: Does,
+    pub does: EffectKind,
 }
 
 /// The kinds of effects that a program can request.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum Does {
+pub enum EffectKind {
     /// Sends a message to a node, also to itself.
     Send {
         to: NodeId,
-        message: Plain,
+        message: ProgramValue,
     },
     /// Replaces the data on disk. Later messages and replies are held back until the write is durable.
-    Save(Plain),
+    Save(ProgramValue),
     /// Starts the named timer, or restarts it if it is running.
     SetTimer {
         name: Arc<str>,
@@ -130,19 +130,19 @@ pub enum Does {
 
 /// The result of a step.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Stepped {
+pub struct StepOutput {
     /// The node's memory after the step. A failed step leaves it unchanged.
-    pub memory: Plain,
+    pub memory: ProgramValue,
     pub effects: Vec<Effect>,
     /// The error that stopped the program. The step's effects are then discarded, except for log lines.
     pub failed: Option<Failure>,
 }
 
-impl Stepped {
+impl StepOutput {
     /// A step that has failed for this reason.
     pub fn failed(why: &str) -> Self {
         let failed = Some(Failure { place: None, why: why.into() });
-        Self { memory: Plain::Null, effects: Vec::new(), failed }
+        Self { memory: ProgramValue::Null, effects: Vec::new(), failed }
     }
 }
 
@@ -168,7 +168,7 @@ impl std::error::Error for Failure {}
 
 /// The call stacks of a step's changes and effects. Each stack is a list of line numbers, innermost first.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Way {
+pub struct StepTrace {
     /// The memory fields that the step changed, each with the stack of its last change.
     pub changes: Vec<(Arc<str>, Vec<u32>)>,
     /// The stack of each effect, in order.
@@ -184,21 +184,21 @@ pub trait Engine: Sync {
     fn step(
         &self,
         source: &Source,
-        memory: Option<&Plain>,
+        memory: Option<&ProgramValue>,
         context: &Context,
         event: &Event,
-    ) -> Stepped;
+    ) -> StepOutput;
 
     /// Reruns a step and records its call stacks, which is much slower than the step. An engine that can't trace
     /// returns an empty result.
     fn follow(
         &self,
         _source: &Source,
-        _memory: Option<&Plain>,
+        _memory: Option<&ProgramValue>,
         _context: &Context,
         _event: &Event,
-    ) -> Way {
-        Way::default()
+    ) -> StepTrace {
+        StepTrace::default()
     }
 
     /// The real time that steps have taken since the last call, if the engine has a clock. It only decides how a page

@@ -12,7 +12,10 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::patch::Patch;
-use super::{Context, Does, Effect, Engine, Event, Failure, Plain, Source, Stepped, Way};
+use super::{
+    Context, Effect, EffectKind, Engine, Event, Failure, ProgramValue, Source, StepOutput,
+    StepTrace,
+};
 
 /// A call. `text` is the source if it differs from that of the last call.
 #[derive(Serialize, Deserialize)]
@@ -25,24 +28,24 @@ struct Call {
 enum Function {
     Check,
     Step(Option<Patch>, Context, Event),
-    Follow(Option<Plain>, Context, Event),
+    Follow(Option<ProgramValue>, Context, Event),
 }
 
 /// The answer to [`Function::Step`]: the memory, the effects with their lines, and the failure.
-type Answer = (Patch, Vec<(u32, Sent)>, Option<Failure>);
+type Answer = (Patch, Vec<(u32, EncodedEffect)>, Option<Failure>);
 
 /// An encoded effect. Saved data is usually part of the new memory, so it is sent as a patch against that.
 #[derive(Serialize, Deserialize)]
-enum Sent {
+enum EncodedEffect {
     Save(Patch),
-    Other(Does),
+    Other(EffectKind),
 }
 
 /// Calls an engine through `F`. If the engine has crashed, `F` returns `None`, and so does each method.
 pub struct Caller<F> {
     exchange: F,
     source: Option<Source>,
-    memories: SortedMap<NodeId, Plain>,
+    memories: SortedMap<NodeId, ProgramValue>,
 }
 
 impl<F: FnMut(&[u8]) -> Option<Vec<u8>>> Caller<F> {
@@ -59,32 +62,34 @@ impl<F: FnMut(&[u8]) -> Option<Vec<u8>>> Caller<F> {
     pub fn step(
         &mut self,
         source: &Source,
-        memory: Option<&Plain>,
+        memory: Option<&ProgramValue>,
         context: &Context,
         event: &Event,
-    ) -> Option<Stepped> {
-        let known = self.memories.get(&context.id).unwrap_or(&Plain::Null);
+    ) -> Option<StepOutput> {
+        let known = self.memories.get(&context.id).unwrap_or(&ProgramValue::Null);
         let patch = memory.map(|memory| Patch::between(known, memory));
         let (patch, effects, failed): Answer =
             self.call(source, Function::Step(patch, context.clone(), event.clone()))?;
-        let memory = patch.apply(memory.unwrap_or(&Plain::Null))?;
+        let memory = patch.apply(memory.unwrap_or(&ProgramValue::Null))?;
         let effect = |(line, sent)| match sent {
-            Sent::Save(patch) => Some(Effect { line, does: Does::Save(patch.apply(&memory)?) }),
-            Sent::Other(does) => Some(Effect { line, does }),
+            EncodedEffect::Save(patch) => {
+                Some(Effect { line, does: EffectKind::Save(patch.apply(&memory)?) })
+            }
+            EncodedEffect::Other(does) => Some(Effect { line, does }),
         };
         let effects = effects.into_iter().map(effect).collect::<Option<_>>()?;
         self.memories.insert(context.id, memory.clone());
-        Some(Stepped { memory, effects, failed })
+        Some(StepOutput { memory, effects, failed })
     }
 
     /// See [`Engine::follow`].
     pub fn follow(
         &mut self,
         source: &Source,
-        memory: Option<&Plain>,
+        memory: Option<&ProgramValue>,
         context: &Context,
         event: &Event,
-    ) -> Option<Way> {
+    ) -> Option<StepTrace> {
         self.call(source, Function::Follow(memory.cloned(), context.clone(), event.clone()))
     }
 
@@ -100,7 +105,7 @@ impl<F: FnMut(&[u8]) -> Option<Vec<u8>>> Caller<F> {
 #[derive(Default)]
 pub struct Callee {
     source: Option<Source>,
-    memories: SortedMap<NodeId, Plain>,
+    memories: SortedMap<NodeId, ProgramValue>,
 }
 
 impl Callee {
@@ -115,16 +120,18 @@ impl Callee {
                 postcard::to_allocvec(&engine.follow(source, memory.as_ref(), &context, &event))
             }
             Function::Step(patch, context, event) => {
-                let known = self.memories.get(&context.id).unwrap_or(&Plain::Null);
+                let known = self.memories.get(&context.id).unwrap_or(&ProgramValue::Null);
                 let before = match patch {
                     Some(patch) => Some(patch.apply(known)?),
                     None => None,
                 };
-                let Stepped { memory, effects, failed } =
+                let StepOutput { memory, effects, failed } =
                     engine.step(source, before.as_ref(), &context, &event);
                 let sent = |Effect { line, does }| match does {
-                    Does::Save(data) => (line, Sent::Save(Patch::between(&memory, &data))),
-                    does => (line, Sent::Other(does)),
+                    EffectKind::Save(data) => {
+                        (line, EncodedEffect::Save(Patch::between(&memory, &data)))
+                    }
+                    does => (line, EncodedEffect::Other(does)),
                 };
                 let patch = Patch::between(&before.unwrap_or_default(), &memory);
                 let answer: Answer = (patch, effects.into_iter().map(sent).collect(), failed);

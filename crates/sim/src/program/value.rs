@@ -8,22 +8,22 @@ use serde::{Deserialize, Serialize};
 
 /// A JSON value, a map or a set. Clones share their contents.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub enum Plain {
+pub enum ProgramValue {
     #[default]
     Null,
     Bool(bool),
     Number(f64),
     Text(Arc<str>),
-    List(Arc<[Plain]>),
+    List(Arc<[ProgramValue]>),
     /// An object: its fields in their order.
-    Record(Arc<[(Arc<str>, Plain)]>),
+    Record(Arc<[(Arc<str>, ProgramValue)]>),
     /// A `Map`: its entries in their order.
-    Map(Arc<[(Plain, Plain)]>),
+    Map(Arc<[(ProgramValue, ProgramValue)]>),
     /// A `Set`: its elements in their order.
-    Set(Arc<[Plain]>),
+    Set(Arc<[ProgramValue]>),
 }
 
-impl Plain {
+impl ProgramValue {
     pub fn text(text: &str) -> Self {
         Self::Text(text.into())
     }
@@ -49,9 +49,11 @@ impl Plain {
     /// The value as a non-negative integer, if it is one.
     pub fn as_whole(&self) -> Option<u64> {
         /// JavaScript's `Number.MAX_SAFE_INTEGER`.
-        const LARGEST: f64 = 9_007_199_254_740_991.0;
+        const MAX_SAFE_INTEGER: f64 = 9_007_199_254_740_991.0;
         match self {
-            Self::Number(number) if number.fract() == 0.0 && (0.0..=LARGEST).contains(number) => {
+            Self::Number(number)
+                if number.fract() == 0.0 && (0.0..=MAX_SAFE_INTEGER).contains(number) =>
+            {
                 #[expect(
                     clippy::cast_possible_truncation,
                     clippy::cast_sign_loss,
@@ -121,7 +123,7 @@ impl Plain {
 }
 
 /// Compares numbers by their bits, so NaN equals NaN.
-impl PartialEq for Plain {
+impl PartialEq for ProgramValue {
     fn eq(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Null, Self::Null) => true,
@@ -138,10 +140,10 @@ impl PartialEq for Plain {
     }
 }
 
-impl Eq for Plain {}
+impl Eq for ProgramValue {}
 
 /// As JavaScript writes it: `{ term: 2, votes: Set(1) { "n1" } }`.
-impl fmt::Display for Plain {
+impl fmt::Display for ProgramValue {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Null => f.write_str("null"),
@@ -189,11 +191,11 @@ mod tests {
 
     #[test]
     fn it_is_written_as_javascript_writes_it() {
-        let votes = Plain::Set([Plain::text("n1")].into());
-        let at = Plain::Map([(Plain::text("n2"), Plain::Number(3.0))].into());
-        let log = Plain::List([].into());
-        let all = Plain::record([
-            ("term", Plain::Number(2.0)),
+        let votes = ProgramValue::Set([ProgramValue::text("n1")].into());
+        let at = ProgramValue::Map([(ProgramValue::text("n2"), ProgramValue::Number(3.0))].into());
+        let log = ProgramValue::List([].into());
+        let all = ProgramValue::record([
+            ("term", ProgramValue::Number(2.0)),
             ("votes", votes),
             ("at", at),
             ("log", log),
@@ -205,20 +207,20 @@ mod tests {
     #[test]
     fn different_data_has_different_digests() {
         let all = [
-            Plain::Null,
-            Plain::Bool(false),
-            Plain::Bool(true),
-            Plain::Number(0.0),
-            Plain::Number(-0.0),
-            Plain::text(""),
-            Plain::text("a"),
-            Plain::List([].into()),
-            Plain::Set([].into()),
-            Plain::List([Plain::Null].into()),
-            Plain::List([Plain::List([].into())].into()),
-            Plain::record([]),
-            Plain::record([("a", Plain::Null)]),
-            Plain::Map([(Plain::text("a"), Plain::Null)].into()),
+            ProgramValue::Null,
+            ProgramValue::Bool(false),
+            ProgramValue::Bool(true),
+            ProgramValue::Number(0.0),
+            ProgramValue::Number(-0.0),
+            ProgramValue::text(""),
+            ProgramValue::text("a"),
+            ProgramValue::List([].into()),
+            ProgramValue::Set([].into()),
+            ProgramValue::List([ProgramValue::Null].into()),
+            ProgramValue::List([ProgramValue::List([].into())].into()),
+            ProgramValue::record([]),
+            ProgramValue::record([("a", ProgramValue::Null)]),
+            ProgramValue::Map([(ProgramValue::text("a"), ProgramValue::Null)].into()),
         ];
         for (place, one) in all.iter().enumerate() {
             for other in &all[place + 1..] {

@@ -9,12 +9,13 @@ use kvorum_raft::NodeId;
 use kvorum_raft::store::{Command, Key, Outcome, Value};
 use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::{
-    Action, Answer, ClusterConfig, Consistency, Fact, Operation, Refused, RequestId, Status, What,
-    YOU,
+    Action, ActionError, Answer, ClusterConfig, Consistency, Fact, FactKind, Operation, RequestId,
+    Status, YOU,
 };
 use kvorum_sim::program;
 use kvorum_sim::program::{
-    Context, Does, Effect, Engine, Event, Failure, Plain, Source, Stepped, Wanted, install,
+    ClientOp, Context, Effect, EffectKind, Engine, Event, Failure, ProgramValue, Source,
+    StepOutput, install,
 };
 
 const N1: NodeId = NodeId(1);
@@ -23,9 +24,9 @@ const N2: NodeId = NodeId(2);
 /// Runs three programs by their names.
 ///
 /// `careful` saves a write and then answers, `careless` answers first. `clock` sets two timers, and tells others when they ring.
-struct Named;
+struct StubEngine;
 
-impl Engine for Named {
+impl Engine for StubEngine {
     fn check(&self, _: &Source) -> Result<(), Failure> {
         Ok(())
     }
@@ -33,41 +34,45 @@ impl Engine for Named {
     fn step(
         &self,
         source: &Source,
-        memory: Option<&Plain>,
+        memory: Option<&ProgramValue>,
         context: &Context,
         event: &Event,
-    ) -> Stepped {
+    ) -> StepOutput {
         let memory = memory.cloned().unwrap_or_default();
         let (memory, does) = match source.text() {
             "careful" => store(memory, event, true),
             "careless" => store(memory, event, false),
             "clock" => clock(memory, context, event),
-            _ => return Stepped::failed("it does not know what to do"),
+            _ => return StepOutput::failed("it does not know what to do"),
         };
         let effects = does.into_iter().map(|does| Effect { line: 1, does }).collect();
-        Stepped { memory, effects, failed: None }
+        StepOutput { memory, effects, failed: None }
     }
 }
 
-fn store(memory: Plain, event: &Event, is_careful: bool) -> (Plain, Vec<Does>) {
+fn store(memory: ProgramValue, event: &Event, is_careful: bool) -> (ProgramValue, Vec<EffectKind>) {
     match event {
         Event::Start { saved } => (saved.clone().unwrap_or_default(), Vec::new()),
         Event::Request { id, wanted } => {
             let before = memory.as_str().map(|text| Value::new(text).unwrap());
-            let reply = Does::Reply { id: *id, before };
-            let Wanted::Write(Command::Set { value, .. }) = wanted else {
+            let reply = EffectKind::Reply { id: *id, before };
+            let ClientOp::Write(Command::Set { value, .. }) = wanted else {
                 return (memory, vec![reply]);
             };
-            let memory = Plain::text(value.as_str());
-            let save = Does::Save(memory.clone());
+            let memory = ProgramValue::text(value.as_str());
+            let save = EffectKind::Save(memory.clone());
             (memory, if is_careful { vec![save, reply] } else { vec![reply, save] })
         }
         _ => (memory, Vec::new()),
     }
 }
 
-fn clock(memory: Plain, context: &Context, event: &Event) -> (Plain, Vec<Does>) {
-    let timer = |name: &str, millis| Does::SetTimer {
+fn clock(
+    memory: ProgramValue,
+    context: &Context,
+    event: &Event,
+) -> (ProgramValue, Vec<EffectKind>) {
+    let timer = |name: &str, millis| EffectKind::SetTimer {
         name: name.into(),
         after: Duration::from_millis(millis),
     };
@@ -78,25 +83,28 @@ fn clock(memory: Plain, context: &Context, event: &Event) -> (Plain, Vec<Does>) 
                 timer("late", 30),
                 timer("soon", 10),
                 timer("never", 20),
-                Does::StopTimer { name: "never".into() },
+                EffectKind::StopTimer { name: "never".into() },
             ],
         ),
         Event::Timer { name } => {
-            let message =
-                Plain::record([("type", Plain::text("RequestVote")), ("term", Plain::Number(1.0))]);
-            let send = |to: &NodeId| Does::Send { to: *to, message: message.clone() };
-            let told = Does::Log(format!("{name} at {}", context.now.as_micros() / 1_000).into());
+            let message = ProgramValue::record([
+                ("type", ProgramValue::text("RequestVote")),
+                ("term", ProgramValue::Number(1.0)),
+            ]);
+            let send = |to: &NodeId| EffectKind::Send { to: *to, message: message.clone() };
+            let told =
+                EffectKind::Log(format!("{name} at {}", context.now.as_micros() / 1_000).into());
             (memory, std::iter::once(told).chain(context.peers.iter().map(send)).collect())
         }
         Event::Receive { from, message } => {
-            (memory, vec![Does::Log(format!("{from}: {message}").into())])
+            (memory, vec![EffectKind::Log(format!("{from}: {message}").into())])
         }
         Event::Request { .. } => (memory, Vec::new()),
     }
 }
 
 fn run_of(program: &str, nodes: u32) -> Run {
-    install(&Named);
+    install(&StubEngine);
     assert!(program::engine().is_some());
     let mut run = Run::new(ClusterConfig { nodes, seed: 7 });
     run.apply(&Action::Program { nodes: Vec::new(), source: Source::new(program) }).unwrap();
@@ -175,7 +183,7 @@ fn said(run: &mut Run, until: Time) -> Vec<(NodeId, Arc<str>)> {
     while run.cluster_mut().next_time().is_some_and(|next| next <= until) {
         run.step().unwrap();
         all.extend(run.cluster_mut().take_facts().filter_map(|Fact { what, .. }| match what {
-            What::Said { node, words, .. } => Some((node, words)),
+            FactKind::Said { node, words, .. } => Some((node, words)),
             _ => None,
         }));
     }
@@ -241,7 +249,7 @@ fn what_only_our_raft_can_do_is_refused() {
     for action in
         [Action::Add(NodeId(4)), Action::Remove(N1), Action::Transfer(N2), Action::Snapshot(N1)]
     {
-        assert_eq!(run.apply(&action), Err(Refused::NeedsRaft), "{action}");
+        assert_eq!(run.apply(&action), Err(ActionError::NeedsRaft), "{action}");
     }
 }
 

@@ -2,18 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use kvorum_playground::jobs::causality::happening::{Detail, Why};
+use kvorum_playground::jobs::causality::graph::{CausalDetail, CauseRef};
 use kvorum_playground::view::CauseKind;
 use kvorum_raft::{NodeId, Note, StepDown, Term};
-use kvorum_sim::cluster::{Shift, Status, What};
+use kvorum_sim::cluster::{FactKind, RaftChange, Status};
 
 use super::faults::Faults;
-use super::{Arrival, Event, told, unseen};
+use super::{Arrival, Event, note_detail, unseen};
 use crate::member::{Member, Role};
 use crate::message::Kind;
 
 /// How many candidacies of a node are remembered.
-const CANDIDACIES: usize = 32;
+const MAX_CANDIDACIES: usize = 32;
 
 /// The notes of all nodes.
 #[derive(Clone, Debug, Default)]
@@ -24,20 +24,20 @@ pub(super) struct Elections {
 /// The known election state of a node, each part with its cause.
 #[derive(Clone, Debug, Default)]
 struct Notes {
-    term: Option<(u64, Why)>,
-    role: Option<(Role, Why)>,
+    term: Option<(u64, CauseRef)>,
+    role: Option<(Role, CauseRef)>,
     /// Its last vote, with the term and the candidate.
-    vote: Option<(u64, NodeId, Why)>,
+    vote: Option<(u64, NodeId, CauseRef)>,
     /// Its latest votes for itself, by term: a request can be answered after the candidate has moved on.
-    candidacies: BTreeMap<u64, Why>,
+    candidacies: BTreeMap<u64, CauseRef>,
     /// The votes or pre-votes received in the current role.
-    grants: BTreeMap<NodeId, Why>,
+    grants: BTreeMap<NodeId, CauseRef>,
     /// The highest term in a received message: the term, the sender, and why the sender is in that term.
-    heard: Option<(u64, NodeId, Why)>,
+    heard: Option<(u64, NodeId, CauseRef)>,
     /// The last leader heard from, and the number of the event in which that leader sent the message.
     leader: Option<(NodeId, u64)>,
     /// A leader's request to start an election.
-    urged: Option<Why>,
+    urged: Option<CauseRef>,
 }
 
 /// Updates the notes of one node, with access to everything that may explain the change.
@@ -75,7 +75,7 @@ impl Elections {
             let mut notes = Update { id, member, notes, event, others: self, faults }.finish();
             if let Some((term, _, why)) = notes.vote.as_ref().filter(|vote| vote.1 == id) {
                 notes.candidacies.insert(*term, why.clone());
-                if notes.candidacies.len() > CANDIDACIES {
+                if notes.candidacies.len() > MAX_CANDIDACIES {
                     notes.candidacies.pop_first();
                 }
             }
@@ -83,22 +83,22 @@ impl Elections {
         }
     }
 
-    pub(super) fn term(&self, node: NodeId) -> Option<Why> {
+    pub(super) fn term(&self, node: NodeId) -> Option<CauseRef> {
         Some(self.nodes.get(&node)?.term.as_ref()?.1.clone())
     }
 
-    pub(super) fn role(&self, node: NodeId) -> Option<Why> {
+    pub(super) fn role(&self, node: NodeId) -> Option<CauseRef> {
         Some(self.nodes.get(&node)?.role.as_ref()?.1.clone())
     }
 
     /// The vote of a node, if its last one was in this term.
-    pub(super) fn vote_in(&self, node: NodeId, term: u64) -> Option<Why> {
+    pub(super) fn vote_in(&self, node: NodeId, term: u64) -> Option<CauseRef> {
         let (voted_in, _, why) = self.nodes.get(&node)?.vote.as_ref()?;
         (*voted_in == term).then(|| why.clone())
     }
 
     /// Like `vote_in`, but only if the vote was for this candidate.
-    fn vote_for(&self, node: NodeId, candidate: NodeId, term: u64) -> Option<Why> {
+    fn vote_for(&self, node: NodeId, candidate: NodeId, term: u64) -> Option<CauseRef> {
         if node == candidate {
             return self.nodes.get(&node)?.candidacies.get(&term).cloned();
         }
@@ -106,7 +106,7 @@ impl Elections {
     }
 
     /// Why a node is the leader, if it leads this term.
-    pub(super) fn leadership(&self, node: NodeId, term: u64) -> Option<Why> {
+    pub(super) fn leadership(&self, node: NodeId, term: u64) -> Option<CauseRef> {
         let notes = self.nodes.get(&node).filter(|notes| notes.term() == Some(term))?;
         notes.role_as(Role::Leader)
     }
@@ -117,16 +117,16 @@ impl Elections {
         event: &Event<'_>,
         node: NodeId,
         candidate: NodeId,
-    ) -> Option<Why> {
+    ) -> Option<CauseRef> {
         let note = event.notes(node).find(|note| matches!(note, Note::AnsweredPreVote { .. }))?;
         let asked = self.nodes.get(&candidate).and_then(|notes| notes.role_as(Role::PreCandidate));
-        Some(event.tell(told(node, note), asked))
+        Some(event.tell(note_detail(node, note), asked))
     }
 
     /// The request to start an election that a leader sends with this event.
-    pub(super) fn handover(&self, event: &Event<'_>, node: NodeId) -> Option<Why> {
+    pub(super) fn handover(&self, event: &Event<'_>, node: NodeId) -> Option<CauseRef> {
         let note = event.notes(node).find(|note| matches!(note, Note::AskedToStand { .. }))?;
-        Some(event.tell(told(node, note), self.role(node)))
+        Some(event.tell(note_detail(node, note), self.role(node)))
     }
 }
 
@@ -139,7 +139,7 @@ impl Notes {
         self.role.as_ref().map(|(role, _)| *role)
     }
 
-    fn role_as(&self, wanted: Role) -> Option<Why> {
+    fn role_as(&self, wanted: Role) -> Option<CauseRef> {
         self.role.as_ref().filter(|(role, _)| *role == wanted).map(|(_, why)| why.clone())
     }
 
@@ -164,7 +164,7 @@ impl Notes {
         }
         let counted = event.notes(*to).find(|note| matches!(note, Note::CountedVote { .. }));
         let grant = match (message.kind, counted) {
-            (_, Some(note)) => Some(event.tell(told(*to, note), carried.main.clone())),
+            (_, Some(note)) => Some(event.tell(note_detail(*to, note), carried.main.clone())),
             (Kind::PreVoteResp, _)
                 if !message.reject && self.role() == Some(Role::PreCandidate) =>
             {
@@ -184,7 +184,9 @@ impl Update<'_> {
         for note in event.notes(id) {
             match note {
                 Note::SteppedDown { why, .. } => self.steps_down(note, *why),
-                Note::StoodForElection { .. } | Note::AskedForPreVotes { .. } => self.stands(note),
+                Note::StoodForElection { .. } | Note::AskedForPreVotes { .. } => {
+                    self.start_election(note)
+                }
                 _ => {}
             }
         }
@@ -195,7 +197,7 @@ impl Update<'_> {
         };
         let role = member.role.filter(is_new);
         if role == Some(Role::Candidate) {
-            self.stands_unannounced();
+            self.start_election_without_timeout();
         }
         if is_new_term {
             // An election of an earlier term explains nothing.
@@ -213,7 +215,7 @@ impl Update<'_> {
             Some(Role::PreCandidate) => {
                 self.takes(
                     Role::PreCandidate,
-                    event.shows(id, "asks for pre-votes", self.silence()),
+                    event.add_state(id, "asks for pre-votes", self.silence()),
                 );
             }
             Some(Role::Candidate) | None => {
@@ -223,24 +225,24 @@ impl Update<'_> {
         self.notes
     }
 
-    fn takes(&mut self, role: Role, why: Why) {
+    fn takes(&mut self, role: Role, why: CauseRef) {
         self.notes.role = Some((role, why));
         self.notes.grants.clear();
     }
 
     /// The node from which this one learned of the term, and why that node is in the term.
-    fn teller(&self, term: u64) -> Option<(NodeId, Why)> {
+    fn term_source(&self, term: u64) -> Option<(NodeId, CauseRef)> {
         let heard = self.notes.heard.as_ref().filter(|(heard, ..)| *heard == term);
         heard.map(|(_, from, why)| (*from, why.clone()))
     }
 
     /// The causes from `teller`, or else the election that began the term, if only one was seen.
-    fn how_it_learned(&self, term: u64) -> Vec<Why> {
-        if let Some((_, why)) = self.teller(term) {
+    fn how_it_learned(&self, term: u64) -> Vec<CauseRef> {
+        if let Some((_, why)) = self.term_source(term) {
             return vec![why];
         }
         let nodes = self.event.cluster.members.keys();
-        let mut causes: Vec<Why> =
+        let mut causes: Vec<CauseRef> =
             nodes.filter_map(|it| self.others.vote_for(*it, *it, term)).collect();
         if causes.len() > 1 {
             causes.clear();
@@ -251,13 +253,13 @@ impl Update<'_> {
 
     fn enters_term(&mut self) {
         let (node, term, event) = (self.id, self.member.term, self.event);
-        let why = match (self.notes.term(), self.teller(term)) {
+        let why = match (self.notes.term(), self.term_source(term)) {
             (Some(known), _) if known == term => return,
             (None, _) if term == 0 => {
                 let words = format!("{node} appears in the trace; no term of it was seen yet.");
-                event.tell_as(
+                event.add_as(
                     CauseKind::Beginning,
-                    Detail::Observed { node: Some(node), words },
+                    CausalDetail::Observed { node: Some(node), words },
                     [],
                 )
             }
@@ -268,12 +270,12 @@ impl Update<'_> {
                 let last = faults.into_iter().flatten().max_by_key(|why| why.number);
                 let cause =
                     last.unwrap_or_else(|| unseen(format!("why the term of {node} went back")));
-                event.shows(node, &format!("is in term {term}"), [cause])
+                event.add_state(node, &format!("is in term {term}"), [cause])
             }
             (_, Some((from, why))) => {
-                event.tell(Detail::TookTerm { node, term: Term(term), from }, [why])
+                event.tell(CausalDetail::TookTerm { node, term: Term(term), from }, [why])
             }
-            _ => event.shows(node, &format!("is in term {term}"), self.how_it_learned(term)),
+            _ => event.add_state(node, &format!("is in term {term}"), self.how_it_learned(term)),
         };
         self.notes.term = Some((term, why));
     }
@@ -292,7 +294,7 @@ impl Update<'_> {
             (_, Note::SteppedDown { term, .. }) => self.how_it_learned(term.0),
             _ => Vec::new(),
         };
-        let why = self.event.tell(told(id, note), causes);
+        let why = self.event.tell(note_detail(id, note), causes);
         if self.notes.term() != Some(term) {
             self.notes.term = Some((term, why.clone()));
         }
@@ -300,7 +302,7 @@ impl Update<'_> {
     }
 
     /// Records that the node asks for votes or pre-votes.
-    fn stands(&mut self, note: &Note) {
+    fn start_election(&mut self, note: &Note) {
         let id = self.id;
         let (kind, mut causes) = match note {
             Note::StoodForElection { transfer: true, .. } => {
@@ -314,15 +316,15 @@ impl Update<'_> {
         };
         if matches!(note, Note::AskedForPreVotes { .. }) {
             self.enters_term();
-            let why = self.event.tell_as(kind, told(id, note), causes);
+            let why = self.event.add_as(kind, note_detail(id, note), causes);
             return self.takes(Role::PreCandidate, why);
         }
         causes.extend(self.forgotten_vote(id));
-        self.is_candidate(self.event.tell_as(kind, told(id, note), causes));
+        self.become_candidate(self.event.add_as(kind, note_detail(id, note), causes));
     }
 
     /// Records an election whose timeout was not observed.
-    fn stands_unannounced(&mut self) {
+    fn start_election_without_timeout(&mut self) {
         let mut causes = match self.notes.urged.take() {
             Some(urged) => vec![urged],
             None if self.notes.role() == Some(Role::PreCandidate) => {
@@ -335,10 +337,10 @@ impl Update<'_> {
             causes.push(unseen(format!("what made {} start an election", self.id)));
         }
         causes.extend(self.forgotten_vote(self.id));
-        self.is_candidate(self.has_become("is a candidate", causes));
+        self.become_candidate(self.record_role("is a candidate", causes));
     }
 
-    fn is_candidate(&mut self, why: Why) {
+    fn become_candidate(&mut self, why: CauseRef) {
         let term = self.member.term;
         self.notes.term = Some((term, why.clone()));
         self.notes.vote = Some((term, self.id, why.clone()));
@@ -346,23 +348,27 @@ impl Update<'_> {
     }
 
     /// Adds the node's new role to the graph, worded as in the event log if possible, else with `role`.
-    fn has_become(&self, role: &str, causes: impl IntoIterator<Item = Why>) -> Why {
-        let is_it = |what: &What| {
+    fn record_role(&self, role: &str, causes: impl IntoIterator<Item = CauseRef>) -> CauseRef {
+        let is_it = |what: &FactKind| {
             matches!(
                 what,
-                What::Server(_, Note::BecameLeader { .. }) | What::Shifted(_, Shift::Became { .. })
+                FactKind::Server(_, Note::BecameLeader { .. })
+                    | FactKind::Shifted(_, RaftChange::Became { .. })
             )
         };
         match self.member.term {
-            0 => self.event.tell_or_show(self.id, is_it, role, causes),
-            term => {
-                self.event.tell_or_show(self.id, is_it, &format!("{role} in term {term}"), causes)
-            }
+            0 => self.event.add_fact_or_state(self.id, is_it, role, causes),
+            term => self.event.add_fact_or_state(
+                self.id,
+                is_it,
+                &format!("{role} in term {term}"),
+                causes,
+            ),
         }
     }
 
     /// The faults that kept the node from hearing its leader.
-    fn silence(&self) -> Vec<Why> {
+    fn silence(&self) -> Vec<CauseRef> {
         let Some((leader, since)) = self.notes.leader else { return Vec::new() };
         let faults = self.faults.silence(self.id, leader, since);
         if faults.is_empty() && leader != self.id {
@@ -372,9 +378,9 @@ impl Update<'_> {
     }
 
     /// Why the node took this role, and the votes or pre-votes that it received in it.
-    fn support(&self, role: Role, votes: &str) -> Vec<Why> {
+    fn support(&self, role: Role, votes: &str) -> Vec<CauseRef> {
         let (asked, grants) = (self.notes.role_as(role), &self.notes.grants);
-        let mut causes: Vec<Why> = asked.into_iter().chain(grants.values().cloned()).collect();
+        let mut causes: Vec<CauseRef> = asked.into_iter().chain(grants.values().cloned()).collect();
         if !self.event.is_majority(grants.len() + 1) {
             causes.push(unseen(format!("a majority of {votes} for {}", self.id)));
         }
@@ -382,10 +388,11 @@ impl Update<'_> {
     }
 
     /// The node's vote for another candidate in this or a later term, and the restart that may have erased that vote.
-    fn forgotten_vote(&self, candidate: NodeId) -> Vec<Why> {
+    fn forgotten_vote(&self, candidate: NodeId) -> Vec<CauseRef> {
         let (id, term) = (self.id, self.member.term);
-        let is_contrary =
-            |vote: &&(u64, NodeId, Why)| vote.0 > term || vote.0 == term && vote.1 != candidate;
+        let is_contrary = |vote: &&(u64, NodeId, CauseRef)| {
+            vote.0 > term || vote.0 == term && vote.1 != candidate
+        };
         let Some((.., earlier)) = self.notes.vote.as_ref().filter(is_contrary) else {
             return Vec::new();
         };
@@ -399,14 +406,14 @@ impl Update<'_> {
         let not_seen = || unseen(format!("that {candidate} asked for votes in term {term}"));
         let asked = self.others.vote_for(candidate, candidate, term).unwrap_or_else(not_seen);
         let causes = [asked].into_iter().chain(self.forgotten_vote(candidate));
-        let is_it = |what: &What| {
+        let is_it = |what: &FactKind| {
             matches!(
                 what,
-                What::Server(_, Note::Voted { .. } | Note::GaveVote { .. })
-                    | What::Shifted(_, Shift::Voted { .. })
+                FactKind::Server(_, Note::Voted { .. } | Note::GaveVote { .. })
+                    | FactKind::Shifted(_, RaftChange::Voted { .. })
             )
         };
-        let why = self.event.tell_or_show(
+        let why = self.event.add_fact_or_state(
             id,
             is_it,
             &format!("has voted for {candidate} in term {term}"),
@@ -425,7 +432,7 @@ impl Update<'_> {
                 }
             }
         }
-        let why = self.has_become("is the leader", self.support(Role::Candidate, "votes"));
+        let why = self.record_role("is the leader", self.support(Role::Candidate, "votes"));
         self.takes(Role::Leader, why);
     }
 
@@ -435,7 +442,7 @@ impl Update<'_> {
         let restart = self.faults.restart(self.id).filter(|_| self.notes.role.is_none());
         let entered = self.notes.term.as_ref().map(|(_, why)| why.clone());
         let why =
-            self.has_become("is a follower", [entered, leader, restart].into_iter().flatten());
+            self.record_role("is a follower", [entered, leader, restart].into_iter().flatten());
         self.takes(Role::Follower, why);
     }
 }

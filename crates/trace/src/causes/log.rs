@@ -4,21 +4,21 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use kvorum_playground::jobs::causality::happening::{Detail, Happening, Why};
+use kvorum_playground::jobs::causality::graph::{CausalDetail, CausalEvent, CauseRef};
 use kvorum_playground::view::CauseKind;
 use kvorum_raft::store::{Command, Key};
 use kvorum_raft::{Index, NodeId, Note};
-use kvorum_sim::cluster::{Action, Operation, Shift, What};
+use kvorum_sim::cluster::{Action, FactKind, Operation, RaftChange};
 
 use super::election::Elections;
 use super::requests::Requests;
-use super::{Arrival, Event, told, unseen};
+use super::{Arrival, Event, note_detail, unseen};
 use crate::cluster::action_of;
 use crate::member::Member;
 use crate::message::{Entry, Kind};
 
 /// How many of a node's latest entries, commit indexes and acknowledgments are kept.
-const KEPT: usize = 256;
+const MAX_NOTES: usize = 256;
 
 /// The notes of all nodes.
 #[derive(Clone, Debug, Default)]
@@ -31,9 +31,9 @@ pub(super) struct Entries {
 struct Notes {
     entries: BTreeMap<u64, EntryNote>,
     /// The node's commit indexes so far.
-    commits: BTreeMap<u64, Why>,
+    commits: BTreeMap<u64, CauseRef>,
     /// As a leader: its term, and up to which entries each follower has acknowledged its log.
-    acknowledged: (u64, BTreeMap<NodeId, BTreeMap<u64, Why>>),
+    acknowledged: (u64, BTreeMap<NodeId, BTreeMap<u64, CauseRef>>),
 }
 
 #[derive(Clone, Debug)]
@@ -41,7 +41,7 @@ struct EntryNote {
     term: u64,
     /// The entry's write, if known.
     command: Option<Rc<Command>>,
-    why: Why,
+    why: CauseRef,
 }
 
 impl Entries {
@@ -56,7 +56,7 @@ impl Entries {
             self.acknowledges(event, arrival);
         }
         for (&id, member) in &event.cluster.members {
-            let new = self.nodes.entry(id).or_default().lacks(member);
+            let new = self.nodes.entry(id).or_default().sync_with(member);
             let new = match member.is_leader() {
                 true => new.iter().map(|it| proposed(event, id, it, elections, requests)).collect(),
                 false => self.appended(event, id, &new),
@@ -73,20 +73,21 @@ impl Entries {
         }
     }
 
-    pub(super) fn entry(&self, node: NodeId, index: u64) -> Option<Why> {
+    pub(super) fn entry(&self, node: NodeId, index: u64) -> Option<CauseRef> {
         Some(self.nodes.get(&node)?.entries.get(&index)?.why.clone())
     }
 
     /// How a node came to know that this entry is committed.
-    pub(super) fn commit(&self, node: NodeId, index: u64) -> Option<Why> {
+    pub(super) fn commit(&self, node: NodeId, index: u64) -> Option<CauseRef> {
         covering(&self.nodes.get(&node)?.commits, Index::new(index)?.get())
     }
 
     /// The copies of an entry that a leader knows of: its own, and those that were acknowledged.
-    pub(super) fn copies(&self, event: &Event<'_>, leader: NodeId, index: u64) -> Vec<Why> {
+    pub(super) fn copies(&self, event: &Event<'_>, leader: NodeId, index: u64) -> Vec<CauseRef> {
         let followers = self.nodes.get(&leader).into_iter().flat_map(|it| &it.acknowledged.1);
         let voters = followers.filter(|(follower, _)| !event.cluster.is_learner(**follower));
-        let mut causes: Vec<Why> = voters.filter_map(|(_, all)| covering(all, index)).collect();
+        let mut causes: Vec<CauseRef> =
+            voters.filter_map(|(_, all)| covering(all, index)).collect();
         if !event.is_majority(causes.len() + 1) {
             causes.push(unseen(format!("that a majority has entry {index}")));
         }
@@ -95,7 +96,7 @@ impl Entries {
     }
 
     /// The last entry on a key that a node knows to be committed, and how it knows that.
-    pub(super) fn last_write(&self, node: NodeId, key: &Key) -> Option<[Why; 2]> {
+    pub(super) fn last_write(&self, node: NodeId, key: &Key) -> Option<[CauseRef; 2]> {
         let notes = self.nodes.get(&node)?;
         let mut committed = notes.entries.range(..=notes.commits.last_key_value()?.0).rev();
         let is_meant = |command: &Rc<Command>| command.key() == key;
@@ -104,7 +105,7 @@ impl Entries {
     }
 
     /// The execution of the last entry that gives a key the value that the node's store has.
-    pub(super) fn execution(&self, node: NodeId, key: &str, value: &str) -> Option<Why> {
+    pub(super) fn execution(&self, node: NodeId, key: &str, value: &str) -> Option<CauseRef> {
         let writes = |command: &Rc<Command>| match &**command {
             Command::Set { value: new, .. } | Command::Cas { new, .. } => {
                 (command.key().as_str(), new.as_str()) == (key, value)
@@ -119,8 +120,8 @@ impl Entries {
         let last = causes.iter().max_by_key(|why| why.number)?;
         let (number, position) = (last.number + 1, last.position);
         let (index, command) = (Index::new(index)?, note.command.clone());
-        let detail = Detail::Executed { node, index, command };
-        Some(Rc::new(Happening { number, position, detail, kind: CauseKind::Server, causes }))
+        let detail = CausalDetail::Executed { node, index, command };
+        Some(Rc::new(CausalEvent { number, position, detail, kind: CauseKind::Server, causes }))
     }
 
     /// Records the acknowledgment, if this message shows a leader that a follower has more of its log.
@@ -137,7 +138,8 @@ impl Entries {
         }
         let all = followers.entry(from).or_default();
         if covering(all, last.get()).is_none() {
-            let why = event.tell(Detail::Acknowledged { by, from, last }, carried.main.clone());
+            let why =
+                event.tell(CausalDetail::Acknowledged { by, from, last }, carried.main.clone());
             keep(all, last.get(), why);
         }
     }
@@ -157,7 +159,7 @@ impl Entries {
                 .and_then(|from| Some((from, self.nodes.get(&from)?.entries.get(&entry.index)?)));
             let note = match sent.filter(|(_, sent)| sent.term == entry.term) {
                 Some((from, sent)) => {
-                    let detail = told(node, &Note::Appended { from, first, last });
+                    let detail = note_detail(node, &Note::Appended { from, first, last });
                     EntryNote { why: event.tell(detail, [sent.why.clone()]), ..sent.clone() }
                 }
                 None => unexplained(event, node, entry),
@@ -183,21 +185,22 @@ impl Entries {
             let leaders = || self.commit(member.leader?, last.get());
             vec![carried.or_else(leaders).unwrap_or_else(not_seen)]
         };
-        let is_it = |what: &What| {
+        let is_it = |what: &FactKind| {
             matches!(
                 what,
-                What::Server(_, Note::Committed { .. } | Note::LearnedCommit { .. })
-                    | What::Shifted(_, Shift::Committed { .. })
+                FactKind::Server(_, Note::Committed { .. } | Note::LearnedCommit { .. })
+                    | FactKind::Shifted(_, RaftChange::Committed { .. })
             )
         };
-        let why = event.tell_or_show(node, is_it, &format!("has committed entry {last}"), causes);
+        let why =
+            event.add_fact_or_state(node, is_it, &format!("has committed entry {last}"), causes);
         keep(&mut self.nodes.entry(node).or_default().commits, last.get(), why);
     }
 }
 
 impl Notes {
     /// Forgets entries and commits that the node no longer has. Returns its entries without a note, oldest first.
-    fn lacks<'a>(&mut self, member: &'a Member) -> Vec<&'a Arc<Entry>> {
+    fn sync_with<'a>(&mut self, member: &'a Member) -> Vec<&'a Arc<Entry>> {
         let is_new = |entry: &&Arc<Entry>| {
             self.entries.get(&entry.index).is_none_or(|known| known.term != entry.term)
         };
@@ -229,14 +232,14 @@ fn proposed(
         None => (None, command_in(entry)),
     };
     let cause = cause.unwrap_or_else(|| unseen(format!("the request that led to entry {index}")));
-    (index, EntryNote { term, command, why: event.tell(told(leader, note), [cause]) })
+    (index, EntryNote { term, command, why: event.tell(note_detail(leader, note), [cause]) })
 }
 
 /// The note for an entry whose arrival at the node was not observed.
 fn unexplained(event: &Event<'_>, node: NodeId, entry: &Entry) -> EntryNote {
     let Entry { index, term, .. } = *entry;
     let cause = unseen(format!("how {node} got entry {index}"));
-    let why = event.shows(node, &format!("has entry {index} of term {term}"), [cause]);
+    let why = event.add_state(node, &format!("has entry {index} of term {term}"), [cause]);
     EntryNote { term, command: command_in(entry), why }
 }
 
@@ -249,13 +252,13 @@ fn command_in(entry: &Entry) -> Option<Rc<Command>> {
 }
 
 /// The first cause that is about this index or a later one.
-fn covering(all: &BTreeMap<u64, Why>, index: u64) -> Option<Why> {
+fn covering(all: &BTreeMap<u64, CauseRef>, index: u64) -> Option<CauseRef> {
     all.range(index..).next().map(|(_, why)| why.clone())
 }
 
 fn keep<T>(all: &mut BTreeMap<u64, T>, index: u64, note: T) {
     all.insert(index, note);
-    if all.len() > KEPT {
+    if all.len() > MAX_NOTES {
         all.pop_first();
     }
 }

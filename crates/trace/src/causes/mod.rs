@@ -16,13 +16,13 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use kvorum_playground::jobs::causality::happening::{Detail, Happening, Why, number};
+use kvorum_playground::jobs::causality::graph::{CausalDetail, CausalEvent, CauseRef, number};
 use kvorum_playground::view::{CauseKind, MessageEnd};
 use kvorum_raft::{NodeId, Note};
 use kvorum_script::Question;
 use kvorum_script::recording::RunPosition;
 use kvorum_sim::check::Evidence;
-use kvorum_sim::cluster::{Status, What};
+use kvorum_sim::cluster::{FactKind, Status};
 
 use self::election::Elections;
 use self::faults::Faults;
@@ -31,10 +31,10 @@ use self::requests::Requests;
 use super::cluster::Cluster;
 use super::flight::{Body, Flight};
 use super::message::{Kind, RaftMessage};
-use super::trace::{Fate, Mail, TraceEvent, What as Seen};
+use super::trace::{Fate, Mail, TraceEvent, TraceEventKind};
 
 /// Limits the messages in flight whose causes are kept, since a trace need not report arrivals.
-const FLIGHTS: usize = 5_000;
+const MAX_FLIGHTS: usize = 5_000;
 
 /// The causes of the cluster's known state at one instant.
 #[derive(Clone, Debug, Default)]
@@ -43,18 +43,18 @@ pub(super) struct Causes {
     entries: Entries,
     requests: Requests,
     faults: Faults,
-    flights: BTreeMap<u64, Carried>,
+    flights: BTreeMap<u64, MessageCauses>,
 }
 
 /// The causes that a message carries.
 #[derive(Clone, Debug)]
-struct Carried {
+struct MessageCauses {
     /// The number of the event in which it was sent.
     sent: u64,
     /// Why the sender is in its term.
-    term: Option<Why>,
+    term: Option<CauseRef>,
     /// The cause of the message's content: a vote, an acknowledged entry, a commit index.
-    main: Option<Why>,
+    main: Option<CauseRef>,
     trail: requests::Trail,
 }
 
@@ -63,12 +63,12 @@ struct Arrival<'a> {
     from: NodeId,
     to: NodeId,
     message: &'a RaftMessage,
-    carried: Carried,
+    carried: MessageCauses,
 }
 
 /// The trace event being processed.
 struct Event<'a> {
-    what: &'a Seen,
+    what: &'a TraceEventKind,
     /// The cluster after the event.
     cluster: &'a Cluster,
     position: RunPosition,
@@ -86,13 +86,13 @@ impl Causes {
         self.entries.take(event, arrival.as_ref(), &self.elections, &mut self.requests);
         self.requests.take(event, &self.elections, &self.entries, &self.faults);
         match event.what {
-            Seen::Sent(mail) => self.sent(event, mail),
-            Seen::Duplicated { id, copy, .. } => {
+            TraceEventKind::Sent(mail) => self.sent(event, mail),
+            TraceEventKind::Duplicated { id, copy, .. } => {
                 self.flights.extend(self.flights.get(id).cloned().map(|carried| (*copy, carried)));
             }
             _ => {}
         }
-        if self.flights.len() > FLIGHTS {
+        if self.flights.len() > MAX_FLIGHTS {
             self.flights.pop_first();
         }
     }
@@ -110,7 +110,7 @@ impl Causes {
         };
         let (sent, term) = (event.position.instant.events, self.elections.term(from));
         self.flights
-            .insert(mail.id, Carried { sent, term, main, trail: self.requests.trail(from) });
+            .insert(mail.id, MessageCauses { sent, term, main, trail: self.requests.trail(from) });
     }
 
     /// Handles a message that has arrived or was lost.
@@ -135,7 +135,11 @@ impl Causes {
     }
 
     /// The causal event that answers a question about a node, or a sentence that says why there is none.
-    pub(super) fn answer(&self, question: &Question, cluster: &Cluster) -> Result<Why, String> {
+    pub(super) fn answer(
+        &self,
+        question: &Question,
+        cluster: &Cluster,
+    ) -> Result<CauseRef, String> {
         const NOTHING: &str = "There is nothing to explain.";
         let id = NodeId(question.node().ok_or(NOTHING)?);
         let member = cluster.members.get(&id);
@@ -177,7 +181,7 @@ impl Causes {
     }
 
     /// The causes on this node of the violation that a judge found at the last event.
-    pub(super) fn behind(&self, evidence: Evidence, node: Option<NodeId>) -> Vec<Why> {
+    pub(super) fn behind(&self, evidence: Evidence, node: Option<NodeId>) -> Vec<CauseRef> {
         let Some(node) = node else { return self.requests.last_answer().into_iter().collect() };
         let causes = match evidence {
             Evidence::TwoLeaders { term, .. } => vec![self.elections.leadership(node, term.0)],
@@ -198,50 +202,57 @@ impl Causes {
 
 impl Event<'_> {
     /// Adds an event to the graph.
-    fn tell(&self, detail: Detail, causes: impl IntoIterator<Item = Why>) -> Why {
+    fn tell(&self, detail: CausalDetail, causes: impl IntoIterator<Item = CauseRef>) -> CauseRef {
         let kind = detail.kind(false, false);
-        self.tell_as(kind, detail, causes)
+        self.add_as(kind, detail, causes)
     }
 
-    fn tell_as(
+    fn add_as(
         &self,
         kind: CauseKind,
-        detail: Detail,
-        causes: impl IntoIterator<Item = Why>,
-    ) -> Why {
+        detail: CausalDetail,
+        causes: impl IntoIterator<Item = CauseRef>,
+    ) -> CauseRef {
         let (position, causes) = (self.position, causes.into_iter().collect());
         let number = number(position, self.count.replace(self.count.get() + 1));
-        Rc::new(Happening { number, position, detail, kind, causes })
+        Rc::new(CausalEvent { number, position, detail, kind, causes })
     }
 
     /// Adds a state of a node for which the event log has no sentence: `is in term 3`.
-    fn shows(&self, node: NodeId, state: &str, causes: impl IntoIterator<Item = Why>) -> Why {
+    fn add_state(
+        &self,
+        node: NodeId,
+        state: &str,
+        causes: impl IntoIterator<Item = CauseRef>,
+    ) -> CauseRef {
         let words = match self.what {
-            Seen::Status(_) | Seen::Reported(_) => format!("{node} reports that it {state}."),
+            TraceEventKind::Status(_) | TraceEventKind::Reported(_) => {
+                format!("{node} reports that it {state}.")
+            }
             _ => format!("{node} {state}."),
         };
-        self.tell(Detail::Observed { node: Some(node), words }, causes)
+        self.tell(CausalDetail::Observed { node: Some(node), words }, causes)
     }
 
     /// Adds a fact about a node, worded as in the event log if the log has it, else as `state`.
-    fn tell_or_show(
+    fn add_fact_or_state(
         &self,
         node: NodeId,
-        is_it: impl Fn(&What) -> bool,
+        is_it: impl Fn(&FactKind) -> bool,
         state: &str,
-        causes: impl IntoIterator<Item = Why>,
-    ) -> Why {
+        causes: impl IntoIterator<Item = CauseRef>,
+    ) -> CauseRef {
         let mut facts = self.cluster.facts().iter().map(|fact| &fact.what);
         match facts.find(|what| what.node() == Some(node) && is_it(what)) {
-            Some(what) => self.tell(Detail::Told(what.clone()), causes),
-            None => self.shows(node, state, causes),
+            Some(what) => self.tell(CausalDetail::Told(what.clone()), causes),
+            None => self.add_state(node, state, causes),
         }
     }
 
     /// The node's notes that this event added to the event log.
     fn notes(&self, node: NodeId) -> impl Iterator<Item = &Note> {
         self.cluster.facts().iter().filter_map(move |fact| match &fact.what {
-            What::Server(of, note) if *of == node => Some(note),
+            FactKind::Server(of, note) if *of == node => Some(note),
             _ => None,
         })
     }
@@ -249,7 +260,7 @@ impl Event<'_> {
     /// The receiver of the message that this node has sent with this event.
     fn receiver(&self, node: NodeId) -> Option<NodeId> {
         match self.what {
-            Seen::Sent(mail) if mail.from == node.0 => Some(NodeId(mail.to)),
+            TraceEventKind::Sent(mail) if mail.from == node.0 => Some(NodeId(mail.to)),
             _ => None,
         }
     }
@@ -260,12 +271,18 @@ impl Event<'_> {
 }
 
 /// Wraps a node's note for the causal graph.
-fn told(node: NodeId, note: &Note) -> Detail {
-    Detail::Told(What::Server(node, note.clone()))
+fn note_detail(node: NodeId, note: &Note) -> CausalDetail {
+    CausalDetail::Told(FactKind::Server(node, note.clone()))
 }
 
 /// A placeholder for a cause that the trace lacks. `words` complete the sentence "The trace does not show".
-pub(super) fn unseen(words: String) -> Why {
-    let (position, detail) = (RunPosition::default(), Detail::Unseen(words));
-    Rc::new(Happening { number: 0, position, detail, kind: CauseKind::Server, causes: Vec::new() })
+pub(super) fn unseen(words: String) -> CauseRef {
+    let (position, detail) = (RunPosition::default(), CausalDetail::Unseen(words));
+    Rc::new(CausalEvent {
+        number: 0,
+        position,
+        detail,
+        kind: CauseKind::Server,
+        causes: Vec::new(),
+    })
 }

@@ -7,11 +7,11 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use kvorum_playground::jobs::causality::happening::{Detail, Happening, Why};
+use kvorum_playground::jobs::causality::graph::{CausalDetail, CausalEvent, CauseRef};
 use kvorum_playground::view::CauseKind;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::Command;
-use kvorum_sim::cluster::{Hop, Operation, RequestId, What};
+use kvorum_sim::cluster::{FactKind, Hop, Operation, RequestId};
 
 use super::election::Elections;
 use super::faults::Faults;
@@ -20,31 +20,31 @@ use super::{Arrival, Event, unseen};
 use crate::flight::Flight;
 use crate::message::Kind;
 
-const TRAIL: usize = 6;
+const MAX_TRAIL_LEN: usize = 6;
 
 /// How many of the latest unanswered requests are tracked.
-const PENDING: usize = 1_000;
+const MAX_PENDING: usize = 1_000;
 
 /// Message arrivals with their senders, oldest first. They are stored without causes, so that they don't keep older
 /// arrivals alive.
-pub(super) type Trail = Vec<(NodeId, Why)>;
+pub(super) type Trail = Vec<(NodeId, CauseRef)>;
 
 /// The requests without an answer, and the last answer.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Requests {
     pending: BTreeMap<RequestId, Request>,
     trails: BTreeMap<NodeId, Trail>,
-    answered: Option<Why>,
+    answered: Option<CauseRef>,
 }
 
 #[derive(Clone, Debug)]
 struct Request {
     operation: Operation,
     to: NodeId,
-    sent: Why,
+    sent: CauseRef,
     /// The leader that has appended it, and the index.
     entry: Option<(NodeId, u64)>,
-    replied: Option<Why>,
+    replied: Option<CauseRef>,
 }
 
 impl Requests {
@@ -56,10 +56,11 @@ impl Requests {
         faults: &Faults,
     ) {
         for fact in event.cluster.facts() {
-            let tell = |causes: Vec<Why>| event.tell(Detail::Told(fact.what.clone()), causes);
+            let tell =
+                |causes: Vec<CauseRef>| event.tell(CausalDetail::Told(fact.what.clone()), causes);
             let causes = |request: &Request, node: NodeId| {
                 let mut causes = request.in_log(event, node, entries);
-                let (reached, senders) = self.way(request, node);
+                let (reached, senders) = self.path_to(request, node);
                 causes.push(reached);
                 if matches!(request.operation, Operation::Read { .. }) {
                     let term = event.cluster.members.get(&node).map(|member| member.term);
@@ -70,22 +71,22 @@ impl Requests {
                 causes.into_iter().chain(restarts).chain(faults.isolation(node)).collect::<Vec<_>>()
             };
             match &fact.what {
-                What::Request { id, operation, hop: Hop::Sent { to, .. }, .. } => {
+                FactKind::Request { id, operation, hop: Hop::Sent { to, .. }, .. } => {
                     let (operation, to, sent) = (operation.clone(), *to, tell(Vec::new()));
                     self.pending
                         .insert(*id, Request { operation, to, sent, entry: None, replied: None });
-                    if self.pending.len() > PENDING {
+                    if self.pending.len() > MAX_PENDING {
                         self.pending.pop_first();
                     }
                 }
-                What::Request { id, hop: Hop::Answered { by }, .. } => {
+                FactKind::Request { id, hop: Hop::Answered { by }, .. } => {
                     let replied = self.pending.get(id).map(|request| {
-                        let detail = Detail::Told(fact.what.clone());
-                        event.tell_as(CauseKind::Server, detail, causes(request, *by))
+                        let detail = CausalDetail::Told(fact.what.clone());
+                        event.add_as(CauseKind::Server, detail, causes(request, *by))
                     });
                     self.pending.entry(*id).and_modify(|request| request.replied = replied);
                 }
-                What::Answered { id, .. } => {
+                FactKind::Answered { id, .. } => {
                     let causes = self.pending.get(id).map(|request| match &request.replied {
                         Some(replied) => vec![replied.clone()],
                         None => causes(request, request.to),
@@ -98,7 +99,7 @@ impl Requests {
         }
     }
 
-    pub(super) fn last_answer(&self) -> Option<Why> {
+    pub(super) fn last_answer(&self) -> Option<CauseRef> {
         self.answered.clone()
     }
 
@@ -119,8 +120,9 @@ impl Requests {
             title if title == Kind::Other.name() => format!("{to} gets a message from {from}."),
             title => format!("{to} gets `{title}` from {from}."),
         };
-        let why = event.tell(Detail::Observed { node: Some(*to), words }, []);
-        let earlier = carried.trail.iter().skip((carried.trail.len() + 1).saturating_sub(TRAIL));
+        let why = event.tell(CausalDetail::Observed { node: Some(*to), words }, []);
+        let earlier =
+            carried.trail.iter().skip((carried.trail.len() + 1).saturating_sub(MAX_TRAIL_LEN));
         self.trails.insert(*to, earlier.cloned().chain([(*from, why)]).collect());
     }
 
@@ -130,9 +132,9 @@ impl Requests {
         event: &Event<'_>,
         leader: NodeId,
         index: u64,
-    ) -> Option<(Why, Option<Rc<Command>>)> {
+    ) -> Option<(CauseRef, Option<Rc<Command>>)> {
         let id = event.cluster.facts().iter().find_map(|fact| match &fact.what {
-            What::Request { id, hop: Hop::Appended { position, .. }, .. } => {
+            FactKind::Request { id, hop: Hop::Appended { position, .. }, .. } => {
                 (position.index.get() == index).then_some(id)
             }
             _ => None,
@@ -143,22 +145,25 @@ impl Requests {
             Operation::Write(command) => Some(Rc::new(command.clone())),
             Operation::Read { .. } | Operation::Change(_) => None,
         };
-        let reached =
-            if request.to == leader { request.sent.clone() } else { self.way(request, leader).0 };
+        let reached = if request.to == leader {
+            request.sent.clone()
+        } else {
+            self.path_to(request, leader).0
+        };
         Some((reached, command))
     }
 
     /// Follows a request to a node along the node's trail. Returns the last event of the path, and the senders.
-    fn way(&self, request: &Request, node: NodeId) -> (Why, Vec<NodeId>) {
+    fn path_to(&self, request: &Request, node: NodeId) -> (CauseRef, Vec<NodeId>) {
         let trail = self.trails.get(&node).into_iter().flatten();
         let later = trail.filter(|(_, arrival)| arrival.number > request.sent.number);
         // Only messages from the node that received the request can result from it.
         let later = later.skip_while(|(from, _)| *from != request.to);
         let (mut last, mut senders) = (request.sent.clone(), Vec::new());
         for (from, arrival) in later {
-            let Happening { number, position, kind, ref detail, .. } = **arrival;
-            let detail = Detail::Observed { node: detail.node(), words: detail.to_string() };
-            last = Rc::new(Happening { number, position, detail, kind, causes: vec![last] });
+            let CausalEvent { number, position, kind, ref detail, .. } = **arrival;
+            let detail = CausalDetail::Observed { node: detail.node(), words: detail.to_string() };
+            last = Rc::new(CausalEvent { number, position, detail, kind, causes: vec![last] });
             senders.push(*from);
         }
         (last, senders)
@@ -167,7 +172,7 @@ impl Requests {
 
 impl Request {
     /// The log entries and commits that explain this node's answer.
-    fn in_log(&self, event: &Event<'_>, node: NodeId, entries: &Entries) -> Vec<Why> {
+    fn in_log(&self, event: &Event<'_>, node: NodeId, entries: &Entries) -> Vec<CauseRef> {
         let found = match (self.entry, &self.operation) {
             (Some((leader, index)), _) => Some(match entries.commit(leader, index) {
                 Some(commit) => entries.entry(leader, index).into_iter().chain([commit]).collect(),

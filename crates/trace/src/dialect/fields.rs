@@ -3,13 +3,13 @@
 use serde_json::{Map, Value};
 
 use super::Dialect;
-use super::names::{FIELDS, Field, plain};
+use super::names::{FIELDS, Field, normalized};
 
 /// Limits the fields read from an object, and the objects read from a message.
-const MOST: usize = 32;
+const MAX_FIELDS: usize = 32;
 
 /// The largest integer that JSON represents exactly in every language.
-const LARGEST: f64 = 9_007_199_254_740_991.0;
+const MAX_SAFE_INTEGER: f64 = 9_007_199_254_740_991.0;
 
 /// In an object whose name contains one of these words, a term belongs to an entry or the like, not to the sender.
 const NOT_PAYLOADS: [&str; 7] = ["last", "prev", "entr", "log", "snap", "commit", "state"];
@@ -29,10 +29,10 @@ impl<'a> Fields<'a> {
     /// The fields of one object. Nested fields get joined names: `prev.index` becomes `previndex`.
     pub(super) fn of_object(object: &'a Object, dialect: &'a Dialect) -> Self {
         let mut all = Vec::new();
-        for (name, value) in object.iter().take(MOST) {
-            let name = plain(name);
-            let inner = value.as_object().into_iter().flatten().take(MOST);
-            all.extend(inner.map(|(inner, value)| (name.clone() + &plain(inner), value)));
+        for (name, value) in object.iter().take(MAX_FIELDS) {
+            let name = normalized(name);
+            let inner = value.as_object().into_iter().flatten().take(MAX_FIELDS);
+            all.extend(inner.map(|(inner, value)| (name.clone() + &normalized(inner), value)));
             all.push((name, value));
         }
         let mut fields = Self { dialect, all, types: Vec::new() };
@@ -51,13 +51,13 @@ impl<'a> Fields<'a> {
         let mut found = vec![(body, own)];
         let mut next = 0;
         while let Some((object, outer)) = found.get(next) {
-            let inner = object.iter().take(MOST).filter_map(|(name, value)| {
-                let (inner, key) = (value.as_object()?, plain(name));
+            let inner = object.iter().take(MAX_FIELDS).filter_map(|(name, value)| {
+                let (inner, key) = (value.as_object()?, normalized(name));
                 let is_other = NOT_PAYLOADS.iter().any(|word| key.contains(word));
                 let is_payload = !is_other || dialect.meaning(name).is_some();
                 is_payload.then(|| (inner, Self::of_object(inner, dialect).inside(outer, name)))
             });
-            let inner: Vec<_> = inner.take(MOST - found.len()).collect();
+            let inner: Vec<_> = inner.take(MAX_FIELDS - found.len()).collect();
             found.extend(inner);
             next += 1;
         }
@@ -115,7 +115,7 @@ impl<'a> Fields<'a> {
 
     /// Whether a flag or a text says that the message belongs to a pre-vote.
     pub(super) fn is_pre_vote(&self) -> bool {
-        let says = |value: &Value| value.as_str().map(plain);
+        let says = |value: &Value| value.as_str().map(normalized);
         let mut texts = self.all.iter().filter_map(|(_, value)| says(value));
         self.flag(Field::PreVote) == Some(true)
             || texts.any(|text| self.dialect.rank(Field::PreVote, &text).is_some())
@@ -135,7 +135,7 @@ impl<'a> Fields<'a> {
 /// A whole number, also if it is written as `3.0` or `"3"`.
 pub(super) fn whole(value: &Value) -> Option<i64> {
     let number = value.as_f64().or_else(|| value.as_str()?.parse().ok())?;
-    (number.abs() <= LARGEST && number.fract() == 0.0).then_some(number as i64)
+    (number.abs() <= MAX_SAFE_INTEGER && number.fract() == 0.0).then_some(number as i64)
 }
 
 /// A string, or a number as a string.

@@ -7,15 +7,15 @@ use serde_json::Value;
 
 use super::fields::{Fields, word};
 use super::names::{Field, Meaning, Rpc};
-use super::numbering::{Numbering, Place};
+use super::numbering::{AppendPosition, Numbering};
 use super::{Dialect, text};
 use crate::message::{Kind, RaftMessage};
 
 /// How many requests and elections are remembered.
-const KEPT: usize = 10_000;
+const MAX_REMEMBERED: usize = 10_000;
 
 /// Only this many entries at the end of a message are read.
-const ENTRIES: usize = 64;
+const MAX_ENTRIES: usize = 64;
 
 /// Understands the messages between the nodes of one cluster. It needs all of them, in the order in which they were sent.
 #[derive(Debug)]
@@ -75,7 +75,7 @@ impl Interpreter {
         let named = fields.types.iter().find_map(|name| Some((name, self.dialect.meaning(name)?)));
         let name = named.map(|(name, _)| name).or(fields.types.first());
         let name = name.map(|name| excerpt(name, 40).replace(char::is_control, " "));
-        let reading = Reading { link: (from, to), fields: &fields, dialect: &self.dialect };
+        let reading = CurrentMessage { link: (from, to), fields: &fields, dialect: &self.dialect };
         let message = self.memory.read(reading, named.map(|(_, meaning)| meaning));
         RaftMessage { name: name.unwrap_or_default(), json, ..message.unwrap_or_default() }
     }
@@ -83,13 +83,13 @@ impl Interpreter {
 
 /// The message that is being read.
 #[derive(Clone, Copy)]
-struct Reading<'a> {
+struct CurrentMessage<'a> {
     link: Link,
     fields: &'a Fields<'a>,
     dialect: &'a Dialect,
 }
 
-impl Reading<'_> {
+impl CurrentMessage<'_> {
     /// Whether the message has a field that only a request of this kind needs.
     fn asks(self, rpc: Rpc) -> bool {
         let own: &[Field] = match rpc {
@@ -114,7 +114,7 @@ impl Reading<'_> {
 }
 
 impl Memory {
-    fn read(&mut self, it: Reading, meaning: Option<Meaning>) -> Option<RaftMessage> {
+    fn read(&mut self, it: CurrentMessage, meaning: Option<Meaning>) -> Option<RaftMessage> {
         if meaning.is_some() {
             let group = it.fields.find(Field::Group, word).filter(|group| group != "0");
             let group = group.unwrap_or_default();
@@ -134,7 +134,7 @@ impl Memory {
     }
 
     /// Whether a message with the type of a request is the answer to one.
-    fn is_answer(&self, it: Reading, rpc: Rpc) -> bool {
+    fn is_answer(&self, it: CurrentMessage, rpc: Rpc) -> bool {
         match (it.asks(rpc), it.agrees()) {
             (true, None) => false,
             (false, None) => it.replies(),
@@ -143,23 +143,23 @@ impl Memory {
             (true, Some(false)) if rpc.is_election() => {
                 it.replies() || it.fields.names_other(Field::Candidate, it.link.0)
             }
-            (true, Some(false)) => it.replies() || !self.has_stood(it.link.0, it.fields.term()),
+            (true, Some(false)) => it.replies() || !self.was_candidate(it.link.0, it.fields.term()),
         }
     }
 
-    fn has_stood(&self, node: u32, term: Option<u64>) -> bool {
+    fn was_candidate(&self, node: u32, term: Option<u64>) -> bool {
         term.is_some_and(|term| self.elections.contains(&(term, node)))
     }
 
     /// The request that a message replies to.
-    fn replied(&self, it: Reading) -> Option<Request> {
+    fn replied(&self, it: CurrentMessage) -> Option<Request> {
         let (from, to) = it.link;
         let id = it.fields.find(Field::InReplyTo, word)?;
         let request = self.requests.get(&((to, from), id))?;
         (!request.is_reused || it.fields.term() == Some(request.term)).then_some(*request)
     }
 
-    fn request(&mut self, it: Reading, rpc: Rpc) -> Option<RaftMessage> {
+    fn request(&mut self, it: CurrentMessage, rpc: Rpc) -> Option<RaftMessage> {
         let (fields, from) = (it.fields, it.link.0);
         let term = fields.term()?;
         // A node may pass on the message of another.
@@ -170,7 +170,9 @@ impl Memory {
             Rpc::Vote if fields.has_unknown_flag(true) => return None,
             Rpc::Vote | Rpc::PreVote => self.vote_request(it, rpc),
             // In other protocols every node sends heartbeats.
-            Rpc::Heartbeat if !it.asks(rpc) && !self.has_stood(from, Some(term)) => return None,
+            Rpc::Heartbeat if !it.asks(rpc) && !self.was_candidate(from, Some(term)) => {
+                return None;
+            }
             Rpc::Append | Rpc::Heartbeat => self.append(it, term),
             Rpc::Snapshot => self.snapshot(it),
             Rpc::TimeoutNow => RaftMessage { kind: Kind::TimeoutNow, ..RaftMessage::default() },
@@ -181,14 +183,14 @@ impl Memory {
         Some(message)
     }
 
-    fn remember(&mut self, it: Reading, mut request: Request) {
+    fn remember(&mut self, it: CurrentMessage, mut request: Request) {
         if request.rpc.is_election() {
             self.canvassed.insert(it.link, request);
             self.has_pre_votes |= request.rpc == Rpc::PreVote;
         }
         if request.rpc == Rpc::Vote
             && self.elections.insert((request.term, it.link.0))
-            && self.elections.len() > KEPT
+            && self.elections.len() > MAX_REMEMBERED
         {
             self.elections.pop_first();
         }
@@ -205,14 +207,14 @@ impl Memory {
             None => self.order.push_back(key.clone()),
         }
         self.requests.insert(key, request);
-        if self.order.len() > KEPT
+        if self.order.len() > MAX_REMEMBERED
             && let Some(oldest) = self.order.pop_front()
         {
             self.requests.remove(&oldest);
         }
     }
 
-    fn vote_request(&mut self, it: Reading, rpc: Rpc) -> RaftMessage {
+    fn vote_request(&mut self, it: CurrentMessage, rpc: Rpc) -> RaftMessage {
         let index = it.fields.index(Field::LastIndex).map_or(0, |it| self.numbering.last(it));
         RaftMessage {
             kind: if rpc == Rpc::Vote { Kind::Vote } else { Kind::PreVote },
@@ -224,16 +226,16 @@ impl Memory {
     }
 
     /// Reads an AppendEntries. If the indexes of its entries are uncertain, it counts as a heartbeat.
-    fn append(&mut self, it: Reading, term: u64) -> RaftMessage {
+    fn append(&mut self, it: CurrentMessage, term: u64) -> RaftMessage {
         let fields = it.fields;
         let all = fields.find(Field::Entries, Value::as_array).map_or(&[][..], Vec::as_slice);
         let first = all.first().and_then(|entry| text::own_index(entry, it.dialect));
         let prev = fields.index(Field::PrevIndex);
-        let is_omitted = self.is_omitted(Field::PrevIndex, prev.is_some()) && !all.is_empty();
+        let is_omitted = self.track_omission(Field::PrevIndex, prev.is_some()) && !all.is_empty();
         let prev = prev.or(is_omitted.then_some(0));
         let log_term = fields.count(Field::PrevTerm).filter(|it| *it <= term).unwrap_or(0);
         let (has_term, commit) = (log_term > 0, fields.index(Field::Commit));
-        let place = Place { prev, has_term, has_entries: !all.is_empty(), first, commit };
+        let place = AppendPosition { prev, has_term, has_entries: !all.is_empty(), first, commit };
         let index = self.numbering.prev(place);
         let commit = commit.map_or(0, |commit| self.numbering.commit(commit));
         let Some(index) = index else {
@@ -245,7 +247,7 @@ impl Memory {
             entry.term = if entry.term > term { 0 } else { entry.term };
             entry
         };
-        let skipped = all.len().saturating_sub(ENTRIES);
+        let skipped = all.len().saturating_sub(MAX_ENTRIES);
         let log_term = match skipped.checked_sub(1) {
             Some(before) => read(before).term,
             None if index == 0 => 0,
@@ -255,7 +257,7 @@ impl Memory {
         RaftMessage { kind: Kind::App, index, log_term, entries, commit, ..RaftMessage::default() }
     }
 
-    fn snapshot(&self, it: Reading) -> RaftMessage {
+    fn snapshot(&self, it: CurrentMessage) -> RaftMessage {
         let index = it.fields.index(Field::SnapshotIndex).filter(|_| self.numbering.is_certain());
         RaftMessage {
             kind: Kind::Snap,
@@ -266,19 +268,24 @@ impl Memory {
     }
 
     /// Notes whether a message has a field. Returns whether it lacks one that earlier messages had.
-    fn is_omitted(&mut self, field: Field, is_there: bool) -> bool {
+    fn track_omission(&mut self, field: Field, is_there: bool) -> bool {
         self.used.extend(is_there.then_some(field));
         !is_there && self.used.contains(&field)
     }
 
     /// The value of a flag; false if it is omitted.
-    fn flag(&mut self, it: Reading, field: Field) -> Option<bool> {
+    fn flag(&mut self, it: CurrentMessage, field: Field) -> Option<bool> {
         let flag = it.fields.flag(field);
-        let is_omitted = self.is_omitted(field, flag.is_some());
+        let is_omitted = self.track_omission(field, flag.is_some());
         flag.or(is_omitted.then_some(false))
     }
 
-    fn answer(&mut self, it: Reading, rpc: Rpc, agrees: Option<bool>) -> Option<RaftMessage> {
+    fn answer(
+        &mut self,
+        it: CurrentMessage,
+        rpc: Rpc,
+        agrees: Option<bool>,
+    ) -> Option<RaftMessage> {
         let request = self.replied(it).filter(|it| it.rpc.is_election() == rpc.is_election());
         let term = it.fields.term().or(request.map(|it| it.term))?;
         let refuses = it.fields.flag(Field::Reject);
@@ -314,7 +321,7 @@ impl Memory {
     /// The answer to a request for a vote or a pre-vote, in which the voter names `term`.
     fn vote(
         &mut self,
-        it: Reading,
+        it: CurrentMessage,
         request: Option<Request>,
         is_marked: bool,
         term: u64,
@@ -334,7 +341,9 @@ impl Memory {
             (true, false) => (Kind::PreVoteResp, if term == latest.term { 0 } else { term }),
             // A vote belongs to the request's term, whatever term the answer names.
             (false, true) if request.is_some() => (Kind::VoteResp, latest.term),
-            (false, true) if it.replies() || !self.has_stood(candidate, Some(term)) => return None,
+            (false, true) if it.replies() || !self.was_candidate(candidate, Some(term)) => {
+                return None;
+            }
             (false, _) => (Kind::VoteResp, term),
         };
         Some(RaftMessage { kind, term, reject: !agrees, ..RaftMessage::default() })

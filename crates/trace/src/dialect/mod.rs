@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 use kvorum_playground::view::excerpt;
 use serde_json::Value;
 
-use self::names::{FIELDS, Field, Meaning, TYPES, plain, usual_meaning};
+use self::names::{FIELDS, Field, Meaning, TYPES, normalized, usual_meaning};
 
 pub use self::interpreter::Interpreter;
 
@@ -43,7 +43,7 @@ impl Dialect {
         };
         let mut dialect = Self::default();
         for (part, value) in &parts {
-            match plain(part).as_str() {
+            match normalized(part).as_str() {
                 "types" => dialect.read_types(value)?,
                 "fields" => {
                     let known = FIELDS.map(|(field, name, _)| (name, field));
@@ -77,7 +77,7 @@ impl Dialect {
 
     /// The meaning of a message type.
     fn meaning(&self, name: &str) -> Option<Meaning> {
-        let name = plain(name);
+        let name = normalized(name);
         self.types.get(&name).copied().or_else(|| usual_meaning(&name))
     }
 
@@ -100,8 +100,8 @@ fn section<T: Copy>(
         .as_object()
         .ok_or_else(|| format!("`{title}` must be an object, as in {EXAMPLE}"))?;
     let row = |(key, value): (&String, &Value)| {
-        let (sought, key) = (plain(key), excerpt(key, 40));
-        let Some((_, meant)) = known.iter().find(|(name, _)| plain(name) == sought) else {
+        let (sought, key) = (normalized(key), excerpt(key, 40));
+        let Some((_, meant)) = known.iter().find(|(name, _)| normalized(name) == sought) else {
             let names: Vec<_> = known.iter().map(|(name, _)| *name).collect();
             return Err(format!(
                 "`{title}` has `{key}`, but a key must be one of {}; your program's name is the value",
@@ -109,7 +109,7 @@ fn section<T: Copy>(
             ));
         };
         let list = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
-        let name = |value| Some(plain(&fields::word(value)?)).filter(|name| !name.is_empty());
+        let name = |value| Some(normalized(&fields::word(value)?)).filter(|name| !name.is_empty());
         let names = list.iter().map(name).collect::<Option<Vec<_>>>();
         let names = names.ok_or_else(|| format!("`{key}` needs a name, or a list of names"))?;
         Ok((*meant, names))

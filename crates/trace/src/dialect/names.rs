@@ -1,7 +1,7 @@
 //! The names that programs usually give to the messages of Raft and their fields.
 
 /// Normalizes a name: `RequestVote`, `request_vote` and `request-vote` all become `requestvote`.
-pub(super) fn plain(name: &str) -> String {
+pub(super) fn normalized(name: &str) -> String {
     let letters = name.chars().take(100).filter(|letter| letter.is_alphanumeric());
     letters.map(|letter| letter.to_ascii_lowercase()).collect()
 }
@@ -65,10 +65,10 @@ const STEMS: [(Rpc, &[&str], &[&str]); 6] = [
     (Rpc::TimeoutNow, &["timeoutnow"], &[]),
 ];
 
-const ASKS: [&str; 7] = ["", "request", "req", "args", "rpc", "msg", "message"];
+const REQUEST_SUFFIXES: [&str; 7] = ["", "request", "req", "args", "rpc", "msg", "message"];
 
 /// The suffixes of answers, with the yes or no that they imply.
-const ANSWERS: [(Option<bool>, &[&str]); 3] = [
+const ANSWER_SUFFIXES: [(Option<bool>, &[&str]); 3] = [
     (None, &["response", "resp", "res", "reply", "result", "answer", "ok", "ack"]),
     (Some(true), &["granted", "accepted", "success"]),
     (Some(false), &["denied", "refused", "rejected", "reject", "failed", "fail", "nack"]),
@@ -82,9 +82,9 @@ pub(super) fn usual_meaning(name: &str) -> Option<Meaning> {
         let mut stems = certain.chain(vague.iter().map(|stem| (stem, Meaning::Vague(rpc))));
         stems.find_map(|(stem, request)| {
             let end = name.strip_prefix(stem)?;
-            let answer = ANSWERS.iter().find(|(_, ends)| ends.contains(&end));
+            let answer = ANSWER_SUFFIXES.iter().find(|(_, ends)| ends.contains(&end));
             let answer = answer.map(|(agrees, _)| Meaning::Answer(rpc, *agrees));
-            answer.or(ASKS.contains(&end).then_some(request))
+            answer.or(REQUEST_SUFFIXES.contains(&end).then_some(request))
         })
     })
 }

@@ -4,7 +4,7 @@
 
 /// The log position of an AppendEntries, in the program's numbering. -1 means none.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Place {
+pub(super) struct AppendPosition {
     pub(super) prev: Option<i64>,
     /// Whether the entry at `prev` has a term above 0.
     pub(super) has_term: bool,
@@ -41,8 +41,8 @@ impl Numbering {
     }
 
     /// The index of the entry before those of an AppendEntries; `None` if that is not certain.
-    pub(super) fn prev(&mut self, place: Place) -> Option<u64> {
-        let Place { prev, has_term, has_entries, first, commit } = place;
+    pub(super) fn prev(&mut self, place: AppendPosition) -> Option<u64> {
+        let AppendPosition { prev, has_term, has_entries, first, commit } = place;
         let dummies = i64::from(prev == Some(1) && !has_term);
         self.beginning.get_or_insert((dummies, commit.unwrap_or(0).min(1)));
         let prev = prev?;

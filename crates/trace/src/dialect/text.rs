@@ -9,15 +9,15 @@ use serde_json::{Map, Value};
 
 use super::Dialect;
 use super::fields::{Fields, whole, word};
-use super::names::{Field, plain};
-use crate::message::{EMPTY, Entry};
+use super::names::{Field, normalized};
+use crate::message::{Entry, NOOP_TEXT};
 
 /// The longest JSON of a message that is kept, in characters.
-const LONGEST: usize = 2_000;
+const MAX_JSON_CHARS: usize = 2_000;
 
 /// A message as JSON: its type first, then the short fields, then the lists and objects.
 pub(super) fn json(body: &Value) -> String {
-    excerpt(&Json { value: body, has_nulls: true }, LONGEST)
+    excerpt(&Json { value: body, has_nulls: true }, MAX_JSON_CHARS)
 }
 
 struct Json<'a> {
@@ -84,7 +84,7 @@ pub(super) fn entry(entry: &Value, index: u64, dialect: &Dialect) -> Entry {
 fn without_place(entry: &Map<String, Value>, dialect: &Dialect) -> Value {
     let is_content = |(name, value): &(&String, &Value)| {
         let mut places = [Field::EntryTerm, Field::Term, Field::EntryIndex].into_iter();
-        !value.is_boolean() && !places.any(|field| dialect.rank(field, &plain(name)).is_some())
+        !value.is_boolean() && !places.any(|field| dialect.rank(field, &normalized(name)).is_some())
     };
     entry.iter().filter(is_content).map(|(name, value)| (name.clone(), value.clone())).collect()
 }
@@ -95,8 +95,8 @@ fn words(command: &Value) -> String {
         Value::String(text) => excerpt(text, 200),
         value => excerpt(&Json { value, has_nulls: false }, 200),
     };
-    match plain(&text).as_str() {
-        "" | "null" | "noop" | "nop" | "typenoop" => EMPTY.to_string(),
+    match normalized(&text).as_str() {
+        "" | "null" | "noop" | "nop" | "typenoop" => NOOP_TEXT.to_string(),
         _ => text,
     }
 }
@@ -111,7 +111,7 @@ fn operation(value: &Value, depth: usize) -> Option<String> {
     let own = || {
         let kind = ["type", "op", "kind"].into_iter().find_map(field)?;
         let key = field("key")?;
-        match plain(&kind).as_str() {
+        match normalized(&kind).as_str() {
             "read" | "get" => Some(format!("get {key}")),
             "write" | "set" | "put" => Some(format!("set {key} {}", field("value")?)),
             "cas" => Some(format!("cas {key} {} {}", field("from")?, field("to")?)),

@@ -4,10 +4,10 @@
 use kvorum_playground::view::Verdict;
 use kvorum_sim::check::Property;
 
-use super::{Broken, Judges, When};
+use super::{EventStamp, Judges, TraceViolation};
 
 /// The properties beyond the core's, with their meanings. The last is the fallback for unknown names.
-const OTHERS: [(&str, &str); 5] = [
+const OTHER_PROPERTIES: [(&str, &str); 5] = [
     ("echo", "Each answer repeats its request."),
     ("unique-ids", "No id is generated twice."),
     ("broadcast", "No node invents a message, and in the end each has all acknowledged ones."),
@@ -24,17 +24,30 @@ pub(super) fn verdict_on(name: &str) -> Verdict {
         let (property, title, means, section) = (it.name(), it.title(), it.means(), it.section());
         return Verdict { property, title, means, section, broken: None };
     }
-    let (property, means) = OTHERS.into_iter().find(|it| it.0 == name).unwrap_or(OTHERS[4]);
+    let (property, means) =
+        OTHER_PROPERTIES.into_iter().find(|it| it.0 == name).unwrap_or(OTHER_PROPERTIES[4]);
     Verdict { property, title: "The answers are right", means, section: "", broken: None }
 }
 
 impl Judges {
-    pub(crate) fn is_told(&mut self, when: When, name: &str, sentence: &str) {
+    pub(crate) fn record_external_violation(
+        &mut self,
+        when: EventStamp,
+        name: &str,
+        sentence: &str,
+    ) {
         let property = verdict_on(name).property;
         if self.violations.iter().all(|known| known.property != property) {
             let sentence = format!("{name}: {}", sentence.trim_end_matches('.'));
             let (evidence, facts, wiped) = (None, Vec::new(), None);
-            self.violations.push(Broken { when, property, evidence, sentence, facts, wiped });
+            self.violations.push(TraceViolation {
+                when,
+                property,
+                evidence,
+                sentence,
+                facts,
+                wiped,
+            });
         }
     }
 }

@@ -9,27 +9,27 @@ use std::sync::Arc;
 use kvorum_raft::{Index, NodeId, Term};
 use kvorum_sim::check::{Evidence, Property, Violation};
 
-use super::{Contrary, When};
+use super::{ConflictingFact, EventStamp};
 use crate::message::{Entry, Kind, RaftMessage};
 
 /// How many of the latest indexes are remembered. An entry of a later term at an older index is still detected.
-const KEPT: usize = 1_000;
+const MAX_INDEXES: usize = 1_000;
 
 /// The observed entries, by index.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Logs {
-    entries: BTreeMap<u64, Vec<Named>>,
+    entries: BTreeMap<u64, Vec<EntryClaim>>,
     /// The highest commit index announced in each term.
     commits: BTreeMap<u64, Commit>,
 }
 
 /// An entry as a leader's message described it.
 #[derive(Clone, Debug)]
-struct Named {
+struct EntryClaim {
     leader: NodeId,
     /// The term that the leader led.
     led: u64,
-    when: When,
+    when: EventStamp,
     term: u64,
     /// The content; `None` if the message only gave the term.
     entry: Option<Arc<Entry>>,
@@ -41,18 +41,23 @@ struct Named {
 struct Commit {
     leader: NodeId,
     index: u64,
-    when: When,
+    when: EventStamp,
 }
 
 /// A violation, with the facts that contradict each other.
-pub(super) type Found = (Violation, Vec<Contrary>);
+pub(super) type LogViolation = (Violation, Vec<ConflictingFact>);
 
 impl Logs {
     /// Judges a message that a leader has sent.
-    pub(super) fn sent(&mut self, when: When, leader: NodeId, message: &RaftMessage) -> Vec<Found> {
+    pub(super) fn sent(
+        &mut self,
+        when: EventStamp,
+        leader: NodeId,
+        message: &RaftMessage,
+    ) -> Vec<LogViolation> {
         let led = message.term;
         let mut found = Vec::new();
-        let name = |term, entry, before| Named { leader, led, when, term, entry, before };
+        let name = |term, entry, before| EntryClaim { leader, led, when, term, entry, before };
         if matches!(message.kind, Kind::App | Kind::Snap) && message.log_term > 0 {
             found.extend(self.names(message.index, name(message.log_term, None, None)));
         }
@@ -66,23 +71,26 @@ impl Logs {
         }
         let committed = if message.kind == Kind::Snap { message.index } else { message.commit };
         found.extend(self.commits(Commit { leader, index: committed, when }, led));
-        while self.entries.len() > KEPT {
+        while self.entries.len() > MAX_INDEXES {
             self.entries.pop_first();
         }
-        while self.commits.len() > KEPT {
+        while self.commits.len() > MAX_INDEXES {
             self.commits.pop_first();
         }
         found
     }
 
-    fn names(&mut self, index: u64, named: Named) -> Vec<Found> {
+    fn names(&mut self, index: u64, named: EntryClaim) -> Vec<LogViolation> {
         let Some(at) = Index::new(index) else { return Vec::new() };
-        if self.entries.len() >= KEPT && self.entries.keys().next().is_some_and(|it| index < *it) {
+        if self.entries.len() >= MAX_INDEXES
+            && self.entries.keys().next().is_some_and(|it| index < *it)
+        {
             return self.forgotten(at, &named).into_iter().collect();
         }
         let others = self.entries.entry(index).or_default();
-        let is_same =
-            |it: &&mut Named| (it.leader, it.led, it.term) == (named.leader, named.led, named.term);
+        let is_same = |it: &&mut EntryClaim| {
+            (it.leader, it.led, it.term) == (named.leader, named.led, named.term)
+        };
         if let Some(known) = others.iter_mut().find(is_same) {
             let found = known.contradicts(at, &named);
             known.entry = known.entry.take().or(named.entry);
@@ -98,14 +106,14 @@ impl Logs {
     }
 
     /// Detects an entry at an index that was committed in a term before the entry's own.
-    fn forgotten(&self, at: Index, named: &Named) -> Option<Found> {
+    fn forgotten(&self, at: Index, named: &EntryClaim) -> Option<LogViolation> {
         let earlier = self.commits.range(..named.term);
         let (led, commit) = earlier.rev().find(|(_, commit)| commit.index >= at.get())?;
         Some(missing(at, *led, commit, None, named))
     }
 
     /// Records and judges the commit index that the leader of term `led` announces.
-    fn commits(&mut self, commit: Commit, led: u64) -> Vec<Found> {
+    fn commits(&mut self, commit: Commit, led: u64) -> Vec<LogViolation> {
         let known = self.commits.get(&led).map_or(0, |known| known.index);
         if commit.index <= known {
             return Vec::new();
@@ -117,11 +125,12 @@ impl Logs {
     }
 
     /// Detects that an entry at this index was committed, but a later leader has a different one.
-    fn replaced(&self, index: u64) -> Vec<Found> {
+    fn replaced(&self, index: u64) -> Vec<LogViolation> {
         let (Some(at), Some(all)) = (Index::new(index), self.entries.get(&index)) else {
             return Vec::new();
         };
-        let commit = |it: &Named| self.commits.get(&it.led).filter(|commit| commit.index >= index);
+        let commit =
+            |it: &EntryClaim| self.commits.get(&it.led).filter(|commit| commit.index >= index);
         let mut found = Vec::new();
         for first in all {
             let Some(committed) = commit(first) else { continue };
@@ -141,7 +150,13 @@ impl Logs {
 }
 
 /// The violation for a leader that lacks an entry committed by an earlier leader.
-fn missing(at: Index, led: u64, by: &Commit, first: Option<&Named>, other: &Named) -> Found {
+fn missing(
+    at: Index,
+    led: u64,
+    by: &Commit,
+    first: Option<&EntryClaim>,
+    other: &EntryClaim,
+) -> LogViolation {
     let evidence = Evidence::Missing { leader: other.leader, term: Term(other.led), index: at };
     let committed = match first {
         Some(first) => first.committed(at, by),
@@ -152,31 +167,31 @@ fn missing(at: Index, led: u64, by: &Commit, first: Option<&Named>, other: &Name
 }
 
 impl Commit {
-    fn contrary(&self, title: String, up_to: u64) -> Contrary {
+    fn contrary(&self, title: String, up_to: u64) -> ConflictingFact {
         let text = format!("{} announces that entries up to {up_to} are committed.", self.leader);
-        Contrary { when: self.when, node: Some(self.leader), title, text }
+        ConflictingFact { when: self.when, node: Some(self.leader), title, text }
     }
 }
 
-impl Named {
+impl EntryClaim {
     /// The content as a suffix, `: set color blue`; empty if unknown.
     fn words(&self) -> String {
         self.entry.as_ref().map_or(String::new(), |entry| format!(": {}", entry.words()))
     }
 
-    fn committed(&self, at: Index, by: &Commit) -> Contrary {
+    fn committed(&self, at: Index, by: &Commit) -> ConflictingFact {
         let title = format!("Entry {at} of term {} is committed{}", self.term, self.words());
         by.contrary(title, by.index)
     }
 
-    fn contrary(&self, at: Index) -> Contrary {
+    fn contrary(&self, at: Index) -> ConflictingFact {
         let title = format!("Entry {at} of {} has term {}{}", self.leader, self.term, self.words());
         let text = format!("{} sends it as the leader of term {}.", self.leader, self.led);
-        Contrary { when: self.when, node: Some(self.leader), title, text }
+        ConflictingFact { when: self.when, node: Some(self.leader), title, text }
     }
 
     /// Detects that two descriptions of the entry at one index conflict.
-    fn contradicts(&self, at: Index, other: &Self) -> Option<Found> {
+    fn contradicts(&self, at: Index, other: &Self) -> Option<LogViolation> {
         let (property, evidence) = if self.term != other.term {
             if (self.leader, self.led) != (other.leader, other.led) {
                 return None;

@@ -1,8 +1,8 @@
 //! Checks observed events for broken properties. Only violations that messages and members' answers prove are reported.
 
+mod external;
 mod logs;
 mod reports;
-mod told;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
@@ -15,8 +15,8 @@ use kvorum_script::recording::{Instant, RunPosition};
 use kvorum_sim::check::{Evidence, Linearizability, Property, Violation};
 use kvorum_sim::cluster::{Answer, RequestId};
 
+use self::external::verdict_on;
 use self::logs::Logs;
-use self::told::verdict_on;
 use super::cluster::Cluster;
 use super::message::{Kind, RaftMessage};
 use super::trace::System;
@@ -25,9 +25,9 @@ use super::trace::System;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Judges {
     /// The first leader seen in each of the latest terms.
-    leaders: BTreeMap<u64, (NodeId, When)>,
+    leaders: BTreeMap<u64, (NodeId, EventStamp)>,
     /// Each node's vote in the latest terms.
-    votes: BTreeMap<(u64, NodeId), (NodeId, When)>,
+    votes: BTreeMap<(u64, NodeId), (NodeId, EventStamp)>,
     /// Whether candidates also send RequestVote to themselves. If so, a request does not yet imply a vote for itself.
     asks_itself: bool,
     logs: Logs,
@@ -36,41 +36,41 @@ pub(super) struct Judges {
     /// The first node whose disk was wiped.
     pub(super) wiped: Option<NodeId>,
     /// The last term and commit index that each process has reported since it started.
-    told: BTreeMap<NodeId, (u64, u64, When)>,
+    told: BTreeMap<NodeId, (u64, u64, EventStamp)>,
     pub(super) linearizability: Linearizability,
     /// The write of each key that was answered last.
-    written: BTreeMap<Key, Contrary>,
+    written: BTreeMap<Key, ConflictingFact>,
     /// The requests that may find a value from before the trace.
     early: BTreeSet<RequestId>,
     /// The keys for which such a value was found. Their answers are not judged.
     inherited: BTreeSet<Key>,
     /// The first violation of each property, the earliest first.
-    pub(super) violations: Vec<Broken>,
+    pub(super) violations: Vec<TraceViolation>,
 }
 
 /// Identifies an event of the trace: its time, and the number of events up to and including it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct When {
+pub(super) struct EventStamp {
     pub(super) at: Time,
     pub(super) taken: usize,
 }
 
 /// A violation found in a trace.
 #[derive(Clone, Debug)]
-pub(super) struct Broken {
-    pub(super) when: When,
+pub(super) struct TraceViolation {
+    pub(super) when: EventStamp,
     pub(super) property: &'static str,
     /// `None` if the trace's writer reported the violation, and our judges did not find it.
     pub(super) evidence: Option<Evidence>,
     /// The property, and how it was broken.
     pub(super) sentence: String,
     /// The facts that contradict each other, the older one first.
-    facts: Vec<Contrary>,
+    facts: Vec<ConflictingFact>,
     /// A node whose disk was wiped before.
     wiped: Option<NodeId>,
 }
 
-impl Broken {
+impl TraceViolation {
     /// Describes the violation, without a period.
     pub(super) fn words(&self) -> String {
         let excuse = |node| {
@@ -84,8 +84,8 @@ impl Broken {
 
 /// An observed fact that contradicts another.
 #[derive(Clone, Debug)]
-pub(super) struct Contrary {
-    when: When,
+pub(super) struct ConflictingFact {
+    when: EventStamp,
     node: Option<NodeId>,
     /// The fact in short: `n1 leads term 4`.
     title: String,
@@ -94,7 +94,7 @@ pub(super) struct Contrary {
 }
 
 /// The properties that are judged, with their meaning for a real cluster.
-const JUDGED: [(Property, &str); 8] = [
+const JUDGED_PROPERTIES: [(Property, &str); 8] = [
     (
         Property::ElectionSafety,
         "In the messages observed, at most one member acts as the leader of a term.",
@@ -130,7 +130,7 @@ const JUDGED: [(Property, &str); 8] = [
 ];
 
 /// How many leaders, votes and written keys are remembered.
-const KEPT: usize = 1_000;
+const MAX_REMEMBERED: usize = 1_000;
 
 impl Judges {
     /// Forgets the last report of a process that started or ended: it may resume from the older state on its disk.
@@ -145,7 +145,7 @@ impl Judges {
     }
 
     /// Judges the status that a process reports. It is polled with one request at a time, so its answers are in order.
-    pub(super) fn status(&mut self, when: When, node: NodeId, term: u64, commit: u64) {
+    pub(super) fn status(&mut self, when: EventStamp, node: NodeId, term: u64, commit: u64) {
         let Some((old_term, old_commit, before)) = self.told.insert(node, (term, commit, when))
         else {
             return;
@@ -158,7 +158,7 @@ impl Judges {
         } else {
             return;
         };
-        let told = |when, term, commit| Contrary {
+        let told = |when, term, commit| ConflictingFact {
             when,
             node: Some(node),
             title: format!("{node} is in term {term}, with {commit} entries committed"),
@@ -169,7 +169,13 @@ impl Judges {
     }
 
     /// Judges a message between two members.
-    pub(super) fn sent(&mut self, when: When, from: NodeId, to: NodeId, message: &RaftMessage) {
+    pub(super) fn sent(
+        &mut self,
+        when: EventStamp,
+        from: NodeId,
+        to: NodeId,
+        message: &RaftMessage,
+    ) {
         match message.kind {
             // The term is unknown.
             _ if message.term == 0 => {}
@@ -196,16 +202,16 @@ impl Judges {
         }
     }
 
-    fn votes(&mut self, when: When, node: NodeId, candidate: NodeId, term: u64) {
+    fn votes(&mut self, when: EventStamp, node: NodeId, candidate: NodeId, term: u64) {
         let (first, before) = *self.votes.entry((term, node)).or_insert((candidate, when));
         self.seen.insert(Property::OneVote);
-        if self.votes.len() > KEPT {
+        if self.votes.len() > MAX_REMEMBERED {
             self.votes.pop_first();
         }
         if first == candidate {
             return;
         }
-        let vote = |when, candidate| Contrary {
+        let vote = |when, candidate| ConflictingFact {
             when,
             node: Some(node),
             title: format!("{node} votes for {candidate} in term {term}"),
@@ -221,16 +227,16 @@ impl Judges {
         self.keep(when, Violation { property: Property::OneVote, evidence }, facts);
     }
 
-    fn leads(&mut self, when: When, node: NodeId, term: u64) {
+    fn leads(&mut self, when: EventStamp, node: NodeId, term: u64) {
         let (first, before) = *self.leaders.entry(term).or_insert((node, when));
         self.seen.insert(Property::ElectionSafety);
-        if self.leaders.len() > KEPT {
+        if self.leaders.len() > MAX_REMEMBERED {
             self.leaders.pop_first();
         }
         if first == node {
             return;
         }
-        let leads = |when, node| Contrary {
+        let leads = |when, node| ConflictingFact {
             when,
             node: Some(node),
             title: format!("{node} leads term {term}"),
@@ -253,13 +259,13 @@ impl Judges {
     /// syntax.
     pub(super) fn answered(
         &mut self,
-        when: When,
+        when: EventStamp,
         request: RequestId,
         (key, words): (Option<&Key>, &str),
         answer: &Answer,
         has_order: bool,
     ) {
-        let fact = Contrary::answer(when, words, answer);
+        let fact = ConflictingFact::answer(when, words, answer);
         self.seen.extend(answer.has_come().then_some(Property::Linearizability));
         if self.early.remove(&request) && !has_order {
             self.inherited.extend(key.cloned());
@@ -271,14 +277,14 @@ impl Judges {
             self.keep(when, Violation { property: Property::Linearizability, evidence }, facts);
         }
         if let (Some(key), Answer::Outcome(_)) = (key, answer) {
-            if self.written.len() == KEPT && !self.written.contains_key(key) {
+            if self.written.len() == MAX_REMEMBERED && !self.written.contains_key(key) {
                 self.written.pop_first();
             }
             self.written.insert(key.clone(), fact);
         }
     }
 
-    fn keep(&mut self, when: When, violation: Violation, facts: Vec<Contrary>) {
+    fn keep(&mut self, when: EventStamp, violation: Violation, facts: Vec<ConflictingFact>) {
         let (property, evidence) = (violation.property.name(), Some(violation.evidence));
         self.seen.insert(violation.property);
         match self.violations.iter_mut().find(|known| known.property == property) {
@@ -290,7 +296,14 @@ impl Judges {
                 // The votes of a wiped node are forgotten, and so is its last report.
                 let is_own = matches!(violation.property, Property::OneVote | Property::Monotonic);
                 let (sentence, wiped) = (violation.to_string(), self.wiped.filter(|_| !is_own));
-                self.violations.push(Broken { when, property, evidence, sentence, facts, wiped });
+                self.violations.push(TraceViolation {
+                    when,
+                    property,
+                    evidence,
+                    sentence,
+                    facts,
+                    wiped,
+                });
             }
         }
     }
@@ -302,11 +315,12 @@ impl Judges {
 
     pub(super) fn judges_any(&self, system: System) -> bool {
         !self.violations.is_empty()
-            || JUDGED.iter().any(|(property, _)| self.is_judged(*property, system))
+            || JUDGED_PROPERTIES.iter().any(|(property, _)| self.is_judged(*property, system))
     }
 
     pub(super) fn verdicts(&self, system: System) -> Vec<Verdict> {
-        let judged = JUDGED.iter().filter(|(property, _)| self.is_judged(*property, system));
+        let judged =
+            JUDGED_PROPERTIES.iter().filter(|(property, _)| self.is_judged(*property, system));
         let mut verdicts: Vec<_> = judged
             .map(|(property, means)| Verdict { means, ..verdict_on(property.name()) })
             .collect();
@@ -322,18 +336,18 @@ impl Judges {
 
     /// The facts that contradict each other, for each broken property.
     pub(super) fn contradictions(&self) -> Vec<Contradiction> {
-        let contradiction = |it: &Broken| Contradiction {
+        let contradiction = |it: &TraceViolation| Contradiction {
             property: it.property,
             broken_by: cause(it.when, None, it.words(), CauseKind::Broken),
-            facts: it.facts.iter().map(Contrary::view).collect(),
+            facts: it.facts.iter().map(ConflictingFact::view).collect(),
         };
         self.violations.iter().map(contradiction).collect()
     }
 }
 
-impl Contrary {
+impl ConflictingFact {
     /// A client's answer. `words` is the operation in script syntax.
-    pub(super) fn answer(when: When, words: &str, answer: &dyn Display) -> Self {
+    pub(super) fn answer(when: EventStamp, words: &str, answer: &dyn Display) -> Self {
         let title = format!("`{words}` is answered: {answer}");
         let text = "A client of this cluster got this answer.".to_string();
         Self { when, node: None, title, text }
@@ -345,7 +359,7 @@ impl Contrary {
     }
 }
 
-fn cause(when: When, node: Option<NodeId>, text: String, kind: CauseKind) -> CauseView {
+fn cause(when: EventStamp, node: Option<NodeId>, text: String, kind: CauseKind) -> CauseView {
     let events = when.taken as u64;
     let position = RunPosition { instant: Instant { events, at: when.at }, done: 0 };
     let spot = Spot { position, ..Spot::default() };

@@ -2,12 +2,12 @@
 
 use kvorum_raft::NodeId;
 
-use super::{Judges, When};
+use super::{EventStamp, Judges};
 use crate::{Report, Role};
 
 impl Judges {
     /// Judges a role and a vote only if the same report names their term.
-    pub(crate) fn reported(&mut self, when: When, report: &Report) {
+    pub(crate) fn reported(&mut self, when: EventStamp, report: &Report) {
         let node = NodeId(report.node);
         if report.after_gap {
             self.restarts(node);

@@ -3,15 +3,15 @@
 use kvorum_playground::view::{ConsoleKind, ConsoleLine};
 use kvorum_script::{Command, GRAMMAR, parse_line};
 
-use super::{Observation, Order};
+use super::{HubCommand, Observation};
 
 /// The number of console lines that are kept.
-const LINES: usize = 500;
+const MAX_LINES: usize = 500;
 
 impl Observation {
     /// Prints a line of an answer in the console.
     pub fn prints(&mut self, kind: ConsoleKind, text: String) {
-        if self.console.len() == LINES {
+        if self.console.len() == MAX_LINES {
             self.console.pop_front();
         }
         self.console.push_back(ConsoleLine { id: self.printed, kind, text });
@@ -19,7 +19,7 @@ impl Observation {
         self.revision += 1;
     }
 
-    pub(super) fn type_text(&mut self, text: String) -> Result<Option<Order>, String> {
+    pub(super) fn type_text(&mut self, text: String) -> Result<Option<HubCommand>, String> {
         for line in text.trim().lines() {
             self.prints(ConsoleKind::Input, line.trim().to_string());
         }
@@ -48,6 +48,6 @@ impl Observation {
             self.prints(ConsoleKind::Error, why.clone());
             return Err(why);
         }
-        Ok(Some(Order::Type(text)))
+        Ok(Some(HubCommand::Type(text)))
     }
 }

@@ -4,20 +4,20 @@
 use std::sync::Arc;
 
 use kvorum_determinism::time::Time;
-use kvorum_playground::formats::export::{Mail, Step, Told};
+use kvorum_playground::formats::export::{ExportedMessage, NodeSentence, Step};
 use kvorum_playground::history::event_index::EventIndex;
-use kvorum_playground::jobs::STEPS;
-use kvorum_playground::jobs::export::{Aftermath, Replay};
-use kvorum_playground::jobs::film::Footage;
+use kvorum_playground::jobs::WORK_PER_PIECE;
+use kvorum_playground::jobs::export::{Replay, StepResult};
+use kvorum_playground::jobs::film::FrameSource;
 use kvorum_playground::view::{Frame, Motion};
-use kvorum_playground::{Export, Exportable, Film, Format, Sketch};
+use kvorum_playground::{Export, Exportable, Film, Format, StoryboardJob};
 use kvorum_sim::cluster;
 use kvorum_sim::cluster::Fact;
 
 use super::{Moment, Observation};
 use crate::flight::Flight;
-use crate::requests::OF_CLIENTS;
-use crate::trace::{Fate, TraceEvent, What};
+use crate::requests::CLIENT_MESSAGE_BASE;
+use crate::trace::{Fate, TraceEvent, TraceEventKind};
 
 /// A stretch of a trace that is played again.
 #[derive(Debug)]
@@ -38,8 +38,8 @@ impl Exportable for Observation {
         Export::new(self.replay(self.first(), self.shown().taken()), format)
     }
 
-    fn storyboard(&self) -> Sketch {
-        Sketch::new(self.replay(self.first(), self.shown().taken()))
+    fn storyboard(&self) -> StoryboardJob {
+        StoryboardJob::new(self.replay(self.first(), self.shown().taken()))
     }
 
     fn film(&self, stretch: (Time, Time), frames: u32) -> Film {
@@ -67,8 +67,8 @@ impl Observation {
 
 /// Each event of the trace is a step.
 impl Replay for TraceReplay {
-    fn go_on(&mut self, look: &mut dyn FnMut(&Step<'_>, &Aftermath<'_>)) -> bool {
-        for event in self.events[self.played..].iter().take(STEPS as usize) {
+    fn go_on(&mut self, look: &mut dyn FnMut(&Step<'_>, &StepResult<'_>)) -> bool {
+        for event in self.events[self.played..].iter().take(WORK_PER_PIECE as usize) {
             let (before, told) = (self.moment.position(), self.moment.event_log.numbers().end);
             self.moment.take_and_mark(event, &mut self.index);
             self.played += 1;
@@ -76,13 +76,13 @@ impl Replay for TraceReplay {
             let step = Step {
                 at: cluster.now(),
                 received: self.moment.received().map(mail),
-                told: event_log.lines(told, 0).map(Told::of).collect(),
+                told: event_log.lines(told, 0).map(NodeSentence::of).collect(),
                 sent: self.moment.sent(event).map(mail).into_iter().collect(),
                 calls: cluster.calls(),
             };
             let marks: Vec<_> = self.index.kinds_after(before).collect();
             let stage = || (cluster.view(step.at), cluster.motion(step.at));
-            look(&step, &Aftermath { marks: &marks, stage: &stage });
+            look(&step, &StepResult { marks: &marks, stage: &stage });
         }
         self.played == self.events.len()
     }
@@ -92,9 +92,9 @@ impl Replay for TraceReplay {
     }
 }
 
-impl Footage for TraceReplay {
+impl FrameSource for TraceReplay {
     fn approach(&mut self, at: Time) -> Option<Frame> {
-        for _ in 0..STEPS {
+        for _ in 0..WORK_PER_PIECE {
             let Some(event) = self.events.get(self.played).filter(|event| event.at <= at) else {
                 let Moment { cluster, event_log, .. } = &self.moment;
                 let (view, motion) = (cluster.view(at), self.moment.motion(at));
@@ -110,7 +110,7 @@ impl Footage for TraceReplay {
 impl Moment {
     /// The message that has arrived with the last event. If a client gives up, nothing was seen to arrive.
     fn received(&self) -> Option<&Flight> {
-        let gives_up = |fact: &Fact| matches!(&fact.what, cluster::What::Answered { answer, .. } if !answer.has_come());
+        let gives_up = |fact: &Fact| matches!(&fact.what, cluster::FactKind::Answered { answer, .. } if !answer.has_come());
         let (flight, fate) = self.cluster.ended()?;
         (*fate == Fate::Arrived && !self.cluster.facts().iter().any(gives_up)).then_some(flight)
     }
@@ -118,16 +118,21 @@ impl Moment {
     /// The message that `event` sent. It must be the last event applied.
     fn sent(&self, event: &TraceEvent) -> Option<&Flight> {
         let id = match &event.what {
-            What::Sent(mail) => mail.id,
-            What::Duplicated { copy, .. } => *copy,
-            What::Asked { request, .. } => OF_CLIENTS + 2 * request,
-            What::Replied { request, .. } => OF_CLIENTS + 2 * request + 1,
+            TraceEventKind::Sent(mail) => mail.id,
+            TraceEventKind::Duplicated { copy, .. } => *copy,
+            TraceEventKind::Asked { request, .. } => CLIENT_MESSAGE_BASE + 2 * request,
+            TraceEventKind::Replied { request, .. } => CLIENT_MESSAGE_BASE + 2 * request + 1,
             _ => return None,
         };
         self.cluster.flights.get(&id)
     }
 }
 
-fn mail(flight: &Flight) -> Mail {
-    Mail { id: flight.id, kind: flight.detail().title().into(), from: flight.from, to: flight.to }
+fn mail(flight: &Flight) -> ExportedMessage {
+    ExportedMessage {
+        id: flight.id,
+        kind: flight.detail().title().into(),
+        from: flight.from,
+        to: flight.to,
+    }
 }

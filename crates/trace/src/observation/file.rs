@@ -3,12 +3,12 @@
 //! A link is packed like that of a run. Its text is a line with the instant that is shown, followed by the trace.
 
 use kvorum_determinism::time::Time;
-use kvorum_playground::formats::packed::{Unpackable, pack, places, unpack};
+use kvorum_playground::formats::packed::{UnpackError, pack, places, unpack};
 use kvorum_playground::{BadLink, ViewSource};
 use kvorum_script::recording::LIMITS;
 
 use super::{Observation, Source};
-use crate::trace::{TraceEvent, Unreadable};
+use crate::trace::{TraceError, TraceEvent};
 use crate::{readers, trace};
 
 /// The beginning of the fragment of a link to a trace.
@@ -19,11 +19,11 @@ const VERSION: &str = "1";
 
 impl Observation {
     /// Opens a trace file, at its beginning.
-    pub fn of_file(text: &str) -> Result<Self, Unreadable> {
+    pub fn of_file(text: &str) -> Result<Self, TraceError> {
         let read = if trace::is_own(text) { trace::read } else { readers::read };
         let events = match read(text) {
             // Play a truncated trace up to its last complete line.
-            Err(Unreadable::Line(line, _)) if line > 1 && line == text.lines().count() => {
+            Err(TraceError::Line(line, _)) if line > 1 && line == text.lines().count() => {
                 read(text.trim_end().rsplit_once('\n').map_or("", |(whole, _)| whole))
             }
             read => read,
@@ -31,10 +31,10 @@ impl Observation {
         Self::of_events(events)
     }
 
-    /// Opens these events as a recording, at its beginning. Fails with [`Unreadable::Empty`] if there are none.
-    pub fn of_events(events: Vec<TraceEvent>) -> Result<Self, Unreadable> {
+    /// Opens these events as a recording, at its beginning. Fails with [`TraceError::Empty`] if there are none.
+    pub fn of_events(events: Vec<TraceEvent>) -> Result<Self, TraceError> {
         if events.is_empty() {
-            return Err(Unreadable::Empty);
+            return Err(TraceError::Empty);
         }
         let mut observation = Self::new(Source::File);
         observation.hear(events);
@@ -91,10 +91,10 @@ impl Observation {
     /// Opens the trace in a link, paused at the instant that was shared. The error is a sentence for the user.
     pub fn of_link(link: &str) -> Result<Self, String> {
         let text = unpack(TRACE_MARK, VERSION, link).map_err(|why| match why {
-            Unpackable::NoMark => "this is not a link to a trace".to_string(),
-            Unpackable::TooLong => "this link is too long for a trace".to_string(),
-            Unpackable::Version(version) => BadLink::Version(version).to_string(),
-            Unpackable::Damaged => BadLink::Damaged.to_string(),
+            UnpackError::NoMark => "this is not a link to a trace".to_string(),
+            UnpackError::TooLong => "this link is too long for a trace".to_string(),
+            UnpackError::Version(version) => BadLink::Version(version).to_string(),
+            UnpackError::Damaged => BadLink::Damaged.to_string(),
         })?;
         let (head, lines) = text.split_once('\n').unwrap_or((&text, ""));
         let instant = head.split_once(' ');

@@ -29,21 +29,21 @@ use kvorum_sim::cluster::Action;
 use super::causes::Causes;
 use super::cluster::Cluster;
 use super::projection::trace;
-use super::trace::{System, TraceEvent, What};
+use super::trace::{System, TraceEvent, TraceEventKind};
 
 pub use file::TRACE_MARK;
 
 /// The number of events between two keyframes.
-const STRETCH: usize = 4_000;
+const KEYFRAME_INTERVAL: usize = 4_000;
 
 /// How many events of a live cluster are kept. An hour at a speed that people can follow has a fifth as many.
-const EVENTS: usize = 500_000;
+const MAX_LIVE_EVENTS: usize = 500_000;
 
 /// A message is drawn for at least this long.
-const SEEN: Duration = Duration::from_millis(150);
+const MIN_VISIBLE_TIME: Duration = Duration::from_millis(150);
 
 /// Limits the real time of one step, so that a suspended page resumes where it was.
-const LONGEST_STEP: RealTime = RealTime::from_millis(100);
+const MAX_STEP: RealTime = RealTime::from_millis(100);
 
 /// Where a trace comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,7 +55,7 @@ pub enum Source {
 
 /// A request that must be passed on to the hub, which runs the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Order {
+pub enum HubCommand {
     /// Script lines that come from the page's controls.
     Do(Vec<String>),
     /// A line whose failure is ignored, because it may come too late.
@@ -119,7 +119,7 @@ impl Moment {
     fn motion(&self, now: Time) -> Motion {
         let mut motion = self.cluster.motion(now);
         // A message without latency would arrive before anyone sees it.
-        motion.messages.extend(self.traces.brief(now, SEEN));
+        motion.messages.extend(self.traces.brief(now, MIN_VISIBLE_TIME));
         motion
     }
 
@@ -215,16 +215,16 @@ impl Observation {
         self.jumps += u64::from(self.events.is_empty());
         for event in events {
             // A new cluster has replaced the observed one.
-            if matches!(event.what, What::Begun(_)) && !self.events.is_empty() {
+            if matches!(event.what, TraceEventKind::Begun(_)) && !self.events.is_empty() {
                 let console = std::mem::take(&mut self.console);
                 let (jumps, printed) = (self.jumps + 1, self.printed);
                 let revision = self.revision;
                 *self = Self { console, jumps, printed, revision, ..Self::new(self.source) };
             }
-            if self.events.len() == EVENTS && self.source == Source::Live {
+            if self.events.len() == MAX_LIVE_EVENTS && self.source == Source::Live {
                 self.forget_half();
             }
-            if self.last.taken().is_multiple_of(STRETCH) {
+            if self.last.taken().is_multiple_of(KEYFRAME_INTERVAL) {
                 self.keyframes.push(self.last.clone());
             }
             self.last.take_and_mark(&event, &mut self.index);
@@ -267,7 +267,7 @@ impl Observation {
         if !self.playing {
             return;
         }
-        let real = real.min(LONGEST_STEP);
+        let real = real.min(MAX_STEP);
         if self.past.is_none() {
             if self.source == Source::Live {
                 self.now += TimeScale::new(1_000).covers(real);
@@ -292,7 +292,7 @@ impl Observation {
 
     /// Handles a user's input, or returns it for the hub. The error is a sentence for the user.
     #[inline(never)]
-    pub fn apply(&mut self, input: Input) -> Result<Option<Order>, String> {
+    pub fn apply(&mut self, input: Input) -> Result<Option<HubCommand>, String> {
         self.revision += 1;
         match input {
             Input::Advance(real) => self.advance(real),
@@ -348,7 +348,7 @@ impl Observation {
         Ok(None)
     }
 
-    fn pass_on(&mut self, actions: &[Action]) -> Result<Option<Order>, String> {
+    fn pass_on(&mut self, actions: &[Action]) -> Result<Option<HubCommand>, String> {
         self.check_present()?;
         for action in actions {
             self.system().check_action(action).map_err(|unable| unable.to_string())?;
@@ -358,7 +358,7 @@ impl Observation {
             self.playing = true;
             self.go_to_end();
         }
-        Ok(Some(Order::Do(actions.iter().map(ToString::to_string).collect())))
+        Ok(Some(HubCommand::Do(actions.iter().map(ToString::to_string).collect())))
     }
 
     /// Fails unless the page shows the present of a live cluster: the past can't be changed.
@@ -392,7 +392,7 @@ impl Observation {
         };
         self.playing = false;
         self.now = moment.cluster.now();
-        self.shows(Some(moment));
+        self.switch_to(Some(moment));
     }
 
     /// The state after `taken` events, unless those were dropped.
@@ -412,7 +412,7 @@ impl Observation {
         }
         self.now = self.last.cluster.now();
         match self.source {
-            Source::Live => self.shows(None),
+            Source::Live => self.switch_to(None),
             Source::File => {
                 self.playing = false;
                 self.go_to_event(self.last.taken());
@@ -421,7 +421,7 @@ impl Observation {
     }
 
     /// Switches to another instant. Its event log gets new line numbers.
-    fn shows(&mut self, past: Option<Moment>) {
+    fn switch_to(&mut self, past: Option<Moment>) {
         let next = self.numbers + self.shown().event_log.numbers().end;
         (self.past, self.is_pause) = (past, false);
         self.numbers = next - self.shown().event_log.numbers().start.min(next);

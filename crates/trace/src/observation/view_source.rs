@@ -16,10 +16,10 @@ use kvorum_sim::cluster::{Action, Status};
 use super::Observation;
 use crate::flight::Flight;
 use crate::projection::trace;
-use crate::trace::{Fate, What};
+use crate::trace::{Fate, TraceEventKind};
 
 /// A message's card can be opened for this many events after it was sent.
-const READABLE: usize = 20_000;
+const MAX_LOOKBACK_EVENTS: usize = 20_000;
 
 impl Observation {
     /// The card of a message that ended before a click could hold it. `None` for held or dropped messages: the user saw
@@ -27,16 +27,16 @@ impl Observation {
     fn just_ended(&self, id: u64) -> Option<MessageDetail> {
         let before = self.events.get(..self.shown().taken() - self.first())?;
         let mut end = "it has ended";
-        for event in before.iter().rev().take(READABLE) {
+        for event in before.iter().rev().take(MAX_LOOKBACK_EVENTS) {
             match &event.what {
-                What::Held { id: held } if *held == id => return None,
-                What::Over { id: over, fate } if *over == id => match fate {
+                TraceEventKind::Held { id: held } if *held == id => return None,
+                TraceEventKind::Over { id: over, fate } if *over == id => match fate {
                     Fate::Dropped => return None,
                     Fate::Arrived => end = "it has arrived",
                     Fate::Cut | Fate::Unreachable => end = "it was lost",
                     Fate::Unknown => {}
                 },
-                What::Sent(mail) if mail.id == id => {
+                TraceEventKind::Sent(mail) if mail.id == id => {
                     let mut detail = self.shown().cluster.detail(&Flight::of(mail, event.at));
                     detail.fields.push((MessageDetail::ENDED, end.to_string()));
                     return Some(detail);

@@ -4,15 +4,17 @@ use std::rc::Rc;
 
 use kvorum_determinism::time::Time;
 use kvorum_playground::history::operation_history::{Bar, KeyHistory, OperationStatus};
-use kvorum_playground::jobs::causality::happening::{Detail, Happening, Why, observed_slice};
+use kvorum_playground::jobs::causality::graph::{
+    CausalDetail, CausalEvent, CauseRef, observed_slice,
+};
 use kvorum_playground::view::{CauseKind, Contradiction, ContraryFact, Explanation};
 use kvorum_script::Question;
 use kvorum_sim::check::{Evidence, Property};
 
 use super::{Observation, Source};
 use crate::causes::unseen;
-use crate::judges::{Contrary, When};
-use crate::trace::What;
+use crate::judges::{ConflictingFact, EventStamp};
+use crate::trace::TraceEventKind;
 
 impl Observation {
     /// The latest explanation.
@@ -38,7 +40,7 @@ impl Observation {
     }
 
     /// The time and the causal event of a property's violation, which may come after the shown instant.
-    fn why_broken(&self, property: &str) -> Option<(Time, Why)> {
+    fn why_broken(&self, property: &str) -> Option<(Time, CauseRef)> {
         let judges = &self.last.cluster.judges;
         let broken = judges.violations.iter().find(|it| it.property == property)?;
         let Contradiction { broken_by, facts, .. } =
@@ -49,18 +51,18 @@ impl Observation {
                 vec![unseen("the causes of this violation, which its writer has found".to_string())]
             }
         };
-        let detail = Detail::Observed {
+        let detail = CausalDetail::Observed {
             node: None,
             words: format!("A property is broken. {}.", broken_by.text),
         };
         Some((
             broken_by.at,
-            Happening::last(broken_by.spot.position, detail, CauseKind::Broken, causes),
+            CausalEvent::last(broken_by.spot.position, detail, CauseKind::Broken, causes),
         ))
     }
 
     /// The events that have established one of the facts of a contradiction.
-    fn why_fact(&self, fact: &ContraryFact, evidence: Evidence) -> Vec<Why> {
+    fn why_fact(&self, fact: &ContraryFact, evidence: Evidence) -> Vec<CauseRef> {
         let ContraryFact { title, made_by } = fact;
         let moment = usize::try_from(made_by.events).ok().and_then(|taken| self.moment(taken));
         let mut causes = moment.map_or(Vec::new(), |it| it.causes.behind(evidence, made_by.node));
@@ -73,9 +75,11 @@ impl Observation {
             // The causes already state the fact.
             return causes;
         }
-        let detail =
-            Detail::Observed { node: made_by.node, words: format!("{title}. {}", made_by.text) };
-        vec![Happening::last(made_by.spot.position, detail, CauseKind::Server, causes)]
+        let detail = CausalDetail::Observed {
+            node: made_by.node,
+            words: format!("{title}. {}", made_by.text),
+        };
+        vec![CausalEvent::last(made_by.spot.position, detail, CauseKind::Server, causes)]
     }
 
     /// A minimal set of non-linearizable operations, if linearizability is broken at the shown instant.
@@ -104,10 +108,10 @@ impl Observation {
         let bars = self.without_order_after(taken);
         let before = self.events.get(..taken.checked_sub(self.first() + 1)?)?;
         before.iter().enumerate().rev().find_map(|(place, event)| {
-            let What::Answered { request, .. } = event.what else { return None };
+            let TraceEventKind::Answered { request, .. } = event.what else { return None };
             let bar = bars.iter().find(|bar| bar.id == request)?;
-            let when = When { at: event.at, taken: self.first() + place + 1 };
-            Some(Contrary::answer(when, &bar.operation, bar.answer.as_ref()?).view())
+            let when = EventStamp { at: event.at, taken: self.first() + place + 1 };
+            Some(ConflictingFact::answer(when, &bar.operation, bar.answer.as_ref()?).view())
         })
     }
 

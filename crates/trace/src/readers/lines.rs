@@ -2,16 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use super::statement::Place;
-use super::{LogFile, clock};
+use super::statement::SourceLine;
+use super::{LogFile, timestamp};
 
 /// The longest text that the event log gets from a line, in characters.
-const SHOWN: usize = 200;
+const MAX_SHOWN_CHARS: usize = 200;
 
 /// The lines of a text, except empty ones and comments.
-pub(super) fn lines(file: usize, text: &str) -> impl Iterator<Item = Place<'_>> {
-    let places = (1..).zip(text.lines()).map(move |(line, text)| Place { file, line, text });
-    let trimmed = places.map(|it| Place { text: it.text.trim_matches(is_blank), ..it });
+pub(super) fn lines(file: usize, text: &str) -> impl Iterator<Item = SourceLine<'_>> {
+    let places = (1..).zip(text.lines()).map(move |(line, text)| SourceLine { file, line, text });
+    let trimmed = places.map(|it| SourceLine { text: it.text.trim_matches(is_blank), ..it });
     trimmed.filter(|it| !it.text.is_empty() && !it.text.starts_with('#'))
 }
 
@@ -21,14 +21,14 @@ fn is_blank(letter: char) -> bool {
 }
 
 /// The lines of all files, one file after the other: the oldest first, since a log may go on in another file.
-pub(super) fn all<'a>(files: &[LogFile<'a>]) -> impl Iterator<Item = Place<'a>> {
-    let began = |text: &str| text.lines().take(100).find_map(clock::of_line);
+pub(super) fn all<'a>(files: &[LogFile<'a>]) -> impl Iterator<Item = SourceLine<'a>> {
+    let began = |text: &str| text.lines().take(100).find_map(timestamp::of_line);
     let files = files.iter().enumerate().map(|(file, it)| (began(it.text), file, it.text));
     BTreeSet::from_iter(files).into_iter().flat_map(|(_, file, text)| lines(file, text))
 }
 
 /// Whether this is the last line of its file, which a kill may have cut off.
-pub(super) fn is_last(place: Place<'_>, files: &[LogFile<'_>]) -> bool {
+pub(super) fn is_last(place: SourceLine<'_>, files: &[LogFile<'_>]) -> bool {
     files[place.file].text.trim_end().ends_with(place.text)
         && lines(place.file, files[place.file].text).last().is_some_and(|it| it.line == place.line)
 }
@@ -75,5 +75,5 @@ pub(super) fn tidy(line: &str, tidy: &mut String) {
 
 /// Truncates a text and removes control characters, for the event log and terminals.
 pub(super) fn shown(text: &str) -> String {
-    text.trim().chars().filter(|it| !it.is_control()).take(SHOWN).collect()
+    text.trim().chars().filter(|it| !it.is_control()).take(MAX_SHOWN_CHARS).collect()
 }

@@ -2,20 +2,20 @@
 //! library, and a simple format that any program can write with a few lines of code. `docs/test-your-system/logs.md`
 //! describes them.
 //!
-//! A reader in `formats/` turns lines into statements (`statement.rs`). `story/` merges the statements of all nodes
+//! A reader in `formats/` turns lines into statements (`statement.rs`). `merge/` merges the statements of all nodes
 //! into one order, and turns them into trace events.
 
-mod clock;
 mod formats;
 mod lines;
+mod merge;
 mod statement;
-mod story;
+mod timestamp;
 
 use std::fmt;
 
 use self::formats::Format;
-use self::story::{Story, Teller};
-use super::trace::{MOST_BYTES, TraceEvent, Unreadable, What};
+use self::merge::{MergedTrace, TraceMerger};
+use super::trace::{MAX_TRACE_BYTES, TraceError, TraceEvent, TraceEventKind};
 use super::{Cluster, Dialect};
 
 pub use self::formats::Patterns;
@@ -55,7 +55,7 @@ pub struct Import {
 
 /// Why files could not be imported.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Refused {
+pub enum ImportError {
     /// No line was understood.
     Unknown,
     Line {
@@ -67,7 +67,7 @@ pub enum Refused {
     NoSuchRun(usize),
 }
 
-impl fmt::Display for Refused {
+impl fmt::Display for ImportError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Unknown => write!(f, "no line tells the role, the term or a message of a node"),
@@ -78,7 +78,7 @@ impl fmt::Display for Refused {
     }
 }
 
-impl std::error::Error for Refused {}
+impl std::error::Error for ImportError {}
 
 /// Whether a text has a format that [`read`] and [`import`] know.
 pub fn is_log(text: &str) -> bool {
@@ -86,39 +86,45 @@ pub fn is_log(text: &str) -> bool {
 }
 
 /// Reads one file. Fails at the first unreadable line, or if no line is understood.
-pub fn read(text: &str) -> Result<Vec<TraceEvent>, Unreadable> {
-    if text.len() > MOST_BYTES {
-        return Err(Unreadable::TooLong);
+pub fn read(text: &str) -> Result<Vec<TraceEvent>, TraceError> {
+    if text.len() > MAX_TRACE_BYTES {
+        return Err(TraceError::TooLong);
     }
     match import(&[LogFile { name: "", text }], &Options::default()) {
         Ok(import) => Ok(import.events),
-        Err(Refused::Line { line, why, .. }) => Err(Unreadable::Line(line, why)),
-        Err(Refused::Unknown | Refused::NoSuchRun(_)) => Err(Unreadable::Empty),
+        Err(ImportError::Line { line, why, .. }) => Err(TraceError::Line(line, why)),
+        Err(ImportError::Unknown | ImportError::NoSuchRun(_)) => Err(TraceError::Empty),
     }
 }
 
 /// Merges the files of one cluster, all in the first format that is recognized. Fails at the first unreadable line, or
 /// if no line is understood.
-pub fn import(files: &[LogFile<'_>], options: &Options) -> Result<Import, Refused> {
+pub fn import(files: &[LogFile<'_>], options: &Options) -> Result<Import, ImportError> {
     let format = options.patterns.clone().map(Format::Table);
     let format = format.or_else(|| files.iter().find_map(|file| Format::of(file.text)));
-    let format = format.ok_or(Refused::Unknown)?;
+    let format = format.ok_or(ImportError::Unknown)?;
     let book = format.read(files);
     if let Some((place, why)) = book.mistake {
-        return Err(Refused::Line { file: files[place.file].name.into(), line: place.line, why });
+        return Err(ImportError::Line {
+            file: files[place.file].name.into(),
+            line: place.line,
+            why,
+        });
     }
-    let teller = Teller { format: &format, files, names: &book.names, dialect: &options.dialect };
+    let teller =
+        TraceMerger { format: &format, files, names: &book.names, dialect: &options.dialect };
     let mut stories: Vec<_> = book.runs.into_iter().flat_map(|run| teller.tell(run)).collect();
     let (runs, mut notes) = (stories.len(), book.notes);
     let chosen = match options.run {
-        _ if runs == 0 => return Err(Refused::Unknown),
+        _ if runs == 0 => return Err(ImportError::Unknown),
         Some(run) if (1..=runs).contains(&run) => run - 1,
-        Some(_) => return Err(Refused::NoSuchRun(runs)),
+        Some(_) => return Err(ImportError::NoSuchRun(runs)),
         None if runs == 1 => 0,
-        None => most_telling(&stories),
+        None => default_run(&stories),
     };
-    let Story { title, mut events, nodes, notes: of_story, .. } = stories.swap_remove(chosen);
-    if let Some(What::Begun(about)) = events.first_mut().map(|it| &mut it.what).filter(|_| runs > 1)
+    let MergedTrace { title, mut events, nodes, notes: of_story, .. } = stories.swap_remove(chosen);
+    if let Some(TraceEventKind::Begun(about)) =
+        events.first_mut().map(|it| &mut it.what).filter(|_| runs > 1)
     {
         let run = chosen + 1;
         about.engine += &format!(", run {run} of {runs}");
@@ -141,13 +147,13 @@ pub fn import_dropped(files: &[LogFile<'_>]) -> Option<Result<Import, String>> {
         Err(why) => return Some(Err(why)),
     };
     match import(&logs, &Options { patterns, ..Options::default() }) {
-        Err(Refused::Unknown) if tables.is_empty() => None,
+        Err(ImportError::Unknown) if tables.is_empty() => None,
         imported => Some(imported.map_err(|why| why.to_string())),
     }
 }
 
-fn most_telling(stories: &[Story]) -> usize {
-    let is_broken = |story: &Story| {
+fn default_run(stories: &[MergedTrace]) -> usize {
+    let is_broken = |story: &MergedTrace| {
         let mut cluster = Cluster::default();
         story.events.iter().for_each(|event| cluster.apply(event));
         !cluster.broken().is_empty()

@@ -2,15 +2,15 @@
 
 use kvorum_sim::cluster::MAX_NODES;
 
-use crate::trace::{Fate, Told};
+use crate::trace::{Fate, TraceAnswer};
 use crate::{Kind, RaftMessage, Report, Role};
 
-/// A node, as the index of its name in [`Book::names`].
+/// A node, as the index of its name in [`ParsedLogs::names`].
 pub(super) type Name = u32;
 
 /// A line of a file.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Place<'a> {
+pub(super) struct SourceLine<'a> {
     pub(super) file: usize,
     /// From 1.
     pub(super) line: usize,
@@ -20,7 +20,7 @@ pub(super) struct Place<'a> {
 /// One fact that a node states in a line.
 #[derive(Debug)]
 pub(super) struct Statement<'a> {
-    pub(super) place: Place<'a>,
+    pub(super) place: SourceLine<'a>,
     /// In microseconds, by the node's clock.
     pub(super) at: Option<u64>,
     pub(super) speaker: Name,
@@ -39,7 +39,7 @@ pub(super) enum Fact {
     /// The node's state. Nodes in the report are [`Name`]s, not yet numbers.
     State(Box<Report>),
     /// The node sends a message, which has this fate unless the receiver logs it.
-    Sends(Box<Letter>, Fate),
+    Sends(Box<PeerMessage>, Fate),
     /// The node sends a message in a program's own JSON.
     Writes {
         to: Name,
@@ -48,13 +48,13 @@ pub(super) enum Fact {
     },
     /// The node receives a message. With `is_proof`, it counts as sent even if the sender does not log it.
     Receives {
-        letter: Box<Letter>,
+        letter: Box<PeerMessage>,
         is_proof: bool,
     },
     /// A node has reached at least this membership status. Nodes replay old changes when they start.
-    Member(Name, Standing),
+    Member(Name, MemberStatus),
     /// The complete membership from here on.
-    Members(Vec<(Name, Standing)>),
+    Members(Vec<(Name, MemberStatus)>),
     /// A client sends the node a request. `action` is a script line.
     Asked {
         request: u64,
@@ -62,7 +62,7 @@ pub(super) enum Fact {
     },
     Answered {
         request: u64,
-        answer: Told,
+        answer: TraceAnswer,
     },
     /// Words for the event log.
     Prints(String),
@@ -72,14 +72,14 @@ pub(super) enum Fact {
 
 /// A message, and the node at its other end.
 #[derive(Clone, Debug)]
-pub(super) struct Letter {
+pub(super) struct PeerMessage {
     pub(super) peer: Name,
     pub(super) message: RaftMessage,
 }
 
 /// A node's membership status, in the order in which it can advance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Standing {
+pub(super) enum MemberStatus {
     /// It belongs to the cluster, with or without a vote.
     Listed,
     Learner,
@@ -93,11 +93,11 @@ impl Fact {
     }
 
     pub(super) fn sends(peer: Name, message: RaftMessage) -> Self {
-        Self::Sends(Box::new(Letter { peer, message }), Fate::Unknown)
+        Self::Sends(Box::new(PeerMessage { peer, message }), Fate::Unknown)
     }
 
     pub(super) fn receives(peer: Name, message: RaftMessage, is_proof: bool) -> Self {
-        Self::Receives { letter: Box::new(Letter { peer, message }), is_proof }
+        Self::Receives { letter: Box::new(PeerMessage { peer, message }), is_proof }
     }
 
     /// The term that the speaker claims to lead, if any; 0 if the term is unknown.
@@ -129,7 +129,7 @@ pub(super) fn message(kind: Kind, term: u64) -> RaftMessage {
 #[derive(Debug, Default)]
 pub(super) struct Run<'a> {
     /// The line that announces it.
-    pub(super) title: Option<Place<'a>>,
+    pub(super) title: Option<SourceLine<'a>>,
     /// Whether a line says that its test has failed.
     pub(super) has_failed: bool,
     pub(super) statements: Vec<Statement<'a>>,
@@ -137,7 +137,7 @@ pub(super) struct Run<'a> {
 
 /// All statements parsed from the files.
 #[derive(Debug)]
-pub(super) struct Book<'a> {
+pub(super) struct ParsedLogs<'a> {
     pub(super) names: Vec<String>,
     /// The first one has the lines that no title precedes in their file.
     pub(super) runs: Vec<Run<'a>>,
@@ -146,12 +146,12 @@ pub(super) struct Book<'a> {
     /// Remarks on the result for the user, as sentences.
     pub(super) notes: Vec<String>,
     /// The first line that can't be read, and why.
-    pub(super) mistake: Option<(Place<'a>, String)>,
+    pub(super) mistake: Option<(SourceLine<'a>, String)>,
     /// The file and the line that were understood last.
     last: (usize, usize),
 }
 
-impl<'a> Book<'a> {
+impl<'a> ParsedLogs<'a> {
     pub(super) fn new(files: usize) -> Self {
         Self {
             names: Vec::new(),
@@ -174,7 +174,7 @@ impl<'a> Book<'a> {
     /// Records the facts that a node states in a line.
     pub(super) fn say(
         &mut self,
-        (place, at): (Place<'a>, Option<u64>),
+        (place, at): (SourceLine<'a>, Option<u64>),
         speaker: Name,
         facts: impl IntoIterator<Item = Fact>,
     ) {
@@ -187,13 +187,13 @@ impl<'a> Book<'a> {
     }
 
     /// Begins another run with this line.
-    pub(super) fn begin_run(&mut self, title: Place<'a>) {
+    pub(super) fn begin_run(&mut self, title: SourceLine<'a>) {
         self.runs.push(Run { title: Some(title), ..Run::default() });
         self.run_at(title);
     }
 
     /// Returns the run that a line belongs to, and counts the line as understood.
-    pub(super) fn run_at(&mut self, place: Place<'a>) -> &mut Run<'a> {
+    pub(super) fn run_at(&mut self, place: SourceLine<'a>) -> &mut Run<'a> {
         if self.last != (place.file, place.line) {
             self.last = (place.file, place.line);
             self.understood[place.file] += 1;
@@ -203,7 +203,7 @@ impl<'a> Book<'a> {
         &mut self.runs[if is_begun { last } else { 0 }]
     }
 
-    pub(super) fn refuse(&mut self, place: Place<'a>, why: String) {
+    pub(super) fn refuse(&mut self, place: SourceLine<'a>, why: String) {
         self.mistake.get_or_insert((place, why));
     }
 }

@@ -6,14 +6,14 @@ pub(super) const SECOND: u64 = 1_000_000;
 pub(super) const DAY: u64 = 86_400 * SECOND;
 
 /// A timestamp must begin within this many bytes of a line's start.
-const HEAD: usize = 160;
+const MAX_TIMESTAMP_OFFSET: usize = 160;
 
 const MONTHS: [&[u8]; 12] = [
     b"Jan", b"Feb", b"Mar", b"Apr", b"May", b"Jun", b"Jul", b"Aug", b"Sep", b"Oct", b"Nov", b"Dec",
 ];
 
 /// The year assumed for dates without one: a leap year.
-const SOME_YEAR: i64 = 1972;
+const DEFAULT_YEAR: i64 = 1972;
 
 /// The line's JSON timestamp, or else the most complete timestamp near its start.
 pub(super) fn of_line(line: &str) -> Option<u64> {
@@ -51,7 +51,7 @@ pub(super) fn scaled(count: f64, unit: f64) -> Option<u64> {
 /// A line can have two times, if journalctl or docker has put its own before it.
 fn of_text(text: &str) -> Option<u64> {
     let text = text.as_bytes();
-    let stamps = (0..text.len().min(HEAD)).filter_map(|at| stamp(text, at));
+    let stamps = (0..text.len().min(MAX_TIMESTAMP_OFFSET)).filter_map(|at| stamp(text, at));
     stamps.rev().max_by_key(|(completeness, _)| *completeness).map(|(_, micros)| micros)
 }
 
@@ -88,7 +88,7 @@ fn day_before(text: &[u8]) -> Option<(u8, i64)> {
         let date = text.last_chunk::<7>()?;
         let month = MONTHS.iter().position(|month| date.starts_with(month))?;
         let day = number(date, 4, 2).or_else(|| number(date, 5, 1))?;
-        Some((1, days(SOME_YEAR, month as i64 + 1, day)))
+        Some((1, days(DEFAULT_YEAR, month as i64 + 1, day)))
     })
 }
 

@@ -56,7 +56,7 @@ const FOR_A_DRIVER: [&str; 14] = [
     "--use-mock-keychain",
 ];
 
-const START: Duration = Duration::from_secs(60);
+const START_TIMEOUT: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(20);
 
 /// The pool of unused browsers. They exit with the test process.
@@ -170,5 +170,5 @@ async fn port_in(file: &Path, words: &str) -> String {
         let text = fs::read_to_string(file).unwrap_or_default();
         panic!("the browser or its driver does not start; {} says {text:?}", file.display());
     };
-    timeout(START, reading).await.unwrap_or_else(never)
+    timeout(START_TIMEOUT, reading).await.unwrap_or_else(never)
 }

@@ -22,7 +22,7 @@ impl Page {
         self.driver().switch_to_window(tab).await?;
         let is_there = "() => document.readyState === 'complete' && !(opener && location.href === 'about:blank')";
         self.awaits("a tab that is loaded", is_there, &[]).await?;
-        self.attend().await
+        self.focus_tab().await
     }
 
     /// Navigates back; the browser may restore the page from its back/forward cache.
@@ -39,19 +39,19 @@ impl Page {
             Ok(is_there.is_ok_and(|is_there| is_there == true).then_some(()))
         })
         .await?;
-        self.attend().await
+        self.focus_tab().await
     }
 
     /// Gives this tab the keyboard focus, and enables its accessibility tree.
-    pub(super) async fn attend(&self) -> WebDriverResult<()> {
+    pub(super) async fn focus_tab(&self) -> WebDriverResult<()> {
         let cdp = self.driver().cdp();
-        let attend = async || {
+        let focus = async || {
             cdp.send_raw("Emulation.setFocusEmulationEnabled", json!({ "enabled": true })).await?;
             // Keep the tree alive, or each query for a name would build it again.
             cdp.send_raw("Accessibility.enable", ()).await?;
             cdp.send_raw("Accessibility.getRootAXNode", ()).await
         };
-        self.until("a page that answers", async || attend().await.map(Some)).await.map(drop)
+        self.until("a page that answers", async || focus().await.map(Some)).await.map(drop)
     }
 
     /// Sets the preferences of the system.
@@ -105,7 +105,12 @@ impl Page {
     }
 
     /// Waits until a field's description contains these words.
-    pub async fn is_described(&self, role: &str, name: &str, words: &str) -> WebDriverResult<()> {
+    pub async fn wait_for_description(
+        &self,
+        role: &str,
+        name: &str,
+        words: &str,
+    ) -> WebDriverResult<()> {
         self.until(&format!("{words:?} beside the {role} {name:?}"), async || {
             Ok(self.described(role, name).await?.contains(words).then_some(()))
         })

@@ -1,13 +1,13 @@
 //! Chromium, in which most tests run.
 
 mod browser;
-mod sight;
+mod devtools;
 
-use crate::page::{Outcome, Page, Sight};
+use crate::page::{Outcome, Page, RoleSource};
 use crate::site::Site;
 use browser::Browser;
 
-pub(crate) use sight::{click_at, console_errors, find_all, focused, load, reload};
+pub(crate) use devtools::{click_at, console_errors, find_all, focused, load, reload};
 
 /// The window that a test needs.
 #[derive(Clone, Copy, Debug)]
@@ -92,10 +92,10 @@ impl Window {
         let session = browser.session(self.notes_requests).await?;
         session
             .run_and_quit(async |driver| {
-                let page = Page::new(driver, Sight::Tree, url);
+                let page = Page::new(driver, RoleSource::Tree, url);
                 page.resize(self.width, self.height).await?;
                 page.media(self.scheme, false).await?;
-                page.attend().await?;
+                page.focus_tab().await?;
                 if !self.script.is_empty() {
                     page.before_each_page(self.script).await?;
                 }

@@ -1,6 +1,6 @@
 //! Firefox and WebKit, each with its driver and, where it needs one, a screen.
 
-mod sight;
+mod roles;
 
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader};
@@ -16,17 +16,17 @@ use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 
 use crate::files::{self, program};
-use crate::page::{Outcome, Page, Sight};
+use crate::page::{Outcome, Page, RoleSource};
 use crate::process::Process;
 
-pub(crate) use sight::{find_all, focused, prepare, stopped};
+pub(crate) use roles::{find_all, focused, prepare, stopped};
 
 /// Wide enough for all of the page, and no higher than needed: WebKit paints without a graphics card.
 const WIDTH: u32 = 1440;
 const HEIGHT: u32 = 820;
 
 /// The timeout of a driver's command, and of its start.
-const ANSWER: Duration = Duration::from_secs(30);
+const DRIVER_TIMEOUT: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(20);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,7 +36,7 @@ pub enum Engine {
 }
 
 /// A running driver and, if its browser needs one, a virtual screen. Both stop on drop.
-pub struct Running {
+pub struct RunningDriver {
     engine: Engine,
     port: u16,
     _driver: Process,
@@ -45,7 +45,7 @@ pub struct Running {
 
 impl Engine {
     /// Starts the engine's driver.
-    pub async fn start(self) -> Running {
+    pub async fn start(self) -> RunningDriver {
         let home = self.home();
         // A fresh home folder makes this a first visit, and keeps the user's own folder clean.
         let _ = fs::remove_dir_all(&home);
@@ -62,14 +62,14 @@ impl Engine {
         let log = File::create(home.join("driver.log")).expect("a file for the driver's words");
         command.env("HOME", &home).stderr(log.try_clone().expect("the same file")).stdout(log);
         let _driver = Process::start(&mut command);
-        let running = Running { engine: self, port, _driver, _screen: screen.map(|it| it.0) };
-        running.is_ready().await;
+        let running = RunningDriver { engine: self, port, _driver, _screen: screen.map(|it| it.0) };
+        running.wait_until_ready().await;
         running
     }
 
     /// The browser's home folder. The driver's log stays there after the tests.
     fn home(self) -> PathBuf {
-        files::kept(&format!("{self:?}"))
+        files::output_path(&format!("{self:?}"))
     }
 
     fn capabilities(self) -> Value {
@@ -92,14 +92,14 @@ impl Engine {
     }
 }
 
-impl Running {
+impl RunningDriver {
     /// Starts the browser, runs the test on a page that is not open yet, and ends the browser in any case.
     pub async fn visit<F>(&self, url: &str, test: F) -> Outcome
     where
         F: AsyncFnOnce(&Page) -> Outcome,
     {
         let browser = self.browser().await?;
-        let test = async |driver| test(&Page::new(driver, Sight::Elements, url)).await;
+        let test = async |driver| test(&Page::new(driver, RoleSource::Elements, url)).await;
         browser.run_and_quit(test).await?;
         Ok(())
     }
@@ -108,12 +108,12 @@ impl Running {
         let Value::Object(capabilities) = self.engine.capabilities() else { unreachable!() };
         let address = format!("http://127.0.0.1:{}", self.port);
         let builder = WebDriver::builder(address, Capabilities::from(capabilities));
-        let driver = builder.request_timeout(ANSWER).connect().await?;
+        let driver = builder.request_timeout(DRIVER_TIMEOUT).connect().await?;
         driver.set_window_rect(0, 0, WIDTH, HEIGHT).await?;
         Ok(driver)
     }
 
-    async fn is_ready(&self) {
+    async fn wait_until_ready(&self) {
         let ready = async {
             while TcpStream::connect(("127.0.0.1", self.port)).await.is_err() {
                 sleep(PAUSE).await;
@@ -121,7 +121,7 @@ impl Running {
         };
         let log = self.engine.home().join("driver.log");
         let never = || panic!("{:?}'s driver does not answer: see {}", self.engine, log.display());
-        timeout(ANSWER, ready).await.unwrap_or_else(|_| never());
+        timeout(DRIVER_TIMEOUT, ready).await.unwrap_or_else(|_| never());
     }
 }
 

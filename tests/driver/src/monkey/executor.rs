@@ -8,19 +8,19 @@ use thirtyfour::error::{WebDriverErrorInner, WebDriverResult};
 use thirtyfour::{Key, WindowHandle};
 use tokio::time::sleep;
 
-use super::sight::Look;
+use super::snapshot::PageSnapshot;
 use super::step::{Press, Step};
 use crate::chromium::Scheme;
 use crate::page::Page;
 
 const INSIDE: &str = include_str!("inside.js");
 
-pub struct Hands<'a> {
+pub struct StepExecutor<'a> {
     page: &'a Page,
     size: (u32, u32),
 }
 
-impl<'a> Hands<'a> {
+impl<'a> StepExecutor<'a> {
     /// Prepares the tab, and opens the page with this query.
     pub async fn on(page: &'a Page, size: (u32, u32), query: &str) -> WebDriverResult<Self> {
         let hands = Self { page, size };
@@ -39,7 +39,7 @@ impl<'a> Hands<'a> {
     }
 
     /// The page's state once the last step is rendered; `None` while the page is loading.
-    pub async fn look(&self) -> WebDriverResult<Option<Look>> {
+    pub async fn look(&self) -> WebDriverResult<Option<PageSnapshot>> {
         self.settle().await?;
         self.glance().await
     }
@@ -59,7 +59,7 @@ impl<'a> Hands<'a> {
     }
 
     /// The page's state, without waiting for rendering.
-    pub async fn glance(&self) -> WebDriverResult<Option<Look>> {
+    pub async fn glance(&self) -> WebDriverResult<Option<PageSnapshot>> {
         let look = self.page.script("return window.monkey?.look() ?? null").await?;
         Ok(serde_json::from_value(look)?)
     }
@@ -81,7 +81,7 @@ impl<'a> Hands<'a> {
                 if role == "link" {
                     // It may open a tab, in front of this one.
                     sleep(Duration::from_millis(500)).await;
-                    self.stay_alone().await?;
+                    self.close_other_tabs().await?;
                 }
             }
             Step::Fill { name, nth, text } => {
@@ -102,7 +102,7 @@ impl<'a> Hands<'a> {
                 self.press(*press).await?;
                 if *press == Press::Enter {
                     // Enter on a link may open a tab, and a page in the background neither renders nor answers.
-                    self.stay_alone().await?;
+                    self.close_other_tabs().await?;
                 }
             }
             Step::Line(line) => {
@@ -241,13 +241,13 @@ impl<'a> Hands<'a> {
     }
 
     /// Closes any other tabs that a link has opened.
-    pub async fn stay_alone(&self) -> WebDriverResult<()> {
+    pub async fn close_other_tabs(&self) -> WebDriverResult<()> {
         let here = self.page.driver().window().await?;
         self.close_all_but(here).await
     }
 }
 
 /// Whether the error is a timeout, as opposed to a missing element.
-pub fn is_silence(error: &WebDriverErrorInner) -> bool {
+pub fn is_timeout(error: &WebDriverErrorInner) -> bool {
     matches!(error, WebDriverErrorInner::ScriptTimeout(_) | WebDriverErrorInner::Timeout(_))
 }

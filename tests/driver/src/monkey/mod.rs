@@ -7,10 +7,10 @@
 //!
 //! `cargo xtask monkey` (`tests/measure/monkey`) runs long sessions, and replays them.
 
-pub mod hands;
+pub mod executor;
 mod lines;
 pub mod play;
-pub mod sight;
+pub mod snapshot;
 pub mod step;
 
 use std::error::Error;
@@ -19,10 +19,10 @@ use std::path::PathBuf;
 use crate::chromium::Window;
 use crate::files;
 use crate::site::Site;
-use play::{Report, Script};
+use play::{Report, StepSource};
 
 /// Runs the monkey on a site of its own.
-pub async fn let_loose(script: &Script) -> Result<Report, Box<dyn Error + Send + Sync>> {
+pub async fn run_monkey(script: &StepSource) -> Result<Report, Box<dyn Error + Send + Sync>> {
     let site = Site::open().await;
     let mut played = None;
     Window::LAPTOP
@@ -36,5 +36,5 @@ pub async fn let_loose(script: &Script) -> Result<Report, Box<dyn Error + Send +
 
 /// Where steps and pictures are written.
 pub fn file(name: &str) -> PathBuf {
-    files::kept(name)
+    files::output_path(name)
 }

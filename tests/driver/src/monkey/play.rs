@@ -7,28 +7,28 @@ use std::{fmt, fs, io};
 use thirtyfour::error::WebDriverResult;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::hands::{Hands, is_silence};
-use super::sight::{Control, Finding, Kind, Look};
-use super::step::{Drawer, Press, Step};
+use super::executor::{StepExecutor, is_timeout};
+use super::snapshot::{Control, Finding, Kind, PageSnapshot};
+use super::step::{Press, Step, StepGenerator};
 use crate::page::Page;
 
 /// The query with which every session starts.
-const BEGIN: &str = "?seed=42&paused";
+const START_QUERY: &str = "?seed=42&paused";
 
 /// The number of steps between two checks that the page is alive.
-const EVERY: usize = 25;
+const LIVENESS_CHECK_STEPS: usize = 25;
 
 /// A page that is silent for this long has hung, even on the slowest machine.
-const SILENCE: Duration = Duration::from_secs(40);
+const SILENCE_TIMEOUT: Duration = Duration::from_secs(40);
 
 /// How long a job may run before the monkey stops it, and how long the cluster's clock may stall.
-const PATIENCE: Duration = Duration::from_secs(40);
+const PROGRESS_TIMEOUT: Duration = Duration::from_secs(40);
 const PAUSE: Duration = Duration::from_millis(50);
 
 /// The source of the steps: a seed, or a recorded list.
-pub enum Script {
+pub enum StepSource {
     Drawn { seed: u64, limit: Limit },
-    Known(Vec<Done>),
+    Known(Vec<RecordedStep>),
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -39,12 +39,12 @@ pub enum Limit {
 }
 
 /// A step, and whether the monkey waited for rendering after it.
-pub type Done = (Step, bool);
+pub type RecordedStep = (Step, bool);
 
 /// The steps and findings of a session.
 #[derive(Clone, Debug, Default)]
 pub struct Report {
-    pub steps: Vec<Done>,
+    pub steps: Vec<RecordedStep>,
     /// Each finding, with the number of steps before it.
     pub findings: Vec<(usize, Finding)>,
     /// How many steps could not be done.
@@ -57,10 +57,10 @@ pub struct Report {
     pub memory: Vec<(u64, f64, f64, u32)>,
 }
 
-struct Play<'a> {
-    hands: Hands<'a>,
+struct MonkeySession<'a> {
+    hands: StepExecutor<'a>,
     report: Report,
-    before: Option<Look>,
+    before: Option<PageSnapshot>,
     /// Whether a step since `before` did not wait for rendering.
     was_hasty: bool,
     began: Instant,
@@ -69,13 +69,13 @@ struct Play<'a> {
     tells: bool,
 }
 
-pub async fn play(page: &Page, script: &Script) -> WebDriverResult<Report> {
-    page.driver().set_script_timeout(SILENCE).await?;
-    let hands = Hands::on(page, (1440, 900), BEGIN).await?;
-    let goes_on = matches!(script, Script::Drawn { limit: Limit::Time(_), .. });
-    let tells = matches!(script, Script::Known(_));
+pub async fn play(page: &Page, script: &StepSource) -> WebDriverResult<Report> {
+    page.driver().set_script_timeout(SILENCE_TIMEOUT).await?;
+    let hands = StepExecutor::on(page, (1440, 900), START_QUERY).await?;
+    let goes_on = matches!(script, StepSource::Drawn { limit: Limit::Time(_), .. });
+    let tells = matches!(script, StepSource::Known(_));
     let report = Report::default();
-    let mut play = Play {
+    let mut play = MonkeySession {
         hands,
         report,
         before: None,
@@ -86,7 +86,7 @@ pub async fn play(page: &Page, script: &Script) -> WebDriverResult<Report> {
     };
     play.see(None, true).await?;
     match script {
-        Script::Known(steps) => {
+        StepSource::Known(steps) => {
             for (step, waits) in steps {
                 if play.is_over() {
                     break;
@@ -95,8 +95,8 @@ pub async fn play(page: &Page, script: &Script) -> WebDriverResult<Report> {
             }
             play.hands.picture(&super::file("monkey-end.png")).await?;
         }
-        Script::Drawn { seed, limit } => {
-            let mut drawer = Drawer::new(*seed);
+        StepSource::Drawn { seed, limit } => {
+            let mut drawer = StepGenerator::new(*seed);
             while !play.is_over() && !play.reached(*limit) {
                 let Some(look) = play.before.clone() else {
                     play.see(None, true).await?;
@@ -111,7 +111,7 @@ pub async fn play(page: &Page, script: &Script) -> WebDriverResult<Report> {
     Ok(play.report)
 }
 
-impl Play<'_> {
+impl MonkeySession<'_> {
     fn is_over(&self) -> bool {
         !self.goes_on && !self.report.findings.is_empty()
     }
@@ -125,9 +125,9 @@ impl Play<'_> {
 
     async fn step(&mut self, step: Step, waits: bool) -> WebDriverResult<()> {
         self.report.steps.push((step.clone(), waits));
-        let done = match timeout(SILENCE, self.hands.perform(&step)).await {
+        let done = match timeout(SILENCE_TIMEOUT, self.hands.perform(&step)).await {
             Ok(Ok(done)) => done,
-            Ok(Err(error)) if is_silence(&error) => {
+            Ok(Err(error)) if is_timeout(&error) => {
                 return self.silence(&step).await;
             }
             // The step's target has disappeared.
@@ -140,17 +140,17 @@ impl Play<'_> {
                 eprintln!("could not be done: {step:?}");
             }
         }
-        let is_time = self.report.steps.len().is_multiple_of(EVERY);
+        let is_time = self.report.steps.len().is_multiple_of(LIVENESS_CHECK_STEPS);
         self.see(Some(&step), waits || is_time).await?;
         if is_time && !self.is_over() {
-            self.lives().await?;
+            self.check_alive().await?;
         }
         Ok(())
     }
 
     async fn silence(&mut self, step: &Step) -> WebDriverResult<()> {
         self.find(Finding::new(Kind::Silent, format!("no answer after {step:?}"))).await;
-        self.anew().await
+        self.restart().await
     }
 
     /// Reads the page's state after a step, and checks it.
@@ -162,9 +162,9 @@ impl Play<'_> {
                 self.before = None;
                 return Ok(());
             }
-            Err(error) if is_silence(&error) => {
+            Err(error) if is_timeout(&error) => {
                 self.find(Finding::new(Kind::Silent, format!("no answer after {after:?}"))).await;
-                return self.anew().await;
+                return self.restart().await;
             }
             // The page is loading.
             Err(_) => {
@@ -178,7 +178,7 @@ impl Play<'_> {
         }
         if let Some(words) = &look.stopped {
             self.find(Finding::new(Kind::Stopped, words.as_str())).await;
-            return self.anew().await;
+            return self.restart().await;
         }
         if !waits {
             // Keep `before`, so that the next step does not depend on the timing of rendering.
@@ -196,7 +196,7 @@ impl Play<'_> {
     }
 
     /// Records long tasks and memory use.
-    fn note(&mut self, look: &Look) {
+    fn note(&mut self, look: &PageSnapshot) {
         let steps = self.report.steps.len();
         for &long in &look.long {
             self.report.over += usize::from(long > 200);
@@ -223,18 +223,18 @@ impl Play<'_> {
     }
 
     /// Restarts the page after a fatal finding, if the session continues.
-    async fn anew(&mut self) -> WebDriverResult<()> {
+    async fn restart(&mut self) -> WebDriverResult<()> {
         self.before = None;
         if self.goes_on {
-            self.hands.perform(&Step::Go(BEGIN.to_owned())).await?;
+            self.hands.perform(&Step::Go(START_QUERY.to_owned())).await?;
             self.hands.perform(&Step::Reload).await?;
         }
         Ok(())
     }
 
     /// Checks that the page is alive: popups close, jobs finish, and cluster time advances.
-    async fn lives(&mut self) -> WebDriverResult<()> {
-        self.hands.stay_alone().await?;
+    async fn check_alive(&mut self) -> WebDriverResult<()> {
+        self.hands.close_other_tabs().await?;
         for _ in 0..6 {
             let Some(look) = self.before.clone() else { return Ok(()) };
             if look.popups.is_empty() {
@@ -261,11 +261,11 @@ impl Play<'_> {
     async fn waits_for_work(&mut self) -> WebDriverResult<()> {
         let began = Instant::now();
         while let Some(words) = self.before.as_ref().and_then(|look| look.working.clone()) {
-            if began.elapsed() > 2 * PATIENCE {
+            if began.elapsed() > 2 * PROGRESS_TIMEOUT {
                 self.find(Finding::new(Kind::Stands, format!("it does not end: {words}"))).await;
-                return self.anew().await;
+                return self.restart().await;
             }
-            if began.elapsed() > PATIENCE {
+            if began.elapsed() > PROGRESS_TIMEOUT {
                 self.press_button("Stop").await?;
             }
             sleep(PAUSE).await;
@@ -285,7 +285,7 @@ impl Play<'_> {
             if look.clock != stood || !look.said.is_empty() || look.working.is_some() {
                 break;
             }
-            if began.elapsed() > PATIENCE {
+            if began.elapsed() > PROGRESS_TIMEOUT {
                 let why = if pressed { "though Play was pressed" } else { "there is no Play" };
                 let words = format!("{why}, time stands at {stood}; guide: {:?}", look.guided);
                 self.find(Finding::new(Kind::Stands, words)).await;
@@ -306,7 +306,7 @@ impl Play<'_> {
 
     /// Returns whether the button exists and could be pressed.
     async fn press_button(&mut self, name: &str) -> WebDriverResult<bool> {
-        // In a narrow layout, a button is named like its tooltip: `Play (Space)`.
+        // In a narrow layout, a button is named like its tooltip: `MonkeySession (Space)`.
         let is_it = |it: &&Control| it.role == "button" && it.name.split(" (").next() == Some(name);
         let Some(it) = self.before.as_ref().and_then(|look| look.usable.iter().find(is_it)) else {
             return Ok(false);
@@ -317,7 +317,7 @@ impl Play<'_> {
 }
 
 /// Describes the problem, if a key press has left the focus in the wrong place.
-fn lost(press: Press, before: &Look, now: &Look) -> Option<String> {
+fn lost(press: Press, before: &PageSnapshot, now: &PageSnapshot) -> Option<String> {
     // At either end of the page, Tab legitimately leaves it.
     let leads_out = matches!(press, Press::Tab | Press::BackTab);
     if now.lost && !before.lost && !leads_out {
@@ -359,12 +359,12 @@ impl Report {
 }
 
 /// One line of JSON per step.
-pub fn text(steps: &[Done]) -> String {
-    let line = |done: &Done| serde_json::to_string(done).unwrap_or_default() + "\n";
+pub fn text(steps: &[RecordedStep]) -> String {
+    let line = |done: &RecordedStep| serde_json::to_string(done).unwrap_or_default() + "\n";
     steps.iter().map(line).collect()
 }
 
-pub fn read(file: &Path) -> io::Result<Vec<Done>> {
+pub fn read(file: &Path) -> io::Result<Vec<RecordedStep>> {
     let text = fs::read_to_string(file)?;
     Ok(text.lines().map(serde_json::from_str).collect::<Result<_, _>>()?)
 }

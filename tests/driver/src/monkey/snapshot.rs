@@ -4,7 +4,7 @@ use serde::Deserialize;
 
 /// The page at one moment.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Look {
+pub struct PageSnapshot {
     /// The errors since the previous report.
     pub errors: Vec<String>,
     /// The crash message, if the app has crashed.

@@ -5,7 +5,7 @@ use kvorum_determinism::rng::Rng;
 use serde::{Deserialize, Serialize};
 
 use super::lines;
-use super::sight::{Control, Look};
+use super::snapshot::{Control, PageSnapshot};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -112,7 +112,7 @@ const QUERIES: [&str; 8] = [
 ];
 
 /// Generates random steps, favoring rarely used controls.
-pub struct Drawer {
+pub struct StepGenerator {
     rng: Rng,
     /// How often a control of each kind was used.
     used: std::collections::BTreeMap<String, u32>,
@@ -121,14 +121,14 @@ pub struct Drawer {
     links: Vec<String>,
 }
 
-impl Drawer {
+impl StepGenerator {
     pub fn new(seed: u64) -> Self {
         let links = lines::links();
         Self { rng: Rng::new(seed, 1), used: Default::default(), next: Vec::new(), links }
     }
 
     /// The next step for a page in this state, and whether to wait for rendering after it.
-    pub fn draw(&mut self, look: &Look) -> (Step, bool) {
+    pub fn draw(&mut self, look: &PageSnapshot) -> (Step, bool) {
         let waits = self.below(100) >= 20;
         if let Some(step) = self.next.pop() {
             return (step, waits);
@@ -156,7 +156,7 @@ impl Drawer {
     }
 
     /// A step that uses a random control.
-    fn control(&mut self, look: &Look) -> Step {
+    fn control(&mut self, look: &PageSnapshot) -> Step {
         let Some(control) = self.pick(look) else { return Step::Wait(50) };
         let Control { role, name, nth, options } = control;
         if let Some(option) = options.and_then(|options| self.rng.pick(&options).cloned()) {
@@ -170,7 +170,7 @@ impl Drawer {
     }
 
     /// Picks a control: half of the time of a least used kind, otherwise of any kind.
-    fn pick(&mut self, look: &Look) -> Option<Control> {
+    fn pick(&mut self, look: &PageSnapshot) -> Option<Control> {
         let mut kinds: Vec<String> = look.usable.iter().map(Control::kind).collect();
         kinds.sort_unstable();
         kinds.dedup();

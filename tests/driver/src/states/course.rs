@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use kvorum_course::{Answer, Challenge, Entry, STAGES, Stage, Trial, try_solution};
+use kvorum_course::{Answer, Challenge, EXERCISES, Entry, Exercise, ExerciseProgram, try_solution};
 use kvorum_sim::program::Source;
 use thirtyfour::error::WebDriverResult;
 
@@ -17,8 +17,8 @@ pub fn link_of(answer: &Answer) -> String {
 }
 
 /// The answer with this program.
-pub fn built(stage: &'static Stage, program: &str) -> Answer {
-    Answer::for_stage(&Trial { stage, source: Source::new(program) })
+pub fn built(stage: &'static Exercise, program: &str) -> Answer {
+    Answer::for_stage(&ExerciseProgram { stage, source: Source::new(program) })
 }
 
 /// A form's CSV table with the answers of six students to a challenge and to exercises 1 and 4. Three of its seven
@@ -28,7 +28,7 @@ pub fn class_table() -> String {
     let challenge = Rc::new(Challenge::parse(text).expect("it is sound"));
     let (grade, recording, _) = try_solution(&challenge).expect("it can be played");
     let solved = Answer::new(&challenge, &recording, grade.solved.expect("it is solved"), 0);
-    let (store, vote) = (&STAGES[0], &STAGES[3]);
+    let (store, vote) = (&EXERCISES[0], &EXERCISES[3]);
     let twice = built(vote, &vote.solution().replace("this.votedFor && ", "false && "));
     let link = |answer: &Answer, minutes, hints| {
         link_of(&Answer { minutes: Some(minutes), hints, ..answer.clone() })
@@ -67,7 +67,7 @@ pub(super) async fn failed(page: &Page) -> WebDriverResult<()> {
 
 /// Exercise 2 after its solution has passed, and then lost a write in a partition.
 pub(super) async fn passed(page: &Page) -> WebDriverResult<()> {
-    page.paste_program(&STAGES[1].solution()).await?;
+    page.paste_program(&EXERCISES[1].solution()).await?;
     page.click("button", TEST).await?;
     page.click("button", "Cut the link").await?;
     page.reports("partition n1").await

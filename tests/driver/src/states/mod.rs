@@ -238,7 +238,7 @@ pub fn state(name: &str) -> &'static State {
 
 /// The page's display mode. It can't be chosen when the page is embedded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Shown {
+pub enum DisplayMode {
     Watch,
     Play,
     Study,
@@ -249,7 +249,7 @@ pub enum Shown {
     Frame(&'static str),
 }
 
-impl Shown {
+impl DisplayMode {
     fn wanted(self) -> Value {
         let mode = match self {
             Self::Frame(_) => None,
@@ -263,7 +263,7 @@ impl Shown {
 
 impl State {
     /// Brings a page that was opened on the state's run into this state, and leaves it there.
-    pub async fn show(&self, page: &Page, shown: Shown) -> WebDriverResult<()> {
+    pub async fn show(&self, page: &Page, shown: DisplayMode) -> WebDriverResult<()> {
         let faults = sweep(page, Some(shown), &[self], "() => []", true).await?;
         assert!(faults.is_empty(), "{faults:?}");
         Ok(())
@@ -284,7 +284,7 @@ pub fn picture(name: &str, (width, height): Size, scheme: Scheme) -> String {
 /// each. The function returns a list of problems.
 pub async fn judge(
     page: &Page,
-    shown: Shown,
+    shown: DisplayMode,
     states: &[&State],
     function: &str,
 ) -> WebDriverResult<Vec<(String, Vec<String>)>> {
@@ -294,7 +294,7 @@ pub async fn judge(
 /// Without `shown`, the display mode stays as it is.
 async fn sweep(
     page: &Page,
-    shown: Option<Shown>,
+    shown: Option<DisplayMode>,
     states: &[&State],
     function: &str,
     stays: bool,
@@ -312,7 +312,7 @@ async fn sweep(
         all([{states}], ...arguments).then(done, problem => done([['all', [String(problem)]]]));",
         include_str!("show.js")
     );
-    let arguments = vec![json!(shown.map(Shown::wanted)), json!(stays)];
+    let arguments = vec![json!(shown.map(DisplayMode::wanted)), json!(stays)];
     page.driver().execute_async(&script, arguments).await?.convert()
 }
 

@@ -148,7 +148,7 @@ impl Run {
     async fn reach(self, page: &Page) -> WebDriverResult<()> {
         match self {
             Self::FiftyOne => return many(page).await,
-            Self::Famous => return famous(page).await,
+            Self::Famous => return counterexample(page).await,
             Self::Hinted => return course::hints(page).await,
             Self::Failed => return course::failed(page).await,
             Self::Passed => return course::passed(page).await,
@@ -302,7 +302,7 @@ fn all() -> Playground {
 }
 
 /// The counterexample of Figure 8, at its end.
-async fn famous(page: &Page) -> WebDriverResult<()> {
+async fn counterexample(page: &Page) -> WebDriverResult<()> {
     page.command("famous current-term-commit").await?;
     page.shows("region", "Where they differ", "They first differ at").await?;
     page.click("button", "Pause").await?;
@@ -473,10 +473,10 @@ async fn step_until<Words: AsRef<str>>(
     let script = format!("const [button, element, any, most, done] = arguments; {SOON} {script}");
     let button = page.find("button", "Step").await?.to_json()?;
     let element = page.find(role, name).await?.to_json()?;
-    let arguments = vec![button, element, json!(any), json!(MOST_EVENTS)];
+    let arguments = vec![button, element, json!(any), json!(MAX_EVENTS)];
     let found: bool = page.driver().execute_async(&script, arguments).await?.convert()?;
-    assert!(found, "none of {any:?} is in the {role} {name:?} after {MOST_EVENTS} events");
+    assert!(found, "none of {any:?} is in the {role} {name:?} after {MAX_EVENTS} events");
     Ok(())
 }
 
-const MOST_EVENTS: u32 = 3_000;
+const MAX_EVENTS: u32 = 3_000;

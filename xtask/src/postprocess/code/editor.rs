@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use anyhow::{Context, Result};
 use serde_json::Value;
 
-use crate::seal::fingerprint;
+use crate::postprocess::fingerprint;
 use crate::tools::{Toolbox, output, run};
 
 const FOLDER: &str = "assets/editor";
@@ -29,7 +29,7 @@ pub(super) fn script(toolbox: &Toolbox) -> Result<Vec<u8>> {
 }
 
 /// The folders of the npm packages that the editor contains.
-pub(in crate::seal) fn packages(toolbox: &Toolbox) -> Result<Vec<PathBuf>> {
+pub(in crate::postprocess) fn packages(toolbox: &Toolbox) -> Result<Vec<PathBuf>> {
     let Some(home) = installed(toolbox)? else { return Ok(Vec::new()) };
     let lock: Value = serde_json::from_slice(&fs::read(home.join(LOCK))?)?;
     let all = lock["packages"].as_object().context("The lock file lists no packages.")?;

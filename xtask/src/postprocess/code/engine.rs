@@ -4,8 +4,8 @@ use std::fs;
 
 use anyhow::{Context, Result, ensure};
 
+use crate::output_prefix::{PrefixedOutput, Verbosity};
 use crate::tools::{Toolbox, WASM_TARGET};
-use crate::voice::{Shown, Voice};
 
 /// The engine never asks for random numbers, so the module needs no import for them.
 const FLAGS: &str = "--cfg=getrandom_backend=\"unsupported\"";
@@ -14,16 +14,16 @@ const FLAGS: &str = "--cfg=getrandom_backend=\"unsupported\"";
 const MEMORY: [&str; 2] = ["-Clink-arg=-zstack-size=8388608", "-Clink-arg=--max-memory=536870912"];
 
 /// Chromium refuses to instantiate a larger module synchronously, as the page does.
-const MOST_BYTES: usize = 8 << 20;
+const MAX_BYTES: usize = 8 << 20;
 
 pub(super) fn module(toolbox: &Toolbox) -> Result<Vec<u8>> {
     let mut command = toolbox.cargo(&["rustc", "--locked", "--package", "kvorum-js-wasm"])?;
     command.args(["--crate-type", "cdylib", "--profile", "engine", "--target", WASM_TARGET]);
     // Cargo prefers this variable to all other flags, which are meant for the page.
     command.arg("--").args(MEMORY).env("CARGO_ENCODED_RUSTFLAGS", FLAGS);
-    Voice::of("engine").run(&mut command, Shown::Progress)?;
+    PrefixedOutput::of("engine").run(&mut command, Verbosity::Progress)?;
     let file = toolbox.target()?.join(WASM_TARGET).join("engine/engine.wasm");
     let module = fs::read(file).context("Cargo wrote no engine.")?;
-    ensure!(module.len() <= MOST_BYTES, "The engine is too large: {} bytes.", module.len());
+    ensure!(module.len() <= MAX_BYTES, "The engine is too large: {} bytes.", module.len());
     Ok(module)
 }

@@ -1,7 +1,7 @@
 //! The two files that the page loads only for programs: the JavaScript engine and the editor.
 //!
 //! A release contains them. A development page only announces them, because the first build of the engine takes minutes: the
-//! page asks for them until they are there (`src/browser/building.rs`).
+//! page asks for them until they are there (`src/browser/dev_server.rs`).
 
 pub(super) mod editor;
 mod engine;
@@ -13,10 +13,10 @@ use std::{env, fs, thread};
 
 use anyhow::{Context, Result};
 
-use super::{changed, fingerprint};
+use super::{fingerprint, replace_once};
 use crate::bundle::Files;
+use crate::output_prefix::PrefixedOutput;
 use crate::tools::Toolbox;
-use crate::voice::Voice;
 
 /// The prefix of both file names. The service worker caches such files only once they have been used.
 pub(crate) const PREFIX: &str = "code-";
@@ -62,13 +62,13 @@ pub(super) fn added(toolbox: &Toolbox, folder: &Path, page: &str) -> Result<Stri
         fs::write(folder.join(&file), content)?;
         links += &part.link(&file, "");
     }
-    changed(page, "</head>", &format!("{links}</head>"))
+    replace_once(page, "</head>", &format!("{links}</head>"))
 }
 
 /// Links both in a development page, before they are built.
 pub(crate) fn announced(page: &str) -> Result<String> {
     let links: String = PARTS.iter().map(|it| it.link(&it.file(""), " data-building")).collect();
-    changed(page, "</head>", &format!("{links}</head>"))
+    replace_once(page, "</head>", &format!("{links}</head>"))
 }
 
 /// Builds the files that a development page announces.
@@ -101,6 +101,6 @@ pub(crate) fn deliver(root: &Path) -> Result<()> {
             .and_then(|()| fs::rename(&unfinished, Path::new(&dist).join(&name)))
             .with_context(|| format!("{name} can't be written."))?;
     }
-    Voice::of("engine").say("ready");
+    PrefixedOutput::of("engine").say("ready");
     Ok(())
 }

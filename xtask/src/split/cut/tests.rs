@@ -69,7 +69,7 @@ fn a_function_goes_with_its_data_and_is_called_through_the_table() {
     };
     let whole = program();
     let parts = cut(&whole, &plan).unwrap();
-    let (first, later) = (Program::read(&parts.first).unwrap(), parts.later);
+    let (first, later) = (ParsedModule::read(&parts.first).unwrap(), parts.later);
     // Three functions stay, plus a stub that calls through the table and a stub that loads the second part.
     assert_eq!((first.bodies.len(), first.tables[0].initial), (5, 2));
     assert_eq!(first.table().unwrap(), [(1, 4)].into());

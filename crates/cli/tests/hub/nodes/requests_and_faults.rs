@@ -6,14 +6,14 @@ use kvorum_determinism::time::Duration as Span;
 use kvorum_process::live::Live;
 use kvorum_process::nodes::Options;
 use kvorum_script::{Command, parse_line};
-use kvorum_sim::cluster::{Action, Handling, MessageId, Which};
-use kvorum_trace::What;
-use kvorum_trace::trace::Told;
+use kvorum_sim::cluster::{Action, MessageAction, MessageId, MessageRef};
+use kvorum_trace::TraceEventKind;
+use kvorum_trace::trace::TraceAnswer;
 use serde_json::json;
 
 use crate::nodes::support::{Nodes, example, options, small};
 
-async fn ask(nodes: &Nodes, line: &str) -> Told {
+async fn ask(nodes: &Nodes, line: &str) -> TraceAnswer {
     let Ok(Some(Command::Act { action, .. })) = parse_line(line) else { panic!("{line}") };
     nodes.cluster.act(&action).await.expect("it is sent").expect("an answer")
 }
@@ -22,7 +22,7 @@ async fn ask(nodes: &Nodes, line: &str) -> Told {
 async fn a_raft_keeps_its_data_through_kills_and_partitions() {
     let nodes = Nodes::start(|folder| options(example("python3", "raft.py"), folder)).await;
     // A busy machine may depose a leader at any time.
-    let surely = async |line, wanted: Told| {
+    let surely = async |line, wanted: TraceAnswer| {
         for _ in 0..50 {
             nodes.run("wait leader").await;
             let Ok(told) = tokio::time::timeout(Duration::from_secs(5), ask(&nodes, line)).await
@@ -30,20 +30,22 @@ async fn a_raft_keeps_its_data_through_kills_and_partitions() {
                 continue;
             };
             match told {
-                Told::Failed(_) | Told::Unknown | Told::Unread => nodes.run("wait 200ms").await,
+                TraceAnswer::Failed(_) | TraceAnswer::Unknown | TraceAnswer::Unread => {
+                    nodes.run("wait 200ms").await
+                }
                 told => return assert_eq!(told, wanted, "{line}"),
             }
         }
         panic!("`{line}` gets no answer");
     };
-    surely("set city Oslo", Told::Written).await;
+    surely("set city Oslo", TraceAnswer::Written).await;
     nodes.run("kill n1\nkill n2\nkill n3\nrestart n2\nrestart n3").await;
-    surely("get city", Told::Value(Some("Oslo".into()))).await;
+    surely("get city", TraceAnswer::Value(Some("Oslo".into()))).await;
     nodes.run("restart n1\npartition n1 | n2 n3").await;
-    surely("cas city Rome Bern", Told::Differed).await;
-    surely("set 7 12", Told::Written).await;
+    surely("cas city Rome Bern", TraceAnswer::Differed).await;
+    surely("set 7 12", TraceAnswer::Written).await;
     nodes.run("heal").await;
-    surely("get 7", Told::Value(Some("12".into()))).await;
+    surely("get 7", TraceAnswer::Value(Some("12".into()))).await;
     nodes.run("expect holds").await;
     assert_eq!(nodes.problems(), [""; 0]);
 }
@@ -63,9 +65,9 @@ async fn a_folder_survives_a_kill_and_not_a_wipe() {
     nodes.run("set a 1 via n1\nkill n1\nrestart n1\nget a from n1\nexpect answer value 1").await;
     nodes.run("wipe n1").await;
     assert_eq!(std::fs::read_dir(nodes.folder.path().join("n1")).unwrap().count(), 0);
-    assert_eq!(ask(&nodes, "get a from n1").await, Told::Unread);
+    assert_eq!(ask(&nodes, "get a from n1").await, TraceAnswer::Unread);
     nodes.run("restart n1").await;
-    assert_eq!(ask(&nodes, "get a from n1").await, Told::Value(None));
+    assert_eq!(ask(&nodes, "get a from n1").await, TraceAnswer::Value(None));
     // The lost value breaks linearizability, which fails a script that does not expect it.
     let failed =
         kvorum_process::live::run_script(nodes.cluster.clone(), "wait 1ms").await.unwrap_err();
@@ -105,22 +107,22 @@ async fn messages_are_dropped_held_and_duplicated() {
             .await;
     says(&nodes, [1, 2, 3, 4]).await;
     let handle = async |id, handling| {
-        let action = Action::Mail { which: Which::Numbered(MessageId(id)), handling };
+        let action = Action::Mail { which: MessageRef::Numbered(MessageId(id)), handling };
         nodes.cluster.act(&action).await.map(drop)
     };
-    handle(1, Handling::Drop).await.unwrap();
-    handle(3, Handling::Duplicate).await.unwrap();
+    handle(1, MessageAction::Drop).await.unwrap();
+    handle(3, MessageAction::Duplicate).await.unwrap();
     for (id, printed) in [(5, 1), (3, 2)] {
-        handle(id, Handling::Deliver).await.unwrap();
+        handle(id, MessageAction::Deliver).await.unwrap();
         nodes.sees("\"printed\"", printed).await;
     }
-    handle(2, Handling::Delay(Span::from_millis(10))).await.unwrap();
+    handle(2, MessageAction::Delay(Span::from_millis(10))).await.unwrap();
     nodes.sees("\"printed\"", 3).await;
     assert_eq!(nodes.printed(2), ["3", "3", "2"]);
-    assert!(handle(1, Handling::Deliver).await.is_err());
+    assert!(handle(1, MessageAction::Deliver).await.is_err());
     nodes.run("cut n1 -> n2").await;
     nodes.sees("\"fate\":\"cut\"", 1).await;
-    assert!(handle(4, Handling::Deliver).await.is_err());
+    assert!(handle(4, MessageAction::Deliver).await.is_err());
 }
 
 #[tokio::test]
@@ -155,12 +157,12 @@ else:
     send("lin-kv", **body)"#,
     )
     .await;
-    assert_eq!(ask(&nodes, "cas 5 1 2 via n1").await, Told::Mismatch(None));
-    assert_eq!(ask(&nodes, "set 5 1 via n1").await, Told::Written);
-    assert_eq!(ask(&nodes, "cas 5 3 2 via n1").await, Told::Differed);
-    assert_eq!(ask(&nodes, "cas 5 1 007 via n1").await, Told::Written);
-    assert_eq!(ask(&nodes, "get 5 from n1").await, Told::Value(Some("007".into())));
-    assert_eq!(ask(&nodes, "get 05 from n1").await, Told::Value(None));
+    assert_eq!(ask(&nodes, "cas 5 1 2 via n1").await, TraceAnswer::Mismatch(None));
+    assert_eq!(ask(&nodes, "set 5 1 via n1").await, TraceAnswer::Written);
+    assert_eq!(ask(&nodes, "cas 5 3 2 via n1").await, TraceAnswer::Differed);
+    assert_eq!(ask(&nodes, "cas 5 1 007 via n1").await, TraceAnswer::Written);
+    assert_eq!(ask(&nodes, "get 5 from n1").await, TraceAnswer::Value(Some("007".into())));
+    assert_eq!(ask(&nodes, "get 05 from n1").await, TraceAnswer::Value(None));
     nodes.sees("\"printed\"", 6).await;
     assert_eq!(nodes.printed(2)[4..], ["5", "\"05\""]);
 }
@@ -174,9 +176,9 @@ elif me != "n2": reply(type="error", code=11, text="not the primary")
 else: reply(type="error", code=13)"#,
     )
     .await;
-    assert_eq!(ask(&nodes, "set a 1").await, Told::Unknown);
-    let asked = |what| if let What::Asked { to, .. } = what { Some(to) } else { None };
+    assert_eq!(ask(&nodes, "set a 1").await, TraceAnswer::Unknown);
+    let asked = |what| if let TraceEventKind::Asked { to, .. } = what { Some(to) } else { None };
     assert_eq!(nodes.events().into_iter().filter_map(asked).collect::<Vec<_>>(), [1, 2]);
-    let failed = Told::Failed("not the primary (error 11)".into());
+    let failed = TraceAnswer::Failed("not the primary (error 11)".into());
     assert_eq!(ask(&nodes, "set a 1 via n3").await, failed);
 }

@@ -14,8 +14,8 @@ use kvorum_process::storm;
 use kvorum_process::storm::{Fault, LATENCY, Plan, Report, Workload, read_duration};
 use kvorum_sim::check::Linearizability;
 use kvorum_sim::cluster::CallEvent;
-use kvorum_trace::trace::{About, System, Told};
-use kvorum_trace::{Cluster, Observation, TraceEvent, What, trace};
+use kvorum_trace::trace::{System, SystemInfo, TraceAnswer};
+use kvorum_trace::{Cluster, Observation, TraceEvent, TraceEventKind, trace};
 
 use crate::nodes::support::{Nodes, example, options, small};
 
@@ -78,7 +78,7 @@ fn run(folder: &Scratch, words: &[&str]) -> (Option<i32>, String) {
 fn actions(recording: &str) -> Vec<String> {
     let events = trace::read(recording).expect("a trace").into_iter();
     let action = |what| match what {
-        What::Done { action } => Some(action),
+        TraceEventKind::Done { action } => Some(action),
         _ => None,
     };
     events.filter_map(|event| action(event.what)).collect()
@@ -147,7 +147,8 @@ fn a_vote_that_is_not_saved_is_caught_and_recorded() {
     let contradictions = Observation::of_file(&recording).unwrap().at_end().contradictions();
     let [first, second] = &contradictions[0].facts[..] else { panic!("{contradictions:?}") };
     assert_eq!((contradictions[0].property, first.made_by.node), ("one-vote", second.made_by.node));
-    let restart = What::Done { action: format!("restart {}", first.made_by.node.unwrap()) };
+    let restart =
+        TraceEventKind::Done { action: format!("restart {}", first.made_by.node.unwrap()) };
     let mut events = trace::read(&recording).unwrap().into_iter();
     let between = first.made_by.at..=second.made_by.at;
     assert!(events.any(|event| event.what == restart && between.contains(&event.at)), "{said}");
@@ -169,22 +170,22 @@ async fn a_leader_that_reads_its_own_store_is_caught() {
 
 #[test]
 fn a_stale_read_is_paired_with_the_write_that_it_has_missed() {
-    let asked = |request, action: &str| What::Asked {
+    let asked = |request, action: &str| TraceEventKind::Asked {
         request,
         action: action.into(),
         to: 1,
         arrives_at: Time::ZERO,
     };
-    let answered = |request, answer| What::Answered { request, answer };
+    let answered = |request, answer| TraceEventKind::Answered { request, answer };
     let history = [
-        What::Begun(About { system: System::Program, ..About::default() }),
+        TraceEventKind::Begun(SystemInfo { system: System::Program, ..SystemInfo::default() }),
         asked(1, "as c1 set 0 1"),
-        answered(1, Told::Written),
+        answered(1, TraceAnswer::Written),
         asked(2, "as c2 get 0"),
         // The read may miss this write.
         asked(3, "as c1 set 0 2"),
-        answered(3, Told::Written),
-        answered(2, Told::Value(None)),
+        answered(3, TraceAnswer::Written),
+        answered(2, TraceAnswer::Value(None)),
     ];
     let events =
         (1..).zip(history).map(|(at, what)| TraceEvent { at: Time::from_micros(at), what });

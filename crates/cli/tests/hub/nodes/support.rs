@@ -8,7 +8,7 @@ use std::time::Duration;
 use kvorum_process::live::{Live, run_script};
 use kvorum_process::nodes::{Cluster, Options, Program};
 use kvorum_process::scratch::Scratch;
-use kvorum_trace::{What, trace};
+use kvorum_trace::{TraceEventKind, trace};
 
 /// How long a test waits for something that must happen.
 const LIMIT: Duration = Duration::from_secs(60);
@@ -71,7 +71,7 @@ impl Nodes {
         }
     }
 
-    pub(crate) fn events(&self) -> Vec<What> {
+    pub(crate) fn events(&self) -> Vec<TraceEventKind> {
         let events = trace::read(&self.cluster.journal().trace()).expect("a trace");
         events.into_iter().map(|event| event.what).collect()
     }
@@ -84,7 +84,7 @@ impl Nodes {
     /// The lines that a node has printed to stderr.
     pub(crate) fn printed(&self, of: u32) -> Vec<String> {
         let line = |what| match what {
-            What::Printed { node, line } if node == of => Some(line),
+            TraceEventKind::Printed { node, line } if node == of => Some(line),
             _ => None,
         };
         self.events().into_iter().filter_map(line).collect()
@@ -93,7 +93,7 @@ impl Nodes {
     /// All problems, as `n1: ...`.
     pub(crate) fn problems(&self) -> Vec<String> {
         let sentence = |what| match what {
-            What::Problem { node, sentence } => Some(format!("n{node}: {sentence}")),
+            TraceEventKind::Problem { node, sentence } => Some(format!("n{node}: {sentence}")),
             _ => None,
         };
         self.events().into_iter().filter_map(sentence).collect()

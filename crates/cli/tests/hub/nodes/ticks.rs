@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 use std::sync::LazyLock;
 
 use kvorum_process::scratch::Scratch;
-use kvorum_trace::{Cluster, What, trace};
+use kvorum_trace::{Cluster, TraceEventKind, trace};
 use rustix::process::{Pid, test_kill_process};
 
 const RAFT: &str = include_str!("../../../../../content/programs/nodes/raft.py");
@@ -18,9 +18,9 @@ static ON: LazyLock<String> = LazyLock::new(|| {
 });
 
 /// A folder with a program, in which commands run.
-struct Desk(Scratch);
+struct Workspace(Scratch);
 
-impl Desk {
+impl Workspace {
     fn new(program: &str) -> Self {
         let desk = Self(Scratch::new().expect("a folder"));
         desk.write("node.py", program);
@@ -85,7 +85,7 @@ fn assert_has(said: &str, parts: &[&str]) {
 
 #[test]
 fn raft_passes_its_storms_and_a_seed_gives_the_same_trace_twice() {
-    let desk = Desk::new(RAFT);
+    let desk = Workspace::new(RAFT);
     let said = desk.says("swarm --seeds 0..4 --most-nodes 3 --save one.trace", 0);
     assert_has(&said, &["4 runs", "0 findings"]);
     assert!(!said.contains("wrong step"), "{said}");
@@ -115,11 +115,11 @@ fn a_script_reaches_clients_folders_and_clocks() {
         get 1
         expect answer value blue
         expect holds";
-    let desk = Desk::new(RAFT);
+    let desk = Workspace::new(RAFT);
     let said = desk.plays(script, 0);
     assert_has(&said, &["n1, line 1: starts in term 1 with 5 entries", "the value is blue"]);
     let last_start = |what| match what {
-        What::Printed { node: 3, line } if line.starts_with("starts in") => Some(line),
+        TraceEventKind::Printed { node: 3, line } if line.starts_with("starts in") => Some(line),
         _ => None,
     };
     let events = trace::read(&desk.read("story.trace")).expect("a trace").into_iter();
@@ -128,8 +128,8 @@ fn a_script_reaches_clients_folders_and_clocks() {
 }
 
 /// Finds a mistake in `raft.py`, shrinks it, and plays the smallest case.
-fn shrinks(from: &str, to: &str, seeds: &str, said: &str) -> Desk {
-    let desk = Desk::changed(RAFT, from, to);
+fn shrinks(from: &str, to: &str, seeds: &str, said: &str) -> Workspace {
+    let desk = Workspace::changed(RAFT, from, to);
     let found = desk.says(&format!("swarm --seeds {seeds} --shrink --save found.trace"), 1);
     let script = &found[found.find("\ncluster ").expect("a script")..];
     let (script, rest) = script.split_once("# Play it with: kvorum run --on").expect("its end");
@@ -167,9 +167,9 @@ fn a_commit_without_a_majority_is_found_and_shrunk() {
 #[test]
 fn the_first_program_of_the_document_loses_a_write_only_without_its_file() {
     let search = "swarm --seeds 0..3 --property linearizability";
-    Desk::new(store()).says(search, 0);
+    Workspace::new(store()).says(search, 0);
     let forgetful =
-        Desk::changed(store(), "json.load(open(path)) if os.path.exists(path) else ", "");
+        Workspace::changed(store(), "json.load(open(path)) if os.path.exists(path) else ", "");
     assert_has(&forgetful.says(search, 1), &["contradicts"]);
 }
 
@@ -179,7 +179,7 @@ fn a_write_reaches_a_program_once_although_it_is_doubled_and_repeated() {
     let silent =
         r#"print("executed\x1b[2J", file=sys.stderr); answer = {"type": "error", "code": 13}"#;
     let script = "cluster 1 seed 1\nnetwork duplicate 100%\nset a 1\nexpect answer none";
-    let said = Desk::changed(store(), answer, silent).plays(script, 0);
+    let said = Workspace::changed(store(), answer, silent).plays(script, 0);
     assert_eq!(said.matches(": executed [2J").count(), 1, "{said}");
 }
 
@@ -196,7 +196,7 @@ for body in {"type": "init_ok", "ticks": True}, {"type": "done"}:
 sys.stdin.read()"#;
     let restart = "kill n1\nrestart n1\n";
     let script = format!("cluster 1 seed 1\nwait 1s\n{restart}{restart}wait 1s\n{restart}");
-    let said = Desk::new(program).plays(&script, 0);
+    let said = Workspace::new(program).plays(&script, 0);
     let found = said.lines().filter(|line| line.contains("found"));
     let bytes: Vec<_> = found.map(|line| line.matches("\\xff").count()).collect();
     assert_eq!(bytes, [1, 2, 2, 3], "the second write is lost in the crash:\n{said}");
@@ -205,9 +205,9 @@ sys.stdin.read()"#;
 const WRITES: &str = "cluster 1 seed 1\nset a 1\nexpect holds";
 
 /// The document's example store, changed to run `line` before it answers a write.
-fn before_a_write(line: &str) -> Desk {
+fn before_a_write(line: &str) -> Workspace {
     let answer = r#"answer = {"type": "write_ok"}"#;
-    Desk::changed(store(), answer, &format!("{answer}; {line}"))
+    Workspace::changed(store(), answer, &format!("{answer}; {line}"))
 }
 
 #[test]
@@ -225,10 +225,13 @@ fn a_breach_of_the_protocol_is_named_with_node_and_line() {
     for (breach, parts) in breaches {
         assert_has(&before_a_write(breach).plays(WRITES, 2), parts);
     }
-    let real_time = Desk::changed(store(), r#""ticks": True, "#, "");
+    let real_time = Workspace::changed(store(), r#""ticks": True, "#, "");
     assert_has(&real_time.says("swarm", 2), &["line 1 of its output", "only in real time"]);
-    assert_has(&Desk::new("import nowhere").says("swarm", 2), &["has ended", "stderr: ModuleNot"]);
-    assert_has(&Desk::new(store()).plays("delete a", 2), &["no delete"]);
+    assert_has(
+        &Workspace::new("import nowhere").says("swarm", 2),
+        &["has ended", "stderr: ModuleNot"],
+    );
+    assert_has(&Workspace::new(store()).plays("delete a", 2), &["no delete"]);
 }
 
 #[test]

@@ -8,14 +8,16 @@ use kvorum_determinism::time::Time;
 use kvorum_js::JavaScript;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{Command, Key, Value};
-use kvorum_sim::program::{Context, Does, Engine, Event, Plain, Source, Stepped, Wanted};
+use kvorum_sim::program::{
+    ClientOp, Context, EffectKind, Engine, Event, ProgramValue, Source, StepOutput,
+};
 
 use super::{START, context, copied, timer};
 
 /// Five nodes and their pending events, which are delivered in random order.
 struct Net {
     source: Source,
-    memories: Vec<Option<Plain>>,
+    memories: Vec<Option<ProgramValue>>,
     events: VecDeque<(usize, Event)>,
     rng: Rng,
     now: u64,
@@ -25,19 +27,19 @@ impl Net {
     fn new(seed: u64) -> Self {
         let source = Source::new(include_str!("../../../../../content/programs/raft.js"));
         // A log that is long enough to be cached.
-        let entry = Plain::record([
-            ("term", Plain::Number(1.0)),
-            ("id", Plain::Number(0.0)),
-            ("op", Plain::record([])),
+        let entry = ProgramValue::record([
+            ("term", ProgramValue::Number(1.0)),
+            ("id", ProgramValue::Number(0.0)),
+            ("op", ProgramValue::record([])),
         ]);
-        let saved = Plain::record([("log", Plain::List(vec![entry; 40].into()))]);
+        let saved = ProgramValue::record([("log", ProgramValue::List(vec![entry; 40].into()))]);
         let start = Event::Start { saved: Some(saved) };
         let events = (0..5).map(|node| (node, start.clone())).collect();
         Self { source, memories: vec![None; 5], events, rng: Rng::new(seed, 1), now: 0 }
     }
 
     /// Lets one node handle one event. Returns the step's inputs and its result.
-    fn step(&mut self) -> (Context, Event, Option<Plain>, Stepped) {
+    fn step(&mut self) -> (Context, Event, Option<ProgramValue>, StepOutput) {
         if self.events.is_empty() {
             self.events.push_back((0, timer("election")));
         }
@@ -54,11 +56,11 @@ impl Net {
         self.memories[node] = Some(stepped.memory.clone());
         for effect in &stepped.effects {
             match &effect.does {
-                Does::Send { to, message } => {
+                EffectKind::Send { to, message } => {
                     let event = Event::Receive { from: context.id, message: message.clone() };
                     self.events.push_back((to.0 as usize - 1, event));
                 }
-                Does::SetTimer { name, .. } => {
+                EffectKind::SetTimer { name, .. } => {
                     // A timer is reset more often than it runs out.
                     let runs = **name == *"heartbeat" || self.rng.range(0..=40) == 0;
                     if runs || self.events.len() < 3 {
@@ -70,10 +72,10 @@ impl Net {
         }
         if self.rng.range(0..=4) == 0 {
             let (key, value) = (Key::new("x").unwrap(), Value::new(self.now.to_string()).unwrap());
-            let wanted = Wanted::Write(Command::Set { key, value });
-            let leads = |memory: &Option<Plain>| {
+            let wanted = ClientOp::Write(Command::Set { key, value });
+            let leads = |memory: &Option<ProgramValue>| {
                 let state = memory.as_ref().and_then(|memory| memory.get("state"));
-                state.and_then(Plain::as_str) == Some("leader")
+                state.and_then(ProgramValue::as_str) == Some("leader")
             };
             let leader = self.memories.iter().rposition(leads).unwrap_or(node);
             self.events.push_back((leader, Event::Request { id: self.now, wanted }));
@@ -94,7 +96,7 @@ fn kept_objects_and_new_ones_give_the_same() {
         }
         let longest =
             net.memories.iter().flatten().filter_map(|memory| memory.get("log")?.as_list());
-        assert!(longest.map(<[Plain]>::len).max() > Some(40), "some entries were added");
+        assert!(longest.map(<[ProgramValue]>::len).max() > Some(40), "some entries were added");
     }
 }
 
@@ -104,7 +106,7 @@ fn a_thread_that_has_run_nothing_gives_the_same() {
     let steps: Vec<_> = (0..300).map(|_| net.step()).collect();
     let source = net.source.clone();
     let again = thread::spawn(move || {
-        let step = |(context, event, before, stepped): &(_, _, Option<Plain>, _)| {
+        let step = |(context, event, before, stepped): &(_, _, Option<ProgramValue>, _)| {
             JavaScript.step(&source, before.as_ref(), context, event) == *stepped
         };
         steps.iter().rev().all(step)

@@ -3,7 +3,7 @@
 use expect_test::expect;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{Command, Key, Value};
-use kvorum_sim::program::{Event, Plain, Wanted};
+use kvorum_sim::program::{ClientOp, Event, ProgramValue};
 
 use super::{START, play, set, timer};
 
@@ -60,14 +60,15 @@ fn events_reach_their_functions_with_what_they_bring() {
     let key = Key::new("x").unwrap();
     let (old, new) = (Value::new("1").unwrap(), Value::new("2").unwrap());
     let request = |wanted| Event::Request { id: 4, wanted };
-    let message = Plain::record([("a", Plain::List([Plain::Number(0.5)].into()))]);
+    let message =
+        ProgramValue::record([("a", ProgramValue::List([ProgramValue::Number(0.5)].into()))]);
     let events = [
         Event::Start { saved: Some(message.clone()) },
         timer("tick"),
         Event::Receive { from: NodeId(2), message },
-        request(Wanted::Read(key.clone())),
-        request(Wanted::Write(Command::Delete { key: key.clone() })),
-        request(Wanted::Write(Command::Cas { key, old, new })),
+        request(ClientOp::Read(key.clone())),
+        request(ClientOp::Write(Command::Delete { key: key.clone() })),
+        request(ClientOp::Write(Command::Cas { key, old, new })),
         set("y", "3"),
     ];
     expect![[r#"
@@ -123,9 +124,8 @@ fn chance_is_the_worlds() {
     let text = "({ start(node) { this.drawn = [node.random(), Math.random(), node.random()] } })";
     let drawn = super::first(text, &START).memory;
     assert_eq!(drawn, super::first(text, &START).memory);
-    let drawn = drawn.get("drawn").and_then(Plain::as_list).unwrap().to_vec();
+    let drawn = drawn.get("drawn").and_then(ProgramValue::as_list).unwrap().to_vec();
     assert!(drawn[0] != drawn[1] && drawn[1] != drawn[2]);
-    let is_fraction =
-        |number: &Plain| matches!(number, Plain::Number(number) if (0.0..1.0).contains(number));
+    let is_fraction = |number: &ProgramValue| matches!(number, ProgramValue::Number(number) if (0.0..1.0).contains(number));
     assert!(drawn.iter().all(is_fraction), "{drawn:?}");
 }

@@ -4,17 +4,23 @@ use std::collections::BTreeMap;
 
 use expect_test::expect;
 use kvorum_js::JavaScript;
-use kvorum_sim::program::{Does, Engine, Event, Plain, Source};
+use kvorum_sim::program::{EffectKind, Engine, Event, ProgramValue, Source};
 use proptest::prelude::*;
 
 use super::{START, context, copied, play, timer};
 
-fn data() -> impl Strategy<Value = Plain> {
-    let text = prop_oneof!["[a-c]{0,3}", any::<String>()].prop_map(|text| Plain::text(&text));
+fn data() -> impl Strategy<Value = ProgramValue> {
+    let text =
+        prop_oneof!["[a-c]{0,3}", any::<String>()].prop_map(|text| ProgramValue::text(&text));
     let number = prop_oneof![any::<f64>(), (-5..5).prop_map(f64::from), Just(-0.0), Just(0.5)];
-    let number =
-        number.prop_map(|number| Plain::Number(if number.is_nan() { f64::NAN } else { number }));
-    let leaf = prop_oneof![Just(Plain::Null), any::<bool>().prop_map(Plain::Bool), number, text];
+    let number = number
+        .prop_map(|number| ProgramValue::Number(if number.is_nan() { f64::NAN } else { number }));
+    let leaf = prop_oneof![
+        Just(ProgramValue::Null),
+        any::<bool>().prop_map(ProgramValue::Bool),
+        number,
+        text
+    ];
     leaf.prop_recursive(4, 60, 8, |inner| {
         let items = || prop::collection::vec(inner.clone(), 0..40);
         let named = prop::collection::btree_map(
@@ -23,17 +29,18 @@ fn data() -> impl Strategy<Value = Plain> {
             0..6,
         );
         let keyed = prop::collection::btree_map("[a-c]{0,2}", inner.clone(), 0..6);
-        let entries = |map: BTreeMap<String, Plain>| {
-            map.into_iter().map(|(key, value)| (Plain::text(&key), value)).collect()
+        let entries = |map: BTreeMap<String, ProgramValue>| {
+            map.into_iter().map(|(key, value)| (ProgramValue::text(&key), value)).collect()
         };
         prop_oneof![
-            items().prop_map(|items| Plain::List(items.into())),
-            named.prop_map(|map| Plain::record(
+            items().prop_map(|items| ProgramValue::List(items.into())),
+            named.prop_map(|map| ProgramValue::record(
                 map.iter().map(|(name, value)| (&**name, value.clone()))
             )),
-            keyed.prop_map(move |map| Plain::Map(entries(map))),
-            prop::collection::btree_set("[a-c]{0,3}", 0..6)
-                .prop_map(|set| Plain::Set(set.iter().map(|text| Plain::text(text)).collect())),
+            keyed.prop_map(move |map| ProgramValue::Map(entries(map))),
+            prop::collection::btree_set("[a-c]{0,3}", 0..6).prop_map(|set| ProgramValue::Set(
+                set.iter().map(|text| ProgramValue::text(text)).collect()
+            )),
         ]
     })
 }
@@ -54,7 +61,7 @@ proptest! {
             prop_assert_eq!(second.failed, None);
             prop_assert_eq!(&second.memory, &memory);
             let does = &second.effects[0].does;
-            let is_sent = matches!(does, Does::Send { message, .. } if *message == data);
+            let is_sent = matches!(does, EffectKind::Send { message, .. } if *message == data);
             prop_assert!(is_sent);
         }
     }

@@ -4,13 +4,13 @@ use expect_test::expect;
 use kvorum_js::JavaScript;
 use kvorum_sim::program::{Engine, Source};
 
-use super::{START, play, set, told_of};
+use super::{START, describe_failure, play, set};
 
 /// The mistakes that are found before a program runs.
 fn check(texts: &[&str]) -> String {
     let told = texts.iter().map(|text| match JavaScript.check(&Source::new(*text)) {
         Ok(()) => "fine\n".to_owned(),
-        Err(failure) => told_of(&failure) + "\n",
+        Err(failure) => describe_failure(&failure) + "\n",
     });
     told.collect()
 }

@@ -2,8 +2,8 @@
 
 #![allow(clippy::unwrap_used, reason = "a test that fails says where")]
 
+mod cache;
 mod effects;
-mod kept;
 mod limits;
 mod memories;
 mod mistakes;
@@ -14,7 +14,9 @@ use kvorum_determinism::time::Time;
 use kvorum_js::JavaScript;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{Command, Key, Value};
-use kvorum_sim::program::{Context, Does, Engine, Event, Failure, Plain, Source, Stepped, Wanted};
+use kvorum_sim::program::{
+    ClientOp, Context, EffectKind, Engine, Event, Failure, ProgramValue, Source, StepOutput,
+};
 
 /// The context of n1 in a cluster of three.
 fn context() -> Context {
@@ -30,11 +32,11 @@ fn timer(name: &str) -> Event {
 
 fn set(key: &str, value: &str) -> Event {
     let command = Command::Set { key: Key::new(key).unwrap(), value: Value::new(value).unwrap() };
-    Event::Request { id: 7, wanted: Wanted::Write(command) }
+    Event::Request { id: 7, wanted: ClientOp::Write(command) }
 }
 
 /// One step of a node that has just started.
-fn first(text: &str, event: &Event) -> Stepped {
+fn first(text: &str, event: &Event) -> StepOutput {
     JavaScript.step(&Source::new(text), None, &context(), event)
 }
 
@@ -49,28 +51,28 @@ fn play(text: &str, events: &[Event]) -> String {
         }
         memory = Some(stepped.memory);
         if let Some(failure) = stepped.failed {
-            return told + &told_of(&failure) + "\n";
+            return told + &describe_failure(&failure) + "\n";
         }
     }
     told + &memory.unwrap_or_default().to_string() + "\n"
 }
 
-fn done(does: &Does) -> String {
+fn done(does: &EffectKind) -> String {
     let text = |before: &Option<Value>| before.as_ref().map_or("none", Value::as_str).to_owned();
     match does {
-        Does::Send { to, message } => format!("send {to} {message}"),
-        Does::Save(data) => format!("save {data}"),
-        Does::SetTimer { name, after } => format!("timer {name} {after}"),
-        Does::StopTimer { name } => format!("stop {name}"),
-        Does::Reply { id, before } => format!("reply {id} {}", text(before)),
-        Does::Redirect { id, to: Some(to) } => format!("redirect {id} {to}"),
-        Does::Redirect { id, to: None } => format!("redirect {id} nowhere"),
-        Does::Log(text) => format!("log {text}"),
+        EffectKind::Send { to, message } => format!("send {to} {message}"),
+        EffectKind::Save(data) => format!("save {data}"),
+        EffectKind::SetTimer { name, after } => format!("timer {name} {after}"),
+        EffectKind::StopTimer { name } => format!("stop {name}"),
+        EffectKind::Reply { id, before } => format!("reply {id} {}", text(before)),
+        EffectKind::Redirect { id, to: Some(to) } => format!("redirect {id} {to}"),
+        EffectKind::Redirect { id, to: None } => format!("redirect {id} nowhere"),
+        EffectKind::Log(text) => format!("log {text}"),
     }
 }
 
 /// `3:14 why`.
-fn told_of(failure: &Failure) -> String {
+fn describe_failure(failure: &Failure) -> String {
     match failure.place {
         Some((line, column)) => format!("{line}:{column} {}", failure.why),
         None => failure.why.to_string(),
@@ -78,18 +80,18 @@ fn told_of(failure: &Failure) -> String {
 }
 
 /// A deep copy that shares no allocations.
-fn copied(plain: &Plain) -> Plain {
-    let all = |items: &[Plain]| items.iter().map(copied).collect();
+fn copied(plain: &ProgramValue) -> ProgramValue {
+    let all = |items: &[ProgramValue]| items.iter().map(copied).collect();
     match plain {
-        Plain::Null | Plain::Bool(_) | Plain::Number(_) => plain.clone(),
-        Plain::Text(text) => Plain::text(text),
-        Plain::List(items) => Plain::List(all(items)),
-        Plain::Set(items) => Plain::Set(all(items)),
-        Plain::Record(fields) => {
-            Plain::record(fields.iter().map(|(name, value)| (&**name, copied(value))))
+        ProgramValue::Null | ProgramValue::Bool(_) | ProgramValue::Number(_) => plain.clone(),
+        ProgramValue::Text(text) => ProgramValue::text(text),
+        ProgramValue::List(items) => ProgramValue::List(all(items)),
+        ProgramValue::Set(items) => ProgramValue::Set(all(items)),
+        ProgramValue::Record(fields) => {
+            ProgramValue::record(fields.iter().map(|(name, value)| (&**name, copied(value))))
         }
-        Plain::Map(entries) => {
-            Plain::Map(entries.iter().map(|(key, value)| (copied(key), copied(value))).collect())
-        }
+        ProgramValue::Map(entries) => ProgramValue::Map(
+            entries.iter().map(|(key, value)| (copied(key), copied(value))).collect(),
+        ),
     }
 }

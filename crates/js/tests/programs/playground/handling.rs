@@ -2,9 +2,9 @@
 
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Time;
-use kvorum_playground::{Archive, Bookmark, Format, Input, Playground, Problem, With};
+use kvorum_playground::{Archive, Bookmark, DiffBase, Format, Input, Playground, Problem};
 use kvorum_raft::NodeId;
-use kvorum_render::drawing::picture::{Chosen, Picture};
+use kvorum_render::drawing::picture::{Picture, PictureOptions};
 use kvorum_script::Question;
 use kvorum_sim::cluster::Action;
 use kvorum_sim::program::Source;
@@ -71,8 +71,8 @@ fn handle(mut playground: Playground, seed: u64) {
         }
         types(&mut playground, "wait 60ms");
         stops.push((playground.spot(), shown(&playground)));
-        for compared in [(None, With::Pin), (None, With::Node(NodeId(1)))] {
-            let chosen = Chosen { compared, ..Chosen::default() };
+        for compared in [(None, DiffBase::Pin), (None, DiffBase::Node(NodeId(1)))] {
+            let chosen = PictureOptions { compared, ..PictureOptions::default() };
             assert!(
                 Picture::ALL.iter().filter(|it| it.draw(&playground, &chosen, "").is_ok()).count()
                     >= 4

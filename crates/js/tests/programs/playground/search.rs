@@ -1,8 +1,8 @@
 //! The laboratory's search over a program.
 
 use kvorum_determinism::time::RealTime;
-use kvorum_playground::search::coordinator::{Coordinator, News, Stage};
-use kvorum_playground::search::order::Order;
+use kvorum_playground::search::coordinator::{Coordinator, SearchUpdate, Stage};
+use kvorum_playground::search::order::WorkerTask;
 use kvorum_playground::search::shard::{Search, Shard, WorkerReport};
 use kvorum_playground::{Input, Program};
 use kvorum_raft::NodeId;
@@ -25,10 +25,10 @@ fn an_order_is_read_as_it_was_written() {
     for program in
         [None, Some(on(vec![], source.clone())), Some(on(vec![NodeId(1), NodeId(3)], source))]
     {
-        let order = Order { shard: shard(9), program };
-        assert_eq!(Order::parse(&order.to_string()), Some(order));
+        let order = WorkerTask { shard: shard(9), program };
+        assert_eq!(WorkerTask::parse(&order.to_string()), Some(order));
     }
-    assert_eq!(Order::parse(&format!("{}\nprogram x\n({{}})", shard(9))), None);
+    assert_eq!(WorkerTask::parse(&format!("{}\nprogram x\n({{}})", shard(9))), None);
 }
 
 #[test]
@@ -38,11 +38,12 @@ fn a_finding_opens_as_a_run_that_begins_with_the_program() {
         (Coordinator::default(), Search::for_programs(), RealTime::ZERO);
     coordinator.set_program(Some(on(Vec::new(), Source::new(FAILS))));
     let (worker, shard) = coordinator.begin(&search, 0..3, 1, now).remove(0);
-    let order = Order::parse(&coordinator.order(shard).to_string()).unwrap();
+    let order = WorkerTask::parse(&coordinator.order(shard).to_string()).unwrap();
     assert!(order.program.is_some());
-    let mut news = News::Progress;
+    let mut news = SearchUpdate::Progress;
     order.run(&mut |report| news = coordinator.hear(worker, &report.to_string(), now));
-    let (News::Opens(archive), Stage::Found(find)) = (news, coordinator.status().stage.clone())
+    let (SearchUpdate::Opens(archive), Stage::Found(find)) =
+        (news, coordinator.status().stage.clone())
     else {
         panic!("{coordinator:?}")
     };
@@ -70,7 +71,7 @@ fn each_storm_is_reported_and_is_the_one_of_the_terminal() {
         events: shard.search.record_after(seed, &first).0.events,
     };
     let (expected, mut reports) = ([ran(0), ran(1), WorkerReport::Over], Vec::new());
-    Order { shard, program: Some(on(Vec::new(), Source::new("({})"))) }
+    WorkerTask { shard, program: Some(on(Vec::new(), Source::new("({})"))) }
         .run(&mut |report| reports.push(report.clone()));
     assert_eq!(reports, expected);
 }

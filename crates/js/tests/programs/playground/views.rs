@@ -3,9 +3,9 @@
 use expect_test::expect;
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::view::{MarkKind, Part, Parts, RoleView, Safety, Shape};
-use kvorum_playground::{Format, Input, Playground, Speed, With};
+use kvorum_playground::{DiffBase, Format, Input, Playground, Speed};
 use kvorum_raft::NodeId;
-use kvorum_render::drawing::picture::{Chosen, Picture};
+use kvorum_render::drawing::picture::{Picture, PictureOptions};
 
 use crate::playground::{COPIES, FAILS, RAFT, after, events, go, node, running_on, types};
 
@@ -118,10 +118,10 @@ fn a_program_that_is_no_raft_is_shown_without_the_words_of_raft() {
     assert!(events(&playground).contains("n2, line 17: got a copy"));
     assert!(playground.export(Format::ShiViz).finish().unwrap().contains("sends Copy"));
     let differences =
-        format!("{:?}", playground.differences(Some(NodeId(2)), With::Node(NodeId(1)))[0].rows);
+        format!("{:?}", playground.differences(Some(NodeId(2)), DiffBase::Node(NodeId(1)))[0].rows);
     expect![[r#"[("memory", "copies: 0", "copies: 1"), ("disk", "store: { color: \"blue\" }", "nothing")]"#]].assert_eq(&differences);
     let pictures = [Picture::Stage, Picture::Charts]
-        .map(|it| it.draw(&playground, &Chosen::default(), "").unwrap());
+        .map(|it| it.draw(&playground, &PictureOptions::default(), "").unwrap());
     for text in pictures.into_iter().chain([events(&playground), pending]) {
         for word in ["term", "lead", "Follower", "majority", "entries", "vote"] {
             assert!(!text.contains(word), "{word} in {text}");
@@ -136,7 +136,12 @@ fn a_card_has_the_named_fields_or_the_failure() {
     assert!(matches!(&first.program.unwrap().card[..], [(name, _)] if name == "seen"));
     assert_eq!((first.digest, playground.view().committed), (None, None));
     assert!(failed.failure.unwrap().starts_with("line 8: "));
-    assert!(Picture::Stage.draw(&playground, &Chosen::default(), "").unwrap().contains("line 8"));
+    assert!(
+        Picture::Stage
+            .draw(&playground, &PictureOptions::default(), "")
+            .unwrap()
+            .contains("line 8")
+    );
 }
 
 #[test]

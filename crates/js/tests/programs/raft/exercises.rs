@@ -1,9 +1,11 @@
 //! The exercises of *Build it*: starter code fails, solutions pass, and the mistakes of `content/programs/stages/mistakes.json`
 //! are named.
 //!
-//! `STORMS=10000 cargo test --test programs stages::solutions` runs more trials.
+//! `TRIALS_PER_EXERCISE=10000 cargo test --test programs exercises::solutions` runs more trials.
 
-use kvorum_course::{Failed, STAGES, STORMS, Stage, Trial, Verdict};
+use kvorum_course::{
+    EXERCISES, Exercise, ExerciseFailure, ExerciseProgram, TRIALS_PER_EXERCISE, Verdict,
+};
 use kvorum_determinism::time::RealTime;
 use kvorum_js::JavaScript;
 use kvorum_playground::{Input, Playground, Program};
@@ -15,17 +17,17 @@ use crate::raft::mistakes::RAFT;
 /// The first few trials are enough to expose a failing program, and keep these tests short.
 const FEW: u64 = 24;
 
-fn trial(stage: &'static Stage, program: &str) -> Trial {
+fn trial(stage: &'static Exercise, program: &str) -> ExerciseProgram {
     install(&JavaScript);
-    Trial { stage, source: Source::new(program) }
+    ExerciseProgram { stage, source: Source::new(program) }
 }
 
-fn play(stage: &'static Stage, program: &str, storms: u64) -> Verdict {
+fn play(stage: &'static Exercise, program: &str, storms: u64) -> Verdict {
     trial(stage, program).play(storms, &|_| true)
 }
 
 /// The failed trial, as the page opens it.
-fn opened(failed: &Failed) -> Playground {
+fn opened(failed: &ExerciseFailure) -> Playground {
     let mut playground = Playground::new(1, 0);
     playground.apply(Input::Open(Box::new(failed.storm().unwrap().into()))).unwrap();
     while playground.progress().is_some() {
@@ -36,8 +38,9 @@ fn opened(failed: &Failed) -> Playground {
 
 #[test]
 fn solutions_pass_all_storms() {
-    let storms = std::env::var("STORMS").map_or(STORMS, |storms| storms.parse().unwrap());
-    for stage in &STAGES {
+    let storms =
+        std::env::var("STORMS").map_or(TRIALS_PER_EXERCISE, |storms| storms.parse().unwrap());
+    for stage in &EXERCISES {
         let verdict = play(stage, &stage.solution(), storms);
         assert_eq!(verdict, Verdict { storms, failed: None }, "{}", stage.id);
     }
@@ -45,25 +48,25 @@ fn solutions_pass_all_storms() {
 
 #[test]
 fn other_correct_programs_pass_too() {
-    for stage in &STAGES[2..] {
+    for stage in &EXERCISES[2..] {
         assert_eq!(play(stage, RAFT, FEW).failed, None, "{}", stage.id);
     }
     assert_eq!(
-        play(&STAGES[0], include_str!("../../../../../content/programs/store.js"), FEW).failed,
+        play(&EXERCISES[0], include_str!("../../../../../content/programs/store.js"), FEW).failed,
         None
     );
 }
 
 #[test]
 fn gaps_fail_and_so_do_programs_that_do_nothing_or_have_no_second_node() {
-    for stage in &STAGES {
-        assert_eq!(Stage::of(&stage.slug()), Some(stage));
+    for stage in &EXERCISES {
+        assert_eq!(Exercise::of(&stage.slug()), Some(stage));
         assert!(stage.start().contains("// TODO") && !stage.solution().contains("//#"));
         let failed = play(stage, &stage.start(), FEW).failed.expect(stage.id);
         assert!(failed.link.is_some(), "the gaps of {} can run: {failed}", stage.id);
         assert_eq!(play(stage, "({})", 2).storms, 0, "{}", stage.id);
     }
-    for stage in &STAGES[1..] {
+    for stage in &EXERCISES[1..] {
         let alone = play(stage, include_str!("../../../../../content/programs/store.js"), 4);
         assert!(alone.failed.is_some(), "{}", stage.id);
     }
@@ -80,8 +83,11 @@ fn a_stage_does_not_give_away_its_own_solution_or_a_later_one() {
         (8, "this.answers.has"),
     ];
     for (number, secret) in secrets {
-        assert!(STAGES[number - 1].solution().contains(secret), "{secret}");
-        assert!(STAGES[..number].iter().all(|stage| !stage.start().contains(secret)), "{secret}");
+        assert!(EXERCISES[number - 1].solution().contains(secret), "{secret}");
+        assert!(
+            EXERCISES[..number].iter().all(|stage| !stage.start().contains(secret)),
+            "{secret}"
+        );
     }
 }
 
@@ -90,7 +96,7 @@ fn typical_mistakes_are_found_and_named() {
     let all = include_str!("../../../../../content/programs/stages/mistakes.json");
     let all: Vec<Value> = serde_json::from_str(all).unwrap();
     let mut wrong = Vec::new();
-    for stage in &STAGES {
+    for stage in &EXERCISES {
         let own: Vec<&Value> = all.iter().filter(|row| row["stage"] == stage.number).collect();
         assert!(own.len() >= 3, "{}", stage.id);
         for row in own {
@@ -114,12 +120,12 @@ fn typical_mistakes_are_found_and_named() {
 
 #[test]
 fn the_smallest_storm_opens_at_the_mistake() {
-    let stage = &STAGES[3];
+    let stage = &EXERCISES[3];
     let rule = "if (this.votedFor && this.votedFor !== from) voteGranted = false;";
     let trial = trial(stage, &stage.solution().replace(rule, ""));
-    let whole = trial.play(STORMS, &|_| true).failed.unwrap();
+    let whole = trial.play(TRIALS_PER_EXERCISE, &|_| true).failed.unwrap();
     let small = trial.play_and_shrink(&|_| true).failed.unwrap();
-    let actions = |failed: &Failed| failed.storm().unwrap().recording.actions.len();
+    let actions = |failed: &ExerciseFailure| failed.storm().unwrap().recording.actions.len();
     assert!(actions(&small) < actions(&whole), "{small:?}");
     assert_eq!(
         small.mistake,
@@ -132,7 +138,7 @@ fn the_smallest_storm_opens_at_the_mistake() {
 /// Without its last crash, this mistake's trial would be a partition, which breaks the solution, too.
 #[test]
 fn a_shrunk_storm_stays_within_its_stage() {
-    let stage = &STAGES[1];
+    let stage = &EXERCISES[1];
     let failed = trial(stage, &stage.start()).play_and_shrink(&|_| true).failed.unwrap();
     assert!(failed.storm().unwrap().recording.to_string().contains("kill n1"));
     let mut playground = opened(&failed);
@@ -147,7 +153,7 @@ fn a_shrunk_storm_stays_within_its_stage() {
 
 #[test]
 fn a_forbidden_step_is_shown_although_no_property_has_broken() {
-    let stage = &STAGES[3];
+    let stage = &EXERCISES[3];
     let program = stage.solution().replace("= msg.term === this.currentTerm", "= !this.votedFor");
     let playground = opened(&play(stage, &program, FEW).failed.unwrap());
     assert_eq!(playground.wrong_step(), None);
@@ -156,21 +162,34 @@ fn a_forbidden_step_is_shown_although_no_property_has_broken() {
 
 #[test]
 fn the_solution_of_the_backup_loses_a_write_in_a_partition() {
-    let lost = trial(&STAGES[1], &STAGES[1].solution()).epilogue().unwrap();
+    let lost = trial(&EXERCISES[1], &EXERCISES[1].solution()).epilogue().unwrap();
     assert_eq!(lost.why, "a write that was answered during the partition is lost");
     let story = lost.storm().unwrap().recording.to_string();
     assert!(story.contains("partition n1") && story.contains("set x v2"), "{story}");
     assert!(opened(&lost).wrong_step().is_some());
-    assert_eq!(trial(&STAGES[0], &STAGES[0].solution()).epilogue(), None);
+    assert_eq!(trial(&EXERCISES[0], &EXERCISES[0].solution()).epilogue(), None);
 }
 
 #[test]
 fn an_endless_or_slow_program_ends_its_trial() {
-    let endless = play(&STAGES[0], "({\n  request() {\n    while (true) {}\n  },\n})", STORMS);
+    let endless = play(
+        &EXERCISES[0],
+        "({\n  request() {\n    while (true) {}\n  },\n})",
+        TRIALS_PER_EXERCISE,
+    );
     assert!(endless.failed.unwrap().to_string().starts_with("line 3: n1 can't go on"));
     let busy = "({ start(node) { node.setTimer('t', 0.2) }, timer(node) { this.start(node) } })";
-    assert!(play(&STAGES[0], busy, STORMS).failed.unwrap().why.contains("far more"));
-    let slow = trial(&STAGES[0], &STAGES[0].solution()).play(STORMS, &|storms| storms < 3);
+    assert!(
+        play(&EXERCISES[0], busy, TRIALS_PER_EXERCISE).failed.unwrap().why.contains("far more")
+    );
+    let slow = trial(&EXERCISES[0], &EXERCISES[0].solution())
+        .play(TRIALS_PER_EXERCISE, &|storms| storms < 3);
     assert_eq!(slow, Verdict::not_played("the program is too slow to be graded"));
-    assert!(play(&STAGES[0], "({ oops", STORMS).failed.unwrap().why.contains("can't run"));
+    assert!(
+        play(&EXERCISES[0], "({ oops", TRIALS_PER_EXERCISE)
+            .failed
+            .unwrap()
+            .why
+            .contains("can't run")
+    );
 }

@@ -2,7 +2,7 @@
 
 use expect_test::expect;
 use kvorum_raft::store::Word;
-use kvorum_sim::cluster::{Action, What};
+use kvorum_sim::cluster::{Action, FactKind};
 use kvorum_sim::program::Source;
 
 use super::play;
@@ -43,7 +43,10 @@ fn a_step_that_fails_still_reports_its_log() {
         let mut run = play("cluster 1 seed 1").unwrap();
         let source = Source::new(format!("({{ start(node) {{ node.log('here'); {end} }} }})"));
         run.apply(&Action::Program { nodes: Vec::new(), source }).unwrap();
-        let facts: Vec<What> = run.cluster_mut().take_facts().map(|fact| fact.what).collect();
-        assert!(matches!(facts[..], [.., What::Said { .. }, What::Failed(..)]), "{facts:?}");
+        let facts: Vec<FactKind> = run.cluster_mut().take_facts().map(|fact| fact.what).collect();
+        assert!(
+            matches!(facts[..], [.., FactKind::Said { .. }, FactKind::Failed(..)]),
+            "{facts:?}"
+        );
     }
 }

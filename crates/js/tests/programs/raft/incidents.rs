@@ -1,7 +1,7 @@
 //! The scripts of `content/incidents/` on `content/programs/raft.js`.
 
 use kvorum_js::JavaScript;
-use kvorum_script::{Runner, Telling};
+use kvorum_script::{Runner, Verbosity};
 use kvorum_sim::program::{Source, install};
 
 use super::mistakes::RAFT;
@@ -14,7 +14,7 @@ fn an_incident_happens_to_it_only_if_it_lacks_the_rule() {
     let (mut played, mut happened) = (0, Vec::new());
     for incident in Incident::all().iter().filter(|incident| engine.plays(incident)) {
         let name = incident.name();
-        let mut runner = Runner::with_program(Telling::Summary, Source::new(RAFT));
+        let mut runner = Runner::with_program(Verbosity::Summary, Source::new(RAFT));
         if let Err(failure) = runner.run_script(&incident.text) {
             assert!(engine.is_exposed_to(incident), "{name}: {failure}");
             assert_eq!(Some(incident.unmet_line(&failure)), incident.wrong_line(), "{name}");

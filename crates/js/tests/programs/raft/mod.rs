@@ -3,6 +3,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test that fails says where")]
 
+mod exercises;
 mod floods;
 mod incidents;
 mod mistakes;
@@ -10,12 +11,11 @@ mod mixed;
 mod protocols;
 #[path = "../../../../../tests/incidents/mod.rs"]
 mod scripts;
-mod stages;
 
 use kvorum_js::JavaScript;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::Word;
-use kvorum_script::{Runner, Telling};
+use kvorum_script::{Runner, Verbosity};
 use kvorum_search::{Effort, Finding, Report, Search, shrink};
 use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::Action;
@@ -38,7 +38,7 @@ fn storm_on(nodes: Vec<NodeId>, program: &str, seed: u64) -> Report {
 
 fn play(script: &str) -> Result<Run, String> {
     install(&JavaScript);
-    let mut runner = Runner::new(Telling::Summary);
+    let mut runner = Runner::new(Verbosity::Summary);
     runner.run_script(script).map_err(|failure| failure.to_string())?;
     Ok(runner.into_run())
 }
@@ -157,7 +157,7 @@ fn scripts_name_examples_and_check_the_memory_of_programs() {
 #[test]
 fn a_script_tells_of_programs_without_the_words_of_raft() {
     install(&JavaScript);
-    let mut runner = Runner::new(Telling::Summary);
+    let mut runner = Runner::new(Verbosity::Summary);
     runner.run_script("cluster 3\nprogram example quorum\nset color blue via n2").unwrap();
     let story = runner.take_story().join("\n");
     assert!(story.contains("n2 redirects the client to n1.") && !story.contains("lead"), "{story}");

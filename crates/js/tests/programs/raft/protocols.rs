@@ -5,7 +5,7 @@ use std::cell::Cell;
 
 use kvorum_course::{PROTOCOLS, Protocol};
 use kvorum_determinism::rng::Rng;
-use kvorum_playground::search::order::Order;
+use kvorum_playground::search::order::WorkerTask;
 use kvorum_playground::search::shard::{Shard, WorkerReport};
 use kvorum_playground::{Bookmark, Program};
 use kvorum_raft::NodeId;
@@ -13,7 +13,7 @@ use kvorum_script::examples::Example;
 use kvorum_search::{Replay, Search};
 use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::{Action, Status};
-use kvorum_sim::program::{Plain, Source, install};
+use kvorum_sim::program::{ProgramValue, Source, install};
 
 use crate::raft::play;
 
@@ -93,7 +93,7 @@ fn finds(name: &str, workers: u64) -> Vec<Bookmark> {
     let find = |first| {
         let shard = Shard { search: weakness.search(), first, stride: workers, end: 1_000 };
         let mut link = None;
-        Order { shard, program: Some(program(weakness.example)) }.run(&mut |report| {
+        WorkerTask { shard, program: Some(program(weakness.example)) }.run(&mut |report| {
             if let WorkerReport::Small(find) = report {
                 assert_eq!(find.property, weakness.property);
                 assert!(find.after.actions <= 12, "{name}: {:?}", find.after);
@@ -131,7 +131,7 @@ fn faults(found: &Bookmark) -> Vec<String> {
     faults.map(ToString::to_string).collect()
 }
 
-fn field(run: &Run, node: u32, name: &str) -> Option<Plain> {
+fn field(run: &Run, node: u32, name: &str) -> Option<ProgramValue> {
     run.cluster().server(NodeId(node))?.memory()?.get(name).cloned()
 }
 
@@ -141,7 +141,8 @@ fn the_search_finds_two_primaries_after_a_partition() {
         assert!(faults(&found).iter().any(|fault| fault.starts_with("partition")));
         let most = Cell::new(0);
         replay(&found, "primary-backup", |run| {
-            let leads = |node: &u32| field(run, *node, "state") == Some(Plain::text("leader"));
+            let leads =
+                |node: &u32| field(run, *node, "state") == Some(ProgramValue::text("leader"));
             most.set(most.get().max((1..=3).filter(leads).count()));
         });
         assert!(most.get() >= 2, "{}", found.recording);
@@ -173,7 +174,9 @@ fn the_search_finds_the_locks_of_a_dead_coordinator() {
         assert_eq!(faults(&found), ["kill n1"]);
         let run = replay(&found, "two-phase-commit", |_| ());
         assert!(run.cluster().servers().skip(1).all(|it| it.status() == Status::Running));
-        assert!((2..=3).any(|node| field(&run, node, "lockedBy") == Some(Plain::text("n1"))));
+        assert!(
+            (2..=3).any(|node| field(&run, node, "lockedBy") == Some(ProgramValue::text("n1")))
+        );
     }
 }
 

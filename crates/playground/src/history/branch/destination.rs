@@ -97,7 +97,7 @@ impl BranchHistory {
                 Time::END
             }
             Destination::Landmark { landmark, after, until } => {
-                if self.event_index.came(landmark, after) {
+                if self.event_index.has_landmark_after(landmark, after) {
                     return None;
                 }
                 until
@@ -131,7 +131,7 @@ impl BranchHistory {
     pub(crate) fn missing_landmark(&self, to: Destination) -> Option<Landmark> {
         match to {
             Destination::Landmark { landmark, after, .. }
-                if !self.event_index.came(landmark, after) =>
+                if !self.event_index.has_landmark_after(landmark, after) =>
             {
                 Some(landmark)
             }

@@ -9,14 +9,14 @@ use super::BranchHistory;
 use crate::history::playback::Playback;
 
 /// By how much the text of an action can grow when its number of events changes, in bytes.
-const LONGER_NUMBER: usize = 8;
+const MAX_ACTION_GROWTH_BYTES: usize = 8;
 
 impl BranchHistory {
     /// Records that the branch diverges at this event.
     #[inline(never)]
     pub(crate) fn note_difference(&mut self, event: u64) {
         if self.differs_from.is_none() {
-            self.bytes += LONGER_NUMBER * self.recording.actions.len();
+            self.bytes += MAX_ACTION_GROWTH_BYTES * self.recording.actions.len();
         }
         let known = self.differs_from.unwrap_or(event);
         self.differs_from = Some(known.min(event));

@@ -9,13 +9,13 @@ use std::rc::Rc;
 
 use kvorum_script::recording::{Instant, RunPosition};
 use kvorum_sim::cluster::{Body, Cluster};
-use kvorum_sim::program::Plain;
+use kvorum_sim::program::ProgramValue;
 
 use super::{BranchHistory, Destination};
 use crate::history::playback::Playback;
 
 /// The initial number of events between two keyframes.
-pub(super) const DISTANCE: u64 = 21_504;
+pub(super) const KEYFRAME_DISTANCE: u64 = 21_504;
 
 /// The maximum number of keyframes. Beyond it every second one is dropped and the distance doubles.
 const MAX_KEYFRAMES: usize = 256;
@@ -25,13 +25,13 @@ const MAX_KEYFRAMES: usize = 256;
 const MAX_KEPT_SERVERS: usize = 4_096;
 
 /// Programs replay more slowly, so their keyframes are this many times closer to each other.
-const CLOSER_FOR_PROGRAMS: u64 = 32;
+const PROGRAM_DISTANCE_DIVISOR: u64 = 32;
 
 /// The maximum size of the programs' data in all keyframes, in bytes. A single memory can have 5 MB.
 const MAX_PROGRAM_BYTES: usize = 64 << 20;
 
-/// A keyframe keeps its recent past if rebuilding it would take more than `1 / DETOUR` of the distance.
-const DETOUR: u64 = 8;
+/// A keyframe keeps its recent past if rebuilding it would take more than `1 / REBUILD_DIVISOR` of the distance.
+const REBUILD_DIVISOR: u64 = 8;
 
 /// A copy of the playback to start a replay from.
 #[derive(Clone, Debug)]
@@ -55,7 +55,7 @@ impl Keyframe {
 
     /// Drops its recent past, which a replay has fully rebuilt by `whole_from`.
     #[inline(never)]
-    fn lighten(&mut self, whole_from: Instant) {
+    fn drop_recent_past(&mut self, whole_from: Instant) {
         let light = Rc::make_mut(&mut self.playback);
         light.event_log.forget();
         light.message_traces.forget();
@@ -76,7 +76,7 @@ impl BranchHistory {
     /// The number of events between two keyframes.
     fn distance_at(&self, playback: &Playback) -> u64 {
         if playback.event_log.has_programs {
-            self.distance.div_ceil(CLOSER_FOR_PROGRAMS)
+            self.distance.div_ceil(PROGRAM_DISTANCE_DIVISOR)
         } else {
             self.distance
         }
@@ -106,22 +106,22 @@ impl BranchHistory {
 
     /// Drops the recent past of the last keyframe, if `playback` is close after it and no longer holds any of that
     /// past.
-    pub(super) fn lighten(&mut self, playback: &Playback) {
+    pub(super) fn drop_recent_past(&mut self, playback: &Playback) {
         let distance = self.distance_at(playback);
         if let [.., _, last] = self.keyframes.as_mut_slice()
             && last.whole_from == last.instant
-            && playback.instant().events <= last.whole_from.events + distance / DETOUR
-            && playback.has_left_behind(&last.playback)
+            && playback.instant().events <= last.whole_from.events + distance / REBUILD_DIVISOR
+            && playback.is_entirely_after(&last.playback)
         {
-            last.lighten(playback.instant());
+            last.drop_recent_past(playback.instant());
         }
     }
 
     /// The playback to start from: the last keyframe before a destination, or `here` if that is
     /// nearer.
     #[inline(never)]
-    pub(crate) fn set_out(&self, to: Destination, here: Option<&Playback>) -> Playback {
-        let kept = &self.keyframes[self.kept_before(to).saturating_sub(1)].playback;
+    pub(crate) fn start_seek(&self, to: Destination, here: Option<&Playback>) -> Playback {
+        let kept = &self.keyframes[self.keyframes_before(to).saturating_sub(1)].playback;
         let is_nearer = |here: &&Playback| {
             self.comes_before(here.instant(), here.done, to) && here.instant() > kept.instant()
         };
@@ -130,7 +130,7 @@ impl BranchHistory {
 
     /// The number of keyframes that come before a destination and have their complete recent past
     /// again there.
-    fn kept_before(&self, to: Destination) -> usize {
+    fn keyframes_before(&self, to: Destination) -> usize {
         self.keyframes
             .partition_point(|kept| self.comes_before(kept.whole_from, kept.playback.done, to))
     }
@@ -146,8 +146,8 @@ impl BranchHistory {
     }
 
     /// The first keyframe that does not come before a destination.
-    pub(crate) fn kept_after(&self, to: Destination) -> Option<Instant> {
-        self.keyframes.get(self.kept_before(to)).map(|kept| kept.instant)
+    pub(crate) fn keyframe_after(&self, to: Destination) -> Option<Instant> {
+        self.keyframes.get(self.keyframes_before(to)).map(|kept| kept.instant)
     }
 }
 
@@ -161,13 +161,17 @@ fn program_bytes(cluster: &Cluster) -> usize {
     kept.chain(sent).flatten().fold(0, |sum, data| (sum + bytes(&data)).min(2 * MAX_PROGRAM_BYTES))
 }
 
-fn bytes(data: &Plain) -> usize {
+fn bytes(data: &ProgramValue) -> usize {
     let inside = match data {
-        Plain::Null | Plain::Bool(_) | Plain::Number(_) => 0,
-        Plain::Text(text) => text.len(),
-        Plain::List(items) | Plain::Set(items) => items.iter().map(bytes).sum(),
-        Plain::Record(fields) => fields.iter().map(|(name, value)| name.len() + bytes(value)).sum(),
-        Plain::Map(entries) => entries.iter().map(|(key, value)| bytes(key) + bytes(value)).sum(),
+        ProgramValue::Null | ProgramValue::Bool(_) | ProgramValue::Number(_) => 0,
+        ProgramValue::Text(text) => text.len(),
+        ProgramValue::List(items) | ProgramValue::Set(items) => items.iter().map(bytes).sum(),
+        ProgramValue::Record(fields) => {
+            fields.iter().map(|(name, value)| name.len() + bytes(value)).sum()
+        }
+        ProgramValue::Map(entries) => {
+            entries.iter().map(|(key, value)| bytes(key) + bytes(value)).sum()
+        }
     };
-    size_of::<Plain>() + inside
+    size_of::<ProgramValue>() + inside
 }

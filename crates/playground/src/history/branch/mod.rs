@@ -9,19 +9,19 @@
 //! An action in the past begins another branch, unless the recording has the same action there.
 
 mod destination;
-mod differing;
+mod divergence;
 mod keyframes;
 
 use kvorum_determinism::sorted::SortedSet;
 use kvorum_determinism::time::Time;
 use kvorum_raft::Behavior;
-use kvorum_script::recording::{Instant, LIMITS, Limits, Recording, RunPosition, Timed};
-use kvorum_sim::cluster::{Action, ClusterConfig, Refused, RequestId, RequestTrace};
+use kvorum_script::recording::{Instant, LIMITS, Limits, Recording, RunPosition, TimedAction};
+use kvorum_sim::cluster::{Action, ActionError, ClusterConfig, RequestId, RequestTrace};
 
 use super::playback::Playback;
 use crate::history::event_index::EventIndex;
 use crate::history::limits::Limit;
-use keyframes::{DISTANCE, Keyframe};
+use keyframes::{KEYFRAME_DISTANCE, Keyframe};
 
 pub use destination::Destination;
 
@@ -71,8 +71,8 @@ impl BranchHistory {
         recording.cluster_config = playback.run.cluster().cluster_config();
         let (end, event_index) = (playback.instant(), EventIndex::default());
         let (joined, noted) = (SortedSet::new(), playback.position());
-        let (limits, bytes) = (LIMITS, recording.actions.iter().map(Timed::bytes).sum());
-        let distance = DISTANCE;
+        let (limits, bytes) = (LIMITS, recording.actions.iter().map(TimedAction::bytes).sum());
+        let distance = KEYFRAME_DISTANCE;
         let history = Self {
             recording,
             limits,
@@ -104,7 +104,7 @@ impl BranchHistory {
     }
 
     /// The next recorded action after `playback`.
-    fn next_action(&self, playback: &Playback) -> Option<&Timed> {
+    fn next_action(&self, playback: &Playback) -> Option<&TimedAction> {
         self.recording.actions.get(playback.done)
     }
 
@@ -114,15 +114,15 @@ impl BranchHistory {
         &mut self,
         playback: &mut Playback,
         action: &Action,
-    ) -> Result<(Option<RequestId>, Vec<RequestTrace>), Refused> {
+    ) -> Result<(Option<RequestId>, Vec<RequestTrace>), ActionError> {
         let before = playback.position();
         let request = playback.act(action)?;
-        let timed = Timed { when: before.instant, action: action.clone() };
+        let timed = TimedAction { when: before.instant, action: action.clone() };
         self.bytes += timed.bytes();
         self.recording.actions.push(timed);
         playback.done = self.recording.actions.len();
         self.end = before.instant;
-        Ok((request, self.take_notes(playback, before)))
+        Ok((request, self.collect_facts(playback, before)))
     }
 
     /// Performs an action again in `playback`, if it is the next one of the recording at this very
@@ -140,14 +140,14 @@ impl BranchHistory {
         // The cluster accepted this action when it was recorded, so it accepts it again.
         let request = playback.act(action).ok()?;
         playback.done += 1;
-        Some((request, self.take_notes(playback, before)))
+        Some((request, self.collect_facts(playback, before)))
     }
 
     /// Collects the facts in `playback` since `before`, and indexes them if the branch has not been played this far.
     /// Returns the manual requests that ended.
-    fn take_notes(&mut self, playback: &mut Playback, before: RunPosition) -> Vec<RequestTrace> {
+    fn collect_facts(&mut self, playback: &mut Playback, before: RunPosition) -> Vec<RequestTrace> {
         let is_new = before >= self.noted;
-        let finished = playback.take_notes(Some(&mut self.event_index).filter(|_| is_new));
+        let finished = playback.collect_facts(Some(&mut self.event_index).filter(|_| is_new));
         self.noted = self.noted.max(playback.position());
         finished
     }
@@ -162,7 +162,7 @@ impl BranchHistory {
         let next = playback.run.cluster_mut().next_time();
         let before = playback.position();
         let until = until.min(self.limits.time);
-        if let Some(Timed { when, action }) = self.act_before(playback, next) {
+        if let Some(TimedAction { when, action }) = self.act_before(playback, next) {
             if when.at > until {
                 return None;
             }
@@ -179,9 +179,9 @@ impl BranchHistory {
             let has_room = before.instant.events < self.limits.events;
             next.filter(|next| has_room && *next <= until)?;
             playback.step();
-            self.lighten(playback);
+            self.drop_recent_past(playback);
         }
-        let finished = self.take_notes(playback, before);
+        let finished = self.collect_facts(playback, before);
         self.played(playback);
         Some(finished)
     }
@@ -237,7 +237,7 @@ impl BranchHistory {
     /// A new branch that starts at `playback` and continues with `recording`, which has the same actions up to there.
     pub(crate) fn fork_with(&self, playback: &Playback, recording: Recording) -> Self {
         let mut fork = self.fork(playback);
-        fork.bytes = recording.actions.iter().map(Timed::bytes).sum();
+        fork.bytes = recording.actions.iter().map(TimedAction::bytes).sum();
         fork.recording = recording;
         fork
     }
@@ -246,7 +246,7 @@ impl BranchHistory {
     ///
     /// The actions have their original instants, so the original program reproduces the original run, even if an action
     /// lies between two events of the same microsecond.
-    pub(crate) fn for_rerun(&self) -> (Self, Playback, Vec<Timed>) {
+    pub(crate) fn for_rerun(&self) -> (Self, Playback, Vec<TimedAction>) {
         let (empty, playback) = Self::new(self.recording.cluster_config, self.behavior());
         let mut actions = self.recording.actions.clone();
         actions.iter_mut().zip(&self.origins).for_each(|(it, events)| it.when.events = *events);
@@ -255,8 +255,8 @@ impl BranchHistory {
     }
 
     /// Adds actions that come after all others. They are done when a playback reaches them.
-    pub(crate) fn add(&mut self, actions: Vec<Timed>) {
-        self.bytes += actions.iter().map(Timed::bytes).sum::<usize>();
+    pub(crate) fn add(&mut self, actions: Vec<TimedAction>) {
+        self.bytes += actions.iter().map(TimedAction::bytes).sum::<usize>();
         self.recording.actions.extend(actions);
     }
 
@@ -278,7 +278,7 @@ impl BranchHistory {
     }
 
     /// The limit that keeps time from passing after `playback`, if any.
-    pub(crate) fn stands_at(&self, playback: &Playback) -> Option<Limit> {
+    pub(crate) fn limit_reached(&self, playback: &Playback) -> Option<Limit> {
         let Instant { events, at } = playback.instant();
         if at >= self.limits.time {
             return Some(Limit::Time);
@@ -293,7 +293,7 @@ impl BranchHistory {
 
     /// The length in bytes of its first `done` actions.
     pub(crate) fn bytes_until(&self, done: usize) -> usize {
-        self.recording.actions.iter().take(done).map(Timed::bytes).sum()
+        self.recording.actions.iter().take(done).map(TimedAction::bytes).sum()
     }
 
     /// The number of actions performed in `playback`, if more are recorded at the same instant.
@@ -308,16 +308,16 @@ impl BranchHistory {
     }
 
     /// The next recorded action after `playback`, if it comes before the next event.
-    pub(crate) fn act_next(&self, playback: &mut Playback) -> Option<&Timed> {
+    pub(crate) fn act_next(&self, playback: &mut Playback) -> Option<&TimedAction> {
         let next = playback.run.cluster_mut().next_time();
         self.act_before(playback, next)
     }
 
     /// The next recorded action after `playback`, if it comes before the next event, which is due
     /// at `next`. If both have the same time, the number of events decides.
-    fn act_before(&self, playback: &Playback, next: Option<Time>) -> Option<&Timed> {
+    fn act_before(&self, playback: &Playback, next: Option<Time>) -> Option<&TimedAction> {
         let events = playback.run.cluster().events();
-        let is_next = |act: &&Timed| {
+        let is_next = |act: &&TimedAction| {
             let Instant { events: after, at } = act.when;
             next.is_none_or(|next| at < next || at == next && after <= events)
         };

@@ -13,7 +13,7 @@ fn the_recent_past_is_complete_however_near_a_keyframe_is() {
     act(&mut playground, "clients 5 keys 3 writes 50% every 20ms");
     go(&mut playground, Input::Play).unwrap();
     let mut stops = Vec::new();
-    while playground.instant().events < 3 * DISTANCE {
+    while playground.instant().events < 3 * KEYFRAME_DISTANCE {
         playground.apply(Input::Advance(RealTime::from_millis(90))).unwrap();
         stops.push(shown(&playground));
     }
@@ -38,7 +38,7 @@ fn a_branch_that_begins_near_a_keyframe_remembers_its_past() {
     act(&mut playground, "clients 5 keys 3 writes 50% every 20ms");
     go(&mut playground, Input::Speed(Speed::UNBOUNDED)).unwrap();
     go(&mut playground, Input::Play).unwrap();
-    while playground.instant().events < 2 * DISTANCE {
+    while playground.instant().events < 2 * KEYFRAME_DISTANCE {
         playground.apply(Input::Advance(RealTime::from_millis(1))).unwrap();
     }
     let Keyframe { playback, whole_from, .. } = playground.history().keyframes[1].clone();
@@ -57,7 +57,7 @@ fn a_branch_that_begins_near_a_keyframe_remembers_its_past() {
 fn equal_logs_of_a_keyframe_are_kept_once() {
     let mut playground = playing(5, 7);
     act(&mut playground, "clients 5 keys 3 writes 50% every 20ms");
-    while playground.instant().events < DISTANCE {
+    while playground.instant().events < KEYFRAME_DISTANCE {
         playground.apply(Input::Advance(RealTime::from_millis(90))).unwrap();
     }
     let kept = &playground.history().keyframes[1].playback;

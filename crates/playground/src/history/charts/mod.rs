@@ -11,21 +11,21 @@ use kvorum_determinism::sorted::SortedMap;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::{NodeId, Note};
 use kvorum_script::recording::RunPosition;
-use kvorum_sim::cluster::{Fact, Fault, Shift, Stance, What};
+use kvorum_sim::cluster::{Fact, FactKind, Fault, RaftChange, RoleKind};
 
 use crate::view::{Part, Parts};
 
 /// The initial width of an interval.
-const SHORTEST: Duration = Duration::from_millis(10);
+const MIN_INTERVAL_WIDTH: Duration = Duration::from_millis(10);
 
 /// The maximum number of intervals. Beyond it, adjacent pairs are merged.
-const MOST: usize = 128;
+const MAX_INTERVALS: usize = 128;
 
 /// The maximum number of reigns that are kept.
-const REIGNS: usize = 4_096;
+const MAX_REIGNS: usize = 4_096;
 
 /// The maximum number of tracked entries, uncommitted and committed each.
-const FOLLOWED: usize = 4_096;
+const MAX_TRACKED_ENTRIES: usize = 4_096;
 
 /// The resolution of latencies: one part in 2 to this power.
 const PARTS_LOG2: u32 = 6;
@@ -115,10 +115,10 @@ impl Charts {
 
 /// The counters behind the charts, updated while a branch is played.
 #[derive(Clone, Debug)]
-pub(crate) struct Tally {
+pub(crate) struct ChartCounters {
     width: Duration,
     buckets: Vec<Bucket>,
-    reigns: VecDeque<Led>,
+    reigns: VecDeque<ReignRecord>,
     /// Entries that leaders have appended and that are not known to be committed.
     open: VecDeque<Proposal>,
     /// The latest committed entries, and where they were committed; needed for a fork before that.
@@ -139,7 +139,7 @@ struct Bucket {
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Led {
+struct ReignRecord {
     node: NodeId,
     term: u64,
     from: RunPosition,
@@ -153,36 +153,40 @@ struct Proposal {
     at: RunPosition,
 }
 
-impl Default for Tally {
+impl Default for ChartCounters {
     fn default() -> Self {
         let last = RunPosition::default();
         let (reigns, open, closed) = (VecDeque::new(), VecDeque::new(), VecDeque::new());
-        Self { width: SHORTEST, buckets: Vec::new(), reigns, open, closed, last }
+        Self { width: MIN_INTERVAL_WIDTH, buckets: Vec::new(), reigns, open, closed, last }
     }
 }
 
-impl Tally {
+impl ChartCounters {
     /// Counts a fact, at the position where it was reported.
     pub(crate) fn note(&mut self, at: RunPosition, fact: &Fact) {
         match &fact.what {
-            What::Answered { answer, .. } if answer.has_come() => {
+            FactKind::Answered { answer, .. } if answer.has_come() => {
                 self.bucket(at).answers += 1;
             }
-            What::Fault(
+            FactKind::Fault(
                 Fault::Killed { node, .. } | Fault::Stopped { node, .. } | Fault::Wiped(node),
             )
-            | What::SwitchedOff(node)
-            | What::Failed(node, _) => {
+            | FactKind::SwitchedOff(node)
+            | FactKind::Failed(node, _) => {
                 self.reign_ends(*node, at);
             }
-            What::Shifted(node, shift) => self.shifted(*node, *shift, at),
-            What::Server(node, note) => match note {
+            FactKind::Shifted(node, shift) => self.shifted(*node, *shift, at),
+            FactKind::Server(node, note) => match note {
                 Note::StoodForElection { .. } => self.bucket(at).candidacies += 1,
                 Note::BecameLeader { term, .. } => self.reign_begins(*node, term.0, at),
                 Note::SteppedDown { led: true, .. } => self.reign_ends(*node, at),
                 Note::Proposed { position, .. } | Note::ProposedConfig { position, .. } => {
                     let index = position.index.get();
-                    push(&mut self.open, Proposal { leader: *node, index, at }, FOLLOWED);
+                    push(
+                        &mut self.open,
+                        Proposal { leader: *node, index, at },
+                        MAX_TRACKED_ENTRIES,
+                    );
                 }
                 Note::Committed { last, .. } => self.committed(*node, last.get(), at),
                 _ => return,
@@ -193,19 +197,21 @@ impl Tally {
     }
 
     #[inline(never)]
-    fn shifted(&mut self, node: NodeId, shift: Shift, at: RunPosition) {
+    fn shifted(&mut self, node: NodeId, shift: RaftChange, at: RunPosition) {
         match shift {
-            Shift::Became { stance: Stance::Leader, term } => self.reign_begins(node, term.0, at),
-            Shift::Became { stance, .. } => {
-                self.reign_ends(node, at);
-                self.bucket(at).candidacies += u64::from(stance == Stance::Candidate);
+            RaftChange::Became { stance: RoleKind::Leader, term } => {
+                self.reign_begins(node, term.0, at)
             }
-            Shift::Appended { first, last, leads: true } => {
+            RaftChange::Became { stance, .. } => {
+                self.reign_ends(node, at);
+                self.bucket(at).candidacies += u64::from(stance == RoleKind::Candidate);
+            }
+            RaftChange::Appended { first, last, leads: true } => {
                 for index in first..=last {
-                    push(&mut self.open, Proposal { leader: node, index, at }, FOLLOWED);
+                    push(&mut self.open, Proposal { leader: node, index, at }, MAX_TRACKED_ENTRIES);
                 }
             }
-            Shift::Committed { last, leads: true } => self.committed(node, last, at),
+            RaftChange::Committed { last, leads: true } => self.committed(node, last, at),
             _ => {}
         }
     }
@@ -252,14 +258,14 @@ impl Tally {
     pub(crate) fn charts(&self, end: Time) -> Charts {
         let end = end.max(self.last.instant.at);
         let (mut width, mut wider) = (self.width, None::<Vec<Bucket>>);
-        while place(end, width) >= MOST {
+        while place(end, width) >= MAX_INTERVALS {
             wider = Some(joined(wider.as_deref().unwrap_or(&self.buckets)));
             width = width * 2;
         }
         let buckets = wider.as_deref().unwrap_or(&self.buckets);
         let nothing = Bucket::default();
         let begun = end.as_micros().div_ceil(width.as_micros());
-        let count = usize::try_from(begun).unwrap_or(MOST).max(buckets.len());
+        let count = usize::try_from(begun).unwrap_or(MAX_INTERVALS).max(buckets.len());
         let interval = |place: usize| {
             let from = begin(place, width);
             let to = (from + width).min(end).max(from);
@@ -274,7 +280,7 @@ impl Tally {
                 latency: bucket.latencies.latency(),
             }
         };
-        let reign = |led: &Led| Reign {
+        let reign = |led: &ReignRecord| Reign {
             node: led.node,
             term: led.term,
             from: led.from.instant.at,
@@ -291,7 +297,7 @@ impl Tally {
     /// The interval that contains a position.
     fn bucket(&mut self, position: RunPosition) -> &mut Bucket {
         let at = position.instant.at;
-        while self.place(at) >= MOST {
+        while self.place(at) >= MAX_INTERVALS {
             self.buckets = joined(&self.buckets);
             self.width = self.width * 2;
         }
@@ -304,7 +310,7 @@ impl Tally {
 
     fn reign_begins(&mut self, node: NodeId, term: u64, from: RunPosition) {
         self.reign_ends(node, from);
-        push(&mut self.reigns, Led { node, term, from, to: None }, REIGNS);
+        push(&mut self.reigns, ReignRecord { node, term, from, to: None }, MAX_REIGNS);
     }
 
     /// Ends the reign of a node, if it was leader.
@@ -327,7 +333,7 @@ impl Tally {
             if proposal.leader == leader {
                 *since = Some(proposal.at);
             }
-            push(&mut self.closed, (proposal, at), FOLLOWED);
+            push(&mut self.closed, (proposal, at), MAX_TRACKED_ENTRIES);
         }
         self.open = still_open;
         let bucket = self.bucket(at);

@@ -2,7 +2,7 @@
 
 use kvorum_determinism::time::RealTime;
 use kvorum_raft::store::Key;
-use kvorum_raft::{Agreement, Half, Index, Position, Term};
+use kvorum_raft::{Agreement, Index, Position, QuorumCount, Term};
 use kvorum_script::recording::Instant;
 use kvorum_sim::cluster::{Answer, Operation, RequestId, YOU};
 
@@ -23,14 +23,15 @@ fn position(at: Time) -> RunPosition {
     RunPosition { instant: Instant { events: at.as_micros(), at }, done: 0 }
 }
 
-const TWO_OF_THREE: Agreement = Agreement { new: Half { agree: 2, needed: 2, of: 3 }, old: None };
+const TWO_OF_THREE: Agreement =
+    Agreement { new: QuorumCount { agree: 2, needed: 2, of: 3 }, old: None };
 
 /// A tally that is fed facts by hand.
 #[derive(Default)]
-struct Teller(Tally);
+struct Teller(ChartCounters);
 
 impl Teller {
-    fn tell(&mut self, at: u64, what: What) {
+    fn tell(&mut self, at: u64, what: FactKind) {
         let at = Time::from_micros(at);
         self.0.note(position(at), &Fact { at, what });
     }
@@ -38,28 +39,28 @@ impl Teller {
     fn answered(&mut self, at: u64, answer: Answer) {
         let key = Key::new("color").unwrap();
         let operation = Operation::Read { key, consistency: Default::default() };
-        self.tell(at, What::Answered { id: RequestId(1), client: YOU, operation, answer });
+        self.tell(at, FactKind::Answered { id: RequestId(1), client: YOU, operation, answer });
     }
 
     fn proposed(&mut self, at: u64, leader: u32, index: u64) {
         let position = Position { term: Term(1), index: Index::new(index).unwrap() };
-        self.tell(at, What::Server(NodeId(leader), Note::Proposed { position, noop: false }));
+        self.tell(at, FactKind::Server(NodeId(leader), Note::Proposed { position, noop: false }));
     }
 
     fn committed(&mut self, at: u64, leader: u32, last: u64) {
         let last = Index::new(last).unwrap();
         let (copies, own_term, on_disk) = (TWO_OF_THREE, true, true);
         let note = Note::Committed { last, copies, own_term, on_disk };
-        self.tell(at, What::Server(NodeId(leader), note));
+        self.tell(at, FactKind::Server(NodeId(leader), note));
     }
 
     fn elected(&mut self, at: u64, node: u32, term: u64) {
         let note = Note::BecameLeader { term: Term(term), votes: TWO_OF_THREE };
-        self.tell(at, What::Server(NodeId(node), note));
+        self.tell(at, FactKind::Server(NodeId(node), note));
     }
 
     fn killed(&mut self, at: u64, node: u32) {
-        self.tell(at, What::Fault(Fault::Killed { node: NodeId(node), torn: false }));
+        self.tell(at, FactKind::Fault(Fault::Killed { node: NodeId(node), torn: false }));
     }
 }
 
@@ -125,13 +126,13 @@ fn intervals_double_their_width_and_lose_nothing() {
         teller.proposed(index * 1_000, 1, index);
         teller.committed(index * 1_000 + 500, 1, index);
         let charts = teller.0.charts(at(0));
-        assert!(charts.intervals.len() <= MOST, "{index}: {}", charts.intervals.len());
+        assert!(charts.intervals.len() <= MAX_INTERVALS, "{index}: {}", charts.intervals.len());
     }
     let charts = teller.0.charts(at(0));
     assert_eq!((charts.width, commits(&charts).iter().sum::<u64>()), (span(40_000), 5_000));
     assert_eq!(charts.interval(at(40_000)).unwrap().commits, 40, "one each millisecond");
     let hour = teller.0.charts(at(3_600_000_000));
-    assert!(hour.intervals.len() <= MOST && hour.intervals.len() > MOST / 2);
+    assert!(hour.intervals.len() <= MAX_INTERVALS && hour.intervals.len() > MAX_INTERVALS / 2);
     assert_eq!(commits(&hour).iter().sum::<u64>(), 5_000, "time without facts adds nothing");
 }
 

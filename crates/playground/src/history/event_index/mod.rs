@@ -5,14 +5,14 @@ use std::collections::VecDeque;
 use kvorum_determinism::time::Time;
 use kvorum_raft::{NodeId, Note};
 use kvorum_script::recording::{Instant, RunPosition};
-use kvorum_sim::cluster::{DiskState, Fact, Fault, Shift, Stance, What};
+use kvorum_sim::cluster::{DiskState, Fact, FactKind, Fault, RaftChange, RoleKind};
 
-use super::changes::Changes;
-use super::charts::{Charts, Tally};
+use super::changes::NodeChanges;
+use super::charts::{ChartCounters, Charts};
 use crate::view::{Landmark, MarkKind, MarkView, TermView, Timeline};
 
 /// The maximum number of marks, and of terms; enough for more than an hour of a busy cluster.
-const MARKS: usize = 100_000;
+const MAX_MARKS: usize = 100_000;
 
 /// The marks of the timeline, from the beginning of a branch to its end.
 #[derive(Clone, Debug, Default)]
@@ -23,8 +23,8 @@ pub struct EventIndex {
     terms: VecDeque<RunPosition>,
     /// The position of the last mark that was dropped.
     forgotten: Option<RunPosition>,
-    tally: Tally,
-    pub(crate) changes: Changes,
+    tally: ChartCounters,
+    pub(crate) changes: NodeChanges,
 }
 
 impl EventIndex {
@@ -34,11 +34,11 @@ impl EventIndex {
         self.changes.note(position, &fact.what);
         let terms = &mut self.timeline.terms;
         match &fact.what {
-            What::Server(_, Note::StoodForElection { term, .. })
-            | What::Shifted(_, Shift::Became { term, .. })
+            FactKind::Server(_, Note::StoodForElection { term, .. })
+            | FactKind::Shifted(_, RaftChange::Became { term, .. })
                 if terms.back().map_or(0, |last| last.term) < term.0 =>
             {
-                if terms.len() == MARKS {
+                if terms.len() == MAX_MARKS {
                     terms.pop_front();
                     self.terms.pop_front();
                 }
@@ -48,19 +48,19 @@ impl EventIndex {
             _ => {}
         }
         match &fact.what {
-            What::Failed(..) => self.mark(position, MarkKind::Fault),
-            What::Server(_, Note::BecameLeader { .. })
-            | What::Shifted(_, Shift::Became { stance: Stance::Leader, .. }) => {
+            FactKind::Failed(..) => self.mark(position, MarkKind::Fault),
+            FactKind::Server(_, Note::BecameLeader { .. })
+            | FactKind::Shifted(_, RaftChange::Became { stance: RoleKind::Leader, .. }) => {
                 self.mark(position, MarkKind::Elected)
             }
-            What::Server(_, Note::Committed { .. })
-            | What::Shifted(_, Shift::Committed { leads: true, .. }) => {
+            FactKind::Server(_, Note::Committed { .. })
+            | FactKind::Shifted(_, RaftChange::Committed { leads: true, .. }) => {
                 self.mark(position, MarkKind::Commit)
             }
-            What::Answered { client, .. } if client.is_by_hand() => {
+            FactKind::Answered { client, .. } if client.is_by_hand() => {
                 self.mark(position, MarkKind::Answer)
             }
-            What::Fault(fault) => self.mark(position, kind_of(fault)),
+            FactKind::Fault(fault) => self.mark(position, kind_of(fault)),
             _ => {}
         }
     }
@@ -127,7 +127,7 @@ impl EventIndex {
     }
 
     /// Whether there is such a landmark after an instant.
-    pub(crate) fn came(&self, landmark: Landmark, after: Instant) -> bool {
+    pub(crate) fn has_landmark_after(&self, landmark: Landmark, after: Instant) -> bool {
         self.next(|kind| landmark.includes(kind), after).is_some()
     }
 
@@ -161,7 +161,7 @@ impl EventIndex {
     }
 
     fn mark(&mut self, position: RunPosition, kind: MarkKind) {
-        if self.timeline.marks().len() == MARKS {
+        if self.timeline.marks().len() == MAX_MARKS {
             self.timeline.forget_first_mark();
             self.forgotten = self.positions.pop_front();
         }

@@ -20,7 +20,7 @@ fn dropped_marks_are_reported_as_dropped_and_not_as_absent() {
     );
     let position = RunPosition { instant: playground.instant(), done: 0 };
     let event_index = &mut playground.shown.run.branches[0].history.event_index;
-    for _ in 0..MARKS {
+    for _ in 0..MAX_MARKS {
         event_index.mark(position, MarkKind::Commit);
     }
     pass(&mut playground, 100);

@@ -9,7 +9,7 @@ use kvorum_script::recording::LIMITS;
 
 /// An upper bound on a branch's text without its actions, in bytes: its name, its instants, and the run's header,
 /// including the note.
-pub(crate) const HEAD_BYTES: usize = 8_000;
+pub(crate) const MAX_HEADER_BYTES: usize = 8_000;
 
 /// A limit that a run has reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -9,12 +9,12 @@ use std::collections::VecDeque;
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::{ByNode, NodeId, Role, count};
-use kvorum_sim::cluster::{Cluster, Flight, Loss, Server, Stance, Status, Upcoming};
+use kvorum_sim::cluster::{Cluster, Flight, Loss, NextEvent, RoleKind, Server, Status};
 
 use crate::view::{MessageEnd, MessageView, Shape, term_of};
 
 /// The maximum number of ended messages, and of changes to the nodes' lines.
-const KEPT: usize = 600;
+const MAX_DIAGRAM_ITEMS: usize = 600;
 
 /// A message's path, from when it was sent to where it ended or will end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,7 +62,7 @@ pub struct LineState {
 
 /// A change of a node's line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Turn {
+pub struct LineChange {
     pub at: Time,
     pub node: NodeId,
     /// `None` when the node was removed.
@@ -81,7 +81,7 @@ pub struct Spacetime {
     /// The state of each line at `since`.
     pub lines: Vec<(NodeId, LineState)>,
     /// In the order of time.
-    pub turns: Vec<Turn>,
+    pub turns: Vec<LineChange>,
 }
 
 /// The part of the recent past that is kept.
@@ -90,7 +90,7 @@ pub struct MessageTraces {
     ended: VecDeque<MessageTrace>,
     /// The total number of ended messages, including dropped ones.
     count: u64,
-    turns: VecDeque<Turn>,
+    turns: VecDeque<LineChange>,
     /// The lines before the first kept turn.
     before: ByNode<LineState>,
     /// The lines after the last turn.
@@ -101,7 +101,7 @@ pub struct MessageTraces {
 
 /// The part of the diagram that an event or an action may change.
 #[derive(Debug)]
-pub(crate) enum Touch {
+pub(crate) enum EventFootprint {
     Nothing,
     Server(NodeId),
     /// A message ends; its receiver is touched if it is a node.
@@ -110,17 +110,17 @@ pub(crate) enum Touch {
     Anything(Vec<MessageTrace>),
 }
 
-impl Touch {
+impl EventFootprint {
     /// Predicts the part that the next event touches. Call it just before that event.
     pub(crate) fn ahead(cluster: &mut Cluster) -> Self {
         let Some((_, upcoming)) = cluster.upcoming() else { return Self::Nothing };
         match upcoming {
-            Upcoming::Timer(node) | Upcoming::Fsync(node) | Upcoming::Inbox { node, .. } => {
+            NextEvent::Timer(node) | NextEvent::Fsync(node) | NextEvent::Inbox { node, .. } => {
                 Self::Server(node)
             }
-            Upcoming::ClientTimer(_) | Upcoming::Turn(_) => Self::Nothing,
-            Upcoming::Chaos => Self::Anything(MessageTraces::flights(cluster)),
-            Upcoming::Mail(flight) => {
+            NextEvent::ClientTimer(_) | NextEvent::Turn(_) => Self::Nothing,
+            NextEvent::Chaos => Self::Anything(MessageTraces::flights(cluster)),
+            NextEvent::Mail(flight) => {
                 let trace = trace(flight);
                 Self::Mail(MessageTrace { fate: ending(cluster, &trace), ..trace })
             }
@@ -165,17 +165,17 @@ impl MessageTraces {
     }
 
     /// Records an event that touched `touch`.
-    pub(crate) fn happened(&mut self, cluster: &Cluster, touch: Touch) {
+    pub(crate) fn happened(&mut self, cluster: &Cluster, touch: EventFootprint) {
         match touch {
-            Touch::Nothing => {}
-            Touch::Server(node) => self.look(cluster, node),
-            Touch::Mail(trace) => {
+            EventFootprint::Nothing => {}
+            EventFootprint::Server(node) => self.look(cluster, node),
+            EventFootprint::Mail(trace) => {
                 self.end(trace);
                 if let MessageEnd::Node(node) = trace.to {
                     self.look(cluster, node);
                 }
             }
-            Touch::Anything(in_flight) => self.acted(cluster, in_flight),
+            EventFootprint::Anything(in_flight) => self.acted(cluster, in_flight),
         }
     }
 
@@ -193,12 +193,12 @@ impl MessageTraces {
     }
 
     /// Whether all retained messages ended after `earlier`.
-    pub(crate) fn has_left_behind(&self, earlier: &Self) -> bool {
+    pub(crate) fn is_entirely_after(&self, earlier: &Self) -> bool {
         // One more, so that the diagram begins with the end of a message after `earlier`.
-        self.count > earlier.count + KEPT as u64
+        self.count > earlier.count + MAX_DIAGRAM_ITEMS as u64
     }
 
-    /// Drops everything that [`has_left_behind`](Self::has_left_behind) compares.
+    /// Drops everything that [`is_entirely_after`](Self::has_left_behind) compares.
     pub(crate) fn forget(&mut self) {
         (self.ended, self.turns) = (VecDeque::new(), VecDeque::new());
         self.before.clone_from(&self.after);
@@ -239,7 +239,7 @@ impl MessageTraces {
 
     /// Records the end of a message.
     pub fn end(&mut self, trace: MessageTrace) {
-        if self.ended.len() == KEPT
+        if self.ended.len() == MAX_DIAGRAM_ITEMS
             && let Some(gone) = self.ended.pop_front()
         {
             self.forget_until(gone.ends_at);
@@ -285,9 +285,9 @@ impl MessageTraces {
     }
 
     fn turn(&mut self, at: Time, node: NodeId, state: Option<LineState>) {
-        let turn = Turn { at, node, state };
+        let turn = LineChange { at, node, state };
         take(&mut self.after, turn);
-        if self.turns.len() == KEPT
+        if self.turns.len() == MAX_DIAGRAM_ITEMS
             && let Some(gone) = self.turns.front()
         {
             self.forget_until(gone.at);
@@ -305,7 +305,7 @@ impl MessageTraces {
     }
 }
 
-fn take(lines: &mut ByNode<LineState>, turn: Turn) {
+fn take(lines: &mut ByNode<LineState>, turn: LineChange) {
     match turn.state {
         Some(state) => lines.insert(turn.node, state),
         None => lines.remove(&turn.node),
@@ -321,7 +321,7 @@ fn line(server: &Server, before: Option<&LineState>) -> LineState {
                 status,
                 term: shown.current_term.unwrap_or_default().0,
                 leads: shown.is_leader(),
-                stands: shown.stance == Some(Stance::Candidate),
+                stands: shown.stance == Some(RoleKind::Candidate),
                 commit_index: count(shown.commit_index),
             };
         }

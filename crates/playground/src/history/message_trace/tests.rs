@@ -4,7 +4,7 @@ use kvorum_determinism::time::Duration;
 use kvorum_raft::ByNode;
 
 use crate::Input;
-use crate::history::message_trace::{Fate, KEPT, Spacetime, Status};
+use crate::history::message_trace::{Fate, MAX_DIAGRAM_ITEMS, Spacetime, Status};
 use crate::tests::driver::{act, pass, playing};
 
 fn count(diagram: &Spacetime, fate: Fate) -> usize {
@@ -28,7 +28,10 @@ fn every_message_is_there_once_with_its_fate() {
     numbers.sort_unstable();
     let sent = playground.run().cluster().network().sent();
     assert_eq!(numbers, (1..=sent).collect::<Vec<_>>());
-    assert!(sent < KEPT as u64, "{sent} messages: the test needs all of them to be kept");
+    assert!(
+        sent < MAX_DIAGRAM_ITEMS as u64,
+        "{sent} messages: the test needs all of them to be kept"
+    );
     for fate in [Fate::Arrived, Fate::Lost, Fate::Cut, Fate::Unreachable] {
         assert!(count(&diagram, fate) > 0, "none is {fate:?}");
     }
@@ -84,9 +87,9 @@ fn the_lines_end_in_the_state_of_the_servers() {
     for _ in 0..30 {
         pass(&mut playground, 100);
         let diagram = playground.spacetime();
-        assert!(diagram.turns.len() <= KEPT);
+        assert!(diagram.turns.len() <= MAX_DIAGRAM_ITEMS);
         let ended = diagram.traces.iter().filter(|trace| trace.ends_at <= diagram.now);
-        assert!(ended.count() <= KEPT + 10);
+        assert!(ended.count() <= MAX_DIAGRAM_ITEMS + 10);
         assert!(diagram.turns.iter().all(|turn| turn.at > diagram.since));
         let mut lines = ByNode::new();
         lines.extend(diagram.lines);

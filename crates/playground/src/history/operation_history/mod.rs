@@ -16,7 +16,7 @@ use kvorum_sim::cluster::{Answer, CallEvent, Operation, RequestId};
 use crate::view::{MessageEnd, RunId};
 
 /// The number of call events after which a stretch ends.
-const STRETCH: usize = 160;
+const CALLS_PER_SEGMENT: usize = 160;
 
 /// A cache key that changes whenever the operations do, apart from the current time: the number of call events, the
 /// jump counter, and the run.
@@ -82,15 +82,15 @@ pub struct Bar {
 /// The kept call events of clients: the last stretch and the one before.
 #[derive(Clone, Debug, Default)]
 pub struct OperationHistory {
-    earlier: Stretch,
-    last: Stretch,
+    earlier: CallSegment,
+    last: CallSegment,
     /// The total number of call events, including dropped ones.
     count: u64,
 }
 
 /// Consecutive call events.
 #[derive(Clone, Debug, Default)]
-struct Stretch {
+struct CallSegment {
     calls: Vec<Rc<Call>>,
     /// The judge's state before the first call, and the invocations that were pending then.
     before: Rc<Linearizability>,
@@ -117,7 +117,7 @@ impl Call {
     }
 }
 
-impl Stretch {
+impl CallSegment {
     /// An empty stretch that begins now, after `before`.
     fn after(before: &Self, now: Time, judge: &Linearizability) -> Self {
         let ended = before.calls.iter().filter(|call| !call.is_beginning());
@@ -145,8 +145,8 @@ impl OperationHistory {
             self.last.calls.push(Rc::new(Call { at, event: event.clone() }));
             self.count += 1;
         }
-        if self.last.calls.len() >= STRETCH {
-            let next = Stretch::after(&self.last, at, judge);
+        if self.last.calls.len() >= CALLS_PER_SEGMENT {
+            let next = CallSegment::after(&self.last, at, judge);
             self.earlier = std::mem::replace(&mut self.last, next);
         }
     }
@@ -196,9 +196,9 @@ impl OperationHistory {
     }
 
     /// Searches for orders, and for the conflicting operations where there is none.
-    fn judged(&self) -> Found {
+    fn judged(&self) -> LinearizationResults {
         let mut judge = self.earlier.before.with_orders();
-        let mut found = Found::default();
+        let mut found = LinearizationResults::default();
         for (place, call) in self.calls().enumerate() {
             match &call.event {
                 CallEvent::Began { id, operation, .. } => judge.began(*id, operation),
@@ -220,12 +220,12 @@ impl OperationHistory {
 
 /// The result of the search for each key.
 #[derive(Default)]
-struct Found {
+struct LinearizationResults {
     orders: BTreeMap<Key, Option<Vec<RequestId>>>,
     contradictory: BTreeMap<Key, BTreeSet<RequestId>>,
 }
 
-impl Found {
+impl LinearizationResults {
     /// The result for one key, as indexes of its bars.
     fn status(&self, key: &Key, bars: &[Bar]) -> OperationStatus {
         let place = |id: &RequestId| bars.iter().position(|bar| bar.id == id.0);

@@ -3,7 +3,7 @@
 use kvorum_determinism::time::Time;
 
 use crate::Input;
-use crate::history::operation_history::{Bar, KeyHistory, OperationStatus, STRETCH};
+use crate::history::operation_history::{Bar, CALLS_PER_SEGMENT, KeyHistory, OperationStatus};
 use crate::tests::driver::{act, pass, play_script, playing};
 
 /// A read from a leader that was deposed and does not know it yet. The rule by which it would ask
@@ -137,10 +137,10 @@ fn of_a_long_branch_the_end_is_kept_and_still_ordered() {
             assert!(matches!(history.status, OperationStatus::Ordered(_)), "{history:?}");
         }
         most = most.max(operations.keys.iter().map(|history| history.bars.len()).sum());
-        assert!(most <= 2 * STRETCH);
+        assert!(most <= 2 * CALLS_PER_SEGMENT);
     }
     assert!(
-        playground.operations().since > Time::ZERO && most > 2 * STRETCH / 3,
+        playground.operations().since > Time::ZERO && most > 2 * CALLS_PER_SEGMENT / 3,
         "{most} operations"
     );
     playground.apply(Input::Seek(Time::from_micros(1_500_000))).unwrap();

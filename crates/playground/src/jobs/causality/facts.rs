@@ -3,24 +3,24 @@
 use std::rc::Rc;
 
 use kvorum_raft::{
-    Appended, Envelope, Index, Message, Node, NodeId, Note, Position, Rule, StepDown, count,
+    AppendResult, Envelope, Index, Message, Node, NodeId, Note, Position, Rule, StepDown, count,
 };
-use kvorum_sim::cluster::{Body, CallEvent, Endpoint, Hop, Server, What};
+use kvorum_sim::cluster::{Body, CallEvent, Endpoint, FactKind, Hop, Server};
 
-use crate::jobs::causality::happening::{Detail, Why};
-use crate::jobs::causality::messages::SentMessage;
-use crate::jobs::causality::midway::earlier_keys;
-use crate::jobs::causality::notes::{EntryNote, Notes, command_of, first_covering};
-use crate::jobs::causality::replay::{Answered, CausalReplay, Event, Trigger};
+use crate::jobs::causality::from_keyframe::earlier_keys;
+use crate::jobs::causality::graph::{CausalDetail, CauseRef};
+use crate::jobs::causality::messages::SentMessageCauses;
+use crate::jobs::causality::node_causes::{EntryCause, NodeCauses, command_of, first_covering};
+use crate::jobs::causality::replay::{AnsweredRequest, CausalReplay, Event, Trigger};
 
 impl CausalReplay {
     /// Adds a fact of this event.
-    pub(crate) fn take_in(&mut self, event: &mut Event, fact: What) {
+    pub(crate) fn add_fact(&mut self, event: &mut Event, fact: FactKind) {
         let why = match fact {
-            What::Server(node, note) => self.take_note_in(event, node, note),
-            What::Fault(fault) => self.take_fault_in(event, fault),
-            What::Switched(rule, on) => {
-                let why = self.tell_of(event, What::Switched(rule, on), Vec::new());
+            FactKind::Server(node, note) => self.take_note_in(event, node, note),
+            FactKind::Fault(fault) => self.take_fault_in(event, fault),
+            FactKind::Switched(rule, on) => {
+                let why = self.record_fact(event, FactKind::Switched(rule, on), Vec::new());
                 if on == rule.on_by_default() {
                     self.rules.remove(&rule);
                 } else {
@@ -28,55 +28,65 @@ impl CausalReplay {
                 }
                 why
             }
-            What::Started(node) => {
-                let why = self.tell_of(event, What::Started(node), event.causes());
-                self.servers.insert(node, Notes::new(&why));
+            FactKind::Started(node) => {
+                let why = self.record_fact(event, FactKind::Started(node), event.causes());
+                self.servers.insert(node, NodeCauses::new(&why));
                 why
             }
-            What::Handled { .. } => {
+            FactKind::Handled { .. } => {
                 let Trigger::Action { message: Some(id), .. } = event.trigger else { return };
                 let before =
                     self.sent_messages.get(&id).and_then(|sent_message| sent_message.main.clone());
-                let why = self.tell_of(event, fact, before.into_iter().collect());
+                let why = self.record_fact(event, fact, before.into_iter().collect());
                 if let Some(sent_message) = self.sent_messages.get_mut(&id) {
                     sent_message.main = Some(Rc::clone(&why));
                 }
                 why
             }
-            What::Answered { id, .. } => {
+            FactKind::Answered { id, .. } => {
                 let asked = self.asked.remove(&id);
                 let sent = asked.as_ref().and_then(|(_, _, sent)| sent.clone());
                 let answered =
                     event.sent_message.as_ref().and_then(|sent_message| sent_message.main.clone());
                 let causes = answered.or(sent).into_iter().collect();
-                let What::Answered { operation, answer, .. } = &fact else { return };
+                let FactKind::Answered { operation, answer, .. } = &fact else { return };
                 let (operation, answer) = (operation.clone(), answer.clone());
-                let why = self.tell_of(event, fact, causes);
+                let why = self.record_fact(event, fact, causes);
                 let began = asked.map_or(why.position, |(_, began, _)| began);
                 let wrote = self.run.cluster().calls().iter().find_map(|call| match call {
                     CallEvent::Ended { id: ended, wrote, .. } if *ended == id => *wrote,
                     _ => None,
                 });
-                let ended = Answered { id, operation, answer, wrote, began, why: Rc::clone(&why) };
+                let ended =
+                    AnsweredRequest { id, operation, answer, wrote, began, why: Rc::clone(&why) };
                 self.past.ended(ended);
                 why
             }
-            What::SwitchedOff(_) => self.tell_of(event, fact, event.causes()),
+            FactKind::SwitchedOff(_) => self.record_fact(event, fact, event.causes()),
             // `look_at_programs` adds these with their steps.
-            What::Shifted(..) | What::Failed(..) => return,
-            What::Said { .. }
-            | What::Printed { .. }
-            | What::Lost { .. }
-            | What::Request { .. }
-            | What::Blocked(_) => {
+            FactKind::Shifted(..) | FactKind::Failed(..) => return,
+            FactKind::Said { .. }
+            | FactKind::Printed { .. }
+            | FactKind::Lost { .. }
+            | FactKind::Request { .. }
+            | FactKind::Blocked(_) => {
                 return;
             }
         };
         event.last = Some(why);
     }
 
-    pub(super) fn tell_of(&mut self, event: &Event, what: What, causes: Vec<Why>) -> Why {
-        self.tell(Detail::Told(what), causes, matches!(event.trigger, Trigger::Chance))
+    pub(super) fn record_fact(
+        &mut self,
+        event: &Event,
+        what: FactKind,
+        causes: Vec<CauseRef>,
+    ) -> CauseRef {
+        self.record_event(
+            CausalDetail::Told(what),
+            causes,
+            matches!(event.trigger, Trigger::Chance),
+        )
     }
 
     /// Adds an event if this message reports a follower's progress to its leader. Call it before the message's
@@ -106,7 +116,8 @@ impl CausalReplay {
         }
         let last = match message {
             Message::AppendEntriesResponse {
-                result: Appended::Matched { match_index }, ..
+                result: AppendResult::Matched { match_index },
+                ..
             } => *match_index,
             Message::InstallSnapshotResponse { last, installed: true, .. } => Some(last.index),
             _ => None,
@@ -117,14 +128,14 @@ impl CausalReplay {
             return;
         }
         let causes = sent_message.main.iter().cloned().collect();
-        let why = self.tell(Detail::Acknowledged { by, from, last }, causes, false);
+        let why = self.record_event(CausalDetail::Acknowledged { by, from, last }, causes, false);
         if let Some(notes) = self.servers.get_mut(&by) {
             notes.acks.entry(from).or_default().push((last, why));
         }
     }
 
     /// Adds the note of a node.
-    fn take_note_in(&mut self, event: &mut Event, id: NodeId, note: Note) -> Why {
+    fn take_note_in(&mut self, event: &mut Event, id: NodeId, note: Note) -> CauseRef {
         match note {
             Note::AskedForPreVotes { .. }
             | Note::StoodForElection { .. }
@@ -140,7 +151,7 @@ impl CausalReplay {
                 self.take_entries_in(event, id, note, (first, last))
             }
             Note::Truncated { first, .. } => {
-                let why = self.tell_note(event, id, note, event.causes());
+                let why = self.record_note(event, id, note, event.causes());
                 if let Some(notes) = self.servers.get_mut(&id) {
                     notes.truncate(first);
                     notes.truncated = Some(Rc::clone(&why));
@@ -158,7 +169,7 @@ impl CausalReplay {
                 self.take_transfer_in(event, id, note)
             }
             Note::ChangeEnded { .. } => {
-                let why = self.tell_note(event, id, note, event.causes());
+                let why = self.record_note(event, id, note, event.causes());
                 if let Some(notes) = self.servers.get_mut(&id) {
                     notes.change_ended = Some(Rc::clone(&why));
                 }
@@ -171,7 +182,7 @@ impl CausalReplay {
             | Note::RefusedVote { .. }
             | Note::RefusedSnapshot { .. }
             | Note::Conflicted { .. }
-            | Note::SteppedBack { .. } => self.tell_note(event, id, note, event.causes()),
+            | Note::SteppedBack { .. } => self.record_note(event, id, note, event.causes()),
         }
     }
 
@@ -181,11 +192,11 @@ impl CausalReplay {
         id: NodeId,
         note: Note,
         last: Option<Index>,
-    ) -> Why {
+    ) -> CauseRef {
         let notes = self.servers.get(&id);
         let entry = last.and_then(|last| notes.and_then(|notes| notes.entry(last)));
         let causes = entry.cloned().into_iter().collect();
-        let why = self.tell_note(event, id, note, causes);
+        let why = self.record_note(event, id, note, causes);
         if let (Some(notes), Some(last)) = (self.servers.get_mut(&id), last) {
             notes.synced.push((last, Rc::clone(&why)));
         }
@@ -193,16 +204,16 @@ impl CausalReplay {
         why
     }
 
-    fn take_transfer_in(&mut self, event: &Event, id: NodeId, note: Note) -> Why {
+    fn take_transfer_in(&mut self, event: &Event, id: NodeId, note: Note) -> CauseRef {
         match note {
             Note::AskedToStand { .. } => {
                 let began = self.servers.get(&id).and_then(|notes| notes.asked_to_stand.clone());
                 let causes = began.into_iter().chain(event.causes()).collect();
-                let why = self.tell_note(event, id, note, causes);
+                let why = self.record_note(event, id, note, causes);
                 self.set_asked(id, &why)
             }
             Note::TransferBegan { to } => {
-                let why = self.tell_note(event, id, note, event.causes());
+                let why = self.record_note(event, id, note, event.causes());
                 if let Some(notes) = self.servers.get_mut(&id)
                     && notes.transfer.as_ref().is_none_or(|(known, _)| *known != to)
                 {
@@ -214,32 +225,38 @@ impl CausalReplay {
                 if let Some(notes) = self.servers.get_mut(&id) {
                     notes.transfer = None;
                 }
-                self.tell_note(event, id, note, event.causes())
+                self.record_note(event, id, note, event.causes())
             }
         }
     }
 
-    fn set_asked(&mut self, id: NodeId, why: &Why) -> Why {
+    fn set_asked(&mut self, id: NodeId, why: &CauseRef) -> CauseRef {
         if let Some(notes) = self.servers.get_mut(&id) {
             notes.asked_to_stand = Some(Rc::clone(why));
         }
         Rc::clone(why)
     }
 
-    fn tell_note(&mut self, event: &Event, id: NodeId, note: Note, causes: Vec<Why>) -> Why {
-        self.tell_of(event, What::Server(id, note), causes)
+    fn record_note(
+        &mut self,
+        event: &Event,
+        id: NodeId,
+        note: Note,
+        causes: Vec<CauseRef>,
+    ) -> CauseRef {
+        self.record_fact(event, FactKind::Server(id, note), causes)
     }
 
-    fn take_election_in(&mut self, event: &Event, id: NodeId, note: Note) -> Why {
+    fn take_election_in(&mut self, event: &Event, id: NodeId, note: Note) -> CauseRef {
         let forgot = self.forgotten_vote(id, &note);
         let Some(notes) = self.servers.get_mut(&id) else {
-            return self.tell_note(event, id, note, Vec::new());
+            return self.record_note(event, id, note, Vec::new());
         };
         // The timer may have expired by itself or by an action.
         let now = self.run.cluster().now();
         let pushed = notes.pushed.take().filter(|why| why.position.instant.at == now);
         let sent_message = event.sent_message.as_ref();
-        let mut causes: Vec<Why> = match &note {
+        let mut causes: Vec<CauseRef> = match &note {
             Note::StoodForElection { waited: None, transfer: false, .. } => {
                 std::iter::once(Rc::clone(&notes.role)).chain(notes.grants.drain(..)).collect()
             }
@@ -251,7 +268,7 @@ impl CausalReplay {
                 event.causes().into_iter().chain(rule.cloned()).collect()
             }
             Note::CountedVote { from, .. } if *from == id => {
-                vec![Rc::clone(notes.kept_since(&notes.role))]
+                vec![Rc::clone(notes.durable_cause(&notes.role))]
             }
             Note::BecameLeader { .. } if notes.grants.is_empty() => vec![Rc::clone(&notes.role)],
             Note::BecameLeader { .. } => notes.grants.clone(),
@@ -266,7 +283,7 @@ impl CausalReplay {
             _ => event.causes(),
         };
         causes.extend(forgot);
-        let why = self.tell_note(event, id, note.clone(), causes);
+        let why = self.record_note(event, id, note.clone(), causes);
         let current = self.run.cluster().server(id).and_then(Server::node).map(Node::current_term);
         let Some(notes) = self.servers.get_mut(&id) else { return why };
         match note {
@@ -302,7 +319,7 @@ impl CausalReplay {
 
     /// The causes of a second vote in one term: the earlier vote, the restart that lost it, and the switched-off rules
     /// that would have prevented it.
-    fn forgotten_vote(&self, id: NodeId, note: &Note) -> Vec<Why> {
+    fn forgotten_vote(&self, id: NodeId, note: &Note) -> Vec<CauseRef> {
         let (term, candidate) = match note {
             Note::Voted { candidate, term, .. } => (*term, *candidate),
             Note::StoodForElection { term, .. } => (*term, id),
@@ -317,11 +334,17 @@ impl CausalReplay {
     }
 
     /// A leader appends an entry to its log: for a client, or at the start of its term.
-    fn take_proposal_in(&mut self, event: &Event, id: NodeId, note: Note, index: Index) -> Why {
+    fn take_proposal_in(
+        &mut self,
+        event: &Event,
+        id: NodeId,
+        note: Note,
+        index: Index,
+    ) -> CauseRef {
         let noop = matches!(note, Note::Proposed { noop: true, .. });
         let leads = self.servers.get(&id).map(|notes| Rc::clone(&notes.role));
         let causes = if noop { leads.into_iter().collect() } else { event.causes() };
-        let why = self.tell_note(event, id, note, causes);
+        let why = self.record_note(event, id, note, causes);
         let entry = self
             .run
             .cluster()
@@ -330,7 +353,7 @@ impl CausalReplay {
             .and_then(|node| node.log().get(index));
         if let (Some(entry), Some(notes)) = (entry, self.servers.get_mut(&id)) {
             let (term, command) = (entry.term, command_of(entry));
-            notes.add(index, EntryNote { term, why: Rc::clone(&why), command });
+            notes.add(index, EntryCause { term, why: Rc::clone(&why), command });
         }
         why
     }
@@ -343,32 +366,32 @@ impl CausalReplay {
         id: NodeId,
         note: Note,
         (first, last): (Index, Index),
-    ) -> Why {
+    ) -> CauseRef {
         let mut latest = None;
         let Some(sent_message) = &event.sent_message else {
-            return self.tell_note(event, id, note, Vec::new());
+            return self.record_note(event, id, note, Vec::new());
         };
         // Without the consistency check they may have been appended at other indexes than they were
         // sent for: the last one sent is the last one appended.
         let sent = sent_message.entries.iter().rev();
         let indexes = (first.get()..=last.get()).rev().filter_map(Index::new);
-        let mut places: Vec<(Index, &EntryNote)> = indexes.zip(sent).collect();
+        let mut places: Vec<(Index, &EntryCause)> = indexes.zip(sent).collect();
         places.reverse();
         for (index, entry) in places {
             let send = sent_message.main.iter().filter(|why| why.number > entry.why.number);
             let causes = send.cloned().chain(std::iter::once(Rc::clone(&entry.why))).collect();
-            let why = self.tell_note(event, id, note.clone(), causes);
-            let entry = EntryNote { why: Rc::clone(&why), ..entry.clone() };
+            let why = self.record_note(event, id, note.clone(), causes);
+            let entry = EntryCause { why: Rc::clone(&why), ..entry.clone() };
             if let Some(notes) = self.servers.get_mut(&id) {
                 notes.add(index, entry);
             }
             latest = Some(why);
         }
-        latest.unwrap_or_else(|| self.tell_note(event, id, note, Vec::new()))
+        latest.unwrap_or_else(|| self.record_note(event, id, note, Vec::new()))
     }
 
     /// A leader commits by counting replicas, or a follower learns the leader's commit index.
-    fn take_commit_in(&mut self, event: &Event, id: NodeId, note: Note) -> Why {
+    fn take_commit_in(&mut self, event: &Event, id: NodeId, note: Note) -> CauseRef {
         let (last, causes) = match (&note, self.servers.get(&id)) {
             (Note::Committed { last, own_term, on_disk, .. }, Some(notes)) => {
                 let entry = notes.entry(*last);
@@ -388,14 +411,14 @@ impl CausalReplay {
                 let told = sent_message.and_then(|sent_message| sent_message.commit.clone());
                 (*last, told.into_iter().collect())
             }
-            _ => return self.tell_note(event, id, note, event.causes()),
+            _ => return self.record_note(event, id, note, event.causes()),
         };
-        let why = self.tell_note(event, id, note, causes);
+        let why = self.record_note(event, id, note, causes);
         self.commit(id, last, &why);
         why
     }
 
-    fn commit(&mut self, id: NodeId, last: Index, why: &Why) {
+    fn commit(&mut self, id: NodeId, last: Index, why: &CauseRef) {
         let Some(notes) = self.servers.get_mut(&id) else { return };
         let before = notes.commits.keys().next_back().copied();
         for index in (count(before) + 1..=last.get()).filter_map(Index::new) {
@@ -405,24 +428,24 @@ impl CausalReplay {
         notes.committed(last);
     }
 
-    fn take_snapshot_in(&mut self, event: &mut Event, id: NodeId, note: Note) -> Why {
+    fn take_snapshot_in(&mut self, event: &mut Event, id: NodeId, note: Note) -> CauseRef {
         if matches!(note, Note::TookSnapshot { .. }) {
             self.look_at_server_events(event);
         }
         let Some(notes) = self.servers.get(&id) else {
-            return self.tell_note(event, id, note, Vec::new());
+            return self.record_note(event, id, note, Vec::new());
         };
         match &note {
             Note::InstalledSnapshot { last, .. } => {
                 let last = *last;
                 let sent_message = event.sent_message.clone();
-                let why = self.tell_note(event, id, note, event.causes());
+                let why = self.record_note(event, id, note, event.causes());
                 self.install(id, last, sent_message, &why);
                 why
             }
             Note::SendsSnapshot { .. } => {
                 let causes = notes.snapshot.iter().map(|(why, _)| Rc::clone(why)).collect();
-                let why = self.tell_note(event, id, note, causes);
+                let why = self.record_note(event, id, note, causes);
                 if let Some(notes) = self.servers.get_mut(&id) {
                     notes.sends_snapshot = Some(Rc::clone(&why));
                 }
@@ -431,13 +454,13 @@ impl CausalReplay {
             Note::TookSnapshot { last, .. } => {
                 let done = notes.commit_of(last.index).cloned();
                 let causes = event.causes().into_iter().chain(done).collect();
-                let why = self.tell_note(event, id, note, causes);
+                let why = self.record_note(event, id, note, causes);
                 if let Some(notes) = self.servers.get_mut(&id) {
                     notes.snapshot = Some((Rc::clone(&why), Rc::clone(&notes.keys)));
                 }
                 why
             }
-            _ => self.tell_note(event, id, note, Vec::new()),
+            _ => self.record_note(event, id, note, Vec::new()),
         }
     }
 
@@ -447,8 +470,8 @@ impl CausalReplay {
         &mut self,
         id: NodeId,
         last: Position,
-        sent_message: Option<SentMessage>,
-        why: &Why,
+        sent_message: Option<SentMessageCauses>,
+        why: &CauseRef,
     ) {
         let keys = sent_message.and_then(|sent_message| sent_message.keys);
         let keys = keys.or_else(|| {
@@ -459,11 +482,11 @@ impl CausalReplay {
         let mut taken = (*keys).clone();
         for note in taken.values_mut() {
             let causes = vec![Rc::clone(&note.why), Rc::clone(why)];
-            let detail = Detail::Told(match &why.detail {
-                Detail::Told(what) => what.clone(),
+            let detail = CausalDetail::Told(match &why.detail {
+                CausalDetail::Told(what) => what.clone(),
                 _ => return,
             });
-            note.why = self.tell(detail, causes, false);
+            note.why = self.record_event(detail, causes, false);
         }
         self.commit(id, last.index, why);
         if let Some(notes) = self.servers.get_mut(&id) {
@@ -477,11 +500,11 @@ impl CausalReplay {
         &mut self,
         (id, client, attempt): (kvorum_sim::cluster::RequestId, kvorum_raft::store::ClientId, u32),
         to: NodeId,
-    ) -> Option<Why> {
+    ) -> Option<CauseRef> {
         let (operation, _, before) = self.asked.get(&id)?.clone();
         let hop = Hop::Sent { to, attempt };
-        let what = What::Request { id, client, operation, hop };
-        let why = self.tell(Detail::Told(what), before.into_iter().collect(), false);
+        let what = FactKind::Request { id, client, operation, hop };
+        let why = self.record_event(CausalDetail::Told(what), before.into_iter().collect(), false);
         if let Some((_, _, sent)) = self.asked.get_mut(&id) {
             *sent = Some(Rc::clone(&why));
         }

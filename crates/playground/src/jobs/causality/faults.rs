@@ -2,14 +2,14 @@
 
 use std::rc::Rc;
 
-use kvorum_sim::cluster::{Fault, What};
+use kvorum_sim::cluster::{FactKind, Fault};
 
-use crate::jobs::causality::happening::{Detail, Why};
+use crate::jobs::causality::graph::{CausalDetail, CauseRef};
 use crate::jobs::causality::replay::{CausalReplay, Event, Trigger};
 
 impl CausalReplay {
     /// The disk's state causes a node's stop and the loss of writes.
-    fn causes_of_fault(&self, fault: &Fault) -> Vec<Why> {
+    fn causes_of_fault(&self, fault: &Fault) -> Vec<CauseRef> {
         match fault {
             Fault::Stopped { node, .. } | Fault::Ended { node, .. } | Fault::Lied { node, .. } => {
                 self.disks.get(node).or(self.earlier.as_ref()).cloned().into_iter().collect()
@@ -18,10 +18,15 @@ impl CausalReplay {
         }
     }
 
-    pub(super) fn take_fault_in(&mut self, event: &Event, fault: Fault) -> Why {
-        let detail = if self.run.cluster().has_programs() { Detail::General } else { Detail::Told };
-        let (detail, causes) = (detail(What::Fault(fault.clone())), self.causes_of_fault(&fault));
-        let why = self.tell(detail, causes, matches!(event.trigger, Trigger::Chance));
+    pub(super) fn take_fault_in(&mut self, event: &Event, fault: Fault) -> CauseRef {
+        let detail = if self.run.cluster().has_programs() {
+            CausalDetail::General
+        } else {
+            CausalDetail::Told
+        };
+        let (detail, causes) =
+            (detail(FactKind::Fault(fault.clone())), self.causes_of_fault(&fault));
+        let why = self.record_event(detail, causes, matches!(event.trigger, Trigger::Chance));
         match &fault {
             Fault::DiskSet(node, _) => {
                 self.disks.insert(*node, Rc::clone(&why));
@@ -29,7 +34,7 @@ impl CausalReplay {
             Fault::Lied { .. } => self.lies.push(Rc::clone(&why)),
             _ => {}
         }
-        let Some(node) = What::Fault(fault.clone()).node() else { return why };
+        let Some(node) = FactKind::Fault(fault.clone()).node() else { return why };
         let (Some(notes), Some(server)) =
             (self.servers.get_mut(&node), self.run.cluster().server(node))
         else {
@@ -61,7 +66,7 @@ impl CausalReplay {
         let (term, vote) = (notes.disk.term.0, notes.disk.vote.as_ref().map(|(vote, _)| *vote));
         let cause = notes.disk.vote.as_ref().map_or(&notes.disk.term.1, |(_, why)| why);
         let causes = vec![Rc::clone(cause)];
-        let why = self.tell(Detail::Kept { node: *id, term, vote }, causes, false);
+        let why = self.record_event(CausalDetail::Kept { node: *id, term, vote }, causes, false);
         if let Some(notes) = self.servers.get_mut(id) {
             notes.kept = Some(why);
         }

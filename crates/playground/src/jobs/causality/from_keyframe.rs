@@ -1,7 +1,7 @@
 //! A replay that begins at a keyframe instead of the beginning of its branch.
 //!
 //! The nodes' state and the messages in flight are read from the keyframe's cluster. The events that caused them are
-//! unknown, so each gets a placeholder ([`Happening::earlier`]). An answer that contains a placeholder is incomplete
+//! unknown, so each gets a placeholder ([`CausalEvent::earlier`]). An answer that contains a placeholder is incomplete
 //! (`stretch.rs`). If it is uncertain whether an earlier fact is a cause, it is assumed to be one.
 
 use std::collections::BTreeMap;
@@ -12,27 +12,27 @@ use kvorum_raft::{Entry, Index, Log, Message, Node, NodeId, Role};
 use kvorum_script::recording::RunPosition;
 use kvorum_sim::cluster::{Body, MessageId, Server};
 
-use crate::history::changes::{Change, Changes};
+use crate::history::changes::{NodeChange, NodeChanges};
 use crate::history::playback::Playback;
-use crate::jobs::causality::happening::{Happening, Slot, Why};
-use crate::jobs::causality::messages::SentMessage;
-use crate::jobs::causality::notes::{DiskNotes, EntryNote, KeyNote, Keys, Notes};
-use crate::jobs::causality::replay::{CausalReplay, Past};
+use crate::jobs::causality::graph::{CausalEvent, CauseRef, StateField};
+use crate::jobs::causality::messages::SentMessageCauses;
+use crate::jobs::causality::node_causes::{DiskCauses, EntryCause, KeyCause, Keys, NodeCauses};
+use crate::jobs::causality::replay::{CausalReplay, PastEvents};
 
 impl CausalReplay {
     /// A replay that starts at a keyframe. Requires that no rule was switched and no property broke before it.
-    pub(crate) fn midway(playback: &Playback, changes: &Changes) -> Self {
+    pub(crate) fn midway(playback: &Playback, changes: &NodeChanges) -> Self {
         let (run, position) = (playback.run.clone(), playback.position());
-        let earlier = Happening::earlier(position, None);
+        let earlier = CausalEvent::earlier(position, None);
         let cluster = run.cluster();
         let last = cluster.next_node_id();
         let notes = |server: &Server| {
-            let notes = Notes::midway(server, last, (position, changes), &earlier);
+            let notes = NodeCauses::midway(server, last, (position, changes), &earlier);
             (server.id(), notes)
         };
         let servers = cluster.servers().map(notes).collect();
         let sent_message =
-            |(id, body): (MessageId, &Body)| (id, SentMessage::earlier(body, &earlier));
+            |(id, body): (MessageId, &Body)| (id, SentMessageCauses::earlier(body, &earlier));
         let flights = cluster.network().flights().map(|flight| (flight.id, &flight.body));
         let sent_messages = flights.map(sent_message).collect();
         let asked = cluster.request_traces().map(|request| {
@@ -51,16 +51,16 @@ impl CausalReplay {
             disks: BTreeMap::new(),
             lies: Vec::new(),
             asked,
-            past: Past::default(),
+            past: PastEvents::default(),
             broken: Vec::new(),
             run,
         }
     }
 }
 
-impl SentMessage {
+impl SentMessageCauses {
     /// The causes of a message that was sent before the replay.
-    pub(crate) fn earlier(body: &Body, earlier: &Why) -> Self {
+    pub(crate) fn earlier(body: &Body, earlier: &CauseRef) -> Self {
         let entries = match body {
             Body::Raft(envelope) => match &envelope.message {
                 Message::AppendEntries { entries, .. } => entries.as_slice(),
@@ -73,7 +73,7 @@ impl SentMessage {
             main: some(),
             term: some(),
             leads: some(),
-            entries: entries.iter().map(|entry| EntryNote::earlier(entry, earlier)).collect(),
+            entries: entries.iter().map(|entry| EntryCause::earlier(entry, earlier)).collect(),
             commit: some(),
             keys: None,
             line: None,
@@ -82,39 +82,39 @@ impl SentMessage {
 }
 
 /// The keys of a store that were written before the replay.
-pub(crate) fn earlier_keys(store: &Store, earlier: &Why) -> Rc<Keys> {
+pub(crate) fn earlier_keys(store: &Store, earlier: &CauseRef) -> Rc<Keys> {
     let keys = store.entries().map(|(key, value)| {
         let command = Command::Set { key: key.clone(), value: value.clone() };
-        (key.clone(), KeyNote { why: Rc::clone(earlier), command: Rc::new(command) })
+        (key.clone(), KeyCause { why: Rc::clone(earlier), command: Rc::new(command) })
     });
     Rc::new(keys.collect())
 }
 
-fn earlier_entries(log: &Log, earlier: &Why) -> BTreeMap<Index, EntryNote> {
+fn earlier_entries(log: &Log, earlier: &CauseRef) -> BTreeMap<Index, EntryCause> {
     let indexes = (log.first_index().get()..).filter_map(Index::new);
-    let notes = log.entries().iter().map(|entry| EntryNote::earlier(entry, earlier));
+    let notes = log.entries().iter().map(|entry| EntryCause::earlier(entry, earlier));
     indexes.zip(notes).collect()
 }
 
-impl Notes {
+impl NodeCauses {
     /// The notes on a node at the beginning of a replay. `last` is the highest id of a node.
     fn midway(
         server: &Server,
         last: NodeId,
-        (position, changes): (RunPosition, &Changes),
-        earlier: &Why,
+        (position, changes): (RunPosition, &NodeChanges),
+        earlier: &CauseRef,
     ) -> Self {
         let (id, durable) = (server.id(), server.disk().durable());
         let some = || Some(Rc::clone(earlier));
-        let by_itself = |slot: Slot| match server.node() {
-            Some(_) => Happening::earlier(position, Some((id, slot))),
+        let by_itself = |slot: StateField| match server.node() {
+            Some(_) => CausalEvent::earlier(position, Some((id, slot))),
             None => Rc::clone(earlier),
         };
         let term = server.node().map_or(durable.current_term, Node::current_term);
         let vote = server.node().map_or(durable.voted_for, Node::voted_for);
-        let term = (term, by_itself(Slot::Term));
-        let vote = vote.map(|vote| (vote, by_itself(Slot::Vote)));
-        let disk = DiskNotes {
+        let term = (term, by_itself(StateField::Term));
+        let vote = vote.map(|vote| (vote, by_itself(StateField::Vote)));
+        let disk = DiskCauses {
             term: match durable.current_term == term.0 {
                 true => term.clone(),
                 false => (durable.current_term, Rc::clone(earlier)),
@@ -127,7 +127,7 @@ impl Notes {
         };
         let mut notes = Self::new(earlier);
         (notes.term, notes.vote, notes.disk) = (term, vote, disk);
-        notes.role = by_itself(Slot::Role);
+        notes.role = by_itself(StateField::Role);
         notes.leads = server.node().is_some_and(Node::is_leader);
         notes.grants = vec![Rc::clone(earlier)];
         notes.entries = earlier_entries(server.node().map_or(&durable.log, Node::log), earlier);
@@ -140,7 +140,7 @@ impl Notes {
         notes.stopped = some().filter(|_| server.status() != kvorum_sim::cluster::Status::Running);
         // Only a transfer since the node's last role change can still matter.
         let since_role = changes.of(id, position).find_map(|(_, change)| match change {
-            Change::Transfer => Some(true),
+            NodeChange::Transfer => Some(true),
             change => change.is_role().then_some(false),
         });
         notes.asked_to_stand = some().filter(|_| since_role.unwrap_or(true));
@@ -157,7 +157,7 @@ impl Notes {
         let is_open = |index: &Index| Some(*index) > commit;
         // An fsync can be a cause until its index is committed, even if the entry has since been deleted.
         let gone = changes.of(id, position).filter_map(|(_, change)| match change {
-            Change::Truncated(last) => Some(last),
+            NodeChange::Truncated(last) => Some(last),
             _ => None,
         });
         let synced = durable.log.last_index().into_iter().chain(gone).max().filter(is_open);
@@ -178,9 +178,9 @@ impl Notes {
     }
 }
 
-impl EntryNote {
-    fn earlier(entry: &Entry, earlier: &Why) -> Self {
-        let command = super::notes::command_of(entry);
+impl EntryCause {
+    fn earlier(entry: &Entry, earlier: &CauseRef) -> Self {
+        let command = super::node_causes::command_of(entry);
         Self { term: entry.term, why: Rc::clone(earlier), command }
     }
 }

@@ -9,27 +9,27 @@ use kvorum_raft::store::Command;
 use kvorum_raft::{Index, NodeId, Note, Term};
 use kvorum_script::recording::RunPosition;
 use kvorum_sim::check::Violation;
-use kvorum_sim::cluster::{Action, Answer, Fact, Operation, What};
+use kvorum_sim::cluster::{Action, Answer, Fact, FactKind, Operation};
 use kvorum_sim::counts::counted;
 
 use crate::view::{CauseKind, CauseView, Spot};
 
 /// A shared reference to an event; many others may have been caused by it.
-pub type Why = Rc<Happening>;
+pub type CauseRef = Rc<CausalEvent>;
 
 /// An event of the causal graph.
 #[derive(Debug)]
-pub struct Happening {
+pub struct CausalEvent {
     /// Increases from each event to the next, so that causes have lower numbers. See [`number`].
     pub number: u64,
     pub position: RunPosition,
-    pub detail: Detail,
+    pub detail: CausalDetail,
     pub kind: CauseKind,
-    pub causes: Vec<Why>,
+    pub causes: Vec<CauseRef>,
 }
 
 /// Programs can answer each other forever, and a recursion along such a chain would overflow the stack.
-impl Drop for Happening {
+impl Drop for CausalEvent {
     fn drop(&mut self) {
         while let Some(cause) = self.causes.pop() {
             if let Some(mut cause) = Rc::into_inner(cause) {
@@ -40,58 +40,63 @@ impl Drop for Happening {
 }
 
 /// The maximum number of program steps whose causes an explanation follows, nearest first.
-const MOST_STEPS: usize = 40;
+const MAX_PROGRAM_STEPS: usize = 40;
 
 /// The maximum number of trace events whose causes an explanation follows, nearest first.
-const MOST_OBSERVED: usize = 100;
+const MAX_TRACE_EVENTS: usize = 100;
 
 /// The maximum number of causes that an explanation lists as missing from the trace.
-const MOST_UNSEEN: usize = 4;
+const MAX_UNSEEN_CAUSES: usize = 4;
 
 /// The number of low bits in an event's number that count the causal events of one cluster event or action.
-const NUMBERED: u32 = 24;
+const SEQUENCE_BITS: u32 = 24;
 
 /// The number of the `nth` causal event at a position. It does not depend on where a replay starts, since each event
 /// and each action advances the position by one.
 pub fn number(position: RunPosition, nth: u64) -> u64 {
-    ((position.instant.events + position.done as u64) << NUMBERED) + nth
+    ((position.instant.events + position.done as u64) << SEQUENCE_BITS) + nth
 }
 
 /// A placeholder for an event that happened before the start of a replay.
 #[derive(Debug, Default)]
-pub struct Earlier {
+pub struct CausePlaceholder {
     /// The state that the event established, if that is enough to locate the event.
-    pub(crate) fact: Option<(NodeId, Slot)>,
+    pub(crate) fact: Option<(NodeId, StateField)>,
     /// The event, once it was found.
-    pub(crate) found: OnceCell<Why>,
+    pub(crate) found: OnceCell<CauseRef>,
 }
 
 /// A part of a node's state whose cause can be searched for separately.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Slot {
+pub(crate) enum StateField {
     Term,
     Vote,
     Role,
 }
 
-impl Happening {
+impl CausalEvent {
     /// A placeholder for an event before a replay that starts at this position.
-    pub(crate) fn earlier(position: RunPosition, fact: Option<(NodeId, Slot)>) -> Why {
-        let detail = Detail::Earlier(Earlier { fact, found: OnceCell::new() });
+    pub(crate) fn earlier(position: RunPosition, fact: Option<(NodeId, StateField)>) -> CauseRef {
+        let detail = CausalDetail::Earlier(CausePlaceholder { fact, found: OnceCell::new() });
         let (number, kind) = (number(position, 0), CauseKind::Beginning);
         Rc::new(Self { number, position, detail, kind, causes: Vec::new() })
     }
 
     /// An event that comes after all others of its position, and after its causes.
-    pub fn last(position: RunPosition, detail: Detail, kind: CauseKind, causes: Vec<Why>) -> Why {
+    pub fn last(
+        position: RunPosition,
+        detail: CausalDetail,
+        kind: CauseKind,
+        causes: Vec<CauseRef>,
+    ) -> CauseRef {
         let after_causes = causes.iter().map(|cause| cause.number + 1);
-        let number = after_causes.fold(number(position, 1 << (NUMBERED - 1)), u64::max);
+        let number = after_causes.fold(number(position, 1 << (SEQUENCE_BITS - 1)), u64::max);
         Rc::new(Self { number, position, detail, kind, causes })
     }
 
     /// Resolves this placeholder to the real event.
-    pub(crate) fn stands_for(&self, why: &Why) {
-        if let Detail::Earlier(earlier) = &self.detail {
+    pub(crate) fn resolve_to(&self, why: &CauseRef) {
+        if let CausalDetail::Earlier(earlier) = &self.detail {
             // The first resolution wins.
             let _ = earlier.found.set(Rc::clone(why));
         }
@@ -99,23 +104,26 @@ impl Happening {
 
     /// Whether this is a node's request for pre-votes.
     pub(crate) fn asks_for_pre_votes(&self) -> bool {
-        matches!(self.detail, Detail::Told(What::Server(_, Note::AskedForPreVotes { .. })))
+        matches!(
+            self.detail,
+            CausalDetail::Told(FactKind::Server(_, Note::AskedForPreVotes { .. }))
+        )
     }
 
     /// Whether this is the execution of this command by a state machine.
     pub(crate) fn executes(&self, wanted: &Command) -> bool {
-        matches!(&self.detail, Detail::Executed { command: Some(command), .. } if **command == *wanted)
+        matches!(&self.detail, CausalDetail::Executed { command: Some(command), .. } if **command == *wanted)
     }
 }
 
 /// The content of a causal event. It is formatted only when it is displayed, since most events never are.
 #[derive(Debug)]
-pub enum Detail {
+pub enum CausalDetail {
     Founded(u32),
     /// A fact of the cluster.
-    Told(What),
+    Told(FactKind),
     /// A fault in a cluster with programs.
-    General(What),
+    General(FactKind),
     /// An action of which the cluster reports no fact.
     Did(Action),
     TookTerm {
@@ -176,31 +184,31 @@ pub enum Detail {
     /// A cause that a trace lacks: `the request that led to entry 3`.
     Unseen(String),
     Broken(Violation),
-    Earlier(Earlier),
+    Earlier(CausePlaceholder),
 }
 
-impl Detail {
+impl CausalDetail {
     /// Its kind; `by_chance` for a random fault, `uncaused` if it has no causes.
     pub fn kind(&self, by_chance: bool, uncaused: bool) -> CauseKind {
         match self {
-            Self::Told(What::Server(
+            Self::Told(FactKind::Server(
                 _,
                 Note::AskedForPreVotes { .. }
                 | Note::StoodForElection { .. }
                 | Note::SteppedDown { .. },
             )) if uncaused => CauseKind::Timer,
             Self::Step { is_timer: true, .. } => CauseKind::Timer,
-            Self::Step { .. } | Self::Told(What::Shifted(..) | What::Failed(..)) => {
+            Self::Step { .. } | Self::Told(FactKind::Shifted(..) | FactKind::Failed(..)) => {
                 CauseKind::Server
             }
             Self::Founded(_) | Self::Earlier(_) => CauseKind::Beginning,
-            Self::Told(What::Server(_, Note::Persisted { .. })) | Self::Kept { .. } => {
+            Self::Told(FactKind::Server(_, Note::Persisted { .. })) | Self::Kept { .. } => {
                 CauseKind::Disk
             }
-            Self::Told(What::Request { .. }) => CauseKind::Request,
-            Self::Told(What::Server(..) | What::Answered { .. } | What::SwitchedOff(_)) => {
-                CauseKind::Server
-            }
+            Self::Told(FactKind::Request { .. }) => CauseKind::Request,
+            Self::Told(
+                FactKind::Server(..) | FactKind::Answered { .. } | FactKind::SwitchedOff(_),
+            ) => CauseKind::Server,
             Self::Told(_) | Self::General(_) if by_chance => CauseKind::Chance,
             Self::Told(_) | Self::General(_) | Self::Did(_) => CauseKind::Action,
             Self::Broken(_) => CauseKind::Broken,
@@ -240,7 +248,7 @@ impl Detail {
 }
 
 /// A plain sentence.
-impl fmt::Display for Detail {
+impl fmt::Display for CausalDetail {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Founded(1) => write!(f, "The cluster begins with one node, in term 0."),
@@ -296,31 +304,31 @@ impl fmt::Display for Detail {
     }
 }
 
-impl From<Fact> for Detail {
+impl From<Fact> for CausalDetail {
     fn from(fact: Fact) -> Self {
         Self::Told(fact.what)
     }
 }
 
 /// The real event behind a resolved placeholder; any other event is returned as it is.
-fn found(why: &Why) -> &Why {
+fn found(why: &CauseRef) -> &CauseRef {
     match &why.detail {
-        Detail::Earlier(earlier) => earlier.found.get().map_or(why, found),
+        CausalDetail::Earlier(earlier) => earlier.found.get().map_or(why, found),
         _ => why,
     }
 }
 
 /// An event and all its transitive causes, each with its number and its sentence, in the order of time. An event that
 /// several replays have found appears several times. Only the `most` nearest events have their causes followed.
-fn all_causes(end: &Why, most: usize) -> Vec<(u64, String, Why)> {
+fn all_causes(end: &CauseRef, most: usize) -> Vec<(u64, String, CauseRef)> {
     let (mut seen, mut all) = (BTreeSet::new(), Vec::new());
     let (mut open, mut steps) = (VecDeque::from([Rc::clone(found(end))]), 0);
     while let Some(next) = open.pop_front() {
         if seen.insert(Rc::as_ptr(&next)) {
             let mut text = next.detail.to_string();
-            let is_step = matches!(next.detail, Detail::Step { .. });
+            let is_step = matches!(next.detail, CausalDetail::Step { .. });
             steps += usize::from(is_step);
-            let is_far = is_step && steps > MOST_STEPS || all.len() >= most;
+            let is_far = is_step && steps > MAX_PROGRAM_STEPS || all.len() >= most;
             if is_far && !next.causes.is_empty() {
                 text += " Earlier causes are left out.";
             } else {
@@ -334,13 +342,13 @@ fn all_causes(end: &Why, most: usize) -> Vec<(u64, String, Why)> {
 }
 
 /// An unresolved placeholder among the causes of an event, preferring one that can't be located separately.
-pub(crate) fn missing(end: &Why) -> Option<Why> {
+pub(crate) fn missing(end: &CauseRef) -> Option<CauseRef> {
     let mut open = vec![Rc::clone(found(end))];
     let (mut seen, mut missing) = (BTreeSet::new(), None);
     while let Some(next) = open.pop() {
         match &next.detail {
-            Detail::Earlier(Earlier { fact: None, .. }) => return Some(next),
-            Detail::Earlier(_) => missing = Some(next),
+            CausalDetail::Earlier(CausePlaceholder { fact: None, .. }) => return Some(next),
+            CausalDetail::Earlier(_) => missing = Some(next),
             _ if seen.insert(Rc::as_ptr(&next)) => {
                 open.extend(next.causes.iter().map(found).cloned())
             }
@@ -351,19 +359,20 @@ pub(crate) fn missing(end: &Why) -> Option<Why> {
 }
 
 /// An event and all its transitive causes, in the order of time. `spot` converts positions into seek targets.
-pub(crate) fn slice(end: &Why, spot: impl Fn(RunPosition) -> Spot) -> Vec<CauseView> {
+pub(crate) fn slice(end: &CauseRef, spot: impl Fn(RunPosition) -> Spot) -> Vec<CauseView> {
     merged(all_causes(end, usize::MAX), spot)
 }
 
 /// Like `slice`, for an event of a trace. Also returns a sentence that lists the causes missing from the trace, if any.
-pub fn observed_slice(end: &Why) -> (Vec<CauseView>, Option<String>) {
-    let is_unseen = |(.., why): &(u64, String, Why)| matches!(why.detail, Detail::Unseen(_));
+pub fn observed_slice(end: &CauseRef) -> (Vec<CauseView>, Option<String>) {
+    let is_unseen =
+        |(.., why): &(u64, String, CauseRef)| matches!(why.detail, CausalDetail::Unseen(_));
     let (unseen, seen): (Vec<_>, _) =
-        all_causes(end, MOST_OBSERVED).into_iter().partition(is_unseen);
+        all_causes(end, MAX_TRACE_EVENTS).into_iter().partition(is_unseen);
     let mut unseen: Vec<String> = unseen.into_iter().map(|(_, words, _)| words).collect();
     unseen.dedup();
-    if unseen.len() > MOST_UNSEEN {
-        let others = unseen.split_off(MOST_UNSEEN - 1).len();
+    if unseen.len() > MAX_UNSEEN_CAUSES {
+        let others = unseen.split_off(MAX_UNSEEN_CAUSES - 1).len();
         unseen.push(format!("{others} more causes"));
     }
     let sentence = format!("The trace does not show {}.", unseen.join(", nor "));
@@ -372,9 +381,9 @@ pub fn observed_slice(end: &Why) -> (Vec<CauseView>, Option<String>) {
 }
 
 /// The events as a list in which those with the same text at the same cluster event are merged.
-fn merged(all: Vec<(u64, String, Why)>, spot: impl Fn(RunPosition) -> Spot) -> Vec<CauseView> {
+fn merged(all: Vec<(u64, String, CauseRef)>, spot: impl Fn(RunPosition) -> Spot) -> Vec<CauseView> {
     let mut steps: Vec<CauseView> = Vec::new();
-    let mut place_of: BTreeMap<*const Happening, usize> = BTreeMap::new();
+    let mut place_of: BTreeMap<*const CausalEvent, usize> = BTreeMap::new();
     for (_, text, happening) in all {
         let RunPosition { instant, .. } = happening.position;
         let is_same = |step: &CauseView| step.events == instant.events && step.text == text;

@@ -2,25 +2,25 @@
 
 use std::rc::Rc;
 
-use kvorum_raft::{Appended, Entry, Envelope, Index, Message, NodeId, Position};
+use kvorum_raft::{AppendResult, Entry, Envelope, Index, Message, NodeId, Position};
 use kvorum_sim::cluster::{Body, ClientAnswer, Endpoint, Flight, MessageId, Operation, Reply};
 
-use crate::jobs::causality::happening::{Detail, Why};
-use crate::jobs::causality::notes::{EntryNote, Keys, Notes};
+use crate::jobs::causality::graph::{CausalDetail, CauseRef};
+use crate::jobs::causality::node_causes::{EntryCause, Keys, NodeCauses};
 use crate::jobs::causality::replay::{CausalReplay, Event, Trigger};
 
 /// The causes of a message.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct SentMessage {
+pub(crate) struct SentMessageCauses {
     /// The event that made the sender send it.
-    pub(crate) main: Option<Why>,
+    pub(crate) main: Option<CauseRef>,
     /// The events that established the sender's term and, if it leads, its leadership.
-    pub(crate) term: Option<Why>,
-    pub(crate) leads: Option<Why>,
+    pub(crate) term: Option<CauseRef>,
+    pub(crate) leads: Option<CauseRef>,
     /// The sender's entries that the message carries.
-    pub(crate) entries: Vec<EntryNote>,
+    pub(crate) entries: Vec<EntryCause>,
     /// The event that established the commit index in the message.
-    pub(crate) commit: Option<Why>,
+    pub(crate) commit: Option<CauseRef>,
     /// The keys in the snapshot that the message carries.
     pub(crate) keys: Option<Rc<Keys>>,
     /// The line of the program that sent it.
@@ -53,7 +53,7 @@ impl CausalReplay {
         event: &Event,
         (from, to): (Endpoint, Endpoint),
         body: Body,
-    ) -> SentMessage {
+    ) -> SentMessageCauses {
         match body {
             Body::Raft(envelope) => self.server_message(event, envelope),
             Body::Program(message) => {
@@ -63,28 +63,28 @@ impl CausalReplay {
             Body::Request(request) => {
                 let what = (request.id, request.client, request.attempt);
                 let main = to.node().and_then(|to| self.request_sent(what, to));
-                SentMessage { main, ..SentMessage::default() }
+                SentMessageCauses { main, ..SentMessageCauses::default() }
             }
             Body::Answer(answer) => {
                 let main = self.answer_sent(event, from, answer);
-                SentMessage { main, ..SentMessage::default() }
+                SentMessageCauses { main, ..SentMessageCauses::default() }
             }
         }
     }
 
-    fn server_message(&mut self, event: &Event, envelope: Envelope) -> SentMessage {
+    fn server_message(&mut self, event: &Event, envelope: Envelope) -> SentMessageCauses {
         let Envelope { from, to, message, .. } = envelope;
-        let Some(notes) = self.servers.get(&from) else { return SentMessage::default() };
-        let mut sent_message = SentMessage {
+        let Some(notes) = self.servers.get(&from) else { return SentMessageCauses::default() };
+        let mut sent_message = SentMessageCauses {
             term: Some(Rc::clone(&notes.term.1)),
             leads: notes.leads.then(|| Rc::clone(&notes.role)),
-            ..SentMessage::default()
+            ..SentMessageCauses::default()
         };
         sent_message.main = match message {
             Message::PreVote { .. } => Some(Rc::clone(&notes.role)),
-            Message::RequestVote { .. } => Some(Rc::clone(notes.kept_since(&notes.role))),
+            Message::RequestVote { .. } => Some(Rc::clone(notes.durable_cause(&notes.role))),
             Message::RequestVoteResponse { vote_granted: true } => {
-                notes.vote.as_ref().map(|(_, why)| Rc::clone(notes.kept_since(why)))
+                notes.vote.as_ref().map(|(_, why)| Rc::clone(notes.durable_cause(why)))
             }
             Message::AppendEntries { prev, entries, leader_commit, .. } => {
                 sent_message.commit =
@@ -94,7 +94,7 @@ impl CausalReplay {
                 if entries.is_empty() { main } else { self.sending(from, to, prev, &sent_message) }
             }
             Message::AppendEntriesResponse {
-                result: Appended::Matched { match_index: Some(last) },
+                result: AppendResult::Matched { match_index: Some(last) },
                 ..
             } => {
                 let entry = notes.entry(last).or_else(|| notes.commit_of(last));
@@ -121,8 +121,8 @@ impl CausalReplay {
         by: NodeId,
         to: NodeId,
         prev: Option<Position>,
-        sent_message: &SentMessage,
-    ) -> Option<Why> {
+        sent_message: &SentMessageCauses,
+    ) -> Option<CauseRef> {
         let first = Index::after(prev.map(|prev| prev.index));
         let last = Index::new(first.get() + (sent_message.entries.len() as u64).saturating_sub(1))?;
         let position = self.position();
@@ -130,10 +130,15 @@ impl CausalReplay {
             return None;
         }
         let causes = sent_message.leads.iter().cloned().collect();
-        Some(self.tell(Detail::Sent { by, to, first, last }, causes, false))
+        Some(self.record_event(CausalDetail::Sent { by, to, first, last }, causes, false))
     }
 
-    fn answer_sent(&mut self, event: &Event, from: Endpoint, answer: ClientAnswer) -> Option<Why> {
+    fn answer_sent(
+        &mut self,
+        event: &Event,
+        from: Endpoint,
+        answer: ClientAnswer,
+    ) -> Option<CauseRef> {
         let ClientAnswer { id, reply, .. } = answer;
         let Reply::Done(answer) = reply else { return event.causes().into_iter().next() };
         let (operation, ..) = self.asked.get(&id)?.clone();
@@ -141,14 +146,18 @@ impl CausalReplay {
             && let Some(notes) = self.servers.get_mut(&by)
             && let Some(causes) = notes.program.replies.remove(&id)
         {
-            return Some(self.tell(Detail::Answers { by, operation, answer }, causes, false));
+            return Some(self.record_event(
+                CausalDetail::Answers { by, operation, answer },
+                causes,
+                false,
+            ));
         }
         let by = match (&event.trigger, &event.last) {
             (Trigger::Mail { to: Endpoint::Node(by), .. }, _) | (Trigger::Fsync(by), _) => *by,
             (_, last) => last.as_ref().and_then(|why| why.detail.node())?,
         };
         let notes = self.servers.get(&by)?;
-        let mut causes: Vec<Why> = match &operation {
+        let mut causes: Vec<CauseRef> = match &operation {
             Operation::Write(command) => {
                 event.executed.iter().filter(|why| why.executes(command)).cloned().collect()
             }
@@ -160,22 +169,22 @@ impl CausalReplay {
             Operation::Change(_) => event.last.iter().cloned().collect(),
         };
         causes.dedup_by_key(|why| why.number);
-        answer
-            .has_come()
-            .then(|| self.tell(Detail::Answers { by, operation, answer }, causes, false))
+        answer.has_come().then(|| {
+            self.record_event(CausalDetail::Answers { by, operation, answer }, causes, false)
+        })
     }
 }
 
-impl Notes {
+impl NodeCauses {
     /// The fsync that made an entry durable, if it is still known and came after the entry.
-    fn synced_of(&self, last: Index, entry: Option<&Why>) -> Option<Why> {
-        let synced = crate::jobs::causality::notes::first_covering(&self.synced, last)?;
+    fn synced_of(&self, last: Index, entry: Option<&CauseRef>) -> Option<CauseRef> {
+        let synced = crate::jobs::causality::node_causes::first_covering(&self.synced, last)?;
         entry.is_none_or(|entry| synced.number > entry.number).then(|| Rc::clone(synced))
     }
 }
 
 /// The notes of a message's entries; empty if they are not all known.
-fn entry_notes(notes: &Notes, prev: Option<Position>, entries: &[Entry]) -> Vec<EntryNote> {
+fn entry_notes(notes: &NodeCauses, prev: Option<Position>, entries: &[Entry]) -> Vec<EntryCause> {
     let first = Index::after(prev.map(|prev| prev.index)).get();
     let note = |(place, entry): (usize, &Entry)| {
         let known = notes.entries.get(&Index::new(first + place as u64)?)?;

@@ -2,25 +2,25 @@
 //! action, a client's request.
 //!
 //! No causes are recorded while a branch is played. A question replays stretches of the branch (`stretch.rs`), in
-//! pieces (`replay.rs`), each from a keyframe (`midway.rs`), and records the cause of each part of a node's state
-//! (`notes.rs`), from the cluster's facts (`facts.rs`) and from the causes of messages (`messages.rs`). The answer is
-//! the subgraph that is reachable from one event (`happening.rs`). `broken.rs` finds the facts that contradict each
+//! pieces (`replay.rs`), each from a keyframe (`from_keyframe.rs`), and records the cause of each part of a node's state
+//! (`node_causes.rs`), from the cluster's facts (`facts.rs`) and from the causes of messages (`messages.rs`). The answer is
+//! the subgraph that is reachable from one event (`graph.rs`). `violations.rs` finds the facts that contradict each
 //! other according to a judge, and `programs.rs` follows the steps of programs.
 //!
 //! Causes follow the protocol's logic: the counted votes cause a leadership, and the counted replicas cause a commit.
 //! The *absence* of an event (a message was lost, a node was down) is not a cause.
 
-mod broken;
 mod facts;
 mod faults;
-pub mod happening;
+mod from_keyframe;
+pub mod graph;
 mod messages;
-mod midway;
-mod notes;
+mod node_causes;
 mod programs;
 mod replay;
-mod settled;
+mod stable_since;
 mod stretch;
+mod violations;
 
 use std::rc::Rc;
 
@@ -32,21 +32,21 @@ use kvorum_sim::check::Property;
 use kvorum_sim::cluster::{Cluster, Server, Status};
 
 use crate::history::run::ShownRun;
-use crate::jobs::causality::happening::{Why, missing, slice};
+use crate::jobs::causality::graph::{CauseRef, missing, slice};
 use crate::jobs::causality::replay::CausalReplay;
-use crate::jobs::causality::settled::{needs_all, settled};
+use crate::jobs::causality::stable_since::{needs_full_replay, stable_since};
 use crate::jobs::causality::stretch::{Stretch, stretch_of};
 use crate::view::{Contradiction, ContraryFact, Explanation, Spot};
 
 /// The work of one piece of a replay: events played plus causal events recorded.
-const WORK: u64 = 2_000;
+const REPLAY_WORK_PER_PIECE: u64 = 2_000;
 
 /// The maximum number of stretches that can finish in one piece.
-const AT_ONCE: usize = 4;
+const MAX_STRETCHES_PER_PIECE: usize = 4;
 
 /// The replays, the latest explanation and the contradictions that questions have produced so far.
 #[derive(Debug, Default)]
-pub(crate) struct Reasons {
+pub(crate) struct CauseCache {
     /// A stack of replayed stretches: the first finds the answer, and each later one resolves a placeholder of the one
     /// before it. The first is kept for the next question.
     stretches: Vec<Stretch>,
@@ -71,16 +71,16 @@ pub(crate) struct Inquiry {
 
 impl Inquiry {
     /// The progress of the stretch that is replayed, in percent.
-    pub(crate) fn percent(&self, reasons: &Reasons) -> u64 {
+    pub(crate) fn percent(&self, reasons: &CauseCache) -> u64 {
         reasons.stretches.last().map_or(0, Stretch::percent)
     }
 
     /// Plays the next piece of the replay. Returns whether the answer is there.
-    pub(crate) fn go_on(&self, reasons: &mut Reasons, run: &ShownRun) -> bool {
+    pub(crate) fn go_on(&self, reasons: &mut CauseCache, run: &ShownRun) -> bool {
         let history = &run.branches[self.branch].history;
-        for _ in 0..AT_ONCE {
+        for _ in 0..MAX_STRETCHES_PER_PIECE {
             let Some(stretch) = reasons.stretches.last_mut() else { return true };
-            if !stretch.replay.approach(&history.recording, stretch.until, WORK) {
+            if !stretch.replay.approach(&history.recording, stretch.until, REPLAY_WORK_PER_PIECE) {
                 return false;
             }
             let found = stretch.found(&self.sought);
@@ -92,7 +92,7 @@ impl Inquiry {
                 continue;
             }
             if let (Ok(why), Some(missing)) = (&found, &stretch.missing) {
-                missing.stands_for(why);
+                missing.resolve_to(why);
                 reasons.stretches.pop();
                 continue;
             }
@@ -102,7 +102,7 @@ impl Inquiry {
         false
     }
 
-    fn answer(&self, reasons: &mut Reasons, run: &ShownRun, found: Result<Why, String>) {
+    fn answer(&self, reasons: &mut CauseCache, run: &ShownRun, found: Result<CauseRef, String>) {
         let (id, branch) = (run.id, self.branch);
         let spot = |position: RunPosition| Spot { run: id, branch, position };
         let answer = found.map(|why| slice(&why, spot));
@@ -113,17 +113,17 @@ impl Inquiry {
     }
 }
 
-impl Reasons {
+impl CauseCache {
     /// Starts to answer a question at the instant that is shown.
     pub(crate) fn ask(&mut self, run: &ShownRun, question: Question, for_console: bool) -> Inquiry {
         let until = self.as_of(run, &question);
         let (history, branch) = (run.history(), run.current);
         let (shown, here) = (run.playback.position(), &run.playback.run);
         let is_broken = here.violation().is_some() || until != shown;
-        let is_whole = needs_all(history, until, is_broken);
+        let is_whole = needs_full_replay(history, until, is_broken);
         let sought = sought(&question, here.cluster());
         let settled =
-            if is_whole { until } else { settled(history, &sought, (until, here.cluster())) };
+            if is_whole { until } else { stable_since(history, &sought, (until, here.cluster())) };
         let known = std::mem::take(&mut self.stretches).into_iter().next();
         let known = known.filter(|_| self.replayed == branch);
         let known = known.and_then(|known| known.go_on_to(history, settled, is_whole));
@@ -194,10 +194,10 @@ fn learns_since(node: &Node) -> Option<Index> {
 }
 
 fn contradiction(
-    broken: &broken::Broken,
+    broken: &violations::TracedViolation,
     spot: &impl Fn(RunPosition) -> Spot,
 ) -> Option<Contradiction> {
-    let fact = |fact: &broken::Contrary| {
+    let fact = |fact: &violations::TracedFact| {
         let made_by = slice(&fact.why, spot).pop()?;
         Some(ContraryFact { title: fact.title.clone(), made_by })
     };
@@ -210,7 +210,7 @@ fn contradiction(
 
 impl CausalReplay {
     /// The event that answers a question. If there is none, fails with a sentence about the actual state.
-    fn answer(&self, question: &Question) -> Result<Why, String> {
+    fn answer(&self, question: &Question) -> Result<CauseRef, String> {
         if let Question::Broken(property) = question {
             let broken = Property::named(property)
                 .and_then(|property| self.broken.iter().find(|broken| broken.property == property));

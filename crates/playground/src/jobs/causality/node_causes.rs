@@ -9,27 +9,27 @@ use kvorum_raft::store::{Command, Key, Request, Value};
 use kvorum_raft::{Entry, Index, NodeId, Payload, Term};
 use kvorum_sim::cluster::Server;
 
-use crate::jobs::causality::happening::Why;
-use crate::jobs::causality::programs::ProgramNotes;
+use crate::jobs::causality::graph::CauseRef;
+use crate::jobs::causality::programs::ProgramCauses;
 
 /// A log entry and its cause.
 #[derive(Clone, Debug)]
-pub(crate) struct EntryNote {
+pub(crate) struct EntryCause {
     pub(crate) term: Term,
     /// The event that appended it to this log.
-    pub(crate) why: Why,
+    pub(crate) why: CauseRef,
     /// Its command, if it has one.
     pub(crate) command: Option<Rc<Command>>,
 }
 
 /// The last write to a key, which may be a deletion.
 #[derive(Clone, Debug)]
-pub(crate) struct KeyNote {
-    pub(crate) why: Why,
+pub(crate) struct KeyCause {
+    pub(crate) why: CauseRef,
     pub(crate) command: Rc<Command>,
 }
 
-impl KeyNote {
+impl KeyCause {
     /// The value that the key has; `None` if it was deleted.
     fn value(&self) -> Option<&Value> {
         match &*self.command {
@@ -40,65 +40,65 @@ impl KeyNote {
 }
 
 /// The keys of a store, each with the write that established its value.
-pub(crate) type Keys = BTreeMap<Key, KeyNote>;
+pub(crate) type Keys = BTreeMap<Key, KeyCause>;
 
 /// The causes of a node's durable state.
 #[derive(Clone, Debug)]
-pub(crate) struct DiskNotes {
-    pub(crate) term: (Term, Why),
-    pub(crate) vote: Option<(NodeId, Why)>,
-    pub(super) entries: BTreeMap<Index, EntryNote>,
+pub(crate) struct DiskCauses {
+    pub(crate) term: (Term, CauseRef),
+    pub(crate) vote: Option<(NodeId, CauseRef)>,
+    pub(super) entries: BTreeMap<Index, EntryCause>,
 }
 
 /// The causes of a node's state.
 #[derive(Clone, Debug)]
-pub(crate) struct Notes {
-    pub(crate) term: (Term, Why),
+pub(crate) struct NodeCauses {
+    pub(crate) term: (Term, CauseRef),
     /// Its previous term since its last start.
-    pub(crate) left_term: Option<(Term, Why)>,
+    pub(crate) left_term: Option<(Term, CauseRef)>,
     /// The events that began this incarnation: the stop of the previous one, and the start.
-    pub(crate) began: Vec<Why>,
+    pub(crate) began: Vec<CauseRef>,
     /// Its vote in the current term.
-    pub(crate) vote: Option<(NodeId, Why)>,
-    pub(crate) role: Why,
+    pub(crate) vote: Option<(NodeId, CauseRef)>,
+    pub(crate) role: CauseRef,
     /// Whether `role` is that of a leader.
     pub(crate) leads: bool,
     /// The votes or pre-votes that it has counted.
-    pub(crate) grants: Vec<Why>,
+    pub(crate) grants: Vec<CauseRef>,
     /// For a leader: the acknowledgments of each follower for entries that were not committed yet.
-    pub(crate) acks: BTreeMap<NodeId, Vec<(Index, Why)>>,
+    pub(crate) acks: BTreeMap<NodeId, Vec<(Index, CauseRef)>>,
     /// Its own fsyncs of entries that were not committed yet.
-    pub(crate) synced: Vec<(Index, Why)>,
-    pub(crate) entries: BTreeMap<Index, EntryNote>,
+    pub(crate) synced: Vec<(Index, CauseRef)>,
+    pub(crate) entries: BTreeMap<Index, EntryCause>,
     /// The last truncation of its log.
-    pub(crate) truncated: Option<Why>,
+    pub(crate) truncated: Option<CauseRef>,
     /// The commit events, by the commit index that each established.
-    pub(crate) commits: BTreeMap<Index, Why>,
+    pub(crate) commits: BTreeMap<Index, CauseRef>,
     pub(crate) keys: Rc<Keys>,
     /// Its latest snapshot, and the keys in it.
-    pub(crate) snapshot: Option<(Why, Rc<Keys>)>,
+    pub(crate) snapshot: Option<(CauseRef, Rc<Keys>)>,
     /// Its last sending of a snapshot, and its last request that another node start an election.
-    pub(crate) sends_snapshot: Option<Why>,
-    pub(crate) asked_to_stand: Option<Why>,
+    pub(crate) sends_snapshot: Option<CauseRef>,
+    pub(crate) asked_to_stand: Option<CauseRef>,
     /// For a leader: its transfer of leadership with the target, and the end of its last membership
     /// change.
-    pub(crate) transfer: Option<(NodeId, Why)>,
-    pub(crate) change_ended: Option<Why>,
+    pub(crate) transfer: Option<(NodeId, CauseRef)>,
+    pub(crate) change_ended: Option<CauseRef>,
     /// The last fsync of its term or vote.
-    pub(crate) kept: Option<Why>,
+    pub(crate) kept: Option<CauseRef>,
     /// The action that let its election timer expire.
-    pub(crate) pushed: Option<Why>,
+    pub(crate) pushed: Option<CauseRef>,
     /// Why it is down or paused.
-    pub(crate) stopped: Option<Why>,
-    pub(crate) disk: DiskNotes,
+    pub(crate) stopped: Option<CauseRef>,
+    pub(crate) disk: DiskCauses,
     /// The first index whose entry has changed since `disk` was last updated.
     pub(super) dirty_from: Option<Index>,
-    pub(super) program: ProgramNotes,
+    pub(super) program: ProgramCauses,
 }
 
-impl Notes {
+impl NodeCauses {
     /// The notes on a new node.
-    pub(crate) fn new(why: &Why) -> Self {
+    pub(crate) fn new(why: &CauseRef) -> Self {
         let term = (Term::default(), Rc::clone(why));
         Self {
             term: term.clone(),
@@ -122,23 +122,23 @@ impl Notes {
             kept: None,
             pushed: None,
             stopped: None,
-            disk: DiskNotes { term, vote: None, entries: BTreeMap::new() },
+            disk: DiskCauses { term, vote: None, entries: BTreeMap::new() },
             dirty_from: None,
-            program: ProgramNotes::default(),
+            program: ProgramCauses::default(),
         }
     }
 
     /// The event that raised the commit index to at least `index`.
-    pub(crate) fn commit_of(&self, index: Index) -> Option<&Why> {
+    pub(crate) fn commit_of(&self, index: Index) -> Option<&CauseRef> {
         self.commits.range(index..).next().map(|(_, why)| why)
     }
 
     /// The event that appended this entry to the log.
-    pub(crate) fn entry(&self, index: Index) -> Option<&Why> {
+    pub(crate) fn entry(&self, index: Index) -> Option<&CauseRef> {
         self.entries.get(&index).map(|entry| &entry.why)
     }
 
-    pub(crate) fn add(&mut self, index: Index, entry: EntryNote) {
+    pub(crate) fn add(&mut self, index: Index, entry: EntryCause) {
         self.entries.insert(index, entry);
         self.changed_from(index);
     }
@@ -154,13 +154,13 @@ impl Notes {
     }
 
     /// Records that the node moves to another term.
-    pub(crate) fn enters(&mut self, term: Term, why: &Why) {
+    pub(crate) fn enters(&mut self, term: Term, why: &CauseRef) {
         let left = std::mem::replace(&mut self.term, (term, Rc::clone(why)));
         self.left_term = Some(left);
     }
 
     /// Registers that it became leader, candidate or follower.
-    pub(crate) fn takes_role(&mut self, why: &Why, leads: bool) {
+    pub(crate) fn takes_role(&mut self, why: &CauseRef, leads: bool) {
         (self.role, self.leads) = (Rc::clone(why), leads);
         self.grants.clear();
         self.acks.clear();
@@ -196,20 +196,20 @@ impl Notes {
     }
 
     /// Registers that its state machine has executed a command.
-    pub(crate) fn executed(&mut self, command: &Rc<Command>, why: &Why) {
+    pub(crate) fn executed(&mut self, command: &Rc<Command>, why: &CauseRef) {
         let key = command.key();
         let is_done = match &**command {
             Command::Set { .. } | Command::Delete { .. } => true,
-            Command::Cas { old, .. } => self.keys.get(key).and_then(KeyNote::value) == Some(old),
+            Command::Cas { old, .. } => self.keys.get(key).and_then(KeyCause::value) == Some(old),
         };
         if is_done {
-            let note = KeyNote { why: Rc::clone(why), command: Rc::clone(command) };
+            let note = KeyCause { why: Rc::clone(why), command: Rc::clone(command) };
             Rc::make_mut(&mut self.keys).insert(key.clone(), note);
         }
     }
 
     /// Registers that it restarts, caused by `why`, with the state on its disk.
-    pub(crate) fn boot(&mut self, server: &Server, why: &Why) {
+    pub(crate) fn boot(&mut self, server: &Server, why: &CauseRef) {
         let durable = server.disk().durable();
         let term = durable.current_term;
         let mut fresh = Self::new(why);
@@ -227,17 +227,17 @@ impl Notes {
             let Some(index) = Index::new(durable.log.first_index().get() + place as u64) else {
                 continue;
             };
-            let fits = |note: &&EntryNote| note.term == entry.term;
+            let fits = |note: &&EntryCause| note.term == entry.term;
             let known = self.disk.entries.get(&index).filter(fits);
             let known = known.or_else(|| self.entries.get(&index).filter(fits)).cloned();
-            let note = known.unwrap_or_else(|| EntryNote {
+            let note = known.unwrap_or_else(|| EntryCause {
                 term: entry.term,
                 why: Rc::clone(why),
                 command: command_of(entry),
             });
             fresh.entries.insert(index, note);
         }
-        fresh.disk = DiskNotes {
+        fresh.disk = DiskCauses {
             term: fresh.term.clone(),
             vote: fresh.vote.clone(),
             entries: fresh.entries.clone(),
@@ -272,14 +272,14 @@ impl Notes {
 
     /// Drops acknowledgments and fsyncs up to `last`, which are not needed any more.
     pub(crate) fn committed(&mut self, last: Index) {
-        let is_open = |known: &(Index, Why)| known.0 > last;
+        let is_open = |known: &(Index, CauseRef)| known.0 > last;
         self.acks.values_mut().for_each(|acks| acks.retain(is_open));
         self.synced.retain(is_open);
     }
 
     /// The fsync that made `what` durable, if known, or else `what` itself. Placeholders have equal numbers and no
     /// known order, so a tie goes to the fsync.
-    pub(crate) fn kept_since<'a>(&'a self, what: &'a Why) -> &'a Why {
+    pub(crate) fn durable_cause<'a>(&'a self, what: &'a CauseRef) -> &'a CauseRef {
         self.kept.as_ref().filter(|kept| kept.number >= what.number).unwrap_or(what)
     }
 }
@@ -295,6 +295,6 @@ pub(crate) fn command_of(entry: &Entry) -> Option<Rc<Command>> {
 }
 
 /// The first item that covers an index.
-pub(crate) fn first_covering(known: &[(Index, Why)], index: Index) -> Option<&Why> {
+pub(crate) fn first_covering(known: &[(Index, CauseRef)], index: Index) -> Option<&CauseRef> {
     known.iter().find(|(last, _)| *last >= index).map(|(_, why)| why)
 }

@@ -11,35 +11,35 @@ use std::sync::Arc;
 use kvorum_raft::store::{Command, Key, Value};
 use kvorum_raft::{Index, MessageKind, NodeId};
 use kvorum_script::Question;
-use kvorum_sim::cluster::{ProgramStep, RequestId, Server, Shift, Stance, What};
+use kvorum_sim::cluster::{FactKind, ProgramStep, RaftChange, RequestId, RoleKind, Server};
 use kvorum_sim::program;
-use kvorum_sim::program::{Does, Plain, Wanted};
+use kvorum_sim::program::{ClientOp, EffectKind, ProgramValue};
 
-use super::happening::{Detail, Why};
-use super::messages::SentMessage;
-use super::notes::{EntryNote, KeyNote, Notes, command_of, first_covering};
+use super::graph::{CausalDetail, CauseRef};
+use super::messages::SentMessageCauses;
+use super::node_causes::{EntryCause, KeyCause, NodeCauses, command_of, first_covering};
 use super::replay::{CausalReplay, Event};
 use crate::projection::program::{index_for, parts_of, store_in};
-use crate::view::{LONG, Part, excerpt, fields, type_of};
+use crate::view::{MAX_EXCERPT_CHARS, Part, excerpt, fields, type_of};
 
 /// How many of a node's latest messages, and of its answers, keep their causes while they may be waiting for an fsync.
-const HELD: usize = 512;
+const MAX_PENDING_CAUSES: usize = 512;
 
 /// The additional notes on a node that runs a program.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct ProgramNotes {
+pub(crate) struct ProgramCauses {
     /// The step that last changed each field of the memory.
-    pub(super) fields: BTreeMap<Arc<str>, Why>,
+    pub(super) fields: BTreeMap<Arc<str>, CauseRef>,
     /// The step that set each timer. A timer that sets itself again keeps its first cause.
-    timers: BTreeMap<Arc<str>, Why>,
-    sent: VecDeque<(NodeId, Plain, SentMessage)>,
+    timers: BTreeMap<Arc<str>, CauseRef>,
+    sent: VecDeque<(NodeId, ProgramValue, SentMessageCauses)>,
     /// The causes of its answers.
-    pub(super) replies: BTreeMap<RequestId, Vec<Why>>,
+    pub(super) replies: BTreeMap<RequestId, Vec<CauseRef>>,
 }
 
-impl ProgramNotes {
+impl ProgramCauses {
     /// The causes of a message that leaves the node now.
-    pub(super) fn sent(&self, to: NodeId, message: &Plain) -> Option<SentMessage> {
+    pub(super) fn sent(&self, to: NodeId, message: &ProgramValue) -> Option<SentMessageCauses> {
         let equal = || self.sent.iter().rev().filter(|sent| sent.0 == to && sent.1 == *message);
         let same = equal().find(|sent| std::ptr::eq(fields(&sent.1), fields(message)));
         same.or_else(|| equal().next()).map(|sent| sent.2.clone())
@@ -58,7 +58,7 @@ impl CausalReplay {
         }
     }
 
-    fn take_step_in(&mut self, event: &Event, step: &ProgramStep, notes: &mut Notes) {
+    fn take_step_in(&mut self, event: &Event, step: &ProgramStep, notes: &mut NodeCauses) {
         let node = step.node();
         let memory =
             self.run.cluster().server(node).and_then(Server::memory).cloned().unwrap_or_default();
@@ -67,14 +67,14 @@ impl CausalReplay {
             fields(&memory).iter().filter(|(name, value)| before.get(name) != Some(value));
         let changed: Vec<Arc<str>> = changed.map(|(name, _)| Arc::clone(name)).collect();
         let is_timer = matches!(step.event, program::Event::Timer { .. });
-        let detail = Detail::Step { node, is_timer, words: words(event, step, &changed) };
-        let why = self.tell(detail, causes_of(event, step, notes), false);
+        let detail = CausalDetail::Step { node, is_timer, words: words(event, step, &changed) };
+        let why = self.record_event(detail, causes_of(event, step, notes), false);
         if step.memory.is_none() {
             notes.start_program(step, &why);
         }
         if let Some(failure) = &step.failed {
             notes.stopped =
-                Some(self.tell_of(event, What::Failed(node, failure.clone()), vec![why]));
+                Some(self.record_fact(event, FactKind::Failed(node, failure.clone()), vec![why]));
             return;
         }
         notes.program.fields.extend(changed.into_iter().map(|name| (name, Rc::clone(&why))));
@@ -93,18 +93,18 @@ impl CausalReplay {
     fn take_shift_in(
         &mut self,
         event: &Event,
-        (step, by): (&ProgramStep, &Why),
-        shift: Shift,
-        notes: &mut Notes,
-    ) -> Option<Why> {
+        (step, by): (&ProgramStep, &CauseRef),
+        shift: RaftChange,
+        notes: &mut NodeCauses,
+    ) -> Option<CauseRef> {
         let (node, sent) = (step.node(), event.sent_message.as_ref());
-        let tell = |replay: &mut Self, mut causes: Vec<Why>| {
+        let tell = |replay: &mut Self, mut causes: Vec<CauseRef>| {
             causes.push(Rc::clone(by));
-            replay.tell_of(event, What::Shifted(node, shift), causes)
+            replay.record_fact(event, FactKind::Shifted(node, shift), causes)
         };
         match shift {
-            Shift::Became { stance, term } => {
-                let leads = stance == Stance::Leader;
+            RaftChange::Became { stance, term } => {
+                let leads = stance == RoleKind::Leader;
                 let why = tell(self, if leads { notes.grants.clone() } else { Vec::new() });
                 notes.takes_role(&why, leads);
                 if leads {
@@ -112,23 +112,23 @@ impl CausalReplay {
                 }
                 Some(why)
             }
-            Shift::Voted { candidate, term } => {
+            RaftChange::Voted { candidate, term } => {
                 // A second vote in a term: the first one, and a restart between them.
                 let first = self.past.other_vote(node, term, candidate).cloned();
                 let is_between =
-                    |why: &&Why| first.as_ref().is_some_and(|first| first.number < why.number);
+                    |why: &&CauseRef| first.as_ref().is_some_and(|first| first.number < why.number);
                 let causes = notes.began.iter().filter(is_between).chain(&first).cloned().collect();
                 let why = tell(self, causes);
                 notes.vote = Some((candidate, Rc::clone(&why)));
                 self.past.voted(node, term, candidate, &why);
                 (candidate != node).then_some(why)
             }
-            Shift::Deleted { first, .. } => {
+            RaftChange::Deleted { first, .. } => {
                 notes.truncate(Index::new(first)?);
                 notes.truncated = Some(tell(self, Vec::new()));
                 notes.truncated.clone()
             }
-            Shift::Appended { first, last, .. } => {
+            RaftChange::Appended { first, last, .. } => {
                 // The last entry that was sent is the last one that is appended.
                 let mut origins = sent.iter().flat_map(|sent| sent.entries.iter().rev());
                 for (index, entry) in
@@ -140,12 +140,12 @@ impl CausalReplay {
                     );
                     notes.add(
                         Index::new(index)?,
-                        EntryNote { term: entry.term, why, command: command_of(entry) },
+                        EntryCause { term: entry.term, why, command: command_of(entry) },
                     );
                 }
                 notes.entry(Index::new(last)?).cloned()
             }
-            Shift::Committed { last, .. } => {
+            RaftChange::Committed { last, .. } => {
                 let last = Index::new(last)?;
                 let copies = notes.acks.values().filter_map(|acks| first_covering(acks, last));
                 let told = sent.and_then(|sent| sent.commit.as_ref());
@@ -164,24 +164,24 @@ impl CausalReplay {
     }
 
     /// Keeps the causes of the step's timers, messages and answers.
-    fn note_effects(&self, step: &ProgramStep, notes: &mut Notes, why: &Why) {
+    fn note_effects(&self, step: &ProgramStep, notes: &mut NodeCauses, why: &CauseRef) {
         for effect in &step.effects {
             match &effect.does {
-                Does::SetTimer { name, .. } if !matches!(&step.event, program::Event::Timer { name: own } if own == name) =>
+                EffectKind::SetTimer { name, .. } if !matches!(&step.event, program::Event::Timer { name: own } if own == name) =>
                 {
                     notes.program.timers.insert(Arc::clone(name), Rc::clone(why));
                 }
-                Does::Send { to, message } => {
-                    let sent = SentMessage {
+                EffectKind::Send { to, message } => {
+                    let sent = SentMessageCauses {
                         line: Some(effect.line),
                         ..notes.causes_of_message(message, why)
                     };
                     notes.program.sent.push_back((*to, message.clone(), sent));
-                    if notes.program.sent.len() > HELD {
+                    if notes.program.sent.len() > MAX_PENDING_CAUSES {
                         notes.program.sent.pop_front();
                     }
                 }
-                Does::Reply { id, .. } => {
+                EffectKind::Reply { id, .. } => {
                     let Some((operation, _, asked)) = self.asked.get(&RequestId(*id)) else {
                         continue;
                     };
@@ -192,7 +192,7 @@ impl CausalReplay {
                     let causes =
                         [why].into_iter().chain(asked).chain(read.or(lost)).cloned().collect();
                     notes.program.replies.insert(RequestId(*id), causes);
-                    if notes.program.replies.len() > HELD {
+                    if notes.program.replies.len() > MAX_PENDING_CAUSES {
                         notes.program.replies.pop_first();
                     }
                 }
@@ -202,7 +202,7 @@ impl CausalReplay {
     }
 }
 
-fn causes_of(event: &Event, step: &ProgramStep, notes: &mut Notes) -> Vec<Why> {
+fn causes_of(event: &Event, step: &ProgramStep, notes: &mut NodeCauses) -> Vec<CauseRef> {
     match &step.event {
         program::Event::Start { .. } => {
             let started = event.last.clone().or_else(|| event.causes().pop());
@@ -214,7 +214,7 @@ fn causes_of(event: &Event, step: &ProgramStep, notes: &mut Notes) -> Vec<Why> {
                 .program
                 .timers
                 .get(name)
-                .filter(|_| step.after.stance != Some(Stance::Candidate));
+                .filter(|_| step.after.stance != Some(RoleKind::Candidate));
             set.cloned().into_iter().chain(notes.pushed.take()).collect()
         }
         _ => event.causes(),
@@ -227,30 +227,30 @@ fn words(event: &Event, step: &ProgramStep, changed: &[Arc<str>]) -> String {
     let begin = match &step.event {
         program::Event::Start { .. } => return format!("The program of {node} starts."),
         program::Event::Timer { name } => {
-            format!("{node} handles its timer `{}`", excerpt(name, LONG))
+            format!("{node} handles its timer `{}`", excerpt(name, MAX_EXCERPT_CHARS))
         }
         program::Event::Receive { from, message } => {
-            let name = type_of(message).unwrap_or_else(|| excerpt(message, LONG));
+            let name = type_of(message).unwrap_or_else(|| excerpt(message, MAX_EXCERPT_CHARS));
             let line = event.sent_message.as_ref().and_then(|sent| sent.line);
             let line = line.map_or(String::new(), |line| format!(" (sent in line {line})"));
             format!("{node} receives `{name}` from {from}{line}")
         }
-        program::Event::Request { wanted: Wanted::Read(key), .. } => {
+        program::Event::Request { wanted: ClientOp::Read(key), .. } => {
             format!("{node} receives `get {key}`")
         }
-        program::Event::Request { wanted: Wanted::Write(command), .. } => {
+        program::Event::Request { wanted: ClientOp::Write(command), .. } => {
             format!("{node} receives `{command}`")
         }
     };
     match changed {
         [] => format!("{begin}."),
-        _ => format!("{begin}, and changes `{}`.", excerpt(&changed.join(", "), LONG)),
+        _ => format!("{begin}, and changes `{}`.", excerpt(&changed.join(", "), MAX_EXCERPT_CHARS)),
     }
 }
 
-impl Notes {
+impl NodeCauses {
     /// Registers a start: only the term, the vote and the entries that the program has restored keep their causes.
-    fn start_program(&mut self, step: &ProgramStep, why: &Why) {
+    fn start_program(&mut self, step: &ProgramStep, why: &CauseRef) {
         let mut old = std::mem::replace(self, Self::new(why));
         if !matches!(step.event, program::Event::Start { saved: Some(_) }) {
             old = Self::new(why);
@@ -267,7 +267,7 @@ impl Notes {
             let known = old.entries.remove(&index).filter(|known| known.term == entry.term);
             self.add(
                 index,
-                known.unwrap_or(EntryNote {
+                known.unwrap_or(EntryCause {
                     term: entry.term,
                     why: Rc::clone(why),
                     command: command_of(entry),
@@ -278,7 +278,12 @@ impl Notes {
     }
 
     /// Records a new term, and a vote or an acknowledgment that the step received.
-    fn count(&mut self, step: &ProgramStep, (before, after): (&Plain, &Plain), why: &Why) {
+    fn count(
+        &mut self,
+        step: &ProgramStep,
+        (before, after): (&ProgramValue, &ProgramValue),
+        why: &CauseRef,
+    ) {
         let term = step.after.current_term.unwrap_or_default();
         if term != self.term.0 {
             self.enters(term, why);
@@ -286,7 +291,7 @@ impl Notes {
         self.vote.take_if(|_| step.after.voted_for.is_none());
         let Some((kind, from, message)) = step.received() else { return };
         let is_granted = kind == MessageKind::RequestVoteResponse
-            && message.get("voteGranted") == Some(&Plain::Bool(true));
+            && message.get("voteGranted") == Some(&ProgramValue::Bool(true));
         if is_granted && before != after {
             self.grants.push(Rc::clone(why));
         }
@@ -297,7 +302,7 @@ impl Notes {
     }
 
     /// Registers the keys whose values differ between two memories.
-    fn note_keys(&mut self, (before, after): (&Plain, &Plain), why: &Why) {
+    fn note_keys(&mut self, (before, after): (&ProgramValue, &ProgramValue), why: &CauseRef) {
         let [before, after] = [before, after].map(|memory| store_in(memory).unwrap_or_default());
         let gone = before.iter().filter(|pair| after.binary_search(pair).is_err());
         let gone = gone.filter_map(|(key, _)| Some(Command::Delete { key: Key::new(*key).ok()? }));
@@ -308,21 +313,22 @@ impl Notes {
         for command in gone.chain(new) {
             let key = command.key().clone();
             Rc::make_mut(&mut self.keys)
-                .insert(key, KeyNote { why: Rc::clone(why), command: Rc::new(command) });
+                .insert(key, KeyCause { why: Rc::clone(why), command: Rc::new(command) });
         }
     }
 
-    fn causes_of_message(&self, message: &Plain, why: &Why) -> SentMessage {
-        let index = |name| message.get(name).and_then(Plain::as_whole).and_then(Index::new);
-        let count = message.get("entries").and_then(Plain::as_list).map_or(0, <[Plain]>::len);
+    fn causes_of_message(&self, message: &ProgramValue, why: &CauseRef) -> SentMessageCauses {
+        let index = |name| message.get(name).and_then(ProgramValue::as_whole).and_then(Index::new);
+        let count =
+            message.get("entries").and_then(ProgramValue::as_list).map_or(0, <[ProgramValue]>::len);
         let entries = self.entries.range(Index::after(index("prevLogIndex"))..).take(count);
-        SentMessage {
+        SentMessageCauses {
             main: Some(Rc::clone(why)),
             term: Some(Rc::clone(&self.term.1)),
             leads: self.leads.then(|| Rc::clone(&self.role)),
             entries: entries.map(|(_, entry)| entry.clone()).collect(),
             commit: index("leaderCommit").and_then(|index| self.commit_of(index)).cloned(),
-            ..SentMessage::default()
+            ..SentMessageCauses::default()
         }
     }
 }

@@ -9,95 +9,95 @@ use std::rc::Rc;
 
 use kvorum_raft::store::{Seq, SessionId};
 use kvorum_raft::{Behavior, Index, NodeId, Rule, Term};
-use kvorum_script::recording::{Instant, Recording, RunPosition, Timed};
+use kvorum_script::recording::{Instant, Recording, RunPosition, TimedAction};
 use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{
-    Action, Answer, Body, CallEvent, Cluster, Endpoint, Flight, Handling, MessageId, Operation,
-    RequestId, Server, ServerEvent, Status, Touched, Upcoming, What, Which,
+    Action, Answer, Body, CallEvent, Cluster, Endpoint, FactKind, Flight, MessageAction, MessageId,
+    MessageRef, NextEvent, Operation, RequestId, Server, ServerEvent, Status, TouchedNodes,
 };
 use kvorum_sim::program::engine;
 
-use crate::history::playback::WORK_OF_PROGRAMS;
-use crate::jobs::causality::broken::Broken;
-use crate::jobs::causality::happening::{Detail, Happening, Why, number};
-use crate::jobs::causality::messages::SentMessage;
-use crate::jobs::causality::notes::Notes;
+use crate::history::playback::WORK_PER_PROGRAM_STEP;
+use crate::jobs::causality::graph::{CausalDetail, CausalEvent, CauseRef, number};
+use crate::jobs::causality::messages::SentMessageCauses;
+use crate::jobs::causality::node_causes::NodeCauses;
+use crate::jobs::causality::violations::TracedViolation;
 
 /// The maximum number of indexes, terms and answered requests that are stored to explain broken
 /// properties.
-const REMEMBERED: usize = 512;
+const MAX_PAST_EVENTS: usize = 512;
 
 /// A branch while it is replayed.
 #[derive(Clone, Debug)]
 pub(crate) struct CausalReplay {
     pub(crate) run: Run,
-    pub(crate) beginning: Why,
+    pub(crate) beginning: CauseRef,
     /// The placeholder for events before this replay, if it does not start at the beginning of the branch.
-    pub(super) earlier: Option<Why>,
+    pub(super) earlier: Option<CauseRef>,
     pub(super) done: usize,
     /// The number of causal events that were recorded.
     pub(super) count: u64,
     /// The latest position, and the number of causal events recorded there.
     pub(super) here: (RunPosition, u64),
-    pub(crate) servers: BTreeMap<NodeId, Notes>,
-    pub(crate) sent_messages: BTreeMap<MessageId, SentMessage>,
+    pub(crate) servers: BTreeMap<NodeId, NodeCauses>,
+    pub(crate) sent_messages: BTreeMap<MessageId, SentMessageCauses>,
     /// Rules that deviate from their defaults, each with the event that switched it.
-    pub(crate) rules: BTreeMap<Rule, Why>,
+    pub(crate) rules: BTreeMap<Rule, CauseRef>,
     /// The event that set each disk's state, and the losses of writes that disks had reported as durable.
-    pub(crate) disks: BTreeMap<NodeId, Why>,
-    pub(crate) lies: Vec<Why>,
+    pub(crate) disks: BTreeMap<NodeId, CauseRef>,
+    pub(crate) lies: Vec<CauseRef>,
     /// Pending requests: the operation, when it was invoked, and its last sending.
-    pub(crate) asked: BTreeMap<RequestId, (Operation, RunPosition, Option<Why>)>,
-    pub(crate) past: Past,
-    pub(crate) broken: Vec<Broken>,
+    pub(crate) asked: BTreeMap<RequestId, (Operation, RunPosition, Option<CauseRef>)>,
+    pub(crate) past: PastEvents,
+    pub(crate) broken: Vec<TracedViolation>,
 }
 
 /// A vote: in which term, for whom, and the event.
-pub(crate) type Vote = (Term, NodeId, Why);
+pub(crate) type Vote = (Term, NodeId, CauseRef);
 
 /// A bounded history of past events, kept to explain broken properties.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Past {
+pub(crate) struct PastEvents {
     /// The leaders of each term.
-    pub(crate) leaders: BTreeMap<Term, Vec<(NodeId, Why)>>,
+    pub(crate) leaders: BTreeMap<Term, Vec<(NodeId, CauseRef)>>,
     /// Each node's votes.
     pub(crate) votes: BTreeMap<NodeId, VecDeque<Vote>>,
     /// The first commit of each index: the node, the commit event, and the event that appended the entry.
-    pub(crate) commits: BTreeMap<Index, (NodeId, Why, Option<Why>)>,
+    pub(crate) commits: BTreeMap<Index, (NodeId, CauseRef, Option<CauseRef>)>,
     /// The nodes that applied each index, and the requests in it.
-    pub(crate) applied: BTreeMap<Index, Vec<Applied>>,
-    pub(crate) answered: VecDeque<Answered>,
-    pub(crate) refused: VecDeque<Refused>,
+    pub(crate) applied: BTreeMap<Index, Vec<AppliedEntry>>,
+    pub(crate) answered: VecDeque<AnsweredRequest>,
+    pub(crate) refused: VecDeque<RefusedRequest>,
 }
 
 /// The application of an entry by a state machine.
 #[derive(Clone, Debug)]
-pub(crate) struct Applied {
+pub(crate) struct AppliedEntry {
     pub(crate) by: NodeId,
     pub(crate) request: Option<(SessionId, Seq, bool)>,
-    pub(crate) why: Why,
+    pub(crate) why: CauseRef,
 }
 
 /// A request that has ended.
 #[derive(Clone, Debug)]
-pub(crate) struct Answered {
+pub(crate) struct AnsweredRequest {
     pub(crate) id: RequestId,
     pub(crate) operation: Operation,
     pub(crate) answer: Answer,
     /// The session and the number of a write.
     pub(crate) wrote: Option<(SessionId, Seq)>,
     pub(crate) began: RunPosition,
-    pub(crate) why: Why,
+    pub(crate) why: CauseRef,
 }
 
 /// A request that a leader has refused.
 #[derive(Clone, Debug)]
-pub(crate) struct Refused {
+pub(crate) struct RefusedRequest {
     pub(crate) id: RequestId,
     pub(crate) by: NodeId,
     pub(crate) term: Term,
     pub(crate) operation: Operation,
-    pub(crate) why: Why,
+    pub(crate) why: CauseRef,
 }
 
 /// The trigger of an event.
@@ -117,7 +117,7 @@ pub(crate) enum Trigger {
     Chance,
     /// An action, and the message it is about, if any.
     Action {
-        why: Why,
+        why: CauseRef,
         message: Option<MessageId>,
     },
 }
@@ -127,25 +127,25 @@ pub(crate) enum Trigger {
 pub(crate) struct Event {
     pub(crate) trigger: Trigger,
     /// The causes of the message that has arrived.
-    pub(crate) sent_message: Option<SentMessage>,
+    pub(crate) sent_message: Option<SentMessageCauses>,
     /// The fsync of entries in this event.
-    pub(crate) persisted: Option<Why>,
+    pub(crate) persisted: Option<CauseRef>,
     /// The last fact of this event.
-    pub(crate) last: Option<Why>,
+    pub(crate) last: Option<CauseRef>,
     /// The number of its node events that were handled.
     server_events: usize,
     /// The executions of commands in this event.
-    pub(crate) executed: Vec<Why>,
+    pub(crate) executed: Vec<CauseRef>,
 }
 
 impl Event {
-    fn new(trigger: Trigger, sent_message: Option<SentMessage>) -> Self {
+    fn new(trigger: Trigger, sent_message: Option<SentMessageCauses>) -> Self {
         let executed = Vec::new();
         Self { trigger, sent_message, persisted: None, last: None, server_events: 0, executed }
     }
 
     /// The default causes of its consequences: the message, or the action.
-    pub(crate) fn causes(&self) -> Vec<Why> {
+    pub(crate) fn causes(&self) -> Vec<CauseRef> {
         match (&self.trigger, &self.sent_message) {
             (Trigger::Action { why, .. }, _) => vec![Rc::clone(why)],
             (_, Some(sent_message)) => sent_message.main.iter().cloned().collect(),
@@ -158,12 +158,12 @@ impl CausalReplay {
     /// A replay at the beginning of a branch.
     pub(crate) fn new(recording: &Recording, behavior: Behavior) -> Self {
         let run = Run::with_behavior(recording.cluster_config, behavior);
-        let detail = Detail::Founded(recording.cluster_config.nodes);
+        let detail = CausalDetail::Founded(recording.cluster_config.nodes);
         let (position, kind) = (RunPosition::default(), detail.kind(false, true));
         let beginning =
-            Rc::new(Happening { number: 0, position, detail, kind, causes: Vec::new() });
+            Rc::new(CausalEvent { number: 0, position, detail, kind, causes: Vec::new() });
         let ids: Vec<NodeId> = run.cluster().servers().map(Server::id).collect();
-        let servers = ids.into_iter().map(|id| (id, Notes::new(&beginning))).collect();
+        let servers = ids.into_iter().map(|id| (id, NodeCauses::new(&beginning))).collect();
         Self {
             run,
             beginning,
@@ -177,7 +177,7 @@ impl CausalReplay {
             disks: BTreeMap::new(),
             lies: Vec::new(),
             asked: BTreeMap::new(),
-            past: Past::default(),
+            past: PastEvents::default(),
             broken: Vec::new(),
         }
     }
@@ -198,7 +198,7 @@ impl CausalReplay {
             if !self.go_on(recording, to) {
                 return true;
             }
-            steps += 1 + WORK_OF_PROGRAMS * self.run.cluster().program_steps().len() as u64;
+            steps += 1 + WORK_PER_PROGRAM_STEP * self.run.cluster().program_steps().len() as u64;
             // A slow step counts by its time, as in a playback.
             steps += engine().map_or(0, |engine| engine.take_time().as_micros() as u64);
         }
@@ -212,7 +212,7 @@ impl CausalReplay {
         let is_next =
             |when: &Instant| when.events == events && next.is_none_or(|next| when.at <= next);
         match recording.actions.get(self.done) {
-            Some(Timed { when, action }) if self.done < to.done && is_next(when) => {
+            Some(TimedAction { when, action }) if self.done < to.done && is_next(when) => {
                 self.done += 1;
                 self.run.cluster_mut().rest_until(when.at);
                 self.act(action);
@@ -231,16 +231,16 @@ impl CausalReplay {
         let sent = self.run.cluster().network().sent();
         // The cluster accepted this action when it was recorded, so it accepts it again.
         let _request = self.run.apply(action);
-        let why = self.tell(Detail::Did(action.clone()), Vec::new(), false);
+        let why = self.record_event(CausalDetail::Did(action.clone()), Vec::new(), false);
         if let Action::Timeout(node) = action
             && let Some(notes) = self.servers.get_mut(node)
         {
             notes.pushed = Some(Rc::clone(&why));
         }
-        let copies =
-            matches!(action, Action::Mail { handling: Handling::Duplicate, .. }).then_some(message);
+        let copies = matches!(action, Action::Mail { handling: MessageAction::Duplicate, .. })
+            .then_some(message);
         let mut event = Event::new(Trigger::Action { why, message }, None);
-        self.look(&mut event, Touched::Anybody, sent, copies.flatten());
+        self.look(&mut event, TouchedNodes::Anybody, sent, copies.flatten());
     }
 
     /// Handles the next event. Returns `false` if nothing will ever happen again.
@@ -248,7 +248,7 @@ impl CausalReplay {
         let Some(trigger) = self.trigger() else { return false };
         let sent_message = match &trigger {
             Trigger::Mail { id, body, waits: false, .. } => {
-                let earlier = || Some(SentMessage::earlier(body, self.earlier.as_ref()?));
+                let earlier = || Some(SentMessageCauses::earlier(body, self.earlier.as_ref()?));
                 self.sent_messages.remove(id).or_else(earlier)
             }
             _ => None,
@@ -276,20 +276,25 @@ impl CausalReplay {
         };
         let (_, upcoming) = self.run.cluster_mut().upcoming()?;
         Some(match upcoming {
-            Upcoming::Timer(_) => Trigger::Timer,
-            Upcoming::Mail(flight) => {
+            NextEvent::Timer(_) => Trigger::Timer,
+            NextEvent::Mail(flight) => {
                 mail(flight, flight.to.node().is_some_and(|node| busy.contains(&node)))
             }
-            Upcoming::Fsync(node) => Trigger::Fsync(node),
-            Upcoming::Inbox { mail: Some(flight), .. } => mail(flight, false),
-            Upcoming::Inbox { .. } => Trigger::Inbox,
-            Upcoming::ClientTimer(_) | Upcoming::Turn(_) => Trigger::Client,
-            Upcoming::Chaos => Trigger::Chance,
+            NextEvent::Fsync(node) => Trigger::Fsync(node),
+            NextEvent::Inbox { mail: Some(flight), .. } => mail(flight, false),
+            NextEvent::Inbox { .. } => Trigger::Inbox,
+            NextEvent::ClientTimer(_) | NextEvent::Turn(_) => Trigger::Client,
+            NextEvent::Chaos => Trigger::Chance,
         })
     }
 
     /// Creates a causal event here and now.
-    pub(crate) fn tell(&mut self, detail: Detail, causes: Vec<Why>, by_chance: bool) -> Why {
+    pub(crate) fn record_event(
+        &mut self,
+        detail: CausalDetail,
+        causes: Vec<CauseRef>,
+        by_chance: bool,
+    ) -> CauseRef {
         let (kind, position) = (detail.kind(by_chance, causes.is_empty()), self.position());
         self.count += 1;
         if self.here.0 != position {
@@ -297,23 +302,30 @@ impl CausalReplay {
         }
         self.here.1 += 1;
         let number = number(position, self.here.1);
-        Rc::new(Happening { number, position, detail, kind, causes })
+        Rc::new(CausalEvent { number, position, detail, kind, causes })
     }
 
     /// Collects the consequences of an event or an action.
-    fn look(&mut self, event: &mut Event, touched: Touched, sent: u64, copied: Option<MessageId>) {
+    fn look(
+        &mut self,
+        event: &mut Event,
+        touched: TouchedNodes,
+        sent: u64,
+        copied: Option<MessageId>,
+    ) {
         self.look_at_calls_begun();
         self.look_at_disk(&event.trigger);
         self.note_acknowledgement(event);
-        let facts: Vec<What> = self.run.cluster_mut().take_facts().map(|fact| fact.what).collect();
+        let facts: Vec<FactKind> =
+            self.run.cluster_mut().take_facts().map(|fact| fact.what).collect();
         for fact in facts {
-            self.take_in(event, fact);
+            self.add_fact(event, fact);
         }
         self.look_at_programs(event);
         let touched: Vec<NodeId> = match touched {
-            Touched::Nobody => Vec::new(),
-            Touched::Server(node) => vec![node],
-            Touched::Anybody => self.servers.keys().copied().collect(),
+            TouchedNodes::Nobody => Vec::new(),
+            TouchedNodes::Server(node) => vec![node],
+            TouchedNodes::Anybody => self.servers.keys().copied().collect(),
         };
         for node in touched {
             self.look_at_term(event, node);
@@ -350,8 +362,8 @@ impl CausalReplay {
             _ => None,
         };
         let causes = event.sent_message.as_ref().and_then(|sent_message| sent_message.term.clone());
-        let detail = Detail::TookTerm { node: id, term, from: from.unwrap_or(id) };
-        let why = self.tell(detail, causes.into_iter().collect(), false);
+        let detail = CausalDetail::TookTerm { node: id, term, from: from.unwrap_or(id) };
+        let why = self.record_event(detail, causes.into_iter().collect(), false);
         if let Some(notes) = self.servers.get_mut(&id) {
             // A vote granted in this very event stays.
             notes.vote = notes.vote.take().filter(|(_, vote)| vote.position == why.position);
@@ -378,9 +390,9 @@ impl CausalReplay {
 
     fn refused(&mut self, event: &Event, by: NodeId, term: Term, id: RequestId) {
         let Some((operation, ..)) = self.asked.get(&id).cloned() else { return };
-        let detail = Detail::Refuses { by, operation: operation.clone() };
-        let why = self.tell(detail, event.causes(), false);
-        self.past.refused(Refused { id, by, term, operation, why });
+        let detail = CausalDetail::Refuses { by, operation: operation.clone() };
+        let why = self.record_event(detail, event.causes(), false);
+        self.past.refused(RefusedRequest { id, by, term, operation, why });
     }
 
     fn executed(
@@ -396,75 +408,81 @@ impl CausalReplay {
         let brought = entry.map(|entry| Rc::clone(&entry.why));
         let causes = notes.commit_of(index).cloned().into_iter().chain(brought).collect();
         let detail = match request {
-            Some((.., false)) => Detail::Skipped { node: by, index },
-            _ => Detail::Executed { node: by, index, command: command.clone() },
+            Some((.., false)) => CausalDetail::Skipped { node: by, index },
+            _ => CausalDetail::Executed { node: by, index, command: command.clone() },
         };
-        let why = self.tell(detail, causes, false);
+        let why = self.record_event(detail, causes, false);
         if let (Some(command), Some((_, _, true))) = (command, request)
             && let Some(notes) = self.servers.get_mut(&by)
         {
             notes.executed(&command, &why);
         }
         event.executed.push(Rc::clone(&why));
-        let applied = Applied { by, request, why };
+        let applied = AppliedEntry { by, request, why };
         self.past.applied.entry(index).or_default().push(applied);
-        if self.past.applied.len() > REMEMBERED {
+        if self.past.applied.len() > MAX_PAST_EVENTS {
             self.past.applied.pop_first();
         }
     }
 }
 
-impl Past {
-    pub(crate) fn led(&mut self, term: Term, node: NodeId, why: &Why) {
+impl PastEvents {
+    pub(crate) fn led(&mut self, term: Term, node: NodeId, why: &CauseRef) {
         self.leaders.entry(term).or_default().push((node, Rc::clone(why)));
-        if self.leaders.len() > REMEMBERED {
+        if self.leaders.len() > MAX_PAST_EVENTS {
             self.leaders.pop_first();
         }
     }
 
-    pub(crate) fn voted(&mut self, node: NodeId, term: Term, candidate: NodeId, why: &Why) {
+    pub(crate) fn voted(&mut self, node: NodeId, term: Term, candidate: NodeId, why: &CauseRef) {
         let votes = self.votes.entry(node).or_default();
         votes.push_back((term, candidate, Rc::clone(why)));
-        if votes.len() > REMEMBERED {
+        if votes.len() > MAX_PAST_EVENTS {
             votes.pop_front();
         }
     }
 
     /// A node's last vote in this term for a candidate other than `than`.
-    pub(crate) fn other_vote(&self, node: NodeId, term: Term, than: NodeId) -> Option<&Why> {
+    pub(crate) fn other_vote(&self, node: NodeId, term: Term, than: NodeId) -> Option<&CauseRef> {
         let votes = self.votes.get(&node)?;
         let other = votes.iter().rfind(|(at, whom, _)| *at == term && *whom != than);
         other.map(|(_, _, why)| why)
     }
 
     /// Adds a node's commit of an index, unless an earlier one is known.
-    pub(crate) fn committed(&mut self, index: Index, by: NodeId, why: &Why, entry: Option<Why>) {
+    pub(crate) fn committed(
+        &mut self,
+        index: Index,
+        by: NodeId,
+        why: &CauseRef,
+        entry: Option<CauseRef>,
+    ) {
         self.commits.entry(index).or_insert_with(|| (by, Rc::clone(why), entry));
-        if self.commits.len() > REMEMBERED {
+        if self.commits.len() > MAX_PAST_EVENTS {
             self.commits.pop_first();
         }
     }
 
-    pub(crate) fn refused(&mut self, refused: Refused) {
+    pub(crate) fn refused(&mut self, refused: RefusedRequest) {
         self.refused.push_back(refused);
-        if self.refused.len() > REMEMBERED {
+        if self.refused.len() > MAX_PAST_EVENTS {
             self.refused.pop_front();
         }
     }
 
-    pub(crate) fn ended(&mut self, answered: Answered) {
+    pub(crate) fn ended(&mut self, answered: AnsweredRequest) {
         self.answered.push_back(answered);
-        if self.answered.len() > REMEMBERED {
+        if self.answered.len() > MAX_PAST_EVENTS {
             self.answered.pop_front();
         }
     }
 }
 
 /// The message that an action is about.
-fn find(cluster: &Cluster, which: Which) -> Option<MessageId> {
+fn find(cluster: &Cluster, which: MessageRef) -> Option<MessageId> {
     match which {
-        Which::Numbered(id) => Some(id),
-        Which::Oldest { kind, from, to } => {
+        MessageRef::Numbered(id) => Some(id),
+        MessageRef::Oldest { kind, from, to } => {
             let is_meant = |flight: &&Flight| {
                 flight.body.raft_kind() == Some(kind)
                     && flight.from == Endpoint::Node(from)

@@ -8,21 +8,25 @@ use kvorum_script::recording::RunPosition;
 use kvorum_sim::cluster::{Action, Cluster, Operation, Server};
 
 use crate::history::branch::BranchHistory;
-use crate::history::changes::Change;
+use crate::history::changes::NodeChange;
 use crate::history::playback::Playback;
-use crate::jobs::causality::happening::Slot;
-use crate::jobs::causality::notes::command_of;
+use crate::jobs::causality::graph::StateField;
+use crate::jobs::causality::node_causes::command_of;
 
 /// Whether an answer needs the branch from its beginning: with a rule off, with a program, or after a broken
 /// property, anything may be a cause.
-pub(crate) fn needs_all(history: &BranchHistory, until: RunPosition, is_broken: bool) -> bool {
+pub(crate) fn needs_full_replay(
+    history: &BranchHistory,
+    until: RunPosition,
+    is_broken: bool,
+) -> bool {
     let mut done = history.recording.actions.iter().take(until.done);
     is_broken
         || done.any(|timed| matches!(timed.action, Action::Rule { .. } | Action::Program { .. }))
 }
 
 /// The earliest known position at which a question has the same answer as at `until`. `here` is the cluster at `until`.
-pub(crate) fn settled(
+pub(crate) fn stable_since(
     history: &BranchHistory,
     question: &Question,
     (until, here): (RunPosition, &Cluster),
@@ -34,17 +38,18 @@ pub(crate) fn settled(
     let id = NodeId(node);
     let Some(server) = here.server(id) else { return until };
     // Nothing changes at a node that is down.
-    let status = |change: Change| change.is_role() || change == Change::Status;
+    let status = |change: NodeChange| change.is_role() || change == NodeChange::Status;
     if server.node().is_none() || matches!(question, Question::Role(_)) {
         return changes.last(id, until, status).unwrap_or(until);
     }
     let found = match question {
-        Question::Term(_) => settled_fact(history, (id, Slot::Term), (until, here)),
-        Question::Vote(_) => settled_fact(history, (id, Slot::Vote), (until, here)),
+        Question::Term(_) => settled_fact(history, (id, StateField::Term), (until, here)),
+        Question::Vote(_) => settled_fact(history, (id, StateField::Vote), (until, here)),
         Question::Entry(_, index) => {
             let index = Index::new(*index);
             let term = |node: &Node| index.and_then(|index| node.log().term_at(index));
-            let is_log = |change| matches!(change, Change::Truncated(_) | Change::Installed);
+            let is_log =
+                |change| matches!(change, NodeChange::Truncated(_) | NodeChange::Installed);
             let since = unchanged_since(history, (until, here), id, term);
             changes.last(id, until, is_log).filter(|last| *last < since).map(|_| since)
         }
@@ -57,24 +62,24 @@ pub(crate) fn settled(
 /// The earliest known position since which a node's term, vote or role has had the same value and cause as at `until`.
 pub(crate) fn settled_fact(
     history: &BranchHistory,
-    (node, slot): (NodeId, Slot),
+    (node, slot): (NodeId, StateField),
     (until, here): (RunPosition, &Cluster),
 ) -> Option<RunPosition> {
     let changes = &history.event_index.changes;
     match slot {
-        Slot::Term => {
+        StateField::Term => {
             let since =
                 unchanged_since(history, (until, here), node, |node| Some(node.current_term()));
             Some(since)
         }
-        Slot::Role => changes.last(node, until, Change::is_role),
-        Slot::Vote => {
+        StateField::Role => changes.last(node, until, NodeChange::is_role),
+        StateField::Vote => {
             here.server(node)?.node()?.voted_for()?;
-            let since = changes.last(node, until, Change::is_vote)?;
+            let since = changes.last(node, until, NodeChange::is_vote)?;
             // After a start, the vote is the one on its disk.
             let started = changes
                 .of(node, until)
-                .any(|(at, change)| at == since && change == Change::Started);
+                .any(|(at, change)| at == since && change == NodeChange::Started);
             (!started).then_some(since)
         }
     }
@@ -114,7 +119,7 @@ fn settled_key(
     let by_hand = history.recording.actions.iter().take(until.done).rposition(
         |timed| matches!(&timed.action, Action::Request { operation, .. } if writes(operation)),
     );
-    let installed = |change| change == Change::Installed;
+    let installed = |change| change == NodeChange::Installed;
     let installed = history.event_index.changes.last(id, until, installed)?;
     let is_settled = |kept: &&Playback| {
         let (position, cluster) = (kept.position(), kept.run.cluster());

@@ -12,16 +12,16 @@ use kvorum_script::recording::RunPosition;
 
 use crate::history::branch::BranchHistory;
 use crate::history::playback::Playback;
-use crate::jobs::causality::happening::{Detail, Earlier, Slot, Why};
+use crate::jobs::causality::graph::{CausalDetail, CausePlaceholder, CauseRef, StateField};
 use crate::jobs::causality::replay::CausalReplay;
-use crate::jobs::causality::settled::settled_fact;
+use crate::jobs::causality::stable_since::settled_fact;
 
 /// The minimum number of events between a stretch's keyframe and its end. The messages in flight at the keyframe have
 /// arrived by then.
-const RUN_UP: u64 = 2_000;
+const MIN_WARMUP_EVENTS: u64 = 2_000;
 
 /// The factor by which `back` grows when a stretch was too short.
-const EARLIER: usize = 4;
+const LOOKBACK_FACTOR: usize = 4;
 
 /// A stretch of a branch that is replayed.
 #[derive(Debug)]
@@ -29,7 +29,7 @@ pub(crate) struct Stretch {
     pub(crate) replay: Box<CausalReplay>,
     pub(crate) until: RunPosition,
     /// The placeholder that this stretch resolves; `None` if it searches for the answer itself.
-    pub(crate) missing: Option<Why>,
+    pub(crate) missing: Option<CauseRef>,
     /// How many keyframes before the latest usable one it starts.
     back: usize,
     /// The number of events at which the replay began for this question.
@@ -65,7 +65,7 @@ impl Stretch {
     /// The same stretch, but starting from an earlier keyframe.
     pub(crate) fn longer(&self, history: &BranchHistory) -> Self {
         let missing = self.missing.clone();
-        Self { missing, ..Self::from(history, self.until, (self.back * EARLIER).max(1)) }
+        Self { missing, ..Self::from(history, self.until, (self.back * LOOKBACK_FACTOR).max(1)) }
     }
 
     /// Reuses this replay for another question at `until`, unless starting from a keyframe is cheaper. `is_whole`
@@ -89,7 +89,7 @@ impl Stretch {
 
     /// The event that was searched for, once the replay has arrived. If there is none, fails with a sentence about the
     /// actual state.
-    pub(crate) fn found(&self, question: &Question) -> Result<Why, String> {
+    pub(crate) fn found(&self, question: &Question) -> Result<CauseRef, String> {
         match &self.missing {
             Some(missing) => Ok(self.replay.established(missing)),
             None => self.replay.answer(question),
@@ -106,15 +106,16 @@ impl Stretch {
 
 /// The keyframe from which a stretch begins; `None` for the beginning of the branch.
 fn start(history: &BranchHistory, until: RunPosition, back: usize) -> Option<&Playback> {
-    let is_early =
-        |kept: &&Playback| kept.position().instant.events + RUN_UP <= until.instant.events;
+    let is_early = |kept: &&Playback| {
+        kept.position().instant.events + MIN_WARMUP_EVENTS <= until.instant.events
+    };
     let kept = history.keyframes_until(until).rev().filter(is_early).nth(back)?;
     (kept.position() != RunPosition::default()).then_some(kept)
 }
 
 /// The stretch that contains the real event behind a placeholder, if that can be located separately.
-pub(crate) fn stretch_of(history: &BranchHistory, missing: &Why) -> Option<Stretch> {
-    let Detail::Earlier(earlier) = &missing.detail else { return None };
+pub(crate) fn stretch_of(history: &BranchHistory, missing: &CauseRef) -> Option<Stretch> {
+    let CausalDetail::Earlier(earlier) = &missing.detail else { return None };
     let fact = earlier.fact?;
     let here = history.keyframes_until(missing.position).next_back()?;
     let here = (here.position() == missing.position).then(|| here.run.cluster())?;
@@ -129,13 +130,13 @@ impl CausalReplay {
     }
 
     /// The real event behind the placeholder `missing`.
-    fn established(&self, missing: &Why) -> Why {
+    fn established(&self, missing: &CauseRef) -> CauseRef {
         let why = match &missing.detail {
-            Detail::Earlier(Earlier { fact: Some((node, slot)), .. }) => {
+            CausalDetail::Earlier(CausePlaceholder { fact: Some((node, slot)), .. }) => {
                 self.servers.get(node).and_then(|notes| match slot {
-                    Slot::Term => Some(&notes.term.1),
-                    Slot::Vote => notes.vote.as_ref().map(|(_, why)| why),
-                    Slot::Role => Some(&notes.role),
+                    StateField::Term => Some(&notes.term.1),
+                    StateField::Vote => notes.vote.as_ref().map(|(_, why)| why),
+                    StateField::Role => Some(&notes.role),
                 })
             }
             _ => None,

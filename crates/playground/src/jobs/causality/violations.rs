@@ -9,29 +9,29 @@ use kvorum_script::recording::Instant;
 use kvorum_sim::check::{Evidence, Property, Violation};
 use kvorum_sim::cluster::{Operation, RequestId, Server, what};
 
-use super::happening::{Detail, Why};
-use super::replay::{Answered, CausalReplay, Refused, Vote};
+use super::graph::{CausalDetail, CauseRef};
+use super::replay::{AnsweredRequest, CausalReplay, RefusedRequest, Vote};
 use crate::projection::program::log_in;
 use crate::view::EntryText;
 
 /// A property that broke.
 #[derive(Clone, Debug)]
-pub(crate) struct Broken {
+pub(crate) struct TracedViolation {
     pub(crate) property: Property,
-    pub(crate) why: Why,
-    pub(crate) facts: Vec<Contrary>,
+    pub(crate) why: CauseRef,
+    pub(crate) facts: Vec<TracedFact>,
 }
 
 /// One of the facts that contradict each other: the fact in short, and the event that established
 /// it.
 #[derive(Clone, Debug)]
-pub(crate) struct Contrary {
+pub(crate) struct TracedFact {
     pub(crate) title: String,
-    pub(crate) why: Why,
+    pub(crate) why: CauseRef,
 }
 
-fn contrary(title: String, why: Option<&Why>) -> Option<Contrary> {
-    why.map(|why| Contrary { title, why: Rc::clone(why) })
+fn contrary(title: String, why: Option<&CauseRef>) -> Option<TracedFact> {
+    why.map(|why| TracedFact { title, why: Rc::clone(why) })
 }
 
 impl CausalReplay {
@@ -45,13 +45,13 @@ impl CausalReplay {
             let facts_too = facts.iter().map(|fact| Rc::clone(&fact.why));
             let lies = self.lies.iter().map(Rc::clone);
             let causes = facts_too.chain(instead).chain(rules).chain(lies).collect();
-            let why = self.tell(Detail::Broken(violation), causes, false);
-            self.broken.push(Broken { property: violation.property, why, facts });
+            let why = self.record_event(CausalDetail::Broken(violation), causes, false);
+            self.broken.push(TracedViolation { property: violation.property, why, facts });
         }
     }
 
     /// The event that appended the wrong entry that a node has in place of the right one.
-    fn instead(&self, evidence: Evidence) -> Option<Why> {
+    fn instead(&self, evidence: Evidence) -> Option<CauseRef> {
         let (node, index) = match evidence {
             Evidence::Missing { leader: node, index, .. }
             | Evidence::Different { node, index }
@@ -62,7 +62,7 @@ impl CausalReplay {
     }
 
     /// The facts that contradict each other, the older first.
-    pub(crate) fn contradiction(&self, violation: Violation) -> Vec<Contrary> {
+    pub(crate) fn contradiction(&self, violation: Violation) -> Vec<TracedFact> {
         let facts = match violation.evidence {
             Evidence::TwoLeaders { term, first, second } => self.two_leaders(term, first, second),
             Evidence::Overwritten { leader, term, index } => {
@@ -95,7 +95,7 @@ impl CausalReplay {
                 let before = self.past.leaders.range(..term).rev().find_map(|(led, leaders)| {
                     leaders.iter().any(|(node, _)| *node == older).then_some(*led)
                 });
-                let lease = before.and_then(|led| self.leads(older, led)).map(|fact| Contrary {
+                let lease = before.and_then(|led| self.leads(older, led)).map(|fact| TracedFact {
                     title: format!("{older} still leads: its lease lasts until {until}"),
                     ..fact
                 });
@@ -116,13 +116,13 @@ impl CausalReplay {
             }
             evidence => self.clients_contradiction(evidence),
         };
-        let mut facts: Vec<Contrary> = facts.into_iter().flatten().collect();
+        let mut facts: Vec<TracedFact> = facts.into_iter().flatten().collect();
         facts.sort_by_key(|fact| fact.why.number);
         facts
     }
 
     /// The facts that contradict each other where a promise to a client was broken.
-    fn clients_contradiction(&self, evidence: Evidence) -> Vec<Option<Contrary>> {
+    fn clients_contradiction(&self, evidence: Evidence) -> Vec<Option<TracedFact>> {
         match evidence {
             Evidence::Twice { client, seq, first, second } => {
                 let at = |index: Index| {
@@ -140,7 +140,7 @@ impl CausalReplay {
             Evidence::NeverExecuted { request } => vec![self.answered(request)],
             // A program's commits are visible, but its executions are not.
             Evidence::LostWrite { node, client, seq, index } if self.log(node).is_none() => {
-                let is_it = |it: &&Answered| {
+                let is_it = |it: &&AnsweredRequest| {
                     it.wrote.is_some_and(|(session, own)| (session.client, own) == (client, seq))
                 };
                 vec![self.past.answered.iter().rfind(is_it).map(told), self.commits(node, index)]
@@ -182,7 +182,7 @@ impl CausalReplay {
     }
 
     /// The elections of two leaders of one term, and the votes of the nodes that voted for both.
-    fn two_leaders(&self, term: Term, first: NodeId, second: NodeId) -> Vec<Option<Contrary>> {
+    fn two_leaders(&self, term: Term, first: NodeId, second: NodeId) -> Vec<Option<TracedFact>> {
         let voters = |candidate: NodeId| {
             let voted = |(_, votes): &(&NodeId, &VecDeque<Vote>)| {
                 votes.iter().any(|(at, whom, _)| (*at, *whom) == (term, candidate))
@@ -196,7 +196,7 @@ impl CausalReplay {
                 return Some(fact);
             }
             let title = format!("{} with the votes of {}", fact.title, names.join(" and "));
-            Some(Contrary { title, ..fact })
+            Some(TracedFact { title, ..fact })
         };
         let others = voters(second);
         let both = voters(first).into_iter().filter(|voter| others.contains(voter));
@@ -205,22 +205,22 @@ impl CausalReplay {
         [elected(first), elected(second)].into_iter().chain(twice).collect()
     }
 
-    fn leads(&self, node: NodeId, term: Term) -> Option<Contrary> {
+    fn leads(&self, node: NodeId, term: Term) -> Option<TracedFact> {
         let leaders = self.past.leaders.get(&term)?;
         let why = leaders.iter().rfind(|(leader, _)| *leader == node).map(|(_, why)| why);
         contrary(format!("{node} leads term {term}"), why)
     }
 
-    fn leads_without(&self, node: NodeId, term: Term, index: Index) -> Option<Contrary> {
+    fn leads_without(&self, node: NodeId, term: Term, index: Index) -> Option<TracedFact> {
         let has = match self.entry_words(node, index) {
             Some(entry) => format!("its entry {index} is {entry}"),
             None => format!("it has no entry {index}"),
         };
         let fact = self.leads(node, term)?;
-        Some(Contrary { title: format!("{node} leads term {term}, and {has}"), ..fact })
+        Some(TracedFact { title: format!("{node} leads term {term}, and {has}"), ..fact })
     }
 
-    fn overwritten(&self, node: NodeId, index: Index) -> Option<Contrary> {
+    fn overwritten(&self, node: NodeId, index: Index) -> Option<TracedFact> {
         let notes = self.servers.get(&node)?;
         let why =
             notes.entry(index).into_iter().chain(&notes.truncated).max_by_key(|why| why.number);
@@ -228,7 +228,7 @@ impl CausalReplay {
     }
 
     /// Two nodes with the same entry at `index`, and different ones at an earlier index.
-    fn mismatch(&self, node: NodeId, index: Index, term: Term) -> Vec<Option<Contrary>> {
+    fn mismatch(&self, node: NodeId, index: Index, term: Term) -> Vec<Option<TracedFact>> {
         let differs = |other: NodeId| {
             let last = self
                 .entry(other, index)
@@ -250,14 +250,14 @@ impl CausalReplay {
         vec![self.has(other, place), self.has(node, place)]
     }
 
-    fn has(&self, node: NodeId, index: Index) -> Option<Contrary> {
+    fn has(&self, node: NodeId, index: Index) -> Option<TracedFact> {
         let entry = self.entry_words(node, index).unwrap_or_else(|| "nothing".to_string());
         let why = self.servers.get(&node).and_then(|notes| notes.entry(index));
         contrary(format!("entry {index} of {node} is {entry}"), why)
     }
 
     /// The first commit of an entry, by any node.
-    fn first_commit(&self, index: Index) -> Option<Contrary> {
+    fn first_commit(&self, index: Index) -> Option<TracedFact> {
         let (by, why, _) = self.past.commits.get(&index)?;
         contrary(
             format!("{by} considers entry {index} committed{}", self.which(*by, index)),
@@ -265,7 +265,7 @@ impl CausalReplay {
         )
     }
 
-    fn commits(&self, node: NodeId, index: Index) -> Option<Contrary> {
+    fn commits(&self, node: NodeId, index: Index) -> Option<TracedFact> {
         let why = self.servers.get(&node).and_then(|notes| notes.commit_of(index));
         contrary(
             format!("{node} considers entry {index} committed{}", self.which(node, index)),
@@ -277,9 +277,9 @@ impl CausalReplay {
         self.entry_words(node, index).map_or_else(String::new, |entry| format!(": {entry}"))
     }
 
-    fn diverged(&self, node: NodeId, index: Index) -> Vec<Option<Contrary>> {
+    fn diverged(&self, node: NodeId, index: Index) -> Vec<Option<TracedFact>> {
         let Some(applied) = self.past.applied.get(&index) else { return Vec::new() };
-        let fact = |by: NodeId, why: Option<&Why>| {
+        let fact = |by: NodeId, why: Option<&CauseRef>| {
             contrary(format!("the store of {by} after entry {index}"), why)
         };
         let own = applied.iter().rfind(|applied| applied.by == node);
@@ -292,7 +292,7 @@ impl CausalReplay {
         ]
     }
 
-    fn votes(&self, node: NodeId, term: Term, candidate: NodeId) -> Option<Contrary> {
+    fn votes(&self, node: NodeId, term: Term, candidate: NodeId) -> Option<TracedFact> {
         let votes = self.past.votes.get(&node)?;
         let vote = votes.iter().rfind(|(at, whom, _)| *at == term && *whom == candidate);
         contrary(
@@ -301,17 +301,17 @@ impl CausalReplay {
         )
     }
 
-    fn is_in(&self, node: NodeId, term: Term) -> Option<Contrary> {
+    fn is_in(&self, node: NodeId, term: Term) -> Option<TracedFact> {
         let why = self.servers.get(&node).map(|notes| &notes.term.1);
         contrary(format!("{node} is in term {term}"), why)
     }
 
-    fn was_in(&self, node: NodeId, term: Term) -> Option<Contrary> {
+    fn was_in(&self, node: NodeId, term: Term) -> Option<TracedFact> {
         let left = self.servers.get(&node)?.left_term.as_ref().filter(|(left, _)| *left == term);
         contrary(format!("{node} was in term {term}"), left.map(|(_, why)| why))
     }
 
-    fn agreed_members(&self) -> Option<Contrary> {
+    fn agreed_members(&self) -> Option<TracedFact> {
         let (index, config) = self.run.cluster().committed_config();
         let why = match index {
             Some(index) => self.past.commits.get(&index).map(|(_, why, _)| why),
@@ -321,7 +321,7 @@ impl CausalReplay {
     }
 
     /// The configuration that a leader uses for its quorums, and the event that established it.
-    fn decides_with(&self, leader: NodeId, term: Term) -> Option<Contrary> {
+    fn decides_with(&self, leader: NodeId, term: Term) -> Option<TracedFact> {
         let log = self.log(leader)?;
         let place =
             log.entries().iter().rposition(|entry| matches!(entry.payload, Payload::Config(_)));
@@ -331,7 +331,7 @@ impl CausalReplay {
         let config = self.run.cluster().server(leader)?.node()?.config();
         let why =
             entry.into_iter().chain([&fact.why]).max_by_key(|why| why.number).map(Rc::clone)?;
-        Some(Contrary {
+        Some(TracedFact {
             title: format!("{leader} leads term {term} with the members {config}"),
             why,
         })
@@ -339,7 +339,7 @@ impl CausalReplay {
 
     /// A leader's latest change since `since`: the last entry of its log, or the end of a membership change that it had
     /// accepted.
-    fn did(&self, leader: NodeId, since: Instant) -> Option<Contrary> {
+    fn did(&self, leader: NodeId, since: Instant) -> Option<TracedFact> {
         let ended = self.servers.get(&leader)?.change_ended.as_ref();
         let ended =
             contrary(format!("{leader} ends a membership change that it had accepted"), ended);
@@ -350,18 +350,18 @@ impl CausalReplay {
 
     /// A change of a node's membership: the configuration agreed before, the last refusal of such
     /// a change, and the leader's configuration.
-    fn unasked(&self, leader: NodeId, term: Term, node: NodeId) -> Vec<Option<Contrary>> {
-        let names = |refused: &&Refused| match &refused.operation {
+    fn unasked(&self, leader: NodeId, term: Term, node: NodeId) -> Vec<Option<TracedFact>> {
+        let names = |refused: &&RefusedRequest| match &refused.operation {
             Operation::Change(change) => change.named().contains(&node),
             Operation::Read { .. } | Operation::Write(_) => false,
         };
-        let by_it = |refused: &&Refused| (refused.by, refused.term) == (leader, term);
+        let by_it = |refused: &&RefusedRequest| (refused.by, refused.term) == (leader, term);
         let refused = self.past.refused.iter().filter(by_it).rfind(names);
         vec![self.agreed_members(), refused.and_then(refusal), self.decides_with(leader, term)]
     }
 
     /// The start of a leadership transfer, and the step that it is waiting for.
-    fn hands_over(&self, leader: NodeId, to: NodeId) -> Vec<Option<Contrary>> {
+    fn hands_over(&self, leader: NodeId, to: NodeId) -> Vec<Option<TracedFact>> {
         let Some(notes) = self.servers.get(&leader) else { return Vec::new() };
         let began = notes.transfer.as_ref().filter(|(target, _)| *target == to);
         let title =
@@ -374,18 +374,18 @@ impl CausalReplay {
             contrary(title, notes.asked_to_stand.as_ref())
         } else {
             let title = format!("{leader} still waits until {to} has all of its log");
-            self.log_ends(leader).map(|fact| Contrary { title, ..fact })
+            self.log_ends(leader).map(|fact| TracedFact { title, ..fact })
         };
         vec![contrary(title, began.map(|(_, why)| why)), goes_on]
     }
 
     /// The end of a leader's log, the end of a lagging node's log, and the leader's match index for that node.
-    fn behind(&self, node: NodeId, leader: NodeId) -> Vec<Option<Contrary>> {
+    fn behind(&self, node: NodeId, leader: NodeId) -> Vec<Option<TracedFact>> {
         vec![self.log_ends(leader), self.log_ends(node), self.knows_of(leader, node)]
     }
 
     /// The follower's match index, as its leader knows it.
-    fn knows_of(&self, leader: NodeId, node: NodeId) -> Option<Contrary> {
+    fn knows_of(&self, leader: NodeId, node: NodeId) -> Option<TracedFact> {
         let Role::Leader(state) = self.run.cluster().server(leader)?.node()?.role() else {
             return None;
         };
@@ -403,7 +403,7 @@ impl CausalReplay {
     }
 
     /// The last entry of a node's log, and the event that appended it.
-    fn log_ends(&self, node: NodeId) -> Option<Contrary> {
+    fn log_ends(&self, node: NodeId) -> Option<TracedFact> {
         let notes = self.servers.get(&node)?;
         let last =
             self.log(node).map_or(notes.entries.keys().next_back().copied(), Log::last_index);
@@ -414,17 +414,17 @@ impl CausalReplay {
         contrary(title, notes.entry(last).or_else(|| notes.commit_of(last)))
     }
 
-    fn answered(&self, request: RequestId) -> Option<Contrary> {
+    fn answered(&self, request: RequestId) -> Option<TracedFact> {
         let answered = self.past.answered.iter().rfind(|answered| answered.id == request)?;
         Some(told(answered))
     }
 
     /// An answer, and the last write of the same key that was answered before the request began.
-    fn without_order(&self, request: RequestId) -> Vec<Option<Contrary>> {
+    fn without_order(&self, request: RequestId) -> Vec<Option<TracedFact>> {
         let Some(answered) = self.past.answered.iter().rfind(|known| known.id == request) else {
             return Vec::new();
         };
-        let wrote = |other: &&Answered| {
+        let wrote = |other: &&AnsweredRequest| {
             matches!(other.operation, Operation::Write(_))
                 && other.id != request
                 && other.operation.key() == answered.operation.key()
@@ -461,13 +461,13 @@ impl CausalReplay {
     }
 }
 
-fn told(answered: &Answered) -> Contrary {
+fn told(answered: &AnsweredRequest) -> TracedFact {
     let title = format!("`{}` was answered: {}", answered.operation, answered.answer);
-    Contrary { title, why: Rc::clone(&answered.why) }
+    TracedFact { title, why: Rc::clone(&answered.why) }
 }
 
-fn refusal(refused: &Refused) -> Option<Contrary> {
-    let Refused { by, term, operation, why, .. } = refused;
+fn refusal(refused: &RefusedRequest) -> Option<TracedFact> {
+    let RefusedRequest { by, term, operation, why, .. } = refused;
     contrary(format!("{by} refuses `{operation}` in term {term}"), Some(why))
 }
 

@@ -37,7 +37,7 @@ fn two_branches_diverge_where_one_has_another_action() {
     let (mut playground, leader) = two_branches();
     playground.apply(Input::Compare(Some(0))).unwrap();
     let view = compared(&mut playground);
-    let Some(Parting::At { ours: Some(ours), theirs: Some(theirs) }) = view.parting else {
+    let Some(BranchDivergence::At { ours: Some(ours), theirs: Some(theirs) }) = view.parting else {
         panic!("{view:?}")
     };
     assert_eq!(theirs.text, Some(format!("you did `kill {leader}`")));
@@ -81,7 +81,7 @@ fn branches_with_the_same_actions_do_not_diverge() {
     act(&mut playground, "heal");
     pass(&mut playground, 200);
     playground.apply(Input::Compare(Some(0))).unwrap();
-    assert_eq!(compared(&mut playground).parting, Some(Parting::Nowhere));
+    assert_eq!(compared(&mut playground).parting, Some(BranchDivergence::Nowhere));
     assert_eq!(playground.apply(Input::Compare(Some(1))), Err(Problem::NoBranch));
     playground.apply(Input::Compare(None)).unwrap();
     assert_eq!(playground.view().comparison, None);
@@ -106,7 +106,7 @@ fn parted_by_a_rule() -> Playground {
 fn a_rule_makes_branches_diverge_only_where_it_has_an_effect() {
     let mut playground = parted_by_a_rule();
     let view = compared(&mut playground);
-    let Some(Parting::At { ours: Some(ours), theirs: Some(theirs) }) = view.parting else {
+    let Some(BranchDivergence::At { ours: Some(ours), theirs: Some(theirs) }) = view.parting else {
         panic!("{view:?}")
     };
     assert!(ours.text.unwrap().contains("asks who would vote for it"), "as with pre-vote");
@@ -170,14 +170,16 @@ fn an_action_may_cause_an_event_before_the_other_branch_has_an_action() {
     go(&mut playground, Input::Seek(Time::ZERO)).unwrap();
     act(&mut playground, "timeout n1");
     playground.apply(Input::Compare(Some(0))).unwrap();
-    let Some(Parting::At { ours: Some(ours), .. }) = compared(&mut playground).parting else {
+    let Some(BranchDivergence::At { ours: Some(ours), .. }) = compared(&mut playground).parting
+    else {
         panic!("they diverge")
     };
     assert_eq!((ours.at, ours.text), (Time::ZERO, Some("you did `timeout n1`".to_string())));
     // The comparison from the other branch gives the same.
     go(&mut playground, Input::Branch(0)).unwrap();
     playground.apply(Input::Compare(Some(1))).unwrap();
-    let Some(Parting::At { theirs: Some(theirs), .. }) = compared(&mut playground).parting else {
+    let Some(BranchDivergence::At { theirs: Some(theirs), .. }) = compared(&mut playground).parting
+    else {
         panic!("they part")
     };
     assert_eq!((theirs.at, theirs.text), (Time::ZERO, Some("you did `timeout n1`".to_string())));

@@ -1,14 +1,14 @@
 //! Differences between two states of which at least one is a program's.
 
 use kvorum_determinism::sorted::SortedSet;
-use kvorum_sim::program::Plain;
+use kvorum_sim::program::ProgramValue;
 
-use super::{MOST, Row, State, list, name, store_row};
+use super::{MAX_ROW_ITEMS, Row, State, list, name, store_row};
 use crate::projection::program::log_in;
-use crate::view::{EntryText, LONG, NodeView, Part, excerpt, fields};
+use crate::view::{EntryText, MAX_EXCERPT_CHARS, NodeView, Part, excerpt, fields};
 
 /// The maximum number of fields in one row.
-const MOST_FIELDS: usize = 12;
+const MAX_ROW_FIELDS: usize = 12;
 
 pub(super) fn rows(one: State, other: State) -> Vec<Row> {
     let views = [one.view, other.view];
@@ -51,7 +51,7 @@ pub(super) fn rows(one: State, other: State) -> Vec<Row> {
     rows
 }
 
-fn saved(view: &NodeView) -> Option<&Plain> {
+fn saved(view: &NodeView) -> Option<&ProgramValue> {
     view.program.as_ref()?.saved.as_ref()
 }
 
@@ -60,14 +60,17 @@ fn log_row(views: [&NodeView; 2]) -> Option<Row> {
     let logs =
         views.map(|view| view.memory.as_ref().or(saved(view)).and_then(log_in).unwrap_or_default());
     let same = logs[0].iter().zip(logs[1]).take_while(|(one, other)| one == other).count();
-    let entry = |(place, entry): (usize, &Plain)| {
-        let term = entry.get("term").and_then(Plain::as_whole).unwrap_or_default();
+    let entry = |(place, entry): (usize, &ProgramValue)| {
+        let term = entry.get("term").and_then(ProgramValue::as_whole).unwrap_or_default();
         format!("{} of term {term}: {}", place + 1, EntryText::Program(entry.clone()))
     };
     let [one, other] = logs.map(|log| match log.len() {
         0 => "empty".to_string(),
         last if last == same => format!("ends at {last}"),
-        last => list(log.iter().enumerate().skip(same).take(MOST).map(entry), (last - same) as u64),
+        last => list(
+            log.iter().enumerate().skip(same).take(MAX_ROW_ITEMS).map(entry),
+            (last - same) as u64,
+        ),
     });
     (logs[0] != logs[1]).then_some(("log", one, other))
 }
@@ -75,7 +78,7 @@ fn log_row(views: [&NodeView; 2]) -> Option<Row> {
 /// The wanted fields whose values differ, or the whole data if it has no fields.
 fn data_row(
     what: &'static str,
-    data: [Option<&Plain>; 2],
+    data: [Option<&ProgramValue>; 2],
     is_wanted: &dyn Fn(&str) -> bool,
 ) -> Option<Row> {
     let all: SortedSet<&str> =
@@ -85,20 +88,21 @@ fn data_row(
         is_wanted(name) && one != other
     };
     let names: Vec<&str> = all.iter().copied().filter(differs).collect();
-    let field = |data: &Plain, name: &str| match data.get(name) {
+    let field = |data: &ProgramValue, name: &str| match data.get(name) {
         // Long lists often differ only after the part that is shown.
-        Some(value @ Plain::List(items)) => {
-            excerpt(&format_args!("{name}: ({}) {value}", items.len()), LONG)
+        Some(value @ ProgramValue::List(items)) => {
+            excerpt(&format_args!("{name}: ({}) {value}", items.len()), MAX_EXCERPT_CHARS)
         }
-        Some(value) => excerpt(&format_args!("{name}: {value}"), LONG),
-        None => excerpt(&format_args!("without {name}"), LONG),
+        Some(value) => excerpt(&format_args!("{name}: {value}"), MAX_EXCERPT_CHARS),
+        None => excerpt(&format_args!("without {name}"), MAX_EXCERPT_CHARS),
     };
     let [one, other] = data.map(|data| match data {
         None => "nothing".to_string(),
-        Some(data) if fields(data).is_empty() => excerpt(data, LONG),
-        Some(data) => {
-            list(names.iter().take(MOST_FIELDS).map(|name| field(data, name)), names.len() as u64)
-        }
+        Some(data) if fields(data).is_empty() => excerpt(data, MAX_EXCERPT_CHARS),
+        Some(data) => list(
+            names.iter().take(MAX_ROW_FIELDS).map(|name| field(data, name)),
+            names.len() as u64,
+        ),
     });
     (!names.is_empty() || (all.is_empty() && data[0] != data[1])).then_some((what, one, other))
 }

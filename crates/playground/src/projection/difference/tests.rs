@@ -30,11 +30,11 @@ fn since_the_pinned_instant_an_entry_was_committed_everywhere() {
     let leader = playground.view().summary.leader.unwrap();
     playground.apply(Input::Pin(true)).unwrap();
     assert!(playground.pin().unwrap().is_shown);
-    assert_eq!(playground.differences(None, With::Pin), [], "nothing has happened since");
+    assert_eq!(playground.differences(None, DiffBase::Pin), [], "nothing has happened since");
 
     act(&mut playground, "set color blue");
     pass(&mut playground, 300);
-    let since = playground.differences(None, With::Pin);
+    let since = playground.differences(None, DiffBase::Pin);
     assert_eq!(since.len(), 3, "{since:?}");
     for id in [1, 2, 3].map(NodeId) {
         let log = Some(("ends at 1", "2 of term 1: set color blue"));
@@ -48,7 +48,7 @@ fn since_the_pinned_instant_an_entry_was_committed_everywhere() {
             assert_eq!(row(&since, id, same), None, "{since:?}");
         }
     }
-    let alone = playground.differences(Some(leader), With::Pin);
+    let alone = playground.differences(Some(leader), DiffBase::Pin);
     assert_eq!(alone.iter().map(|node| node.id).collect::<Vec<_>>(), [leader]);
 }
 
@@ -61,11 +61,11 @@ fn an_instant_before_the_pinned_one_is_compared_with_it_too() {
     let pin = playground.pin().unwrap();
     go(&mut playground, Input::Seek(Time::from_micros(600_000))).unwrap();
     assert!(!playground.pin().unwrap().is_shown);
-    let since = playground.differences(None, With::Pin);
+    let since = playground.differences(None, DiffBase::Pin);
     assert_eq!(row(&since, NodeId(1), "store"), Some(("color = blue", "empty")), "{since:?}");
     go(&mut playground, Input::Return(pin.spot)).unwrap();
     assert!(playground.pin().unwrap().is_shown);
-    assert_eq!(playground.differences(None, With::Pin), []);
+    assert_eq!(playground.differences(None, DiffBase::Pin), []);
 }
 
 #[test]
@@ -80,7 +80,7 @@ fn only_keys_that_differ_are_listed() {
     pass(&mut playground, 200);
     act(&mut playground, "delete size");
     pass(&mut playground, 200);
-    let since = playground.differences(Some(NodeId(1)), With::Pin);
+    let since = playground.differences(Some(NodeId(1)), DiffBase::Pin);
     let store = Some(("color = old\nsize = old", "color = new\nwithout size"));
     assert_eq!(row(&since, NodeId(1), "store"), store);
 }
@@ -91,7 +91,7 @@ fn a_killed_server_and_an_added_one_differ_in_state() {
     playground.apply(Input::Pin(true)).unwrap();
     act(&mut playground, "kill n1");
     act(&mut playground, "add n4");
-    let since = playground.differences(None, With::Pin);
+    let since = playground.differences(None, DiffBase::Pin);
     assert_eq!(row(&since, NodeId(1), "state"), Some(("running", "down")));
     assert_eq!(row(&since, NodeId(4), "state"), Some(("not there", "running")));
     assert_eq!(since.iter().find(|node| node.id == 4).unwrap().rows.len(), 1, "{since:?}");
@@ -102,13 +102,17 @@ fn one_server_is_compared_with_another_or_all_with_one() {
     let playground = playground();
     let leader = playground.view().summary.leader.unwrap();
     let follower = [1, 2, 3].map(NodeId).into_iter().find(|id| *id != leader).unwrap();
-    let differences = playground.differences(Some(follower), With::Node(leader));
+    let differences = playground.differences(Some(follower), DiffBase::Node(leader));
     assert_eq!(row(&differences, follower, "role"), Some(("Leader", "Follower")));
     assert_eq!(row(&differences, follower, "log"), None, "{differences:?}");
-    assert_eq!(playground.differences(Some(leader), With::Node(leader)), []);
-    let all = playground.differences(None, With::Node(leader));
+    assert_eq!(playground.differences(Some(leader), DiffBase::Node(leader)), []);
+    let all = playground.differences(None, DiffBase::Node(leader));
     assert_eq!(all.len(), 2, "all but itself: {all:?}");
-    assert_eq!(playground.differences(None, With::Node(NodeId(9))).len(), 3, "that is not there");
+    assert_eq!(
+        playground.differences(None, DiffBase::Node(NodeId(9))).len(),
+        3,
+        "that is not there"
+    );
 }
 
 #[test]
@@ -123,7 +127,7 @@ fn logs_are_listed_from_where_they_diverge_and_cut() {
         pass(&mut playground, 20);
     }
     pass(&mut playground, 1_000);
-    let differences = playground.differences(Some(leader), With::Node(others[0]));
+    let differences = playground.differences(Some(leader), DiffBase::Node(others[0]));
     let (theirs, own) = row(&differences, leader, "log").unwrap();
     assert!(theirs.starts_with("2 of term 2: "), "{theirs}");
     assert!(own.starts_with("2 of term 1: set key0 lost\n3 of term 1: "), "{own}");
@@ -138,5 +142,5 @@ fn another_run_has_no_pin() {
     assert_eq!(playground.pin(), None);
     playground.apply(Input::Pin(true)).unwrap();
     playground.apply(Input::Pin(false)).unwrap();
-    assert_eq!((playground.pin(), playground.differences(None, With::Pin)), (None, Vec::new()));
+    assert_eq!((playground.pin(), playground.differences(None, DiffBase::Pin)), (None, Vec::new()));
 }

@@ -6,35 +6,35 @@
 //! This module only reads the cluster, so the run is the same at every speed.
 
 use kvorum_determinism::time::RealTime;
-use kvorum_raft::{Appended, Message, NodeId, Role};
+use kvorum_raft::{AppendResult, Message, NodeId, Role};
 use kvorum_sim::cluster::{Body, Cluster, Endpoint, Flight, Server};
 
 use crate::view::{Shape, TimeScale};
 
 /// The real time that an interesting message is in flight.
-const FLIGHT: RealTime = RealTime::from_millis(1_300);
+const FLIGHT_TIME: RealTime = RealTime::from_millis(1_300);
 
 /// The real time that a message is in flight under a background workload.
-const BUSY_FLIGHT: RealTime = RealTime::from_millis(300);
+const BUSY_FLIGHT_TIME: RealTime = RealTime::from_millis(300);
 
 /// The real time that an election timeout takes in an idle cluster.
-const SILENCE: RealTime = RealTime::from_millis(3_500);
+const IDLE_TIMEOUT_TIME: RealTime = RealTime::from_millis(3_500);
 
 /// For how much real time playback slows down after an election, and by what factor compared to an interesting message.
-const HOLD: RealTime = RealTime::from_millis(1_500);
-const HOLD_FACTOR: u32 = 4;
+const NEW_LEADER_TIME: RealTime = RealTime::from_millis(1_500);
+const NEW_LEADER_SLOWDOWN: u32 = 4;
 
 /// The real time in which the speed doubles once nothing interesting is in flight. Slowing down is immediate, so that
 /// the viewer misses nothing.
-const DOUBLES: RealTime = RealTime::from_millis(150);
+const IDLE_DOUBLING_TIME: RealTime = RealTime::from_millis(150);
 
 /// How long a lesson waits before playback accelerates, and the real time in which the speed then doubles.
-const PATIENCE: RealTime = RealTime::from_millis(7_000);
-const HURRIES: RealTime = RealTime::from_millis(1_000);
+const WAIT_SPEEDUP_DELAY: RealTime = RealTime::from_millis(7_000);
+const WAIT_DOUBLING_TIME: RealTime = RealTime::from_millis(1_000);
 
 /// The activity in the cluster that decides the speed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Attention {
+enum ClusterActivity {
     /// A leader was just elected.
     NewLeader,
     /// Votes, a user's request, or entries are in flight.
@@ -60,7 +60,7 @@ pub(crate) struct AutomaticSpeed {
 impl AutomaticSpeed {
     /// The scale chosen by the last update; before the first, that of an idle cluster.
     pub(crate) fn time_scale(&self, cluster: &Cluster) -> TimeScale {
-        self.scale.unwrap_or_else(|| target(Attention::Silence, cluster))
+        self.scale.unwrap_or_else(|| target(ClusterActivity::Silence, cluster))
     }
 
     /// Resets the waiting time: the viewer has paused, or watches something else.
@@ -70,7 +70,7 @@ impl AutomaticSpeed {
 
     /// Updates the state from the cluster, and returns the scale for the next `real` time. `is_awaited` says whether
     /// the viewer is waiting for something to happen.
-    pub(crate) fn look(
+    pub(crate) fn update(
         &mut self,
         cluster: &Cluster,
         real: RealTime,
@@ -78,15 +78,18 @@ impl AutomaticSpeed {
     ) -> TimeScale {
         let leader = cluster.leader();
         if leader != self.leader {
-            (self.leader, self.hold) = (leader, leader.map_or(RealTime::ZERO, |_| HOLD));
+            (self.leader, self.hold) = (leader, leader.map_or(RealTime::ZERO, |_| NEW_LEADER_TIME));
         }
-        let attention =
-            if self.hold > RealTime::ZERO { Attention::NewLeader } else { attention(cluster) };
+        let attention = if self.hold > RealTime::ZERO {
+            ClusterActivity::NewLeader
+        } else {
+            attention(cluster)
+        };
         self.hold = self.hold.saturating_sub(real);
         self.waited = if is_awaited { self.waited + real } else { RealTime::ZERO };
         let wanted = match attention {
             // Always show a new leader slowly, however long the wait was.
-            Attention::NewLeader => target(attention, cluster),
+            ClusterActivity::NewLeader => target(attention, cluster),
             _ => hurried(target(attention, cluster), self.waited),
         };
         let most = self.scale.map_or(wanted, |scale| accelerated(scale, real));
@@ -99,54 +102,57 @@ impl AutomaticSpeed {
 /// The highest scale that can be reached from `scale` within `real` time.
 fn accelerated(scale: TimeScale, real: RealTime) -> TimeScale {
     let scale = u128::from(scale.get());
-    let more = (scale * real.as_micros()).div_ceil(DOUBLES.as_micros());
+    let more = (scale * real.as_micros()).div_ceil(IDLE_DOUBLING_TIME.as_micros());
     u32::try_from(scale + more).map_or(TimeScale::FASTEST, TimeScale::new)
 }
 
 /// `scale`, increased for a viewer who has `waited` this long.
 fn hurried(scale: TimeScale, waited: RealTime) -> TimeScale {
-    let beyond = waited.saturating_sub(PATIENCE).as_micros();
-    let (doubled, rest) = (beyond / HURRIES.as_micros(), beyond % HURRIES.as_micros());
+    let beyond = waited.saturating_sub(WAIT_SPEEDUP_DELAY).as_micros();
+    let (doubled, rest) =
+        (beyond / WAIT_DOUBLING_TIME.as_micros(), beyond % WAIT_DOUBLING_TIME.as_micros());
     let doubled = u32::try_from(doubled.min(20)).unwrap_or_default();
     let scale = u128::from(scale.get()) << doubled;
-    let scale = scale + scale * rest / HURRIES.as_micros();
+    let scale = scale + scale * rest / WAIT_DOUBLING_TIME.as_micros();
     u32::try_from(scale).map_or(TimeScale::FASTEST, TimeScale::new).min(TimeScale::FASTEST)
 }
 
 /// The scale that suits this activity.
-fn target(attention: Attention, cluster: &Cluster) -> TimeScale {
+fn target(attention: ClusterActivity, cluster: &Cluster) -> TimeScale {
     let link = cluster.network().default_link();
     let flight = (link.latency_min + link.latency_max) / 2;
     let settings = cluster.settings();
     let timeout = (settings.election_timeout_min + settings.election_timeout_max) / 2;
-    let silence = TimeScale::passing(timeout, SILENCE);
-    let followed = TimeScale::passing(flight, FLIGHT).min(silence);
+    let silence = TimeScale::passing(timeout, IDLE_TIMEOUT_TIME);
+    let followed = TimeScale::passing(flight, FLIGHT_TIME).min(silence);
     match attention {
-        Attention::Silence => silence,
-        Attention::Workload => TimeScale::passing(flight, BUSY_FLIGHT).min(silence),
-        Attention::Messages => followed,
-        Attention::NewLeader => TimeScale::passing(flight, FLIGHT * HOLD_FACTOR).min(silence),
+        ClusterActivity::Silence => silence,
+        ClusterActivity::Workload => TimeScale::passing(flight, BUSY_FLIGHT_TIME).min(silence),
+        ClusterActivity::Messages => followed,
+        ClusterActivity::NewLeader => {
+            TimeScale::passing(flight, FLIGHT_TIME * NEW_LEADER_SLOWDOWN).min(silence)
+        }
     }
 }
 
-fn attention(cluster: &Cluster) -> Attention {
+fn attention(cluster: &Cluster) -> ClusterActivity {
     let is_busy = cluster.workload().is_some();
     let mut flights = cluster.network().flights();
-    if flights.any(|flight| is_followed(flight, cluster, is_busy)) {
-        Attention::Messages
+    if flights.any(|flight| is_interesting(flight, cluster, is_busy)) {
+        ClusterActivity::Messages
     } else if is_busy {
-        Attention::Workload
+        ClusterActivity::Workload
     } else {
-        Attention::Silence
+        ClusterActivity::Silence
     }
 }
 
 /// Whether this message is interesting to a viewer. Under a workload, only elections and the messages of manually
 /// driven clients are.
-fn is_followed(flight: &Flight, cluster: &Cluster, is_busy: bool) -> bool {
+fn is_interesting(flight: &Flight, cluster: &Cluster, is_busy: bool) -> bool {
     let envelope = match &flight.body {
         Body::Raft(envelope) => envelope,
-        Body::Program(_) => return is_followed_of_program(flight, cluster, is_busy),
+        Body::Program(_) => return is_interesting_of_program(flight, cluster, is_busy),
         Body::Request(_) | Body::Answer(_) => {
             return [flight.from, flight.to].iter().any(is_by_hand);
         }
@@ -165,10 +171,10 @@ fn is_followed(flight: &Flight, cluster: &Cluster, is_busy: bool) -> bool {
     }
 }
 
-/// Like `is_followed`, for a program's message. Acknowledgments and messages of unknown types may be heartbeats, so
+/// Like `is_interesting`, for a program's message. Acknowledgments and messages of unknown types may be heartbeats, so
 /// they count only while the user waits for an answer.
 #[inline(never)]
-fn is_followed_of_program(flight: &Flight, cluster: &Cluster, is_busy: bool) -> bool {
+fn is_interesting_of_program(flight: &Flight, cluster: &Cluster, is_busy: bool) -> bool {
     match Shape::of(&flight.body) {
         Shape::VoteRequest | Shape::VoteGranted | Shape::VoteRefused | Shape::Handover => true,
         Shape::Heartbeat => false,
@@ -187,8 +193,8 @@ fn is_by_hand(end: &Endpoint) -> bool {
 }
 
 /// Whether a follower's response is more than a heartbeat reply: a rejection, or a higher match index.
-fn is_news(result: &Appended, follower: NodeId, leader: NodeId, cluster: &Cluster) -> bool {
-    let Appended::Matched { match_index } = result else { return true };
+fn is_news(result: &AppendResult, follower: NodeId, leader: NodeId, cluster: &Cluster) -> bool {
+    let AppendResult::Matched { match_index } = result else { return true };
     let node = cluster.server(leader).and_then(Server::node);
     let known = node.and_then(|node| match node.role() {
         Role::Leader(leader) => leader.followers().get(&follower),

@@ -14,13 +14,13 @@ use crate::history::names::tidy_name;
 use crate::history::playback::Playback;
 use crate::history::run::Branch;
 use crate::jobs::Job;
-use crate::jobs::seek::{Arrival, Arrived, Seek};
+use crate::jobs::seek::{Arrival, Seek, SeekResult};
 use crate::view::{BranchView, Landmark, Spot};
 use crate::{Playground, Problem};
 
 /// The maximum number of pieces of a seek that run at once when an action is waiting for it. This is roughly the
 /// initial distance between keyframes.
-const SHORT_WAY: u32 = 4;
+const MAX_BLOCKING_SEEK_PIECES: u32 = 4;
 
 /// How far beyond the end of what was played a landmark is searched for.
 const LOOK_AHEAD: Duration = Duration::from_secs(60);
@@ -28,12 +28,12 @@ const LOOK_AHEAD: Duration = Duration::from_secs(60);
 impl Playground {
     /// Shows another instant, or another branch, of the run.
     pub(crate) fn show(&mut self, playback: Playback) {
-        self.leave_for(&playback);
+        self.prepare_jump(&playback);
         self.shown.run.playback = playback;
     }
 
     /// Prepares a jump to `playback`: renumbers its sentences, forgets pending requests and stops the script.
-    pub(crate) fn leave_for(&mut self, playback: &Playback) {
+    pub(crate) fn prepare_jump(&mut self, playback: &Playback) {
         let next = self.numbers + self.shown.run.playback.event_log.numbers().end;
         self.numbers = next - playback.event_log.numbers().start.min(next);
         self.jumps += 1;
@@ -45,14 +45,14 @@ impl Playground {
 
     /// Seeks to this time, or to the end of the branch if that comes first.
     pub(crate) fn seek(&mut self, to: Time) -> Result<(), Problem> {
-        self.set_out(self.shown.run.current, Destination::Time(to), Arrival::Show)
+        self.start_seek(self.shown.run.current, Destination::Time(to), Arrival::Show)
     }
 
     /// Goes back by one event.
     pub(crate) fn step_back(&mut self) -> Result<(), Problem> {
         match self.run().cluster().events().checked_sub(1) {
             Some(events) => {
-                self.set_out(self.shown.run.current, Destination::Events(events), Arrival::Show)
+                self.start_seek(self.shown.run.current, Destination::Events(events), Arrival::Show)
             }
             None => Ok(()),
         }
@@ -73,7 +73,7 @@ impl Playground {
                 Destination::Landmark { landmark, after, until }
             }
         };
-        self.set_out(self.shown.run.current, to, Arrival::Show)
+        self.start_seek(self.shown.run.current, to, Arrival::Show)
     }
 
     /// Goes to the last such landmark before this instant. If none is known, fails with [`Problem::NotKept`] or
@@ -87,7 +87,7 @@ impl Playground {
             false => Problem::NoneBefore(landmark),
         };
         let to = to.ok_or_else(none)?;
-        self.set_out(self.shown.run.current, Destination::Instant(to), Arrival::Show)
+        self.start_seek(self.shown.run.current, Destination::Instant(to), Arrival::Show)
     }
 
     /// Performs several actions atomically: all of them or, if one is refused or exceeds a limit, none.
@@ -124,7 +124,7 @@ impl Playground {
             .ok_or(Problem::NothingToUndo)?;
         self.shown.run.check_room_for_branch(act)?;
         let to = Destination::Act(act);
-        self.set_out(self.shown.run.current, to, Arrival::Fork)
+        self.start_seek(self.shown.run.current, to, Arrival::Fork)
     }
 
     /// Starts a branch at this instant. Fails with [`Problem::Full`] if the run has no room for it.
@@ -140,12 +140,12 @@ impl Playground {
     }
 
     /// Switches to another branch, at the instant where the user left it.
-    pub(crate) fn go_over_to(&mut self, number: usize) -> Result<(), Problem> {
+    pub(crate) fn switch_branch(&mut self, number: usize) -> Result<(), Problem> {
         let branch = self.shown.run.branches.get(number).ok_or(Problem::NoBranch)?;
-        self.set_out(number, branch.left_at.destination(), Arrival::Show)
+        self.start_seek(number, branch.left_at.destination(), Arrival::Show)
     }
 
-    pub(crate) fn set_out(
+    pub(crate) fn start_seek(
         &mut self,
         branch: usize,
         to: Destination,
@@ -153,11 +153,11 @@ impl Playground {
     ) -> Result<(), Problem> {
         let seek = Box::new(Seek::new(&self.shown.run, branch, to, then));
         self.end_job();
-        self.go_on_seeking(seek)
+        self.continue_seek(seek)
     }
 
     /// Plays the next piece of a seek.
-    pub(crate) fn go_on_seeking(&mut self, mut seek: Box<Seek>) -> Result<(), Problem> {
+    pub(crate) fn continue_seek(&mut self, mut seek: Box<Seek>) -> Result<(), Problem> {
         self.revision += 1;
         if seek.go_on(&mut self.shown.run) {
             return self.arrive(seek.into_arrived(&self.shown.run));
@@ -168,12 +168,12 @@ impl Playground {
 
     /// Shows the destination of a seek, or starts a branch there. If the seek found no landmark, fails with
     /// [`Problem::NoneAfter`] or with the limit that stopped it.
-    fn arrive(&mut self, arrived: Arrived) -> Result<(), Problem> {
-        let Arrived { playback, branch, then, missing, missed } = arrived;
+    fn arrive(&mut self, arrived: SeekResult) -> Result<(), Problem> {
+        let SeekResult { playback, branch, then, missing, missed } = arrived;
         if let Some(recorded) = missed.filter(|_| !self.is_mirror()) {
             // The branch diverges from its recording, so the event count is meaningless: seek by time alone.
             self.shown.run.branches[branch].history.compare(playback.instant(), recorded);
-            return self.set_out(branch, Destination::Time(recorded.at), then);
+            return self.start_seek(branch, Destination::Time(recorded.at), then);
         }
         match then {
             Arrival::Show if branch == self.shown.run.current => {}
@@ -186,7 +186,7 @@ impl Playground {
             }
             Arrival::Fork => {
                 let fork = self.shown.run.branches[branch].history.fork(&playback);
-                self.say_undone(fork.recording.actions.len(), branch);
+                self.remark_on_undo(fork.recording.actions.len(), branch);
                 self.begin_branch(fork, &playback);
                 // Repeated undos keep only one branch of undone actions.
                 let is_repeated = self.shown.run.is_repeated(branch);
@@ -194,7 +194,7 @@ impl Playground {
             }
         }
         self.show(playback);
-        self.say_differing();
+        self.remark_on_divergence();
         match missing {
             Some(landmark) => {
                 self.shown.run.check_time()?;
@@ -206,10 +206,10 @@ impl Playground {
 
     /// Finishes a short seek at once. A long one fails with [`Problem::Seeking`], since the page must stay responsive.
     pub(crate) fn finish_seeking(&mut self) -> Result<(), Problem> {
-        for _ in 0..SHORT_WAY {
+        for _ in 0..MAX_BLOCKING_SEEK_PIECES {
             match self.job.take() {
                 // A missing landmark does not matter to the action that follows.
-                Some(Job::Seeking(seek)) => drop(self.go_on_seeking(seek)),
+                Some(Job::Seeking(seek)) => drop(self.continue_seek(seek)),
                 other => {
                     self.job = other;
                     return Ok(());

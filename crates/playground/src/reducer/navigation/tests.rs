@@ -10,8 +10,8 @@ use proptest::prelude::{Strategy, prop, prop_assert_eq, proptest};
 use super::*;
 use crate::Input;
 use crate::formats::Archive;
-use crate::history::run::WHOLE;
-use crate::jobs::STEPS;
+use crate::history::run::MAX_UNFOLDED_BRANCHES;
+use crate::jobs::WORK_PER_PIECE;
 use crate::tests::driver::{act, go, pass, playing, shown};
 
 /// 1.9 s with a workload, a leader that is killed, a write, and the leader's restart.
@@ -206,7 +206,11 @@ fn an_action_during_a_long_seek_is_refused() {
     let mut playground = playing(5, 7);
     act(&mut playground, "clients 30 keys 3 writes 50% every 2ms");
     pass(&mut playground, 5_000);
-    assert!(playground.instant().events > 7 * u64::from(STEPS), "{:?}", playground.instant());
+    assert!(
+        playground.instant().events > 7 * u64::from(WORK_PER_PIECE),
+        "{:?}",
+        playground.instant()
+    );
     go(&mut playground, Input::Seek(Time::from_micros(50_000))).unwrap();
     act(&mut playground, "kill n2");
     let mut other = playing(3, 1);
@@ -284,7 +288,7 @@ fn a_long_seek_is_done_in_pieces_and_can_be_cancelled() {
     act(&mut playground, "clients 8 keys 3 writes 50% every 5ms");
     pass(&mut playground, 9_000);
     let end = shown(&playground);
-    assert!(end.0.events > 4 * u64::from(STEPS), "{} events", end.0.events);
+    assert!(end.0.events > 4 * u64::from(WORK_PER_PIECE), "{} events", end.0.events);
     // Far from the beginning, and before the first keyframe.
     let near = Time::from_micros(end.0.at.as_micros() / 3);
     playground.apply(Input::Seek(near)).unwrap();
@@ -356,14 +360,17 @@ fn of_many_branches_those_shown_last_are_kept_whole_and_all_can_be_shown() {
         ends.push(shown(&playground));
     }
     let whole = playground.shown.run.branches.iter().filter(|branch| !branch.history.is_folded());
-    assert_eq!((whole.count(), ends.len()), (WHOLE, playground.shown.run.branches.len()));
+    assert_eq!(
+        (whole.count(), ends.len()),
+        (MAX_UNFOLDED_BRANCHES, playground.shown.run.branches.len())
+    );
     assert!(!playground.shown.run.branches[0].history.is_folded(), "it was shown again and again");
     for (number, end) in ends.iter().enumerate().skip(1) {
         go(&mut playground, Input::Branch(number)).unwrap();
         assert!(shown(&playground) == *end, "branch {number}");
         let whole =
             playground.shown.run.branches.iter().filter(|branch| !branch.history.is_folded());
-        assert!(whole.count() <= WHOLE);
+        assert!(whole.count() <= MAX_UNFOLDED_BRANCHES);
     }
 }
 

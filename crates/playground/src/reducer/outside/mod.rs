@@ -4,7 +4,7 @@
 use kvorum_determinism::sorted::{SortedMap, SortedSet};
 use kvorum_raft::NodeId;
 use kvorum_raft::store::ClientId;
-use kvorum_sim::cluster::{Action, Answer, CLIENT_PATIENCE, Operation, RequestId, RequestTrace};
+use kvorum_sim::cluster::{Action, Answer, CLIENT_TIMEOUT, Operation, RequestId, RequestTrace};
 
 use crate::{Playground, Problem};
 
@@ -18,14 +18,14 @@ pub type OutsideAnswer = (Ticket, Option<Answer>);
 
 /// The requests from outside that wait for an answer, and the answers that nobody has taken yet.
 #[derive(Debug, Default)]
-pub(crate) struct Outside {
+pub(crate) struct OutsideRequests {
     waiting: SortedMap<RequestId, (Ticket, ClientId)>,
     answers: Vec<OutsideAnswer>,
     /// The clients that callers have asked for by name.
     taken: SortedSet<ClientId>,
 }
 
-impl Outside {
+impl OutsideRequests {
     /// The first named client that is neither taken nor waiting; the last one if none is free.
     fn client(&self) -> ClientId {
         let is_free = |client: &ClientId| {
@@ -77,7 +77,7 @@ impl Playground {
     /// Plays until no request from outside is pending, so that the run can be handed over without losing one. The
     /// clients' timeout bounds how long this takes. Fails if a running script fails.
     pub fn finish_outside_requests(&mut self) -> Result<(), Problem> {
-        let end = self.now() + CLIENT_PATIENCE + CLIENT_PATIENCE;
+        let end = self.now() + CLIENT_TIMEOUT + CLIENT_TIMEOUT;
         while !self.outside.waiting.is_empty() && self.go_on(end)? {}
         Ok(())
     }

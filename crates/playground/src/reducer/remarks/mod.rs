@@ -2,14 +2,14 @@
 //! that keeps the future after an action in the past.
 
 use kvorum_raft::Message;
-use kvorum_sim::cluster::{Body, Flight, Upcoming};
+use kvorum_sim::cluster::{Body, Flight, NextEvent};
 use kvorum_sim::counts::grouped;
 
 use crate::view::{Remark, type_of};
 use crate::{Playground, Problem};
 
 /// The maximum number of sentences in the remark about a step.
-const SENTENCES: usize = 3;
+const MAX_SENTENCES: usize = 3;
 
 impl Playground {
     /// The latest remark.
@@ -24,11 +24,11 @@ impl Playground {
 
     /// Pauses, handles exactly one event, and describes it in a remark: with its sentences from the event log or, if it
     /// has none, with its trigger. Fails at the limit of the run's length, or if a running script fails.
-    pub(crate) fn step_and_say(&mut self) -> Result<(), Problem> {
+    pub(crate) fn step_with_remark(&mut self) -> Result<(), Problem> {
         self.shown.run.check_time()?;
         self.playing = false;
         let came = self.shown.run.playback.run.cluster_mut().upcoming();
-        let came = came.map(|(_, upcoming)| what_comes(&upcoming));
+        let came = came.map(|(_, upcoming)| describe_upcoming(&upcoming));
         let known = self.sentences(0).next_back().map_or(0, |last| last.id + 1);
         let events = self.run().cluster().events();
         self.step()?;
@@ -36,7 +36,7 @@ impl Playground {
             return Ok(());
         }
         let told: Vec<String> =
-            self.sentences(known).take(SENTENCES).map(|sentence| sentence.text).collect();
+            self.sentences(known).take(MAX_SENTENCES).map(|sentence| sentence.text).collect();
         let text = if told.is_empty() { came } else { Some(told.join(" ")) };
         if let Some(text) = text {
             self.say(text, None);
@@ -45,7 +45,7 @@ impl Playground {
     }
 
     /// Remarks that the action with this index in branch `from` was undone.
-    pub(crate) fn say_undone(&mut self, action: usize, from: usize) {
+    pub(crate) fn remark_on_undo(&mut self, action: usize, from: usize) {
         let branch = &self.shown.run.branches[from];
         let undone = branch.history.recording.actions.get(action);
         let what = undone.map_or(String::new(), |timed| format!("`{}` is ", timed.action.label()));
@@ -54,24 +54,24 @@ impl Playground {
     }
 
     /// Remarks that an action in the past of branch `from` starts another branch.
-    pub(crate) fn say_branched(&mut self, from: usize) {
+    pub(crate) fn remark_on_fork(&mut self, from: usize) {
         let name = &self.shown.run.branches[from].name;
         let text = format!("This starts another branch. Branch {name} keeps what came after.");
         self.say(text, Some(from));
     }
 
     /// If the current branch diverges from its recording, remarks on that once.
-    pub(crate) fn say_differing(&mut self) {
+    pub(crate) fn remark_on_divergence(&mut self) {
         let branch = &mut self.shown.run.branches[self.shown.run.current];
         if let Some(event) = branch.history.differs_from
             && !std::mem::replace(&mut branch.is_told, true)
         {
-            self.say_differing_from(event);
+            self.remark_on_divergence_at(event);
         }
     }
 
     #[inline(never)]
-    fn say_differing_from(&mut self, event: u64) {
+    fn remark_on_divergence_at(&mut self, event: u64) {
         let event = grouped(event);
         let text = format!(
             "This version of Kvorum plays this branch differently, from event {event} on. Each action is done at its time."
@@ -80,21 +80,21 @@ impl Playground {
     }
 }
 
-fn what_comes(upcoming: &Upcoming<'_>) -> String {
+fn describe_upcoming(upcoming: &NextEvent<'_>) -> String {
     match upcoming {
-        Upcoming::Timer(node) => format!("The timer of {node} runs out."),
-        Upcoming::Mail(flight) => match flight.lost {
+        NextEvent::Timer(node) => format!("The timer of {node} runs out."),
+        NextEvent::Mail(flight) => match flight.lost {
             None => format!("{} from {} arrives at {}.", mail(flight), flight.from, flight.to),
             Some(_) => format!("{} from {} to {} is lost.", mail(flight), flight.from, flight.to),
         },
-        Upcoming::Fsync(node) => format!("The disk of {node} finishes a write."),
-        Upcoming::Inbox { node, mail: Some(flight) } => {
+        NextEvent::Fsync(node) => format!("The disk of {node} finishes a write."),
+        NextEvent::Inbox { node, mail: Some(flight) } => {
             format!("{node} processes its queue: {} from {}.", mail(flight), flight.from)
         }
-        Upcoming::Inbox { node, mail: None } => format!("{node} processes its queue."),
-        Upcoming::ClientTimer(_) => "A client stops waiting for an answer.".to_string(),
-        Upcoming::Turn(client) => format!("{client} sends its next request."),
-        Upcoming::Chaos => "A random fault begins or ends.".to_string(),
+        NextEvent::Inbox { node, mail: None } => format!("{node} processes its queue."),
+        NextEvent::ClientTimer(_) => "A client stops waiting for an answer.".to_string(),
+        NextEvent::Turn(client) => format!("{client} sends its next request."),
+        NextEvent::Chaos => "A random fault begins or ends.".to_string(),
     }
 }
 

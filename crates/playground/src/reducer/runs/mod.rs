@@ -10,43 +10,43 @@ use kvorum_sim::cluster::ClusterConfig;
 use kvorum_sim::program::engine;
 
 use crate::formats::{Archive, ArchivedBranch, Format, LinkStart};
-use crate::history::run::{Branch, LeftAt, ShownRun};
+use crate::history::run::{Branch, ResumePoint, ShownRun};
 use crate::jobs::Job;
-use crate::jobs::awaiting::Awaited;
-use crate::jobs::causality::Reasons;
+use crate::jobs::causality::CauseCache;
 use crate::jobs::comparison::Comparison;
 use crate::jobs::export::{BranchReplay, Export};
-use crate::jobs::film::{BranchFootage, Film};
+use crate::jobs::film::{BranchFrames, Film};
 use crate::jobs::opening::Opening;
-use crate::jobs::storyboard::Sketch;
+use crate::jobs::storyboard::StoryboardJob;
+use crate::jobs::wait::PendingWait;
 use crate::projection::difference::Pin;
 use crate::reducer::automatic_speed::AutomaticSpeed;
 use crate::view::{RunId, Speed, TurningPoint};
-use crate::{Change, Permission, Playground, Problem};
+use crate::{Permission, Playground, Problem, ProgramChange};
 
 /// The current run, with all state that is discarded when another run replaces it.
 #[derive(Debug)]
-pub(crate) struct Shown {
+pub(crate) struct RunContext {
     pub(crate) run: ShownRun,
     /// The wait at whose end playback pauses.
-    pub(crate) awaited: Option<Awaited>,
+    pub(crate) awaited: Option<PendingWait>,
     pub(crate) comparison: Option<Comparison>,
     pub(crate) pin: Option<Box<Pin>>,
-    pub(crate) reasons: Reasons,
+    pub(crate) reasons: CauseCache,
     pub(crate) turning_point: Option<TurningPoint>,
-    pub(crate) change: Option<Change>,
+    pub(crate) change: Option<ProgramChange>,
     /// The restriction on actions; `None` if all are allowed.
     pub(crate) permission: Option<Permission>,
 }
 
-impl Shown {
+impl RunContext {
     pub(crate) fn new(run: ShownRun) -> Self {
         Self {
             run,
             awaited: None,
             comparison: None,
             pin: None,
-            reasons: Reasons::default(),
+            reasons: CauseCache::default(),
             turning_point: None,
             change: None,
             permission: None,
@@ -62,21 +62,21 @@ impl Shown {
 
 impl Playground {
     /// Allocates the id for a run that is created or starts to open.
-    pub(crate) fn draw_id(&mut self) -> RunId {
+    pub(crate) fn allocate_run_id(&mut self) -> RunId {
         self.last_id = self.last_id.next();
         self.last_id
     }
 
     /// Replaces the run by a new cluster, with the newest behavior if none is named; speed, playback and console stay.
-    pub fn found(&mut self, cluster_config: ClusterConfig, behavior: Option<Behavior>) {
-        let (id, behavior) = (self.draw_id(), behavior.unwrap_or_default());
+    pub fn start_new_cluster(&mut self, cluster_config: ClusterConfig, behavior: Option<Behavior>) {
+        let (id, behavior) = (self.allocate_run_id(), behavior.unwrap_or_default());
         self.replace_run(ShownRun::of_new_cluster(id, cluster_config, behavior));
     }
 
     /// Takes the run and the permission of another playground, and pauses. The speed stays.
     pub fn take_over(&mut self, other: Self) {
-        let Shown { mut run, permission, .. } = other.shown;
-        run.id = self.draw_id();
+        let RunContext { mut run, permission, .. } = other.shown;
+        run.id = self.allocate_run_id();
         self.replace_run(run);
         self.shown.permission = permission;
         self.playing = false;
@@ -87,8 +87,8 @@ impl Playground {
     pub(crate) fn replace_run(&mut self, run: ShownRun) {
         self.end_job();
         self.remark = None;
-        self.leave_for(&run.playback);
-        self.shown = Shown::new(run);
+        self.prepare_jump(&run.playback);
+        self.shown = RunContext::new(run);
     }
 
     /// The id of the run that is shown.
@@ -112,7 +112,7 @@ impl Playground {
         if engine().is_none() && !archive.programs().is_empty() {
             return Err(Problem::NeedsEngine);
         }
-        let id = self.draw_id();
+        let id = self.allocate_run_id();
         let opening = Opening::new(id, archive).ok_or(Problem::NothingToOpen)?;
         self.begin_job(Job::Opening(Box::new(opening)));
         Ok(())
@@ -125,7 +125,7 @@ impl Playground {
     }
 
     /// Plays the next piece of a run that is being opened.
-    pub(crate) fn go_on_opening(&mut self, mut opening: Box<Opening>) -> Result<(), Problem> {
+    pub(crate) fn continue_opening(&mut self, mut opening: Box<Opening>) -> Result<(), Problem> {
         if !opening.go_on() {
             self.job = Some(Job::Opening(opening));
             return Ok(());
@@ -133,7 +133,7 @@ impl Playground {
         let start = opening.archive.start;
         (self.speed, self.playing) = (opening.archive.speed, opening.archive.playing);
         self.replace_run(opening.into_run());
-        self.say_differing();
+        self.remark_on_divergence();
         match (start, self.before_last_action()) {
             (LinkStart::Beginning, _) => self.seek(Time::ZERO),
             (LinkStart::LastAction, Some(spot)) => self.return_to(spot),
@@ -166,8 +166,8 @@ impl Playground {
     }
 
     /// Begins to choose the key instants of the branch that is shown, up to this instant.
-    pub fn storyboard(&self) -> Sketch {
-        Sketch::new(self.replay())
+    pub fn storyboard(&self) -> StoryboardJob {
+        StoryboardJob::new(self.replay())
     }
 
     fn replay(&self) -> Box<BranchReplay> {
@@ -176,7 +176,7 @@ impl Playground {
 
     /// Starts to sample a time range of the current branch at `frames` evenly spaced instants, including both ends.
     pub fn film(&self, stretch: (Time, Time), frames: u32) -> Film {
-        Film::new(Box::new(BranchFootage::new(self.history().clone(), stretch.0)), stretch, frames)
+        Film::new(Box::new(BranchFrames::new(self.history().clone(), stretch.0)), stretch, frames)
     }
 
     /// The whole run, to be stored.
@@ -185,8 +185,8 @@ impl Playground {
         // Deleted branches are left out, so the others get new indexes.
         let place_of = |place: usize| run.branches[..place].iter().filter(|it| !it.is_gone).count();
         let branch = |(place, branch): (usize, &Branch)| {
-            let LeftAt { instant: shown, done, digest } = match place == run.current {
-                true => LeftAt::of(&branch.history, &run.playback),
+            let ResumePoint { instant: shown, done, digest } = match place == run.current {
+                true => ResumePoint::of(&branch.history, &run.playback),
                 false => branch.left_at,
             };
             ArchivedBranch {

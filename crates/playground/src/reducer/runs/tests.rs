@@ -1,10 +1,10 @@
 //! Inputs while a run is being opened.
 
 use kvorum_determinism::time::{Duration, RealTime, Time};
-use kvorum_script::recording::{Instant, Timed};
+use kvorum_script::recording::{Instant, TimedAction};
 
 use super::*;
-use crate::jobs::STEPS;
+use crate::jobs::WORK_PER_PIECE;
 use crate::tests::driver::{act, go, pass, playing, shown};
 use crate::view::{Speed, Status};
 use crate::{Bookmark, Input, Introduction};
@@ -16,7 +16,7 @@ fn long_run() -> Archive {
     for _ in 0..12 {
         playground.apply(Input::Advance(RealTime::from_millis(16))).unwrap();
     }
-    assert!(playground.instant().events > 2 * u64::from(STEPS), "it is long");
+    assert!(playground.instant().events > 2 * u64::from(WORK_PER_PIECE), "it is long");
     playground.apply(Input::Pause).unwrap();
     playground.archive()
 }
@@ -131,7 +131,7 @@ fn a_run_with_many_actions_at_one_instant_is_opened_in_bounded_pieces() {
     let set = kvorum_script::parse_line("set a b").unwrap();
     let Some(kvorum_script::Command::Act { action, .. }) = set else { panic!("an action") };
     let when = Instant::default();
-    recording.actions = vec![Timed { when, action }; requests];
+    recording.actions = vec![TimedAction { when, action }; requests];
     let shown = Instant { events: 0, at: Time::from_micros(1) };
     let bookmark = Bookmark::new(recording, shown);
     let mut playground = playing(3, 1);
@@ -139,7 +139,7 @@ fn a_run_with_many_actions_at_one_instant_is_opened_in_bounded_pieces() {
     let mut before = 0;
     while let Some(Job::Opening(opening)) = &playground.job {
         let work = opening.work();
-        assert!(work <= before + u64::from(STEPS), "a piece is {} events", work - before);
+        assert!(work <= before + u64::from(WORK_PER_PIECE), "a piece is {} events", work - before);
         before = work;
         playground.apply(Input::Advance(RealTime::from_millis(16))).unwrap();
     }

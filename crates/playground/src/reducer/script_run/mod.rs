@@ -9,7 +9,7 @@ use kvorum_determinism::time::{Duration, Time};
 use kvorum_script::{Command, Curl, Wait, parse_script};
 use kvorum_sim::cluster::RequestTrace;
 
-use crate::jobs::awaiting::{Awaited, What};
+use crate::jobs::wait::{PendingWait, WaitTarget};
 use crate::view::ScriptProgress;
 use crate::{Playground, Problem};
 
@@ -21,7 +21,7 @@ pub(crate) struct ScriptRun {
     rest: VecDeque<(usize, Command)>,
     /// The number of the current line; 0 before the first.
     line: usize,
-    awaited: Option<Awaited>,
+    awaited: Option<PendingWait>,
     /// Whether the playground was playing before the script started.
     was_playing: bool,
 }
@@ -48,25 +48,25 @@ impl Playground {
         let text = text.lines().map(|line| line.trim().to_string()).collect();
         let was_playing = self.playing;
         self.script = Some(ScriptRun { text, rest, line: 0, awaited: None, was_playing });
-        self.go_on_with_script()?;
+        self.continue_script()?;
         self.playing |= self.script.is_some();
         Ok(())
     }
 
     /// Runs the script's next lines, up to a wait. A failing line ends the script.
-    fn go_on_with_script(&mut self) -> Result<(), Problem> {
+    fn continue_script(&mut self) -> Result<(), Problem> {
         self.revision += 1;
         while let Some(mut script) = self.script.take_if(|script| script.awaited.is_none()) {
             let Some((line, command)) = script.rest.pop_front() else {
                 // Pause after a script of several lines, so that the user can inspect its result.
                 self.playing &= script.was_playing && script.is_one_line();
                 if !script.is_one_line() {
-                    self.console.says("the script is done".to_string());
+                    self.console.print_output("the script is done".to_string());
                 }
                 break;
             };
             if script.line != line && !script.is_one_line() {
-                self.console.echoes(&script.text[line - 1]);
+                self.console.print_input(&script.text[line - 1]);
             }
             script.line = line;
             if let Err(problem) = self.do_line(&mut script, command) {
@@ -83,23 +83,23 @@ impl Playground {
         match command {
             Command::Act { action, background } => {
                 let request = self.act_in_console(&action)?.filter(|_| !background);
-                script.awaited = request.map(|id| self.awaits(What::Answer(id), None));
+                script.awaited = request.map(|id| self.awaits(WaitTarget::Answer(id), None));
             }
             Command::Curl(Curl { call: Err(answer), .. }) => {
                 return Err(Problem::BadRequest(answer.body));
             }
             Command::Curl(curl) => {
                 let request = self.curl(curl)?;
-                script.awaited = request.map(|id| self.awaits(What::Answer(id), None));
+                script.awaited = request.map(|id| self.awaits(WaitTarget::Answer(id), None));
             }
             Command::Wait(Wait::For(span)) => {
-                script.awaited = Some(self.awaits(What::End, Some(span)));
+                script.awaited = Some(self.awaits(WaitTarget::End, Some(span)));
             }
             Command::Wait(Wait::Until { condition, at_most }) => {
-                let awaited = self.awaits(What::Met(condition), at_most);
+                let awaited = self.awaits(WaitTarget::Met(condition), at_most);
                 let last = self.console.last_answer();
                 if awaited.has_come(&mut self.shown.run.playback.run, &[], last) {
-                    self.tell_wait(&awaited);
+                    self.print_wait(&awaited);
                 } else {
                     script.awaited = Some(awaited);
                 }
@@ -108,7 +108,8 @@ impl Playground {
             Command::At { at, events: None, action } => {
                 let now = self.run().cluster().now();
                 let span = if at < now { None } else { Some(at.since(now)) };
-                script.awaited = Some(self.awaits(What::End, Some(span.ok_or(Problem::IsOver)?)));
+                script.awaited =
+                    Some(self.awaits(WaitTarget::End, Some(span.ok_or(Problem::IsOver)?)));
                 script.rest.push_front((line, Command::Act { action, background: true }));
             }
             Command::Repeat(repeat) => {
@@ -133,8 +134,8 @@ impl Playground {
         Ok(())
     }
 
-    fn awaits(&self, what: What, at_most: Option<Duration>) -> Awaited {
-        Awaited { what, since: self.run().cluster().now(), at_most }
+    fn awaits(&self, what: WaitTarget, at_most: Option<Duration>) -> PendingWait {
+        PendingWait { what, since: self.run().cluster().now(), at_most }
     }
 
     /// The deadline of the script's current wait.
@@ -143,7 +144,7 @@ impl Playground {
     }
 
     /// Resumes the script if its wait is satisfied. Called after every event, with the requests that the event ended.
-    pub(crate) fn look_for_script(&mut self, finished: &[RequestTrace]) -> Result<(), Problem> {
+    pub(crate) fn poll_script_wait(&mut self, finished: &[RequestTrace]) -> Result<(), Problem> {
         let Some(script) = &mut self.script else { return Ok(()) };
         let Some(awaited) = &script.awaited else { return Ok(()) };
         let last = self.console.last_answer();
@@ -151,10 +152,10 @@ impl Playground {
             return Ok(());
         }
         if let Some(awaited) = script.awaited.take() {
-            self.tell_wait(&awaited);
+            self.print_wait(&awaited);
         }
-        let result = self.go_on_with_script();
-        self.tell_problem(result)
+        let result = self.continue_script();
+        self.print_if_failed(result)
     }
 
     /// Handles the deadline of the script's wait: resumes the script after a plain delay, and fails if a condition or
@@ -163,37 +164,37 @@ impl Playground {
         let Some(mut script) = self.script.take() else { return Ok(false) };
         let Some(awaited) = script.awaited.take() else { return Ok(false) };
         let last = self.console.last_answer();
-        let result = match awaited.in_vain(&mut self.shown.run.playback.run, last) {
+        let result = match awaited.timeout_error(&mut self.shown.run.playback.run, last) {
             Some(in_vain) => {
                 self.revision += 1;
                 self.playing &= script.was_playing;
                 Err(in_script(&script, Problem::Waited(in_vain)))
             }
             None => {
-                self.tell_wait(&awaited);
+                self.print_wait(&awaited);
                 self.script = Some(script);
-                self.go_on_with_script()
+                self.continue_script()
             }
         };
-        self.tell_problem(result).map(|()| true)
+        self.print_if_failed(result).map(|()| true)
     }
 
-    fn tell_wait(&mut self, awaited: &Awaited) {
+    fn print_wait(&mut self, awaited: &PendingWait) {
         let span = self.run().cluster().now().since(awaited.since);
         match &awaited.what {
             // The answer itself is printed.
-            What::Answer(_) => {}
-            What::End => self.console.says(format!("waited {span}")),
-            What::Met(condition) => {
+            WaitTarget::Answer(_) => {}
+            WaitTarget::End => self.console.print_output(format!("waited {span}")),
+            WaitTarget::Met(condition) => {
                 let span = Time::ZERO + span;
-                self.console.says(format!("waited {span} for {condition}"));
+                self.console.print_output(format!("waited {span} for {condition}"));
             }
         }
     }
 
-    fn tell_problem(&mut self, result: Result<(), Problem>) -> Result<(), Problem> {
+    fn print_if_failed(&mut self, result: Result<(), Problem>) -> Result<(), Problem> {
         if let Err(problem) = &result {
-            self.console.complains(problem);
+            self.console.print_error(problem);
         }
         result
     }
@@ -205,7 +206,7 @@ impl Playground {
             true => "stopped".to_string(),
             false => format!("the script was stopped at line {}", script.line),
         };
-        self.console.says(text);
+        self.console.print_output(text);
     }
 
     /// The progress of the running script.

@@ -4,18 +4,18 @@
 //! The scenario then delivers only the messages that it needs, so it does not depend on the speed of the machine.
 
 use kvorum_raft::NodeId;
-use kvorum_sim::cluster::{Action, Handling};
+use kvorum_sim::cluster::{Action, MessageAction};
 use kvorum_trace::trace::Mail;
 use kvorum_trace::{Kind, RaftMessage};
 
 use super::Fault;
 use crate::live::span;
-use crate::nodes::Hold;
+use crate::nodes::HoldRule;
 use crate::storm::Storm;
-use crate::storm::watch::Watch;
+use crate::storm::watch::MessageWatcher;
 
 /// The longest time for which a message is held, in beats.
-const HELD: u64 = 30;
+const MAX_HOLD_BEATS: u64 = 30;
 
 impl Storm {
     /// A node votes, is restarted, and gets the request of a second candidate of the same term. Finds a vote that is not saved.
@@ -23,11 +23,11 @@ impl Storm {
         if !self.can_arrange_elections(3) {
             return Some(());
         }
-        let (leader, _) = self.sends_entries(0).await?;
+        let (leader, _) = self.wait_for_append(0).await?;
         let voter = self.shuffled(Some(leader)).pop()?;
         // While it is down, it starts no election of its own, and its log falls behind those of the candidates.
         self.act(Action::Kill(voter)).await?;
-        self.in_time(self.serves()).await?;
+        self.with_timeout(self.wait_until_serving()).await?;
         self.holding_messages(async |watch| {
             self.kill_and_restart(leader).await?;
             let [first, second] = self.rivals(watch, |mail| mail.to == voter.0).await?;
@@ -45,7 +45,7 @@ impl Storm {
         if !self.can_arrange_elections(3) {
             return Some(());
         }
-        let (leader, _) = self.sends_entries(0).await?;
+        let (leader, _) = self.wait_for_append(0).await?;
         self.holding_messages(async |watch| {
             // As a candidate, the former leader has a log for which every node can vote.
             self.kill_and_restart(leader).await?;
@@ -55,7 +55,7 @@ impl Storm {
                 requests.extend(is_request.then(|| mail.clone()));
                 (is_request && mail.from != leader.0).then_some(mail)
             });
-            let own = self.in_time(own).await?;
+            let own = self.with_timeout(own).await?;
             self.act(Action::Kill(NodeId(own.from))).await?;
             let is_rival = |mail: &Mail| {
                 let (kind, term) = (mail.message.kind, mail.message.term);
@@ -64,7 +64,7 @@ impl Storm {
             };
             let rival = match requests.into_iter().find(is_rival) {
                 Some(rival) => rival,
-                None => self.in_time(watch.find(|mail| Some(mail).filter(is_rival))).await?,
+                None => self.with_timeout(watch.find(|mail| Some(mail).filter(is_rival))).await?,
             };
             self.act(Action::Restart(NodeId(own.from))).await?;
             self.answer(watch, &rival).await.map(drop)
@@ -78,21 +78,21 @@ impl Storm {
         if !self.can_arrange_elections(5) {
             return Some(());
         }
-        let (leader, _) = self.sends_entries(0).await?;
+        let (leader, _) = self.wait_for_append(0).await?;
         self.holding_messages(async |watch| {
-            self.act(self.apart(vec![leader])).await?;
+            self.act(self.partition_off(vec![leader])).await?;
             let mut requests = Vec::new();
             let split = watch.find(|mail| {
                 let is_request = mail.message.kind == Kind::Vote && mail.to != leader.0;
                 requests.extend(is_request.then_some(mail));
                 split(&requests)
             });
-            let [one, other] = self.in_time(split).await?;
+            let [one, other] = self.with_timeout(split).await?;
             let (first, second) =
                 (self.granted(watch, &one).await?, self.granted(watch, &other).await?);
             for vote in [first, second] {
                 for _ in 1..self.nodes.len() / 2 {
-                    self.handle(vote.id, Handling::Duplicate).await?;
+                    self.handle(vote.id, MessageAction::Duplicate).await?;
                 }
             }
             Some(())
@@ -111,14 +111,14 @@ impl Storm {
     /// Holds all messages while a scenario runs, and then delivers them. Pre-votes pass, or nobody would become a candidate.
     async fn holding_messages(
         &self,
-        scenario: impl AsyncFnOnce(&mut Watch<'_>) -> Option<()>,
+        scenario: impl AsyncFnOnce(&mut MessageWatcher<'_>) -> Option<()>,
     ) -> Option<()> {
         let applies = |it: &RaftMessage| !matches!(it.kind, Kind::PreVote | Kind::PreVoteResp);
-        let hold = Hold { applies, span: span(self.beat) * HELD, held: Vec::new() };
+        let hold = HoldRule { applies, span: span(self.beat) * MAX_HOLD_BEATS, held: Vec::new() };
         self.target.programs.as_ref()?.replace_hold(Some(hold));
-        let done = scenario(&mut Watch::new(self.journal())).await;
+        let done = scenario(&mut MessageWatcher::new(self.journal())).await;
         for id in self.stop_holding() {
-            self.handle(id, Handling::Deliver).await;
+            self.handle(id, MessageAction::Deliver).await;
         }
         done
     }
@@ -139,7 +139,7 @@ impl Storm {
     /// Waits for vote requests of two candidates of the same term.
     async fn rivals(
         &self,
-        watch: &mut Watch<'_>,
+        watch: &mut MessageWatcher<'_>,
         is_wanted: impl Fn(&Mail) -> bool,
     ) -> Option<[Mail; 2]> {
         let mut seen: Vec<Mail> = Vec::new();
@@ -149,21 +149,21 @@ impl Storm {
             seen.push(mail.clone());
             Some([rival?, mail])
         });
-        self.in_time(rivals).await
+        self.with_timeout(rivals).await
     }
 
     /// Delivers a vote request, and waits for its answer.
-    async fn answer(&self, watch: &mut Watch<'_>, request: &Mail) -> Option<Mail> {
-        self.handle(request.id, Handling::Deliver).await?;
+    async fn answer(&self, watch: &mut MessageWatcher<'_>, request: &Mail) -> Option<Mail> {
+        self.handle(request.id, MessageAction::Deliver).await?;
         let answers = |mail: &Mail| {
             (mail.message.kind, mail.from, mail.to) == (Kind::VoteResp, request.to, request.from)
         };
-        let answer = self.in_time(watch.find(|mail| Some(mail).filter(answers))).await?;
+        let answer = self.with_timeout(watch.find(|mail| Some(mail).filter(answers))).await?;
         // In a later term, the answer says nothing about this vote.
         Some(answer).filter(|answer| answer.message.term <= request.message.term)
     }
 
-    async fn granted(&self, watch: &mut Watch<'_>, request: &Mail) -> Option<Mail> {
+    async fn granted(&self, watch: &mut MessageWatcher<'_>, request: &Mail) -> Option<Mail> {
         self.answer(watch, request).await.filter(|answer| !answer.message.reject)
     }
 }

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use kvorum_sim::cluster::{Action, Handling};
+use kvorum_sim::cluster::{Action, MessageAction};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Fault {
@@ -38,9 +38,9 @@ impl Fault {
             Action::Pause(_) => Self::Pause,
             Action::Partition(_) => Self::Partition,
             Action::Cut { .. } => Self::Cut,
-            Action::Mail { handling: Handling::Drop, .. } => Self::Drop,
-            Action::Mail { handling: Handling::Delay(_), .. } => Self::Delay,
-            Action::Mail { handling: Handling::Duplicate, .. } => Self::Duplicate,
+            Action::Mail { handling: MessageAction::Drop, .. } => Self::Drop,
+            Action::Mail { handling: MessageAction::Delay(_), .. } => Self::Delay,
+            Action::Mail { handling: MessageAction::Duplicate, .. } => Self::Duplicate,
             Action::Wipe(_) => Self::Wipe,
             _ => return None,
         })

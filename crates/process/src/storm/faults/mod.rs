@@ -1,12 +1,12 @@
 //! The nemesis of a storm. Each round plays every scenario once, in an order that the seed decides: first those that
-//! wait for a critical moment (`aimed.rs`, `elections.rs`), then those that need no knowledge of the protocol
-//! (`blind.rs`). After each scenario all faults are restored, and the cluster gets time to serve again.
+//! wait for a critical moment (`targeted.rs`, `elections.rs`), then those that need no knowledge of the protocol
+//! (`random.rs`). After each scenario all faults are restored, and the cluster gets time to serve again.
 
-mod aimed;
-mod blind;
 mod elections;
-mod hands;
 mod kinds;
+mod nemesis;
+mod random;
+mod targeted;
 
 use futures_util::future::LocalBoxFuture;
 use kvorum_determinism::rng::Rng;
@@ -18,12 +18,12 @@ use super::Storm;
 pub use self::kinds::{Fault, Faults};
 
 /// The faults end when the trace has this size, so that the journal keeps all of it.
-pub(super) const MOST_BYTES: usize = 40 * 1024 * 1024;
+pub(super) const MAX_RECORDING_BYTES: usize = 40 * 1024 * 1024;
 
 /// The faults that a scenario needs, and the function that plays it, which returns `None` if it missed its moment.
 type Scenario = (&'static [Fault], fn(&Storm) -> LocalBoxFuture<'_, Option<()>>);
 
-const AIMED: [Scenario; 7] = [
+const TARGETED_SCENARIOS: [Scenario; 7] = [
     (&[Kill, Delay], |storm| Box::pin(storm.restart_a_voter())),
     (&[Kill, Delay], |storm| Box::pin(storm.restart_a_candidate())),
     (&[Partition, Delay, Duplicate], |storm| Box::pin(storm.duplicate_split_votes())),
@@ -33,7 +33,7 @@ const AIMED: [Scenario; 7] = [
     (&[Kill], |storm| Box::pin(storm.kill_all_after_a_write())),
 ];
 
-const BLIND: [Scenario; 8] = [
+const RANDOM_SCENARIOS: [Scenario; 8] = [
     (&[Kill], |storm| Box::pin(storm.kill_some())),
     (&[Pause], |storm| Box::pin(storm.pause_some())),
     (&[Partition], |storm| Box::pin(storm.partition())),
@@ -53,7 +53,7 @@ impl Storm {
         let mut rng = Rng::new(self.plan.seed, STREAM);
         while self.has_time() {
             let mut round = Vec::new();
-            for scenarios in [&AIMED[..], &BLIND[..]] {
+            for scenarios in [&TARGETED_SCENARIOS[..], &RANDOM_SCENARIOS[..]] {
                 // Each scenario has its own seed, so its choices don't depend on how the others went.
                 let mut seeded: Vec<_> =
                     scenarios.iter().map(|it| (rng.range(0..=u64::MAX), it)).collect();
@@ -77,12 +77,13 @@ impl Storm {
         self.rng.replace(Rng::new(seed, STREAM));
         let done = course(self).await;
         self.restore().await;
-        self.in_time(self.serves()).await;
+        self.with_timeout(self.wait_until_serving()).await;
         done
     }
 
     fn has_time(&self) -> bool {
-        Instant::now() < self.until.get() && self.journal().after(usize::MAX).1 <= MOST_BYTES
+        Instant::now() < self.until.get()
+            && self.journal().after(usize::MAX).1 <= MAX_RECORDING_BYTES
     }
 
     fn may(&self, fault: Fault) -> bool {

@@ -4,14 +4,14 @@ use std::ops::RangeInclusive;
 
 use futures_util::future::join_all;
 use kvorum_raft::NodeId;
-use kvorum_sim::cluster::{Action, Handling, MessageId, Status, Which};
+use kvorum_sim::cluster::{Action, MessageAction, MessageId, MessageRef, Status};
 use tokio::time::{Instant, sleep_until, timeout_at};
 
 use super::Fault;
 use crate::storm::Storm;
 
 /// How many beats a scenario waits for its trigger. Maelstrom's tutorial has election timeouts of up to 4 s.
-const WAIT: u32 = 6;
+const TRIGGER_TIMEOUT_BEATS: u32 = 6;
 
 impl Storm {
     /// Performs an action. `None` if that is no longer possible, because the message has arrived or the user acted
@@ -36,8 +36,8 @@ impl Storm {
         join_all(actions.into_iter().map(|action| self.act(action))).await;
     }
 
-    pub(super) async fn handle(&self, message: u64, handling: Handling) -> Option<()> {
-        self.act(Action::Mail { which: Which::Numbered(MessageId(message)), handling }).await
+    pub(super) async fn handle(&self, message: u64, handling: MessageAction) -> Option<()> {
+        self.act(Action::Mail { which: MessageRef::Numbered(MessageId(message)), handling }).await
     }
 
     /// Heals all links, and resumes or restarts all nodes.
@@ -61,8 +61,13 @@ impl Storm {
     }
 
     /// Awaits `moment`; `None` on timeout.
-    pub(super) async fn in_time<T>(&self, moment: impl Future<Output = T>) -> Option<T> {
-        timeout_at((Instant::now() + self.beat * WAIT).min(self.until.get()), moment).await.ok()
+    pub(super) async fn with_timeout<T>(&self, moment: impl Future<Output = T>) -> Option<T> {
+        timeout_at(
+            (Instant::now() + self.beat * TRIGGER_TIMEOUT_BEATS).min(self.until.get()),
+            moment,
+        )
+        .await
+        .ok()
     }
 
     pub(super) fn draw(&self, range: RangeInclusive<u64>) -> u64 {

@@ -4,35 +4,36 @@ use std::future::pending;
 
 use kvorum_determinism::rng::Rng;
 use kvorum_raft::NodeId;
-use kvorum_sim::cluster::{Action, Handling};
+use kvorum_sim::cluster::{Action, MessageAction};
 use kvorum_trace::Kind;
 use kvorum_trace::trace::Mail;
 
 use super::Fault;
 use crate::live::span;
-use crate::storm::watch::Watch;
+use crate::storm::watch::MessageWatcher;
 use crate::storm::{Storm, Workload};
 
 /// How long a scenario lasts, in tenths of a beat: sometimes shorter than an election timeout, sometimes longer.
-const LASTS: std::ops::RangeInclusive<u64> = 5..=25;
+const SCENARIO_TENTHS: std::ops::RangeInclusive<u64> = 5..=25;
 
-const OF_MESSAGES: [Fault; 3] = [Fault::Drop, Fault::Delay, Fault::Duplicate];
+const MESSAGE_FAULTS: [Fault; 3] = [Fault::Drop, Fault::Delay, Fault::Duplicate];
 
 impl Storm {
     pub(super) async fn kill_some(&self) -> Option<()> {
-        self.endure(self.some_nodes().into_iter().map(Action::Kill)).await
+        self.apply_and_wait(self.some_nodes().into_iter().map(Action::Kill)).await
     }
 
     pub(super) async fn pause_some(&self) -> Option<()> {
-        self.endure(self.some_nodes().into_iter().map(Action::Pause)).await
+        self.apply_and_wait(self.some_nodes().into_iter().map(Action::Pause)).await
     }
 
     pub(super) async fn wipe_one(&self) -> Option<()> {
-        self.endure(self.shuffled(None).pop().map(Action::Wipe)).await
+        self.apply_and_wait(self.shuffled(None).pop().map(Action::Wipe)).await
     }
 
     pub(super) async fn partition(&self) -> Option<()> {
-        self.endure((self.nodes.len() > 1).then(|| self.apart(self.some_nodes()))).await
+        self.apply_and_wait((self.nodes.len() > 1).then(|| self.partition_off(self.some_nodes())))
+            .await
     }
 
     /// Cuts all links to a node, all links from a node, or a third of all links.
@@ -44,7 +45,7 @@ impl Storm {
             1 => *from == node,
             _ => self.draw(0..=2) == 0,
         });
-        self.endure(cuts.map(|(from, to)| Action::Cut { from, to })).await
+        self.apply_and_wait(cuts.map(|(from, to)| Action::Cut { from, to })).await
     }
 
     pub(super) async fn disturb_messages(&self, fault: Fault) -> Option<()> {
@@ -52,7 +53,7 @@ impl Storm {
     }
 
     /// The partition between some nodes and all others.
-    pub(super) fn apart(&self, mut side: Vec<NodeId>) -> Action {
+    pub(super) fn partition_off(&self, mut side: Vec<NodeId>) -> Action {
         side.sort();
         let others = self.nodes.iter().copied().filter(|node| !side.contains(node)).collect();
         Action::Partition(vec![side, others])
@@ -66,9 +67,10 @@ impl Storm {
     }
 
     /// Applies faults and waits for a while. Half of the time, messages are disturbed as well.
-    async fn endure(&self, faults: impl IntoIterator<Item = Action>) -> Option<()> {
+    async fn apply_and_wait(&self, faults: impl IntoIterator<Item = Action>) -> Option<()> {
         self.act_all(faults).await;
-        let mut also: Vec<_> = OF_MESSAGES.into_iter().filter(|fault| self.may(*fault)).collect();
+        let mut also: Vec<_> =
+            MESSAGE_FAULTS.into_iter().filter(|fault| self.may(*fault)).collect();
         if self.draw(0..=1) == 0 {
             also.clear();
         }
@@ -78,7 +80,7 @@ impl Storm {
     /// Waits, while one of these faults hits every fourth message.
     async fn rest_and_disturb(&self, faults: &[Fault]) -> Option<()> {
         let mut rng = Rng::new(self.draw(0..=u64::MAX), 0);
-        let mut watch = Watch::new(self.journal());
+        let mut watch = MessageWatcher::new(self.journal());
         let disturb = async {
             while let Some(fault) = rng.pick(faults) {
                 let mail = watch.next().await;
@@ -89,15 +91,15 @@ impl Storm {
             pending().await
         };
         tokio::select! {
-            () = self.rest(LASTS) => Some(()),
+            () = self.rest(SCENARIO_TENTHS) => Some(()),
             never = disturb => never,
         }
     }
 
     async fn disturb(&self, mail: &Mail, fault: Fault, rng: &mut Rng) -> Option<()> {
-        let late = Handling::Delay(span(self.beat) * rng.range(1..=15) / 10);
+        let late = MessageAction::Delay(span(self.beat) * rng.range(1..=15) / 10);
         if fault == Fault::Drop {
-            return self.handle(mail.id, Handling::Drop).await;
+            return self.handle(mail.id, MessageAction::Drop).await;
         }
         if fault == Fault::Duplicate {
             // Raft tolerates duplicates of its own messages. A forwarded write would need a client session.
@@ -105,7 +107,7 @@ impl Storm {
             if may_be_a_write && self.plan.workload == Workload::LinKv {
                 return None;
             }
-            self.handle(mail.id, Handling::Duplicate).await?;
+            self.handle(mail.id, MessageAction::Duplicate).await?;
         }
         // After a duplicate, this makes one of the two arrive late.
         self.may(Fault::Delay).then_some(())?;

@@ -6,7 +6,7 @@ use kvorum_trace::Kind;
 
 use super::Fault;
 use crate::storm::Storm;
-use crate::storm::watch::Watch;
+use crate::storm::watch::MessageWatcher;
 
 /// A node, and the term that it leads.
 pub(super) type Leader = (NodeId, u64);
@@ -18,11 +18,11 @@ impl Storm {
         if !self.can_replace_its_leader() {
             return Some(());
         }
-        let (leader, term) = self.sends_entries(0).await?;
+        let (leader, term) = self.wait_for_append(0).await?;
         let mut side = self.shuffled(Some(leader));
         side.truncate(side.len() / 2 - 1);
         side.push(leader);
-        self.act(self.apart(side)).await?;
+        self.act(self.partition_off(side)).await?;
         self.focus.set(Some(leader));
         self.serve_with_the_next_leader(term).await
     }
@@ -32,11 +32,11 @@ impl Storm {
         if !self.can_replace_its_leader() {
             return Some(());
         }
-        let (leader, term) = self.sends_entries(0).await?;
+        let (leader, term) = self.wait_for_append(0).await?;
         self.act(Action::Pause(leader)).await?;
         // Otherwise the leader would learn of the new term as soon as it resumes.
         if self.may(Fault::Partition) {
-            self.act(self.apart(vec![leader])).await?;
+            self.act(self.partition_off(vec![leader])).await?;
         }
         self.focus.set(Some(leader));
         self.serve_with_the_next_leader(term).await?;
@@ -54,19 +54,19 @@ impl Storm {
         let mut term = 0;
         for _ in 0..3 {
             let leader;
-            (leader, term) = self.sends_entries(term).await?;
+            (leader, term) = self.wait_for_append(term).await?;
             if self.draw(0..=1) == 0 {
-                self.in_time(self.serves()).await?;
+                self.with_timeout(self.wait_until_serving()).await?;
             }
-            self.act(self.apart(vec![leader])).await?;
+            self.act(self.partition_off(vec![leader])).await?;
             self.focus.set(Some(leader));
         }
-        self.sends_entries(term).await.map(drop)
+        self.wait_for_append(term).await.map(drop)
     }
 
     /// A power failure right after a write was acknowledged. Finds data that is not on disk in time.
     pub(super) async fn kill_all_after_a_write(&self) -> Option<()> {
-        self.in_time(self.serves()).await?;
+        self.with_timeout(self.wait_until_serving()).await?;
         self.act_all(self.nodes.iter().copied().map(Action::Kill)).await;
         Some(())
     }
@@ -77,20 +77,20 @@ impl Storm {
     }
 
     /// Waits until the leader of a later term has just sent entries.
-    pub(super) async fn sends_entries(&self, after_term: u64) -> Option<Leader> {
-        let mut watch = Watch::new(self.journal());
+    pub(super) async fn wait_for_append(&self, after_term: u64) -> Option<Leader> {
+        let mut watch = MessageWatcher::new(self.journal());
         let leader = watch.find(|mail| {
             let (from, message) = (NodeId(mail.from), mail.message);
             let has_entries = message.kind == Kind::App && !message.entries.is_empty();
             let leads = || self.journal().look(|cluster| cluster.leader()) == Some(from);
             (has_entries && message.term > after_term && leads()).then_some((from, message.term))
         });
-        self.in_time(leader).await
+        self.with_timeout(leader).await
     }
 
     async fn serve_with_the_next_leader(&self, after_term: u64) -> Option<()> {
-        self.sends_entries(after_term).await?;
-        self.in_time(self.serves()).await?;
+        self.wait_for_append(after_term).await?;
+        self.with_timeout(self.wait_until_serving()).await?;
         self.rest(10..=15).await;
         Some(())
     }

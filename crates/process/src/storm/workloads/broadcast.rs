@@ -6,7 +6,7 @@ use kvorum_determinism::rng::Rng;
 use kvorum_raft::NodeId;
 use serde_json::{Map, Value, json};
 
-use super::calls::{Call, Flaw, Judge, shown};
+use super::judge::{Call, Judge, WrongAnswer, shown};
 
 /// The messages are the numbers from 1 on.
 #[derive(Default)]
@@ -41,7 +41,7 @@ impl Judge for Broadcast {
         json!({ "type": "broadcast", "message": self.sent })
     }
 
-    fn answered(&mut self, call: &Call) -> Result<(), Flaw> {
+    fn answered(&mut self, call: &Call) -> Result<(), WrongAnswer> {
         match call.request["message"].as_u64() {
             Some(message) => drop(self.acknowledged.insert(message, call.clone())),
             None => drop(self.read(call)?),
@@ -53,7 +53,7 @@ impl Judge for Broadcast {
         json!({ "type": "read" })
     }
 
-    fn has_converged(&self, call: &Call) -> Result<(), Flaw> {
+    fn has_converged(&self, call: &Call) -> Result<(), WrongAnswer> {
         let read = self.read(call)?;
         let mut missing = self.acknowledged.iter().filter(|(message, _)| !read.contains(message));
         let Some((first, earlier)) = missing.next() else { return Ok(()) };
@@ -61,7 +61,7 @@ impl Judge for Broadcast {
         let sentence = format!(
             "{node} still lacks {count} of {all} acknowledged messages, the first being {first}"
         );
-        Err(Flaw { sentence, earlier: Some(earlier.clone().into()) })
+        Err(WrongAnswer { sentence, earlier: Some(earlier.clone().into()) })
     }
 }
 

@@ -3,7 +3,7 @@
 use kvorum_determinism::rng::Rng;
 use serde_json::{Value, json};
 
-use super::calls::{Call, Flaw, Judge, shown};
+use super::judge::{Call, Judge, WrongAnswer, shown};
 
 pub(super) struct Echo;
 
@@ -16,7 +16,7 @@ impl Judge for Echo {
         json!({ "type": "echo", "echo": format!("hello {}", rng.range(0..=999_999)) })
     }
 
-    fn answered(&mut self, call: &Call) -> Result<(), Flaw> {
+    fn answered(&mut self, call: &Call) -> Result<(), WrongAnswer> {
         let (sent, echoed) = (&call.request["echo"], &call.answer["echo"]);
         if sent == echoed {
             return Ok(());

@@ -4,7 +4,7 @@
 use kvorum_determinism::rng::Rng;
 use serde_json::{Value, json};
 
-use super::calls::{Call, Flaw, Judge};
+use super::judge::{Call, Judge, WrongAnswer};
 
 #[derive(Default)]
 pub(super) struct Counter {
@@ -29,7 +29,7 @@ impl Judge for Counter {
         json!({ "type": "add", "delta": delta })
     }
 
-    fn answered(&mut self, call: &Call) -> Result<(), Flaw> {
+    fn answered(&mut self, call: &Call) -> Result<(), WrongAnswer> {
         if let Some(delta) = call.request["delta"].as_u64() {
             self.acknowledged += delta;
             self.last = Some(call.clone().into());
@@ -50,7 +50,7 @@ impl Judge for Counter {
         json!({ "type": "read" })
     }
 
-    fn has_converged(&self, call: &Call) -> Result<(), Flaw> {
+    fn has_converged(&self, call: &Call) -> Result<(), WrongAnswer> {
         let (node, value, sum) = (call.node, value(call)?, self.acknowledged);
         if value >= sum {
             return Ok(());
@@ -62,8 +62,8 @@ impl Judge for Counter {
 }
 
 impl Counter {
-    fn flaw(&self, sentence: String) -> Flaw {
-        Flaw { sentence, earlier: self.last.clone() }
+    fn flaw(&self, sentence: String) -> WrongAnswer {
+        WrongAnswer { sentence, earlier: self.last.clone() }
     }
 }
 

@@ -8,13 +8,13 @@ use futures_util::future::try_join_all;
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
-use kvorum_trace::What;
+use kvorum_trace::TraceEventKind;
 use serde_json::Value;
 use tokio::time::Instant;
 
-use super::Requests;
+use super::WorkloadState;
 use crate::nodes::protocol::{is_definite_error, shortened};
-use crate::storm::clients::{Asker, Outcome};
+use crate::storm::clients::{ClientRoute, Outcome};
 use crate::storm::{Failure, Storm};
 
 /// Makes the requests of a workload, and judges their answers.
@@ -30,7 +30,7 @@ pub(in crate::storm) trait Judge {
     fn request(&mut self, rng: &mut Rng) -> Value;
 
     /// Judges a successful answer.
-    fn answered(&mut self, call: &Call) -> Result<(), Flaw>;
+    fn answered(&mut self, call: &Call) -> Result<(), WrongAnswer>;
 
     /// Called for a request that definitely had no effect.
     fn refused(&mut self, _request: &Value) {}
@@ -41,7 +41,7 @@ pub(in crate::storm) trait Judge {
     }
 
     /// Checks the answer to the final request. A node is asked again until it has converged or the time is up.
-    fn has_converged(&self, _call: &Call) -> Result<(), Flaw> {
+    fn has_converged(&self, _call: &Call) -> Result<(), WrongAnswer> {
         Ok(())
     }
 }
@@ -56,13 +56,13 @@ pub(in crate::storm) struct Call {
 }
 
 /// Why an answer is wrong.
-pub(in crate::storm) struct Flaw {
+pub(in crate::storm) struct WrongAnswer {
     pub(super) sentence: String,
     /// The earlier call that it contradicts.
     pub(super) earlier: Option<Box<Call>>,
 }
 
-impl From<String> for Flaw {
+impl From<String> for WrongAnswer {
     fn from(sentence: String) -> Self {
         Self { sentence, earlier: None }
     }
@@ -83,7 +83,7 @@ impl fmt::Display for Call {
 impl Storm {
     /// Sends the workload's setup request, if any, to a node that has just started.
     pub(in crate::storm) async fn greet(&self, node: NodeId) {
-        let (Requests::Judged(judge), Some(cluster)) = (&self.requests, &self.target.programs)
+        let (WorkloadState::Judged(judge), Some(cluster)) = (&self.requests, &self.target.programs)
         else {
             return;
         };
@@ -91,7 +91,7 @@ impl Storm {
         let answer = cluster.call(0, node.0, request.clone()).await;
         if !answer.is_some_and(|answer| is_success(&request, &answer)) {
             let sentence = format!("it has not acknowledged the request {}.", request["type"]);
-            self.journal().tell(What::Problem { node: node.0, sentence });
+            self.journal().record(TraceEventKind::Problem { node: node.0, sentence });
         }
     }
 
@@ -99,7 +99,7 @@ impl Storm {
     pub(in crate::storm) async fn call(
         &self,
         judge: &RefCell<dyn Judge>,
-        Asker { client, node }: Asker,
+        ClientRoute { client, node }: ClientRoute,
         request: Value,
     ) -> Result<Option<Call>, Failure> {
         let (Some(cluster), began) = (&self.target.programs, Instant::now()) else {
@@ -137,8 +137,8 @@ impl Storm {
             let silence = format!("{node} did not answer after all faults were restored");
             loop {
                 let is_last = Instant::now() >= until;
-                let answered = self.final_call(judge, Asker { client, node: *node });
-                let call = self.patiently(&silence, answered).await??;
+                let answered = self.final_call(judge, ClientRoute { client, node: *node });
+                let call = self.with_liveness_timeout(&silence, answered).await??;
                 let converged = judge.borrow().has_converged(&call);
                 match converged {
                     Ok(()) => return Ok(()),
@@ -150,7 +150,11 @@ impl Storm {
         try_join_all(readers).await.map(drop)
     }
 
-    async fn final_call(&self, judge: &RefCell<dyn Judge>, asker: Asker) -> Result<Call, Failure> {
+    async fn final_call(
+        &self,
+        judge: &RefCell<dyn Judge>,
+        asker: ClientRoute,
+    ) -> Result<Call, Failure> {
         loop {
             let request = judge.borrow_mut().final_request(&mut self.rng.borrow_mut());
             match self.call(judge, asker, request).await? {
@@ -160,8 +164,8 @@ impl Storm {
         }
     }
 
-    fn failure(&self, judge: &RefCell<dyn Judge>, call: &Call, flaw: Flaw) -> Failure {
-        let Flaw { sentence, earlier } = flaw;
+    fn failure(&self, judge: &RefCell<dyn Judge>, call: &Call, flaw: WrongAnswer) -> Failure {
+        let WrongAnswer { sentence, earlier } = flaw;
         let facts: Vec<_> =
             earlier.as_deref().into_iter().chain([call]).map(Call::to_string).collect();
         Failure { property: judge.borrow().property(), at: call.at, sentence, facts }

@@ -10,19 +10,19 @@ use futures_util::future::try_join_all;
 use kvorum_determinism::rng::Rng;
 use kvorum_raft::store::{ClientId, Command, Key, Value};
 use kvorum_sim::cluster::{Action, Consistency, Operation};
-use kvorum_trace::trace::Told;
+use kvorum_trace::trace::TraceAnswer;
 use tokio::time::Instant;
 
-use crate::storm::clients::{Asker, Outcome};
+use crate::storm::clients::{ClientRoute, Outcome};
 use crate::storm::{Failure, Storm};
 
-const MOST_OPEN: u32 = 5;
+const MAX_OPEN_OPERATIONS: u32 = 5;
 
 /// The requests per key. Limited so that the final reads check writes from all parts of the storm.
-const MOST_USES: u32 = 24;
+const MAX_KEY_USES: u32 = 24;
 
 /// How many of the latest written keys are read during the storm.
-const RECENT: u64 = 4;
+const RECENT_KEYS: u64 = 4;
 
 /// How many clients do the final reads.
 const READERS: usize = 8;
@@ -30,12 +30,12 @@ const READERS: usize = 8;
 /// The keys so far; clients write to the last one.
 pub(in crate::storm) struct Keys {
     first: u64,
-    used: Vec<Used>,
+    used: Vec<KeyState>,
     last_value: u64,
 }
 
 #[derive(Default)]
-struct Used {
+struct KeyState {
     uses: u32,
     open: u32,
     /// The value of the write that was acknowledged last.
@@ -61,8 +61,12 @@ impl Keys {
     }
 
     fn begin(&mut self, rng: &mut Rng) -> (usize, Request) {
-        if self.used.last().is_none_or(|it| it.open >= MOST_OPEN || it.uses >= MOST_USES) {
-            self.used.push(Used::default());
+        if self
+            .used
+            .last()
+            .is_none_or(|it| it.open >= MAX_OPEN_OPERATIONS || it.uses >= MAX_KEY_USES)
+        {
+            self.used.push(KeyState::default());
         }
         let current = self.used.len() - 1;
         self.last_value += 1;
@@ -70,8 +74,9 @@ impl Keys {
         let (place, request) = match (rng.range(0..=9), self.used[current].value) {
             (0..=1, _) => (current, Request::Read),
             (2..=4, _) => {
-                let recent = self.written().rev().take(rng.range(1..=RECENT) as usize);
-                let free: Vec<_> = recent.filter(|it| self.used[*it].open < MOST_OPEN).collect();
+                let recent = self.written().rev().take(rng.range(1..=RECENT_KEYS) as usize);
+                let free: Vec<_> =
+                    recent.filter(|it| self.used[*it].open < MAX_OPEN_OPERATIONS).collect();
                 (rng.pick(&free).copied().unwrap_or(current), Request::Read)
             }
             (5, Some(from)) => (current, Request::Cas { from, to }),
@@ -84,12 +89,14 @@ impl Keys {
         (place, request)
     }
 
-    fn end(&mut self, place: usize, request: Request, told: &Told) {
+    fn end(&mut self, place: usize, request: Request, told: &TraceAnswer) {
         let key = &mut self.used[place];
-        if *told != Told::Unknown {
+        if *told != TraceAnswer::Unknown {
             key.open -= 1;
         }
-        if let (Told::Written, Request::Write { to } | Request::Cas { to, .. }) = (told, request) {
+        if let (TraceAnswer::Written, Request::Write { to } | Request::Cas { to, .. }) =
+            (told, request)
+        {
             key.value = Some(to);
         }
     }
@@ -112,7 +119,7 @@ impl Storm {
     pub(in crate::storm) async fn ask_store(
         &self,
         keys: &RefCell<Keys>,
-        asker: Asker,
+        asker: ClientRoute,
         rng: &mut Rng,
     ) {
         let (place, request) = keys.borrow_mut().begin(rng);
@@ -135,7 +142,8 @@ impl Storm {
                 let read = keys.borrow().operation(*place, Request::Read);
                 let answered = async {
                     loop {
-                        let asker = Asker { client, node: self.nodes[turn % self.nodes.len()] };
+                        let asker =
+                            ClientRoute { client, node: self.nodes[turn % self.nodes.len()] };
                         if let Some((_, Outcome::Answered)) = self.send(asker, read.clone()).await {
                             return;
                         }
@@ -143,7 +151,7 @@ impl Storm {
                         self.before_retry().await;
                     }
                 };
-                self.patiently("no node answered a final read", answered).await?;
+                self.with_liveness_timeout("no node answered a final read", answered).await?;
             }
             Ok(())
         });
@@ -151,18 +159,22 @@ impl Storm {
     }
 
     /// `None` if the request was not sent.
-    async fn send(&self, asker: Asker, operation: Option<Operation>) -> Option<(Told, Outcome)> {
+    async fn send(
+        &self,
+        asker: ClientRoute,
+        operation: Option<Operation>,
+    ) -> Option<(TraceAnswer, Outcome)> {
         let (client, via) = (ClientId::named(asker.client)?, Some(asker.node));
         let action = Action::Request { client, operation: operation?, via };
         let (live, began) = (Arc::clone(&self.target.live), Instant::now());
         // In a task, so that the request also ends on the page if the storm ends first.
         let told = tokio::spawn(async move { live.act(&action).await }).await.ok()?.ok()??;
         let outcome = match told {
-            Told::Unknown | Told::Unread => Outcome::Unknown,
-            Told::Failed(_) | Told::NoVote { .. } => Outcome::Refused,
+            TraceAnswer::Unknown | TraceAnswer::Unread => Outcome::Unknown,
+            TraceAnswer::Failed(_) | TraceAnswer::NoVote { .. } => Outcome::Refused,
             _ => Outcome::Answered,
         };
-        self.count(outcome, (told == Told::Written).then_some(began));
+        self.count(outcome, (told == TraceAnswer::Written).then_some(began));
         Some((told, outcome))
     }
 }

@@ -1,9 +1,9 @@
 //! Maelstrom's workloads: which requests clients send, and which answers are right.
 
 mod broadcast;
-mod calls;
 mod echo;
 mod g_counter;
+mod judge;
 mod lin_kv;
 mod unique_ids;
 
@@ -11,7 +11,7 @@ use std::cell::RefCell;
 
 use clap::ValueEnum;
 
-use self::calls::Judge;
+use self::judge::Judge;
 
 /// One of Maelstrom's workloads.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
@@ -43,13 +43,13 @@ impl Workload {
 }
 
 /// The state of a workload.
-pub(super) enum Requests {
+pub(super) enum WorkloadState {
     /// For lin-kv, whose requests are recorded in the journal and checked by its judges.
     Store(RefCell<lin_kv::Keys>),
     Judged(Box<RefCell<dyn Judge>>),
 }
 
-impl Requests {
+impl WorkloadState {
     pub(super) fn new(workload: Workload, first_key: u64) -> Self {
         Self::Judged(match workload {
             Workload::LinKv => return Self::Store(RefCell::new(lin_kv::Keys::new(first_key))),

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use kvorum_determinism::rng::Rng;
 use serde_json::{Value, json};
 
-use super::calls::{Call, Flaw, Judge, shown};
+use super::judge::{Call, Judge, WrongAnswer, shown};
 
 /// The calls so far, by the text of their ids.
 #[derive(Default)]
@@ -20,12 +20,12 @@ impl Judge for UniqueIds {
         json!({ "type": "generate" })
     }
 
-    fn answered(&mut self, call: &Call) -> Result<(), Flaw> {
+    fn answered(&mut self, call: &Call) -> Result<(), WrongAnswer> {
         let id =
             call.answer.get("id").ok_or_else(|| format!("{} answers without `id`", call.node))?;
         self.0.insert(id.to_string(), call.clone()).map_or(Ok(()), |earlier| {
             let sentence = format!("the id {} is generated twice", shown(id));
-            Err(Flaw { sentence, earlier: Some(earlier.into()) })
+            Err(WrongAnswer { sentence, earlier: Some(earlier.into()) })
         })
     }
 }

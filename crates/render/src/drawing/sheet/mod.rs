@@ -3,7 +3,7 @@
 
 mod styles;
 
-use kvorum_course::{Sheet, SheetQuestion};
+use kvorum_course::{Worksheet, WorksheetQuestion};
 
 use super::stage::stage;
 use super::svg::escaped;
@@ -23,7 +23,7 @@ pub enum Reader {
 }
 
 /// Renders the sheet as an HTML file.
-pub fn sheet(sheet: &Sheet, reader: Reader) -> String {
+pub fn sheet(sheet: &Worksheet, reader: Reader) -> String {
     let title = escaped(&sheet.heading.title);
     let questions: String = (1..).zip(&sheet.questions).map(question).collect();
     let key = if reader == Reader::Teacher { key(sheet) } else { String::new() };
@@ -48,8 +48,8 @@ pub fn sheet(sheet: &Sheet, reader: Reader) -> String {
     )
 }
 
-fn question((number, question): (usize, &SheetQuestion)) -> String {
-    let SheetQuestion { before, view, motion, text, choices, .. } = question;
+fn question((number, question): (usize, &WorksheetQuestion)) -> String {
+    let WorksheetQuestion { before, view, motion, text, choices, .. } = question;
     let choice = |(place, label): (usize, &String)| {
         format!("<li><b>{}</b> {}</li>", letter(place), marked(label))
     };
@@ -65,7 +65,7 @@ fn question((number, question): (usize, &SheetQuestion)) -> String {
 }
 
 /// The glossary section: the words in the questions that the page would explain on a click.
-fn words(sheet: &Sheet) -> String {
+fn words(sheet: &Worksheet) -> String {
     let texts = sheet.questions.iter().flat_map(|it| it.before.iter().chain([&it.text]));
     let text = texts.map(String::as_str).collect::<Vec<_>>().join(" ");
     let lines: String = words_in(&text)
@@ -78,9 +78,9 @@ fn words(sheet: &Sheet) -> String {
     format!("<section><h2>Words</h2><div class=\"words\">{lines}</div></section>\n")
 }
 
-fn key(sheet: &Sheet) -> String {
-    let answer = |(number, question): (usize, &SheetQuestion)| {
-        let SheetQuestion { text, choices, right, because, after, notes, .. } = question;
+fn key(sheet: &Worksheet) -> String {
+    let answer = |(number, question): (usize, &WorksheetQuestion)| {
+        let WorksheetQuestion { text, choices, right, because, after, notes, .. } = question;
         let notes = notes.iter().map(|it| format!("<p><i>Note: {}</i></p>", marked(it)));
         format!(
             "<section><h2>Question {number}</h2><p>{}</p><p class=\"right\"><b>{}: {}</b></p>{}{}</section>\n",

@@ -16,13 +16,13 @@ const SLACK: Duration = Duration::from_secs(1);
 #[derive(Clone, Debug, Default)]
 pub struct Changes {
     /// The membership changes that clients wait for.
-    asked: SortedMap<RequestId, Asked>,
-    leaders: ByNode<Leading>,
+    asked: SortedMap<RequestId, PendingChange>,
+    leaders: ByNode<ObservedLeader>,
 }
 
 /// A change that a client waits for.
 #[derive(Clone, Debug)]
-struct Asked {
+struct PendingChange {
     change: Change,
     /// The leader that accepted it first, and in which term.
     taken: Option<(NodeId, Term)>,
@@ -36,7 +36,7 @@ struct Asked {
 
 /// A leader as it was last observed.
 #[derive(Clone, Debug)]
-struct Leading {
+struct ObservedLeader {
     incarnation: u32,
     term: Term,
     config: Config,
@@ -53,9 +53,9 @@ struct Leading {
 impl Changes {
     /// A client requests a change; `agreed` is the committed configuration.
     pub fn began(&mut self, id: RequestId, change: &Change, agreed: &Config) {
-        let was_so = is_so(change, agreed);
+        let was_so = matches_config(change, agreed);
         let change = change.clone();
-        let asked = Asked { change, taken: None, made: None, was_so, disturbed: false };
+        let asked = PendingChange { change, taken: None, made: None, was_so, disturbed: false };
         self.asked.insert(id, asked);
     }
 
@@ -80,7 +80,7 @@ impl Changes {
         }
     }
 
-    fn leader(&mut self, by: NodeId, term: Term) -> Option<&mut Leading> {
+    fn leader(&mut self, by: NodeId, term: Term) -> Option<&mut ObservedLeader> {
         self.leaders.get_mut(&by).filter(|leader| leader.term == term)
     }
 
@@ -100,7 +100,8 @@ impl Changes {
         else {
             let (config, goals) = (saw.config.clone(), goals.to_vec());
             let (accepted, refused, incarnation) = (Vec::new(), None, saw.incarnation);
-            let new = Leading { incarnation, term, config, length, goals, accepted, refused };
+            let new =
+                ObservedLeader { incarnation, term, config, length, goals, accepted, refused };
             self.leaders.insert(leader, new);
             return Ok(());
         };
@@ -140,7 +141,7 @@ impl Changes {
         let loses = cluster.network().default_link().loss.as_ppm() > 0;
         for asked in self.asked.values_mut() {
             asked.disturbed |= loses;
-            let is_so = is_so(&asked.change, agreed);
+            let is_so = matches_config(&asked.change, agreed);
             asked.was_so |= is_so;
             if is_so
                 && asked.made.is_none()
@@ -191,7 +192,7 @@ fn leads(cluster: &Cluster, leader: NodeId, term: Term) -> bool {
 }
 
 /// Whether the configuration matches the change.
-fn is_so(change: &Change, config: &Config) -> bool {
+fn matches_config(change: &Change, config: &Config) -> bool {
     let votes = |id: &NodeId| config.voters().contains(id);
     !config.is_joint()
         && match change {

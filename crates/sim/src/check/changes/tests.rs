@@ -97,7 +97,9 @@ fn a_voter_is_demoted_only_on_request() {
     accepts(&mut changes, &demote);
     assert_eq!(sees(&mut changes, &demoted, &[]), None);
     assert!(sees(&mut unasked, &demoted, &[]).is_some());
-    assert!(is_so(&demote, &demoted) && !is_so(&demote, &config(&[1, 2, 3], &[])));
+    assert!(
+        matches_config(&demote, &demoted) && !matches_config(&demote, &config(&[1, 2, 3], &[]))
+    );
 }
 
 /// A leader completes what an earlier one has begun, once the joint configuration is in force.
@@ -180,7 +182,7 @@ fn answered(
     run.apply(&Action::Learn(N4)).unwrap();
     let term = run.cluster().server(N1).and_then(Server::node).unwrap().current_term();
     changes.accepted(N1, term, RequestId(1), Some(&change));
-    while !is_so(&change, run.cluster().members()) {
+    while !matches_config(&change, run.cluster().members()) {
         run.step();
         changes.look(run.cluster());
     }

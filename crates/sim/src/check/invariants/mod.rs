@@ -72,7 +72,7 @@ pub struct Invariants {
     mirrors: ByNode<Mirror>,
     leaders: SortedMap<Term, NodeId>,
     entries: Entries,
-    committed: Window<Option<Committed>>,
+    committed: Window<Option<CommittedEntry>>,
     /// By index, the store's digest after applying it.
     stores: Window<Option<Digest>>,
     /// How many entries nodes have replaced with a leader's.
@@ -112,7 +112,7 @@ impl Entries {
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Committed {
+struct CommittedEntry {
     chain: Digest,
     /// The term of the server that first knew of the commit: at least the term in which it was
     /// committed.
@@ -394,7 +394,7 @@ impl Invariants {
                 }
                 Some(_) => {}
                 None => {
-                    *slot = Some(Committed { chain, term: seen.current_term });
+                    *slot = Some(CommittedEntry { chain, term: seen.current_term });
                     new = true;
                 }
             }

@@ -27,10 +27,10 @@ use order::Trail;
 use states::{Effect, KeyOperation, States};
 
 pub use conflict::conflict;
-pub use order::Order;
+pub use order::Linearization;
 
 /// The maximum number of states of a key before it is left undecided.
-const MOST_STATES: usize = 2_000;
+const MAX_STATES: usize = 2_000;
 
 /// The judge's state. `T` records how each state of a key was reached, if that is wanted.
 #[derive(Clone, Debug, Default)]
@@ -187,7 +187,7 @@ impl<T: Trail> History<T> {
                     fresh.push((next, way.clone(), false));
                 }
             }
-            if reached.len() + allowing.len() > MOST_STATES {
+            if reached.len() + allowing.len() > MAX_STATES {
                 return None;
             }
             let (value, result) = state.after(ending);

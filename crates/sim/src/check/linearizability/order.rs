@@ -7,7 +7,7 @@ use kvorum_raft::store::Key;
 use super::{History, Linearizability, States};
 use crate::cluster::RequestId;
 
-/// Records how a state was reached: `()` records nothing, [`Order`] the order of operations.
+/// Records how a state was reached: `()` records nothing, [`Linearization`] the order of operations.
 pub trait Trail: Clone + Default {
     /// The trail extended by an operation.
     #[must_use]
@@ -20,21 +20,21 @@ impl Trail for () {
 
 /// Operations in the order in which they took effect. States share common prefixes.
 #[derive(Clone, Debug, Default)]
-pub struct Order(Option<Rc<Link>>);
+pub struct Linearization(Option<Rc<Link>>);
 
 #[derive(Debug)]
 struct Link {
     last: RequestId,
-    before: Order,
+    before: Linearization,
 }
 
-impl Trail for Order {
+impl Trail for Linearization {
     fn then(&self, id: RequestId) -> Self {
         Self(Some(Rc::new(Link { last: id, before: self.clone() })))
     }
 }
 
-impl Order {
+impl Linearization {
     /// The operations, the earliest first.
     fn operations(&self) -> Vec<RequestId> {
         let mut operations = Vec::new();
@@ -50,7 +50,7 @@ impl Order {
 
 impl Linearizability {
     /// A judge in the same state that records orders from here on.
-    pub fn with_orders(&self) -> Linearizability<Order> {
+    pub fn with_orders(&self) -> Linearizability<Linearization> {
         let keys = self.keys.iter().map(|(key, history)| (key.clone(), history.with_trail()));
         Linearizability {
             keys: keys.collect(),
@@ -71,13 +71,13 @@ impl History<()> {
     }
 }
 
-impl Linearizability<Order> {
+impl Linearizability<Linearization> {
     /// For each key, an order of the operations since orders are recorded, without those that need
     /// not have taken effect yet; `None` if too many were pending at once.
     pub fn orders(&self) -> impl Iterator<Item = (&Key, Option<Vec<RequestId>>)> {
         self.keys.iter().map(|(key, history)| {
             let order = history.states.as_ref().and_then(States::least);
-            (key, order.map(Order::operations))
+            (key, order.map(Linearization::operations))
         })
     }
 }

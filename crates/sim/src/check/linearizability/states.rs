@@ -44,7 +44,7 @@ pub(super) struct State {
 
 /// One path to a state.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Way<T> {
+pub(super) struct StatePath<T> {
     /// The abandoned writes that took effect on this path, sorted by id. Their results don't matter.
     spent: Vec<RequestId>,
     pub(super) trail: T,
@@ -55,7 +55,7 @@ pub(super) struct Way<T> {
 /// An abandoned write need never take effect. So a path is redundant if another path to the same state has spent only a
 /// subset of its abandoned writes, and it is dropped. Otherwise each abandoned write would double the number of states.
 #[derive(Clone, Debug)]
-pub(super) struct States<T>(Vec<(State, Way<T>)>);
+pub(super) struct States<T>(Vec<(State, StatePath<T>)>);
 
 impl KeyOperation {
     pub(super) fn of(command: &Command) -> Self {
@@ -119,7 +119,7 @@ impl State {
     }
 }
 
-impl<T: Trail> Way<T> {
+impl<T: Trail> StatePath<T> {
     /// The path extended by an operation.
     pub(super) fn then(&self, id: RequestId) -> Self {
         Self { spent: self.spent.clone(), trail: self.trail.then(id) }
@@ -150,7 +150,8 @@ impl<T> Default for States<T> {
 impl States<()> {
     /// The same states, to record from here on how others are reached.
     pub(super) fn with_trail<T: Trail>(&self) -> States<T> {
-        let anew = |way: &Way<()>| Way { spent: way.spent.clone(), trail: T::default() };
+        let anew =
+            |way: &StatePath<()>| StatePath { spent: way.spent.clone(), trail: T::default() };
         States(self.0.iter().map(|(state, way)| (state.clone(), anew(way))).collect())
     }
 }
@@ -158,11 +159,11 @@ impl States<()> {
 impl<T: Trail> States<T> {
     /// A store that holds nothing yet.
     pub(super) fn of_an_empty_store() -> Self {
-        Self(vec![(State::default(), Way::default())])
+        Self(vec![(State::default(), StatePath::default())])
     }
 
     /// Adds a path to a state. Returns `false` if another path makes it redundant.
-    pub(super) fn add(&mut self, state: State, way: Way<T>) -> bool {
+    pub(super) fn add(&mut self, state: State, way: StatePath<T>) -> bool {
         let place = match self.0.binary_search_by(|(other, _)| other.cmp(&state)) {
             Ok(place) => place,
             Err(place) => {
@@ -170,19 +171,19 @@ impl<T: Trail> States<T> {
                 return true;
             }
         };
-        let is_same = |(other, _): &&(State, Way<T>)| *other == state;
+        let is_same = |(other, _): &&(State, StatePath<T>)| *other == state;
         let first = place - self.0[..place].iter().rev().take_while(is_same).count();
         let mut end = place + self.0[place..].iter().take_while(is_same).count();
         if self.0[first..end].iter().any(|(_, other)| other.spends_no_more_than(&way)) {
             return false;
         }
-        let superfluous = |(_, other): &mut (State, Way<T>)| way.spends_no_more_than(other);
+        let superfluous = |(_, other): &mut (State, StatePath<T>)| way.spends_no_more_than(other);
         end -= self.0.extract_if(first..end, superfluous).count();
         self.0.insert(end, (state, way));
         true
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = &(State, Way<T>)> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = &(State, StatePath<T>)> {
         self.0.iter()
     }
 

@@ -12,7 +12,7 @@ use super::property::{Evidence, Property, Violation, broken};
 pub struct Servers {
     /// Each server's last vote.
     votes: ByNode<(Term, NodeId)>,
-    seen: ByNode<Seen>,
+    seen: ByNode<ObservedServer>,
     /// The highest term that had a leader, and that leader.
     latest: Option<(Term, NodeId)>,
     /// The last configuration known to be committed, and the highest term that had a leader then.
@@ -21,19 +21,19 @@ pub struct Servers {
 
 /// A server as it was last observed.
 #[derive(Clone, Debug, Default)]
-struct Seen {
+struct ObservedServer {
     incarnation: u32,
     term: Term,
     commit_index: Option<Index>,
     led: Option<Term>,
     config: Config,
     lease_end: Option<Time>,
-    transfer: Option<Pending>,
+    transfer: Option<PendingTransfer>,
 }
 
 /// A leadership transfer, since it was first observed.
 #[derive(Clone, Copy, Debug)]
-struct Pending {
+struct PendingTransfer {
     to: NodeId,
     /// When it must end, by the leader's clock.
     deadline: Time,
@@ -43,7 +43,7 @@ struct Pending {
 
 /// How long a transfer may go on after its deadline, in true time; a leader that is free ends it at
 /// once.
-const LATE: Duration = Duration::from_secs(1);
+const TRANSFER_GRACE: Duration = Duration::from_secs(1);
 
 impl Servers {
     /// Records a vote. Reports [`Property::OneVote`] if the node has already voted for another candidate in this term.
@@ -69,7 +69,7 @@ impl Servers {
     pub fn observe(&mut self, now: Time, saw: &Observation<'_>) -> Result<(), Violation> {
         let seen = self.seen.or_default(saw.node);
         if seen.incarnation != saw.incarnation {
-            *seen = Seen { incarnation: saw.incarnation, ..Seen::default() };
+            *seen = ObservedServer { incarnation: saw.incarnation, ..ObservedServer::default() };
         }
         let (node, from) = (saw.node, seen.term);
         let commit_before = std::mem::replace(&mut seen.commit_index, saw.commit_index);
@@ -147,7 +147,7 @@ impl Servers {
 
 /// The target of a transfer that goes on longer than its first deadline in this term allows.
 fn goes_on(
-    pending: &mut Option<Pending>,
+    pending: &mut Option<PendingTransfer>,
     now: Time,
     saw: &Observation<'_>,
     same_term: bool,
@@ -160,8 +160,8 @@ fn goes_on(
     let (to, deadline) = (transfer.to, first.map_or(transfer.deadline, |first| first.deadline));
     let is_late = saw.free_at.is_some_and(|own| own > deadline);
     let late_since = first.and_then(|first| first.late_since).or(Some(now)).filter(|_| is_late);
-    *pending = Some(Pending { to, deadline, late_since });
-    let too_late = late_since.is_some_and(|since| now.since(since) > LATE);
+    *pending = Some(PendingTransfer { to, deadline, late_since });
+    let too_late = late_since.is_some_and(|since| now.since(since) > TRANSFER_GRACE);
     (transfer.deadline > deadline || too_late).then_some(to)
 }
 

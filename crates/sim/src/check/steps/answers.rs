@@ -11,21 +11,21 @@ use super::super::property::{Evidence, Property, Violation, broken};
 use super::entries::term_at;
 use super::number;
 use crate::cluster::{ProgramStep, RequestId};
-use crate::program::Does;
+use crate::program::EffectKind;
 
 /// The maximum number of open requests, and of acknowledged writes, to remember.
-const MOST: usize = 1_024;
+const MAX_REMEMBERED: usize = 1_024;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Answers {
     /// The requests that have not ended, each with the last answer to it.
-    open: SortedMap<RequestId, Option<Answered>>,
+    open: SortedMap<RequestId, Option<AnswerOrigin>>,
     /// The entries of the writes whose clients have an answer.
     acknowledged: SortedMap<Index, (Term, SessionId, Seq)>,
 }
 
 #[derive(Clone, Debug)]
-pub(super) struct Answered {
+pub(super) struct AnswerOrigin {
     pub(super) when: (Time, u64),
     pub(super) step: Arc<ProgramStep>,
     /// The answer's index in the step's effects.
@@ -36,12 +36,12 @@ impl Answers {
     /// A program gets a request for the first time.
     pub(super) fn open(&mut self, id: RequestId) {
         self.open.insert(id, None);
-        if self.open.len() > MOST {
+        if self.open.len() > MAX_REMEMBERED {
             self.open.pop_first();
         }
     }
 
-    pub(super) fn of(&self, id: RequestId) -> Option<&Answered> {
+    pub(super) fn of(&self, id: RequestId) -> Option<&AnswerOrigin> {
         self.open.get(&id)?.as_ref()
     }
 
@@ -53,11 +53,11 @@ impl Answers {
     ) -> Result<(), Violation> {
         let mut shared = None;
         for (place, effect) in step.effects.iter().enumerate() {
-            if let Does::Reply { id, .. } = effect.does
+            if let EffectKind::Reply { id, .. } = effect.does
                 && let Some(answer) = self.open.get_mut(&RequestId(id))
             {
                 let step = Arc::clone(shared.get_or_insert_with(|| Arc::new(step.clone())));
-                *answer = Some(Answered { when, step, place });
+                *answer = Some(AnswerOrigin { when, step, place });
             }
         }
         let lost = (self.acknowledged.range(Index::after(step.before.commit_index)..))
@@ -75,7 +75,7 @@ impl Answers {
             && let Some((index, term)) = entry_of(id, &answered.step)
         {
             self.acknowledged.or_insert_with(index, || (term, session, seq));
-            if self.acknowledged.len() > MOST {
+            if self.acknowledged.len() > MAX_REMEMBERED {
                 self.acknowledged.pop_first();
             }
         }

@@ -5,23 +5,23 @@ use std::sync::Arc;
 use kvorum_raft::{Entry, Index, MessageKind, NodeId, Term};
 
 use super::misstep::Misstep;
-use super::{Deed, Wrong, number};
-use crate::cluster::{ProgramStep, Stance};
-use crate::program::Plain;
+use super::{Blame, Mistake, number};
+use crate::cluster::{ProgramStep, RoleKind};
+use crate::program::ProgramValue;
 
 /// An AppendEntries that a program received.
-pub(super) struct Offer<'s> {
+pub(super) struct ReceivedAppend<'s> {
     leader: NodeId,
     term: Term,
     /// `prevLogIndex`.
     before: u64,
     before_term: Term,
-    entries: &'s [Plain],
+    entries: &'s [ProgramValue],
     /// `leaderCommit`.
     committed: u64,
 }
 
-impl<'s> Offer<'s> {
+impl<'s> ReceivedAppend<'s> {
     /// The AppendEntries that a step handled, if it has the paper's fields.
     pub(super) fn of(step: &'s ProgramStep) -> Option<Self> {
         let (MessageKind::AppendEntries, leader, message) = step.received()? else { return None };
@@ -42,7 +42,7 @@ impl<'s> Offer<'s> {
 
     /// The index and term of each entry.
     fn terms(&self) -> impl Iterator<Item = (u64, Term)> {
-        let term = |entry: &Plain| number(entry, "term").map(Term);
+        let term = |entry: &ProgramValue| number(entry, "term").map(Term);
         (self.before + 1..).zip(self.entries).filter_map(move |(at, it)| Some((at, term(it)?)))
     }
 
@@ -64,16 +64,16 @@ fn index(at: u64) -> Index {
 }
 
 /// Checks how a follower handles a leader's entries.
-pub(super) fn taken(step: &ProgramStep, offer: &Offer) -> Option<Wrong> {
+pub(super) fn check_follower(step: &ProgramStep, offer: &ReceivedAppend) -> Option<Mistake> {
     let (before, after) = (&step.before, &step.after);
     if Some(offer.term) < before.current_term {
         return None;
     }
     let is_new = before.log != after.log;
     if let Some(place) = accepted(step, offer) {
-        let deed = if is_new { Deed::Changed("log") } else { Deed::Asked(place) };
+        let deed = if is_new { Blame::Changed("log") } else { Blame::Asked(place) };
         if offer.before > 0 && term_at(&before.log, offer.before) != Some(offer.before_term) {
-            return Some((Misstep::Mismatch(index(offer.before)), Deed::Asked(place)));
+            return Some((Misstep::Mismatch(index(offer.before)), Blame::Asked(place)));
         }
         let missing = offer.terms().find(|(at, term)| term_at(&after.log, *at) != Some(*term));
         if let Some((at, _)) = missing {
@@ -82,37 +82,37 @@ pub(super) fn taken(step: &ProgramStep, offer: &Offer) -> Option<Wrong> {
     }
     if after.log.len() < before.log.len() && !offer.conflicts_with(&before.log) {
         let removed = index(after.log.len() as u64 + 1);
-        return Some((Misstep::Removed(removed), Deed::Changed("log")));
+        return Some((Misstep::Removed(removed), Blame::Changed("log")));
     }
     let committed = after.commit_index.filter(|_| after.commit_index > before.commit_index)?;
     (committed.get() > offer.last().min(offer.committed))
-        .then_some((Misstep::UnknownCommit(committed), Deed::Changed("commitIndex")))
+        .then_some((Misstep::UnknownCommit(committed), Blame::Changed("commitIndex")))
 }
 
 /// The index among the step's effects of a successful AppendEntriesResponse, if it sent one.
-fn accepted(step: &ProgramStep, offer: &Offer) -> Option<usize> {
+fn accepted(step: &ProgramStep, offer: &ReceivedAppend) -> Option<usize> {
     let mut answers = step.sent().filter(|(_, kind, to, message)| {
         *kind == MessageKind::AppendEntriesResponse
             && *to == offer.leader
-            && message.get("success") == Some(&Plain::Bool(true))
+            && message.get("success") == Some(&ProgramValue::Bool(true))
     });
     answers.next().map(|(place, ..)| place)
 }
 
 /// The last entry that a step acknowledges, with the response's index among the effects.
 pub(super) fn promised(step: &ProgramStep) -> Option<(usize, Index, Term)> {
-    let offer = Offer::of(step)?;
+    let offer = ReceivedAppend::of(step)?;
     let (at, term) = offer.terms().last()?;
     Some((accepted(step, &offer)?, index(at), term))
 }
 
 /// Whether the saved data has this entry. Data with other field names is assumed to have it.
-pub(super) fn has_entry(saved: Option<&Plain>, index: Index, term: Term) -> bool {
+pub(super) fn has_entry(saved: Option<&ProgramValue>, index: Index, term: Term) -> bool {
     let Some(saved) = saved else { return false };
-    let Some(log) = saved.get("log").and_then(Plain::as_list) else {
-        return saved != &Plain::Null;
+    let Some(log) = saved.get("log").and_then(ProgramValue::as_list) else {
+        return saved != &ProgramValue::Null;
     };
-    let term_of = |entry: &Plain| number(entry, "term");
+    let term_of = |entry: &ProgramValue| number(entry, "term");
     // Many logs have an entry of term 0 in front.
     let zero = u64::from(log.first().and_then(term_of) == Some(0));
     let place = usize::try_from(index.get() - 1 + zero).unwrap_or(usize::MAX);
@@ -120,20 +120,20 @@ pub(super) fn has_entry(saved: Option<&Plain>, index: Index, term: Term) -> bool
 }
 
 /// Checks how a leader treats its own log and commit index. `copies` counts the nodes that have saved an entry.
-pub(super) fn led(
+pub(super) fn check_leader(
     step: &ProgramStep,
     copies: impl Fn(Index, Term) -> Option<usize>,
-) -> Option<Wrong> {
+) -> Option<Mistake> {
     let (before, after) = (&step.before, &step.after);
     let is_same = before.current_term == after.current_term;
-    if after.stance != Some(Stance::Leader) {
+    if after.stance != Some(RoleKind::Leader) {
         return None;
     }
-    if before.stance == Some(Stance::Leader) && is_same && !Arc::ptr_eq(&before.log, &after.log) {
+    if before.stance == Some(RoleKind::Leader) && is_same && !Arc::ptr_eq(&before.log, &after.log) {
         let mut both = (1..).zip(before.log.iter());
         let changed = both.find(|(at, entry)| term_at(&after.log, *at) != Some(entry.term));
         if let Some((at, _)) = changed {
-            return Some((Misstep::Rewrote(index(at)), Deed::Changed("log")));
+            return Some((Misstep::Rewrote(index(at)), Blame::Changed("log")));
         }
     }
     let committed = after.commit_index.filter(|_| after.commit_index > before.commit_index)?;
@@ -144,5 +144,5 @@ pub(super) fn led(
         let copies = copies(committed, term).filter(|copies| copies * 2 <= step.nodes())?;
         Misstep::UnsafeCommit { index: committed, copies }
     };
-    Some((misstep, Deed::Changed("commitIndex")))
+    Some((misstep, Blame::Changed("commitIndex")))
 }

@@ -41,7 +41,7 @@ pub(super) enum Misstep {
         term: Term,
         votes: usize,
         nodes: usize,
-        miscounted: Option<Miscounted>,
+        miscounted: Option<MiscountedVote>,
     },
     /// It has no timer any more.
     NoTimer,
@@ -70,12 +70,12 @@ pub(super) enum Misstep {
 
 /// An answer that a candidate may have counted as another vote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Miscounted {
+pub(super) enum MiscountedVote {
     Repeated(NodeId),
     Refused(NodeId),
 }
 
-impl fmt::Display for Miscounted {
+impl fmt::Display for MiscountedVote {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Repeated(voter) => write!(f, "; the vote of {voter} has arrived twice"),

@@ -8,9 +8,9 @@
 //! other names is correct. If no step was forbidden by itself, it blames the step that broke the property.
 
 mod answers;
-mod circumstances;
 mod entries;
 mod misstep;
+mod summary;
 mod votes;
 
 use std::sync::Arc;
@@ -20,12 +20,12 @@ use kvorum_determinism::time::Time;
 use kvorum_raft::store::Command;
 use kvorum_raft::{ByNode, MessageKind, NodeId, Term};
 
-use self::answers::{Answered, Answers};
-use self::entries::Offer;
-use self::misstep::{Miscounted, Misstep};
+use self::answers::{AnswerOrigin, Answers};
+use self::entries::ReceivedAppend;
+use self::misstep::{MiscountedVote, Misstep};
 use super::property::{Evidence, Property, Violation, broken};
 use crate::cluster::{CallEvent, ProgramStep, RequestId};
-use crate::program::{Does, Event, Plain, Wanted, engine};
+use crate::program::{ClientOp, EffectKind, Event, ProgramValue, engine};
 
 /// After this many elections against a leader that was just heard, the cluster has no steady leader (paper, section 5.6).
 const NEEDLESS_ELECTIONS: u32 = 5;
@@ -58,11 +58,11 @@ impl std::fmt::Display for WrongStep {
 }
 
 /// A mistake, and the part of the step to blame for it.
-type Wrong = (Misstep, Deed);
+type Mistake = (Misstep, Blame);
 
 /// The effect or field through which a step broke a rule.
 #[derive(Clone, Copy, Debug)]
-enum Deed {
+enum Blame {
     /// It gave a new value to this field.
     Changed(&'static str),
     /// The effect at this index.
@@ -76,46 +76,46 @@ enum Deed {
 /// Watches the steps of programs.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Steps {
-    nodes: ByNode<Known>,
+    nodes: ByNode<NodeRecord>,
     /// Whether the program's vote responses use the paper's names.
     knows_votes: bool,
     requested: SortedSet<u64>,
     answers: Answers,
     needless_elections: u32,
-    first: Option<Box<Found>>,
+    first: Option<Box<Finding>>,
 }
 
 /// The judge's record of one node.
 #[derive(Clone, Debug, Default)]
-struct Known {
+struct NodeRecord {
     /// The data that it saved last.
-    saved: Option<Plain>,
+    saved: Option<ProgramValue>,
     /// The last vote that it has promised.
     promised: Option<(Term, NodeId)>,
     /// The votes that it has got.
     votes: SortedSet<(Term, NodeId)>,
     /// The last answer that it must not count as another vote, with its term.
-    miscounted: Option<(Term, Miscounted)>,
+    miscounted: Option<(Term, MiscountedVote)>,
     /// When it has set each timer, by its own clock.
     timers: SortedMap<Arc<str>, Time>,
-    heard: Option<Box<Heard>>,
+    heard: Option<Box<LeaderContact>>,
 }
 
 /// The last step in which a node has heard from the leader of its term.
 #[derive(Clone, Debug)]
-struct Heard {
+struct LeaderContact {
     when: (Time, u64),
     step: ProgramStep,
     leader: NodeId,
-    deed: Deed,
+    deed: Blame,
 }
 
 /// The first wrong step.
 #[derive(Clone, Debug)]
-struct Found {
+struct Finding {
     when: (Time, u64),
     step: ProgramStep,
-    wrong: Wrong,
+    wrong: Mistake,
 }
 
 impl Steps {
@@ -134,12 +134,12 @@ impl Steps {
             && let Some((wrong, earlier)) = self.judge(step, &mut known)
         {
             let (when, step) = earlier.unwrap_or_else(|| (when, step.clone()));
-            self.first = Some(Box::new(Found { when, step, wrong }));
+            self.first = Some(Box::new(Finding { when, step, wrong }));
         }
         let is_needless = votes::disregarded(step, &known).is_some();
         self.needless_elections += u32::from(is_needless);
         votes::note(step, &mut known);
-        if let Some(heard) = hear(when, step) {
+        if let Some(heard) = leader_contact(when, step) {
             known.heard = Some(Box::new(heard));
         }
         if let Event::Request { id, .. } = &step.event
@@ -160,10 +160,10 @@ impl Steps {
     fn judge(
         &mut self,
         step: &ProgramStep,
-        known: &mut Known,
-    ) -> Option<(Wrong, Option<((Time, u64), ProgramStep)>)> {
+        known: &mut NodeRecord,
+    ) -> Option<(Mistake, Option<((Time, u64), ProgramStep)>)> {
         if let Some(failure) = &step.failed {
-            let deed = failure.place.map_or(Deed::Began, |(line, _)| Deed::Line(line));
+            let deed = failure.place.map_or(Blame::Began, |(line, _)| Blame::Line(line));
             return Some(((Misstep::Failed(Arc::clone(&failure.why)), deed), None));
         }
         self.knows_votes |= votes::note_vote(step, known);
@@ -171,8 +171,10 @@ impl Steps {
             .or_else(|| votes::terms(step))
             .or_else(|| votes::votes(step, known))
             .or_else(|| votes::elections(step, known, self.knows_votes))
-            .or_else(|| entries::taken(step, &Offer::of(step)?))
-            .or_else(|| entries::led(step, |index, term| self.copies(step, known, index, term)))
+            .or_else(|| entries::check_follower(step, &ReceivedAppend::of(step)?))
+            .or_else(|| {
+                entries::check_leader(step, |index, term| self.copies(step, known, index, term))
+            })
             .or_else(|| self.early_answer(step));
         if let Some(wrong) = wrong {
             return Some((wrong, None));
@@ -185,12 +187,12 @@ impl Steps {
     fn copies(
         &self,
         step: &ProgramStep,
-        own: &Known,
+        own: &NodeRecord,
         index: kvorum_raft::Index,
         term: Term,
     ) -> Option<usize> {
         let all = self.nodes.values().chain([own]);
-        let has = |known: &Known| entries::has_entry(known.saved.as_ref(), index, term);
+        let has = |known: &NodeRecord| entries::has_entry(known.saved.as_ref(), index, term);
         let (count, copies) =
             all.fold((0, 0), |(count, copies), it| (count + 1, copies + usize::from(has(it))));
         (count == step.nodes()).then_some(copies)
@@ -198,19 +200,19 @@ impl Steps {
 
     /// Detects an answer to a write that no other node can have yet. Applies only to programs with Raft's state and
     /// term.
-    fn early_answer(&self, step: &ProgramStep) -> Option<Wrong> {
+    fn early_answer(&self, step: &ProgramStep) -> Option<Mistake> {
         step.after.stance.zip(step.after.current_term)?;
-        let Event::Request { id, wanted: Wanted::Write(Command::Set { .. }) } = &step.event else {
+        let Event::Request { id, wanted: ClientOp::Write(Command::Set { .. }) } = &step.event
+        else {
             return None;
         };
-        let answers =
-            |does: &Does| matches!(does, Does::Reply { id: answered, .. } if answered == id);
+        let answers = |does: &EffectKind| matches!(does, EffectKind::Reply { id: answered, .. } if answered == id);
         let place = step.effects.iter().position(|effect| answers(&effect.does))?;
         // In a mixed cluster, a built-in node may have received the request before.
         let is_new = step.nodes() > 1
             && !self.requested.contains(id)
             && step.before.log_items().iter().all(|entry| number(entry, "id") != Some(*id));
-        is_new.then_some((Misstep::EarlyAnswer, Deed::Asked(place)))
+        is_new.then_some((Misstep::EarlyAnswer, Blame::Asked(place)))
     }
 
     /// Notes the requests that have ended, after the other judges have seen them.
@@ -229,18 +231,18 @@ impl Steps {
         }
         let broke = Misstep::Broke(violation);
         let found = if let Evidence::NoOrder { request } = violation.evidence {
-            self.answers.of(request).map(|Answered { when, step, place }| Found {
+            self.answers.of(request).map(|AnswerOrigin { when, step, place }| Finding {
                 when: *when,
                 step: ProgramStep::clone(step),
-                wrong: (broke, Deed::Asked(*place)),
+                wrong: (broke, Blame::Asked(*place)),
             })
         } else {
             let field = violation.evidence.field();
             let step = steps.iter().find(|step| field.is_some_and(|(node, _)| node == step.node()));
-            field.zip(step).map(|((_, field), step)| Found {
+            field.zip(step).map(|((_, field), step)| Finding {
                 when,
                 step: step.clone(),
-                wrong: (broke, Deed::Changed(field)),
+                wrong: (broke, Blame::Changed(field)),
             })
         };
         self.first = found.map(Box::new);
@@ -248,24 +250,24 @@ impl Steps {
 
     /// The first wrong step, with its lines.
     pub(super) fn first(&self) -> Option<WrongStep> {
-        self.first.as_ref().map(|found| found.told())
+        self.first.as_ref().map(|found| found.to_wrong_step())
     }
 }
 
 /// A vote or an entry that a node promises before it has saved it.
-fn unsaved(step: &ProgramStep, known: &mut Known) -> Option<Wrong> {
+fn unsaved(step: &ProgramStep, known: &mut NodeRecord) -> Option<Mistake> {
     let mut wrong = None;
     let taken = entries::promised(step);
     let votes: Vec<(usize, Term, NodeId)> = step.votes().collect();
     for (place, effect) in step.effects.iter().enumerate() {
-        if let Does::Save(data) = &effect.does {
+        if let EffectKind::Save(data) = &effect.does {
             known.saved = Some(data.clone());
         }
         let vote = votes.iter().find(|(at, ..)| *at == place);
         if let Some((_, term, candidate)) = vote.copied()
             && !votes::has_vote(known.saved.as_ref(), term, candidate)
         {
-            wrong = wrong.or(Some((Misstep::UnsavedVote { term, candidate }, Deed::Asked(place))));
+            wrong = wrong.or(Some((Misstep::UnsavedVote { term, candidate }, Blame::Asked(place))));
         }
         if let Some((at, index, term)) = taken
             && at == place
@@ -273,31 +275,31 @@ fn unsaved(step: &ProgramStep, known: &mut Known) -> Option<Wrong> {
             // A node that lacks the entry altogether has made another mistake.
             && entries::term_at(&step.after.log, index.get()) == Some(term)
         {
-            wrong = wrong.or(Some((Misstep::UnsavedEntry(index), Deed::Asked(place))));
+            wrong = wrong.or(Some((Misstep::UnsavedEntry(index), Blame::Asked(place))));
         }
     }
     wrong
 }
 
 /// A step in which a follower hears from the leader of its term.
-fn hear(when: (Time, u64), step: &ProgramStep) -> Option<Heard> {
+fn leader_contact(when: (Time, u64), step: &ProgramStep) -> Option<LeaderContact> {
     let (MessageKind::AppendEntries, leader, message) = step.received()? else { return None };
     if number(message, "term").map(Term) < step.before.current_term {
         return None;
     }
     let answer = step.sent().find(|(_, kind, ..)| *kind == MessageKind::AppendEntriesResponse);
-    let deed = answer.map_or(Deed::Began, |(place, ..)| Deed::Asked(place));
-    Some(Heard { when, step: step.clone(), leader, deed })
+    let deed = answer.map_or(Blame::Began, |(place, ..)| Blame::Asked(place));
+    Some(LeaderContact { when, step: step.clone(), leader, deed })
 }
 
 /// A whole number in a record.
-fn number(record: &Plain, name: &str) -> Option<u64> {
+fn number(record: &ProgramValue, name: &str) -> Option<u64> {
     record.get(name)?.as_whole()
 }
 
-impl Found {
+impl Finding {
     #[inline(never)]
-    fn told(&self) -> WrongStep {
+    fn to_wrong_step(&self) -> WrongStep {
         let (misstep, _) = &self.wrong;
         let text = |line: u32| {
             let place = usize::try_from(line).unwrap_or_default().saturating_sub(1);
@@ -311,8 +313,8 @@ impl Found {
             what: misstep.to_string(),
             section: misstep.section(),
             lines: self.lines().into_iter().map(|line| (line, text(line))).collect(),
-            knew: circumstances::knew(&self.step),
-            handled: circumstances::handled(&self.step.event),
+            knew: summary::summarize_memory(&self.step),
+            handled: summary::summarize_event(&self.step.event),
         }
     }
 
@@ -321,32 +323,32 @@ impl Found {
         let (_, deed) = &self.wrong;
         let step = &self.step;
         match deed {
-            Deed::Line(line) => return vec![*line],
-            Deed::Began => return called(step).into_iter().collect(),
-            Deed::Changed(_) | Deed::Asked(_) => {}
+            Blame::Line(line) => return vec![*line],
+            Blame::Began => return handler_line(step).into_iter().collect(),
+            Blame::Changed(_) | Blame::Asked(_) => {}
         }
         let way = engine().map(|engine| {
             engine.follow(&step.source, step.memory.as_ref(), &step.context, &step.event)
         });
         let way = way.unwrap_or_default();
         let found = match deed {
-            Deed::Changed(field) => {
+            Blame::Changed(field) => {
                 way.changes.iter().find(|(name, _)| **name == **field).map(|(_, lines)| lines)
             }
-            Deed::Asked(place) => way.effects.get(*place),
-            Deed::Began | Deed::Line(_) => None,
+            Blame::Asked(place) => way.effects.get(*place),
+            Blame::Began | Blame::Line(_) => None,
         };
         let asked = match deed {
-            Deed::Asked(place) => step.effects.get(*place).map(|effect| vec![effect.line]),
+            Blame::Asked(place) => step.effects.get(*place).map(|effect| vec![effect.line]),
             _ => None,
         };
         let found = found.filter(|lines| !lines.is_empty()).cloned().or(asked);
-        found.unwrap_or_else(|| called(step).into_iter().collect())
+        found.unwrap_or_else(|| handler_line(step).into_iter().collect())
     }
 }
 
 /// The first line of the handler for the step's event.
-fn called(step: &ProgramStep) -> Option<u32> {
+fn handler_line(step: &ProgramStep) -> Option<u32> {
     let name = match step.event {
         Event::Start { .. } => "start",
         Event::Timer { .. } => "timer",

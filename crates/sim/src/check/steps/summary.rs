@@ -2,14 +2,14 @@
 
 use crate::cluster::ProgramStep;
 use crate::counts::counted;
-use crate::program::{Event, Plain, Wanted};
+use crate::program::{ClientOp, Event, ProgramValue};
 
 /// The maximum number of characters shown of a value, and of an event.
-const VALUE: usize = 60;
-const EVENT: usize = 160;
+const MAX_VALUE_CHARS: usize = 60;
+const MAX_EVENT_CHARS: usize = 160;
 
 /// The fields of the node's memory, or of its disk if it is starting.
-pub(super) fn knew(step: &ProgramStep) -> Vec<(String, String)> {
+pub(super) fn summarize_memory(step: &ProgramStep) -> Vec<(String, String)> {
     match &step.event {
         Event::Start { saved } => fields(saved.as_ref()),
         // The field `card` only controls the display.
@@ -17,37 +17,43 @@ pub(super) fn knew(step: &ProgramStep) -> Vec<(String, String)> {
     }
 }
 
-pub(super) fn handled(event: &Event) -> String {
+pub(super) fn summarize_event(event: &Event) -> String {
     let text = match event {
         Event::Start { saved: None } => "its start with an empty disk".to_owned(),
         Event::Start { saved: Some(_) } => "its restart".to_owned(),
         Event::Timer { name } => format!("the timer {name:?}"),
-        Event::Request { id, wanted: Wanted::Read(key) } => format!("request {id}: get {key}"),
-        Event::Request { id, wanted: Wanted::Write(write) } => format!("request {id}: {write}"),
-        Event::Receive { from, message } => match message.get("type").and_then(Plain::as_str) {
-            Some(kind) => {
-                let rest = fields(Some(message)).into_iter().filter(|(name, _)| name != "type");
-                let rest: Vec<_> = rest.map(|(name, value)| format!("{name}: {value}")).collect();
-                format!("{kind} from {from} {{ {} }}", rest.join(", "))
+        Event::Request { id, wanted: ClientOp::Read(key) } => format!("request {id}: get {key}"),
+        Event::Request { id, wanted: ClientOp::Write(write) } => format!("request {id}: {write}"),
+        Event::Receive { from, message } => {
+            match message.get("type").and_then(ProgramValue::as_str) {
+                Some(kind) => {
+                    let rest = fields(Some(message)).into_iter().filter(|(name, _)| name != "type");
+                    let rest: Vec<_> =
+                        rest.map(|(name, value)| format!("{name}: {value}")).collect();
+                    format!("{kind} from {from} {{ {} }}", rest.join(", "))
+                }
+                None => format!("a message from {from}: {message}"),
             }
-            None => format!("a message from {from}: {message}"),
-        },
+        }
     };
-    cut(text, EVENT)
+    cut(text, MAX_EVENT_CHARS)
 }
 
-fn fields(record: Option<&Plain>) -> Vec<(String, String)> {
-    let Some(Plain::Record(fields)) = record else { return Vec::new() };
-    fields.iter().map(|(name, value)| (cut(name.to_string(), VALUE), short(value))).collect()
+fn fields(record: Option<&ProgramValue>) -> Vec<(String, String)> {
+    let Some(ProgramValue::Record(fields)) = record else { return Vec::new() };
+    fields
+        .iter()
+        .map(|(name, value)| (cut(name.to_string(), MAX_VALUE_CHARS), short(value)))
+        .collect()
 }
 
-fn short(value: &Plain) -> String {
+fn short(value: &ProgramValue) -> String {
     let entries = value.as_list().unwrap_or_default();
     match entries.last().and_then(|last| last.get("term")?.as_whole()) {
         Some(term) => {
             format!("{} up to term {term}", counted(entries.len() as u64, "entry", "entries"))
         }
-        None => cut(value.to_string(), VALUE),
+        None => cut(value.to_string(), MAX_VALUE_CHARS),
     }
 }
 

@@ -2,24 +2,24 @@
 
 use kvorum_raft::{MessageKind, NodeId, Term};
 
-use super::misstep::{Miscounted, Misstep};
-use super::{Deed, Heard, Known, Wrong, number};
-use crate::cluster::{ProgramStep, Stance};
-use crate::program::{Does, Event, Plain};
+use super::misstep::{MiscountedVote, Misstep};
+use super::{Blame, LeaderContact, Mistake, NodeRecord, number};
+use crate::cluster::{ProgramStep, RoleKind};
+use crate::program::{EffectKind, Event, ProgramValue};
 
 /// Checks how a step handles terms.
-pub(super) fn terms(step: &ProgramStep) -> Option<Wrong> {
+pub(super) fn terms(step: &ProgramStep) -> Option<Mistake> {
     let (before, after) = (&step.before, &step.after);
     if let Event::Start { saved: Some(saved) } = &step.event {
-        return forgotten(saved, step).map(|field| (Misstep::Forgot(field), Deed::Began));
+        return forgotten(saved, step).map(|field| (Misstep::Forgot(field), Blame::Began));
     }
     let (was, is) = (before.current_term?, after.current_term?);
-    let changed = |misstep| Some((misstep, Deed::Changed("currentTerm")));
+    let changed = |misstep| Some((misstep, Blame::Changed("currentTerm")));
     if is < was {
         return changed(Misstep::TermWentBack(was));
     }
     if after.commit_index < before.commit_index && before.stance.is_some() {
-        return Some((Misstep::CommitWentBack, Deed::Changed("commitIndex")));
+        return Some((Misstep::CommitWentBack, Blame::Changed("commitIndex")));
     }
     let (kind, from, message) = step.received()?;
     let term = Term(number(message, "term")?);
@@ -30,9 +30,9 @@ pub(super) fn terms(step: &ProgramStep) -> Option<Wrong> {
         MessageKind::RequestVote | MessageKind::PreVote | MessageKind::PreVoteResponse
     );
     if term > was && is < term && is_binding {
-        return Some((Misstep::IgnoredTerm(term), Deed::Began));
+        return Some((Misstep::IgnoredTerm(term), Blame::Began));
     }
-    let is_in_charge = matches!(after.stance, Some(Stance::Leader | Stance::Candidate));
+    let is_in_charge = matches!(after.stance, Some(RoleKind::Leader | RoleKind::Candidate));
     if term > was && is == term && is_in_charge {
         return changed(Misstep::StayedInCharge(term));
     }
@@ -42,19 +42,19 @@ pub(super) fn terms(step: &ProgramStep) -> Option<Wrong> {
             MessageKind::AppendEntriesResponse => "success",
             _ => return false,
         };
-        *to == from && answer.get(field) == Some(&Plain::Bool(true))
+        *to == from && answer.get(field) == Some(&ProgramValue::Bool(true))
     });
     let (place, ..) = accepted.filter(|_| term < was)?;
-    Some((Misstep::Outdated(term), Deed::Asked(place)))
+    Some((Misstep::Outdated(term), Blame::Asked(place)))
 }
 
 /// The saved field that a restarted node failed to restore, if any.
-fn forgotten(saved: &Plain, step: &ProgramStep) -> Option<&'static str> {
+fn forgotten(saved: &ProgramValue, step: &ProgramStep) -> Option<&'static str> {
     let after = &step.after;
     let (term, is) = number(saved, "currentTerm").map(Term).zip(after.current_term)?;
-    let voted = saved.get("votedFor").and_then(Plain::as_str);
+    let voted = saved.get("votedFor").and_then(ProgramValue::as_str);
     let is_other = |voted| after.voted_for.is_none_or(|candidate| candidate.to_string() != voted);
-    let entries = saved.get("log").and_then(Plain::as_list).map_or(0, <[Plain]>::len);
+    let entries = saved.get("log").and_then(ProgramValue::as_list).map_or(0, <[ProgramValue]>::len);
     let lacks = [
         ("currentTerm", is < term),
         ("votedFor", is == term && voted.is_some_and(is_other)),
@@ -65,20 +65,20 @@ fn forgotten(saved: &Plain, step: &ProgramStep) -> Option<&'static str> {
 }
 
 /// Checks the votes that a step grants.
-pub(super) fn votes(step: &ProgramStep, known: &Known) -> Option<Wrong> {
+pub(super) fn votes(step: &ProgramStep, known: &NodeRecord) -> Option<Mistake> {
     let (before, after) = (&step.before, &step.after);
     if let (Some(first), Some(second)) = (before.voted_for, after.voted_for)
         && first != second
         && let Some(term) = after.current_term.filter(|_| before.current_term == after.current_term)
     {
         let misstep = Misstep::SecondVote { term, first, second };
-        return Some((misstep, Deed::Changed("votedFor")));
+        return Some((misstep, Blame::Changed("votedFor")));
     }
     for (place, term, second) in step.votes() {
         if let Some((_, first)) =
             known.promised.filter(|(last, first)| *last == term && *first != second)
         {
-            return Some((Misstep::SecondVote { term, first, second }, Deed::Asked(place)));
+            return Some((Misstep::SecondVote { term, first, second }, Blame::Asked(place)));
         }
     }
     if let Some((MessageKind::RequestVote, candidate, message)) = step.received()
@@ -89,7 +89,7 @@ pub(super) fn votes(step: &ProgramStep, known: &Known) -> Option<Wrong> {
         let own = before.log.last().map_or(0, |last| last.term.0);
         if (own, before.log.len() as u64) > (term, index) {
             let is_new = after.voted_for != before.voted_for;
-            let deed = if is_new { Deed::Changed("votedFor") } else { Deed::Asked(place) };
+            let deed = if is_new { Blame::Changed("votedFor") } else { Blame::Asked(place) };
             return Some((Misstep::OlderLog(candidate), deed));
         }
     }
@@ -97,12 +97,12 @@ pub(super) fn votes(step: &ProgramStep, known: &Known) -> Option<Wrong> {
 }
 
 /// Whether the saved data has this vote. Data with other field names is assumed to have it.
-pub(super) fn has_vote(saved: Option<&Plain>, term: Term, candidate: NodeId) -> bool {
+pub(super) fn has_vote(saved: Option<&ProgramValue>, term: Term, candidate: NodeId) -> bool {
     let Some(saved) = saved else { return false };
     match number(saved, "currentTerm").map(Term) {
-        None => saved != &Plain::Null,
+        None => saved != &ProgramValue::Null,
         Some(own) if own == term => {
-            let voted = saved.get("votedFor").and_then(Plain::as_str);
+            let voted = saved.get("votedFor").and_then(ProgramValue::as_str);
             voted.is_some_and(|voted| voted == candidate.to_string())
         }
         Some(own) => own > term,
@@ -110,26 +110,30 @@ pub(super) fn has_vote(saved: Option<&Plain>, term: Term, candidate: NodeId) -> 
 }
 
 /// Checks how a step starts or wins an election.
-pub(super) fn elections(step: &ProgramStep, known: &Known, knows_votes: bool) -> Option<Wrong> {
+pub(super) fn elections(
+    step: &ProgramStep,
+    known: &NodeRecord,
+    knows_votes: bool,
+) -> Option<Mistake> {
     let (before, after) = (&step.before, &step.after);
     let (is, term) = (after.stance?, after.current_term?);
     let is_same_term = before.current_term == after.current_term;
     let mut sent = step.sent();
-    if before.stance == Some(Stance::Follower)
+    if before.stance == Some(RoleKind::Follower)
         && is_same_term
         && sent.any(|(_, kind, ..)| kind == MessageKind::RequestVote)
     {
-        return Some((Misstep::SameTerm(term), Deed::Changed("state")));
+        return Some((Misstep::SameTerm(term), Blame::Changed("state")));
     }
-    let led = before.stance == Some(Stance::Leader);
-    if is == Stance::Leader && !(led && is_same_term) && knows_votes {
+    let led = before.stance == Some(RoleKind::Leader);
+    if is == RoleKind::Leader && !(led && is_same_term) && knows_votes {
         let others = known.votes.iter().filter(|(own, _)| *own == term).count();
         let votes = others + 1;
         if votes * 2 <= step.nodes() {
             let field = if led { "currentTerm" } else { "state" };
             let miscounted = known.miscounted.filter(|(of, _)| *of == term).map(|(_, it)| it);
             let misstep = Misstep::NoMajority { term, votes, nodes: step.nodes(), miscounted };
-            return Some((misstep, Deed::Changed(field)));
+            return Some((misstep, Blame::Changed(field)));
         }
     }
     None
@@ -138,12 +142,12 @@ pub(super) fn elections(step: &ProgramStep, known: &Known, knows_votes: bool) ->
 /// Checks a step's timers. Also returns the earlier step to blame, if there is one.
 pub(super) fn timers<'k>(
     step: &ProgramStep,
-    known: &'k Known,
-) -> Option<(Wrong, Option<&'k Heard>)> {
+    known: &'k NodeRecord,
+) -> Option<(Mistake, Option<&'k LeaderContact>)> {
     step.after.stance?;
     if !step.has_timer && step.nodes() > 1 {
         let is_new = step.before.stance != step.after.stance;
-        let deed = if is_new { Deed::Changed("state") } else { Deed::Began };
+        let deed = if is_new { Blame::Changed("state") } else { Blame::Began };
         return Some(((Misstep::NoTimer, deed), None));
     }
     let heard = disregarded(step, known)?;
@@ -152,7 +156,10 @@ pub(super) fn timers<'k>(
 
 /// The message of the leader that a step disregards by starting an election. A program may check the time instead of resetting
 /// its timer, so only a message in the last quarter of the timer counts.
-pub(super) fn disregarded<'k>(step: &ProgramStep, known: &'k Known) -> Option<&'k Heard> {
+pub(super) fn disregarded<'k>(
+    step: &ProgramStep,
+    known: &'k NodeRecord,
+) -> Option<&'k LeaderContact> {
     let Event::Timer { name } = &step.event else { return None };
     let (heard, set) = (known.heard.as_deref()?, known.timers.get(name)?);
     let asks = step.sent().any(|(_, kind, ..)| kind == MessageKind::RequestVote);
@@ -161,27 +168,28 @@ pub(super) fn disregarded<'k>(step: &ProgramStep, known: &'k Known) -> Option<&'
 }
 
 /// Records a vote response, before the step is judged. Returns whether the step handled one.
-pub(super) fn note_vote(step: &ProgramStep, known: &mut Known) -> bool {
+pub(super) fn note_vote(step: &ProgramStep, known: &mut NodeRecord) -> bool {
     let Some((MessageKind::RequestVoteResponse, from, message)) = step.received() else {
         return false;
     };
-    let Some(Plain::Bool(is_granted)) = message.get("voteGranted") else { return false };
+    let Some(ProgramValue::Bool(is_granted)) = message.get("voteGranted") else { return false };
     let term = number(message, "term").map(Term).or(step.after.current_term);
     let Some(term) = term else { return true };
     if !is_granted {
         let leads = step.after.is_leader() && !step.before.is_leader();
-        known.miscounted = leads.then_some((term, Miscounted::Refused(from))).or(known.miscounted);
+        known.miscounted =
+            leads.then_some((term, MiscountedVote::Refused(from))).or(known.miscounted);
         return true;
     }
     known.votes.retain(|(own, _)| *own >= term);
     if !known.votes.insert((term, from)) {
-        known.miscounted = Some((term, Miscounted::Repeated(from)));
+        known.miscounted = Some((term, MiscountedVote::Repeated(from)));
     }
     true
 }
 
 /// Records the timers and the vote by which later steps are judged.
-pub(super) fn note(step: &ProgramStep, known: &mut Known) {
+pub(super) fn note(step: &ProgramStep, known: &mut NodeRecord) {
     let now = step.context.now;
     if matches!(step.event, Event::Start { .. }) {
         known.timers.clear();
@@ -191,8 +199,8 @@ pub(super) fn note(step: &ProgramStep, known: &mut Known) {
     }
     for effect in &step.effects {
         match &effect.does {
-            Does::SetTimer { name, .. } => known.timers.insert(name.clone(), now),
-            Does::StopTimer { name } => known.timers.remove(name),
+            EffectKind::SetTimer { name, .. } => known.timers.insert(name.clone(), now),
+            EffectKind::StopTimer { name } => known.timers.remove(name),
             _ => None,
         };
     }

@@ -1,6 +1,6 @@
 //! Counts events of a run, for expectations such as `count terms-without-leader at least 3`.
 //!
-//! [`Counted`] lists the counters. The tally observes a run as the judges do, but reports no violations.
+//! [`Metric`] lists the counters. The tally observes a run as the judges do, but reports no violations.
 
 mod requests;
 
@@ -16,7 +16,7 @@ use requests::Requests;
 
 /// Something that can be counted in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Counted {
+pub enum Metric {
     /// The nodes that now believe that they lead.
     Leaders,
     /// The terms in which a node became leader.
@@ -29,7 +29,7 @@ pub enum Counted {
     AcknowledgedWrites,
     /// The writes that were acknowledged since the last election was won.
     WritesSinceElection,
-    /// The writes that had no answer for [`SLOW`], whether one came later or not.
+    /// The writes that had no answer for [`SLOW_WRITE_THRESHOLD`], whether one came later or not.
     SlowWrites,
     /// The writes that were refused, or whose clients gave up.
     FailedWrites,
@@ -38,9 +38,9 @@ pub enum Counted {
 }
 
 /// A write is slow if it has no answer after this long.
-pub const SLOW: Duration = Duration::from_millis(500);
+pub const SLOW_WRITE_THRESHOLD: Duration = Duration::from_millis(500);
 
-impl Counted {
+impl Metric {
     /// All of them in the order of the enum, with their names in the script language.
     pub const TABLE: [(&'static str, Self); 9] = [
         ("leaders", Self::Leaders),
@@ -109,16 +109,16 @@ impl Tally {
     }
 
     /// A counter's value; 0 for the counters that `Run::count` computes itself.
-    pub(super) fn count(&self, counted: Counted, now: Time) -> u64 {
+    pub(super) fn count(&self, counted: Metric, now: Time) -> u64 {
         match counted {
-            Counted::Leaders | Counted::OverwrittenEntries => 0,
-            Counted::TermsWithLeader => self.terms.with_leader,
-            Counted::TermsWithoutLeader => self.terms.without_leader(),
-            Counted::AcknowledgedWrites => self.requests.acknowledged,
-            Counted::WritesSinceElection => self.requests.acknowledged - self.before_election,
-            Counted::SlowWrites => self.requests.slow(now),
-            Counted::FailedWrites => self.requests.failed,
-            Counted::StaleReads => self.requests.stale,
+            Metric::Leaders | Metric::OverwrittenEntries => 0,
+            Metric::TermsWithLeader => self.terms.with_leader,
+            Metric::TermsWithoutLeader => self.terms.without_leader(),
+            Metric::AcknowledgedWrites => self.requests.acknowledged,
+            Metric::WritesSinceElection => self.requests.acknowledged - self.before_election,
+            Metric::SlowWrites => self.requests.slow(now),
+            Metric::FailedWrites => self.requests.failed,
+            Metric::StaleReads => self.requests.stale,
         }
     }
 }

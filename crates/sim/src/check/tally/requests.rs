@@ -7,18 +7,18 @@ use kvorum_determinism::time::Time;
 use kvorum_raft::Index;
 use kvorum_raft::store::{Command, Outcome, Seq, SessionId, Value};
 
-use super::SLOW;
+use super::SLOW_WRITE_THRESHOLD;
 use crate::check::clients::Clients;
 use crate::cluster::{Answer, Operation, RequestId};
 
 /// How many writes with an unknown outcome to remember per key. Any of them may still be executed.
-const DOUBTFUL: usize = 32;
+const MAX_UNKNOWN_WRITES: usize = 32;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Requests {
     /// Unordered; usually at most one per client.
-    under_way: Vec<UnderWay>,
-    keys: BTreeMap<Digest, Written>,
+    under_way: Vec<PendingOperation>,
+    keys: BTreeMap<Digest, KeyWrites>,
     pub(super) acknowledged: u64,
     pub(super) failed: u64,
     pub(super) stale: u64,
@@ -28,15 +28,15 @@ pub(super) struct Requests {
 
 /// A read or a write without an answer. Keys and values are known by their digests.
 #[derive(Clone, Copy, Debug)]
-struct UnderWay {
+struct PendingOperation {
     id: RequestId,
     began: Time,
     key: Digest,
-    asked: Asked,
+    asked: OperationKind,
 }
 
 #[derive(Clone, Copy, Debug)]
-enum Asked {
+enum OperationKind {
     /// The digest of the value to write. A delete has a digest too.
     Write(Digest),
     /// The index of the key's last acknowledged write when the read began.
@@ -45,7 +45,7 @@ enum Asked {
 
 /// The writes to a key whose values a current read may return without being stale.
 #[derive(Clone, Debug, Default)]
-struct Written {
+struct KeyWrites {
     acknowledged: Option<Index>,
     /// Acknowledged values and their indexes in the log.
     values: Vec<(Index, Digest)>,
@@ -63,14 +63,14 @@ impl Requests {
         let key = Digest::of(key.as_str().as_bytes());
         let asked = match operation {
             Operation::Write(Command::Set { value, .. } | Command::Cas { new: value, .. }) => {
-                Asked::Write(digest(Some(value)))
+                OperationKind::Write(digest(Some(value)))
             }
-            Operation::Write(Command::Delete { .. }) => Asked::Write(digest(None)),
+            Operation::Write(Command::Delete { .. }) => OperationKind::Write(digest(None)),
             Operation::Read { .. } | Operation::Change(_) => {
-                Asked::Read(self.keys.get(&key).and_then(|written| written.acknowledged))
+                OperationKind::Read(self.keys.get(&key).and_then(|written| written.acknowledged))
             }
         };
-        self.under_way.push(UnderWay { id, began: now, key, asked });
+        self.under_way.push(PendingOperation { id, began: now, key, asked });
     }
 
     pub(super) fn ended(
@@ -81,18 +81,18 @@ impl Requests {
         clients: &Clients,
     ) {
         let Some(at) = self.under_way.iter().position(|other| other.id == id) else { return };
-        let UnderWay { began, key, asked, .. } = self.under_way.swap_remove(at);
+        let PendingOperation { began, key, asked, .. } = self.under_way.swap_remove(at);
         match (asked, answer) {
-            (Asked::Read(Some(since)), Answer::Value(value)) => {
+            (OperationKind::Read(Some(since)), Answer::Value(value)) => {
                 let is_fresh = self.is_fresh(key, digest(value.as_ref()), since, clients);
                 self.stale += u64::from(!is_fresh);
             }
-            (Asked::Read(_), _) => {}
-            (Asked::Write(value), _) => {
+            (OperationKind::Read(_), _) => {}
+            (OperationKind::Write(value), _) => {
                 let is_known = matches!(answer, Answer::Outcome(outcome) if outcome.tells());
                 self.acknowledged += u64::from(is_known);
                 self.failed += u64::from(!is_known);
-                self.slow += u64::from(now.since(began) >= SLOW);
+                self.slow += u64::from(now.since(began) >= SLOW_WRITE_THRESHOLD);
                 if let Some(wrote) = wrote {
                     self.wrote((key, value), answer, wrote, clients);
                 }
@@ -118,15 +118,15 @@ impl Requests {
                 // A pending read may still return the value from when it began.
                 let reads = self.under_way.iter().filter(|other| other.key == key);
                 let since = reads.filter_map(|read| match read.asked {
-                    Asked::Read(since) => since,
-                    Asked::Write(_) => None,
+                    OperationKind::Read(since) => since,
+                    OperationKind::Write(_) => None,
                 });
                 let oldest = since.min().min(written.acknowledged).or(written.acknowledged);
                 written.values.retain(|(index, _)| Some(*index) >= oldest);
             }
             _ => {
                 written.doubtful.push((session, seq, value));
-                if written.doubtful.len() > DOUBTFUL {
+                if written.doubtful.len() > MAX_UNKNOWN_WRITES {
                     written.doubtful.remove(0);
                 }
             }
@@ -138,7 +138,8 @@ impl Requests {
         let Some(written) = self.keys.get(&key) else { return true };
         written.values.iter().any(|(index, other)| *other == value && *index >= since)
             || self.under_way.iter().any(|other| {
-                other.key == key && matches!(other.asked, Asked::Write(other) if other == value)
+                other.key == key
+                    && matches!(other.asked, OperationKind::Write(other) if other == value)
             })
             || written.doubtful.iter().any(|(session, seq, other)| {
                 *other == value && clients.place(*session, *seq) >= Some(since)
@@ -147,8 +148,9 @@ impl Requests {
 
     /// The slow writes, with those that are still under way.
     pub(super) fn slow(&self, now: Time) -> u64 {
-        let is_slow = |other: &&UnderWay| {
-            matches!(other.asked, Asked::Write(_)) && now.since(other.began) >= SLOW
+        let is_slow = |other: &&PendingOperation| {
+            matches!(other.asked, OperationKind::Write(_))
+                && now.since(other.began) >= SLOW_WRITE_THRESHOLD
         };
         self.slow + self.under_way.iter().filter(is_slow).count() as u64
     }

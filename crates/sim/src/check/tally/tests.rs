@@ -55,7 +55,7 @@ impl History {
         self.ends(id, &found(value));
     }
 
-    fn count(&self, counted: Counted) -> u64 {
+    fn count(&self, counted: Metric) -> u64 {
         self.tally.count(counted, self.now)
     }
 }
@@ -77,7 +77,7 @@ fn found(value: Option<&str>) -> Answer {
 
 #[test]
 fn the_table_stands_in_the_order_of_the_enum() {
-    for (at, (name, counted)) in Counted::TABLE.iter().enumerate() {
+    for (at, (name, counted)) in Metric::TABLE.iter().enumerate() {
         assert_eq!((*counted as usize, counted.name()), (at, *name));
     }
 }
@@ -86,7 +86,7 @@ fn the_table_stands_in_the_order_of_the_enum() {
 fn a_term_is_without_a_leader_once_a_higher_one_has_begun() {
     let counts = |terms: &[(u64, bool)]| {
         let history = History::of_terms(terms);
-        (history.count(Counted::TermsWithLeader), history.count(Counted::TermsWithoutLeader))
+        (history.count(Metric::TermsWithLeader), history.count(Metric::TermsWithoutLeader))
     };
     assert_eq!(counts(&[]), (0, 0));
     assert_eq!(counts(&[(0, false), (1, false)]), (0, 0), "term 1 goes on");
@@ -101,14 +101,14 @@ fn a_term_is_without_a_leader_once_a_higher_one_has_begun() {
 fn a_write_is_acknowledged_or_failed_and_may_be_slow() {
     let mut history = History::default();
     let counts = |history: &History| {
-        let kinds = [Counted::AcknowledgedWrites, Counted::FailedWrites, Counted::SlowWrites];
+        let kinds = [Metric::AcknowledgedWrites, Metric::FailedWrites, Metric::SlowWrites];
         kinds.map(|counted| history.count(counted))
     };
     history.writes(1, "red", 1);
     assert_eq!(counts(&history), [1, 0, 0]);
     history.begins(2, &set("green"));
     history.begins(3, &get());
-    history.now = history.now + SLOW - Duration::from_micros(1);
+    history.now = history.now + SLOW_WRITE_THRESHOLD - Duration::from_micros(1);
     assert_eq!(counts(&history), [1, 0, 0]);
     history.now += Duration::from_micros(1);
     assert_eq!(counts(&history), [1, 0, 1], "it has waited for long, and the read counts nowhere");
@@ -125,15 +125,15 @@ fn writes_are_counted_anew_when_an_election_is_won() {
     let mut history = History::of_terms(&[(1, false), (1, true)]);
     history.writes(1, "red", 1);
     history.writes(2, "blue", 2);
-    assert_eq!(history.count(Counted::WritesSinceElection), 2);
+    assert_eq!(history.count(Metric::WritesSinceElection), 2);
     let config = Config::default();
     let candidate = Observation::blank(NodeId(2), Term(2), &config);
     history.tally.observe(&candidate);
-    assert_eq!(history.count(Counted::WritesSinceElection), 2, "nobody has won yet");
+    assert_eq!(history.count(Metric::WritesSinceElection), 2, "nobody has won yet");
     history.tally.observe(&Observation { is_leader: true, ..candidate });
-    assert_eq!(history.count(Counted::WritesSinceElection), 0);
+    assert_eq!(history.count(Metric::WritesSinceElection), 0);
     history.writes(3, "red", 3);
-    assert_eq!(history.count(Counted::WritesSinceElection), 1);
+    assert_eq!(history.count(Metric::WritesSinceElection), 1);
 }
 
 #[test]
@@ -144,16 +144,16 @@ fn a_read_is_stale_if_its_value_was_replaced_before_it_began() {
     history.reads(3, Some("red"));
     history.writes(4, "blue", 2);
     history.reads(5, Some("blue"));
-    assert_eq!(history.count(Counted::StaleReads), 0);
+    assert_eq!(history.count(Metric::StaleReads), 0);
     history.reads(6, Some("red"));
     history.reads(7, None);
-    assert_eq!(history.count(Counted::StaleReads), 2);
+    assert_eq!(history.count(Metric::StaleReads), 2);
     history.writes(8, "red", 3);
     history.reads(9, Some("red"));
-    assert_eq!(history.count(Counted::StaleReads), 2, "it was written again");
+    assert_eq!(history.count(Metric::StaleReads), 2, "it was written again");
     history.begins(10, &get());
     history.ends(10, &Answer::Unread);
-    assert_eq!(history.count(Counted::StaleReads), 2, "nothing was read");
+    assert_eq!(history.count(Metric::StaleReads), 2, "nothing was read");
 }
 
 #[test]
@@ -166,7 +166,7 @@ fn a_read_may_see_what_is_written_or_replaced_meanwhile() {
     history.ends(2, &found(Some("red")));
     history.begins(5, &set("white"));
     history.reads(6, Some("white"));
-    assert_eq!(history.count(Counted::StaleReads), 0);
+    assert_eq!(history.count(Metric::StaleReads), 0);
 }
 
 /// The log index of an abandoned write decides whether its value was replaced.
@@ -179,6 +179,6 @@ fn a_write_without_an_answer_may_come_before_or_after_an_acknowledged_one() {
         history.applies(1, lost);
         history.writes(2, "blue", acknowledged);
         history.reads(3, Some("red"));
-        assert_eq!(history.count(Counted::StaleReads), stale);
+        assert_eq!(history.count(Metric::StaleReads), stale);
     }
 }

@@ -73,7 +73,7 @@ pub enum Action {
     /// Lets a server's election timer run out now.
     Timeout(NodeId),
     /// Does something to a message in flight.
-    Mail { which: Which, handling: Handling },
+    Mail { which: MessageRef, handling: MessageAction },
     /// Sends a client's request to `via`, or to the node that the client picks.
     Request { client: ClientId, operation: Operation, via: Option<NodeId> },
     /// Starts, changes or ends the background workload.
@@ -86,7 +86,7 @@ pub enum Action {
 
 /// Selects a message in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Which {
+pub enum MessageRef {
     /// The oldest of a kind on a link.
     Oldest { kind: MessageKind, from: NodeId, to: NodeId },
     /// The one with this number.
@@ -95,7 +95,7 @@ pub enum Which {
 
 /// A manual operation on a message in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Handling {
+pub enum MessageAction {
     /// It is lost, here and now.
     Drop,
     /// It arrives this much later.
@@ -130,7 +130,7 @@ pub struct ClockChange {
 
 /// Why an action was refused. A refused action changes nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Refused {
+pub enum ActionError {
     /// There is no such server.
     Unknown(NodeId),
     /// A node with this id exists already.
@@ -164,7 +164,7 @@ pub enum Refused {
     /// It has no election timer: it leads, is paused, or is not a member.
     NoTimer(NodeId),
     /// There is no such message in flight.
-    NoMessage(Which),
+    NoMessage(MessageRef),
     /// A range whose end lies before its beginning, or a span that is too short.
     BadTiming,
     /// A workload without clients, keys or a pace.
@@ -244,10 +244,10 @@ impl fmt::Display for Action {
             Self::Rule { rule, on } => write!(f, "rule {rule} {}", if *on { "on" } else { "off" }),
             Self::Timeout(node) => write!(f, "timeout {node}"),
             Self::Mail { which, handling } => match handling {
-                Handling::Drop => write!(f, "drop {which}"),
-                Handling::Delay(span) => write!(f, "delay {which} {span}"),
-                Handling::Duplicate => write!(f, "duplicate {which}"),
-                Handling::Deliver => write!(f, "deliver {which}"),
+                MessageAction::Drop => write!(f, "drop {which}"),
+                MessageAction::Delay(span) => write!(f, "delay {which} {span}"),
+                MessageAction::Duplicate => write!(f, "duplicate {which}"),
+                MessageAction::Deliver => write!(f, "deliver {which}"),
             },
             Self::Request { client, operation, via } => {
                 if *client != ClientId::YOU {
@@ -293,7 +293,7 @@ fn write_request(
 }
 
 /// `RequestVote n1 -> n3`, `m17`.
-impl fmt::Display for Which {
+impl fmt::Display for MessageRef {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Oldest { kind, from, to } => write!(f, "{kind} {from} -> {to}"),
@@ -323,7 +323,7 @@ impl fmt::Display for ClockChange {
     }
 }
 
-impl fmt::Display for Refused {
+impl fmt::Display for ActionError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Unknown(node) => write!(f, "there is no node {node}"),
@@ -354,7 +354,7 @@ impl fmt::Display for Refused {
                 write!(f, "{node} has applied nothing since its last snapshot")
             }
             Self::NoTimer(node) => write!(f, "{node} has no running election timer"),
-            Self::NoMessage(Which::Oldest { kind, from, to }) => {
+            Self::NoMessage(MessageRef::Oldest { kind, from, to }) => {
                 write!(f, "no {kind} from {from} to {to} is in flight")
             }
             Self::NoMessage(which) => write!(f, "the message {which} is no longer in flight"),
@@ -393,4 +393,4 @@ impl fmt::Display for Refused {
     }
 }
 
-impl std::error::Error for Refused {}
+impl std::error::Error for ActionError {}

@@ -282,10 +282,10 @@ fn some_of(servers: &[&Server], rng: &mut Rng) -> Vec<NodeId> {
 pub(in crate::cluster) const STREAM: u64 = 5;
 
 /// Roughly the mean pause between two faults at the dial's lowest setting.
-const LONGEST: Duration = Duration::from_secs(4);
+const MAX_MEAN_PAUSE: Duration = Duration::from_secs(4);
 
 /// The mean pause at the dial's highest setting.
-const SHORTEST: Duration = Duration::from_millis(100);
+const MIN_MEAN_PAUSE: Duration = Duration::from_millis(100);
 
 /// The state of the chaos dial, which injects random faults during play.
 #[derive(Clone, Debug)]
@@ -309,7 +309,7 @@ impl Chaos {
     /// How long until the next fault.
     fn pause(&mut self, level: Chance) -> Duration {
         let calm = u64::from(1_000_000 - level.as_ppm());
-        let mean = SHORTEST.as_micros() + LONGEST.as_micros() / 1_000_000 * calm;
+        let mean = MIN_MEAN_PAUSE.as_micros() + MAX_MEAN_PAUSE.as_micros() / 1_000_000 * calm;
         Duration::from_micros(self.rng.range(mean / 2..=mean * 3 / 2))
     }
 }
@@ -335,7 +335,7 @@ impl Cluster {
     }
 
     /// Injects the next fault or repair, and schedules the one after it.
-    pub(in crate::cluster) fn let_chaos_act(&mut self) {
+    pub(in crate::cluster) fn inject_chaos(&mut self) {
         let mut rng = self.chaos.rng.clone();
         let drawn = self.chaos.mix.draw(self, &mut rng);
         self.chaos.rng = rng;

@@ -5,15 +5,15 @@
 use kvorum_raft::{Change, Config, NodeId};
 
 use super::super::clients::client::{Operation, RequestId};
-use super::super::facts::fact::What;
-use super::super::{Cluster, MAX_NODES, Touched, YOU};
-use super::action::Refused;
+use super::super::facts::fact::FactKind;
+use super::super::{Cluster, MAX_NODES, TouchedNodes, YOU};
+use super::action::ActionError;
 
 /// The highest number that a node may have in its name.
-const HIGHEST_NAME: NodeId = NodeId(9_999);
+const MAX_NODE_ID: NodeId = NodeId(9_999);
 
 impl Cluster {
-    pub(super) fn add(&mut self, change: Change) -> Result<RequestId, Refused> {
+    pub(super) fn add(&mut self, change: Change) -> Result<RequestId, ActionError> {
         for node in change.wanted() {
             // An existing learner is promoted, and needs no new machine.
             let learns = self.committed_config.1.is_learner(*node);
@@ -25,7 +25,7 @@ impl Cluster {
     }
 
     #[inline(never)]
-    pub(super) fn go_over_to(&mut self, nodes: &[NodeId]) -> Result<RequestId, Refused> {
+    pub(super) fn change_voters(&mut self, nodes: &[NodeId]) -> Result<RequestId, ActionError> {
         let mut new: Vec<NodeId> =
             nodes.iter().copied().filter(|node| !self.servers.contains_key(node)).collect();
         tiny_sort::unstable::sort(&mut new);
@@ -39,28 +39,28 @@ impl Cluster {
     }
 
     /// Checks that nodes with these ids can be added.
-    fn check_new(&self, nodes: &[NodeId]) -> Result<(), Refused> {
+    fn check_new(&self, nodes: &[NodeId]) -> Result<(), ActionError> {
         for node in nodes {
             if self.servers.contains_key(node) {
-                return Err(Refused::Exists(*node));
+                return Err(ActionError::Exists(*node));
             }
-            if *node > HIGHEST_NAME {
-                return Err(Refused::HighName(*node));
+            if *node > MAX_NODE_ID {
+                return Err(ActionError::HighName(*node));
             }
             if *node <= self.last_name {
-                return Err(Refused::UsedName(*node));
+                return Err(ActionError::UsedName(*node));
             }
         }
-        if self.servers.len() + nodes.len() > MAX_NODES { Err(Refused::Full) } else { Ok(()) }
+        if self.servers.len() + nodes.len() > MAX_NODES { Err(ActionError::Full) } else { Ok(()) }
     }
 
     /// Puts a machine with an empty disk into the world and starts it.
-    fn start_blank(&mut self, node: NodeId) -> Result<(), Refused> {
+    fn start_blank(&mut self, node: NodeId) -> Result<(), ActionError> {
         self.check_new(&[node])?;
         self.last_name = node;
         self.install(node, Config::default());
         self.boot(node);
-        self.tell(What::Started(node));
+        self.report(FactKind::Started(node));
         // During a partition, the new node joins the last group.
         if let Some((own, others)) = self.sides.split_last_mut() {
             for other in others.iter().flatten() {
@@ -72,15 +72,15 @@ impl Cluster {
         Ok(())
     }
 
-    pub(super) fn remove(&mut self, node: NodeId) -> Result<RequestId, Refused> {
+    pub(super) fn remove(&mut self, node: NodeId) -> Result<RequestId, ActionError> {
         self.known(node)?;
         if self.servers.len() == 1 {
-            return Err(Refused::Last(node));
+            return Err(ActionError::Last(node));
         }
         Ok(self.begin_request(YOU, Operation::Change(Change::Remove(node)), None))
     }
 
-    pub(super) fn demote(&mut self, node: NodeId) -> Result<RequestId, Refused> {
+    pub(super) fn demote(&mut self, node: NodeId) -> Result<RequestId, ActionError> {
         self.known(node)?;
         Ok(self.begin_request(YOU, Operation::Change(Change::Demote(node)), None))
     }
@@ -88,8 +88,8 @@ impl Cluster {
     /// Takes a machine out of the world for good.
     pub(in crate::cluster) fn switch_off(&mut self, node: NodeId) {
         if self.servers.remove(&node).is_some() {
-            self.touched = Touched::Anybody;
-            self.tell(What::SwitchedOff(node));
+            self.touched = TouchedNodes::Anybody;
+            self.report(FactKind::SwitchedOff(node));
         }
     }
 }

@@ -10,16 +10,16 @@ use kvorum_raft::{Change, Config, Input, NodeId, Rule, Settings, count};
 use super::super::clients::client::{Operation, RequestId};
 use super::super::clients::workload::Workload;
 use super::super::event::Event;
-use super::super::facts::fact::{Fault, What};
+use super::super::facts::fact::{FactKind, Fault};
 use super::super::machine::disk::DiskState;
 use super::super::machine::server::Status;
 use super::super::network::{Endpoint, LinkChange};
-use super::super::{Cluster, Touched};
-use super::action::{Action, ClockChange, Handling, Refused, Timing, Which};
+use super::super::{Cluster, TouchedNodes};
+use super::action::{Action, ActionError, ClockChange, MessageAction, MessageRef, Timing};
 use crate::program::{Source, engine};
 
 /// The minimum interval of timers and clients. Shorter ones are too fast to watch, and stall the simulation.
-const SHORTEST: Duration = Duration::from_millis(1);
+const MIN_INTERVAL: Duration = Duration::from_millis(1);
 
 impl Cluster {
     /// Performs the action now. Client requests and membership changes return the id of the request that was sent; all
@@ -27,16 +27,16 @@ impl Cluster {
     ///
     /// Fails, and changes nothing, if a node, link, message or leader is missing, if the action would have no effect,
     /// or if a number is out of range.
-    pub fn apply(&mut self, action: &Action) -> Result<Option<RequestId>, Refused> {
+    pub fn apply(&mut self, action: &Action) -> Result<Option<RequestId>, ActionError> {
         self.next = None;
-        self.touched = Touched::Anybody;
+        self.touched = TouchedNodes::Anybody;
         if self.has_programs() && action.needs_raft() {
-            return Err(Refused::NeedsRaft);
+            return Err(ActionError::NeedsRaft);
         }
         match action {
             Action::Add(node) => return self.add(Change::Add(*node)).map(Some),
             Action::Learn(node) => return self.add(Change::Learn(*node)).map(Some),
-            Action::Members(nodes) => return self.go_over_to(nodes).map(Some),
+            Action::Members(nodes) => return self.change_voters(nodes).map(Some),
             Action::Remove(node) => return self.remove(*node).map(Some),
             Action::Demote(node) => return self.demote(*node).map(Some),
             Action::Request { client, operation, via } => {
@@ -52,18 +52,18 @@ impl Cluster {
             Action::Heal => {
                 self.sides.clear();
                 self.network.heal();
-                self.tell(What::Fault(Fault::Healed));
+                self.report(FactKind::Fault(Fault::Healed));
                 self.switch_off_retired();
             }
             Action::Cut { from, to } => {
                 self.check_link(*from, *to)?;
                 self.network.cut(*from, *to);
-                self.tell(What::Fault(Fault::Cut(*from, *to)));
+                self.report(FactKind::Fault(Fault::Cut(*from, *to)));
             }
             Action::Mend { from, to } => {
                 self.check_link(*from, *to)?;
                 self.network.mend(*from, *to);
-                self.tell(What::Fault(Fault::Mended(*from, *to)));
+                self.report(FactKind::Fault(Fault::Mended(*from, *to)));
                 self.switch_off_retired();
             }
             Action::Network(change) => self.network.change_all(check_change(*change)?),
@@ -72,13 +72,13 @@ impl Cluster {
                 self.network.change_link(*from, *to, check_change(*change)?);
             }
             Action::Disk { node, fsync } => {
-                let server = self.servers.get_mut(node).ok_or(Refused::Unknown(*node))?;
+                let server = self.servers.get_mut(node).ok_or(ActionError::Unknown(*node))?;
                 server.disk.set_fsync(*fsync);
             }
             Action::SetDisk { node, state } => self.set_disk(*node, *state)?,
             Action::Clock { node, change } => self.set_clock(*node, *change)?,
             Action::Cpu { node, takes } => {
-                self.servers.get_mut(node).ok_or(Refused::Unknown(*node))?.cpu = *takes;
+                self.servers.get_mut(node).ok_or(ActionError::Unknown(*node))?.cpu = *takes;
             }
             Action::Transfer(node) => self.transfer(*node)?,
             Action::Snapshot(node) => self.snapshot(*node)?,
@@ -95,19 +95,19 @@ impl Cluster {
     }
 
     /// Tries the actions in order on a copy of the cluster, and returns the first refusal.
-    pub fn check_all(&self, actions: &[Action]) -> Result<(), Refused> {
+    pub fn check_all(&self, actions: &[Action]) -> Result<(), ActionError> {
         let mut copy = self.clone();
         actions.iter().try_for_each(|action| copy.apply(action).map(drop))
     }
 
-    pub(super) fn known(&self, node: NodeId) -> Result<Status, Refused> {
-        self.servers.get(&node).map(super::super::Server::status).ok_or(Refused::Unknown(node))
+    pub(super) fn known(&self, node: NodeId) -> Result<Status, ActionError> {
+        self.servers.get(&node).map(super::super::Server::status).ok_or(ActionError::Unknown(node))
     }
 
-    fn check_link(&self, from: NodeId, to: NodeId) -> Result<(), Refused> {
+    fn check_link(&self, from: NodeId, to: NodeId) -> Result<(), ActionError> {
         self.known(from)?;
         self.known(to)?;
-        if from == to { Err(Refused::SameNode(from)) } else { Ok(()) }
+        if from == to { Err(ActionError::SameNode(from)) } else { Ok(()) }
     }
 
     fn request(
@@ -115,9 +115,9 @@ impl Cluster {
         client: ClientId,
         operation: Operation,
         via: Option<NodeId>,
-    ) -> Result<RequestId, Refused> {
+    ) -> Result<RequestId, ActionError> {
         if !client.is_by_hand() {
-            return Err(Refused::NoName(client));
+            return Err(ActionError::NoName(client));
         }
         if let Some(node) = via {
             self.known(node)?;
@@ -125,11 +125,11 @@ impl Cluster {
         Ok(self.begin_request(client, operation, via))
     }
 
-    fn kill(&mut self, node: NodeId, torn: bool) -> Result<(), Refused> {
+    fn kill(&mut self, node: NodeId, torn: bool) -> Result<(), ActionError> {
         if self.known(node)? == Status::Down {
-            return Err(Refused::Down(node));
+            return Err(ActionError::Down(node));
         }
-        self.tell(What::Fault(Fault::Killed { node, torn }));
+        self.report(FactKind::Fault(Fault::Killed { node, torn }));
         self.end_process(node, torn);
         Ok(())
     }
@@ -155,27 +155,27 @@ impl Cluster {
             self.ended_store = Some((applied, Arc::new(store)));
         }
         if lost > 0 {
-            self.tell(What::Fault(Fault::Lied { node, lost }));
+            self.report(FactKind::Fault(Fault::Lied { node, lost }));
         }
     }
 
     /// Sets a disk's state. Once a disk lies, Raft's invariants can no longer be asserted.
     #[inline(never)]
-    fn set_disk(&mut self, node: NodeId, state: DiskState) -> Result<(), Refused> {
-        let server = self.servers.get_mut(&node).ok_or(Refused::Unknown(node))?;
+    fn set_disk(&mut self, node: NodeId, state: DiskState) -> Result<(), ActionError> {
+        let server = self.servers.get_mut(&node).ok_or(ActionError::Unknown(node))?;
         server.disk.set_state(state);
         if state == DiskState::Lying {
             let mut settings = self.settings;
             settings.lapses.add_lost_disk();
             self.change_settings(settings);
         }
-        self.tell(What::Fault(Fault::DiskSet(node, state)));
+        self.report(FactKind::Fault(Fault::DiskSet(node, state)));
         Ok(())
     }
 
     /// Erases a disk, after which Raft's invariants can no longer be asserted. The node restarts blank, and must learn
     /// the configuration again.
-    fn wipe(&mut self, node: NodeId) -> Result<(), Refused> {
+    fn wipe(&mut self, node: NodeId) -> Result<(), ActionError> {
         self.known(node)?;
         self.end_process(node, false);
         if let Some(server) = self.servers.get_mut(&node) {
@@ -186,48 +186,48 @@ impl Cluster {
         let mut settings = self.settings;
         settings.lapses.add_lost_disk();
         self.change_settings(settings);
-        self.tell(What::Fault(Fault::Wiped(node)));
+        self.report(FactKind::Fault(Fault::Wiped(node)));
         Ok(())
     }
 
     #[inline(never)]
-    fn set_clock(&mut self, node: NodeId, change: ClockChange) -> Result<(), Refused> {
+    fn set_clock(&mut self, node: NodeId, change: ClockChange) -> Result<(), ActionError> {
         let now = self.now;
-        let server = self.servers.get_mut(&node).ok_or(Refused::Unknown(node))?;
+        let server = self.servers.get_mut(&node).ok_or(ActionError::Unknown(node))?;
         if let Some(rate) = change.rate {
             server.clock.set_rate(now, rate);
         }
         if let Some(offset) = change.offset {
             server.clock.set_offset(offset);
         }
-        self.tell(What::Fault(Fault::ClockSet(node, change)));
+        self.report(FactKind::Fault(Fault::ClockSet(node, change)));
         Ok(())
     }
 
-    fn transfer(&mut self, to: NodeId) -> Result<(), Refused> {
+    fn transfer(&mut self, to: NodeId) -> Result<(), ActionError> {
         self.known(to)?;
-        let leader = self.leader().ok_or(Refused::NoLeader)?;
+        let leader = self.leader().ok_or(ActionError::NoLeader)?;
         let result =
             self.step_node_and(leader, Input::Transfer(to), |_, effects| effects.transfer.take());
-        result.flatten().unwrap_or(Ok(())).map_err(Refused::Refused)
+        result.flatten().unwrap_or(Ok(())).map_err(ActionError::Refused)
     }
 
-    fn snapshot(&mut self, node: NodeId) -> Result<(), Refused> {
+    fn snapshot(&mut self, node: NodeId) -> Result<(), ActionError> {
         if self.known(node)? == Status::Down {
-            return Err(Refused::Down(node));
+            return Err(ActionError::Down(node));
         }
         let applied = self.servers.get(&node).and_then(super::super::Server::node);
         if applied.is_none_or(|node| node.applied_since_snapshot() == 0) {
-            return Err(Refused::NothingNew(node));
+            return Err(ActionError::NothingNew(node));
         }
         self.take_snapshot(node, 0);
         Ok(())
     }
 
     #[inline(never)]
-    fn set_snapshots(&mut self, every: Option<u64>, chunk: Option<u32>) -> Result<(), Refused> {
+    fn set_snapshots(&mut self, every: Option<u64>, chunk: Option<u32>) -> Result<(), ActionError> {
         if every == Some(0) || chunk == Some(0) {
-            return Err(Refused::BadTiming);
+            return Err(ActionError::BadTiming);
         }
         self.snapshots.every = every;
         if let Some(chunk) = chunk {
@@ -237,41 +237,41 @@ impl Cluster {
         Ok(())
     }
 
-    fn restart(&mut self, node: NodeId) -> Result<(), Refused> {
+    fn restart(&mut self, node: NodeId) -> Result<(), ActionError> {
         if self.known(node)? != Status::Down {
-            return Err(Refused::Running(node));
+            return Err(ActionError::Running(node));
         }
         let recovered = self.boot(node);
         let server = self.servers.get(&node);
         if let Some(server) = server.filter(|server| server.program().is_some()) {
             let has_saved = server.disk.durable().snapshot.is_some();
-            self.tell(What::Fault(Fault::Relaunched { node, has_saved }));
+            self.report(FactKind::Fault(Fault::Relaunched { node, has_saved }));
             return Ok(());
         }
         let log = server.map(|server| &server.disk.durable().log);
         let entries = log.map_or(0, |log| count(log.last_index()));
         let snapshot = log.map_or(0, |log| count(log.base().map(|base| base.index)));
-        self.tell(What::Fault(Fault::Restarted { node, entries, snapshot, recovered }));
+        self.report(FactKind::Fault(Fault::Restarted { node, entries, snapshot, recovered }));
         Ok(())
     }
 
-    fn pause(&mut self, node: NodeId) -> Result<(), Refused> {
+    fn pause(&mut self, node: NodeId) -> Result<(), ActionError> {
         match self.known(node)? {
-            Status::Down => return Err(Refused::Down(node)),
-            Status::Paused => return Err(Refused::Paused(node)),
+            Status::Down => return Err(ActionError::Down(node)),
+            Status::Paused => return Err(ActionError::Paused(node)),
             Status::Running => {}
         }
         if let Some(server) = self.servers.get_mut(&node) {
             server.paused = true;
         }
-        self.tell(What::Fault(Fault::Paused(node)));
+        self.report(FactKind::Fault(Fault::Paused(node)));
         Ok(())
     }
 
-    fn resume(&mut self, node: NodeId) -> Result<(), Refused> {
+    fn resume(&mut self, node: NodeId) -> Result<(), ActionError> {
         match self.known(node)? {
-            Status::Down => return Err(Refused::Down(node)),
-            Status::Running => return Err(Refused::Running(node)),
+            Status::Down => return Err(ActionError::Down(node)),
+            Status::Running => return Err(ActionError::Running(node)),
             Status::Paused => {}
         }
         if let Some(server) = self.servers.get_mut(&node) {
@@ -282,17 +282,17 @@ impl Cluster {
                 self.queue.push(server.busy_until, Event::Inbox(node, server.incarnation));
             }
         }
-        self.tell(What::Fault(Fault::Resumed(node)));
+        self.report(FactKind::Fault(Fault::Resumed(node)));
         Ok(())
     }
 
-    fn partition(&mut self, groups: &[Vec<NodeId>]) -> Result<(), Refused> {
+    fn partition(&mut self, groups: &[Vec<NodeId>]) -> Result<(), ActionError> {
         let mut side_of = SortedMap::new();
         for (side, group) in groups.iter().enumerate() {
             for node in group {
                 self.known(*node)?;
                 if side_of.insert(*node, side).is_some() {
-                    return Err(Refused::TwoGroups(*node));
+                    return Err(ActionError::TwoGroups(*node));
                 }
             }
         }
@@ -305,7 +305,7 @@ impl Cluster {
         sides.push(rest);
         sides.retain(|side| !side.is_empty());
         if sides.len() < 2 {
-            return Err(Refused::OneGroup);
+            return Err(ActionError::OneGroup);
         }
         self.network.heal();
         for (from, from_side) in &side_of {
@@ -314,12 +314,12 @@ impl Cluster {
             }
         }
         self.sides.clone_from(&sides);
-        self.tell(What::Fault(Fault::Partitioned(sides)));
+        self.report(FactKind::Fault(Fault::Partitioned(sides)));
         Ok(())
     }
 
     #[inline(never)]
-    fn set_timing(&mut self, timing: Timing) -> Result<(), Refused> {
+    fn set_timing(&mut self, timing: Timing) -> Result<(), ActionError> {
         let mut settings = self.settings;
         if let Some((min, max)) = timing.election {
             (settings.election_timeout_min, settings.election_timeout_max) = (min, max);
@@ -331,12 +331,12 @@ impl Cluster {
         settings.clock_drift_percent = timing.drift.unwrap_or(settings.clock_drift_percent);
         let session_lasts = timing.session.unwrap_or(self.session_lasts);
         let spans = [settings.election_timeout_min, settings.heartbeat_interval, session_lasts];
-        if spans.iter().any(|span| *span < SHORTEST)
+        if spans.iter().any(|span| *span < MIN_INTERVAL)
             || settings.election_timeout_max < settings.election_timeout_min
             || settings.max_batch == 0
             || settings.clock_drift_percent > 99
         {
-            return Err(Refused::BadTiming);
+            return Err(ActionError::BadTiming);
         }
         self.session_lasts = session_lasts;
         self.change_settings(settings);
@@ -348,7 +348,7 @@ impl Cluster {
         settings.rules.set(rule, on);
         settings.lapses.add_rules(settings.rules);
         self.change_settings(settings);
-        self.tell(What::Switched(rule, on));
+        self.report(FactKind::Switched(rule, on));
     }
 
     fn change_settings(&mut self, settings: Settings) {
@@ -361,21 +361,25 @@ impl Cluster {
     }
 
     #[inline(never)]
-    fn handle_mail(&mut self, which: Which, handling: Handling) -> Result<(), Refused> {
-        let slot = self.network.find(which).ok_or(Refused::NoMessage(which))?;
+    fn handle_mail(
+        &mut self,
+        which: MessageRef,
+        handling: MessageAction,
+    ) -> Result<(), ActionError> {
+        let slot = self.network.find(which).ok_or(ActionError::NoMessage(which))?;
         let departure = match handling {
-            Handling::Drop => {
+            MessageAction::Drop => {
                 let dropped = self.network.drop_by_hand(slot);
-                self.tell_lost(&dropped);
+                self.report_lost(&dropped);
                 return Ok(());
             }
-            Handling::Delay(by) => self.network.delay(slot, by),
-            Handling::Duplicate => self.network.copy(self.now, slot),
-            Handling::Deliver => self.network.hurry(self.now, slot),
+            MessageAction::Delay(by) => self.network.delay(slot, by),
+            MessageAction::Duplicate => self.network.copy(self.now, slot),
+            MessageAction::Deliver => self.network.hurry(self.now, slot),
         };
         if let Some(flight) = self.network.flight(departure.slot, departure.id) {
             let (kind, from, to) = (flight.body.kind(), flight.from, flight.to);
-            self.tell(What::Handled { kind, from, to, handling });
+            self.report(FactKind::Handled { kind, from, to, handling });
         }
         self.schedule(departure);
         Ok(())
@@ -384,9 +388,9 @@ impl Cluster {
     /// Restarts the nodes with a program. The built-in Raft's data on disk is erased; data saved by an earlier program
     /// is kept.
     #[inline(never)]
-    fn set_program(&mut self, nodes: &[NodeId], source: &Source) -> Result<(), Refused> {
+    fn set_program(&mut self, nodes: &[NodeId], source: &Source) -> Result<(), ActionError> {
         if engine().is_none() {
-            return Err(Refused::NoEngine);
+            return Err(ActionError::NoEngine);
         }
         let all: Vec<NodeId> = self.servers.keys().copied().collect();
         let nodes = if nodes.is_empty() { &all } else { nodes };
@@ -395,7 +399,7 @@ impl Cluster {
         if !self.is_mixed() && ours().any(|server| !nodes.contains(&server.id)) {
             // Their logs could contain sessions, members and snapshots, which have no translation.
             if ours().any(|server| server.disk.durable().current_term.0 > 0) {
-                return Err(Refused::MixedTooLate);
+                return Err(ActionError::MixedTooLate);
             }
             let mut settings = self.settings;
             settings.lapses.add_programs();
@@ -415,7 +419,7 @@ impl Cluster {
         Ok(())
     }
 
-    fn expire_timer(&mut self, node: NodeId) -> Result<(), Refused> {
+    fn expire_timer(&mut self, node: NodeId) -> Result<(), ActionError> {
         let now: Time = self.now;
         let status = self.known(node)?;
         let server = self.servers.get_mut(&node);
@@ -427,17 +431,17 @@ impl Cluster {
                 (None, None) => false,
             }
         });
-        if expired { Ok(()) } else { Err(Refused::NoTimer(node)) }
+        if expired { Ok(()) } else { Err(ActionError::NoTimer(node)) }
     }
 
     #[inline(never)]
-    fn set_workload(&mut self, workload: Option<Workload>) -> Result<(), Refused> {
+    fn set_workload(&mut self, workload: Option<Workload>) -> Result<(), ActionError> {
         if let Some(Workload { clients, keys, every, .. }) = workload {
-            if clients == 0 || keys == 0 || every < SHORTEST {
-                return Err(Refused::EmptyWorkload);
+            if clients == 0 || keys == 0 || every < MIN_INTERVAL {
+                return Err(ActionError::EmptyWorkload);
             }
             if clients > Workload::MAX_CLIENTS || keys > Workload::MAX_KEYS {
-                return Err(Refused::LargeWorkload);
+                return Err(ActionError::LargeWorkload);
             }
         }
         self.workload = workload;
@@ -455,9 +459,9 @@ impl Cluster {
     }
 }
 
-fn check_change(change: LinkChange) -> Result<LinkChange, Refused> {
+fn check_change(change: LinkChange) -> Result<LinkChange, ActionError> {
     match change.latency {
-        Some((min, max)) if max < min => Err(Refused::BadTiming),
+        Some((min, max)) if max < min => Err(ActionError::BadTiming),
         _ => Ok(change),
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! A client sends a request to the node that it believes to be the leader, follows redirects, and retries after a
 //! timeout. Retries keep the sequence number, so that no write is executed twice (thesis, section 6.3). A request sent
-//! through a given node stays with that node until it redirects. After [`CLIENT_PATIENCE`] the client gives up, and the
+//! through a given node stays with that node until it redirects. After [`CLIENT_TIMEOUT`] the client gives up, and the
 //! outcome is unknown.
 
 use std::fmt;
@@ -297,7 +297,7 @@ impl fmt::Display for Answer {
 }
 
 /// How long a client waits for the answer to a request, over all its attempts.
-pub const CLIENT_PATIENCE: Duration = Duration::from_secs(3);
+pub const CLIENT_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long it waits for the answer to one attempt.
 pub(in crate::cluster) const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(500);
 /// The first pause before a retry. It doubles with each attempt, up to eight times this value.
@@ -305,7 +305,7 @@ pub(in crate::cluster) const BACKOFF: Duration = Duration::from_millis(50);
 
 /// A request that has no answer yet.
 #[derive(Clone, Debug)]
-pub(in crate::cluster) struct Pending {
+pub(in crate::cluster) struct PendingRequest {
     pub(in crate::cluster) request_trace: RequestTrace,
     pub(in crate::cluster) call: Call,
     /// Whether the request was sent through a given node, so that the client tries no other unless redirected.
@@ -324,7 +324,7 @@ pub(in crate::cluster) struct Pending {
 pub(in crate::cluster) struct Clients {
     /// The named clients that have sent a request.
     pub(in crate::cluster) named: SortedSet<ClientId>,
-    pub(in crate::cluster) pending: SortedMap<RequestId, Pending>,
+    pub(in crate::cluster) pending: SortedMap<RequestId, PendingRequest>,
     sessions: SortedMap<ClientId, Session>,
     pub(in crate::cluster) next_request: u64,
     /// The server that each client believes to be the leader.
@@ -391,7 +391,7 @@ impl Clients {
         id: RequestId,
         answer: Answer,
     ) -> Option<(RequestTrace, Option<(SessionId, Seq)>)> {
-        let Pending { mut request_trace, call, .. } = self.pending.remove(&id)?;
+        let PendingRequest { mut request_trace, call, .. } = self.pending.remove(&id)?;
         let wrote = match &call {
             Call::Write(request) => Some((request.session, request.seq)),
             Call::Read { .. } | Call::Change(_) => None,

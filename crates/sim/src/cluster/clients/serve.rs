@@ -2,20 +2,19 @@
 
 use kvorum_raft::store::{ClientId, Request, Stamp};
 use kvorum_raft::{
-    Accepted, Change, Config, Data, Index, Input, NodeId, Note, Position, ReadAnswer, ReadId,
+    Change, ChangeProgress, Config, Data, Index, Input, NodeId, Note, Position, ReadAnswer, ReadId,
     ReadMode, Refusal, Rule, Term,
 };
 
 use super::super::event::Event;
-use super::super::facts::fact::What;
-use super::super::machine::server::{Asker, PendingRead, Process, Proposal, Sought};
+use super::super::facts::fact::FactKind;
+use super::super::machine::server::{PendingRead, Process, Proposal, ReadTarget, Requester};
 use super::super::machine::translation;
 use super::super::network::{Body, Endpoint};
 use super::super::{Cluster, ServerEvent};
 use super::client::{
-    ATTEMPT_TIMEOUT, Answer, BACKOFF, CLIENT_PATIENCE, Call, CallEvent, ClientAnswer,
-    ClientRequest, Consistency, Hop, Operation, Pending, Postponement, Reply, RequestId,
-    RequestTrace,
+    ATTEMPT_TIMEOUT, Answer, BACKOFF, CLIENT_TIMEOUT, Call, CallEvent, ClientAnswer, ClientRequest,
+    Consistency, Hop, Operation, PendingRequest, Postponement, Reply, RequestId, RequestTrace,
 };
 
 /// The servers' side.
@@ -28,7 +27,7 @@ impl Cluster {
         request: ClientRequest,
     ) -> Option<NodeId> {
         let ClientRequest { id, client, attempt, call } = request;
-        let asker = Asker { client, id, attempt };
+        let asker = Requester { client, id, attempt };
         self.note(id, Hop::Received { by });
         match call {
             Call::Write(write) if self.is_mixed() => {
@@ -66,7 +65,7 @@ impl Cluster {
                 let (now, server) = (self.now, self.servers.get_mut(&by)?);
                 let leased = mode == ReadMode::Lease && server.lease_end() > Some(now);
                 let process = server.process.as_mut()?;
-                process.reads.insert(id, PendingRead { sought: Sought::Value(key), asker });
+                process.reads.insert(id, PendingRead { sought: ReadTarget::Value(key), asker });
                 let asks = process.node.settings().rules.on(Rule::ReadConfirmation);
                 if process.node.is_leader() && asks && !leased && mode != ReadMode::Leader {
                     self.note(id, Hop::Confirming { by });
@@ -76,7 +75,7 @@ impl Cluster {
         }
     }
 
-    fn serve_write(&mut self, by: NodeId, asker: Asker, data: Data) -> Option<NodeId> {
+    fn serve_write(&mut self, by: NodeId, asker: Requester, data: Data) -> Option<NodeId> {
         let result = self.step_node_and(by, Input::Propose(data), |cluster, effects| {
             let result = effects.proposed.take();
             if let Some(Ok(position)) = result {
@@ -88,17 +87,17 @@ impl Cluster {
         Some(by)
     }
 
-    fn serve_change(&mut self, by: NodeId, asker: Asker, change: Change) -> Option<NodeId> {
+    fn serve_change(&mut self, by: NodeId, asker: Requester, change: Change) -> Option<NodeId> {
         let asked = Some(change.clone());
         let (result, ended) =
             self.step_node_and(by, Input::Change(change.clone()), |cluster, effects| {
                 let ended = cluster.take_ended(by, &effects.notes);
                 let result = effects.change.take();
                 match result {
-                    Some(Ok(Accepted::Proposed(position))) => {
+                    Some(Ok(ChangeProgress::Proposed(position))) => {
                         cluster.await_entry(by, position, asker, Some(change));
                     }
-                    Some(Ok(Accepted::CatchingUp(learner))) => {
+                    Some(Ok(ChangeProgress::CatchingUp(learner))) => {
                         cluster.note(asker.id, Hop::AwaitsLearner { by, learner });
                         if let Some(process) = cluster.process_mut(by) {
                             let term = process.node.current_term();
@@ -117,7 +116,7 @@ impl Cluster {
     }
 
     /// Removes and returns the clients that waited for a superseded change, each with the change that superseded it.
-    fn take_ended(&mut self, at: NodeId, notes: &[Note]) -> Vec<(Asker, Change)> {
+    fn take_ended(&mut self, at: NodeId, notes: &[Note]) -> Vec<(Requester, Change)> {
         let Some(process) = self.process_mut(at) else { return Vec::new() };
         let mut told = Vec::new();
         for note in notes {
@@ -136,7 +135,7 @@ impl Cluster {
         &mut self,
         by: NodeId,
         position: Position,
-        asker: Asker,
+        asker: Requester,
         change: Option<Change>,
     ) {
         let Some(process) = self.process_mut(by) else { return };
@@ -149,7 +148,7 @@ impl Cluster {
     fn decide(
         &mut self,
         by: NodeId,
-        asker: Asker,
+        asker: Requester,
         change: Option<Change>,
         refusal: Option<Refusal>,
     ) {
@@ -182,9 +181,9 @@ impl Cluster {
 
     /// Answers a change that seems to be in effect already. A deposed leader could wrongly think so, so the answer
     /// first confirms the leadership, as a read does (thesis, section 6.4).
-    fn confirm_no_change(&mut self, by: NodeId, asker: Asker) {
+    fn confirm_no_change(&mut self, by: NodeId, asker: Requester) {
         let Some(process) = self.process_mut(by) else { return };
-        let sought = Sought::NoChange;
+        let sought = ReadTarget::NoChange;
         process.reads.insert(asker.id, PendingRead { sought, asker });
         self.note(asker.id, Hop::Confirming { by });
         self.step_node(by, Input::Read(ReadId(asker.id.0), ReadMode::ReadIndex));
@@ -264,8 +263,8 @@ impl Cluster {
                     "{by} must have applied what it reads"
                 );
                 Reply::Done(match sought {
-                    Sought::Value(key) => Answer::Value(process.store.get(&key).cloned()),
-                    Sought::NoChange => Answer::Changed,
+                    ReadTarget::Value(key) => Answer::Value(process.store.get(&key).cloned()),
+                    ReadTarget::NoChange => Answer::Changed,
                 })
             }
             ReadAnswer::NotLeader { leader, .. } => Reply::Redirect(leader),
@@ -275,7 +274,7 @@ impl Cluster {
 
     /// Redirects the clients that wait at a node that is no longer the leader. Their requests may still be executed,
     /// but retrying with the same sequence number is safe.
-    pub(in crate::cluster) fn send_askers_on(&mut self, by: NodeId) {
+    pub(in crate::cluster) fn redirect_waiting_clients(&mut self, by: NodeId) {
         let Some(process) = self.process_mut(by) else {
             return;
         };
@@ -290,7 +289,7 @@ impl Cluster {
         }
     }
 
-    pub(in crate::cluster) fn reply(&mut self, by: NodeId, asker: Asker, reply: Reply) {
+    pub(in crate::cluster) fn reply(&mut self, by: NodeId, asker: Requester, reply: Reply) {
         let hop = match &reply {
             Reply::Done(_) => Some(Hop::Answered { by }),
             Reply::Redirect(leader) => Some(Hop::Redirected { by, leader: *leader }),
@@ -326,7 +325,7 @@ impl Cluster {
         let target = target.or_else(|| self.servers.keys().next().copied());
         self.calls.push(CallEvent::Began { id, client, operation: operation.clone() });
         let request_trace = RequestTrace { id, client, operation, hops: Vec::new(), answer: None };
-        let pending = Pending {
+        let pending = PendingRequest {
             request_trace,
             call,
             pinned: via.is_some(),
@@ -334,7 +333,7 @@ impl Cluster {
             attempt: 0,
             timer: 0,
             pausing: false,
-            give_up_at: self.now + CLIENT_PATIENCE,
+            give_up_at: self.now + CLIENT_TIMEOUT,
         };
         self.clients.pending.insert(id, pending);
         self.attempt(id);
@@ -452,7 +451,7 @@ impl Cluster {
         }
         if !self.is_quiet {
             let (client, operation) = (request_trace.client, operation.clone());
-            self.tell(What::Answered { id, client, operation, answer: answer.clone() });
+            self.report(FactKind::Answered { id, client, operation, answer: answer.clone() });
             self.finished.push(request_trace);
         }
         self.calls.push(CallEvent::Ended { id, answer, wrote });
@@ -475,7 +474,7 @@ impl Cluster {
         }
         let operation = pending.request_trace.operation.clone();
         self.clients.note(id, self.now, hop);
-        self.tell(What::Request { id, client, operation, hop });
+        self.report(FactKind::Request { id, client, operation, hop });
     }
 
     /// A client of the workload takes its turn.

@@ -9,7 +9,7 @@ use super::super::clients::client::{CallEvent, RequestTrace};
 use super::super::clients::workload::Workload;
 use super::super::machine::server::{Process, Server, Status};
 use super::super::network::{Flight, Network};
-use super::super::{Cluster, ClusterConfig, ProgramStep, ServerEvent, Snapshots};
+use super::super::{Cluster, ClusterConfig, ProgramStep, ServerEvent, SnapshotPolicy};
 use super::fact::Fact;
 
 impl Cluster {
@@ -153,7 +153,7 @@ impl Cluster {
     }
 
     /// When servers take snapshots.
-    pub fn snapshots(&self) -> Snapshots {
+    pub fn snapshots(&self) -> SnapshotPolicy {
         self.snapshots
     }
 

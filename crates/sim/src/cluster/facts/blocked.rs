@@ -10,13 +10,13 @@ use kvorum_raft::{Agreement, Index, Message, Node, NodeId, Role, Rule, Settings}
 
 use super::super::Cluster;
 use super::super::machine::server::{Server, Status};
-use super::fact::{Topic, What};
-use super::sentences::OfNeeded;
+use super::fact::{FactKind, Topic};
+use super::sentences::CountOfNeeded;
 use crate::counts::{counted, noun};
 
 /// A server that can't go on for now.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Blocked {
+pub struct Blockage {
     pub node: NodeId,
     pub on: BlockedOn,
 }
@@ -25,7 +25,7 @@ pub struct Blocked {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BlockedOn {
     /// A disk write that takes longer than the minimum election timeout.
-    Disk(Awaited),
+    Disk(DiskWaiter),
     /// The leader believes that the node has the entries up to `last`, but the node's disk has lost them.
     LostEntries { leader: NodeId, last: Index },
     /// The node hears this leader, but the link back is cut.
@@ -42,7 +42,7 @@ pub enum BlockedOn {
 
 /// The message or request that waits for a write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Awaited {
+pub enum DiskWaiter {
     /// A candidate's vote for itself, and with it the request for those of others.
     OwnVote,
     /// The vote for this candidate.
@@ -87,8 +87,10 @@ impl BlockedOn {
     /// The topic, for filters and colors.
     pub const fn topic(&self) -> Topic {
         match self {
-            Self::Votes { .. } | Self::Disk(Awaited::OwnVote | Awaited::Vote(_)) => Topic::Election,
-            Self::Disk(Awaited::OwnCopy | Awaited::Answer(_))
+            Self::Votes { .. } | Self::Disk(DiskWaiter::OwnVote | DiskWaiter::Vote(_)) => {
+                Topic::Election
+            }
+            Self::Disk(DiskWaiter::OwnCopy | DiskWaiter::Answer(_))
             | Self::LostEntries { .. }
             | Self::Unheard { .. } => Topic::Replication,
             Self::Copies { .. } => Topic::Commit,
@@ -99,7 +101,7 @@ impl BlockedOn {
 
 impl Cluster {
     /// Why a node is blocked, if there is a visible cause that won't pass by itself.
-    pub fn blocked(&self, id: NodeId) -> Option<Blocked> {
+    pub fn blocked(&self, id: NodeId) -> Option<Blockage> {
         // The analysis assumes that all nodes run the built-in Raft.
         let server = self.servers.get(&id).filter(|_| !self.has_programs())?;
         let on = self.lost_entries(server).or_else(|| {
@@ -114,11 +116,11 @@ impl Cluster {
                     .or_else(|| node.pending_config().map(BlockedOn::Change)),
             }
         })?;
-        Some(Blocked { node: id, on })
+        Some(Blockage { node: id, on })
     }
 
     /// Reports why a node is blocked. Each reason is reported once, until the node is unblocked.
-    pub(in crate::cluster) fn tell_blocked(&mut self, id: NodeId) {
+    pub(in crate::cluster) fn report_blocked(&mut self, id: NodeId) {
         let blocked = self.blocked(id);
         let Some(server) = self.servers.get_mut(&id) else { return };
         let Some(blocked) = blocked else {
@@ -132,13 +134,13 @@ impl Cluster {
             matches!(blocked.on, BlockedOn::Change(_)) || server.told_blocked.contains(&blocked.on);
         if !is_told {
             server.told_blocked.push(blocked.on.clone());
-            self.tell(What::Blocked(Box::new(blocked)));
+            self.report(FactKind::Blocked(Box::new(blocked)));
         }
     }
 
     /// Whether the event log already explains why a node keeps rejecting the leader's entries: it has lost acknowledged
     /// entries, or its responses don't arrive.
-    pub(in crate::cluster) fn has_told_refusals(&self, id: NodeId) -> bool {
+    pub(in crate::cluster) fn has_reported_refusals(&self, id: NodeId) -> bool {
         let explains = |on: &BlockedOn| {
             matches!(on, BlockedOn::LostEntries { .. } | BlockedOn::Unheard { .. })
         };
@@ -174,11 +176,12 @@ impl Cluster {
             return None;
         }
         let held = node.held_back().next().map(|(_, envelope)| match envelope.message {
-            Message::RequestVote { .. } => Awaited::OwnVote,
-            Message::RequestVoteResponse { .. } => Awaited::Vote(envelope.to),
-            _ => Awaited::Answer(envelope.to),
+            Message::RequestVote { .. } => DiskWaiter::OwnVote,
+            Message::RequestVoteResponse { .. } => DiskWaiter::Vote(envelope.to),
+            _ => DiskWaiter::Answer(envelope.to),
         });
-        let own = || (node.is_leader() && self.obeys(Rule::LogOnDisk)).then_some(Awaited::OwnCopy);
+        let own =
+            || (node.is_leader() && self.obeys(Rule::LogOnDisk)).then_some(DiskWaiter::OwnCopy);
         held.or_else(own).map(BlockedOn::Disk)
     }
 
@@ -367,7 +370,7 @@ fn grouped(obstacles: impl Iterator<Item = (NodeId, ObstacleKind)>) -> Vec<Obsta
 }
 
 /// A plain sentence.
-impl fmt::Display for Blocked {
+impl fmt::Display for Blockage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let node = self.node;
         match &self.on {
@@ -382,13 +385,13 @@ impl fmt::Display for Blocked {
                 {leader} keeps sending the same entries (§5.3)."
             ),
             BlockedOn::Votes { in_reach, others } => {
-                let votes = OfNeeded(*in_reach);
+                let votes = CountOfNeeded(*in_reach);
                 write!(f, "{node} can't be elected at the moment. Votes within reach: {votes}")?;
                 write_obstacles(f, node, others)?;
                 write!(f, " (§5.2).")
             }
             BlockedOn::Copies { of, in_reach, others } => {
-                let copies = OfNeeded(*in_reach);
+                let copies = CountOfNeeded(*in_reach);
                 let until = if wait_for_disks(in_reach, others) { "yet" } else { "at the moment" };
                 write!(f, "{node} can't commit entry {of} {until}. Copies within reach: {copies}")?;
                 write_obstacles(f, node, others)?;
@@ -426,20 +429,20 @@ fn wait_for_disks(in_reach: &Agreement, others: &[Obstacle]) -> bool {
         .all(|half| half.agree + slow >= half.needed)
 }
 
-fn write_disk(f: &mut fmt::Formatter<'_>, node: NodeId, awaited: Awaited) -> fmt::Result {
+fn write_disk(f: &mut fmt::Formatter<'_>, node: NodeId, awaited: DiskWaiter) -> fmt::Result {
     write!(f, "{node} waits for its disk: ")?;
     match awaited {
-        Awaited::OwnVote => {
+        DiskWaiter::OwnVote => {
             write!(f, "it asks for votes only once its own vote is on disk (Figure 2).")
         }
-        Awaited::Vote(candidate) => {
+        DiskWaiter::Vote(candidate) => {
             write!(f, "it sends its vote for {candidate} only once the vote is on disk (Figure 2).")
         }
-        Awaited::OwnCopy => write!(
+        DiskWaiter::OwnCopy => write!(
             f,
             "until its own copy of the entries is on disk, only copies on other nodes count (thesis §10.2.1)."
         ),
-        Awaited::Answer(leader) => {
+        DiskWaiter::Answer(leader) => {
             write!(f, "it answers {leader} only once the entries are on disk (Figure 2).")
         }
     }

@@ -8,14 +8,14 @@ use kvorum_determinism::time::Time;
 use kvorum_raft::store::ClientId;
 use kvorum_raft::{MessageKind, NodeId, Note, RefusedVote, Rule};
 
-use super::super::actions::action::{ClockChange, Handling};
+use super::super::actions::action::{ClockChange, MessageAction};
 use super::super::clients::client::{Answer, Hop, Operation, RequestId};
-use super::super::machine::disk::{DiskState, Recovered};
-use super::super::machine::shown::Stance;
+use super::super::machine::disk::{DiskRecovery, DiskState};
+use super::super::machine::raft_fields::RoleKind;
 use super::super::network::{Body, Endpoint, Loss};
-use super::blocked::Blocked;
-use super::programs::Shift;
-use super::requests::{Who, write_answer, write_station};
+use super::blocked::Blockage;
+use super::programs::RaftChange;
+use super::requests::{ClientName, write_answer, write_hop};
 use super::sentences;
 use crate::counts::{counted, noun};
 use crate::program::Failure;
@@ -24,16 +24,16 @@ use crate::program::Failure;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fact {
     pub at: Time,
-    pub what: What,
+    pub what: FactKind,
 }
 
 /// The content of a [`Fact`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum What {
+pub enum FactKind {
     /// A server did or decided something.
     Server(NodeId, Note),
     /// The memory of a program has changed.
-    Shifted(NodeId, Shift),
+    Shifted(NodeId, RaftChange),
     /// A program logged this text from this source line.
     Said { node: NodeId, line: u32, words: Arc<str> },
     /// A process has printed this line, or Kvorum says this about it.
@@ -41,7 +41,7 @@ pub enum What {
     /// A program failed.
     Failed(NodeId, Failure),
     /// A node became blocked.
-    Blocked(Box<Blocked>),
+    Blocked(Box<Blockage>),
     /// A fault, or the end of one.
     Fault(Fault),
     /// A rule was switched on or off.
@@ -53,7 +53,7 @@ pub enum What {
     /// A message was lost.
     Lost { kind: MailKind, from: Endpoint, to: Endpoint, loss: Loss },
     /// A message was delayed, duplicated or delivered by hand.
-    Handled { kind: MailKind, from: Endpoint, to: Endpoint, handling: Handling },
+    Handled { kind: MailKind, from: Endpoint, to: Endpoint, handling: MessageAction },
     /// A client's request went a step further.
     Request { id: RequestId, client: ClientId, operation: Operation, hop: Hop },
     /// A client's request ended.
@@ -86,7 +86,7 @@ pub enum Fault {
         node: NodeId,
         entries: u64,
         snapshot: u64,
-        recovered: Recovered,
+        recovered: DiskRecovery,
     },
     /// The restart of a node that runs a program; `has_saved` if its disk has saved data.
     Relaunched {
@@ -171,7 +171,7 @@ impl MailKind {
     }
 }
 
-impl What {
+impl FactKind {
     /// The topic of the fact, for filters and colors.
     pub fn topic(&self) -> Topic {
         match self {
@@ -243,7 +243,7 @@ impl What {
         matches!(
             self,
             Self::Server(_, Note::BecameLeader { .. })
-                | Self::Shifted(_, Shift::Became { stance: Stance::Leader, .. })
+                | Self::Shifted(_, RaftChange::Became { stance: RoleKind::Leader, .. })
         )
     }
 
@@ -277,7 +277,7 @@ impl What {
 }
 
 /// The sentence, without the time.
-impl fmt::Display for What {
+impl fmt::Display for FactKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Server(node, note) => sentences::write_note(f, *node, note),
@@ -304,17 +304,19 @@ impl fmt::Display for What {
             Self::Handled { kind, from, to, handling } => {
                 write!(f, "The {kind} from {from} to {to} ")?;
                 match handling {
-                    Handling::Drop => write!(f, "is dropped by hand."),
-                    Handling::Delay(by) => write!(f, "is delayed by {by}."),
-                    Handling::Duplicate => write!(f, "is duplicated: a copy is in flight too."),
-                    Handling::Deliver => write!(f, "is delivered at once, by hand."),
+                    MessageAction::Drop => write!(f, "is dropped by hand."),
+                    MessageAction::Delay(by) => write!(f, "is delayed by {by}."),
+                    MessageAction::Duplicate => {
+                        write!(f, "is duplicated: a copy is in flight too.")
+                    }
+                    MessageAction::Deliver => write!(f, "is delivered at once, by hand."),
                 }
             }
             Self::Request { client, operation, hop, .. } => {
-                write_station(f, Who(*client), operation, hop)
+                write_hop(f, ClientName(*client), operation, hop)
             }
             Self::Answered { client, operation, answer, .. } => {
-                write_answer(f, Who(*client), operation, answer)
+                write_answer(f, ClientName(*client), operation, answer)
             }
         }
     }
@@ -416,7 +418,7 @@ fn write_found(
     f: &mut fmt::Formatter<'_>,
     entries: u64,
     snapshot: u64,
-    recovered: Recovered,
+    recovered: DiskRecovery,
 ) -> fmt::Result {
     match entries {
         0 => write!(f, "with an empty log")?,

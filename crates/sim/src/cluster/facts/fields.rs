@@ -5,13 +5,13 @@
 use std::fmt;
 
 use kvorum_raft::store::Request;
-use kvorum_raft::{Appended, Entry, Envelope, Index, Message, Payload, Position, Term, count};
+use kvorum_raft::{AppendResult, Entry, Envelope, Index, Message, Payload, Position, Term, count};
 use serde::Serialize;
 
 use super::super::clients::client::{Call, Reply};
 use super::super::machine::translation::carried_words;
 use super::super::network::Body;
-use crate::program::Plain;
+use crate::program::ProgramValue;
 
 /// The value of a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -93,9 +93,9 @@ impl Body {
 }
 
 /// The fields of a program's message, under the program's own names.
-fn own_fields(message: &Plain) -> Value {
+fn own_fields(message: &ProgramValue) -> Value {
     match message {
-        Plain::Record(fields) => {
+        ProgramValue::Record(fields) => {
             Value::List(fields.iter().map(|(name, value)| format!("{name}: {value}")).collect())
         }
         other => text(other),
@@ -129,16 +129,16 @@ fn raft_fields(envelope: &Envelope) -> Vec<Field> {
         ]),
         Message::AppendEntriesResponse { result, round } => {
             add(&match result {
-                Appended::Matched { match_index } => {
+                AppendResult::Matched { match_index } => {
                     vec![("success", Value::Flag(true)), ("match_index", place(*match_index))]
                 }
-                Appended::Conflict { rejected, conflict_term, first } => vec![
+                AppendResult::Conflict { rejected, conflict_term, first } => vec![
                     ("success", Value::Flag(false)),
                     ("rejected_index", place(Some(*rejected))),
                     ("conflict_term", conflict_term.map_or(Value::None(()), number)),
                     ("first_index", place(Some(*first))),
                 ],
-                Appended::Outdated => vec![("success", Value::Flag(false))],
+                AppendResult::Outdated => vec![("success", Value::Flag(false))],
             });
             add(&[("round", Value::Number(*round))]);
         }

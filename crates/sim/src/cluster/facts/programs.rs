@@ -4,14 +4,14 @@ use std::fmt;
 
 use kvorum_raft::{NodeId, Term, count};
 
-use super::super::{Action, Hop, ProgramStep, Shown, Stance};
-use super::fact::{Fault, Topic, What};
+use super::super::{Action, Hop, ProgramStep, RaftFields, RoleKind};
+use super::fact::{FactKind, Fault, Topic};
 use crate::counts::counted;
 
 /// A change in the Raft fields of a program's memory. The term is 0 for a program without terms.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Shift {
-    Became { stance: Stance, term: Term },
+pub enum RaftChange {
+    Became { stance: RoleKind, term: Term },
     Voted { candidate: NodeId, term: Term },
     Deleted { first: u64, last: u64 },
     Appended { first: u64, last: u64, leads: bool },
@@ -21,11 +21,11 @@ pub enum Shift {
 impl ProgramStep {
     /// The changes that the step made. The state that a node reads from its disk at a start is no change.
     #[inline(never)]
-    pub fn shifts(&self) -> Vec<Shift> {
+    pub fn shifts(&self) -> Vec<RaftChange> {
         let Self { before, after, .. } = self;
         let (term, leads) = (after.current_term.unwrap_or_default(), after.is_leader());
-        let became = after.stance.map(|stance| Shift::Became { stance, term });
-        let follows = after.stance == Some(Stance::Follower);
+        let became = after.stance.map(|stance| RaftChange::Became { stance, term });
+        let follows = after.stance == Some(RoleKind::Follower);
         if self.memory.is_none() {
             return became.filter(|_| !follows).into_iter().collect();
         }
@@ -36,17 +36,18 @@ impl ProgramStep {
         let last = count(after.commit_index);
         let shifts = [
             became.filter(|_| after.stance != before.stance || (is_new_term && !follows)),
-            vote.map(|candidate| Shift::Voted { candidate, term }),
-            (first <= had).then_some(Shift::Deleted { first, last: had }),
-            (first <= has).then_some(Shift::Appended { first, last: has, leads }),
-            (after.commit_index > before.commit_index).then_some(Shift::Committed { last, leads }),
+            vote.map(|candidate| RaftChange::Voted { candidate, term }),
+            (first <= had).then_some(RaftChange::Deleted { first, last: had }),
+            (first <= has).then_some(RaftChange::Appended { first, last: has, leads }),
+            (after.commit_index > before.commit_index)
+                .then_some(RaftChange::Committed { last, leads }),
         ];
         shifts.into_iter().flatten().collect()
     }
 }
 
 /// The length of the logs' common prefix.
-fn same_entries(one: &Shown, other: &Shown) -> u64 {
+fn same_entries(one: &RaftFields, other: &RaftFields) -> u64 {
     let (one, other) = (&one.log[..], &other.log[..]);
     if std::ptr::eq(one, other) {
         return one.len() as u64;
@@ -54,7 +55,7 @@ fn same_entries(one: &Shown, other: &Shown) -> u64 {
     one.iter().zip(other).take_while(|(one, other)| one == other).count() as u64
 }
 
-impl Shift {
+impl RaftChange {
     pub(super) fn topic(self) -> Topic {
         match self {
             Self::Became { .. } | Self::Voted { .. } => Topic::Election,
@@ -83,10 +84,10 @@ impl Shift {
             false => format!("entries {first} to {last}"),
         };
         let words = match self {
-            Self::Became { stance: Stance::Leader, term } => {
+            Self::Became { stance: RoleKind::Leader, term } => {
                 format!("becomes leader{}", with("of", term))
             }
-            Self::Became { stance: Stance::Candidate, term } => {
+            Self::Became { stance: RoleKind::Candidate, term } => {
                 format!("starts an election{}", with("for", term))
             }
             Self::Became { term, .. } => format!("becomes a follower{}", with("in", term)),
@@ -104,7 +105,7 @@ impl Shift {
     }
 }
 
-impl What {
+impl FactKind {
     /// The sentence for a cluster with programs, which may have no leaders, terms or logs; `None` if the usual one is true there.
     #[inline(never)]
     pub fn in_general_words(&self) -> Option<String> {

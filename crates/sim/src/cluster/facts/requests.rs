@@ -8,9 +8,9 @@ use kvorum_raft::store::{ClientId, Command, Outcome, Word};
 use super::super::clients::client::{Answer, Hop, Operation, Postponement};
 
 /// A client as the subject of a sentence.
-pub(super) struct Who(pub(super) ClientId);
+pub(super) struct ClientName(pub(super) ClientId);
 
-impl Who {
+impl ClientName {
     fn is_you(&self) -> bool {
         self.0 == super::super::YOU
     }
@@ -21,9 +21,9 @@ impl Who {
 }
 
 /// Writes the sentence for one hop of a request.
-pub(super) fn write_station(
+pub(super) fn write_hop(
     f: &mut fmt::Formatter<'_>,
-    who: Who,
+    who: ClientName,
     operation: &Operation,
     hop: &Hop,
 ) -> fmt::Result {
@@ -99,7 +99,7 @@ fn write_postponed(
 /// Writes the sentence for an answer. Successful writes, deletes and reads name their key; other answers are quoted.
 pub(super) fn write_answer(
     f: &mut fmt::Formatter<'_>,
-    who: Who,
+    who: ClientName,
     operation: &Operation,
     answer: &Answer,
 ) -> fmt::Result {

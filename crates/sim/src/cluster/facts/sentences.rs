@@ -3,16 +3,16 @@
 use std::fmt;
 
 use kvorum_raft::{
-    Agreement, Certainty, GivenUp, Half, NodeId, Note, Position, RefusedVote, StepDown, Term,
-    TransferEnd, count,
+    Agreement, NodeId, Note, Position, QuorumCount, ReadProof, RefusedVote, SnapshotAbort,
+    StepDown, Term, TransferEnd, count,
 };
 
 use crate::counts::{counted, noun};
 
 /// `empty` or `term 2, index 6`.
-struct Last(Option<Position>);
+struct LastEntryText(Option<Position>);
 
-impl fmt::Display for Last {
+impl fmt::Display for LastEntryText {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.0 {
             Some(position) => position.fmt(f),
@@ -22,13 +22,13 @@ impl fmt::Display for Last {
 }
 
 /// `2 of 3 disks`, or `2 of 3 disks in the old configuration and 3 of 4 in the new one`.
-struct OfAll {
+struct CountOfAll {
     agreement: Agreement,
     one: &'static str,
     many: &'static str,
 }
 
-impl fmt::Display for OfAll {
+impl fmt::Display for CountOfAll {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Agreement { new, old } = self.agreement;
         let first = old.unwrap_or(new);
@@ -42,15 +42,15 @@ impl fmt::Display for OfAll {
 }
 
 /// `1 of 2 needed`, or `2 of 2 needed in the old configuration and 1 of 3 in the new one`.
-pub(super) struct OfNeeded(pub(super) Agreement);
+pub(super) struct CountOfNeeded(pub(super) Agreement);
 
-impl fmt::Display for OfNeeded {
+impl fmt::Display for CountOfNeeded {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Agreement { new, old } = self.0;
-        let Half { agree, needed, .. } = old.unwrap_or(new);
+        let QuorumCount { agree, needed, .. } = old.unwrap_or(new);
         write!(f, "{agree} of {needed} needed")?;
         if old.is_some() {
-            let Half { agree, needed, .. } = new;
+            let QuorumCount { agree, needed, .. } = new;
             write!(f, " in the old configuration and {agree} of {needed} in the new one")?;
         }
         Ok(())
@@ -82,7 +82,7 @@ pub(in crate::cluster) fn write_note(
         Note::Committed { last, copies, own_term, on_disk } => {
             let (one, many) = if *on_disk { ("disk", "disks") } else { ("node", "nodes") };
             let is_joint = copies.old.is_some();
-            let copies = OfAll { agreement: *copies, one, many };
+            let copies = CountOfAll { agreement: *copies, one, many };
             let or_not = match (on_disk, is_joint) {
                 (true, false) => "",
                 (true, true) => ",",
@@ -98,19 +98,19 @@ pub(in crate::cluster) fn write_note(
         Note::LearnedCommit { last } => {
             write!(f, "{node} learns that entry {last} is committed (§5.3).")
         }
-        Note::ConfirmedRead { read_index, by: Certainty::Lease } => write!(
+        Note::ConfirmedRead { read_index, by: ReadProof::Lease } => write!(
             f,
             "{node} holds a lease: it may answer reads as of entry {} without asking (thesis §6.4.1).",
             count(*read_index)
         ),
-        Note::ConfirmedRead { read_index, by: Certainty::None } => {
+        Note::ConfirmedRead { read_index, by: ReadProof::None } => {
             write!(
                 f,
                 "{node} answers a read as of entry {} without asking another node: it may be stale (§8).",
                 count(*read_index)
             )
         }
-        Note::ConfirmedRead { read_index, by: Certainty::Round } => write!(
+        Note::ConfirmedRead { read_index, by: ReadProof::Round } => write!(
             f,
             "A majority confirms that {node} leads: it may answer reads as of entry {} (§8).",
             count(*read_index)
@@ -163,7 +163,7 @@ fn write_election_note(f: &mut fmt::Formatter<'_>, node: NodeId, note: &Note) ->
         Note::Voted { candidate, term, last, newer: None } => write!(
             f,
             "{node} votes for {candidate} in term {term}: its log is at least as new ({}) (§5.4.1).",
-            Last(*last)
+            LastEntryText(*last)
         ),
         Note::GaveVote { candidate, term } => {
             write!(f, "{node} votes for {candidate} in term {term} (§5.2).")
@@ -172,14 +172,14 @@ fn write_election_note(f: &mut fmt::Formatter<'_>, node: NodeId, note: &Note) ->
             write_refusal(f, node, "does not vote", *candidate, term.0, why)
         }
         Note::CountedVote { from, votes } => {
-            write!(f, "{node} counts the vote of {from}: {} (§5.2).", OfNeeded(*votes))
+            write!(f, "{node} counts the vote of {from}: {} (§5.2).", CountOfNeeded(*votes))
         }
         Note::BecameLeader { term, votes: Agreement { new, old: None } } => {
             let votes = counted(new.agree as u64, "vote", "votes");
             write!(f, "{node} becomes leader of term {term} with {votes} of {} (§5.2).", new.of)
         }
         Note::BecameLeader { term, votes } => {
-            let votes = OfAll { agreement: *votes, one: "vote", many: "votes" };
+            let votes = CountOfAll { agreement: *votes, one: "vote", many: "votes" };
             write!(f, "{node} becomes leader of term {term} with {votes} (§5.2).")
         }
         Note::SteppedDown { led, term, why } => write_step_down(f, node, *led, *term, why),
@@ -268,11 +268,11 @@ fn write_snapshot_note(f: &mut fmt::Formatter<'_>, node: NodeId, note: &Note) ->
                 last.index
             )?;
             match why {
-                GivenUp::Silent => write!(
+                SnapshotAbort::Silent => write!(
                     f,
                     "{follower} does not answer, and the log no longer has the entries after it (§7)."
                 ),
-                GivenUp::Overtaken => write!(f, "{follower} already has those entries (§7)."),
+                SnapshotAbort::Overtaken => write!(f, "{follower} already has those entries (§7)."),
             }
         }
         Note::InstalledSnapshot { from, last, .. } => {
@@ -386,7 +386,11 @@ fn write_refusal(
             "it has just started, and may have heard from a leader before (thesis §6.4.1)."
         ),
         RefusedVote::LogIsNewer { own, candidates } => {
-            write!(f, "its own log is newer ({own} against {}) (§5.4.1).", Last(*candidates))
+            write!(
+                f,
+                "its own log is newer ({own} against {}) (§5.4.1).",
+                LastEntryText(*candidates)
+            )
         }
     }
 }

@@ -2,9 +2,9 @@
 
 use kvorum_raft::{Agreement, NodeId, Note};
 
-use super::fact::What;
+use super::fact::FactKind;
 
-impl What {
+impl FactKind {
     /// The sentence for newcomers.
     pub fn in_plain_words(&self) -> String {
         let told = match self {

@@ -14,19 +14,19 @@ use super::super::{Cluster, ServerEvent};
 use super::translation::carried;
 
 /// A request's session and sequence number, and whether it was executed now (`false` for a duplicate).
-type Executed = (SessionId, Seq, bool);
+type Execution = (SessionId, Seq, bool);
 
 /// A cache of recently decoded requests. All nodes apply the same entries at about the same time, so each request is
 /// decoded only once.
 #[derive(Clone, Debug, Default)]
-pub(in crate::cluster) struct Decoded(VecDeque<(Data, Arc<Request>)>);
+pub(in crate::cluster) struct RequestCache(VecDeque<(Data, Arc<Request>)>);
 
-impl Decoded {
-    const MOST: usize = 8;
+impl RequestCache {
+    const CAPACITY: usize = 8;
 
     /// Executes the request in an entry, and returns its identity and outcome; `None` if the entry is not a request.
     #[inline(never)]
-    fn execute(&mut self, data: &Data, store: &mut Store) -> Option<(Executed, Outcome)> {
+    fn execute(&mut self, data: &Data, store: &mut Store) -> Option<(Execution, Outcome)> {
         let request = self.request(data)?;
         let (outcome, now) = store.apply(&request);
         Some(((request.session, request.seq, now), outcome))
@@ -38,7 +38,7 @@ impl Decoded {
             return Some(Arc::clone(request));
         }
         let request = Arc::new(Request::decode(data.as_bytes())?);
-        self.0.truncate(Self::MOST - 1);
+        self.0.truncate(Self::CAPACITY - 1);
         self.0.push_front((data.clone(), Arc::clone(&request)));
         Some(request)
     }

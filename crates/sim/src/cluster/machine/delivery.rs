@@ -6,17 +6,17 @@ use kvorum_determinism::time::Duration;
 use kvorum_raft::{Input, NodeId};
 
 use super::super::event::Event;
-use super::super::facts::fact::{Fault, What};
+use super::super::facts::fact::{FactKind, Fault};
 use super::super::network::{Body, Endpoint, Flight, Loss};
-use super::super::{Cluster, Touched};
-use super::disk::{DiskState, Synced};
-use super::server::{Status, Waiting};
+use super::super::{Cluster, TouchedNodes};
+use super::disk::{DiskState, FsyncResult};
+use super::server::{InboxItem, Status};
 
 impl Cluster {
     /// Delivers a message that is due, or reports its loss.
     pub(in crate::cluster) fn deliver(&mut self, flight: Flight) -> Option<NodeId> {
         if flight.lost.is_some() {
-            self.tell_lost(&flight);
+            self.report_lost(&flight);
             return None;
         }
         match flight.to {
@@ -27,15 +27,15 @@ impl Cluster {
                 None
             }
             Endpoint::Node(to) => {
-                self.touched = Touched::Server(to);
+                self.touched = TouchedNodes::Server(to);
                 let Some(server) =
                     self.servers.get_mut(&to).filter(|server| server.status() != Status::Down)
                 else {
-                    self.tell_lost(&Flight { lost: Some(Loss::Unreachable), ..flight });
+                    self.report_lost(&Flight { lost: Some(Loss::Unreachable), ..flight });
                     return None;
                 };
                 if server.paused || server.cpu > Duration::ZERO {
-                    self.let_wait(to, Waiting::Mail(flight));
+                    self.enqueue(to, InboxItem::Mail(flight));
                     return None;
                 }
                 self.receive(to, flight.from, flight.body)
@@ -58,38 +58,38 @@ impl Cluster {
         }
     }
 
-    pub(in crate::cluster) fn tell_lost(&mut self, flight: &Flight) {
+    pub(in crate::cluster) fn report_lost(&mut self, flight: &Flight) {
         let loss = flight.lost.unwrap_or(Loss::Chance);
         let kind = flight.body.kind();
-        self.tell(What::Lost { kind, from: flight.from, to: flight.to, loss });
+        self.report(FactKind::Lost { kind, from: flight.from, to: flight.to, loss });
     }
 
     pub(in crate::cluster) fn finish_fsync(&mut self, id: NodeId) -> Option<NodeId> {
         let server = self.servers.get_mut(&id)?;
         let waiting = match server.disk.complete(self.now) {
-            Synced::Done { last, next } => {
+            FsyncResult::Done { last, next } => {
                 if next {
                     let done = self.now + server.disk.answers_after();
                     self.queue.push(done, Event::Fsync(id, server.incarnation));
                 }
-                Waiting::Durable(last?)
+                InboxItem::Durable(last?)
             }
-            Synced::Refused => Waiting::Refused,
+            FsyncResult::Refused => InboxItem::Refused,
         };
         if server.paused || server.cpu > Duration::ZERO {
-            self.let_wait(id, waiting);
+            self.enqueue(id, waiting);
             return None;
         }
-        self.turn_to(id, waiting)
+        self.handle_input(id, waiting)
     }
 
     /// Hands one input to a process.
-    fn turn_to(&mut self, id: NodeId, waiting: Waiting) -> Option<NodeId> {
+    fn handle_input(&mut self, id: NodeId, waiting: InboxItem) -> Option<NodeId> {
         match waiting {
-            Waiting::Mail(flight) => self.receive(id, flight.from, flight.body),
-            Waiting::Durable(ticket) if self.runs_program(id) => self.on_saved(id, ticket),
-            Waiting::Durable(ticket) => self.step_node(id, Input::Durable(ticket)),
-            Waiting::Refused => Some(self.stop_for_disk(id)),
+            InboxItem::Mail(flight) => self.receive(id, flight.from, flight.body),
+            InboxItem::Durable(ticket) if self.runs_program(id) => self.on_saved(id, ticket),
+            InboxItem::Durable(ticket) => self.step_node(id, Input::Durable(ticket)),
+            InboxItem::Refused => Some(self.stop_for_disk(id)),
         }
     }
 
@@ -97,13 +97,13 @@ impl Cluster {
     /// of the write is on disk.
     fn stop_for_disk(&mut self, id: NodeId) -> NodeId {
         let state = self.servers.get(&id).map_or(DiskState::Good, |server| server.disk.state());
-        self.tell(What::Fault(Fault::Stopped { node: id, state }));
+        self.report(FactKind::Fault(Fault::Stopped { node: id, state }));
         self.end_process(id, false);
         id
     }
 
     /// Queues an input for a paused or slow process. A slow one handles it after all earlier inputs.
-    fn let_wait(&mut self, id: NodeId, waiting: Waiting) {
+    fn enqueue(&mut self, id: NodeId, waiting: InboxItem) {
         let Some(server) = self.servers.get_mut(&id) else { return };
         server.inbox.push_back(waiting);
         if !server.paused {
@@ -114,6 +114,6 @@ impl Cluster {
 
     pub(in crate::cluster) fn open_inbox(&mut self, id: NodeId) -> Option<NodeId> {
         let waiting = self.servers.get_mut(&id)?.inbox.pop_front()?;
-        self.turn_to(id, waiting)
+        self.handle_input(id, waiting)
     }
 }

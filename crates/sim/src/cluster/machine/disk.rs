@@ -12,7 +12,7 @@ use std::fmt;
 
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::{Duration, Time};
-use kvorum_raft::{Durable, SharedEntries, Ticket, Write};
+use kvorum_raft::{DurableState, SharedEntries, Ticket, Write};
 
 use super::wal;
 
@@ -20,7 +20,7 @@ use super::wal;
 #[derive(Clone, Debug)]
 pub struct Disk {
     fsync: Duration,
-    durable: Durable,
+    durable: DurableState,
     state: DiskState,
     /// Writes that a lying disk reported as durable, oldest first. The next honest fsync makes them durable.
     claimed: VecDeque<Write>,
@@ -75,7 +75,7 @@ impl fmt::Display for DiskState {
 
 /// The result of an fsync.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::cluster) enum Synced {
+pub(in crate::cluster) enum FsyncResult {
     /// The writes up to `last` are reported as durable; `next` is whether another fsync begins.
     Done { last: Option<Ticket>, next: bool },
     /// The disk was full or failed; none of the writes is durable.
@@ -84,7 +84,7 @@ pub(in crate::cluster) enum Synced {
 
 /// The result of reading the bytes after the last durable write at a restart.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Recovered {
+pub struct DiskRecovery {
     /// The number of writes that are complete, although they were never reported as durable.
     pub whole: usize,
     /// The number of discarded bytes of a torn write.
@@ -101,7 +101,7 @@ impl Disk {
     pub(in crate::cluster) fn new(fsync: Duration) -> Self {
         Self {
             fsync,
-            durable: Durable::default(),
+            durable: DurableState::default(),
             syncing: Vec::new(),
             began: Time::ZERO,
             state: DiskState::default(),
@@ -135,7 +135,7 @@ impl Disk {
     }
 
     /// The state that is certain to survive a crash.
-    pub fn durable(&self) -> &Durable {
+    pub fn durable(&self) -> &DurableState {
         &self.durable
     }
 
@@ -165,9 +165,9 @@ impl Disk {
     }
 
     /// The running fsync ends: its writes are durable, or so the disk says.
-    pub(in crate::cluster) fn complete(&mut self, now: Time) -> Synced {
+    pub(in crate::cluster) fn complete(&mut self, now: Time) -> FsyncResult {
         if !self.state.takes_writes() {
-            return Synced::Refused;
+            return FsyncResult::Refused;
         }
         let last = self.syncing.last().map(|write| write.ticket);
         self.claimed.extend(self.syncing.drain(..));
@@ -176,7 +176,7 @@ impl Disk {
         for write in self.claimed.drain(..written) {
             self.durable.keep(write);
         }
-        Synced::Done { last, next: self.begin(now) }
+        FsyncResult::Done { last, next: self.begin(now) }
     }
 
     /// Discards everything that is not durable. With `torn`, a random prefix of the unsynced bytes survives. Returns
@@ -195,12 +195,12 @@ impl Disk {
     }
 
     /// Replays the complete records that a crash left, and discards the torn rest.
-    pub(in crate::cluster) fn recover(&mut self) -> Recovered {
-        if self.tail.is_empty() { Recovered::default() } else { self.read_tail() }
+    pub(in crate::cluster) fn recover(&mut self) -> DiskRecovery {
+        if self.tail.is_empty() { DiskRecovery::default() } else { self.read_tail() }
     }
 
     #[inline(never)]
-    fn read_tail(&mut self) -> Recovered {
+    fn read_tail(&mut self) -> DiskRecovery {
         let tail = std::mem::take(&mut self.tail);
         let mut rest = tail.as_slice();
         let mut whole = 0;
@@ -208,7 +208,7 @@ impl Disk {
             self.durable.keep(write);
             (rest, whole) = (after, whole + 1);
         }
-        Recovered { whole, torn_bytes: rest.len() }
+        DiskRecovery { whole, torn_bytes: rest.len() }
     }
 
     /// Keeps a random prefix of the unsynced bytes.

@@ -4,9 +4,9 @@
 //! writes. Messages and replies after a save are held until it is durable, even those of later steps: otherwise a node
 //! could promise something that a crash makes it forget.
 
+mod display;
 mod flood;
-mod saving;
-mod watch;
+mod save_encoder;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -20,54 +20,54 @@ use kvorum_raft::{
     Config, Data, Envelope, Index, Message, NodeId, Position, Snapshot, Term, Ticket, Write,
 };
 
-use self::flood::{Flood, count_timers};
-use self::saving::Encoder;
+use self::flood::{FloodGuard, count_timers};
+use self::save_encoder::Encoder;
 use super::super::clients::client::{Answer, Call, ClientRequest, Hop, Reply, RequestId};
-use super::super::facts::fact::What;
+use super::super::facts::fact::FactKind;
 use super::super::network::{Body, Endpoint};
 use super::super::{Cluster, ServerEvent, event};
 use super::program_step::ProgramStep;
-use super::server::{Asker, Server};
-use super::shown::{Shown, promised_vote};
+use super::raft_fields::{RaftFields, promised_vote};
+use super::server::{Requester, Server};
 use super::translation::{for_program, for_raft};
 use crate::program::{
-    Context, Does, Effect, Event, Failure, Plain, Source, Stepped, Wanted, engine,
+    ClientOp, Context, Effect, EffectKind, Event, Failure, ProgramValue, Source, StepOutput, engine,
 };
 
 /// The volatile state of a running program, which a crash destroys.
 #[derive(Clone, Debug)]
-pub(in crate::cluster) struct Hosted {
+pub(in crate::cluster) struct ProgramProcess {
     source: Source,
-    memory: Option<Plain>,
-    watch: watch::Watch,
+    memory: Option<ProgramValue>,
+    watch: display::DisplayState,
     /// When each timer runs out, by the machine's own clock.
     timers: SortedMap<Arc<str>, Time>,
     rng: Rng,
     /// The clients that wait for an answer, with their operations.
-    askers: SortedMap<RequestId, (Asker, Wanted)>,
+    askers: SortedMap<RequestId, (Requester, ClientOp)>,
     /// The last write that was submitted, and the last that the disk has.
     saved: Ticket,
     durable: Ticket,
     /// Outgoing messages and replies, each held until its write is durable.
-    held: VecDeque<(Ticket, Leaving)>,
+    held: VecDeque<(Ticket, OutgoingEffect)>,
     encoder: Encoder,
-    flood: Flood,
-    pub(in crate::cluster) shown: Shown,
+    flood: FloodGuard,
+    pub(in crate::cluster) shown: RaftFields,
 }
 
 /// An outgoing message or reply, with its translation if it goes to a node that runs the built-in Raft.
 #[derive(Clone, Debug)]
-struct Leaving {
-    does: Does,
+struct OutgoingEffect {
+    does: EffectKind,
     translated: Option<Envelope>,
 }
 
-impl Hosted {
+impl ProgramProcess {
     fn new(source: Source, rng: Rng, is_mixed: bool) -> Self {
         Self {
             source,
             memory: None,
-            watch: watch::Watch::default(),
+            watch: display::DisplayState::default(),
             timers: SortedMap::new(),
             rng,
             askers: SortedMap::new(),
@@ -75,12 +75,12 @@ impl Hosted {
             durable: Ticket::default(),
             held: VecDeque::new(),
             encoder: Encoder::default(),
-            flood: Flood::default(),
-            shown: Shown::new(is_mixed),
+            flood: FloodGuard::default(),
+            shown: RaftFields::new(is_mixed),
         }
     }
 
-    pub(in crate::cluster) fn memory(&self) -> Option<&Plain> {
+    pub(in crate::cluster) fn memory(&self) -> Option<&ProgramValue> {
         self.memory.as_ref()
     }
 
@@ -108,7 +108,7 @@ impl Hosted {
 }
 
 /// Decodes the program's saved data from the disk.
-fn on_disk(server: &Server) -> Option<Plain> {
+fn on_disk(server: &Server) -> Option<ProgramValue> {
     let snapshot = server.disk.durable().snapshot.as_ref()?;
     postcard::from_bytes(snapshot.data.as_bytes()).ok()
 }
@@ -123,7 +123,7 @@ impl Cluster {
     /// Starts the program of a machine with what is on its disk.
     #[inline(never)]
     pub(in crate::cluster) fn start_program(&mut self, id: NodeId, source: Source, rng: Rng) {
-        let hosted = Hosted::new(source, rng, self.is_mixed());
+        let hosted = ProgramProcess::new(source, rng, self.is_mixed());
         let Some(server) = self.servers.get_mut(&id) else { return };
         server.hosted = Some(Box::new(hosted));
         let saved = on_disk(server);
@@ -143,9 +143,9 @@ impl Cluster {
         let now = server.clock.steady(self.now);
         let hosted = server.hosted.as_mut()?;
         let context = Context { id, peers, now, seed: hosted.rng.range(0..=u64::MAX) };
-        let Stepped { memory, effects, failed } = match engine() {
+        let StepOutput { memory, effects, failed } = match engine() {
             Some(engine) => engine.step(&hosted.source, hosted.memory.as_ref(), &context, &event),
-            None => Stepped::failed("there is nothing here that runs programs"),
+            None => StepOutput::failed("there is nothing here that runs programs"),
         };
         let before = hosted.shown.clone();
         let mut step = ProgramStep {
@@ -167,17 +167,17 @@ impl Cluster {
             step.failed = hosted.flood.count(&step, self.clients.next_request);
         }
         if let Some(failure) = step.failed.clone() {
-            step.effects.retain(|effect| matches!(effect.does, Does::Log(_)));
+            step.effects.retain(|effect| matches!(effect.does, EffectKind::Log(_)));
             for effect in &step.effects {
                 self.carry_out_effect(id, effect.clone(), None);
             }
             self.stop_program(id, failure);
         } else {
-            hosted.shown.follow(&memory);
+            hosted.shown.update(&memory);
             hosted.watch.note(&step);
             hosted.memory = Some(memory);
             step.after = hosted.shown.clone();
-            self.tell_changes(id, &step);
+            self.report_changes(id, &step);
             for effect in &step.effects {
                 self.carry_out_effect(id, effect.clone(), asked);
             }
@@ -190,7 +190,7 @@ impl Cluster {
 
     /// Ends the process of a failed program, and keeps the failure until the next start.
     fn stop_program(&mut self, id: NodeId, failure: Failure) {
-        self.tell(What::Failed(id, failure.clone()));
+        self.report(FactKind::Failed(id, failure.clone()));
         self.end_process(id, false);
         if let Some(server) = self.servers.get_mut(&id) {
             server.failure = Some(failure);
@@ -200,21 +200,23 @@ impl Cluster {
     fn carry_out_effect(&mut self, id: NodeId, effect: Effect, asked: Option<&Envelope>) {
         let is_ours = |to| self.servers.get(to).is_some_and(|server| server.program.is_none());
         let translated = match &effect.does {
-            Does::Send { to, message } if is_ours(to) => for_raft((id, *to), message, asked),
+            EffectKind::Send { to, message } if is_ours(to) => for_raft((id, *to), message, asked),
             _ => None,
         };
         let Some(server) = self.servers.get_mut(&id) else { return };
         let now = server.clock.steady(self.now);
         let Some(hosted) = &mut server.hosted else { return };
         match effect.does {
-            Does::SetTimer { name, after } => {
+            EffectKind::SetTimer { name, after } => {
                 hosted.timers.insert(name, now + after);
             }
-            Does::StopTimer { name } => {
+            EffectKind::StopTimer { name } => {
                 hosted.timers.remove(&name);
             }
-            Does::Log(words) => self.tell(What::Said { node: id, line: effect.line, words }),
-            Does::Save(data) => {
+            EffectKind::Log(words) => {
+                self.report(FactKind::Said { node: id, line: effect.line, words })
+            }
+            EffectKind::Save(data) => {
                 hosted.saved = Ticket(hosted.saved.0 + 1);
                 let write = write_of(hosted.saved, hosted.encoder.encode(&data));
                 if server.disk.submit(self.now, write) {
@@ -222,12 +224,12 @@ impl Cluster {
                     self.queue.push(done, event::Event::Fsync(id, server.incarnation));
                 }
             }
-            Does::Send { .. } | Does::Reply { .. } | Does::Redirect { .. } => {
-                let leaving = Leaving { does: effect.does, translated };
+            EffectKind::Send { .. } | EffectKind::Reply { .. } | EffectKind::Redirect { .. } => {
+                let leaving = OutgoingEffect { does: effect.does, translated };
                 if hosted.saved > hosted.durable {
                     hosted.held.push_back((hosted.saved, leaving));
                 } else {
-                    self.let_out(id, leaving);
+                    self.send_outgoing(id, leaving);
                 }
             }
         }
@@ -240,48 +242,53 @@ impl Cluster {
         hosted.durable = last;
         let ready = hosted.held.partition_point(|(needs, _)| *needs <= last);
         let ready: Vec<_> = hosted.held.drain(..ready).collect();
-        ready.into_iter().for_each(|(_, leaving)| self.let_out(id, leaving));
+        ready.into_iter().for_each(|(_, leaving)| self.send_outgoing(id, leaving));
         Some(id)
     }
 
     /// Sends a message or a reply.
-    fn let_out(&mut self, id: NodeId, Leaving { does, translated }: Leaving) {
+    fn send_outgoing(&mut self, id: NodeId, OutgoingEffect { does, translated }: OutgoingEffect) {
         match does {
-            Does::Send { to, message } => {
+            EffectKind::Send { to, message } => {
                 if let Some((term, candidate)) = promised_vote(id, to, &message) {
                     self.server_events.push(ServerEvent::Voted { by: id, term, candidate });
                 }
                 let body = translated.map_or(Body::Program(message), Body::Raft);
                 self.send(Endpoint::Node(id), Endpoint::Node(to), body);
             }
-            Does::Reply { id: request, before } => {
-                if let Some((asker, wanted)) = self.asker_of(id, RequestId(request)) {
+            EffectKind::Reply { id: request, before } => {
+                if let Some((asker, wanted)) = self.take_requester(id, RequestId(request)) {
                     let answer = match wanted {
-                        Wanted::Read(_) => Answer::Value(before),
-                        Wanted::Write(Command::Set { .. }) => Answer::Outcome(Outcome::Written),
-                        Wanted::Write(Command::Delete { .. }) => Answer::Outcome(match before {
+                        ClientOp::Read(_) => Answer::Value(before),
+                        ClientOp::Write(Command::Set { .. }) => Answer::Outcome(Outcome::Written),
+                        ClientOp::Write(Command::Delete { .. }) => Answer::Outcome(match before {
                             Some(_) => Outcome::Deleted,
                             None => Outcome::NotFound,
                         }),
-                        Wanted::Write(Command::Cas { old, .. }) => Answer::Outcome(match before {
-                            Some(value) if value == old => Outcome::Written,
-                            value => Outcome::Mismatch(value),
-                        }),
+                        ClientOp::Write(Command::Cas { old, .. }) => {
+                            Answer::Outcome(match before {
+                                Some(value) if value == old => Outcome::Written,
+                                value => Outcome::Mismatch(value),
+                            })
+                        }
                     };
                     self.reply(id, asker, Reply::Done(answer));
                 }
             }
-            Does::Redirect { id: request, to } => {
-                if let Some((asker, _)) = self.asker_of(id, RequestId(request)) {
+            EffectKind::Redirect { id: request, to } => {
+                if let Some((asker, _)) = self.take_requester(id, RequestId(request)) {
                     self.reply(id, asker, Reply::Redirect(to));
                 }
             }
-            Does::Save(_) | Does::SetTimer { .. } | Does::StopTimer { .. } | Does::Log(_) => {}
+            EffectKind::Save(_)
+            | EffectKind::SetTimer { .. }
+            | EffectKind::StopTimer { .. }
+            | EffectKind::Log(_) => {}
         }
     }
 
     /// Removes and returns the client that waits for this request.
-    fn asker_of(&mut self, id: NodeId, request: RequestId) -> Option<(Asker, Wanted)> {
+    fn take_requester(&mut self, id: NodeId, request: RequestId) -> Option<(Requester, ClientOp)> {
         self.servers.get_mut(&id)?.hosted.as_mut()?.askers.remove(&request)
     }
 
@@ -330,11 +337,11 @@ impl Cluster {
 
     fn serve_by_program(&mut self, by: NodeId, request: ClientRequest) -> Option<NodeId> {
         let ClientRequest { id, client, attempt, call } = request;
-        let asker = Asker { client, id, attempt };
+        let asker = Requester { client, id, attempt };
         self.note(id, Hop::Received { by });
         let wanted = match call {
-            Call::Write(write) => Wanted::Write(write.command),
-            Call::Read { key, .. } => Wanted::Read(key),
+            Call::Write(write) => ClientOp::Write(write.command),
+            Call::Read { key, .. } => ClientOp::Read(key),
             Call::Change(_) => {
                 self.reply(by, asker, Reply::Busy);
                 return Some(by);
@@ -347,7 +354,7 @@ impl Cluster {
 
     /// Fires the program's earliest timer.
     #[inline(never)]
-    pub(in crate::cluster) fn ring(&mut self, id: NodeId) -> Option<NodeId> {
+    pub(in crate::cluster) fn fire_timer(&mut self, id: NodeId) -> Option<NodeId> {
         let hosted = self.servers.get_mut(&id)?.hosted.as_mut()?;
         let name = Arc::clone(hosted.first_timer()?.1);
         hosted.timers.remove(&name);
@@ -355,9 +362,9 @@ impl Cluster {
     }
 
     /// Reports the changes in a program's Raft fields as facts.
-    fn tell_changes(&mut self, id: NodeId, step: &ProgramStep) {
+    fn report_changes(&mut self, id: NodeId, step: &ProgramStep) {
         if !self.is_quiet {
-            step.shifts().into_iter().for_each(|shift| self.tell(What::Shifted(id, shift)));
+            step.shifts().into_iter().for_each(|shift| self.report(FactKind::Shifted(id, shift)));
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The simulated machines. `server.rs` is a machine with its process; `clock.rs`, `disk.rs` and `wal.rs` are its parts.
 //! `delivery.rs` delivers its inputs, and `apply.rs` applies committed entries to its store.
 //!
-//! For programs: `hosted.rs` runs one in place of the built-in Raft, `shown.rs` reads the Raft fields of its memory,
+//! For programs: `hosted.rs` runs one in place of the built-in Raft, `raft_fields.rs` reads the Raft fields of its memory,
 //! `program_step.rs` records its steps for the judges, and `translation.rs` lets it talk to the built-in Raft.
 
 pub(super) mod apply;
@@ -10,7 +10,7 @@ pub(super) mod delivery;
 pub(super) mod disk;
 pub(super) mod hosted;
 pub(super) mod program_step;
+pub(super) mod raft_fields;
 pub(super) mod server;
-pub(super) mod shown;
 pub(super) mod translation;
 pub(super) mod wal;

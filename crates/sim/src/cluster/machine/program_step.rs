@@ -2,8 +2,8 @@
 
 use kvorum_raft::{MessageKind, NodeId, Term};
 
-use super::shown::{Shown, kind_of, promised_vote};
-use crate::program::{Context, Does, Effect, Event, Failure, Plain, Source};
+use super::raft_fields::{RaftFields, kind_of, promised_vote};
+use crate::program::{Context, Effect, EffectKind, Event, Failure, ProgramValue, Source};
 
 /// The inputs and results of one step of a program.
 #[derive(Clone, Debug)]
@@ -12,10 +12,10 @@ pub struct ProgramStep {
     pub context: Context,
     pub event: Event,
     /// The memory before the step; `None` if the node has just started.
-    pub memory: Option<Plain>,
+    pub memory: Option<ProgramValue>,
     /// The Raft fields before and after the step.
-    pub before: Shown,
-    pub after: Shown,
+    pub before: RaftFields,
+    pub after: RaftFields,
     pub effects: Vec<Effect>,
     /// Whether a timer runs after the step.
     pub has_timer: bool,
@@ -33,7 +33,7 @@ impl ProgramStep {
     }
 
     /// The message that the step handled, if its type is one of Raft's.
-    pub fn received(&self) -> Option<(MessageKind, NodeId, &Plain)> {
+    pub fn received(&self) -> Option<(MessageKind, NodeId, &ProgramValue)> {
         match &self.event {
             Event::Receive { from, message } => Some((kind_of(message)?, *from, message)),
             _ => None,
@@ -41,9 +41,9 @@ impl ProgramStep {
     }
 
     /// The Raft messages that the step sent, each with its index in `effects`.
-    pub fn sent(&self) -> impl Iterator<Item = (usize, MessageKind, NodeId, &Plain)> {
+    pub fn sent(&self) -> impl Iterator<Item = (usize, MessageKind, NodeId, &ProgramValue)> {
         self.effects.iter().enumerate().filter_map(|(place, effect)| match &effect.does {
-            Does::Send { to, message } => Some((place, kind_of(message)?, *to, message)),
+            EffectKind::Send { to, message } => Some((place, kind_of(message)?, *to, message)),
             _ => None,
         })
     }

@@ -14,17 +14,17 @@ use std::sync::Arc;
 use kvorum_raft::{Data, Entry, Index, MessageKind, NodeId, Payload, Term};
 
 use super::translation::entry_for_raft;
-use crate::program::Plain;
+use crate::program::ProgramValue;
 
 /// The paper's three states of a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Stance {
+pub enum RoleKind {
     Follower,
     Candidate,
     Leader,
 }
 
-impl Stance {
+impl RoleKind {
     fn named(name: &str) -> Option<Self> {
         let all = [Self::Follower, Self::Candidate, Self::Leader];
         all.into_iter().find(|stance| stance.to_string().eq_ignore_ascii_case(name))
@@ -32,7 +32,7 @@ impl Stance {
 }
 
 /// `follower`, `candidate`, `leader`.
-impl fmt::Display for Stance {
+impl fmt::Display for RoleKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Follower => "follower",
@@ -44,19 +44,19 @@ impl fmt::Display for Stance {
 
 /// The Raft fields of a program's memory. Missing fields are `None` or empty.
 #[derive(Clone, Debug, Default)]
-pub struct Shown {
-    pub stance: Option<Stance>,
+pub struct RaftFields {
+    pub stance: Option<RoleKind>,
     pub current_term: Option<Term>,
     pub voted_for: Option<NodeId>,
     pub log: Arc<Vec<Entry>>,
     pub commit_index: Option<Index>,
     /// The list that `log` was made of.
-    items: Arc<[Plain]>,
+    items: Arc<[ProgramValue]>,
     /// In a mixed cluster: the log as the built-in Raft would store it.
     translated: Option<Arc<Vec<Entry>>>,
 }
 
-impl Shown {
+impl RaftFields {
     pub(in crate::cluster) fn new(is_mixed: bool) -> Self {
         Self { translated: is_mixed.then(Arc::default), ..Self::default() }
     }
@@ -67,19 +67,19 @@ impl Shown {
     }
 
     /// The entries of the log as the program wrote them.
-    pub fn log_items(&self) -> &[Plain] {
+    pub fn log_items(&self) -> &[ProgramValue] {
         &self.items[begins_at_zero(&self.items)..]
     }
 
     /// Updates the fields from `memory`.
-    pub(in crate::cluster) fn follow(&mut self, memory: &Plain) {
-        let number = |name: &str| memory.get(name).and_then(Plain::as_whole);
-        let text = |name: &str| memory.get(name).and_then(Plain::as_str);
-        self.stance = text("state").and_then(Stance::named);
+    pub(in crate::cluster) fn update(&mut self, memory: &ProgramValue) {
+        let number = |name: &str| memory.get(name).and_then(ProgramValue::as_whole);
+        let text = |name: &str| memory.get(name).and_then(ProgramValue::as_str);
+        self.stance = text("state").and_then(RoleKind::named);
         self.current_term = number("currentTerm").map(Term);
         self.voted_for = text("votedFor").and_then(node_named);
         self.commit_index = number("commitIndex").and_then(Index::new);
-        let Some(Plain::List(items)) = memory.get("log") else {
+        let Some(ProgramValue::List(items)) = memory.get("log") else {
             (self.log, self.items) = (Arc::default(), Arc::default());
             self.translated = self.translated.take().map(|_| Arc::default());
             return;
@@ -102,32 +102,32 @@ impl Shown {
 
     /// Whether the program says that it leads.
     pub fn is_leader(&self) -> bool {
-        self.stance == Some(Stance::Leader)
+        self.stance == Some(RoleKind::Leader)
     }
 }
 
 /// 1 if the log starts with a dummy entry of term 0, else 0. Many programs use one so that indexes start at 1.
-fn begins_at_zero(items: &[Plain]) -> usize {
+fn begins_at_zero(items: &[ProgramValue]) -> usize {
     let first = items.first().and_then(|first| first.get("term")?.as_whole());
     usize::from(first == Some(0))
 }
 
 /// Converts an entry for the judges: its term, and its other fields as text.
-fn entry(item: &Plain) -> Entry {
-    let term = Term(item.get("term").and_then(Plain::as_whole).unwrap_or_default());
+fn entry(item: &ProgramValue) -> Entry {
+    let term = Term(item.get("term").and_then(ProgramValue::as_whole).unwrap_or_default());
     let rest = match item {
-        Plain::Record(fields) => {
-            Plain::Record(fields.iter().filter(|(name, _)| **name != *"term").cloned().collect())
-        }
+        ProgramValue::Record(fields) => ProgramValue::Record(
+            fields.iter().filter(|(name, _)| **name != *"term").cloned().collect(),
+        ),
         other => other.clone(),
     };
     let rest = match &rest {
         // Most programs use `{ term, command }`.
-        Plain::Record(fields) if fields.len() == 1 => &fields[0].1,
+        ProgramValue::Record(fields) if fields.len() == 1 => &fields[0].1,
         rest => rest,
     };
     match rest {
-        Plain::Null => Entry { term, payload: Payload::Noop },
+        ProgramValue::Null => Entry { term, payload: Payload::Noop },
         rest => Entry { term, payload: Payload::Command(Data::new(rest.to_string().into_bytes())) },
     }
 }
@@ -138,7 +138,7 @@ fn node_named(name: &str) -> Option<NodeId> {
 }
 
 /// The paper's kind of a program's message, by its `type`.
-pub(in crate::cluster) fn kind_of(message: &Plain) -> Option<MessageKind> {
+pub(in crate::cluster) fn kind_of(message: &ProgramValue) -> Option<MessageKind> {
     let name = message.get("type")?.as_str()?;
     MessageKind::ALL.into_iter().find(|kind| kind.name() == name)
 }
@@ -148,13 +148,13 @@ pub(in crate::cluster) fn kind_of(message: &Plain) -> Option<MessageKind> {
 pub(in crate::cluster) fn promised_vote(
     from: NodeId,
     to: NodeId,
-    message: &Plain,
+    message: &ProgramValue,
 ) -> Option<(Term, NodeId)> {
     let term = Term(message.get("term")?.as_whole()?);
     match kind_of(message)? {
         MessageKind::RequestVote => Some((term, from)),
         MessageKind::RequestVoteResponse => match message.get("voteGranted")? {
-            Plain::Bool(true) => Some((term, to)),
+            ProgramValue::Bool(true) => Some((term, to)),
             _ => None,
         },
         _ => None,
@@ -165,28 +165,31 @@ pub(in crate::cluster) fn promised_vote(
 mod tests {
     use super::*;
 
-    fn item(term: f64, command: &str) -> Plain {
-        Plain::record([("term", Plain::Number(term)), ("command", Plain::text(command))])
+    fn item(term: f64, command: &str) -> ProgramValue {
+        ProgramValue::record([
+            ("term", ProgramValue::Number(term)),
+            ("command", ProgramValue::text(command)),
+        ])
     }
 
-    fn memory(log: &[Plain]) -> Plain {
-        Plain::record([
-            ("state", Plain::text("Leader")),
-            ("currentTerm", Plain::Number(3.0)),
-            ("votedFor", Plain::text("n2")),
-            ("commitIndex", Plain::Number(0.0)),
-            ("log", Plain::List(log.into())),
+    fn memory(log: &[ProgramValue]) -> ProgramValue {
+        ProgramValue::record([
+            ("state", ProgramValue::text("Leader")),
+            ("currentTerm", ProgramValue::Number(3.0)),
+            ("votedFor", ProgramValue::text("n2")),
+            ("commitIndex", ProgramValue::Number(0.0)),
+            ("log", ProgramValue::List(log.into())),
         ])
     }
 
     #[test]
     fn the_papers_names_are_understood() {
-        let mut shown = Shown::default();
-        shown.follow(&memory(&[item(1.0, "a"), item(3.0, "b")]));
+        let mut shown = RaftFields::default();
+        shown.update(&memory(&[item(1.0, "a"), item(3.0, "b")]));
         assert!(shown.is_leader());
         assert_eq!((shown.current_term, shown.voted_for), (Some(Term(3)), Some(NodeId(2))));
         assert_eq!((shown.commit_index, shown.log.len()), (None, 2));
-        shown.follow(&Plain::Null);
+        shown.update(&ProgramValue::Null);
         assert_eq!((shown.stance, shown.current_term, shown.log.len()), (None, None, 0));
     }
 
@@ -194,7 +197,7 @@ mod tests {
     #[test]
     fn a_log_is_followed_through_every_change() {
         let (zero, a, b, c) = (item(0.0, ""), item(1.0, "a"), item(1.0, "b"), item(2.0, "c"));
-        let logs: [&[Plain]; 8] = [
+        let logs: [&[ProgramValue]; 8] = [
             &[],
             std::slice::from_ref(&a),
             &[a.clone(), b.clone()],
@@ -206,10 +209,10 @@ mod tests {
         ];
         for from in logs {
             for to in logs {
-                let (mut followed, mut fresh) = (Shown::default(), Shown::default());
-                followed.follow(&memory(from));
-                followed.follow(&memory(to));
-                fresh.follow(&memory(to));
+                let (mut followed, mut fresh) = (RaftFields::default(), RaftFields::default());
+                followed.update(&memory(from));
+                followed.update(&memory(to));
+                fresh.update(&memory(to));
                 assert_eq!(followed.log, fresh.log, "{from:?} to {to:?}");
                 assert_eq!(fresh.log.iter().filter(|entry| entry.term == Term(0)).count(), 0);
             }

@@ -13,9 +13,9 @@ use super::super::facts::blocked::BlockedOn;
 use super::super::network::Flight;
 use super::clock::Clock;
 use super::disk::Disk;
-use super::hosted::Hosted;
-use super::shown::Shown;
-use crate::program::{Failure, Plain, Source};
+use super::hosted::ProgramProcess;
+use super::raft_fields::RaftFields;
+use crate::program::{Failure, ProgramValue, Source};
 
 /// A machine.
 #[derive(Clone, Debug)]
@@ -33,12 +33,12 @@ pub struct Server {
     /// The program that it runs instead of the built-in Raft.
     pub(in crate::cluster) program: Option<Source>,
     /// The running program. At most one of `process` and `hosted` is set.
-    pub(in crate::cluster) hosted: Option<Box<Hosted>>,
+    pub(in crate::cluster) hosted: Option<Box<ProgramProcess>>,
     /// Why its program failed.
     pub(in crate::cluster) failure: Option<Failure>,
     pub(in crate::cluster) paused: bool,
     /// The inputs that a paused or slow process has not handled yet.
-    pub(in crate::cluster) inbox: VecDeque<Waiting>,
+    pub(in crate::cluster) inbox: VecDeque<InboxItem>,
     /// The commit index of the last process, capped by the log on disk. Only used to display a node that is down.
     pub(in crate::cluster) known_committed: Option<Index>,
     /// The reasons for waiting that the event log has reported since the node last waited for nothing.
@@ -49,7 +49,7 @@ pub struct Server {
 
 /// A message or disk answer that a paused or slow process has not handled yet.
 #[derive(Clone, Debug)]
-pub(in crate::cluster) enum Waiting {
+pub(in crate::cluster) enum InboxItem {
     Mail(Flight),
     Durable(Ticket),
     /// A write was refused.
@@ -86,20 +86,20 @@ impl Process {
 #[derive(Clone, Debug)]
 pub(in crate::cluster) struct Proposal {
     pub(in crate::cluster) term: Term,
-    pub(in crate::cluster) asker: Asker,
+    pub(in crate::cluster) asker: Requester,
     /// The change that it is a step of, if it is one.
     pub(in crate::cluster) change: Option<Change>,
 }
 
 #[derive(Clone, Debug)]
 pub(in crate::cluster) struct PendingRead {
-    pub(in crate::cluster) sought: Sought,
-    pub(in crate::cluster) asker: Asker,
+    pub(in crate::cluster) sought: ReadTarget,
+    pub(in crate::cluster) asker: Requester,
 }
 
 /// The answer to give once the server is sure that it leads.
 #[derive(Clone, Debug)]
-pub(in crate::cluster) enum Sought {
+pub(in crate::cluster) enum ReadTarget {
     /// The value of the key.
     Value(Key),
     /// Confirms that a membership change is in effect already.
@@ -108,13 +108,13 @@ pub(in crate::cluster) enum Sought {
 
 /// The client and the request to answer.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::cluster) struct Asker {
+pub(in crate::cluster) struct Requester {
     pub(in crate::cluster) client: ClientId,
     pub(in crate::cluster) id: RequestId,
     pub(in crate::cluster) attempt: u32,
 }
 
-impl Asker {
+impl Requester {
     pub(in crate::cluster) fn answer(
         self,
         reply: super::super::clients::client::Reply,
@@ -161,12 +161,12 @@ impl Server {
     }
 
     /// Its program's memory; `None` while it is down, or if it runs the built-in Raft.
-    pub fn memory(&self) -> Option<&Plain> {
+    pub fn memory(&self) -> Option<&ProgramValue> {
         self.hosted.as_ref()?.memory()
     }
 
     /// The Raft fields of its program's memory; `None` while it is down, or if it runs the built-in Raft.
-    pub fn shown(&self) -> Option<&Shown> {
+    pub fn shown(&self) -> Option<&RaftFields> {
         self.hosted.as_ref().map(|hosted| &hosted.shown)
     }
 
@@ -272,8 +272,8 @@ impl Server {
     /// The first item of the inbox, if it is a message.
     pub(in crate::cluster) fn waiting_mail(&self) -> Option<&Flight> {
         match self.inbox.front()? {
-            Waiting::Mail(flight) => Some(flight),
-            Waiting::Durable(_) | Waiting::Refused => None,
+            InboxItem::Mail(flight) => Some(flight),
+            InboxItem::Durable(_) | InboxItem::Refused => None,
         }
     }
 

@@ -10,12 +10,12 @@
 
 use kvorum_raft::store::{ClientId, Command, Key, Request, Seq, SessionId, Stamp, Value, Word};
 use kvorum_raft::{
-    Appended, Data, Entry, Envelope, Index, Message, MessageKind, NodeId, Payload, Position, Term,
-    count,
+    AppendResult, Data, Entry, Envelope, Index, Message, MessageKind, NodeId, Payload, Position,
+    Term, count,
 };
 
-use super::shown::kind_of;
-use crate::program::Plain;
+use super::raft_fields::kind_of;
+use crate::program::ProgramValue;
 
 /// The first bytes of a carried entry. No request begins with them.
 const CARRIED: &[u8] = &[0xff; 5];
@@ -29,7 +29,7 @@ pub(in crate::cluster) fn write(id: u64, command: Command) -> Data {
 
 /// The entry of a program that this data carries, if it carries one.
 #[inline(never)]
-pub(super) fn carried(data: &Data) -> Option<Plain> {
+pub(super) fn carried(data: &Data) -> Option<ProgramValue> {
     postcard::from_bytes(data.as_bytes().strip_prefix(CARRIED)?).ok()
 }
 
@@ -45,7 +45,7 @@ pub(in crate::cluster) fn carried_words(data: &Data) -> Option<String> {
 }
 
 /// Translates a built-in message for a program; `None` if Figure 2 has no such message.
-pub(super) fn for_program(envelope: &Envelope) -> Option<Plain> {
+pub(super) fn for_program(envelope: &Envelope) -> Option<ProgramValue> {
     let index = |at: &Option<Position>| number(count(at.map(|at| at.index)));
     let term = |at: &Option<Position>| number(at.map_or(0, |at| at.term.0));
     let fields = match &envelope.message {
@@ -53,38 +53,38 @@ pub(super) fn for_program(envelope: &Envelope) -> Option<Plain> {
             vec![("lastLogIndex", index(last)), ("lastLogTerm", term(last))]
         }
         Message::RequestVoteResponse { vote_granted } => {
-            vec![("voteGranted", Plain::Bool(*vote_granted))]
+            vec![("voteGranted", ProgramValue::Bool(*vote_granted))]
         }
         Message::AppendEntries { prev, entries, leader_commit, .. } => vec![
             ("prevLogIndex", index(prev)),
             ("prevLogTerm", term(prev)),
-            ("entries", Plain::List(entries.iter().map(entry_for_program).collect())),
+            ("entries", ProgramValue::List(entries.iter().map(entry_for_program).collect())),
             ("leaderCommit", number(count(*leader_commit))),
         ],
         Message::AppendEntriesResponse { result, .. } => {
             let (success, last) = match result {
-                Appended::Matched { match_index } => (true, *match_index),
-                Appended::Conflict { first, .. } => (false, first.previous()),
-                Appended::Outdated => (false, None),
+                AppendResult::Matched { match_index } => (true, *match_index),
+                AppendResult::Conflict { first, .. } => (false, first.previous()),
+                AppendResult::Outdated => (false, None),
             };
-            vec![("success", Plain::Bool(success)), ("lastIndex", number(count(last)))]
+            vec![("success", ProgramValue::Bool(success)), ("lastIndex", number(count(last)))]
         }
         _ => return None,
     };
-    let kind = Plain::text(envelope.message.kind().name());
+    let kind = ProgramValue::text(envelope.message.kind().name());
     let head = [("type", kind), ("term", number(envelope.term.0))];
-    Some(Plain::record(head.into_iter().chain(fields)))
+    Some(ProgramValue::record(head.into_iter().chain(fields)))
 }
 
 /// Translates a program's message for a built-in node, if it has the paper's fields. `asked` is the built-in message
 /// that the program is handling.
 pub(super) fn for_raft(
     (from, to): (NodeId, NodeId),
-    plain: &Plain,
+    plain: &ProgramValue,
     asked: Option<&Envelope>,
 ) -> Option<Envelope> {
     let whole = |name| plain.get(name)?.as_whole();
-    let is_set = |name| plain.get(name) == Some(&Plain::Bool(true));
+    let is_set = |name| plain.get(name) == Some(&ProgramValue::Bool(true));
     let position = |index, term| match Index::new(whole(index)?) {
         Some(index) => Some(Some(Position { index, term: Term(whole(term)?) })),
         None => Some(None),
@@ -118,35 +118,35 @@ fn answer(asked: &Envelope, term: Term, success: bool, last: Option<u64>) -> Opt
     let Message::AppendEntries { prev, entries, round, .. } = &asked.message else { return None };
     let prev = prev.map(|prev| prev.index);
     let result = if term != asked.term {
-        Appended::Outdated
+        AppendResult::Outdated
     } else if success {
-        Appended::Matched { match_index: Index::new(count(prev) + entries.len() as u64) }
+        AppendResult::Matched { match_index: Index::new(count(prev) + entries.len() as u64) }
     } else {
         let rejected = prev?;
         let first = last.map_or(rejected, |last| Index::after(Index::new(last)).min(rejected));
-        Appended::Conflict { rejected, conflict_term: None, first }
+        AppendResult::Conflict { rejected, conflict_term: None, first }
     };
     Some(Message::AppendEntriesResponse { result, round: *round })
 }
 
-fn entry_for_program(entry: &Entry) -> Plain {
+fn entry_for_program(entry: &Entry) -> ProgramValue {
     let term = ("term", number(entry.term.0));
     let Payload::Command(data) = &entry.payload else {
-        return Plain::record([term, ("op", Plain::Null)]);
+        return ProgramValue::record([term, ("op", ProgramValue::Null)]);
     };
     let Some(Request { seq, command, .. }) = Request::decode(data.as_bytes()) else {
         return carried(data).unwrap_or_default();
     };
-    Plain::record([term, ("id", number(seq.0)), ("op", Plain::from(&command))])
+    ProgramValue::record([term, ("id", number(seq.0)), ("op", ProgramValue::from(&command))])
 }
 
 /// A program's entry as the built-in Raft stores it.
-pub(super) fn entry_for_raft(item: &Plain) -> Entry {
+pub(super) fn entry_for_raft(item: &ProgramValue) -> Entry {
     let whole = |name| item.get(name)?.as_whole();
     let op = item.get("op");
     let payload = match whole("id").zip(op.and_then(command)) {
         Some((id, command)) => Payload::Command(write(id, command)),
-        None if op == Some(&Plain::Null) => Payload::Noop,
+        None if op == Some(&ProgramValue::Null) => Payload::Noop,
         None => {
             let bytes = postcard::to_extend(item, CARRIED.to_vec());
             Payload::Command(Data::new(bytes.unwrap_or_default()))
@@ -156,7 +156,7 @@ pub(super) fn entry_for_raft(item: &Plain) -> Entry {
 }
 
 /// A write as the `op` of a program.
-impl From<&Command> for Plain {
+impl From<&Command> for ProgramValue {
     fn from(command: &Command) -> Self {
         let (kind, values) = match command {
             Command::Set { value, .. } => ("set", vec![("value", value.as_str())]),
@@ -171,7 +171,7 @@ impl From<&Command> for Plain {
 }
 
 /// The write that an `op` asks for.
-fn command(op: &Plain) -> Option<Command> {
+fn command(op: &ProgramValue) -> Option<Command> {
     let text = |name| op.get(name)?.as_str();
     let value = |name| Value::new(text(name)?).ok();
     let key = Key::new(text("key")?).ok()?;
@@ -184,6 +184,6 @@ fn command(op: &Plain) -> Option<Command> {
 }
 
 #[expect(clippy::cast_precision_loss, reason = "terms, indexes and ids stay below 2^53")]
-fn number(whole: u64) -> Plain {
-    Plain::Number(whole as f64)
+fn number(whole: u64) -> ProgramValue {
+    ProgramValue::Number(whole as f64)
 }

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 /// Why bytes are not a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Unreadable {
+pub enum RecordError {
     /// There is nothing more.
     End,
     /// They end before the record does.
@@ -24,7 +24,7 @@ pub enum Unreadable {
     Content,
 }
 
-impl fmt::Display for Unreadable {
+impl fmt::Display for RecordError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::End => write!(f, "there is no record"),
@@ -35,7 +35,7 @@ impl fmt::Display for Unreadable {
     }
 }
 
-impl std::error::Error for Unreadable {}
+impl std::error::Error for RecordError {}
 
 /// A write in plain numbers.
 #[derive(Serialize, Deserialize)]
@@ -110,20 +110,20 @@ fn payload_record(entry: &Entry) -> PayloadRecord {
 
 /// Decodes the first write in `bytes`, and returns it with the remaining bytes.
 ///
-/// Fails with [`Unreadable::End`] if `bytes` is empty; the other errors indicate a torn write.
-pub fn decode(bytes: &[u8]) -> Result<(Write, &[u8]), Unreadable> {
+/// Fails with [`RecordError::End`] if `bytes` is empty; the other errors indicate a torn write.
+pub fn decode(bytes: &[u8]) -> Result<(Write, &[u8]), RecordError> {
     if bytes.is_empty() {
-        return Err(Unreadable::End);
+        return Err(RecordError::End);
     }
-    let (length, rest) = bytes.split_first_chunk::<4>().ok_or(Unreadable::CutShort)?;
-    let (checksum, rest) = rest.split_first_chunk::<8>().ok_or(Unreadable::CutShort)?;
+    let (length, rest) = bytes.split_first_chunk::<4>().ok_or(RecordError::CutShort)?;
+    let (checksum, rest) = rest.split_first_chunk::<8>().ok_or(RecordError::CutShort)?;
     let length = usize::try_from(u32::from_le_bytes(*length)).unwrap_or(usize::MAX);
-    let (content, after) = rest.split_at_checked(length).ok_or(Unreadable::CutShort)?;
+    let (content, after) = rest.split_at_checked(length).ok_or(RecordError::CutShort)?;
     if Digest::of(content).0.to_le_bytes() != *checksum {
-        return Err(Unreadable::Checksum);
+        return Err(RecordError::Checksum);
     }
-    let record = postcard::from_bytes(content).map_err(|_| Unreadable::Content)?;
-    Ok((write(record).ok_or(Unreadable::Content)?, after))
+    let record = postcard::from_bytes(content).map_err(|_| RecordError::Content)?;
+    Ok((write(record).ok_or(RecordError::Content)?, after))
 }
 
 fn write(record: Record) -> Option<Write> {
@@ -193,24 +193,24 @@ mod tests {
         let bytes = [encode(&a_write()), vec![1, 2, 3]].concat();
         let (write, after) = decode(&bytes).unwrap();
         assert_eq!((write, after), (a_write(), &[1, 2, 3][..]));
-        assert_eq!(decode(after), Err(Unreadable::CutShort));
+        assert_eq!(decode(after), Err(RecordError::CutShort));
     }
 
     #[test]
     fn a_record_is_whole_or_refused() {
         let bytes = encode(&a_write());
-        assert_eq!(decode(b""), Err(Unreadable::End));
+        assert_eq!(decode(b""), Err(RecordError::End));
         for length in 1..bytes.len() {
-            assert_eq!(decode(&bytes[..length]), Err(Unreadable::CutShort), "{length} bytes");
+            assert_eq!(decode(&bytes[..length]), Err(RecordError::CutShort), "{length} bytes");
         }
         for at in 4..bytes.len() {
             let mut damaged = bytes.clone();
             damaged[at] ^= 0x40;
-            assert_eq!(decode(&damaged), Err(Unreadable::Checksum), "byte {at}");
+            assert_eq!(decode(&damaged), Err(RecordError::Checksum), "byte {at}");
         }
         let senseless = [7, 7];
         let record =
             [&2_u32.to_le_bytes()[..], &Digest::of(&senseless).0.to_le_bytes(), &senseless];
-        assert_eq!(decode(&record.concat()), Err(Unreadable::Content));
+        assert_eq!(decode(&record.concat()), Err(RecordError::Content));
     }
 }

@@ -14,14 +14,14 @@ use std::sync::{Arc, Mutex, PoisonError};
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::rng::Rng;
 use kvorum_raft::{
-    Change, Config, Durable, Envelope, Message as Rpc, Node, NodeId, Rule, Settings, count,
+    Change, Config, DurableState, Envelope, Message as Rpc, Node, NodeId, Rule, Settings, count,
 };
 use stateright::{Model, Property};
 
-use crate::exploration::server::{Happening, Message, NOW, Server, Step};
+use crate::exploration::server::{Message, NOW, Server, ServerInput, Step};
 
 /// The bounds of the exploration.
-pub(crate) struct Small {
+pub(crate) struct BoundedModel {
     /// The rule that is switched away from its default.
     pub(crate) switched: Option<Rule>,
     /// The highest term for which a server starts an election.
@@ -38,7 +38,7 @@ pub(crate) struct Small {
     /// Whether a leader begins its term with a no-op, instead of a heartbeat.
     pub(crate) no_op: bool,
     /// The disks at the beginning.
-    pub(crate) beginning: Vec<Durable>,
+    pub(crate) beginning: Vec<DurableState>,
     /// Whether n1 was elected before, in the simplest order: every message arrived.
     pub(crate) elected: bool,
     /// The cached results of steps.
@@ -50,7 +50,7 @@ type Steps = BTreeMap<(Digest, Digest), Option<Arc<Step>>>;
 
 /// How much of the bounds is used up.
 #[derive(Clone, Debug, Default, PartialEq, Hash)]
-pub(crate) struct Spent {
+pub(crate) struct BudgetUsed {
     timeouts: u32,
     proposals: u32,
     heartbeats: u32,
@@ -65,7 +65,7 @@ pub(crate) struct State {
     network: Arc<BTreeMap<Digest, Arc<Envelope>>>,
     network_digest: u64,
     seen: Arc<BTreeSet<Fact>>,
-    spent: Spent,
+    spent: BudgetUsed,
 }
 
 /// Something that was observed and stays true.
@@ -83,10 +83,10 @@ enum Fact {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Action {
     at: usize,
-    what: Happening,
+    what: ServerInput,
 }
 
-impl Small {
+impl BoundedModel {
     /// Three servers, two terms, one proposal.
     pub(crate) fn new(switched: Option<Rule>) -> Self {
         Self {
@@ -99,7 +99,7 @@ impl Small {
             crashes: 0,
             changes: Vec::new(),
             no_op: false,
-            beginning: vec![Durable::default(); 3],
+            beginning: vec![DurableState::default(); 3],
             elected: false,
             steps: Mutex::default(),
         }
@@ -118,7 +118,7 @@ impl Small {
         settings
     }
 
-    fn start(&self, id: NodeId, disk: &Durable) -> Node {
+    fn start(&self, id: NodeId, disk: &DurableState) -> Node {
         let config = Config::new((1..=self.beginning.len() as u32).map(NodeId));
         Node::start(id, self.settings(), config, disk.clone(), Rng::new(1, id.0.into()), NOW)
     }
@@ -131,9 +131,9 @@ impl Small {
             && self.beginning.windows(2).all(|two| two[0] == two[1])
     }
 
-    fn step(&self, server: &Server, what: &Happening) -> Option<Arc<Step>> {
+    fn step(&self, server: &Server, what: &ServerInput) -> Option<Arc<Step>> {
         let happening = match what {
-            Happening::Receive(message) => message.digest,
+            ServerInput::Receive(message) => message.digest,
             other => Digest::of(format!("{other:?}").as_bytes()),
         };
         let mut steps = self.steps.lock().unwrap_or_else(PoisonError::into_inner);
@@ -145,33 +145,34 @@ impl Small {
     }
 }
 
-impl Small {
+impl BoundedModel {
     /// Elects n1, and delivers all messages.
     fn elect_first(&self, mut state: State) -> State {
-        let mut next = self.next_state(&state, Action { at: 0, what: Happening::TimeOut });
+        let mut next = self.next_state(&state, Action { at: 0, what: ServerInput::TimeOut });
         while let Some(then) = next {
             let mut actions = Vec::new();
             self.actions(&then, &mut actions);
-            let plain =
-                |action: &Action| matches!(action.what, Happening::Synced | Happening::Receive(_));
+            let plain = |action: &Action| {
+                matches!(action.what, ServerInput::Synced | ServerInput::Receive(_))
+            };
             let plain = actions.into_iter().filter(plain);
             next = plain.into_iter().find_map(|action| self.next_state(&then, action));
             state = then;
         }
         assert!(state.servers[0].node.is_leader(), "n1 was to be elected");
-        State { spent: Spent::default(), ..state }
+        State { spent: BudgetUsed::default(), ..state }
     }
 }
 
-impl Spent {
-    fn spend(&mut self, what: &Happening) {
+impl BudgetUsed {
+    fn spend(&mut self, what: &ServerInput) {
         match what {
-            Happening::TimeOut => self.timeouts += 1,
-            Happening::Propose => self.proposals += 1,
-            Happening::Heartbeat => self.heartbeats += 1,
-            Happening::Crash => self.crashes += 1,
-            Happening::Change(_) => self.changes += 1,
-            Happening::Receive(_) | Happening::Synced => {}
+            ServerInput::TimeOut => self.timeouts += 1,
+            ServerInput::Propose => self.proposals += 1,
+            ServerInput::Heartbeat => self.heartbeats += 1,
+            ServerInput::Crash => self.crashes += 1,
+            ServerInput::Change(_) => self.changes += 1,
+            ServerInput::Receive(_) | ServerInput::Synced => {}
         }
     }
 }
@@ -213,7 +214,7 @@ impl State {
     }
 }
 
-impl Model for Small {
+impl Model for BoundedModel {
     type State = State;
     type Action = Action;
 
@@ -226,7 +227,7 @@ impl Model for Small {
             network: Arc::default(),
             network_digest: 0,
             seen: Arc::default(),
-            spent: Spent::default(),
+            spent: BudgetUsed::default(),
         };
         if self.elected {
             state = self.elect_first(state);
@@ -242,29 +243,29 @@ impl Model for Small {
             let next = node.current_term().0 + 1;
             let begins = spent.timeouts > 0 || at == 0 || !self.are_alike();
             if spent.timeouts < self.timeouts && begins && next <= self.most_terms {
-                may(Happening::TimeOut);
+                may(ServerInput::TimeOut);
             }
             if server.awaits_disk() {
-                may(Happening::Synced);
+                may(ServerInput::Synced);
             }
             let room = (node.log().len() as u64) < self.longest_log;
             if node.is_leader() && spent.proposals < self.proposals && room {
-                may(Happening::Propose);
+                may(ServerInput::Propose);
             }
             if node.is_leader() && spent.heartbeats < self.heartbeats {
-                may(Happening::Heartbeat);
+                may(ServerInput::Heartbeat);
             }
             if let Some(change) = self.changes.get(spent.changes).filter(|_| node.is_leader()) {
-                may(Happening::Change(change.clone()));
+                may(ServerInput::Change(change.clone()));
             }
             if spent.crashes < self.crashes {
-                may(Happening::Crash);
+                may(ServerInput::Crash);
             }
         }
         for (&digest, envelope) in &*state.network {
             let message = Message { digest, envelope: Arc::clone(envelope) };
             let at = envelope.to.0 as usize - 1;
-            actions.push(Action { at, what: Happening::Receive(message) });
+            actions.push(Action { at, what: ServerInput::Receive(message) });
         }
     }
 

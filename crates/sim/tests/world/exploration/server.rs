@@ -7,7 +7,7 @@ use std::sync::Arc;
 use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::Time;
 use kvorum_raft::{
-    Change, Data, Durable, Effects, Entry, Envelope, Input, Node, Payload, Term, Ticket, Write,
+    Change, Data, DurableState, Effects, Entry, Envelope, Input, Node, Payload, Term, Ticket, Write,
 };
 
 /// Time does not pass.
@@ -17,7 +17,7 @@ pub(crate) const NOW: Time = Time::from_micros(1_000_000);
 #[derive(Debug)]
 pub(crate) struct Server {
     pub(crate) node: Node,
-    pub(crate) disk: Durable,
+    pub(crate) disk: DurableState,
     writes: VecDeque<Write>,
     /// A digest of everything that its future depends on.
     pub(crate) digest: Digest,
@@ -27,7 +27,7 @@ pub(crate) struct Server {
 
 /// An event at a server.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Happening {
+pub(crate) enum ServerInput {
     /// Its election timer expires.
     TimeOut,
     /// A message arrives, for the first time or again.
@@ -59,7 +59,7 @@ pub(crate) struct Step {
 }
 
 impl Server {
-    pub(crate) fn new(node: Node, disk: Durable, writes: VecDeque<Write>) -> Self {
+    pub(crate) fn new(node: Node, disk: DurableState, writes: VecDeque<Write>) -> Self {
         let mut so_far = Digest::default();
         let extend = |entry: &Entry| {
             so_far = so_far.then(format!("{entry:?}").as_bytes());
@@ -75,26 +75,30 @@ impl Server {
     }
 
     /// The result, or `None` if it can't happen. A crashed process restarts as `restarted`.
-    pub(crate) fn after(&self, what: &Happening, restarted: impl FnOnce() -> Node) -> Option<Step> {
+    pub(crate) fn after(
+        &self,
+        what: &ServerInput,
+        restarted: impl FnOnce() -> Node,
+    ) -> Option<Step> {
         let (mut node, mut disk) = (self.node.clone(), self.disk.clone());
         let mut writes = self.writes.clone();
         let mut now = NOW;
         let input = match what {
-            Happening::TimeOut => node.expire_election_timer(NOW).then_some(Input::Tick)?,
-            Happening::Receive(message) => Input::Receive(Envelope::clone(&message.envelope)),
-            Happening::Synced => {
+            ServerInput::TimeOut => node.expire_election_timer(NOW).then_some(Input::Tick)?,
+            ServerInput::Receive(message) => Input::Receive(Envelope::clone(&message.envelope)),
+            ServerInput::Synced => {
                 let write = writes.pop_front()?;
                 let ticket = write.ticket;
                 disk.keep(write);
                 Input::Durable(ticket)
             }
-            Happening::Propose => Input::Propose(command(node.current_term())),
-            Happening::Heartbeat => {
+            ServerInput::Propose => Input::Propose(command(node.current_term())),
+            ServerInput::Heartbeat => {
                 now = node.deadline()?;
                 Input::Tick
             }
-            Happening::Change(change) => Input::Change(change.clone()),
-            Happening::Crash => {
+            ServerInput::Change(change) => Input::Change(change.clone()),
+            ServerInput::Crash => {
                 let server = Arc::new(Self::new(restarted(), disk, VecDeque::new()));
                 return Some(Step { server, sent: Vec::new() });
             }
@@ -116,7 +120,7 @@ impl From<Envelope> for Message {
 
 /// A canonical text that is equal for servers with the same future. It omits write tickets and duplicates among the
 /// held messages.
-fn essence(node: &Node, disk: &Durable, writes: &VecDeque<Write>) -> String {
+fn essence(node: &Node, disk: &DurableState, writes: &VecDeque<Write>) -> String {
     let waiting = |write: &Write| {
         let held = node.held_back().filter(|(ticket, _)| *ticket == write.ticket);
         let held: BTreeSet<String> = held.map(|(_, envelope)| format!("{envelope:?}")).collect();

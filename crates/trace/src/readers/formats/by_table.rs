@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use super::pattern::{Found, Hole, Line};
+use super::pattern::{Line, PatternMatch, Placeholder};
 use super::table::{Meaning, Patterns};
 use crate::readers::lines::{origin, shown, stem};
-use crate::readers::statement::{Book, Fact, Name, Place, Standing, message};
+use crate::readers::statement::{Fact, MemberStatus, Name, ParsedLogs, SourceLine, message};
 use crate::readers::{LogFile, lines};
 use crate::{Entry, Kind, RaftMessage, Report, Role};
 
 /// Limits the entries of a message that is built from a log line.
-const ENTRIES: u64 = 16;
+const MAX_ENTRIES: u64 = 16;
 
 /// How programs write that there is no leader or no vote.
 const NOBODY: [&str; 5] = ["-1", "none", "null", "nil", "nobody"];
@@ -20,17 +20,20 @@ pub(super) fn is_of_etcd(table: &Patterns, line: &Line) -> bool {
     let Some((_, found)) = table.find(line) else { return false };
     let is_id = |name: &&str| name.bytes().all(|it| it.is_ascii_hexdigit());
     let is_bare = |id: &str| id.len() > 12 && found.words.len() == line.text.len();
-    found.get(Hole::Node).filter(is_id).is_some_and(|id| is_bare(id) || table.time(line).is_some())
+    found
+        .get(Placeholder::Node)
+        .filter(is_id)
+        .is_some_and(|id| is_bare(id) || table.time(line).is_some())
 }
 
 /// Whether a line has the course's usual form.
 pub(super) fn is_of_course(table: &Patterns, line: &Line) -> bool {
     table
         .find(line)
-        .is_some_and(|(_, it)| it.get(Hole::Node).is_some() && table.time(line).is_some())
+        .is_some_and(|(_, it)| it.get(Placeholder::Node).is_some() && table.time(line).is_some())
 }
 
-pub(super) fn read<'a>(table: &Patterns, files: &[LogFile<'a>], book: &mut Book<'a>) {
+pub(super) fn read<'a>(table: &Patterns, files: &[LogFile<'a>], book: &mut ParsedLogs<'a>) {
     let mut reader = Reader { book, sources: BTreeMap::new(), roles: BTreeMap::new() };
     let (mut line, mut file, names_nodes) = (Line::default(), 0, table.names_nodes());
     for place in lines::all(files) {
@@ -48,7 +51,7 @@ pub(super) fn read<'a>(table: &Patterns, files: &[LogFile<'a>], book: &mut Book<
             Meaning::Failed => reader.book.run_at(place).has_failed = true,
             _ => {
                 let source = origin(&line.text).unwrap_or(stem(files[place.file].name));
-                let name = found.get(Hole::Node).or((!names_nodes).then_some(source));
+                let name = found.get(Placeholder::Node).or((!names_nodes).then_some(source));
                 let Some(speaker) = reader.speaker(place, name, meaning) else { continue };
                 let facts = reader.facts(speaker, meaning, &found);
                 let is_json = line.text.contains("\"msg");
@@ -67,7 +70,7 @@ pub(super) fn read<'a>(table: &Patterns, files: &[LogFile<'a>], book: &mut Book<
 }
 
 struct Reader<'a, 'b> {
-    book: &'b mut Book<'a>,
+    book: &'b mut ParsedLogs<'a>,
     /// By file and origin: the node that has written last, and whether it is the only one.
     sources: BTreeMap<(usize, Option<&'a str>), (Name, bool)>,
     /// The last role that each node has named, with its term; 0 if that is unknown.
@@ -76,7 +79,12 @@ struct Reader<'a, 'b> {
 
 impl<'a> Reader<'a, '_> {
     /// The node that has written a line. A line without a name belongs to the only node that writes there.
-    fn speaker(&mut self, place: Place<'a>, name: Option<&str>, meaning: Meaning) -> Option<Name> {
+    fn speaker(
+        &mut self,
+        place: SourceLine<'a>,
+        name: Option<&str>,
+        meaning: Meaning,
+    ) -> Option<Name> {
         let source = (place.file, origin(place.text));
         let Some(name) = name else {
             let (last, is_alone) = *self.sources.get(&source)?;
@@ -89,7 +97,7 @@ impl<'a> Reader<'a, '_> {
         Some(name)
     }
 
-    fn name(&mut self, found: &Found<'_>, hole: Hole) -> Option<Name> {
+    fn name(&mut self, found: &PatternMatch<'_>, hole: Placeholder) -> Option<Name> {
         let is_somebody = |name: &&str| !NOBODY.iter().any(|it| it.eq_ignore_ascii_case(name));
         found.get(hole).filter(is_somebody).map(|name| self.book.name(name))
     }
@@ -99,21 +107,21 @@ impl<'a> Reader<'a, '_> {
         self.roles.get(&node).filter(|it| it.0 == role && it.1 > 0).map(|it| it.1)
     }
 
-    fn facts(&mut self, node: Name, meaning: Meaning, found: &Found<'_>) -> Vec<Fact> {
-        let term = found.number(Hole::Term);
+    fn facts(&mut self, node: Name, meaning: Meaning, found: &PatternMatch<'_>) -> Vec<Fact> {
+        let term = found.number(Placeholder::Term);
         let state = Report {
             term,
-            vote: self.name(found, Hole::Vote),
-            leader: self.name(found, Hole::Leader),
-            commit_index: found.number(Hole::Commit),
-            last_applied: found.number(Hole::Applied),
-            last_index: found.number(Hole::Last),
+            vote: self.name(found, Placeholder::Vote),
+            leader: self.name(found, Placeholder::Leader),
+            commit_index: found.number(Placeholder::Commit),
+            last_applied: found.number(Placeholder::Applied),
+            last_index: found.number(Placeholder::Last),
             ..Report::default()
         };
         if self.roles.get(&node).is_some_and(|it| term.is_some_and(|term| term > it.1)) {
             self.roles.remove(&node);
         }
-        match (meaning, self.name(found, Hole::Peer)) {
+        match (meaning, self.name(found, Placeholder::Peer)) {
             (Meaning::Becomes(role), _) => vec![Fact::state(self.becomes(node, role, state))],
             (Meaning::State, _) => vec![Fact::state(state)],
             (Meaning::Start, _) => {
@@ -122,8 +130,8 @@ impl<'a> Reader<'a, '_> {
                 vec![Fact::Starts { is_empty }, Fact::state(state)]
             }
             (Meaning::Stop, _) => vec![Fact::Ends],
-            (Meaning::Adds, Some(peer)) => vec![Fact::Member(peer, Standing::Listed)],
-            (Meaning::Removes, Some(peer)) => vec![Fact::Member(peer, Standing::Removed)],
+            (Meaning::Adds, Some(peer)) => vec![Fact::Member(peer, MemberStatus::Listed)],
+            (Meaning::Removes, Some(peer)) => vec![Fact::Member(peer, MemberStatus::Removed)],
             (Meaning::Show, _) => self.configuration(found.words),
             (Meaning::Appends, Some(peer)) => {
                 self.append(node, found).map(|it| Fact::sends(peer, it)).into_iter().collect()
@@ -153,7 +161,7 @@ impl<'a> Reader<'a, '_> {
         node: Name,
         peer: Name,
         meaning: Meaning,
-        found: &Found<'_>,
+        found: &PatternMatch<'_>,
         state: Report,
     ) -> Vec<Fact> {
         let Some(term) = state.term.or(self.term_as(node, Role::Candidate)) else {
@@ -165,7 +173,7 @@ impl<'a> Reader<'a, '_> {
         match meaning {
             Meaning::Asks => {
                 let index = state.last_index.unwrap_or_default();
-                let log_term = found.number(Hole::LastTerm).unwrap_or_default();
+                let log_term = found.number(Placeholder::LastTerm).unwrap_or_default();
                 let last = Report { last_index: state.last_index, ..Report::default() };
                 let request = RaftMessage { index, log_term, ..request };
                 vec![Fact::state(last), Fact::sends(peer, request)]
@@ -182,28 +190,30 @@ impl<'a> Reader<'a, '_> {
 
     /// Builds an AppendEntries. A line without a term may be logged late, so only data that fits the leader's term is
     /// used.
-    fn append(&self, node: Name, found: &Found<'_>) -> Option<RaftMessage> {
-        let named = found.number(Hole::Term);
+    fn append(&self, node: Name, found: &PatternMatch<'_>) -> Option<RaftMessage> {
+        let named = found.number(Placeholder::Term);
         let term = named.or(self.term_as(node, Role::Leader))?;
-        let index = found.number(Hole::Prev);
-        let log_term = found.number(Hole::PrevTerm).filter(|it| named.is_some() || *it == term);
+        let index = found.number(Placeholder::Prev);
+        let log_term =
+            found.number(Placeholder::PrevTerm).filter(|it| named.is_some() || *it == term);
         let (index, log_term) =
             (index.unwrap_or_default(), index.and(log_term).unwrap_or_default());
         // Only entries after one of the leader's own term have a known term.
-        let count = found.number(Hole::Count).filter(|_| log_term == term).unwrap_or_default();
+        let count =
+            found.number(Placeholder::Count).filter(|_| log_term == term).unwrap_or_default();
         let entry = |index| Entry::new(term, index, "not in the log".to_string());
         Some(RaftMessage {
             index,
             log_term,
-            entries: (index + 1..=index + count.min(ENTRIES)).map(entry).collect(),
-            commit: found.number(Hole::Commit).unwrap_or_default(),
+            entries: (index + 1..=index + count.min(MAX_ENTRIES)).map(entry).collect(),
+            commit: found.number(Placeholder::Commit).unwrap_or_default(),
             ..message(Kind::App, term)
         })
     }
 
     /// The members in etcd's `switched to configuration voters=(1 2)&&(1) learners=(3)`. Only this line has ids as decimals.
     fn configuration(&mut self, words: &str) -> Vec<Fact> {
-        let lists = [(" voters=(", Standing::Voter), (" learners=(", Standing::Learner)];
+        let lists = [(" voters=(", MemberStatus::Voter), (" learners=(", MemberStatus::Learner)];
         let mut facts = Vec::new();
         for (key, standing) in lists {
             let list = words.split_once(key).and_then(|(_, rest)| rest.split(')').next());

@@ -8,19 +8,19 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 use super::identity::{Identities, Source, servers};
-use crate::readers::statement::{Book, Fact, Name, Place, Standing, message};
-use crate::readers::{LogFile, clock, lines};
+use crate::readers::statement::{Fact, MemberStatus, Name, ParsedLogs, SourceLine, message};
+use crate::readers::{LogFile, lines, timestamp};
 use crate::{Kind, Report, Role};
 
 /// The last line of an agent of Consul or Nomad.
-const ENDS: &str = "shutdown complete";
+const SHUTDOWN_LINE: &str = "shutdown complete";
 
 /// In microseconds. A longer election is taken to be two elections with missing lines between them.
-const ELECTION: u64 = 30 * clock::SECOND;
+const MAX_ELECTION_MICROS: u64 = 30 * timestamp::SECOND;
 
 /// A parsed log line of the library.
 pub(super) struct Record<'a> {
-    pub(super) place: Place<'a>,
+    pub(super) place: SourceLine<'a>,
     pub(super) at: Option<u64>,
     /// As hclog writes it in text: `election won: term=4 tally=2`.
     pub(super) text: String,
@@ -28,8 +28,8 @@ pub(super) struct Record<'a> {
 }
 
 impl<'a> Record<'a> {
-    fn of(place: Place<'a>) -> Option<Self> {
-        if !place.text.contains("raft") && !place.text.contains(ENDS) {
+    fn of(place: SourceLine<'a>) -> Option<Self> {
+        if !place.text.contains("raft") && !place.text.contains(SHUTDOWN_LINE) {
             return None;
         }
         let mut line = String::new();
@@ -38,10 +38,12 @@ impl<'a> Record<'a> {
         let is_debug = is_debug.iter().any(|level| line.contains(level));
         let text = match line.contains("\"@message\"") {
             true => from_json(&line)?,
-            false if line.ends_with(ENDS) => line.contains(" agent: ").then_some(ENDS)?.to_string(),
+            false if line.ends_with(SHUTDOWN_LINE) => {
+                line.contains(" agent: ").then_some(SHUTDOWN_LINE)?.to_string()
+            }
             false => line.split_once("raft: ")?.1.to_string(),
         };
-        Some(Self { place, at: clock::of_line(&line), text, is_debug })
+        Some(Self { place, at: timestamp::of_line(&line), text, is_debug })
     }
 
     /// Whether the record contains these words, ignoring case: older versions capitalize them.
@@ -68,7 +70,7 @@ fn from_json(line: &str) -> Option<String> {
     let (module, mut text) =
         (line.get("@module")?.as_str()?, line["@message"].as_str()?.to_string());
     if !module.ends_with("raft") {
-        return (module == "agent" && text == ENDS).then_some(text);
+        return (module == "agent" && text == SHUTDOWN_LINE).then_some(text);
     }
     let mut colon = ":";
     for (key, value) in line.iter().filter(|(key, _)| !key.starts_with('@')) {
@@ -83,12 +85,12 @@ fn from_json(line: &str) -> Option<String> {
     Some(text)
 }
 
-pub(super) fn is_line(place: Place<'_>) -> bool {
+pub(super) fn is_line(place: SourceLine<'_>) -> bool {
     let states = ["entering follower state", "entering candidate state", "entering leader state"];
     Record::of(place).is_some_and(|it| it.at.is_some() && states.iter().any(|state| it.has(state)))
 }
 
-pub(super) fn read<'a>(files: &[LogFile<'a>], book: &mut Book<'a>) {
+pub(super) fn read<'a>(files: &[LogFile<'a>], book: &mut ParsedLogs<'a>) {
     let records: Vec<_> = lines::all(files).filter_map(Record::of).collect();
     let (identities, sources) = Identities::find(&records, files, &mut book.notes);
     let has_pre_vote = records.iter().any(|it| it.text.contains("pre-vote"));
@@ -107,7 +109,7 @@ pub(super) fn read<'a>(files: &[LogFile<'a>], book: &mut Book<'a>) {
 }
 
 struct Reader<'a, 'b> {
-    book: &'b mut Book<'a>,
+    book: &'b mut ParsedLogs<'a>,
     identities: Identities,
     /// From version 1.7 on, a "candidate" first asks whether it could win, and stays in its term.
     has_pre_vote: bool,
@@ -128,14 +130,14 @@ impl Reader<'_, '_> {
         self.node(keys.iter().find_map(|key| record.after(key))?)
     }
 
-    fn members(&mut self, record: &Record<'_>) -> Vec<(Name, Standing)> {
+    fn members(&mut self, record: &Record<'_>) -> Vec<(Name, MemberStatus)> {
         let all = servers(&record.text);
         all.filter_map(|server| Some((self.node(server.id)?, server.standing))).collect()
     }
 
     fn facts(&mut self, node: Name, record: &Record<'_>) -> Vec<Fact> {
         let member = |(name, standing)| Fact::Member(name, standing);
-        if record.text == ENDS {
+        if record.text == SHUTDOWN_LINE {
             vec![Fact::Ends]
         } else if record.has("initial configuration") {
             self.asked_for.remove(&node);
@@ -169,7 +171,7 @@ impl Reader<'_, '_> {
             }
         } else if record.has("entering leader state") {
             let (term, since) = self.asked_for.remove(&node).unwrap_or_default();
-            let is_near = |(since, at)| (since..since + ELECTION).contains(&at);
+            let is_near = |(since, at)| (since..since + MAX_ELECTION_MICROS).contains(&at);
             becomes(
                 Role::Leader,
                 Some(if since.zip(record.at).is_none_or(is_near) { term } else { 0 }),

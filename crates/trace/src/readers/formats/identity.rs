@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use kvorum_sim::cluster::MAX_NODES;
 
 use super::hashicorp::Record;
-use crate::readers::clock::SECOND;
-use crate::readers::statement::Standing;
+use crate::readers::statement::MemberStatus;
+use crate::readers::timestamp::SECOND;
 use crate::readers::{LogFile, lines};
 
 /// The index of a source: the lines of a file with the same origin, as long as their time does not jump back.
@@ -29,7 +29,7 @@ const PEERS: [&str; 6] = [
 pub(super) struct Server<'a> {
     pub(super) id: &'a str,
     address: &'a str,
-    pub(super) standing: Standing,
+    pub(super) standing: MemberStatus,
 }
 
 /// The members in a text: `{Suffrage:Voter ID:id Address:address}` in a configuration, `{Voter id address}` elsewhere.
@@ -38,9 +38,9 @@ pub(super) fn servers(text: &str) -> impl Iterator<Item = Server<'_>> {
         let mut words = rest.split_once('}')?.0.split(' ');
         let (suffrage, id, address) = (words.next()?, words.next()?, words.next()?);
         let standing = match suffrage {
-            "Suffrage:Voter" => Standing::Voter,
-            "Suffrage:Nonvoter" | "Suffrage:Staging" => Standing::Learner,
-            "Voter" | "Nonvoter" | "Staging" => Standing::Listed,
+            "Suffrage:Voter" => MemberStatus::Voter,
+            "Suffrage:Nonvoter" | "Suffrage:Staging" => MemberStatus::Learner,
+            "Voter" | "Nonvoter" | "Staging" => MemberStatus::Listed,
             _ => return None,
         };
         let (id, address) = (id.trim_start_matches("ID:"), address.trim_start_matches("Address:"));
@@ -125,7 +125,7 @@ impl Identities {
                 all.push(Clues { label, ..Clues::default() });
             }
             let name = |name| self.node(name).map(str::to_string);
-            let listed = servers(&record.text).filter(|it| it.standing == Standing::Listed);
+            let listed = servers(&record.text).filter(|it| it.standing == MemberStatus::Listed);
             let others = PEERS.iter().filter_map(|key| record.after(key));
             all[*source].own.extend(own_name(record).and_then(name));
             all[*source].others.extend(others.chain(listed.map(|it| it.id)).filter_map(name));

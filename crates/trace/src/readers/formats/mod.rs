@@ -9,7 +9,7 @@ mod simple;
 mod table;
 
 use self::pattern::Line;
-use super::statement::Book;
+use super::statement::ParsedLogs;
 use super::{LogFile, lines};
 use crate::trace::System;
 
@@ -52,8 +52,8 @@ impl Format {
         None
     }
 
-    pub(super) fn read<'a>(&self, files: &[LogFile<'a>]) -> Book<'a> {
-        let mut book = Book::new(files.len());
+    pub(super) fn read<'a>(&self, files: &[LogFile<'a>]) -> ParsedLogs<'a> {
+        let mut book = ParsedLogs::new(files.len());
         match self {
             Self::Simple => simple::read(files, &mut book),
             Self::RaftTrace => raft_trace::read(files, &mut book),

@@ -6,11 +6,11 @@
 use crate::readers::lines::tidy;
 
 /// The most characters that a placeholder takes.
-const LONGEST: usize = 100;
+const MAX_VALUE_LEN: usize = 100;
 
 /// A placeholder. The first four match names, the others numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Hole {
+pub(super) enum Placeholder {
     Node,
     Peer,
     Leader,
@@ -25,26 +25,26 @@ pub(super) enum Hole {
     Count,
 }
 
-const HOLES: [(&str, Hole); 12] = [
-    ("node", Hole::Node),
-    ("peer", Hole::Peer),
-    ("leader", Hole::Leader),
-    ("vote", Hole::Vote),
-    ("term", Hole::Term),
-    ("commit", Hole::Commit),
-    ("applied", Hole::Applied),
-    ("last", Hole::Last),
-    ("last_term", Hole::LastTerm),
-    ("prev", Hole::Prev),
-    ("prev_term", Hole::PrevTerm),
-    ("count", Hole::Count),
+const PLACEHOLDERS: [(&str, Placeholder); 12] = [
+    ("node", Placeholder::Node),
+    ("peer", Placeholder::Peer),
+    ("leader", Placeholder::Leader),
+    ("vote", Placeholder::Vote),
+    ("term", Placeholder::Term),
+    ("commit", Placeholder::Commit),
+    ("applied", Placeholder::Applied),
+    ("last", Placeholder::Last),
+    ("last_term", Placeholder::LastTerm),
+    ("prev", Placeholder::Prev),
+    ("prev_term", Placeholder::PrevTerm),
+    ("count", Placeholder::Count),
 ];
 
 #[derive(Clone, Debug)]
 enum Piece {
     /// In lowercase.
     Words(String),
-    Hole(Hole),
+    Hole(Placeholder),
 }
 
 #[derive(Clone, Debug)]
@@ -65,15 +65,15 @@ pub(super) struct Line {
 
 /// The match of a pattern in a line.
 #[derive(Debug, Default)]
-pub(super) struct Found<'a> {
+pub(super) struct PatternMatch<'a> {
     /// The line from the beginning of the pattern on.
     pub(super) words: &'a str,
-    values: [Option<&'a str>; HOLES.len()],
+    values: [Option<&'a str>; PLACEHOLDERS.len()],
 }
 
-impl Hole {
+impl Placeholder {
     pub(super) fn name(self) -> &'static str {
-        HOLES[self as usize].0
+        PLACEHOLDERS[self as usize].0
     }
 
     fn takes(self, letter: u8) -> bool {
@@ -96,13 +96,13 @@ impl Line {
     }
 }
 
-impl<'a> Found<'a> {
-    pub(super) fn get(&self, hole: Hole) -> Option<&'a str> {
+impl<'a> PatternMatch<'a> {
+    pub(super) fn get(&self, hole: Placeholder) -> Option<&'a str> {
         self.values[hole as usize]
     }
 
     /// Numbers beyond 2^63 are no terms or indexes, and sums of them could overflow.
-    pub(super) fn number(&self, hole: Hole) -> Option<u64> {
+    pub(super) fn number(&self, hole: Placeholder) -> Option<u64> {
         self.get(hole)?.parse::<i64>().ok()?.try_into().ok()
     }
 }
@@ -121,15 +121,15 @@ impl Pattern {
         Ok(Self { parts, mark })
     }
 
-    pub(super) fn has(&self, hole: Hole) -> bool {
+    pub(super) fn has(&self, hole: Placeholder) -> bool {
         self.parts.iter().flatten().any(|piece| matches!(piece, Piece::Hole(it) if *it == hole))
     }
 
-    pub(super) fn find<'a>(&self, line: &'a Line) -> Option<Found<'a>> {
+    pub(super) fn find<'a>(&self, line: &'a Line) -> Option<PatternMatch<'a>> {
         if !line.small.contains(&self.mark) {
             return None;
         }
-        let (mut found, mut from) = (Found::default(), 0);
+        let (mut found, mut from) = (PatternMatch::default(), 0);
         for (number, part) in self.parts.iter().enumerate() {
             let (start, end) = find_part(part, line, from, &mut found)?;
             if number == 0 {
@@ -154,8 +154,8 @@ fn pieces(part: &str) -> Result<Vec<Piece>, String> {
             rest = after;
             continue;
         };
-        let Some((_, hole)) = HOLES.iter().find(|(known, _)| *known == name) else {
-            let all = HOLES.map(|(name, _)| format!("{{{name}}}")).join(", ");
+        let Some((_, hole)) = PLACEHOLDERS.iter().find(|(known, _)| *known == name) else {
+            let all = PLACEHOLDERS.map(|(name, _)| format!("{{{name}}}")).join(", ");
             return Err(format!("there is no placeholder {{{name}}}; there are {all} and {{*}}"));
         };
         if words.is_empty() && !pieces.is_empty() {
@@ -178,7 +178,7 @@ fn find_part<'a>(
     part: &[Piece],
     line: &'a Line,
     from: usize,
-    found: &mut Found<'a>,
+    found: &mut PatternMatch<'a>,
 ) -> Option<(usize, usize)> {
     let (hole, words, rest) = match part {
         [Piece::Hole(hole), Piece::Words(words), rest @ ..] => (Some(*hole), words, rest),
@@ -190,7 +190,7 @@ fn find_part<'a>(
         let at = from + at;
         let start = match hole {
             Some(hole) => {
-                let before = small[from..at].iter().rev().take(LONGEST);
+                let before = small[from..at].iter().rev().take(MAX_VALUE_LEN);
                 let start = at - before.take_while(|it| hole.takes(**it)).count();
                 found.values[hole as usize] = Some(line.text.get(start..at)?);
                 Some(start).filter(|start| *start < at)?
@@ -210,7 +210,7 @@ fn follow<'a>(
     pieces: &[Piece],
     line: &'a Line,
     mut at: usize,
-    found: &mut Found<'a>,
+    found: &mut PatternMatch<'a>,
 ) -> Option<usize> {
     let small = line.small.as_bytes();
     for (number, piece) in pieces.iter().enumerate() {
@@ -232,13 +232,13 @@ fn follow<'a>(
 }
 
 /// The start and end of the placeholder's value at `at`, which `next` must follow.
-fn value(hole: Hole, line: &[u8], at: usize, next: Option<&[u8]>) -> Option<(usize, usize)> {
+fn value(hole: Placeholder, line: &[u8], at: usize, next: Option<&[u8]>) -> Option<(usize, usize)> {
     // In `S{node}` the name is a number: otherwise every word with an S would be a node.
     let is_glued = hole.is_name() && line[at - 1].is_ascii_alphabetic();
     let signs = line[at..].iter().take(3).take_while(|it| !is_glued && b":= ".contains(it));
     let start = at + signs.count();
     let takes = |it: &&u8| if is_glued { it.is_ascii_digit() } else { hole.takes(**it) };
-    let longest = line[start..].iter().take(LONGEST).take_while(takes).count();
+    let longest = line[start..].iter().take(MAX_VALUE_LEN).take_while(takes).count();
     let fits = |end: &usize| match next {
         Some(words) => line[*end..].starts_with(words),
         // Punctuation at the end of a name belongs to the sentence.

@@ -7,14 +7,14 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::readers::statement::{Book, Fact, Name, Standing, message};
-use crate::readers::{LogFile, clock, lines};
+use crate::readers::statement::{Fact, MemberStatus, Name, ParsedLogs, message};
+use crate::readers::{LogFile, lines, timestamp};
 use crate::{Entry, Kind, RaftMessage, Report, Role};
 
-const ENTRIES: u64 = 1_000;
+const MAX_ENTRIES: u64 = 1_000;
 
 /// How many earlier terms are searched for the term of an entry.
-const TERMS: usize = 16;
+const MAX_TERM_LOOKBACK: usize = 16;
 
 /// A log line. Lines without an event are unrelated output.
 #[derive(Deserialize)]
@@ -69,14 +69,14 @@ pub(super) fn is_line(line: &str) -> bool {
         && ["\"event\"", "\"nid\"", "\"role\""].iter().all(|name| line.contains(name))
 }
 
-pub(super) fn read<'a>(files: &[LogFile<'a>], book: &mut Book<'a>) {
+pub(super) fn read<'a>(files: &[LogFile<'a>], book: &mut ParsedLogs<'a>) {
     let mut reader = Reader { book, voters: BTreeMap::new(), terms: BTreeMap::new() };
     for place in lines::all(files).filter(|place| is_line(place.text)) {
         match serde_json::from_str(&place.text[place.text.find('{').unwrap_or_default()..]) {
             Ok(Line { ts, event: Some(event) }) => {
                 let node = reader.book.name(&event.nid);
                 let facts = reader.facts(node, &event);
-                reader.book.say((place, ts.as_ref().and_then(clock::of_json)), node, facts);
+                reader.book.say((place, ts.as_ref().and_then(timestamp::of_json)), node, facts);
             }
             Err(error) if !lines::is_last(place, files) => {
                 return reader.book.refuse(place, error.to_string());
@@ -87,7 +87,7 @@ pub(super) fn read<'a>(files: &[LogFile<'a>], book: &mut Book<'a>) {
 }
 
 struct Reader<'a, 'b> {
-    book: &'b mut Book<'a>,
+    book: &'b mut ParsedLogs<'a>,
     /// The voters in each node's last line.
     voters: BTreeMap<Name, Vec<Name>>,
     /// The index and term of each candidate's last entry, by election term. The key without a name holds the winner's.
@@ -140,8 +140,10 @@ impl Reader<'_, '_> {
     fn changes(&mut self, node: Name, event: &Event) -> Vec<Fact> {
         let now: Vec<_> = event.conf.iter().flatten().map(|id| self.book.name(id)).collect();
         let before = self.voters.insert(node, now.clone()).unwrap_or_default();
-        let come = now.iter().filter(|it| !before.contains(it)).map(|it| (*it, Standing::Voter));
-        let gone = before.iter().filter(|it| !now.contains(it)).map(|it| (*it, Standing::Removed));
+        let come =
+            now.iter().filter(|it| !before.contains(it)).map(|it| (*it, MemberStatus::Voter));
+        let gone =
+            before.iter().filter(|it| !now.contains(it)).map(|it| (*it, MemberStatus::Removed));
         come.chain(gone).map(|(name, standing)| Fact::Member(name, standing)).collect()
     }
 
@@ -169,7 +171,7 @@ impl Reader<'_, '_> {
         RaftMessage {
             log_term: mail.log_term,
             index,
-            entries: (1..=count.min(ENTRIES)).map_while(entry).collect(),
+            entries: (1..=count.min(MAX_ENTRIES)).map_while(entry).collect(),
             commit: mail.commit,
             reject: mail.reject,
             reject_hint: mail.reject_hint,
@@ -181,7 +183,7 @@ impl Reader<'_, '_> {
     /// Earlier ones are looked up in the log of the leader that created its last entry.
     fn term_of(&self, index: u64, mail: &Message) -> Option<u64> {
         let mut term = mail.term;
-        for _ in 0..TERMS {
+        for _ in 0..MAX_TERM_LOOKBACK {
             if term == mail.log_term || term == 1 {
                 return Some(term).filter(|term| *term > 0);
             }

@@ -7,9 +7,9 @@ use kvorum_sim::cluster::{Action, Operation};
 use serde_json::{Map, Value};
 
 use crate::cluster::action_of;
-use crate::readers::statement::{Book, Fact, Name, Place};
-use crate::readers::{LogFile, clock, lines};
-use crate::trace::{Fate, Told};
+use crate::readers::statement::{Fact, Name, ParsedLogs, SourceLine};
+use crate::readers::{LogFile, lines, timestamp};
+use crate::trace::{Fate, TraceAnswer};
 use crate::{Report, Role};
 
 type Object = Map<String, Value>;
@@ -45,7 +45,7 @@ fn object(line: &str) -> Option<serde_json::Result<Object>> {
     (parsed.is_ok() || json.len() == line.len()).then_some(parsed)
 }
 
-pub(super) fn is_line(place: Place<'_>) -> bool {
+pub(super) fn is_line(place: SourceLine<'_>) -> bool {
     // A run that has a program in it, and a script, begin their lines with words.
     let is_alone = place.text.starts_with('{') || lines::origin(place.text).is_some();
     let Some(Ok(line)) = object(place.text).filter(|_| is_alone) else { return false };
@@ -54,7 +54,7 @@ pub(super) fn is_line(place: Place<'_>) -> bool {
         || (has(&["node"]) && (has(STATE) || has(&["term", "currentterm", "request"])))
 }
 
-pub(super) fn read<'a>(files: &[LogFile<'a>], book: &mut Book<'a>) {
+pub(super) fn read<'a>(files: &[LogFile<'a>], book: &mut ParsedLogs<'a>) {
     let mut reader = Reader { book, clients: BTreeMap::new(), requests: 0 };
     for place in lines::all(files) {
         let why = match object(place.text) {
@@ -71,7 +71,7 @@ pub(super) fn read<'a>(files: &[LogFile<'a>], book: &mut Book<'a>) {
 }
 
 struct Reader<'a, 'b> {
-    book: &'b mut Book<'a>,
+    book: &'b mut ParsedLogs<'a>,
     clients: BTreeMap<String, Client>,
     requests: u64,
 }
@@ -83,10 +83,10 @@ struct Client {
 }
 
 impl<'a> Reader<'a, '_> {
-    fn take(&mut self, place: Place<'a>, line: &Object) -> Result<(), String> {
+    fn take(&mut self, place: SourceLine<'a>, line: &Object) -> Result<(), String> {
         let at = field(line, &["time", "ts"]).map(|time| match time.as_f64() {
-            Some(seconds) if seconds < 1.4e9 => clock::scaled(seconds, 1e6),
-            _ => clock::of_json(time),
+            Some(seconds) if seconds < 1.4e9 => timestamp::scaled(seconds, 1e6),
+            _ => timestamp::of_json(time),
         });
         let at =
             at.map(|at| at.ok_or("`time` must be a number of seconds or a date")).transpose()?;
@@ -166,7 +166,10 @@ impl<'a> Reader<'a, '_> {
         if let Some(answer) = line.get("answer") {
             let waited = client.waits.take().ok_or("this client has no request that waits")?;
             let (request, node, operation) = waited;
-            return Ok((node, vec![Fact::Answered { request, answer: told(&operation, answer)? }]));
+            return Ok((
+                node,
+                vec![Fact::Answered { request, answer: parse_answer(&operation, answer)? }],
+            ));
         }
         let name = |key| line.get(key).and_then(word);
         let (Some(request), Some(node)) = (name("request"), name("node")) else {
@@ -185,21 +188,21 @@ impl<'a> Reader<'a, '_> {
 
 const NO_REQUEST: &str = "`request` must be like `get x`, `set x 1`, `cas x 1 2` or `delete x`";
 
-fn told(operation: &Operation, answer: &Value) -> Result<Told, String> {
+fn parse_answer(operation: &Operation, answer: &Value) -> Result<TraceAnswer, String> {
     let command = match operation {
         Operation::Write(command) => command,
         Operation::Read { .. } if answer.is_null() || word(answer).is_some() => {
-            return Ok(Told::Value(word(answer)));
+            return Ok(TraceAnswer::Value(word(answer)));
         }
         Operation::Read { .. } => return Err("the answer to `get` must be a value or null".into()),
         Operation::Change(_) => return Err(NO_REQUEST.to_string()),
     };
     Ok(match (command, answer.as_bool().ok_or("the answer to a write must be true or false")?) {
-        (Command::Set { .. } | Command::Cas { .. }, true) => Told::Written,
-        (Command::Set { .. }, false) => Told::Failed("refused".to_string()),
-        (Command::Cas { .. }, false) => Told::Differed,
-        (Command::Delete { .. }, true) => Told::Deleted,
-        (Command::Delete { .. }, false) => Told::NotFound,
+        (Command::Set { .. } | Command::Cas { .. }, true) => TraceAnswer::Written,
+        (Command::Set { .. }, false) => TraceAnswer::Failed("refused".to_string()),
+        (Command::Cas { .. }, false) => TraceAnswer::Differed,
+        (Command::Delete { .. }, true) => TraceAnswer::Deleted,
+        (Command::Delete { .. }, false) => TraceAnswer::NotFound,
     })
 }
 

@@ -1,8 +1,8 @@
 //! A table that maps line patterns to their meanings. `docs/test-your-system/logs.md` describes the file format.
 
-use super::pattern::{Found, Hole, Line, Pattern};
+use super::pattern::{Line, Pattern, PatternMatch, Placeholder};
 use crate::Role;
-use crate::readers::{clock, lines};
+use crate::readers::{lines, timestamp};
 
 /// The meaning of a log line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,29 +25,29 @@ pub(super) enum Meaning {
 }
 
 /// The first word of a row, its meaning, and the placeholders that its pattern needs.
-const MEANINGS: [(&str, Meaning, &[Hole]); 18] = [
+const MEANINGS: [(&str, Meaning, &[Placeholder]); 18] = [
     ("follower", Meaning::Becomes(Role::Follower), &[]),
     ("pre-candidate", Meaning::Becomes(Role::PreCandidate), &[]),
     ("candidate", Meaning::Becomes(Role::Candidate), &[]),
     ("leader", Meaning::Becomes(Role::Leader), &[]),
     ("state", Meaning::State, &[]),
-    ("asks", Meaning::Asks, &[Hole::Peer, Hole::Term]),
-    ("grants", Meaning::Grants, &[Hole::Peer, Hole::Term]),
-    ("refuses", Meaning::Refuses, &[Hole::Peer, Hole::Term]),
-    ("got-vote", Meaning::GotVote, &[Hole::Peer]),
-    ("got-refusal", Meaning::GotRefusal, &[Hole::Peer]),
-    ("appends", Meaning::Appends, &[Hole::Peer]),
+    ("asks", Meaning::Asks, &[Placeholder::Peer, Placeholder::Term]),
+    ("grants", Meaning::Grants, &[Placeholder::Peer, Placeholder::Term]),
+    ("refuses", Meaning::Refuses, &[Placeholder::Peer, Placeholder::Term]),
+    ("got-vote", Meaning::GotVote, &[Placeholder::Peer]),
+    ("got-refusal", Meaning::GotRefusal, &[Placeholder::Peer]),
+    ("appends", Meaning::Appends, &[Placeholder::Peer]),
     ("start", Meaning::Start, &[]),
     ("stop", Meaning::Stop, &[]),
-    ("adds", Meaning::Adds, &[Hole::Peer]),
-    ("removes", Meaning::Removes, &[Hole::Peer]),
+    ("adds", Meaning::Adds, &[Placeholder::Peer]),
+    ("removes", Meaning::Removes, &[Placeholder::Peer]),
     ("show", Meaning::Show, &[]),
     ("run", Meaning::Run, &[]),
     ("failed", Meaning::Failed, &[]),
 ];
 
 /// The most rows of a table: each is tried on every line.
-const MOST_ROWS: usize = 200;
+const MAX_ROWS: usize = 200;
 
 /// A table of patterns for the lines of a log.
 #[derive(Clone, Debug, Default)]
@@ -86,29 +86,29 @@ impl Patterns {
         if let Some(hole) = needed.iter().find(|hole| !pattern.has(**hole)) {
             return Err(format!("a pattern for `{word}` needs {{{}}}", hole.name()));
         }
-        if self.rows.len() == MOST_ROWS {
-            return Err(format!("a table can have {MOST_ROWS} patterns at most"));
+        if self.rows.len() == MAX_ROWS {
+            return Err(format!("a table can have {MAX_ROWS} patterns at most"));
         }
         self.rows.push((*meaning, pattern));
         Ok(())
     }
 
     /// The first row that fits a line.
-    pub(super) fn find<'a>(&self, line: &'a Line) -> Option<(Meaning, Found<'a>)> {
+    pub(super) fn find<'a>(&self, line: &'a Line) -> Option<(Meaning, PatternMatch<'a>)> {
         self.rows.iter().find_map(|(meaning, pattern)| Some((*meaning, pattern.find(line)?)))
     }
 
     /// Whether lines name their node. Otherwise their file does.
     pub(super) fn names_nodes(&self) -> bool {
-        self.rows.iter().any(|(_, pattern)| pattern.has(Hole::Node))
+        self.rows.iter().any(|(_, pattern)| pattern.has(Placeholder::Node))
     }
 
     pub(super) fn time(&self, line: &Line) -> Option<u64> {
         let counted = || {
             let first = line.text.split(' ').next()?.trim_matches(['[', ']', ':']);
-            clock::scaled(first.parse().ok()?, self.unit?)
+            timestamp::scaled(first.parse().ok()?, self.unit?)
         };
-        counted().or_else(|| clock::of_line(&line.text))
+        counted().or_else(|| timestamp::of_line(&line.text))
     }
 }
 

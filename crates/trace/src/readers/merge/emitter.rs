@@ -6,14 +6,14 @@ use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Action;
 
-use super::Teller;
+use super::TraceMerger;
 use super::order::Step;
 use super::roster::Roster;
-use crate::readers::clock::SECOND;
-use crate::readers::statement::{Fact, Letter, Name, Place};
+use crate::readers::statement::{Fact, Name, PeerMessage, SourceLine};
+use crate::readers::timestamp::SECOND;
 use crate::readers::{LogFile, lines};
 use crate::trace::{Fate, Mail, System};
-use crate::{Interpreter, Kind, RaftMessage, Report, Role, TraceEvent, What};
+use crate::{Interpreter, Kind, RaftMessage, Report, Role, TraceEvent, TraceEventKind};
 
 /// The time between lines with the same whole second, and of a message whose arrival has no line; in microseconds.
 const STEP: u64 = 1_000;
@@ -22,11 +22,11 @@ const STEP: u64 = 1_000;
 const SLOW_STEP: u64 = 300_000;
 
 /// No trace is longer than this: ten years.
-const LONGEST: u64 = 315_360_000 * SECOND;
+const MAX_TRACE_MICROS: u64 = 315_360_000 * SECOND;
 
 /// The state of a node according to the events emitted so far.
 #[derive(Default)]
-struct Known {
+struct NodeState {
     has_state: bool,
     is_down: bool,
     after_gap: bool,
@@ -36,7 +36,7 @@ struct Known {
     printed: String,
 }
 
-pub(super) struct Narrator<'a> {
+pub(super) struct EventEmitter<'a> {
     roster: Roster,
     system: System,
     is_exact: bool,
@@ -44,13 +44,13 @@ pub(super) struct Narrator<'a> {
     interpreter: Interpreter,
     events: Vec<TraceEvent>,
     now: u64,
-    nodes: BTreeMap<Name, Known>,
+    nodes: BTreeMap<Name, NodeState>,
     /// The fates of messages whose arrival is not logged, by time and id.
     endings: BTreeMap<(u64, u64), Fate>,
 }
 
-impl<'a> Narrator<'a> {
-    pub(super) fn new(roster: Roster, teller: &Teller<'a>) -> Self {
+impl<'a> EventEmitter<'a> {
+    pub(super) fn new(roster: Roster, teller: &TraceMerger<'a>) -> Self {
         Self {
             roster,
             system: teller.format.system(),
@@ -65,7 +65,7 @@ impl<'a> Narrator<'a> {
     }
 
     /// `first` is the number that the first step has in [`Step::flight`].
-    pub(super) fn tell_all(mut self, steps: &[Step<'_>], first: usize) -> Vec<TraceEvent> {
+    pub(super) fn emit_all(mut self, steps: &[Step<'_>], first: usize) -> Vec<TraceEvent> {
         let (times, step) = times(steps);
         // A message arrives before the next line of its receiver, which may be the answer.
         let (mut arrivals, mut next) = (vec![0; steps.len()], BTreeMap::new());
@@ -94,16 +94,16 @@ impl<'a> Narrator<'a> {
         while let Some(ending) = self.endings.first_entry().filter(|it| it.key().0 <= time) {
             let ((at, id), fate) = ending.remove_entry();
             self.now = at.max(self.now);
-            self.tell(What::Over { id, fate });
+            self.tell(TraceEventKind::Over { id, fate });
         }
         self.now = time;
     }
 
-    fn tell(&mut self, what: What) {
+    fn tell(&mut self, what: TraceEventKind) {
         self.events.push(TraceEvent { at: Time::from_micros(self.now), what });
     }
 
-    fn known(&mut self, name: Name) -> &mut Known {
+    fn known(&mut self, name: Name) -> &mut NodeState {
         self.nodes.entry(name).or_default()
     }
 
@@ -117,9 +117,9 @@ impl<'a> Narrator<'a> {
             Fact::Gap => self.known(speaker).after_gap = true,
             Fact::State(report) => {
                 self.reports(speaker, report);
-                self.hearsay(report);
+                self.infer_silent_leaders(report);
             }
-            Fact::Sends(letter, _) if !self.is_told(speaker, letter, is_paired) => {}
+            Fact::Sends(letter, _) if !self.admit_message(speaker, letter, is_paired) => {}
             Fact::Sends(letter, fate) => {
                 let (to, message) = (self.roster.number(letter.peer), letter.message.clone());
                 let mail = Mail { id, from: node, to, arrives_at, message };
@@ -131,7 +131,9 @@ impl<'a> Narrator<'a> {
                 let message = self.interpreter.understand(node, to, &body);
                 self.sends(Mail { id, from: node, to, arrives_at, message }, Some(*fate));
             }
-            Fact::Receives { .. } if is_paired => self.tell(What::Over { id, fate: Fate::Arrived }),
+            Fact::Receives { .. } if is_paired => {
+                self.tell(TraceEventKind::Over { id, fate: Fate::Arrived })
+            }
             Fact::Receives { letter, is_proof: true } => {
                 let (from, message) = (self.roster.number(letter.peer), letter.message.clone());
                 let arrives_at = Time::from_micros(self.now);
@@ -143,10 +145,10 @@ impl<'a> Narrator<'a> {
             }
             Fact::Asked { request, action } => {
                 let (request, action) = (*request, action.clone());
-                self.tell(What::Asked { request, action, to: node, arrives_at });
+                self.tell(TraceEventKind::Asked { request, action, to: node, arrives_at });
             }
             Fact::Answered { request, answer } => {
-                self.tell(What::Answered { request: *request, answer: answer.clone() });
+                self.tell(TraceEventKind::Answered { request: *request, answer: answer.clone() });
             }
             Fact::Prints(words) => self.prints(speaker, words, step.statement.place),
             Fact::Receives { .. } | Fact::Nothing => {}
@@ -155,12 +157,12 @@ impl<'a> Narrator<'a> {
 
     fn sends(&mut self, mail: Mail, fate: Option<Fate>) {
         self.endings.extend(fate.map(|fate| ((mail.arrives_at.as_micros(), mail.id), fate)));
-        self.tell(What::Sent(mail));
+        self.tell(TraceEventKind::Sent(mail));
     }
 
     /// Whether a message belongs in the trace. A logged message must not let the deduction infer more than its line
     /// says.
-    fn is_told(&mut self, speaker: Name, letter: &Letter, is_paired: bool) -> bool {
+    fn admit_message(&mut self, speaker: Name, letter: &PeerMessage, is_paired: bool) -> bool {
         let RaftMessage { kind, term, reject, .. } = letter.message;
         // A message would bring a removed node back onto the stage.
         if self.roster.is_removed(speaker) {
@@ -190,7 +192,7 @@ impl<'a> Narrator<'a> {
         if self.known(name).has_state {
             self.ends(name, "no line says when, but it starts again now");
             if is_empty {
-                self.tell(What::Done { action: Action::Wipe(NodeId(node)).to_string() });
+                self.tell(TraceEventKind::Done { action: Action::Wipe(NodeId(node)).to_string() });
             }
         }
         self.known(name).is_down |= is_empty && !self.roster.is_member(name);
@@ -200,8 +202,12 @@ impl<'a> Narrator<'a> {
     fn ends(&mut self, name: Name, said: &str) {
         let known = self.known(name);
         if !known.is_down {
-            *known = Known { is_down: true, has_state: known.has_state, ..Known::default() };
-            self.tell(What::Ended { node: self.roster.number(name), said: said.to_string() });
+            *known =
+                NodeState { is_down: true, has_state: known.has_state, ..NodeState::default() };
+            self.tell(TraceEventKind::Ended {
+                node: self.roster.number(name),
+                said: said.to_string(),
+            });
         }
     }
 
@@ -210,7 +216,7 @@ impl<'a> Narrator<'a> {
         let known = self.known(name);
         known.has_state = true;
         if std::mem::take(&mut known.is_down) && !self.roster.is_removed(name) {
-            self.tell(What::Started { node: self.roster.number(name) });
+            self.tell(TraceEventKind::Started { node: self.roster.number(name) });
         }
     }
 
@@ -227,14 +233,14 @@ impl<'a> Narrator<'a> {
         known.role = report.role.or(known.role.filter(|_| term == known.term));
         known.term = term;
         if std::mem::replace(&mut known.report, report) != report {
-            self.tell(What::Reported(report));
+            self.tell(TraceEventKind::Reported(report));
         }
     }
 
     /// Infers leadership from other nodes' reports, for nodes without a log file of their own.
-    fn hearsay(&mut self, report: &Report) {
+    fn infer_silent_leaders(&mut self, report: &Report) {
         let Some(term) = report.term.filter(|_| self.system == System::Logs) else { return };
-        let is_old = |(name, it): &(&Name, &Known)| {
+        let is_old = |(name, it): &(&Name, &NodeState)| {
             it.role == Some(Role::Leader) && it.term < term && self.roster.is_silent(**name)
         };
         let old: Vec<Name> = self.nodes.iter().filter(is_old).map(|(name, _)| *name).collect();
@@ -249,7 +255,7 @@ impl<'a> Narrator<'a> {
         }
     }
 
-    fn prints(&mut self, name: Name, words: &str, place: Place<'_>) {
+    fn prints(&mut self, name: Name, words: &str, place: SourceLine<'_>) {
         let file = self.files[place.file].name;
         let known = self.known(name);
         if known.printed != words {
@@ -257,7 +263,7 @@ impl<'a> Narrator<'a> {
             let file = lines::shown(file.rsplit(['/', '\\']).next().unwrap_or(file));
             let comma = if file.is_empty() { "" } else { ", " };
             let line = format!("{words} ({file}{comma}line {})", place.line);
-            self.tell(What::Printed { node: self.roster.number(name), line });
+            self.tell(TraceEventKind::Printed { node: self.roster.number(name), line });
         }
     }
 }
@@ -268,10 +274,12 @@ fn times(steps: &[Step<'_>]) -> (Vec<u64>, u64) {
     let began = steps.first().map_or(0, |first| first.at);
     let (mut now, mut last) = (0, None);
     let time = |it: &Step<'_>| {
-        let Place { file, line, .. } = it.statement.place;
+        let SourceLine { file, line, .. } = it.statement.place;
         let is_next = last.replace((file, line)).is_some_and(|last| last != (file, line));
         let is_rough = it.statement.at.unwrap_or_default().is_multiple_of(SECOND);
-        now = (it.at - began).min(LONGEST).max(now + if is_next && is_rough { step } else { 0 });
+        now = (it.at - began)
+            .min(MAX_TRACE_MICROS)
+            .max(now + if is_next && is_rough { step } else { 0 });
         now
     };
     (steps.iter().map(time).collect(), step)

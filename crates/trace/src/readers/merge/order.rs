@@ -6,8 +6,8 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use crate::readers::clock::SECOND;
 use crate::readers::statement::{Fact, Name, Statement};
+use crate::readers::timestamp::SECOND;
 use crate::{Kind, RaftMessage};
 
 /// Connects a cause in one node's log with its effect in another's.

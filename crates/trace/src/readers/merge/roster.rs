@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use kvorum_sim::cluster::MAX_NODES;
 
 use super::order::Step;
-use crate::What;
-use crate::readers::statement::{Fact, Name, Standing};
+use crate::TraceEventKind;
+use crate::readers::statement::{Fact, MemberStatus, Name};
 
 /// A summary of the lines that mention a node.
 struct Mentions {
@@ -25,7 +25,7 @@ pub(super) struct Roster {
     numbers: BTreeMap<Name, u32>,
     /// The nodes that write no line themselves.
     silent: BTreeSet<Name>,
-    members: BTreeMap<Name, Standing>,
+    members: BTreeMap<Name, MemberStatus>,
     /// Whether a leader has listed all members. Changes that nodes replay from their disks may be older.
     is_listed: bool,
 }
@@ -39,7 +39,7 @@ impl Roster {
         Self {
             numbers: numbers(&nodes, names),
             silent: nodes.iter().filter(|(_, it)| it.file.is_none()).map(|it| *it.0).collect(),
-            members: first.map(|(name, _)| (*name, Standing::Listed)).collect(),
+            members: first.map(|(name, _)| (*name, MemberStatus::Listed)).collect(),
             is_listed: false,
         }
     }
@@ -59,15 +59,15 @@ impl Roster {
     }
 
     pub(super) fn is_member(&self, name: Name) -> bool {
-        self.members.get(&name).is_some_and(|standing| *standing != Standing::Removed)
+        self.members.get(&name).is_some_and(|standing| *standing != MemberStatus::Removed)
     }
 
     pub(super) fn is_removed(&self, name: Name) -> bool {
-        self.members.get(&name) == Some(&Standing::Removed)
+        self.members.get(&name) == Some(&MemberStatus::Removed)
     }
 
     /// Applies a membership fact. Returns the members if they have changed.
-    pub(super) fn take(&mut self, fact: &Fact) -> Option<What> {
+    pub(super) fn take(&mut self, fact: &Fact) -> Option<TraceEventKind> {
         let before = self.members();
         match fact {
             Fact::Member(name, standing) if !self.is_listed && self.numbers.contains_key(name) => {
@@ -75,7 +75,7 @@ impl Roster {
                 *known = (*known).max(*standing);
             }
             Fact::Members(all) if !all.is_empty() => {
-                self.members.values_mut().for_each(|standing| *standing = Standing::Removed);
+                self.members.values_mut().for_each(|standing| *standing = MemberStatus::Removed);
                 self.members.extend(all.iter().copied());
                 self.is_listed = true;
             }
@@ -84,14 +84,14 @@ impl Roster {
         Some(self.members()).filter(|members| *members != before)
     }
 
-    pub(super) fn members(&self) -> What {
-        let with = |standings: &[Standing]| {
+    pub(super) fn members(&self) -> TraceEventKind {
+        let with = |standings: &[MemberStatus]| {
             let found = self.members.iter().filter(|(_, it)| standings.contains(it));
             let numbers: BTreeSet<_> = found.map(|(name, _)| self.number(*name)).collect();
             numbers.into_iter().collect()
         };
-        let voters = with(&[Standing::Listed, Standing::Voter]);
-        What::Members { voters, learners: with(&[Standing::Learner]) }
+        let voters = with(&[MemberStatus::Listed, MemberStatus::Voter]);
+        TraceEventKind::Members { voters, learners: with(&[MemberStatus::Learner]) }
     }
 }
 
@@ -101,7 +101,9 @@ fn mentions(steps: &[Step<'_>]) -> BTreeMap<Name, Mentions> {
     for Step { statement, .. } in steps {
         let (speaker, fact) = (statement.speaker, &statement.fact);
         let adds = match fact {
-            Fact::Member(_, standing) => matches!(standing, Standing::Learner | Standing::Voter),
+            Fact::Member(_, standing) => {
+                matches!(standing, MemberStatus::Learner | MemberStatus::Voter)
+            }
             fact => matches!(fact, Fact::Members(_)),
         };
         for name in fact.names().into_iter().chain([speaker]) {
@@ -113,7 +115,8 @@ fn mentions(steps: &[Step<'_>]) -> BTreeMap<Name, Mentions> {
                 is_removed: false,
             });
             node.takes_part |= name == speaker || !matches!(fact, Fact::Member(..));
-            node.is_removed |= matches!(fact, Fact::Member(it, Standing::Removed) if *it == name);
+            node.is_removed |=
+                matches!(fact, Fact::Member(it, MemberStatus::Removed) if *it == name);
             if name == speaker {
                 node.file.get_or_insert(statement.place.file);
                 let is_first =

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use crate::Role;
-use crate::readers::clock::{DAY, SECOND};
 use crate::readers::statement::{Fact, Name, Statement};
+use crate::readers::timestamp::{DAY, SECOND};
 
 /// The statements of each node. Unless `is_exact`, a term or a commit index that goes back is taken for a restart.
 pub(super) fn streams(statements: Vec<Statement<'_>>, is_exact: bool) -> Vec<Vec<Statement<'_>>> {

@@ -8,7 +8,7 @@ use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_script::Question;
 
-use super::{WORK, ask, told};
+use super::{REPLAY_WORK_PER_PIECE, ask, told};
 use crate::tests::driver::go;
 use crate::view::Speed;
 use crate::{Input, Playground};
@@ -187,7 +187,7 @@ fn a_stretch_of_a_long_run_is_enough_for_an_answer() {
     let mut playground = played(RUNS[0]);
     // Make the run long compared with the distance between keyframes.
     (0..SECONDS).for_each(|_| second(&mut playground));
-    let all = playground.instant().events / WORK;
+    let all = playground.instant().events / REPLAY_WORK_PER_PIECE;
     let leader = playground.view().summary.leader.unwrap().0;
     let follower = leader % 5 + 1;
     let questions = [

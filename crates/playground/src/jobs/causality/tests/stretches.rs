@@ -4,7 +4,7 @@ use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_script::Question;
 use kvorum_script::recording::RunPosition;
 
-use super::super::{Stretch, WORK, slice};
+use super::super::{REPLAY_WORK_PER_PIECE, Stretch, slice};
 use super::ask;
 use crate::tests::driver::act;
 use crate::view::{Speed, Spot};
@@ -29,7 +29,7 @@ fn check(playground: &mut Playground, seed: u64) {
     let run = &playground.shown.run;
     let (id, branch, until) = (run.id, run.current, run.playback.position());
     let mut whole = Stretch::whole(run.history(), until);
-    while !whole.replay.approach(&run.history().recording, until, WORK) {}
+    while !whole.replay.approach(&run.history().recording, until, REPLAY_WORK_PER_PIECE) {}
     let spot = |position: RunPosition| Spot { run: id, branch, position };
     for question in questions(playground) {
         let expected = whole.found(&question).map(|why| slice(&why, spot));

@@ -4,38 +4,38 @@ use std::sync::Arc;
 
 use kvorum_determinism::time::Time;
 
-use super::{Hosted, ProgramStep, Server, on_disk};
-use crate::program::{Does, Event, Plain};
+use super::{ProgramProcess, ProgramStep, Server, on_disk};
+use crate::program::{EffectKind, Event, ProgramValue};
 
 /// The name of the timer that a card shows as a ring.
 const ELECTION: &str = "election";
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Watch {
+pub(super) struct DisplayState {
     /// When the election timer was set, by the machine's own clock.
     election_set: Time,
     /// The data that was saved last, so that not every frame has to decode the disk.
-    saved: Option<Plain>,
+    saved: Option<ProgramValue>,
 }
 
-impl Watch {
+impl DisplayState {
     pub(super) fn note(&mut self, step: &ProgramStep) {
         if let Event::Start { saved } = &step.event {
             self.saved.clone_from(saved);
         }
         for effect in &step.effects {
             match &effect.does {
-                Does::SetTimer { name, .. } if **name == *ELECTION => {
+                EffectKind::SetTimer { name, .. } if **name == *ELECTION => {
                     self.election_set = step.context.now
                 }
-                Does::Save(data) => self.saved = Some(data.clone()),
+                EffectKind::Save(data) => self.saved = Some(data.clone()),
                 _ => {}
             }
         }
     }
 }
 
-impl Hosted {
+impl ProgramProcess {
     /// When its election timer was set and when it runs out, by the machine's own clock.
     pub(in crate::cluster) fn election_timer(&self) -> Option<(Time, Time)> {
         let (_, deadline) = self.timers.iter().find(|(name, _)| ***name == *ELECTION)?;
@@ -45,7 +45,7 @@ impl Hosted {
 
 impl Server {
     /// The data of its program that the disk has confirmed.
-    pub fn saved(&self) -> Option<Plain> {
+    pub fn saved(&self) -> Option<ProgramValue> {
         self.program()?;
         match &self.hosted {
             Some(hosted) if hosted.saved == hosted.durable => hosted.watch.saved.clone(),

@@ -6,24 +6,24 @@ use kvorum_determinism::sorted::SortedMap;
 use kvorum_determinism::time::{Duration, Time};
 
 use super::ProgramStep;
-use crate::program::{Does, Event, Failure};
+use crate::program::{EffectKind, Event, Failure};
 
 /// The most timers that run at once.
-const MOST_TIMERS: usize = 1_000;
+const MAX_TIMERS: usize = 1_000;
 
 /// The period, by the node's clock, over which timer expiries and messages are counted.
 const WINDOW: Duration = Duration::from_millis(100);
 
 /// The most timers that run out within a window.
-const MOST_RINGS: u64 = 1_000;
+const MAX_TIMER_EXPIRIES: u64 = 1_000;
 
 /// The most messages within a window for each node of the cluster, and how many more each request of a client allows.
-const MOST_MESSAGES: u64 = 400;
-const MESSAGES_OF_A_REQUEST: u64 = 4;
+const MAX_MESSAGES: u64 = 400;
+const MESSAGES_PER_REQUEST: u64 = 4;
 
 /// A node's timer expiries and messages in the current window.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Flood {
+pub(super) struct FloodGuard {
     since: Time,
     /// How many requests the clients had begun by then.
     requests: u64,
@@ -31,23 +31,23 @@ pub(super) struct Flood {
     messages: u64,
 }
 
-impl Flood {
+impl FloodGuard {
     /// Counts a step, and returns a failure if it is one too many. `requests` is how many the clients have begun so far.
     pub(super) fn count(&mut self, step: &ProgramStep, requests: u64) -> Option<Failure> {
         if step.context.now >= self.since + WINDOW {
             *self = Self { since: step.context.now, requests, ..Self::default() };
         }
         self.rings += u64::from(matches!(step.event, Event::Timer { .. }));
-        let for_clients = MESSAGES_OF_A_REQUEST * (requests - self.requests);
-        let most = (MOST_MESSAGES + for_clients) * step.nodes() as u64;
+        let for_clients = MESSAGES_PER_REQUEST * (requests - self.requests);
+        let most = (MAX_MESSAGES + for_clients) * step.nodes() as u64;
         step.effects.iter().find_map(|effect| {
-            self.messages += u64::from(matches!(effect.does, Does::Send { .. }));
+            self.messages += u64::from(matches!(effect.does, EffectKind::Send { .. }));
             let why = match effect.does {
-                Does::Send { .. } if self.messages > most => format!(
+                EffectKind::Send { .. } if self.messages > most => format!(
                     "more than {most} messages in {WINDOW}: look for messages that cause each other without end"
                 ),
-                Does::SetTimer { .. } if self.rings > MOST_RINGS => format!(
-                    "timers have run out more than {MOST_RINGS} times in {WINDOW}: set them to a longer time"
+                EffectKind::SetTimer { .. } if self.rings > MAX_TIMER_EXPIRIES => format!(
+                    "timers have run out more than {MAX_TIMER_EXPIRIES} times in {WINDOW}: set them to a longer time"
                 ),
                 _ => return None,
             };
@@ -61,20 +61,19 @@ pub(super) fn count_timers(
     step: &ProgramStep,
     running: &SortedMap<Arc<str>, Time>,
 ) -> Option<Failure> {
-    if running.len() + step.effects.len() <= MOST_TIMERS {
+    if running.len() + step.effects.len() <= MAX_TIMERS {
         return None;
     }
     let mut running = running.clone();
     let last = step.effects.iter().find(|effect| {
         match &effect.does {
-            Does::SetTimer { name, .. } => running.insert(Arc::clone(name), Time::ZERO),
-            Does::StopTimer { name } => running.remove(name),
+            EffectKind::SetTimer { name, .. } => running.insert(Arc::clone(name), Time::ZERO),
+            EffectKind::StopTimer { name } => running.remove(name),
             _ => None,
         };
-        running.len() > MOST_TIMERS
+        running.len() > MAX_TIMERS
     })?;
-    let why =
-        format!("more than {MOST_TIMERS} timers run at once: stop them, or reuse their names");
+    let why = format!("more than {MAX_TIMERS} timers run at once: stop them, or reuse their names");
     Some(failure(last.line, why))
 }
 

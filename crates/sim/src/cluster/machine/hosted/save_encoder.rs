@@ -5,28 +5,28 @@ use std::sync::Arc;
 
 use serde::Serialize;
 
-use crate::program::Plain;
+use crate::program::ProgramValue;
 
 /// The log that was saved last, and the bytes of its entries.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Encoder {
-    log: Arc<[Plain]>,
+    log: Arc<[ProgramValue]>,
     bytes: Arc<Vec<u8>>,
 }
 
 impl Encoder {
-    pub(super) fn encode(&mut self, data: &Plain) -> Vec<u8> {
+    pub(super) fn encode(&mut self, data: &ProgramValue) -> Vec<u8> {
         let mut bytes = Vec::with_capacity(self.bytes.len() + 1_024);
-        let Plain::Record(fields) = data else {
+        let ProgramValue::Record(fields) = data else {
             push(&mut bytes, data);
             return bytes;
         };
-        push_head(&mut bytes, &Plain::Record(Arc::default()), fields.len());
+        push_head(&mut bytes, &ProgramValue::Record(Arc::default()), fields.len());
         for (name, value) in fields.iter() {
             push(&mut bytes, name);
             match value {
-                Plain::List(log) if **name == *"log" => {
-                    push_head(&mut bytes, &Plain::List(Arc::default()), log.len());
+                ProgramValue::List(log) if **name == *"log" => {
+                    push_head(&mut bytes, &ProgramValue::List(Arc::default()), log.len());
                     bytes.extend_from_slice(self.entries(log));
                 }
                 _ => push(&mut bytes, value),
@@ -35,7 +35,7 @@ impl Encoder {
         bytes
     }
 
-    fn entries(&mut self, log: &Arc<[Plain]>) -> &[u8] {
+    fn entries(&mut self, log: &Arc<[ProgramValue]>) -> &[u8] {
         if !log.starts_with(&self.log) {
             *self = Self::default();
         }
@@ -51,7 +51,7 @@ fn push(bytes: &mut Vec<u8>, value: &impl Serialize) {
 }
 
 /// Writes the header of a list or a record: the encoding of `empty`, with its length replaced.
-fn push_head(bytes: &mut Vec<u8>, empty: &Plain, length: usize) {
+fn push_head(bytes: &mut Vec<u8>, empty: &ProgramValue, length: usize) {
     push(bytes, empty);
     bytes.pop();
     push(bytes, &length);
@@ -65,8 +65,10 @@ mod tests {
     fn reused_bytes_are_those_of_the_whole() {
         let mut encoder = Encoder::default();
         for numbers in [0..0, 0..2, 0..2, 0..300, 0..5, 1..9] {
-            let log = Plain::List(numbers.map(|number| Plain::Number(number.into())).collect());
-            let data = Plain::record([("log", log), ("votedFor", Plain::text("n1"))]);
+            let log = ProgramValue::List(
+                numbers.map(|number| ProgramValue::Number(number.into())).collect(),
+            );
+            let data = ProgramValue::record([("log", log), ("votedFor", ProgramValue::text("n1"))]);
             assert_eq!(encoder.encode(&data), postcard::to_allocvec(&data).unwrap());
         }
     }
