@@ -182,23 +182,23 @@ async fn a_projector_marks_the_line_that_ran_and_a_phone_only_reads() -> Outcome
 
 /// The editor of a page that was built without npm.
 #[tokio::test]
-async fn the_plain_editor_edits_and_marks_too() -> Outcome {
+async fn the_plain_text_field_edits_and_names_the_wrong_line() -> Outcome {
     const PLAIN: &str =
         concat!(include_str!("../../assets/editor/plain.js"), "customElements.define = () => {};");
     Window { script: PLAIN, ..Window::FIRST }
         .open(PAUSED, async |page| {
             page.has_program(RAFT).await?;
+            let note = "return document.querySelector('code-editor').shadowRoot.querySelector('p').textContent";
+            let says_why = async || Ok(page.script(note).await?.to_string().contains("without npm").then_some(()));
+            page.until("the reason for the plain field", says_why).await?;
             page.go_to_line(2).await?;
             page.press(")").await?;
             page.reports("This program can't run").await?;
-            page.marks_line("wrong", "   2").await?;
+            page.marks_line("wrong", "Line 2").await?;
             page.press(Key::Backspace + "").await?;
             page.reports("No property is broken so far").await?;
-            // The field is transparent: the text behind it must be the same.
-            let drawn = "const editor = document.querySelector('code-editor'), root = editor.shadowRoot;
-                const lines = [...root.querySelectorAll('code')].map(line => line.textContent);
-                return [lines.join('\\n') === editor.value, root.querySelector('.token-3').textContent]";
-            assert_eq!(page.script(drawn).await?, serde_json::json!([true, "const"]));
+            page.until("no wrong line", says_why).await?;
+            page.has_program(RAFT).await?;
             Ok(())
         })
         .await

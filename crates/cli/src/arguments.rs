@@ -11,15 +11,18 @@ use kvorum_process::platform;
 
 use super::real::{SaveTarget, etcd, nodes};
 use super::serve::{self, run_blocking, with_parent};
-use super::{BinaryName, EXIT_ERROR, bench, export, grade, import, replay, run, storm, swarm};
+use super::{
+    BinaryName, EXIT_ERROR, bench, export, grade, help, import, replay, run, storm, swarm,
+};
 
-const STATUSES: &str = "Exit status: 0 if all is well, 1 if what was judged has failed (a script, a run, an answer), 2 if the \
-    command can't be carried out";
+const STATUSES: &str = "Exit status: 0 on success, 1 if a script, run or answer failed its checks, 2 if the command \
+    could not run";
 
 /// A distributed key-value store that you can see and break: a whole Raft cluster in a page.
 ///
 /// Without a command, Kvorum serves the page to this machine and opens it. The page and the terminal use the same cluster.
 #[derive(Parser)]
+#[command(help_template = help::template(&Command::augment_subcommands(clap::Command::new("kvorum"))))]
 #[command(name = "kvorum", version, args_conflicts_with_subcommands = true, after_help = format!("Examples:
   kvorum
   kvorum --port 9000 --no-open
@@ -46,7 +49,7 @@ pub(super) struct Headless {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Lead a class: everyone on this network can follow your page and send requests to your cluster
+    /// Lead a class: students on this network follow your page and use your cluster
     #[command(after_help = "Examples:
   kvorum class
   kvorum class --listen 0.0.0.0:9000")]
@@ -122,7 +125,7 @@ Etcd itself is the one on the PATH, or the program that the variable ETCD names.
 /// The commands that need neither a browser nor a server.
 #[derive(Subcommand)]
 enum HeadlessCommand {
-    /// Run scripts, and say what they expected in vain; or search for bugs of real processes with a storm
+    /// Run scripts and report failed expectations, or test real processes under faults
     #[command(after_help = "Examples:
   kvorum run story.kvorum
   kvorum run --link --details story.kvorum
@@ -162,14 +165,14 @@ enum HeadlessCommand {
         #[command(flatten)]
         storm: storm::StormArgs,
     },
-    /// Replay a shared or saved run up to the instant at which it was left, or judge a trace
+    /// Replay a saved run, a link or a trace, and check it
     ///
-    /// Prints the state of the nodes, the digest and the verdict on each property; for a trace, also the facts that
+    /// Stops at the instant at which the run was saved. Prints the state of the nodes, the digest and the verdict on each property; for a trace, also the facts that
     /// contradict each other. If a property is violated, the run has failed.
     #[command(after_help = "Examples:
   kvorum replay run.kvorum
   kvorum replay storm.trace
-  kvorum replay --end --json \"http://localhost:8080/#...\"")]
+  kvorum replay --end --json link.txt")]
     Replay {
         /// A link from the page, a file that contains one, a run saved by the page, a script, or a trace
         run: String,
@@ -180,7 +183,9 @@ enum HeadlessCommand {
         #[arg(long)]
         json: bool,
     },
-    /// Export a run or a trace for other programs, up to the instant that was shared or saved
+    /// Convert a run or a trace into a table, a history or a picture
+    ///
+    /// Stops at the instant at which the run was saved.
     #[command(after_help = "Examples:
   kvorum export csv run.kvorum > events.csv
   kvorum export jepsen run.kvorum --into histories
@@ -200,7 +205,7 @@ enum HeadlessCommand {
         #[arg(long, value_name = "FOLDER")]
         into: Option<PathBuf>,
     },
-    /// Merge the logs of a cluster's nodes into one trace, and judge it
+    /// Read the logs of a real cluster, and check them against Raft's guarantees
     ///
     /// Reads the logs of etcd, of hashicorp/raft (Consul, Nomad, Vault) and of MIT's course 6.5840, the trace of etcd's raft
     /// library, and a simple trace of your own program. If a property is violated, the import has failed.
@@ -208,10 +213,10 @@ enum HeadlessCommand {
   kvorum import etcd1.log etcd2.log etcd3.log
   kvorum import --patterns my.patterns output.log --save run.trace")]
     Import(import::ImportArgs),
-    /// Grade a class's answers by replaying each run
+    /// Grade homework by replaying each answer
     #[command(after_help = "Examples:
   kvorum grade answers/
-  kvorum grade --assignment LINK --csv answers.csv > grades.csv")]
+  kvorum grade --assignment assignment.txt --csv answers.csv > grades.csv")]
     Grade {
         /// Links; texts, documents, emails and tables (CSV or Excel, one person per row) that contain links; folders and
         /// archives of such files
@@ -237,7 +242,7 @@ enum HeadlessCommand {
         /// The script
         file: PathBuf,
     },
-    /// Search random clusters with random faults for runs that violate a property
+    /// Search for bugs in thousands of simulated runs with random faults
     #[command(after_help = "Examples:
   kvorum swarm --seeds 0..10000
   kvorum swarm --rule-off step-down --shrink --link
@@ -249,7 +254,7 @@ enum HeadlessCommand {
         #[command(flatten)]
         order: swarm::FindingArgs,
     },
-    /// Measure the core's speed on this machine
+    /// Measure how fast this machine simulates a cluster
     #[command(after_help = "Examples:
   kvorum bench --json")]
     Bench {

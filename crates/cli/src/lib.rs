@@ -13,6 +13,7 @@ mod bench;
 mod export;
 mod files;
 mod grade;
+mod help;
 mod hub;
 mod import;
 mod output;

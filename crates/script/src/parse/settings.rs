@@ -10,7 +10,7 @@ use super::super::Command;
 use super::act;
 use super::values::{chance, duration, node, node_or, number, range, read_chance};
 use super::words::{In, at_end, expected, keyword, name, optional, skip_space, word};
-use crate::examples::Example;
+use crate::examples::{Example, gaps};
 
 pub(crate) fn snapshot(input: In<'_, '_>) -> ModalResult<Command> {
     let every = if optional(input, "off") {
@@ -48,7 +48,8 @@ pub(crate) fn program(input: In<'_, '_>) -> ModalResult<Command> {
         }
     }
     let source = if optional(input, "example") {
-        let example = name(input, "an example such as paxos", Example::names().map(|it| (it, it)))?;
+        let names = Example::names().chain([gaps::NAME]);
+        let example = name(input, "an example such as paxos", names.map(|it| (it, it)))?;
         Source::new(Example::program(example).unwrap_or_default())
     } else {
         word(input, "the text of a program in quotes, or `example`", |text| {

@@ -15,6 +15,7 @@ mod scripts;
 use kvorum_js::JavaScript;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::Word;
+use kvorum_script::examples::Example;
 use kvorum_script::{Runner, Verbosity};
 use kvorum_search::{Effort, Finding, Report, Search, shrink};
 use kvorum_sim::check::{Property, Run};
@@ -22,8 +23,6 @@ use kvorum_sim::cluster::Action;
 use kvorum_sim::program::{Source, install};
 
 use self::mistakes::{Mistake, RAFT};
-
-const GAPS: &str = include_str!("../../../../../content/programs/raft-gaps.js");
 
 /// Runs the trial of a seed on a program.
 fn storm(program: &str, seed: u64) -> Report {
@@ -170,11 +169,26 @@ fn a_run_still_plays_whose_program_the_editor_refuses() {
     play_with(program, "expect memory a 2 on all").unwrap();
 }
 
+fn with_gaps() -> String {
+    Example::program("raft-gaps").expect("an example")
+}
+
+/// A program's text is part of a run's digest, so the text must stay as links have it.
+#[test]
+fn a_script_that_names_the_version_with_gaps_gets_the_released_text() {
+    assert_eq!(
+        kvorum_determinism::digest::Digest::of(with_gaps().as_bytes()).to_string(),
+        "517b64111e589a30"
+    );
+    assert!(kvorum_script::parse_line("program example raft-gaps").is_ok());
+}
+
 #[test]
 fn the_version_with_gaps_runs_without_an_error_but_fails() {
-    let run = play_with(GAPS, "set color blue\nexpect answer none").unwrap();
+    let gaps = &with_gaps();
+    let run = play_with(gaps, "set color blue\nexpect answer none").unwrap();
     assert_eq!(run.violation_of(Property::Program), None);
-    assert!(storm(GAPS, 0).finding.is_some());
+    assert!(storm(gaps, 0).finding.is_some());
 }
 
 #[test]
@@ -186,7 +200,8 @@ fn a_storm_sees_that_no_answer_comes() {
 /// Each comment that begins with `GAP` replaces a few lines of `raft.js`, and nothing else differs.
 #[test]
 fn with_its_gaps_filled_it_is_raft() {
-    let mut parts = GAPS.split("// GAP ");
+    let gaps = with_gaps();
+    let mut parts = gaps.split("// GAP ");
     let mut rest = RAFT.strip_prefix(parts.next().unwrap()).unwrap();
     for part in parts {
         let lines = part.split_inclusive('\n').skip(1);
@@ -196,7 +211,7 @@ fn with_its_gaps_filled_it_is_raft() {
         rest = after;
     }
     assert_eq!(rest, "");
-    assert_eq!(RAFT.lines().chain(GAPS.lines()).find(|line| line.len() > 90), None);
+    assert_eq!(RAFT.lines().chain(gaps.lines()).find(|line| line.len() > 90), None);
 }
 
 #[test]

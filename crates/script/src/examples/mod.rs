@@ -1,5 +1,7 @@
 //! The programs that come with Kvorum, by the names that scripts and the editor know.
 
+pub(crate) mod gaps;
+
 /// A file of `content/programs/`.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Example {
@@ -16,16 +18,15 @@ macro_rules! example {
         Example {
             name: $name,
             about: $about,
-            text: include_str!(concat!("../../../content/programs/", $folder, $name, ".js")),
+            text: include_str!(concat!("../../../../content/programs/", $folder, $name, ".js")),
             switch: $switch,
         }
     };
 }
 
 /// The editor begins with the first.
-pub static EXAMPLES: [Example; 7] = [
+pub static EXAMPLES: [Example; 6] = [
     example!("", "raft", "a whole Raft", None),
-    example!("", "raft-gaps", "Raft with gaps to fill", None),
     example!("", "store", "a store on one node", None),
     example!("protocols/", "primary-backup", "a primary and its backups", None),
     example!(
@@ -56,6 +57,9 @@ impl Example {
 
     /// The program of one of these [names](Self::names).
     pub fn program(name: &str) -> Option<String> {
+        if name == gaps::NAME {
+            return Some(gaps::cut_from(EXAMPLES[0].text));
+        }
         EXAMPLES.iter().find_map(|example| match example.switch {
             Some((without, rule)) if without == name => {
                 let line = |is_on: bool| format!("const {rule} = {is_on};");

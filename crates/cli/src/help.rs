@@ -1,0 +1,46 @@
+//! The layout of `kvorum --help`: its commands, grouped by who needs them. Clap itself can only print one list.
+
+use clap::Command;
+use clap::builder::StyledStr;
+
+const GROUPS: [(&str, &[&str]); 4] = [
+    ("To teach", &["class", "grade"]),
+    ("To test your own system", &["nodes", "etcd", "import", "swarm"]),
+    ("To work with scripts and saved runs", &["run", "replay", "export", "trace"]),
+    ("For this machine", &["bench", "completions"]),
+];
+
+/// Clap's template for the help of a command that has these subcommands.
+pub(super) fn template(commands: &Command) -> StyledStr {
+    let (heading, literal) =
+        (commands.get_styles().get_header(), commands.get_styles().get_literal());
+    let mut text = String::from("{about-with-newline}\n{usage-heading} {usage}\n\n");
+    for (title, names) in GROUPS {
+        text += &format!("{heading}{title}:{heading:#}\n");
+        for name in names {
+            let about = commands.find_subcommand(name).and_then(Command::get_about);
+            let about = about.map(ToString::to_string).unwrap_or_default();
+            text += &format!("  {literal}{name:<13}{literal:#}{about}\n");
+        }
+        text += "\n";
+    }
+    format!("{text}{heading}Options:{heading:#}\n{{options}}{{after-help}}").into()
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory;
+
+    use crate::arguments::Kvorum;
+
+    #[test]
+    fn the_help_lists_each_command_once_with_its_purpose() {
+        let help = Kvorum::command().render_help().to_string();
+        for command in Kvorum::command().get_subcommands() {
+            let about = command.get_about().expect("a purpose");
+            let line = format!("\n  {:<13}{about}\n", command.get_name());
+            assert_eq!(help.matches(&line).count(), 1, "{line}is not once in\n{help}");
+            assert!(line.trim().len() <= 100, "{line}");
+        }
+    }
+}
