@@ -5,18 +5,18 @@
 //! A module imports only from those above it in this list; those of the fifth line never import each other
 //! (`tests/library/layers.rs`).
 //!
-//! | modules | what they contain |
+//! | modules | content |
 //! |---|---|
-//! | `browser` | what is asked of the browser: address, storage of settings, focus, frames |
-//! | `canvas` | how things are drawn on a canvas |
-//! | `state` | what modules share: the session, what is pointed at, keys, the frame scheduler |
+//! | `browser` | the browser's interfaces: address, storage of settings, focus, frames |
+//! | `canvas` | drawing on a canvas |
+//! | `state` | shared state: the session, the highlight, keys, the frame scheduler |
 //! | `widgets` | parts that several modules use |
 //! | `stage`, `views`, `panels`, `timeline`, `runs`, `search`, `course`, `class`, `observed` | the parts of the page |
 //! | `code` | the mode *Code*, which uses the search and the files |
 //! | `app` | composes the page; the only module that knows all |
 //!
 //! Nothing here decides anything about the cluster, and only this package knows a browser. It compiles on every target,
-//! so that what needs no browser is tested natively (`src/tests`).
+//! so its logic and markup have native tests (`src/tests`).
 
 mod app;
 mod browser;
@@ -38,7 +38,7 @@ mod widgets;
 
 use web_sys::Element;
 
-/// Mounts the page into the document; in a worker, which has none, it waits to be told what to search.
+/// Mounts the page into the document; in a worker, which has none, it serves searches.
 fn main() {
     // assets/boot.js tells the user. It also sees errors that a panic hook can't see.
     console_error_panic_hook::set_once();

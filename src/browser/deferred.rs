@@ -7,7 +7,7 @@
 //! # Design
 //!
 //! If the address, the hub or the tab asks for more than a new cluster to watch, the page starts with both modules
-//! (`begins_small` in `src/app/mod.rs`). If the first module calls a function that is not loaded yet, [`load_now`]
+//! (`starts_without_deferred` in `src/app/mod.rs`). If the first module calls a function that is not loaded yet, [`load_now`]
 //! loads the deferred one synchronously, which blocks the page. This is a safety net: a test checks that the page does
 //! not need it.
 

@@ -2,8 +2,8 @@
 
 use kvorum_determinism::time::Time;
 use kvorum_render::format::clock::clock_text;
+use kvorum_render::geometry::Point;
 use kvorum_render::geometry::axis::Axis;
-use kvorum_render::geometry::message_path::Point;
 use kvorum_render::geometry::signs::{Color, Sign};
 use wasm_bindgen::JsValue;
 use web_sys::CanvasRenderingContext2d;

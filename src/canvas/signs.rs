@@ -5,7 +5,7 @@ use std::f64::consts::TAU;
 
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_playground::view::MarkKind;
-use kvorum_render::geometry::message_path::Point;
+use kvorum_render::geometry::Point;
 use kvorum_render::geometry::signs;
 use kvorum_render::geometry::signs::{Color, Part, Sign};
 use web_sys::{CanvasRenderingContext2d, Path2d};

@@ -5,7 +5,7 @@
 
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_playground::view::{MessageView, Shape};
-use kvorum_render::geometry::message_path::Point;
+use kvorum_render::geometry::Point;
 use kvorum_render::geometry::signs::{Sign, half_size, of as sign_of};
 use wasm_bindgen::JsCast;
 use web_sys::{CanvasRenderingContext2d, Document, HtmlCanvasElement};

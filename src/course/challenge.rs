@@ -9,7 +9,7 @@ use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{UseStateHandle, use_effect_with, use_state_eq};
 
 use crate::browser::page;
-use crate::course::bar::button;
+use crate::course::buttons::button;
 use crate::course::guide::NextLinks;
 use crate::course::homework::is_locked;
 use crate::course::lesson::{onward_buttons, remember};

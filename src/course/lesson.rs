@@ -6,7 +6,7 @@ use kvorum_render::format::glossary::RAFT_ONLY;
 use kvorum_render::format::sentences::sentence;
 use yew::prelude::{Callback, Html, html};
 
-use crate::course::bar::{back_button, button, next_button};
+use crate::course::buttons::{back_button, button, next_button};
 use crate::course::guide::{NextLinks, is_over};
 use crate::state::guide_request::GuideRequest;
 use crate::state::session::Session;

@@ -1,6 +1,7 @@
 //! The course: lessons, challenges, the tour, homework, and the visitor's progress.
 
 pub(crate) mod bar;
+mod buttons;
 pub(crate) mod challenge;
 pub(crate) mod comparison;
 pub(crate) mod contents;

@@ -170,9 +170,10 @@ pub mod geometry {
     }
 
     pub mod message_path {
+        pub use kvorum_render::geometry::Point;
         pub use kvorum_render::geometry::message_path::{
-            MessagePath, Point, barrier, closest, distance_between, lines, link, link_at,
-            link_signs, message_at, opacity, pairs, position, shown_progress, sign_scale,
+            MessagePath, barrier, closest, distance_between, lines, link, link_at, link_signs,
+            message_at, opacity, pairs, position, shown_progress, sign_scale,
         };
 
         pub use crate::aliases::geometry_message_path::*;
@@ -245,9 +246,10 @@ pub mod observed {
     }
 
     pub mod trace {
+        pub use kvorum_trace::readers::is_trace;
         pub use kvorum_trace::trace::{
             Fate, FromObserver, FromPage, Health, MAX_TRACE_BYTES, Mail, Status, System,
-            SystemInfo, TraceAnswer, TraceError, TraceEvent, TraceEventKind, is_trace, read, write,
+            SystemInfo, TraceAnswer, TraceError, TraceEvent, TraceEventKind, read, write,
         };
 
         pub use crate::aliases::observed_trace::*;

@@ -1,14 +1,13 @@
 //! The dialog that generates an `<iframe>` for a run, a lesson or a challenge, with a live preview.
 
 use kvorum_course::{CHALLENGES, Entry, LESSONS};
-use kvorum_playground::LinkStart;
+use kvorum_playground::{Bookmark, LinkStart};
 use kvorum_render::drawing::escaped;
 use web_sys::{HtmlInputElement, HtmlSelectElement, MouseEvent};
 use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{TargetCast, use_node_ref, use_state};
 
 use crate::browser::page;
-use crate::runs::share::fragment;
 use crate::state::screen::PARTS;
 use crate::state::session::Session;
 use crate::widgets::dialog::use_dialog;
@@ -168,4 +167,9 @@ fn contents(chosen: Option<&str>, on_content: &Callback<yew::Event>) -> Html {
             <optgroup key="challenges" label="Challenges">{ for CHALLENGES.iter().map(|entry| option("challenge", entry.id, entry.title())) }</optgroup>
         </select>
     }
+}
+
+/// The fragment of a link to the run as it is now, without the `#`.
+pub(super) fn fragment(session: &Session, start: LinkStart) -> String {
+    Bookmark { start, ..session.look().bookmark() }.to_fragment()
 }

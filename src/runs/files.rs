@@ -6,7 +6,7 @@ use kvorum_course::{ANSWER_MARK, CourseFile, Submissions, homework_in};
 use kvorum_playground::{Archive, Bookmark, Input, RUN_MARK};
 use kvorum_render::format::sentences::sentence;
 use kvorum_script::text::decode;
-use kvorum_trace::trace::is_trace;
+use kvorum_trace::readers::is_trace;
 use kvorum_trace::{Observation, trace};
 use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::spawn_local;

@@ -2,7 +2,7 @@
 //! During a lesson, the link can lead to the current step instead.
 
 use kvorum_course::{Caption, LESSONS};
-use kvorum_playground::{Bookmark, LinkStart};
+use kvorum_playground::LinkStart;
 use kvorum_render::format::clock::clock_text;
 use kvorum_sim::counts::counted;
 use web_sys::HtmlInputElement;
@@ -11,6 +11,7 @@ use yew::{TargetCast, UseStateHandle, use_effect_with, use_node_ref, use_state};
 
 use crate::browser::page;
 use crate::runs::embed::Embed;
+use crate::runs::embed::fragment;
 use crate::runs::files;
 use crate::runs::introduction::IntroductionFields;
 use crate::state::answer_files::files_of;
@@ -55,11 +56,6 @@ struct Target {
     step: Option<SharedStep>,
     /// Where the run starts.
     start: LinkStart,
-}
-
-/// The fragment of a link to the run as it is now, without the `#`.
-pub(super) fn fragment(session: &Session, start: LinkStart) -> String {
-    Bookmark { start, ..session.look().bookmark() }.to_fragment()
 }
 
 /// The link to the run as it is now, or to a step of a lesson.

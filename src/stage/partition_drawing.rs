@@ -2,8 +2,9 @@
 
 use kvorum_raft::NodeId;
 use kvorum_render::format::words::side_letter;
+use kvorum_render::geometry::Point;
 use kvorum_render::geometry::layout::Layout;
-use kvorum_render::geometry::message_path::{Point, distance_between};
+use kvorum_render::geometry::message_path::distance_between;
 use kvorum_render::geometry::partition_outline;
 use kvorum_render::geometry::partition_outline::{between, enclosure};
 use yew::prelude::{Html, html};

@@ -3,8 +3,8 @@
 use std::cell::{Ref, RefCell};
 use std::rc::Rc;
 
+use kvorum_render::geometry::Point;
 use kvorum_render::geometry::layout::Layout;
-use kvorum_render::geometry::message_path::Point;
 use kvorum_render::geometry::span::Span;
 
 /// A shared handle to the data: renders write it, and the frame loop reads it.

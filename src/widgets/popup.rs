@@ -1,7 +1,7 @@
 //! Popups on the stage: their placement and their keys.
 
+use kvorum_render::geometry::Point;
 use kvorum_render::geometry::layout::{Layout, Rect};
-use kvorum_render::geometry::message_path::Point;
 use web_sys::{HtmlInputElement, KeyboardEvent};
 use yew::TargetCast;
 use yew::prelude::Callback;

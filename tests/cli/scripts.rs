@@ -45,7 +45,7 @@ fn every_script_has_its_golden_output() {
     }
 }
 
-/// The scripts for both engines, on the simulated one; the package `hub` runs them on real processes.
+/// The scripts for both engines, on the simulated one; `kvorum-cli` runs them on real processes.
 #[test]
 fn the_scripts_for_both_engines_pass() {
     for file in scripts("tests/real") {

@@ -42,15 +42,13 @@ fn the_page_is_built_with_the_settings_of_the_user_and_not_with_those_of_the_pro
 #[test]
 fn no_package_here_depends_on_the_program() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let crates = fs::read_dir(root.join("crates")).expect("the crates");
+    let crates = crates.map(|entry| entry.expect("a crate").path());
     for package in
-        ["hub", "page", "simulation", "tests/driver", "tests/likeness", "toolkit", "xtask"]
+        crates.chain(["tests/driver", "tests/similarity", "xtask"].map(|it| root.join(it)))
     {
-        let manifest = root.join(package).join("Cargo.toml");
-        let text = fs::read_to_string(&manifest).expect("a package of the workspace");
-        let mut named = text.lines().filter(|line| line.starts_with("kvorum = "));
-        assert!(
-            named.all(|line| line.contains("package = \"toolkit\"")),
-            "{package} uses the program"
-        );
+        let text = fs::read_to_string(package.join("Cargo.toml")).expect("a package");
+        let is_root = |line: &str| line.starts_with("kvorum ") || line.starts_with("kvorum.");
+        assert!(!text.lines().any(is_root), "{} uses the root package", package.display());
     }
 }

@@ -14,8 +14,9 @@ use time::OffsetDateTime;
 use wasm_bindgen_cli_support::Bindgen;
 
 use crate::bundle::{BoundModule, bundle};
+use crate::content::Minification;
 use crate::output_prefix::{PrefixedOutput, Verbosity};
-use crate::postprocess::{self, Minification, offline};
+use crate::postprocess::{self, offline};
 use crate::release::archive::Archive;
 use crate::split;
 use crate::tools::{Toolbox, WASM_TARGET, prerequisites, run as run_command};

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result, bail};
 
-use crate::postprocess::fingerprint;
+use crate::content::fingerprint;
 
 /// The page's module and its JavaScript glue, as wasm-bindgen has written them.
 pub(crate) struct BoundModule {

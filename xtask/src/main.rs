@@ -7,6 +7,7 @@ mod bench;
 mod build;
 mod bundle;
 mod class;
+mod content;
 mod etcd;
 mod fuzz;
 mod monkey;

@@ -2,11 +2,10 @@
 
 use std::collections::VecDeque;
 use std::io::{BufRead, BufReader, pipe};
+use std::path::Path;
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
-
-use crate::tools::command_line;
 
 /// Which lines of a command are shown while it runs.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -97,6 +96,13 @@ pub(crate) fn hear(command: &mut Command, mut each: impl FnMut(&str)) -> Result<
         child.wait().with_context(|| format!("Waiting for `{}` failed.", command_line(command)))?;
     ensure!(status.success(), "`{}` failed ({status}).", command_line(command));
     Ok(())
+}
+
+/// A command as a user would type it.
+pub(crate) fn command_line(command: &Command) -> String {
+    let program = Path::new(command.get_program()).file_name().unwrap_or_default();
+    let words = [program].into_iter().chain(command.get_args());
+    words.map(|word| word.to_string_lossy().into_owned()).collect::<Vec<_>>().join(" ")
 }
 
 #[cfg(test)]

@@ -18,11 +18,10 @@ use self::cases::{CASES, REFUSED, SERVERS};
 use self::wine::Wine;
 use crate::release::installed::{Server, http_get};
 use crate::steps::Steps;
+use crate::tools::WINDOWS_TARGET;
 use crate::tools::{Toolbox, prerequisites, run as run_command};
 
-pub(crate) const TARGET: &str = "x86_64-pc-windows-gnu";
-
-/// The C compiler that links for [`TARGET`].
+/// The C compiler that links for [`WINDOWS_TARGET`].
 pub(crate) const LINKER: &str = "x86_64-w64-mingw32-gcc";
 
 #[derive(clap::Args)]
@@ -32,9 +31,10 @@ pub(crate) struct Options {
     linux: Option<PathBuf>,
 }
 
-/// Lints the CLI and the development tasks for Windows. It links nothing, so it needs only the target [`TARGET`].
+/// Lints the CLI and the development tasks for Windows. It links nothing, so it needs only the target [`WINDOWS_TARGET`].
 pub(crate) fn check(toolbox: &Toolbox) -> Result<Command> {
-    let mut command = toolbox.cargo(&["clippy", "--locked", "--target", TARGET, "--no-deps"])?;
+    let mut command =
+        toolbox.cargo(&["clippy", "--locked", "--target", WINDOWS_TARGET, "--no-deps"])?;
     command.args(["--package", "kvorum", "--package", "kvorum-cli", "--package", "xtask"]);
     command.args(["--", "--deny", "warnings"]);
     Ok(command)
@@ -50,7 +50,7 @@ pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
     let folder = toolbox.target()?.join("windows");
     let steps = Steps::new(if given.is_some() { 4 } else { 5 });
     steps.run("lint for Windows", || run_command(&mut check(&toolbox)?))?;
-    let windows = steps.run("build for Windows", || build(&toolbox, Some(TARGET)))?;
+    let windows = steps.run("build for Windows", || build(&toolbox, Some(WINDOWS_TARGET)))?;
     let linux = match given {
         Some(program) => program,
         None => steps.run("build for Linux", || build(&toolbox, None))?,

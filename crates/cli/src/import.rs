@@ -85,7 +85,7 @@ fn parsed<T>(file: &Path, parse: fn(&str) -> Result<T, String>) -> Result<T, Str
 }
 
 fn explain(why: &ImportError, order: &ImportArgs, logs: &[LogFile<'_>]) -> String {
-    let own = || logs.iter().find(|log| trace::is_trace(log.text));
+    let own = || logs.iter().find(|log| kvorum_trace::readers::is_trace(log.text));
     match (why, &order.patterns) {
         (ImportError::Unknown, Some(table)) => {
             format!("No pattern of {} fits a line that a node has written.", table.display())

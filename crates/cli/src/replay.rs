@@ -14,7 +14,7 @@ use kvorum_playground::{Archive, BadLink, Bookmark, Input, Playground, RUN_MARK,
 use kvorum_script::{Failure, Runner, parse_script};
 use kvorum_sim::counts::{counted, grouped};
 use kvorum_trace::Observation;
-use kvorum_trace::trace::is_trace;
+use kvorum_trace::readers::is_trace;
 use serde_json::{Value, json};
 
 use super::output::{print, say};

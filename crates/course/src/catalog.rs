@@ -1,7 +1,6 @@
 //! The course: its lessons and challenges, in their order.
 
 use crate::file::heading;
-use crate::teacher::effort::reading_minutes;
 
 /// A file of the course.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -121,4 +120,13 @@ impl Entry {
     pub fn is_challenge(&self) -> bool {
         CHALLENGES.iter().any(|challenge| challenge.id == self.id)
     }
+}
+
+/// How long the lesson with this text takes.
+pub(crate) fn reading_minutes(text: &str) -> usize {
+    let letters: usize = text.lines().filter_map(|it| it.strip_prefix("#: ")).map(str::len).sum();
+    let count = |start: &str| text.lines().filter(|line| line.starts_with(start)).count();
+    // 15 characters per second of reading, 12 seconds of animation per sentence, 45 seconds of thought per question.
+    let seconds = letters / 15 + 12 * count("#: ") + 45 * count("#predict ");
+    seconds.div_ceil(60).max(1)
 }

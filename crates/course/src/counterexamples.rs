@@ -33,7 +33,7 @@ pub struct RuleCounterexample {
     pub text: &'static str,
 }
 
-macro_rules! famous {
+macro_rules! counterexamples {
     ($($rule:ident $name:literal),* $(,)?) => {
         [$(RuleCounterexample {
             rule: Rule::$rule,
@@ -43,7 +43,7 @@ macro_rules! famous {
 }
 
 /// One for each rule, in the order of [`Rule::TABLE`].
-pub const COUNTEREXAMPLES: [RuleCounterexample; Rule::TABLE.len()] = famous![
+pub const COUNTEREXAMPLES: [RuleCounterexample; Rule::TABLE.len()] = counterexamples![
     ElectionRestriction "election-restriction",
     VoteOnDisk "vote-on-disk",
     LogOnDisk "log-on-disk",

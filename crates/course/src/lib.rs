@@ -10,7 +10,7 @@
 //! it. [`Assignment`] and [`Answer`] are the two links of homework. The browser stores [`Progress`] and [`Solutions`].
 //! [`Submissions`] finds the answers of a class in its files, and a [`ClassGrader`] grades them. A teacher writes a challenge
 //! as a [`Draft`]; [`check_challenge`] validates it, like the built-in ones. A [`RuleCounterexample`] opens as a run of two
-//! branches. In a [`Exercise`], the student writes a program. A [`Protocol`] is Raft or an alternative to it, as a
+//! branches. In an [`Exercise`], the student writes a program. A [`Protocol`] is Raft or an alternative to it, as a
 //! program. Nothing here depends on a browser.
 
 mod caption;

@@ -1,5 +1,5 @@
 //! The messages between pages and the hub: their types, their limits, and the answers to a terminal's requests. This
-//! module does no I/O. The server is in the package `hub`, the page's side in `src/class`.
+//! crate does no I/O. The server is `kvorum_server`, the page's side in `src/class`.
 //!
 //! The hub holds one *live run*. A page that plays it is its *host*. Without a host, the hub plays the run itself. The
 //! player answers requests to the cluster ([`LiveRequest`]) and reports changes of the run ([`RunUpdate`]).
@@ -73,9 +73,10 @@ pub use lesson_questions::{LessonQuestions, question_of};
 pub use limits::{LIMITS, Limits};
 pub use live_request::LiveRequest;
 pub use message::{
-    FromHub, FromPage, LiveRun, Message, MessageError, OfferedRun, Position, StorageEntry, VERSION,
-    read, write,
+    FromHub, FromPage, LiveRun, Message, MessageError, OfferedRun, StorageEntry, VERSION, read,
+    write,
 };
+pub use news::Position;
 pub use news::{Extent, RunUpdate, UpdateTracker};
 pub use participant::{FromParticipant, ToParticipant};
 pub use prepared_questions::{BadQuestions, MAX_QUESTIONS_CHARS, PreparedQuestion};

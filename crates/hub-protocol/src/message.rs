@@ -17,15 +17,12 @@
 
 use std::fmt;
 
-use kvorum_determinism::digest::Digest;
-use kvorum_determinism::time::Time;
-use kvorum_playground::{Archive, Playground, Speed};
 use kvorum_script::CurlAnswer;
-use kvorum_script::recording::Instant;
 use kvorum_trace::trace;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use super::news::Position;
 use super::news::RunUpdate;
 use super::participant::{FromParticipant, ToParticipant};
 use super::state::{Command, HostView};
@@ -132,48 +129,6 @@ pub struct StorageEntry {
     pub id: String,
     pub line: String,
     pub name: String,
-}
-
-/// The instant of the live run that its host shows, and how it plays.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Position {
-    /// The number of events.
-    pub events: u64,
-    /// Microseconds of cluster time.
-    pub at: u64,
-    /// The number of actions performed so far, if more actions of the same instant follow.
-    pub done: Option<u64>,
-    pub digest: u64,
-    pub playing: bool,
-    /// As [`Speed::get`] returns it.
-    pub speed: u32,
-}
-
-impl Position {
-    /// The position of a playground.
-    pub fn of(playground: &Playground) -> Self {
-        let Instant { events, at } = playground.instant();
-        Self {
-            events,
-            at: at.as_micros(),
-            done: playground.done_of_the_instant().map(|done| done as u64),
-            digest: playground.digest().0,
-            playing: playground.is_playing(),
-            speed: playground.speed().get(),
-        }
-    }
-
-    /// Stores the position in the archive of its run.
-    pub fn note_in(&self, archive: &mut Archive) {
-        let shown = Instant { events: self.events, at: Time::from_micros(self.at) };
-        (archive.speed, archive.playing) = (Speed::new(self.speed), self.playing);
-        if let Some(branch) = archive.branches.get_mut(archive.current) {
-            branch.shown = shown;
-            branch.played = branch.played.max(shown);
-            branch.done = self.done.and_then(|done| usize::try_from(done).ok());
-            branch.digest = Some(Digest(self.digest));
-        }
-    }
 }
 
 impl FromPage {

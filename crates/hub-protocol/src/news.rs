@@ -7,8 +7,6 @@ use kvorum_raft::Behavior;
 use kvorum_script::recording::{Instant, RecordingError, TimedAction};
 use serde::{Deserialize, Serialize};
 
-use super::message::Position;
-
 /// The changes since the last update.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunUpdate {
@@ -133,6 +131,48 @@ impl UpdateTracker {
         let position = now.position;
         self.told = Some(now);
         Some(RunUpdate { run, lines, position })
+    }
+}
+
+/// The instant of the live run that its host shows, and how it plays.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Position {
+    /// The number of events.
+    pub events: u64,
+    /// Microseconds of cluster time.
+    pub at: u64,
+    /// The number of actions performed so far, if more actions of the same instant follow.
+    pub done: Option<u64>,
+    pub digest: u64,
+    pub playing: bool,
+    /// As [`Speed::get`] returns it.
+    pub speed: u32,
+}
+
+impl Position {
+    /// The position of a playground.
+    pub fn of(playground: &Playground) -> Self {
+        let Instant { events, at } = playground.instant();
+        Self {
+            events,
+            at: at.as_micros(),
+            done: playground.done_of_the_instant().map(|done| done as u64),
+            digest: playground.digest().0,
+            playing: playground.is_playing(),
+            speed: playground.speed().get(),
+        }
+    }
+
+    /// Stores the position in the archive of its run.
+    pub fn note_in(&self, archive: &mut Archive) {
+        let shown = Instant { events: self.events, at: Time::from_micros(self.at) };
+        (archive.speed, archive.playing) = (Speed::new(self.speed), self.playing);
+        if let Some(branch) = archive.branches.get_mut(archive.current) {
+            branch.shown = shown;
+            branch.played = branch.played.max(shown);
+            branch.done = self.done.and_then(|done| usize::try_from(done).ok());
+            branch.digest = Some(Digest(self.digest));
+        }
     }
 }
 

@@ -1,5 +1,5 @@
 //! Searches for each mistake of `content/programs/mistakes.json` from seed 0 on, shrinks the finding, and prints a table:
-//! `cargo bench -p javascript --bench mistakes [WORD]`.
+//! `cargo bench -p kvorum-js --bench mistakes [WORD]`.
 
 #[path = "../tests/programs/raft/mistakes.rs"]
 #[expect(dead_code, reason = "the search does not use the seeds of the tests")]

@@ -1,4 +1,4 @@
-//! How long a step of `content/programs/raft.js` takes, by the length of its log: `cargo bench -p javascript`.
+//! How long a step of `content/programs/raft.js` takes, by the length of its log: `cargo bench -p kvorum-js`.
 
 use std::time::Instant;
 

@@ -6,7 +6,7 @@
 //! # Design
 //!
 //! `boa_engine` runs the source. A *machine* (`machine.rs`) is a Boa context with the program loaded, stripped of
-//! everything that is nondeterministic or could hold state (`realm`). After each step, the node's state, its *memory*,
+//! everything that is nondeterministic or could hold state (`sandbox`). After each step, the node's state, its *memory*,
 //! is read out of the context (`memory`). A machine caches the objects of that memory, because recreating them would
 //! take most of a step's time. The results are the same with and without the cache.
 //!

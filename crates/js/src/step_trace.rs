@@ -1,6 +1,6 @@
 //! Traces a step: which lines change the node's Raft state, and which lines cause effects.
 //!
-//! The program runs with a probe before each statement (`reading/tracing.rs`). A change between two probes is
+//! The program runs with a probe before each statement (`analysis/probes.rs`). A change between two probes is
 //! attributed to the statement of the first.
 
 use boa_engine::vm::SourcePath;

@@ -1,7 +1,9 @@
-//! The playground: the one reducer behind every button, key and console line.
+//! The playground: a simulated cluster under a user's control, with one reducer behind every button, key and console line.
 //!
-//! [`Playground::apply`] either applies an [`Input`], or changes nothing and returns a [`Problem`]. [`view`] holds
-//! plain data for a page to draw. Playback pauses when a property breaks.
+//! [`Playground::apply`] either applies an [`Input`], or changes nothing and returns a [`Problem`]. The playground records
+//! each action in its [`history`], so the user can rewind, and an action in the past begins a branch. [`view`] has the plain
+//! data that a page draws, and [`projection`] fills it from the cluster. Work that takes longer than a frame, such as finding
+//! the causes of an event, is done in pieces by [`jobs`]. [`formats`] writes runs as files, links and exports.
 
 mod accessors;
 mod exportable;
@@ -123,6 +125,7 @@ impl Playground {
 
     /// Lowers the number of events per `Advance`. This is for untrusted scripts, whose wait conditions are checked
     /// after each event and may be slow.
+    #[doc(hidden)]
     pub fn in_small_pieces(mut self) -> Self {
         self.events_per_advance = EVENTS_PER_SMALL_ADVANCE;
         self

@@ -4,7 +4,7 @@ use std::ops::{Deref, DerefMut, Index};
 
 use kvorum_determinism::sorted::SortedMap;
 
-use super::message::NodeId;
+use super::ids::NodeId;
 
 /// A [`SortedMap`] with faster lookups by node id. Ids start at 1 and most clusters have no gaps, so node `n` is
 /// usually the `n`th entry, and never a later one.

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use super::config::Config;
-use super::message::{NodeId, Position};
+use super::ids::{NodeId, Position};
 
 /// A change of the configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]

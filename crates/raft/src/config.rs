@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use kvorum_determinism::digest::Digester;
 
-use super::message::NodeId;
+use super::ids::NodeId;
 
 /// A configuration of the cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

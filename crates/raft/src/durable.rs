@@ -1,7 +1,8 @@
 //! The state on a server's disk, and how it changes.
 
+use super::ids::{Index, NodeId, Position, Term};
 use super::log::Log;
-use super::message::{Entry, Index, NodeId, Position, Snapshot, Term};
+use super::message::{Entry, Snapshot};
 
 /// The persistent state of Figure 2, which a node reads from its disk when it starts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

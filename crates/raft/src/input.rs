@@ -2,7 +2,8 @@
 
 use super::change::Change;
 use super::durable::Ticket;
-use super::message::{Data, Envelope, NodeId};
+use super::ids::NodeId;
+use super::message::{Data, Envelope};
 
 /// The input of one step.
 #[derive(Clone, Debug, PartialEq, Eq)]

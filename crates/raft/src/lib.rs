@@ -1,8 +1,9 @@
-//! One server's consensus: Raft, as in "In Search of an Understandable Consensus Algorithm"
+//! The consensus of one node: Raft, as in "In Search of an Understandable Consensus Algorithm"
 //! (extended version; "the paper") and Diego Ongaro's dissertation ("the thesis").
 //!
 //! A [`Node`] does no I/O and knows no store. It gets an [`Input`] and the time by its own clock, and returns
-//! [`Effects`]. The files beside this one define the types; `node/` has the logic. This table maps the paper's Figure 2
+//! [`Effects`]. Its host applies the committed entries to a state machine, such as the key-value [`store`]. The files
+//! beside this one define the types; `node/` has the logic. This table maps the paper's Figure 2
 //! to the files:
 //!
 //! | Figure 2 | here |
@@ -192,6 +193,7 @@ mod change;
 mod config;
 mod durable;
 mod effects;
+mod ids;
 mod input;
 mod invariants;
 mod log;
@@ -211,12 +213,13 @@ pub use effects::{
     Effects, Note, ReadAnswer, ReadProof, Refusal, RefusedVote, SnapshotAbort, StepDown,
     TransferEnd,
 };
+pub use ids::{Index, NodeId, Position, Term};
 pub use input::{Input, ReadId, ReadMode};
 pub use invariants::Lapses;
 pub use log::{Log, SharedEntries};
 pub use message::{
-    AppendResult, Data, Entry, Envelope, Index, Message, MessageKind, NodeId, Payload, Position,
-    Snapshot, SnapshotInfo, Term, count,
+    AppendResult, Data, Entry, Envelope, Message, MessageKind, Payload, Snapshot, SnapshotInfo,
+    count,
 };
 pub use node::{Leader, Node, Progress, ProgressState, Role, Transfer};
 pub use quorum::{Agreement, QuorumCount, majority};

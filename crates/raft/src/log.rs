@@ -6,7 +6,8 @@
 
 use std::sync::Arc;
 
-use super::message::{Entry, Index, Position, Term, count};
+use super::ids::{Index, Position, Term};
+use super::message::{Entry, count};
 
 /// A server's log.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! Majorities, and majorities of two sets of voters at once: pure arithmetic over a configuration.
 
 use super::config::Config;
-use super::message::NodeId;
+use super::ids::NodeId;
 use super::rules::{Rule, Rules};
 
 /// How many of these voters make a majority.
@@ -121,7 +121,7 @@ fn reached_by_half<T: Copy + Ord>(
 
 #[cfg(test)]
 mod tests {
-    use super::super::message::Index;
+    use super::super::ids::Index;
     use super::*;
 
     fn config(size: u32) -> Config {

@@ -1,11 +1,10 @@
-//! The hub: a small native server that shares one live run with terminals, pages and a class. [`program`] is the CLI.
+//! The hub: a small native server that shares one live run with terminals, pages and a class.
 //!
 //! A separate thread plays the run, or hands it to a page ([`live_run`]). The server's tasks reach this thread through
 //! a channel: [`terminal`] answers HTTP requests, [`pages`] talks to pages that can play the run, and [`participants`]
 //! to those that follow it. [`kvorum_hub_protocol`] defines and explains the messages. Nothing is written to disk.
 //!
-//! Instead of the live run, the hub can serve a real cluster ([`live`]): processes of [`etcd`] or of any program
-//! ([`nodes`]).
+//! Instead of the live run, the hub can serve a real cluster of `kvorum_process` ([`real_cluster`]).
 
 mod access;
 pub mod addresses;

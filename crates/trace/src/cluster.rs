@@ -11,17 +11,16 @@ use kvorum_sim::cluster::{
     Status as Process,
 };
 
+use super::flight::HELD;
 use super::flight::{Body, Flight};
 use super::judges::{EventStamp, Judges};
-use super::member::{Member, Role, StoreContents};
+use super::member::{Member, StoreContents};
 use super::requests::Requests;
+use super::trace::Role;
 use super::trace::{Fate, Mail, Status, System, SystemInfo, TraceEvent, TraceEventKind};
 
 /// The delay that releases a message that was held for inspection.
 pub const RELEASE_DELAY: Duration = Duration::from_micros(1);
-
-/// How long a message is held while the user reads its card.
-pub const HELD: Duration = Duration::from_secs(60);
 
 /// Limits the messages in flight, since a trace may never report that a message arrived or was lost.
 const MAX_FLIGHTS: usize = 5_000;

@@ -15,8 +15,9 @@ use kvorum_raft::{Index, NodeId, Note, Position, RefusedVote, StepDown, Term};
 use kvorum_sim::cluster::{RaftChange, RoleKind, Status};
 
 use super::cluster::Cluster;
-use super::member::{Log, Member, Role};
+use super::member::{Log, Member};
 use super::message::{Entry, Kind, NOOP_TEXT, RaftMessage};
+use super::trace::Role;
 
 impl Cluster {
     pub(super) fn deduce_from_sent(&mut self, from: NodeId, to: NodeId, message: &RaftMessage) {

@@ -7,7 +7,8 @@ use kvorum_script::{
 use kvorum_sim::cluster::{Answer, Status};
 
 use super::cluster::Cluster;
-use super::member::{Member, Role};
+use super::member::Member;
+use super::trace::Role;
 
 impl Cluster {
     /// Checks a condition that a script waits for; `answer` is the answer to the last request. The error describes the

@@ -1,12 +1,14 @@
 //! Everything in flight: messages between members, requests and their answers.
 
-use kvorum_determinism::time::Time;
+use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::view::{MessageDetail, MessageEnd, MessageView, Shape, WireText};
 use kvorum_raft::NodeId;
 
-use super::cluster::HELD;
 use super::message::RaftMessage;
 use super::trace::Mail;
+
+/// How long a message is held while the user reads its card.
+pub const HELD: Duration = Duration::from_secs(60);
 
 /// A message on its way.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,8 +2,8 @@
 //!
 //! An observer writes a [`trace`], one event per line. [`Cluster`] deduces the known state at an instant from it
 //! (`deduction.rs` does so for messages), and [`Observation`] keeps the history, so that a page can rewind while the
-//! cluster keeps running. State that was not observed stays unknown. This module needs no browser or network: the
-//! package `hub` watches the processes and their traffic.
+//! cluster keeps running. State that was not observed stays unknown. This crate needs no browser or network:
+//! `kvorum_process` watches the processes and their traffic.
 //!
 //! `dialect/` interprets a program's messages, and `capabilities.rs` lists the commands that each kind of system supports.
 //! `twin.rs` starts a simulated cluster beside a real one. `expect.rs` checks a script's expectations, `judges/` checks
@@ -30,13 +30,14 @@ pub mod trace;
 mod twin;
 
 pub use capabilities::{UnsupportedCommand, check_action, check_command};
-pub use cluster::{Cluster, HELD, RELEASE_DELAY};
+pub use cluster::{Cluster, RELEASE_DELAY};
 pub use dialect::{Dialect, Interpreter};
-pub use member::Role;
+pub use flight::HELD;
 pub use message::{Entry, Kind, RaftMessage};
 pub use observation::{HubCommand, Observation, Source, TRACE_MARK};
 pub use readers::read as read_raft_trace;
-pub use report::Report;
+pub use trace::Report;
+pub use trace::Role;
 pub use trace::{FromObserver, FromPage, TraceError, TraceEvent, TraceEventKind};
 pub use twin::begin_twin;
 

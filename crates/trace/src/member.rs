@@ -6,10 +6,10 @@ use std::sync::Arc;
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Status;
-use serde::{Deserialize, Serialize};
 
 use super::message::Entry;
 use super::trace::Health;
+use super::trace::Role;
 
 /// How many entries of a log are kept.
 const MAX_ENTRIES: usize = 256;
@@ -17,17 +17,6 @@ const MAX_ENTRIES: usize = 256;
 /// How many printed lines of a process are kept, and how many problems.
 const MAX_PRINTED_LINES: usize = 100;
 const MAX_PROBLEMS: usize = 5;
-
-/// The role of a member, as far as it was observed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Role {
-    Follower,
-    /// It asks for pre-votes.
-    PreCandidate,
-    Candidate,
-    Leader,
-}
 
 /// A member, as far as it is known.
 #[derive(Clone, Debug)]

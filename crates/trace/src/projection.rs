@@ -17,8 +17,9 @@ use kvorum_sim::cluster::Status;
 
 use super::cluster::Cluster;
 use super::flight::Flight;
-use super::member::{Member, Role};
+use super::member::Member;
 use super::message::{Entry, IN_ETCD};
+use super::trace::Role;
 use super::trace::{Fate, System};
 
 /// How many of a log's last entries a card gets.

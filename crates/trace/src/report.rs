@@ -3,37 +3,11 @@
 use kvorum_determinism::time::Time;
 use kvorum_raft::{NodeId, Term};
 use kvorum_sim::cluster::{RaftChange, RoleKind};
-use serde::{Deserialize, Serialize};
 
 use super::cluster::Cluster;
-use super::member::{Member, Role};
-
-/// A node's own record of its state. Omitted fields are unchanged.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct Report {
-    pub node: u32,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub role: Option<Role>,
-    /// 0 if the term is unknown.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub term: Option<u64>,
-    /// The candidate that it has voted for in `term`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub vote: Option<u32>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub leader: Option<u32>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub commit_index: Option<u64>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub last_applied: Option<u64>,
-    /// The index of the last entry of its log.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub last_index: Option<u64>,
-    /// Whether it may have restarted without a line since its last report. The two are then not compared.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub after_gap: bool,
-}
+use super::member::Member;
+use super::trace::Report;
+use super::trace::Role;
 
 impl Cluster {
     /// Applies a node's report, trusting it.

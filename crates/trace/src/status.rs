@@ -7,7 +7,8 @@ use kvorum_raft::{NodeId, Note, StepDown, Term};
 use kvorum_sim::cluster::{RaftChange, RoleKind};
 
 use super::cluster::Cluster;
-use super::member::{Member, Role};
+use super::member::Member;
+use super::trace::Role;
 use super::trace::{Health, Status};
 
 /// The maximum age of a member's status answer.

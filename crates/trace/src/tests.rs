@@ -12,6 +12,7 @@ use super::{
     Entry, HubCommand, Kind, Observation, RaftMessage, Source, begin_twin, check_command,
     read_raft_trace,
 };
+use crate::readers::is_trace;
 
 const KILLED: &str = include_str!("../../../tests/observed/leader_killed.trace");
 const PARTITIONED: &str = include_str!("../../../tests/observed/leader_partitioned.trace");
@@ -313,7 +314,7 @@ const OF_RAFT: &str = r#"{"level":"debug","ts":1000000000,"msg":"trace","tag":"t
 
 #[test]
 fn a_trace_of_etcds_raft_library_opens() {
-    assert!(trace::is_trace(OF_RAFT) && trace::is_trace(KILLED) && !trace::is_trace("cluster 3"));
+    assert!(is_trace(OF_RAFT) && is_trace(KILLED) && !is_trace("cluster 3"));
     let mut observation = Observation::of_file(OF_RAFT).unwrap();
     observation.apply(Input::SeekEnd).unwrap();
     let view = observation.view();
@@ -340,7 +341,7 @@ fn a_trace_is_known_by_what_is_in_it() {
         (events.len(), events.last().map(|event| event.at))
     };
     for form in forms {
-        assert!(trace::is_trace(&form), "{form}");
+        assert!(is_trace(&form), "{form}");
         assert_eq!(length(&form), length(OF_RAFT), "{form}");
     }
     assert_eq!(length(OF_RAFT).1, Some(kvorum_determinism::time::Time::from_micros(7_000)));

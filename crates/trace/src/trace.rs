@@ -10,8 +10,6 @@ use kvorum_sim::cluster::Answer;
 use serde::{Deserialize, Serialize};
 
 use super::message::RaftMessage;
-use super::readers::is_log;
-use super::report::Report;
 
 /// The longest trace that is read, in bytes: hours of a cluster at a speed that people can follow.
 pub const MAX_TRACE_BYTES: usize = 64 * 1024 * 1024;
@@ -254,11 +252,6 @@ impl fmt::Display for TraceError {
 
 impl std::error::Error for TraceError {}
 
-/// Whether a file looks like a trace, or like a log of which one can be made.
-pub fn is_trace(text: &str) -> bool {
-    is_own(text) || is_log(text)
-}
-
 /// Whether the text is in Kvorum's own trace format.
 pub(super) fn is_own(text: &str) -> bool {
     beginning(text)
@@ -290,4 +283,42 @@ pub fn write(event: &TraceEvent) -> String {
     let mut line = serde_json::to_string(event).unwrap_or_default();
     line.push('\n');
     line
+}
+
+/// A node's own record of its state. Omitted fields are unchanged.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Report {
+    pub node: u32,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub role: Option<Role>,
+    /// 0 if the term is unknown.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub term: Option<u64>,
+    /// The candidate that it has voted for in `term`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub vote: Option<u32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub leader: Option<u32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub commit_index: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_applied: Option<u64>,
+    /// The index of the last entry of its log.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_index: Option<u64>,
+    /// Whether it may have restarted without a line since its last report. The two are then not compared.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub after_gap: bool,
+}
+
+/// The role of a member, as far as it was observed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Role {
+    Follower,
+    /// It asks for pre-votes.
+    PreCandidate,
+    Candidate,
+    Leader,
 }

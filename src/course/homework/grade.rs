@@ -40,7 +40,7 @@ pub(crate) struct Props {
     pub(crate) on_close: Callback<()>,
 }
 
-/// An `Rc` that is compared by pointer, so that comparing props stays cheap.
+/// A `Rc` that is compared by pointer, so that comparing props stays cheap.
 #[derive(Clone)]
 pub(crate) struct RcByPointer<T>(pub(crate) Rc<T>);
 

@@ -195,7 +195,7 @@ fn parts_of_events() -> String {
         &["SystemInfo", "System", "Status", "Health", "Mail", "Fate", "TraceAnswer"],
     );
     of_trace
-        + &types(Written::Json, "crates/trace/src/report.rs", &["Report"])
-        + &types(Written::Json, "crates/trace/src/member.rs", &["Role"])
+        + &types(Written::Json, TRACE, &["Report"])
+        + &types(Written::Json, TRACE, &["Role"])
         + &types(Written::Json, "crates/trace/src/message.rs", &["RaftMessage", "Kind", "Entry"])
 }

@@ -153,8 +153,8 @@ fn open_address(address: &str) -> Playground {
 
 /// Steps through events until the expectation `claim` is met.
 fn wait_for(playground: &mut Playground, claim: &str, title: &str) {
-    const MOST_EVENTS: usize = 30_000;
-    for _ in 0..MOST_EVENTS {
+    const MAX_EVENTS: usize = 30_000;
+    for _ in 0..MAX_EVENTS {
         if playground.apply(Input::Console(format!("expect {claim}"))).is_ok() {
             return;
         }

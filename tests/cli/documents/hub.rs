@@ -164,11 +164,11 @@ fn types_in_messages() -> String {
     let of_run = types(
         Written::Bytes,
         "crates/hub-protocol/src/message.rs",
-        &["OfferedRun", "LiveRun", "StorageEntry", "Position"],
+        &["OfferedRun", "LiveRun", "StorageEntry"],
     );
     let of_class = ["RequestPolicy", "ClassQuestion", "ClassView", "Person", "HostView", "Command"];
     of_run
-        + &types(Written::Bytes, "crates/hub-protocol/src/news.rs", &["RunUpdate"])
+        + &types(Written::Bytes, "crates/hub-protocol/src/news.rs", &["Position", "RunUpdate"])
         + &types(Written::Bytes, "crates/hub-protocol/src/store_request.rs", &["StoreRequest"])
         + &types(Written::Bytes, "crates/hub-protocol/src/state.rs", &of_class)
 }

@@ -6,7 +6,7 @@
 //!
 //! # Design
 //!
-//! In Chromium a script in the page (`eyes.js`) finds an element by the role and the name that the browser computes
+//! In Chromium a script in the page (`accessibility.js`) finds an element by the role and the name that the browser computes
 //! for screen readers. This takes one command of the driver instead of ten. In the other engines the role comes from
 //! WebDriver and the name from the text of the page (`engines/roles.rs`).
 //!

@@ -282,7 +282,8 @@ impl Page {
     /// Polls `function` inside the page for a few seconds. If it throws a string instead of an error, the test fails at
     /// once.
     async fn glimpse(&self, function: &str, arguments: &[Value]) -> WebDriverResult<Option<Value>> {
-        let script = format!("{}\nconst ask = {function};\n{GLIMPSE}", include_str!("eyes.js"));
+        let script =
+            format!("{}\nconst ask = {function};\n{GLIMPSE}", include_str!("accessibility.js"));
         let answer = self.driver.execute_async(script, arguments.to_vec()).await?;
         let answer = answer.json();
         if let Some(problem) = answer["problem"].as_str() {

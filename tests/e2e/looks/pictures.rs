@@ -18,8 +18,8 @@ use base64ct::{Base64, Encoding};
 use driver::states::DisplayMode::{self, Projector, Study};
 use driver::states::{Run, Size, fit, frames, state};
 use driver::{Page, Scheme};
-use likeness::{Difference, RgbaImage, difference, pack, read, shrink};
 use serde_json::{Value, json};
+use similarity::{Difference, RgbaImage, difference, pack, read, shrink};
 use thirtyfour::error::WebDriverResult;
 
 type Failure = Box<dyn Error + Send + Sync>;

@@ -4,7 +4,7 @@ use std::fs;
 
 use kvorum_playground::{Input, ViewSource};
 use kvorum_script::text::decode;
-use kvorum_trace::trace::is_trace;
+use kvorum_trace::readers::is_trace;
 use kvorum_trace::{Observation, TraceEventKind, trace};
 
 use super::read;

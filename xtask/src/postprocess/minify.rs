@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 
-use super::{fingerprint, replace_once};
+use crate::content::{fingerprint, replace_once};
 use crate::tools::{Toolbox, run as run_command};
 
 /// Minifies the styles and scripts that the page links, and updates the links to their new fingerprints.

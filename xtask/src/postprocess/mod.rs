@@ -23,8 +23,9 @@ use anyhow::{Context, Result, ensure};
 use sha2::{Digest, Sha256};
 
 use self::licences::FILE;
-use crate::release::git;
+use crate::content::{Minification, fingerprint, replace_once};
 use crate::split;
+use crate::tools::git;
 use crate::tools::{Toolbox, WASM_TARGET, esbuild, wasm_opt};
 
 const INERT_CSP: &str = r#"name="release-content-security-policy""#;
@@ -69,13 +70,6 @@ pub(crate) fn run() -> Result<()> {
 /// Marks a page as served by a hub.
 pub(crate) fn with_hub(page: &str) -> Result<String> {
     replace_once(page, NO_HUB, WITH_HUB)
-}
-
-/// Whether a release is optimized and minified. That needs Binaryen and esbuild, which need Node.js.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Minification {
-    Yes,
-    No,
 }
 
 /// Makes a release of the files that a build has written into a folder, and returns its page.
@@ -140,24 +134,6 @@ fn with_public_url(page: &str, address: &str) -> Result<String> {
 /// The commit that is built, with a `+` where files differ from it; `None` without git or its history.
 fn commit(root: &Path) -> Option<String> {
     git(root, &["describe", "--always", "--abbrev=10", "--exclude=*", "--dirty=+"])
-}
-
-/// SHA-256 in hexadecimal digits.
-pub(crate) fn digest(content: &[u8]) -> String {
-    Sha256::digest(content).iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
-/// A short content hash for file names.
-pub(crate) fn fingerprint(content: &[u8]) -> String {
-    digest(content)[..16].to_owned()
-}
-
-/// Replaces `from` with `to`.
-///
-/// Fails unless `from` occurs exactly once.
-pub(crate) fn replace_once(text: &str, from: &str, to: &str) -> Result<String> {
-    ensure!(text.matches(from).count() == 1, "The file must contain exactly one {from}.");
-    Ok(text.replace(from, to))
 }
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use serde_json::json;
 
-use super::{digest, fingerprint, replace_once};
+use crate::content::{digest, fingerprint, replace_once};
 
 const PAGE: &str = "index.html";
 const WORKER: &str = "service-worker.js";

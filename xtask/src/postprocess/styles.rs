@@ -9,7 +9,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
 
-use super::fingerprint;
+use crate::content::fingerprint;
 
 /// The file stems of the styles that only the second part of the module needs.
 const LATER: [&str; 21] = [

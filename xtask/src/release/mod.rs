@@ -18,9 +18,11 @@ use anyhow::{Context, Result, ensure};
 use time::OffsetDateTime;
 
 use crate::build::release_page;
+use crate::content::digest;
+use crate::postprocess::ACTIVE_CSP;
 use crate::postprocess::licences::{self, VERSION};
-use crate::postprocess::{ACTIVE_CSP, digest};
 use crate::release::archive::Archive;
+use crate::tools::git;
 use crate::tools::{Toolbox, has_target, output, prerequisites, run as run_command};
 
 const PROGRAM: &str = "kvorum";
@@ -204,12 +206,4 @@ fn time_of_commit(root: &Path) -> Result<OffsetDateTime> {
     let time =
         seconds.trim().parse().ok().and_then(|it| OffsetDateTime::from_unix_timestamp(it).ok());
     time.with_context(|| format!("`{seconds}` is not a number of seconds since 1970."))
-}
-
-/// The output of a git command; `None` without git or its history.
-pub(crate) fn git(root: &Path, arguments: &[&str]) -> Option<String> {
-    let mut command = Command::new("git");
-    command.args(arguments).current_dir(root).stderr(Stdio::null());
-    let answer = command.output().ok().filter(|answer| answer.status.success())?;
-    String::from_utf8(answer.stdout).ok().map(|text| text.trim().to_owned())
 }

@@ -13,7 +13,8 @@ use std::thread;
 use std::time::Duration;
 
 use crate::bundle::Files;
-use crate::postprocess::{code, fingerprint};
+use crate::content::fingerprint;
+use crate::postprocess::code;
 
 /// The route that names the current build. The page asks for it, and reloads when the answer changes.
 const BUILD_ROUTE: &str = "/.build";

@@ -22,7 +22,7 @@ use std::{fs, io, process, thread};
 
 use anyhow::{Context, Result, anyhow};
 
-use crate::postprocess::{Minification, fingerprint, replace_once};
+use crate::content::{Minification, fingerprint, replace_once};
 use crate::split::graph::Graph;
 use crate::tools::{Toolbox, WASM_TARGET, run as run_command, wasm_opt};
 

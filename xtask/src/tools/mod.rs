@@ -18,6 +18,7 @@ use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 
 use crate::output_prefix::PrefixedOutput;
+use crate::output_prefix::command_line;
 
 /// The newest Trunk that this Rust version compiles.
 const TRUNK: &str = "0.21.14";
@@ -33,6 +34,7 @@ const CARGO_DENY: &str = "0.19.0";
 /// Checks the page's accessibility in the end-to-end tests.
 const AXE: &str = "4.14.1";
 pub(crate) const WASM_TARGET: &str = "wasm32-unknown-unknown";
+pub(crate) const WINDOWS_TARGET: &str = "x86_64-pc-windows-gnu";
 
 /// A tool with its pinned version.
 pub(crate) struct Tool {
@@ -196,13 +198,6 @@ pub(crate) fn output(command: &mut Command) -> Result<String> {
         bail!("`{}` failed ({}).\n{text}", command_line(command), output.status);
     }
     Ok(text)
-}
-
-/// A command as a user would type it.
-pub(crate) fn command_line(command: &Command) -> String {
-    let program = Path::new(command.get_program()).file_name().unwrap_or_default();
-    let words = [program].into_iter().chain(command.get_args());
-    words.map(|word| word.to_string_lossy().into_owned()).collect::<Vec<_>>().join(" ")
 }
 
 /// Removes the environment of the cargo that started this process, so that a nested cargo sees the same as in a
@@ -439,6 +434,14 @@ fn locked_version(root: &Path, package: &str) -> Result<String> {
         .and_then(|line| line.strip_prefix("version = \"")?.strip_suffix('"'))
         .map(str::to_owned)
         .with_context(|| format!("Cargo.lock has no package {package}."))
+}
+
+/// The output of a git command; `None` without git or its history.
+pub(crate) fn git(root: &Path, arguments: &[&str]) -> Option<String> {
+    let mut command = Command::new("git");
+    command.args(arguments).current_dir(root).stderr(Stdio::null());
+    let answer = command.output().ok().filter(|answer| answer.status.success())?;
+    String::from_utf8(answer.stdout).ok().map(|text| text.trim().to_owned())
 }
 
 #[cfg(test)]

@@ -8,13 +8,13 @@ use anyhow::{Result, bail};
 
 use crate::output_prefix::PrefixedOutput;
 use crate::test::step::Step;
+use crate::times;
 use crate::tools::browser::Browser;
 use crate::tools::other_browsers::OtherBrowsers;
 use crate::tools::{
     Tool, Toolbox, WASM_TARGET, axe, cache, cargo_deny, cargo_fuzz, esbuild, etcd, etcdctl,
     geckodriver, has_target, install, trunk, wasm_bindgen, wasm_opt,
 };
-use crate::{times, windows};
 
 enum Prerequisite {
     /// The standard library for WebAssembly.
@@ -172,7 +172,7 @@ fn install(need: &Prerequisite) -> bool {
     let voice = PrefixedOutput::of(need.name());
     let result = match need {
         Prerequisite::WasmTarget => install::target(WASM_TARGET, &voice),
-        Prerequisite::WindowsTarget => install::target(windows::TARGET, &voice),
+        Prerequisite::WindowsTarget => install::target(super::WINDOWS_TARGET, &voice),
         Prerequisite::Debian(program, packages) => install::debian(packages, program, &voice),
         Prerequisite::Tool(tool) => tool.install(&voice),
         Prerequisite::Browser => Browser::install(&voice),
@@ -203,7 +203,7 @@ impl Prerequisite {
     fn is_met(&self) -> Result<bool> {
         match self {
             Self::WasmTarget => has_target(WASM_TARGET),
-            Self::WindowsTarget => has_target(windows::TARGET),
+            Self::WindowsTarget => has_target(super::WINDOWS_TARGET),
             Self::Tool(tool) => tool.is_there(),
             Self::Browser => Ok(Browser::find().is_some()),
             Self::Engines => Ok(OtherBrowsers::find().is_some()),

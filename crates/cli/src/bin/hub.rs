@@ -1,4 +1,4 @@
-//! The CLI under its alias `hub`, for the development commands and `cargo run --package hub`.
+//! The CLI under its alias `hub`, for the development commands and `cargo run --bin hub`.
 
 use std::process::ExitCode;
 

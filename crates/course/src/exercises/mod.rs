@@ -1,7 +1,7 @@
 //! *Build it*: eight exercises ("stages" for users) in which a student writes Raft. `docs/learn/build-it.md` describes them.
 //!
-//! A [`Exercise`] has a program with gaps (`versions.rs` derives it and its solution from one source), and a scenario of
-//! faults that targets those gaps (`scenarios.rs`, played by `runner.rs`). A [`ExerciseProgram`] runs a student's program through
+//! An [`Exercise`] has a program with gaps (`versions.rs` derives it and its solution from one source), and a scenario of
+//! faults that targets those gaps (`scenarios.rs`, played by `runner.rs`). An [`ExerciseProgram`] runs a student's program through
 //! short trials of that scenario and gives a [`Verdict`]. `similarity.rs` compares programs.
 
 mod clues;

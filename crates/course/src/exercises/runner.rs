@@ -1,4 +1,4 @@
-//! A running trial, and the building blocks of the scenarios in `weather.rs`.
+//! A running trial, and the building blocks of the scenarios in `scenarios.rs`.
 //!
 //! A trial steers (it makes a certain node time out, but continues if another one wins) and demands (a leader, an
 //! answer). The demands make a program fail that does nothing, and every correct program meets them.

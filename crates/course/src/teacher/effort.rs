@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::catalog::Entry;
+use crate::catalog::{Entry, reading_minutes};
 use crate::exercises::Exercise;
 use crate::file::CourseFile;
 use crate::homework::{Assignment, Part};
@@ -66,13 +66,4 @@ impl Assignment {
     pub fn minutes(&self) -> usize {
         self.parts.iter().filter_map(Part::effort).map(|effort| effort.minutes).sum()
     }
-}
-
-/// How long the lesson with this text takes.
-pub(crate) fn reading_minutes(text: &str) -> usize {
-    let letters: usize = text.lines().filter_map(|it| it.strip_prefix("#: ")).map(str::len).sum();
-    let count = |start: &str| text.lines().filter(|line| line.starts_with(start)).count();
-    // 15 characters per second of reading, 12 seconds of animation per sentence, 45 seconds of thought per question.
-    let seconds = letters / 15 + 12 * count("#: ") + 45 * count("#predict ");
-    seconds.div_ceil(60).max(1)
 }

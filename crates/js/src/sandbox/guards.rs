@@ -97,7 +97,7 @@ pub(super) fn install_guards(engine: &mut Engine) -> JsResult<()> {
     guard(&json, js_string!("parse").into(), Guard::Work(parsed), engine)
 }
 
-/// Adds the setter that measures each concatenated string (`analysis/joining.rs`).
+/// Adds the setter that measures each concatenated string (`analysis/concatenation.rs`).
 pub(super) fn measure_joins(engine: &mut Engine) -> JsResult<()> {
     let measure = NativeFunction::from_fn_ptr(|_, given, engine| {
         if let Some(text) = given.get_or_undefined(0).as_string()

@@ -144,6 +144,7 @@ impl Bookmark {
     /// the digest there, and the number of performed actions if needed. Optional lines follow for the behavior, the
     /// title, the note and the start. Each further line is an action, preceded by the number of events and microseconds
     /// since the previous one.
+    #[doc(hidden)]
     pub fn to_text(&self) -> String {
         let ClusterConfig { nodes, seed } = self.recording.cluster_config;
         let Instant { events, at } = self.shown;
@@ -168,6 +169,7 @@ impl Bookmark {
     }
 
     /// Parses the output of [`Bookmark::to_text`]. Fails at the first malformed line, or if the run exceeds the limits.
+    #[doc(hidden)]
     pub fn from_text(text: &str) -> Result<Self, BadLink> {
         let mut lines = text.lines().enumerate().peekable();
         let (_, first) = lines.next().unwrap_or_default();

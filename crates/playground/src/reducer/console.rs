@@ -1,7 +1,7 @@
 //! The console: executes lines of the script language while the cluster keeps playing.
 //!
 //! A typed request does not block; its answer is printed when it arrives. Waits and input of several lines run as a
-//! script (`script_run.rs`).
+//! script (`script_run`).
 
 use std::collections::VecDeque;
 

@@ -26,7 +26,10 @@ impl fmt::Display for RunId {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Spot {
     /// The run that it belongs to; in another run it has no meaning.
+    #[doc(hidden)]
     pub run: RunId,
+    #[doc(hidden)]
     pub branch: usize,
+    #[doc(hidden)]
     pub position: RunPosition,
 }

@@ -1,7 +1,7 @@
 //! Raft for Maelstrom's workload lin-kv, written with the library `maelstrom-node`. It uses nothing of Kvorum.
 //!
 //! ```text
-//! cargo build --package hub --example raft
+//! cargo build --example raft
 //! kvorum run --on target/debug/examples/raft --storm 60s
 //! ```
 //!

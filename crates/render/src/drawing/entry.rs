@@ -3,8 +3,8 @@
 use kvorum_playground::view::{EntryView, Safety};
 
 use super::svg::{Svg, TextStyle};
+use crate::geometry::Point;
 use crate::geometry::layout::Rect;
-use crate::geometry::message_path::Point;
 
 /// Draws an entry from its upper left corner, underlined if it is committed. `gap` is the distance to the next entry.
 pub(super) fn draw_entry(

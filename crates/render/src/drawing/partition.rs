@@ -7,8 +7,9 @@ use kvorum_raft::NodeId;
 
 use super::svg::Svg;
 use crate::format::words::side_letter;
+use crate::geometry::Point;
 use crate::geometry::layout::Layout;
-use crate::geometry::message_path::{self, Point, barrier, distance_between};
+use crate::geometry::message_path::{self, barrier, distance_between};
 use crate::geometry::partition_outline::{between, enclosure, ground};
 use crate::geometry::signs;
 

@@ -10,8 +10,8 @@ use super::{message, partition};
 use crate::format::words::{
     blocked_words, committed_words, empty_log_words, role_words, shown_vote, side_letter,
 };
+use crate::geometry::Point;
 use crate::geometry::layout::{Density, Layout, Rect};
-use crate::geometry::message_path::Point;
 use crate::geometry::signs;
 
 /// The size of a picture of the stage alone, in pixels.

@@ -3,8 +3,8 @@
 use std::fmt::Display;
 
 use super::colors::Colors;
+use crate::geometry::Point;
 use crate::geometry::layout::Rect;
-use crate::geometry::message_path::Point;
 use crate::geometry::signs;
 use crate::geometry::signs::{Color, Sign};
 

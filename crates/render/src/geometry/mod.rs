@@ -13,3 +13,6 @@ pub mod scale;
 pub mod signs;
 pub mod spacetime;
 pub mod span;
+
+/// A point of the stage.
+pub type Point = (f64, f64);

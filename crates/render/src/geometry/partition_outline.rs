@@ -6,8 +6,9 @@
 
 use kvorum_raft::NodeId;
 
+use crate::geometry::Point;
 use crate::geometry::layout::{Layout, Rect};
-use crate::geometry::message_path::{Point, closest, distance_between};
+use crate::geometry::message_path::{closest, distance_between};
 
 /// The two sides of a line: the nodes whose cards have their middle on its left, and the others. One
 /// of them is empty where the line separates nobody.

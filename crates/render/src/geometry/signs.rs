@@ -13,7 +13,7 @@ use Color::{
 use Part::{Area, Fill, Line};
 use kvorum_playground::view::{MarkKind, MessageView, RoleView, Shape, Status};
 
-use crate::geometry::message_path::Point;
+use crate::geometry::Point;
 
 /// The parts of a sign, in the order in which they are drawn. A label is written on top, in [`Color::OnTerm`].
 pub type Sign = &'static [Part];

@@ -33,7 +33,7 @@ use event::{Event, Queue};
 use machine::apply::RequestCache;
 use machine::server::Process;
 
-pub use actions::action::{Action, ActionError, ClockChange, MessageAction, MessageRef, Timing};
+pub use actions::action::{Action, ActionError, ClockChange, MessageAction, Timing};
 pub use actions::chaos::{FaultKind, FaultMix, drift, later_fault};
 pub use clients::client::{
     Answer, CLIENT_TIMEOUT, CallEvent, ClientAnswer, Consistency, Hop, Operation, Postponement,
@@ -51,6 +51,7 @@ pub use machine::program_step::ProgramStep;
 pub use machine::raft_fields::{RaftFields, RoleKind};
 pub use machine::server::{Server, Status};
 pub use machine::wal::{RecordError, decode as decode_write};
+pub use network::MessageRef;
 pub use network::{Body, Endpoint, Flight, Link, LinkChange, Loss, MessageId, Network};
 
 /// The most servers of a cluster.

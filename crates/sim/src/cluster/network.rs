@@ -12,7 +12,6 @@ use kvorum_raft::store::ClientId;
 use kvorum_raft::{Envelope, MessageKind, NodeId};
 use slab::Slab;
 
-use super::actions::action::MessageRef;
 use super::clients::client::{ClientAnswer, ClientRequest};
 use super::machine::raft_fields::kind_of;
 use crate::program::ProgramValue;
@@ -381,5 +380,24 @@ impl Network {
         let Flight { from, to, body, .. } = self.flights[slot.place()].clone();
         let way = self.way(from, to);
         self.post(now, (from, to), body, way)
+    }
+}
+
+/// Selects a message in flight.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MessageRef {
+    /// The oldest of a kind on a link.
+    Oldest { kind: MessageKind, from: NodeId, to: NodeId },
+    /// The one with this number.
+    Numbered(MessageId),
+}
+
+/// `RequestVote n1 -> n3`, `m17`.
+impl fmt::Display for MessageRef {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Oldest { kind, from, to } => write!(f, "{kind} {from} -> {to}"),
+            Self::Numbered(id) => write!(f, "m{}", id.0),
+        }
     }
 }

@@ -9,8 +9,9 @@ use kvorum_sim::cluster::{FactKind, RaftChange, Status};
 
 use super::faults::Faults;
 use super::{Arrival, Event, note_detail, unseen};
-use crate::member::{Member, Role};
+use crate::member::Member;
 use crate::message::Kind;
+use crate::trace::Role;
 
 /// How many candidacies of a node are remembered.
 const MAX_CANDIDACIES: usize = 32;

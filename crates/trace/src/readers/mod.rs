@@ -161,3 +161,8 @@ fn default_run(stories: &[MergedTrace]) -> usize {
     let failed = || stories.iter().position(|story| story.has_failed);
     stories.iter().position(is_broken).or_else(failed).unwrap_or(stories.len() - 1)
 }
+
+/// Whether a file looks like a trace, or like a log of which one can be made.
+pub fn is_trace(text: &str) -> bool {
+    super::trace::is_own(text) || is_log(text)
+}

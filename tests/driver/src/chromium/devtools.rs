@@ -9,7 +9,7 @@ use thirtyfour::{WebElement, WindowHandle};
 use super::Scheme;
 use crate::page::Page;
 
-const EYES: &str = include_str!("../eyes.js");
+const ACCESSIBILITY: &str = include_str!("../accessibility.js");
 
 impl Page {
     /// Sets the size of the viewport, in CSS pixels.
@@ -161,7 +161,7 @@ pub(crate) async fn find_all(
     role: &str,
     name: &str,
 ) -> WebDriverResult<Vec<WebElement>> {
-    let script = format!("{EYES}\nreturn named(...arguments);");
+    let script = format!("{ACCESSIBILITY}\nreturn named(...arguments);");
     page.driver().execute(script, vec![json!(role), json!(name)]).await?.elements()
 }
 
@@ -175,7 +175,7 @@ pub(crate) async fn click_at(page: &Page, place: (f64, f64)) -> WebDriverResult<
 /// Role and name of the element with the keyboard focus.
 pub(crate) async fn focused(page: &Page) -> WebDriverResult<(String, String)> {
     let ask = "const it = document.activeElement; return [roleOf(it), it.computedName];";
-    page.driver().execute(format!("{EYES}\n{ask}"), Vec::new()).await?.convert()
+    page.driver().execute(format!("{ACCESSIBILITY}\n{ask}"), Vec::new()).await?.convert()
 }
 
 /// The errors among the console messages since the last call.

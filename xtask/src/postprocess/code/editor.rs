@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use anyhow::{Context, Result};
 use serde_json::Value;
 
-use crate::postprocess::fingerprint;
+use crate::content::fingerprint;
 use crate::tools::{Toolbox, output, run};
 
 const FOLDER: &str = "assets/editor";

@@ -13,8 +13,8 @@ use std::{env, fs, thread};
 
 use anyhow::{Context, Result};
 
-use super::{fingerprint, replace_once};
 use crate::bundle::Files;
+use crate::content::{fingerprint, replace_once};
 use crate::output_prefix::PrefixedOutput;
 use crate::tools::Toolbox;
 

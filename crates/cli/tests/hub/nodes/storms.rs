@@ -326,7 +326,9 @@ fn the_exit_status_tells_a_pass_from_a_command_that_is_not_possible() {
     let words = ["--on", &echo, "--storm", "0.2", "--workload", "echo", "--nodes", "1"];
     let (status, said) = run(&folder, &[&words[..], &["--save", "echo.trace"]].concat());
     assert!(status == Some(0) && said.contains("echo: holds"), "{said}");
-    assert!(trace::is_trace(&fs::read_to_string(folder.path().join("echo.trace")).unwrap()));
+    assert!(kvorum_trace::readers::is_trace(
+        &fs::read_to_string(folder.path().join("echo.trace")).unwrap()
+    ));
     let impossible: [(&[&str], &str); 8] = [
         (&["--storm", "1"], "--on"),
         (&["--storm", "1", "--on", "kvorum"], "kvorum swarm"),

@@ -68,6 +68,7 @@ impl Playground {
     }
 
     /// Replaces the run by a new cluster, with the newest behavior if none is named; speed, playback and console stay.
+    #[doc(hidden)]
     pub fn start_new_cluster(&mut self, cluster_config: ClusterConfig, behavior: Option<Behavior>) {
         let (id, behavior) = (self.allocate_run_id(), behavior.unwrap_or_default());
         self.replace_run(ShownRun::of_new_cluster(id, cluster_config, behavior));

@@ -5,13 +5,14 @@ use std::fmt;
 use kvorum_determinism::rng::Chance;
 use kvorum_determinism::time::Duration;
 use kvorum_raft::store::{ClientId, Word};
-use kvorum_raft::{MessageKind, NodeId, Refusal, Rule};
+use kvorum_raft::{NodeId, Refusal, Rule};
 
 use super::super::clients::client::{Consistency, Operation};
 use super::super::clients::workload::Workload;
 use super::super::machine::clock::{Offset, Rate};
 use super::super::machine::disk::DiskState;
-use super::super::network::{LinkChange, MessageId};
+use super::super::network::LinkChange;
+use super::super::network::MessageRef;
 use crate::program::Source;
 
 /// Something done to a cluster from outside. Its `Display` is the line of the script language that
@@ -82,15 +83,6 @@ pub enum Action {
     Program { nodes: Vec<NodeId>, source: Source },
     /// Injects random faults, more often at a higher chance. `None` stops injecting, but repairs nothing.
     Chaos(Option<Chance>),
-}
-
-/// Selects a message in flight.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum MessageRef {
-    /// The oldest of a kind on a link.
-    Oldest { kind: MessageKind, from: NodeId, to: NodeId },
-    /// The one with this number.
-    Numbered(MessageId),
 }
 
 /// A manual operation on a message in flight.
@@ -289,16 +281,6 @@ fn write_request(
         }
         (_, Some(node)) => write!(f, "{operation} via {node}"),
         (_, None) => write!(f, "{operation}"),
-    }
-}
-
-/// `RequestVote n1 -> n3`, `m17`.
-impl fmt::Display for MessageRef {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Oldest { kind, from, to } => write!(f, "{kind} {from} -> {to}"),
-            Self::Numbered(id) => write!(f, "m{}", id.0),
-        }
     }
 }
 

@@ -13,9 +13,10 @@ use super::super::event::Event;
 use super::super::facts::fact::{FactKind, Fault};
 use super::super::machine::disk::DiskState;
 use super::super::machine::server::Status;
+use super::super::network::MessageRef;
 use super::super::network::{Endpoint, LinkChange};
 use super::super::{Cluster, TouchedNodes};
-use super::action::{Action, ActionError, ClockChange, MessageAction, MessageRef, Timing};
+use super::action::{Action, ActionError, ClockChange, MessageAction, Timing};
 use crate::program::{Source, engine};
 
 /// The minimum interval of timers and clients. Shorter ones are too fast to watch, and stall the simulation.

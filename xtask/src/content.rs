@@ -1,0 +1,29 @@
+//! Hashes and edits of the files of a build.
+
+use anyhow::{Result, ensure};
+use sha2::{Digest, Sha256};
+
+/// Whether a release is optimized and minified. That needs Binaryen and esbuild, which need Node.js.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Minification {
+    Yes,
+    No,
+}
+
+/// SHA-256 in hexadecimal digits.
+pub(crate) fn digest(content: &[u8]) -> String {
+    Sha256::digest(content).iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+/// A short content hash for file names.
+pub(crate) fn fingerprint(content: &[u8]) -> String {
+    digest(content)[..16].to_owned()
+}
+
+/// Replaces `from` with `to`.
+///
+/// Fails unless `from` occurs exactly once.
+pub(crate) fn replace_once(text: &str, from: &str, to: &str) -> Result<String> {
+    ensure!(text.matches(from).count() == 1, "The file must contain exactly one {from}.");
+    Ok(text.replace(from, to))
+}
