@@ -4,9 +4,11 @@ use kvorum_raft::NodeId;
 use kvorum_script::{
     Condition, Expect, NodeCondition, Scope, UnmetExpectation, check_answer, join, same,
 };
+use kvorum_sim::check::Property;
 use kvorum_sim::cluster::{Answer, Status};
 
 use super::cluster::Cluster;
+use super::judges::TraceViolation;
 use super::member::{Member, Role};
 
 impl Cluster {
@@ -62,21 +64,15 @@ impl Cluster {
             }
             Expect::Agree(nodes) => self.agree(nodes),
             Expect::Answer(expected) => check_answer(expected, answer),
-            Expect::Holds | Expect::Linearizable => match self.judges.violations.first() {
-                None => Ok(()),
-                Some(broken) => Err(UnmetExpectation(format!(
-                    "at {} the cluster broke {}",
-                    broken.when.at,
-                    broken.words()
-                ))),
-            },
-            Expect::Violates(property) => {
-                let mut broken = self.judges.violations.iter();
-                match broken.any(|it| it.property == property.name()) {
-                    true => Ok(()),
-                    false => Err(UnmetExpectation("no checked property is violated".to_string())),
-                }
+            Expect::Holds => self.judges.violations.first().map_or(Ok(()), |it| Err(broke(it))),
+            Expect::Linearizable => {
+                self.violation_of(Property::Linearizability).map_or(Ok(()), |it| Err(broke(it)))
             }
+            Expect::Violates(property) if self.violation_of(*property).is_some() => Ok(()),
+            Expect::Violates(_) => Err(match self.judges.violations.first() {
+                Some(other) => broke(other),
+                None => UnmetExpectation("no checked property is violated".to_string()),
+            }),
             // `check_command` has refused these.
             Expect::Term { .. }
             | Expect::Vote { .. }
@@ -88,6 +84,10 @@ impl Cluster {
             | Expect::Snapshot { .. }
             | Expect::Count { .. } => Err(UnmetExpectation("that is not known".to_string())),
         }
+    }
+
+    fn violation_of(&self, property: Property) -> Option<&TraceViolation> {
+        self.judges.violations.iter().find(|it| it.property == property.name())
     }
 
     fn check_standing(&self, node: NodeId, wanted: NodeCondition) -> Result<(), UnmetExpectation> {
@@ -165,4 +165,8 @@ impl Cluster {
         };
         UnmetExpectation(words.to_string())
     }
+}
+
+fn broke(violation: &TraceViolation) -> UnmetExpectation {
+    UnmetExpectation(format!("at {} the cluster broke {}", violation.when.at, violation.words()))
 }

@@ -2,10 +2,11 @@
 //!
 //! The scripts of `tests/real` pass here and on a simulated cluster.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
+use futures_util::FutureExt;
 use kvorum_raft::store::ClientId;
 use kvorum_script::{Answers, Command, Condition, CurlAnswer, Expect, Wait, parse_script};
 use kvorum_sim::cluster::{Action, Answer};
@@ -26,6 +27,8 @@ pub(super) type OutputSink = Arc<dyn Fn(String) + Send + Sync>;
 pub struct LiveScriptRunner {
     cluster: Arc<dyn Live>,
     answers: Arc<Mutex<Answers>>,
+    /// Describes a background action that was refused after its line had ended.
+    late_refusal: Arc<Mutex<Option<String>>>,
     print: OutputSink,
 }
 
@@ -41,6 +44,7 @@ pub fn read_script(text: &str, system: System) -> Result<Vec<(usize, Command)>> 
             checked?
         }
         let words = text.lines().nth(line - 1).unwrap_or_default();
+        let words = words.split('#').next().unwrap_or_default();
         if matches!(command, Command::Cluster(..)) && words.contains("seed") {
             bail!("line {line}: a real cluster has no seed, so its run can't be repeated");
         }
@@ -50,7 +54,7 @@ pub fn read_script(text: &str, system: System) -> Result<Vec<(usize, Command)>> 
 
 impl LiveScriptRunner {
     pub fn new(cluster: Arc<dyn Live>, print: OutputSink) -> Self {
-        Self { cluster, answers: Arc::default(), print }
+        Self { cluster, answers: Arc::default(), late_refusal: Arc::default(), print }
     }
 
     /// Runs console input, up to the first line that fails.
@@ -69,11 +73,7 @@ impl LiveScriptRunner {
 
     async fn execute(&self, command: &Command) -> Result<()> {
         match command {
-            Command::Act { action, background: true } => {
-                let (script, action) = (self.clone(), action.clone());
-                // The result is dropped; a later command can check the client's answer.
-                tokio::spawn(async move { script.act(&action).await });
-            }
+            Command::Act { action, background: true } => self.act_in_background(action.clone())?,
             Command::Act { action, .. } => self.act(action).await?,
             Command::Together(actions) => {
                 for action in actions {
@@ -125,25 +125,40 @@ impl LiveScriptRunner {
             // `read_script` has refused the others.
             Command::Cluster(..) | Command::At { .. } | Command::Why(_) | Command::Help => {}
         }
+        lock(&self.late_refusal).take().map_or(Ok(()), |refusal| Err(anyhow!(refusal)))
+    }
+
+    /// Starts an action, and does not wait for its end. An immediate refusal fails this line, as in a simulated
+    /// cluster. A later one is printed, and fails the line that runs by then.
+    fn act_in_background(&self, action: Action) -> Result<()> {
+        let (script, label) = (self.clone(), action.label());
+        let mut acting = Box::pin(async move { script.act(&action).await });
+        if let Some(result) = acting.as_mut().now_or_never() {
+            return result;
+        }
+        let script = self.clone();
+        tokio::spawn(async move {
+            if let Err(error) = acting.await {
+                let refusal = format!("`{label} &` was refused: {error:#}");
+                (script.print)(refusal.clone());
+                lock(&script.late_refusal).get_or_insert(refusal);
+            }
+        });
         Ok(())
     }
 
     async fn act(&self, action: &Action) -> Result<()> {
-        self.answers().did(action);
+        lock(&self.answers).did(action);
         let told = self.cluster.act(action).await?;
         match (told, action) {
             (Some(told), Action::Request { client, .. }) => {
                 let answer = Answer::from(&told);
-                self.answers().ended(*client, &answer);
+                lock(&self.answers).ended(*client, &answer);
                 (self.print)(answer.to_string());
             }
             _ => (self.print)(format!("done: {action}")),
         }
         Ok(())
-    }
-
-    fn answers(&self) -> std::sync::MutexGuard<'_, Answers> {
-        self.answers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Waits until `condition` holds. The error describes the state that was observed when the wait timed out.
@@ -152,7 +167,7 @@ impl LiveScriptRunner {
         let mut news = self.cluster.journal().listen();
         loop {
             news.borrow_and_update();
-            let answer = self.answers().of_last_asker().cloned();
+            let answer = lock(&self.answers).of_last_asker().cloned();
             let met = self.cluster.journal().look(|it| it.check(condition, answer.as_ref()));
             let Err(unmet) = met else { return Ok(()) };
             if timeout_at(until, news.changed()).await.is_err() {
@@ -160,6 +175,10 @@ impl LiveScriptRunner {
             }
         }
     }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Prints events as sentences, as `kvorum run` does for a simulated cluster.
@@ -201,4 +220,87 @@ pub async fn run_script(cluster: Arc<impl Live>, text: &str) -> Result<()> {
         return Ok(());
     }
     script.wait(&Condition::Met(Expect::Holds), Duration::ZERO).await
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::future::BoxFuture;
+    use kvorum_trace::TraceEventKind;
+    use kvorum_trace::trace::{SystemInfo, TraceAnswer};
+
+    use super::*;
+
+    /// A cluster that refuses requests at once, and all other actions after a moment.
+    struct RefusingCluster(Arc<Journal>);
+
+    impl Live for RefusingCluster {
+        fn journal(&self) -> &Arc<Journal> {
+            &self.0
+        }
+
+        fn act<'a>(&'a self, action: &'a Action) -> BoxFuture<'a, Result<Option<TraceAnswer>>> {
+            Box::pin(async move {
+                if !matches!(action, Action::Request { .. }) {
+                    tokio::task::yield_now().await;
+                }
+                bail!("not today")
+            })
+        }
+
+        fn end(&self) -> BoxFuture<'_, ()> {
+            Box::pin(async {})
+        }
+    }
+
+    /// Runs a script on a cluster that has broken these properties. Returns its error, and its output.
+    async fn run(broken: &[&str], script: &str) -> (Option<String>, Vec<String>) {
+        let journal = Journal::new(SystemInfo { system: System::Etcd, ..SystemInfo::default() });
+        for property in broken {
+            let (property, sentence) = (property.to_string(), "It broke.".to_string());
+            journal.record(TraceEventKind::Violated { property, sentence });
+        }
+        let (sender, printed) = std::sync::mpsc::channel();
+        let print = Arc::new(move |line| sender.send(line).unwrap());
+        let runner = LiveScriptRunner::new(Arc::new(RefusingCluster(Arc::new(journal))), print);
+        let error = runner.run(script).await.err().map(|error| format!("{error:#}"));
+        (error, printed.try_iter().collect())
+    }
+
+    #[tokio::test]
+    async fn expect_linearizable_fails_only_for_linearizability() {
+        assert_eq!(run(&["election-safety"], "expect linearizable").await.0, None);
+        assert!(run(&["election-safety"], "expect holds").await.0.is_some());
+        let (error, _) = run(&["election-safety", "linearizability"], "expect linearizable").await;
+        assert!(error.unwrap().ends_with("the cluster broke linearizability: It broke"));
+    }
+
+    #[tokio::test]
+    async fn an_expected_violation_that_is_missing_names_the_one_that_happened() {
+        let script = "wait until violates linearizability for at most 1ms";
+        let error = run(&["election-safety"], script).await.0.unwrap();
+        assert!(error.ends_with("the cluster broke election-safety: It broke"), "{error}");
+        let error = run(&[], script).await.0.unwrap();
+        assert!(error.ends_with("no checked property is violated"), "{error}");
+        assert_eq!(run(&["election-safety", "linearizability"], script).await.0, None);
+    }
+
+    #[tokio::test]
+    async fn a_background_action_that_is_refused_at_once_fails_its_line() {
+        let (error, _) = run(&[], "wait 1ms\nset a 1 &\nwait 1ms").await;
+        assert_eq!(error.as_deref(), Some("line 2: not today"));
+    }
+
+    #[tokio::test]
+    async fn a_background_action_that_is_refused_later_is_printed_and_fails_the_script() {
+        let (error, printed) = run(&[], "remove n2 &\nwait 200ms").await;
+        assert_eq!(printed, ["`remove n2 &` was refused: not today"]);
+        assert_eq!(error, Some(format!("line 2: {}", printed[0])));
+    }
+
+    #[test]
+    fn a_seed_is_refused_but_not_the_word_in_a_comment() {
+        assert!(read_script("cluster 3 # any seed", System::Program).is_ok());
+        let refused = read_script("cluster 3 seed 1 # the default", System::Program).unwrap_err();
+        assert!(refused.to_string().contains("has no seed"), "{refused}");
+    }
 }
