@@ -40,6 +40,11 @@ const fn form(
     Form { syntax, help, example, read }
 }
 
+/// The output of `help`: one line for each command.
+pub fn help_lines() -> impl Iterator<Item = String> {
+    GRAMMAR.iter().map(|form| format!("{} : {}", form.syntax, form.help))
+}
+
 /// All commands, in the order in which `help` lists them.
 pub const GRAMMAR: &[Form] = &[
     form("cluster SIZE [seed NUMBER]", "starts a new cluster", "cluster 5 seed 42", cluster),

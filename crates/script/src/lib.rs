@@ -3,10 +3,10 @@
 //! A line is a command; `#` starts a comment. `grammar.rs` is the table of all commands, with their help texts and
 //! parsers. `parse.rs` splits a line into words and finds its row. `complete.rs` offers the words that can follow.
 //! `aliases.rs` handles `leader` and `all`, which are resolved when a line runs. `mistake.rs` describes syntax errors.
-//! `runner.rs` executes whole scripts. `wait.rs` and `expect.rs` check a script's conditions and expectations;
-//! `claim.rs` has the expectations of lessons. `answers.rs` remembers answers for `expect answer`. `trace.rs` writes
-//! every event as JSON. `question.rs` lists the questions of `why`. `curl.rs` parses the HTTP interface of the original
-//! store.
+//! `interpreter.rs` turns a script into steps for a host; `runner.rs` is the host that runs at full speed. `wait.rs` and
+//! `expect.rs` check a script's conditions and expectations; `claim.rs` has the expectations of lessons. `answers.rs`
+//! remembers answers for `expect answer`. `trace.rs` writes every event as JSON. `question.rs` lists the questions of
+//! `why`. `curl.rs` parses the HTTP interface of the original store.
 //!
 //! `kill n1 n2` becomes several actions. The `Display` of an action writes the line that does the same, so recordings
 //! are scripts.
@@ -19,6 +19,7 @@ mod curl;
 pub mod examples;
 mod expect;
 mod grammar;
+mod interpreter;
 mod mistake;
 mod parse;
 mod question;
@@ -41,14 +42,15 @@ pub use complete::complete;
 pub use curl::{Curl, CurlAnswer};
 pub use expect::UnmetExpectation;
 pub use expect::{check_answer, join, same};
-pub use grammar::{Form, GRAMMAR};
+pub use grammar::{Form, GRAMMAR, help_lines};
+pub use interpreter::{Interpreter, Step};
 pub use mistake::Mistake;
 pub use mistake::nearest;
 pub use parse::{KNOWN_BEHAVIOR, parse_recorded};
 pub use parse::{parse_line, parse_script};
 pub use question::Question;
 pub use runner::{Failure, PerformedAction, Runner, Verbosity, spin};
-pub use wait::{Condition, Wait, WaitTimeout};
+pub use wait::{Condition, PendingWait, Wait, WaitTarget, WaitTimeout};
 
 /// A line of the language.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,19 +3,18 @@
 use std::fmt;
 
 use kvorum_determinism::time::Time;
-use kvorum_raft::NodeId;
 use kvorum_sim::check::Run;
-use kvorum_sim::cluster::{
-    Action, ActionError, Answer, ClusterConfig, Fact, Operation, RequestId, YOU,
-};
+use kvorum_sim::cluster::{Action, ActionError, Answer, ClusterConfig, Fact, RequestId};
 use kvorum_sim::program::Source;
 
 use super::answers::Answers;
 use super::curl::CurlAnswer;
 use super::expect::UnmetExpectation;
-use super::grammar::GRAMMAR;
+use super::grammar::help_lines;
 use super::trace::{self, Event};
-use super::{AliasError, Command, Mistake, Wait, WaitTimeout, parse_script};
+use super::{
+    AliasError, Command, Interpreter, Mistake, PendingWait, Step, Wait, WaitTimeout, parse_script,
+};
 
 /// Longer sentences are truncated in the transcript.
 const MAX_SENTENCE_CHARS: usize = 200;
@@ -113,18 +112,16 @@ impl Runner {
     /// errors are found before anything is executed.
     pub fn run_script(&mut self, text: &str) -> Result<(), Failure> {
         let commands = parse_script(text).map_err(Failure::Mistake)?;
-        let lines: Vec<&str> = text.lines().collect();
         let is_new = self.done.is_empty() && self.run.cluster().events() == 0;
         if is_new && !matches!(commands.first(), Some((_, Command::Cluster(..)))) {
             self.start_program(1)?;
         }
-        for (number, command) in commands {
-            let line = lines[number - 1].trim();
-            self.story.push(match self.telling {
-                Verbosity::Events => trace::note("command", line),
-                Verbosity::Summary | Verbosity::Details => format!("> {line}"),
-            });
-            self.execute(number, &command)?;
+        let mut script = Interpreter::new(text, commands);
+        while let Some(step) = script
+            .next_step_in(self.run.cluster())
+            .map_err(|nobody| Failure::Nobody { line: script.line(), nobody })?
+        {
+            self.perform(script.line(), step)?;
         }
         Ok(())
     }
@@ -152,56 +149,43 @@ impl Runner {
         std::mem::take(&mut self.story)
     }
 
-    fn execute(&mut self, line: usize, command: &Command) -> Result<(), Failure> {
-        match command {
-            Command::Cluster(cluster_config, behavior) => {
-                self.run = Run::with_behavior(*cluster_config, behavior.unwrap_or_default());
+    fn perform(&mut self, line: usize, step: Step) -> Result<(), Failure> {
+        match step {
+            Step::Line(text) => self.story.push(match self.telling {
+                Verbosity::Events => trace::note("command", &text),
+                Verbosity::Summary | Verbosity::Details => format!("> {text}"),
+            }),
+            Step::NewCluster(cluster_config, behavior) => {
+                self.run = Run::with_behavior(cluster_config, behavior.unwrap_or_default());
                 self.done.clear();
                 self.start_program(line)?;
             }
-            Command::Act { action, background } => {
-                let request = self.act(line, action)?;
-                if let Some(id) = request.filter(|_| !background) {
+            Step::Act { action, background } => {
+                if let Some(id) = self.act(line, &action)?.filter(|_| !background) {
                     self.wait_for_answer(line, id)?;
                 }
             }
-            Command::Together(actions) => {
-                let refused = self.run.cluster().check_all(actions);
+            Step::ActAll(actions) => {
+                let refused = self.run.cluster().check_all(&actions);
                 refused.map_err(|refused| Failure::Refused { line, refused })?;
-                for action in actions {
+                for action in &actions {
                     self.act(line, action)?;
                 }
             }
-            Command::Repeat(repeat) => {
-                repeat.all().try_for_each(|command| self.execute(line, command))?;
+            Step::Curl(request) => {
+                if let Some(id) = self.act(line, &request)? {
+                    let answer = self.wait_for_answer(line, id)?;
+                    self.print(CurlAnswer::from_answer(&answer).lines());
+                }
             }
-            Command::Unresolved(unresolved) => {
-                let command = unresolved.resolve(self.run.cluster());
-                self.execute(line, &command.map_err(|nobody| Failure::Nobody { line, nobody })?)?;
-            }
-            Command::At { at, events, action } => {
-                self.pass_to(line, *at, *events)?;
-                self.act(line, action)?;
-            }
-            Command::Curl(curl) => {
-                let operation = curl
-                    .call
-                    .clone()
-                    .map_err(|answer| Failure::BadRequest { line, body: answer.body })?;
-                self.curl(line, operation, curl.via)?;
-            }
-            Command::Wait(wait) => self.wait(line, wait)?,
-            Command::Expect(expect) => expect
+            Step::BadCurl(answer) => return Err(Failure::BadRequest { line, body: answer.body }),
+            Step::PassTo { at, events } => self.pass_to(line, at, events)?,
+            Step::Wait(wait) => self.wait(line, &PendingWait::new(wait, self.now()))?,
+            Step::Check(expect) => expect
                 .check(&mut self.run, self.answers.of_last_asker())
                 .map_err(|unmet| Failure::Unmet { line, unmet })?,
-            Command::Why(_) => {
-                let text = "`why` only works in the console".to_string();
-                self.print(std::iter::once(text));
-            }
-            Command::Help => {
-                let lines = GRAMMAR.iter().map(|form| format!("{} : {}", form.syntax, form.help));
-                self.print(lines);
-            }
+            Step::Why(_) => self.print(["`why` only works in the console".to_string()]),
+            Step::Help => self.print(help_lines()),
         }
         Ok(())
     }
@@ -210,20 +194,6 @@ impl Runner {
     fn start_program(&mut self, line: usize) -> Result<(), Failure> {
         let Some(source) = self.program.clone() else { return Ok(()) };
         self.act(line, &Action::Program { nodes: Vec::new(), source }).map(drop)
-    }
-
-    fn curl(
-        &mut self,
-        line: usize,
-        operation: Operation,
-        via: Option<NodeId>,
-    ) -> Result<(), Failure> {
-        let action = Action::Request { client: YOU, operation, via };
-        if let Some(id) = self.act(line, &action)? {
-            let answer = self.wait_for_answer(line, id)?;
-            self.print(CurlAnswer::from_answer(&answer).lines());
-        }
-        Ok(())
     }
 
     /// Advances the run to `at` and, if given, to exactly this event count.
@@ -305,35 +275,18 @@ impl Runner {
         Err(Failure::Waited { line, in_vain })
     }
 
-    fn wait(&mut self, line: usize, wait: &Wait) -> Result<(), Failure> {
-        let (condition, limit) = match wait {
-            Wait::For(span) => (None, *span),
-            Wait::Until { condition, at_most } => (Some(condition), at_most.unwrap_or(Wait::LIMIT)),
-        };
-        let end = self.run.cluster().now() + limit;
-        loop {
-            let instead = match condition {
-                None => None,
-                Some(condition) => {
-                    match condition.check(&mut self.run, self.answers.of_last_asker()) {
-                        Ok(()) => return Ok(()),
-                        Err(unmet) => Some(unmet),
-                    }
-                }
-            };
+    fn wait(&mut self, line: usize, wait: &PendingWait) -> Result<(), Failure> {
+        let end = wait.ends();
+        while !wait.has_come(&mut self.run, &[], self.answers.of_last_asker()) {
             if self.run.cluster_mut().next_time().is_none_or(|next| next > end) {
+                let timeout = wait.timeout_error(&mut self.run, self.answers.of_last_asker());
                 self.run.cluster_mut().rest_until(end);
-                return match condition {
-                    None => Ok(()),
-                    Some(condition) => {
-                        let in_vain = WaitTimeout { limit, what: condition.to_string(), instead };
-                        Err(Failure::Waited { line, in_vain })
-                    }
-                };
+                return timeout.map_or(Ok(()), |in_vain| Err(Failure::Waited { line, in_vain }));
             }
             self.step();
             self.keep_answers(None);
         }
+        Ok(())
     }
 
     /// Records finished requests, and returns the answer to `awaited`. That one is recorded last, so it is its client's

@@ -3,11 +3,11 @@
 
 use std::fmt;
 
-use kvorum_determinism::time::Duration;
+use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::store::Store;
 use kvorum_raft::{Index, Node, count};
 use kvorum_sim::check::Run;
-use kvorum_sim::cluster::{Answer, Cluster, Server, Status};
+use kvorum_sim::cluster::{Answer, Cluster, RequestId, RequestTrace, Server, Status};
 
 use super::Expect;
 use super::expect::{HIDDEN_STATE_ERROR, State, UnmetExpectation, each_lag, has_field};
@@ -133,6 +133,84 @@ impl fmt::Display for Condition {
             }
             Self::Met(_) => write!(f, "what was expected"),
         }
+    }
+}
+
+/// A wait in progress: its target, its start, and its timeout.
+#[derive(Debug)]
+pub struct PendingWait {
+    pub what: WaitTarget,
+    pub since: Time,
+    /// The timeout, if the script gives one.
+    pub at_most: Option<Duration>,
+}
+
+/// The thing that ends a wait.
+#[derive(Debug)]
+pub enum WaitTarget {
+    Answer(RequestId),
+    Met(Condition),
+    /// The end of a span of time.
+    End,
+}
+
+impl PendingWait {
+    /// Starts a script's wait at the time `since`.
+    pub fn new(wait: Wait, since: Time) -> Self {
+        let (what, at_most) = match wait {
+            Wait::For(span) => (WaitTarget::End, Some(span)),
+            Wait::Until { condition, at_most } => (WaitTarget::Met(condition), at_most),
+        };
+        Self { what, since, at_most }
+    }
+
+    /// Starts to wait for the answer to a request at the time `since`.
+    pub fn for_answer(request: RequestId, since: Time) -> Self {
+        Self { what: WaitTarget::Answer(request), since, at_most: None }
+    }
+
+    /// Whether the wait is satisfied, after an event that ended the requests `finished`. `last` is the latest answer to
+    /// the client that asked last. Always `false` for a span of time, which ends at its deadline.
+    pub fn has_come(
+        &self,
+        run: &mut Run,
+        finished: &[RequestTrace],
+        last: Option<&Answer>,
+    ) -> bool {
+        match &self.what {
+            WaitTarget::Answer(id) => finished.iter().any(|request_trace| request_trace.id == *id),
+            WaitTarget::Met(condition) => condition.has_come(run, last),
+            WaitTarget::End => false,
+        }
+    }
+
+    /// The deadline of the wait.
+    pub fn ends(&self) -> Time {
+        self.since + self.limit()
+    }
+
+    fn limit(&self) -> Duration {
+        self.at_most.unwrap_or(Wait::LIMIT)
+    }
+
+    /// Describes the unmet condition; `None` if there is none.
+    pub fn what_is_missing(&self, run: &mut Run, last: Option<&Answer>) -> Option<String> {
+        Some(match &self.what {
+            WaitTarget::Answer(_) => "an answer".to_string(),
+            WaitTarget::Met(Condition::Met(expect)) => expect.check(run, last).err()?.to_string(),
+            WaitTarget::Met(condition) => condition.to_string(),
+            WaitTarget::End => return None,
+        })
+    }
+
+    /// The error for a wait that has reached its deadline; `None` for a span of time, which can't time out.
+    pub fn timeout_error(&self, run: &mut Run, last: Option<&Answer>) -> Option<WaitTimeout> {
+        let (what, instead) = match &self.what {
+            WaitTarget::Answer(_) => ("an answer".to_string(), None),
+            WaitTarget::Met(condition) => (condition.to_string(), condition.check(run, last).err()),
+            WaitTarget::End => return None,
+        };
+        Some(WaitTimeout { limit: self.limit(), what, instead })
     }
 }
 

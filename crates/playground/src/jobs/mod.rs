@@ -10,7 +10,6 @@ pub(crate) mod opening;
 pub(crate) mod rerun;
 pub(crate) mod seek;
 pub(crate) mod storyboard;
-pub(crate) mod wait;
 
 use bisect::Bisection;
 use causality::Inquiry;

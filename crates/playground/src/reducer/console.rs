@@ -6,7 +6,7 @@
 use std::collections::VecDeque;
 
 use kvorum_determinism::sorted::SortedMap;
-use kvorum_script::{Answers, Command, Curl, CurlAnswer, GRAMMAR, parse_line, parse_script};
+use kvorum_script::{Answers, Command, CurlAnswer, Step, help_lines, parse_line, parse_script};
 use kvorum_sim::cluster::{Action, Answer, RequestId, RequestTrace, YOU};
 use kvorum_sim::counts::counted;
 
@@ -143,11 +143,6 @@ pub(crate) fn class_of(text: &str) -> InputClass {
     }
 }
 
-/// Whether a line has to be run as a script: it takes time.
-fn takes_time(command: &Command) -> bool {
-    matches!(command, Command::Wait(_) | Command::At { .. } | Command::Repeat(_))
-}
-
 impl Playground {
     /// Executes a line, or a script of several lines, and prints the result. A problem is both printed and returned.
     #[inline(never)]
@@ -169,18 +164,10 @@ impl Playground {
     }
 
     fn type_line(&mut self, line: &str) -> Result<(), Problem> {
-        match parse_line(line) {
-            Ok(None) => Ok(()),
-            Ok(Some(command)) if takes_time(&command) => self.run_script(line),
-            Ok(Some(Command::Unresolved(unresolved))) => {
-                let command = unresolved.resolve(self.run().cluster()).map_err(Problem::Nobody)?;
-                match takes_time(&command) {
-                    true => self.run_script(line),
-                    false => self.execute(command),
-                }
-            }
-            Ok(Some(command)) => self.execute(command),
-            Err(mistake) => Err(Problem::Mistake(mistake)),
+        let Some(command) = parse_line(line).map_err(Problem::Mistake)? else { return Ok(()) };
+        match Step::of(command, self.run().cluster()).map_err(Problem::Nobody)? {
+            None | Some(Step::Wait(_)) => self.run_script(line),
+            Some(step) => self.execute(step).map(drop),
         }
     }
 
@@ -191,61 +178,47 @@ impl Playground {
         self.console.print_error(problem);
     }
 
-    /// Performs an action and prints a confirmation; for a request, prints the answer when it arrives.
-    pub(crate) fn act_in_console(&mut self, action: &Action) -> Result<Option<RequestId>, Problem> {
-        let request = self.act(action)?;
-        match request {
-            Some(id) => self.console.awaits(id, AnswerStyle::Plain),
-            None => self.console.print_output(format!("done: {}", action.label())),
-        }
-        Ok(request)
-    }
-
-    /// Executes a command that takes no time.
-    pub(crate) fn execute(&mut self, command: Command) -> Result<(), Problem> {
-        match command {
-            Command::Cluster(cluster_config, behavior) => {
+    /// Executes a step that takes no time, and prints its result; the answer to a request is printed when it arrives.
+    /// Returns the request that a script has to wait for.
+    #[inline(never)]
+    pub(crate) fn execute(&mut self, step: Step) -> Result<Option<RequestId>, Problem> {
+        match step {
+            Step::Line(text) => self.console.print_input(&text),
+            Step::NewCluster(cluster_config, behavior) => {
                 self.start_new_cluster(cluster_config, behavior);
                 let nodes = counted(cluster_config.nodes.into(), "node", "nodes");
                 self.console.print_output(format!("a new cluster of {nodes}"));
             }
-            Command::Act { action, .. } => drop(self.act_in_console(&action)?),
-            Command::Together(actions) => {
+            Step::Act { action, background } => {
+                let request = self.act(&action)?;
+                match request {
+                    Some(id) => self.console.awaits(id, AnswerStyle::Plain),
+                    None => self.console.print_output(format!("done: {}", action.label())),
+                }
+                return Ok(request.filter(|_| !background));
+            }
+            Step::ActAll(actions) => {
                 self.act_all(&actions)?;
                 let done: Vec<String> = actions.iter().map(ToString::to_string).collect();
                 self.console.print_output(format!("done: {}", done.join(", ")));
             }
-            Command::Curl(curl) => drop(self.curl(curl)?),
-            Command::Expect(expect) => {
-                let answer = self.console.last_answer().cloned();
-                let met = expect.check(&mut self.shown.run.playback.run, answer.as_ref());
+            Step::Curl(action) => {
+                let request = self.act(&action)?;
+                request.into_iter().for_each(|id| self.console.awaits(id, AnswerStyle::Curl));
+                return Ok(request);
+            }
+            Step::BadCurl(answer) => self.console.print_curl(&answer),
+            Step::Check(expect) => {
+                let answer = self.console.last_answer();
+                let met = expect.check(&mut self.shown.run.playback.run, answer);
                 met.map_err(|unmet| Problem::Unmet(unmet.to_string()))?;
                 self.console.print_output("as expected".to_string());
             }
-            Command::Why(question) => self.ask_why(question, true),
-            Command::Help => {
-                for form in GRAMMAR {
-                    self.console.print_output(format!("{} : {}", form.syntax, form.help));
-                }
-            }
-            // `script_run` handles these.
-            Command::Wait(_) | Command::At { .. } | Command::Repeat(_) | Command::Unresolved(_) => {
-            }
+            Step::Why(question) => self.ask_why(question, true),
+            Step::Help => help_lines().for_each(|line| self.console.print_output(line)),
+            // These take time, so they only occur in a script.
+            Step::Wait(_) | Step::PassTo { .. } => {}
         }
-        Ok(())
-    }
-
-    /// Sends a `curl` request to the original store's API, or prints the error response if it is malformed.
-    pub(crate) fn curl(&mut self, curl: Curl) -> Result<Option<RequestId>, Problem> {
-        let operation = match curl.call {
-            Ok(operation) => operation,
-            Err(answer) => {
-                self.console.print_curl(&answer);
-                return Ok(None);
-            }
-        };
-        let request = self.act(&Action::Request { client: YOU, operation, via: curl.via })?;
-        request.into_iter().for_each(|id| self.console.awaits(id, AnswerStyle::Curl));
-        Ok(request)
+        Ok(None)
     }
 }

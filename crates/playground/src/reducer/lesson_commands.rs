@@ -4,12 +4,11 @@
 //! Also returns to an earlier position, so that a step can be repeated.
 
 use kvorum_determinism::time::{Duration, Time};
-use kvorum_script::{Claim, Command, Condition, UnmetExpectation, Wait};
-use kvorum_sim::cluster::{Action, RequestTrace};
+use kvorum_script::{Claim, Command, Condition, PendingWait, Step, UnmetExpectation, Wait};
+use kvorum_sim::cluster::RequestTrace;
 
 use crate::history::branch::Destination;
 use crate::jobs::seek::Arrival;
-use crate::jobs::wait::{PendingWait, WaitTarget};
 use crate::view::Spot;
 use crate::{Playground, Problem};
 
@@ -21,54 +20,26 @@ impl Playground {
     /// since the user may have changed the cluster and can still make it true.
     #[inline(never)]
     pub(crate) fn follow(&mut self, command: Command) -> Result<(), Problem> {
-        match command {
-            Command::Act { action, background: true } => self.act(&action).map(drop),
-            Command::Act { action, background: false } => self.ask(&action),
-            Command::Together(actions) => self.act_all(&actions),
-            Command::Wait(Wait::Until { condition, at_most }) => {
-                self.wait_for(condition, at_most);
-                Ok(())
+        match Step::of(command, self.run().cluster()).map_err(Problem::Nobody)? {
+            Some(Step::Act { action, background: true }) => drop(self.act(&action)?),
+            Some(Step::Act { action, background: false }) => {
+                let request = self.act(&action)?;
+                self.shown.awaited = request.map(|id| PendingWait::for_answer(id, self.now()));
+                self.playing |= request.is_some();
             }
-            Command::Expect(expect) => {
-                self.wait_for(Condition::Met(expect), None);
-                Ok(())
-            }
-            Command::Unresolved(unresolved) => {
-                let command = unresolved.resolve(self.run().cluster()).map_err(Problem::Nobody)?;
-                self.follow(command)
-            }
-            Command::Why(question) => {
-                self.ask_why(question, false);
-                Ok(())
-            }
-            // Lesson steps never contain these.
-            Command::Wait(Wait::For(_))
-            | Command::Repeat(_)
-            | Command::Cluster(..)
-            | Command::At { .. }
-            | Command::Curl(_)
-            | Command::Help => Ok(()),
-        }
-    }
-
-    fn ask(&mut self, action: &Action) -> Result<(), Problem> {
-        let request = self.act(action)?;
-        self.shown.awaited = None;
-        if let Some(id) = request {
-            self.begin_waiting(WaitTarget::Answer(id), None);
+            Some(Step::ActAll(actions)) => self.act_all(&actions)?,
+            Some(Step::Wait(wait @ Wait::Until { .. })) => self.wait_for(wait),
+            Some(Step::Check(expect)) => self.wait_for(Wait::until(Condition::Met(expect))),
+            Some(Step::Why(question)) => self.ask_why(question, false),
+            // Lesson steps never contain other commands.
+            _ => {}
         }
         Ok(())
     }
 
-    fn wait_for(&mut self, condition: Condition, at_most: Option<Duration>) {
-        self.begin_waiting(WaitTarget::Met(condition), at_most);
+    fn wait_for(&mut self, wait: Wait) {
+        (self.shown.awaited, self.playing) = (Some(PendingWait::new(wait, self.now())), true);
         self.poll_wait(&[]);
-    }
-
-    fn begin_waiting(&mut self, what: WaitTarget, at_most: Option<Duration>) {
-        let since = self.run().cluster().now();
-        self.shown.awaited = Some(PendingWait { what, since, at_most });
-        self.playing = true;
     }
 
     /// Pauses if the awaited condition is met; called after every event, with the requests that it

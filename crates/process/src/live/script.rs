@@ -7,8 +7,9 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
 use futures_util::FutureExt;
-use kvorum_raft::store::ClientId;
-use kvorum_script::{Answers, Command, Condition, CurlAnswer, Expect, Wait, parse_script};
+use kvorum_script::{
+    Answers, Command, Condition, CurlAnswer, Expect, Interpreter, Step, Wait, parse_script,
+};
 use kvorum_sim::cluster::{Action, Answer};
 use kvorum_trace::trace;
 use kvorum_trace::trace::System;
@@ -61,69 +62,72 @@ impl LiveScriptRunner {
     pub async fn run(&self, text: &str) -> Result<()> {
         let commands = read_script(text, self.cluster.journal().system())?;
         let has_lines = commands.len() > 1;
-        for (line, command) in commands {
-            if matches!(command, Command::Cluster(..)) {
-                bail!("a new real cluster can only be started in the terminal");
-            }
-            let done = self.execute(&command).await;
-            if has_lines { done.with_context(|| format!("line {line}"))? } else { done? }
+        let mut script = Interpreter::new(text, commands);
+        loop {
+            let done = match self.next_step(&mut script) {
+                Ok(None) => return Ok(()),
+                Ok(Some(Step::NewCluster(..))) => {
+                    bail!("a new real cluster can only be started in the terminal")
+                }
+                Ok(Some(step)) => self.perform(step).await,
+                Err(error) => Err(error),
+            };
+            if has_lines { done.with_context(|| format!("line {}", script.line()))? } else { done? }
         }
-        Ok(())
     }
 
-    async fn execute(&self, command: &Command) -> Result<()> {
-        match command {
-            Command::Act { action, background: true } => self.act_in_background(action.clone())?,
-            Command::Act { action, .. } => self.act(action).await?,
-            Command::Together(actions) => {
-                for action in actions {
+    /// The script's next step. Fails if an alias matches no node, or makes a command that the system does not support.
+    fn next_step(&self, script: &mut Interpreter) -> Result<Option<Step>> {
+        let journal = self.cluster.journal();
+        script.next_step(|unresolved| {
+            let (leader, servers) = journal.look(|it| (it.leader(), it.servers().collect()));
+            let command =
+                unresolved.resolve_for(leader, servers).map_err(|nobody| anyhow!("{nobody}"))?;
+            journal.system().check_command(&command)?;
+            Ok(command)
+        })
+    }
+
+    async fn perform(&self, step: Step) -> Result<()> {
+        match step {
+            Step::Act { action, background: true } => self.act_in_background(action)?,
+            Step::Act { action, .. } => self.act(&action).await?,
+            Step::ActAll(actions) => {
+                for action in &actions {
                     self.cluster.act(action).await?;
                 }
             }
-            Command::Curl(curl) => {
-                let operation = curl.call.clone().map_err(|answer| anyhow!("{}", answer.body))?;
-                let action = Action::Request { client: ClientId::YOU, operation, via: curl.via };
-                if let Some(told) = self.cluster.act(&action).await? {
-                    CurlAnswer::from_answer(&Answer::from(&told))
-                        .lines()
-                        .into_iter()
-                        .for_each(|line| (self.print)(line));
+            Step::Curl(request) => {
+                if let Some(answer) = self.cluster.act(&request).await? {
+                    let lines = CurlAnswer::from_answer(&Answer::from(&answer)).lines();
+                    lines.into_iter().for_each(|line| (self.print)(line));
                 }
             }
-            Command::Wait(Wait::For(span)) => {
+            Step::BadCurl(answer) => bail!("{}", answer.body),
+            Step::Wait(Wait::For(span)) => {
                 tokio::time::sleep(Duration::from_micros(span.as_micros())).await;
             }
-            Command::Wait(Wait::Until { condition, at_most }) => {
+            Step::Wait(Wait::Until { condition, at_most }) => {
                 let limit = at_most.unwrap_or(Wait::LIMIT);
                 let limit = Duration::from_micros(limit.as_micros());
-                self.wait(condition, limit).await.with_context(|| {
+                self.wait(&condition, limit).await.with_context(|| {
                     format!("waited {} s for {condition}, which did not happen", limit.as_secs())
                 })?;
             }
-            Command::Expect(expect) => {
+            Step::Check(expect) => {
                 let is_decided =
                     matches!(expect, Expect::Answer(_) | Expect::Holds | Expect::Linearizable);
                 let limit = if is_decided { Duration::ZERO } else { EXPECT_TIMEOUT };
-                self.wait(&Condition::Met(expect.clone()), limit)
-                    .await
-                    .context("not as expected")?;
+                self.wait(&Condition::Met(expect), limit).await.context("not as expected")?;
             }
-            Command::Repeat(repeat) => {
-                for command in repeat.all() {
-                    Box::pin(self.execute(command)).await?;
-                }
+            // The caller prints lines and starts clusters, and `read_script` has refused `at` and `why`.
+            Step::Line(_)
+            | Step::NewCluster(..)
+            | Step::PassTo { .. }
+            | Step::Why(_)
+            | Step::Help => {
+                return Ok(());
             }
-            Command::Unresolved(unresolved) => {
-                let (leader, servers) =
-                    self.cluster.journal().look(|it| (it.leader(), it.servers().collect()));
-                let command = unresolved
-                    .resolve_for(leader, servers)
-                    .map_err(|nobody| anyhow!("{nobody}"))?;
-                self.cluster.journal().system().check_command(&command)?;
-                Box::pin(self.execute(&command)).await?;
-            }
-            // `read_script` has refused the others.
-            Command::Cluster(..) | Command::At { .. } | Command::Why(_) | Command::Help => {}
         }
         lock(&self.late_refusal).take().map_or(Ok(()), |refusal| Err(anyhow!(refusal)))
     }
@@ -207,19 +211,33 @@ impl EventPrinter {
 pub async fn run_script(cluster: Arc<impl Live>, text: &str) -> Result<()> {
     let commands = read_script(text, cluster.journal().system())?;
     let mut story = EventPrinter { cluster: kvorum_trace::Cluster::default(), read: 0 };
-    let script = LiveScriptRunner::new(cluster, Arc::new(|line| println!("  {line}")));
+    let runner = LiveScriptRunner::new(cluster, Arc::new(|line| println!("  {line}")));
     let expects_violation =
         commands.iter().any(|(_, it)| matches!(it, Command::Expect(Expect::Violates(_))));
-    for (number, command) in commands {
-        println!("  > {}", text.lines().nth(number - 1).unwrap_or_default().trim());
-        let done = script.execute(&command).await;
-        story.tell(script.cluster.journal());
-        done.with_context(|| format!("line {number}"))?;
+    let first_line = commands.first().map(|(line, _)| *line);
+    let mut script = Interpreter::new(text, commands);
+    let result = async {
+        while let Some(step) = runner.next_step(&mut script)? {
+            if let Step::Line(line) = &step {
+                // The events of a line are printed once it has ended.
+                if Some(script.line()) != first_line {
+                    story.tell(runner.cluster.journal());
+                }
+                println!("  > {line}");
+            }
+            runner.perform(step).await?;
+        }
+        anyhow::Ok(())
     }
+    .await;
+    if first_line.is_some() {
+        story.tell(runner.cluster.journal());
+    }
+    result.with_context(|| format!("line {}", script.line()))?;
     if expects_violation {
         return Ok(());
     }
-    script.wait(&Condition::Met(Expect::Holds), Duration::ZERO).await
+    runner.wait(&Condition::Met(Expect::Holds), Duration::ZERO).await
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! The console of an observation. It answers `help` and `why` itself, and passes all other lines on.
 
 use kvorum_playground::view::{ConsoleKind, ConsoleLine};
-use kvorum_script::{Command, GRAMMAR, parse_line};
+use kvorum_script::{Command, help_lines, parse_line};
 
 use super::{HubCommand, Observation};
 
@@ -24,11 +24,7 @@ impl Observation {
             self.prints(ConsoleKind::Input, line.trim().to_string());
         }
         if text.trim() == "help" {
-            let forms = GRAMMAR.iter().map(|form| format!("{} : {}", form.syntax, form.help));
-            forms
-                .collect::<Vec<_>>()
-                .into_iter()
-                .for_each(|it| self.prints(ConsoleKind::Output, it));
+            help_lines().for_each(|line| self.prints(ConsoleKind::Output, line));
             return Ok(None);
         }
         match parse_line(text.trim()) {

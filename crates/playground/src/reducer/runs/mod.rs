@@ -6,6 +6,7 @@
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::Behavior;
+use kvorum_script::PendingWait;
 use kvorum_sim::cluster::ClusterConfig;
 use kvorum_sim::program::engine;
 
@@ -18,7 +19,6 @@ use crate::jobs::export::{BranchReplay, Export};
 use crate::jobs::film::{BranchFrames, Film};
 use crate::jobs::opening::Opening;
 use crate::jobs::storyboard::StoryboardJob;
-use crate::jobs::wait::PendingWait;
 use crate::projection::difference::Pin;
 use crate::reducer::automatic_speed::AutomaticSpeed;
 use crate::view::{RunId, Speed, TurningPoint};

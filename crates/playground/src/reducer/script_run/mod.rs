@@ -3,24 +3,17 @@
 //! Time passes at the page's speed, and the next line runs at exactly the event that ends a wait. So a script gives the
 //! same run at every speed, and without a page.
 
-use std::collections::VecDeque;
-
-use kvorum_determinism::time::{Duration, Time};
-use kvorum_script::{Command, Curl, Wait, parse_script};
+use kvorum_determinism::time::Time;
+use kvorum_script::{Command, Interpreter, PendingWait, Step, Wait, WaitTarget, parse_script};
 use kvorum_sim::cluster::RequestTrace;
 
-use crate::jobs::wait::{PendingWait, WaitTarget};
 use crate::view::ScriptProgress;
 use crate::{Playground, Problem};
 
 /// A running script.
 #[derive(Debug)]
 pub(crate) struct ScriptRun {
-    text: Vec<String>,
-    /// The remaining commands, each with its line number.
-    rest: VecDeque<(usize, Command)>,
-    /// The number of the current line; 0 before the first.
-    line: usize,
+    interpreter: Interpreter,
     awaited: Option<PendingWait>,
     /// Whether the playground was playing before the script started.
     was_playing: bool,
@@ -28,7 +21,7 @@ pub(crate) struct ScriptRun {
 
 impl ScriptRun {
     fn is_one_line(&self) -> bool {
-        self.text.len() == 1
+        self.interpreter.line_count() == 1
     }
 }
 
@@ -39,15 +32,15 @@ impl Playground {
         if self.script.is_some() {
             return Err(Problem::ScriptRuns);
         }
-        let rest = VecDeque::from(parse_script(text).map_err(Problem::Mistake)?);
+        let commands = parse_script(text).map_err(Problem::Mistake)?;
         // The page saves a run before an input replaces it. It would miss a replacement in the middle of a script.
         let begins = |(_, command): &&(usize, Command)| matches!(command, Command::Cluster(..));
-        if let Some((line, _)) = rest.iter().skip(1).find(begins) {
+        if let Some((line, _)) = commands.iter().skip(1).find(begins) {
             return Err(Problem::LateCluster(*line));
         }
-        let text = text.lines().map(|line| line.trim().to_string()).collect();
+        let interpreter = Interpreter::new(text, commands);
         let was_playing = self.playing;
-        self.script = Some(ScriptRun { text, rest, line: 0, awaited: None, was_playing });
+        self.script = Some(ScriptRun { interpreter, awaited: None, was_playing });
         self.continue_script()?;
         self.playing |= self.script.is_some();
         Ok(())
@@ -57,19 +50,19 @@ impl Playground {
     fn continue_script(&mut self) -> Result<(), Problem> {
         self.revision += 1;
         while let Some(mut script) = self.script.take_if(|script| script.awaited.is_none()) {
-            let Some((line, command)) = script.rest.pop_front() else {
-                // Pause after a script of several lines, so that the user can inspect its result.
-                self.playing &= script.was_playing && script.is_one_line();
-                if !script.is_one_line() {
-                    self.console.print_output("the script is done".to_string());
+            let done = match script.interpreter.next_step_in(self.run().cluster()) {
+                Ok(Some(step)) => self.execute_in_script(&mut script, step),
+                Err(nobody) => Err(Problem::Nobody(nobody)),
+                Ok(None) => {
+                    // Pause after a script of several lines, so that the user can inspect its result.
+                    self.playing &= script.was_playing && script.is_one_line();
+                    if !script.is_one_line() {
+                        self.console.print_output("the script is done".to_string());
+                    }
+                    break;
                 }
-                break;
             };
-            if script.line != line && !script.is_one_line() {
-                self.console.print_input(&script.text[line - 1]);
-            }
-            script.line = line;
-            if let Err(problem) = self.do_line(&mut script, command) {
+            if let Err(problem) = done {
                 self.playing &= script.was_playing;
                 return Err(in_script(&script, problem));
             }
@@ -78,25 +71,15 @@ impl Playground {
         Ok(())
     }
 
-    fn do_line(&mut self, script: &mut ScriptRun, command: Command) -> Result<(), Problem> {
-        let line = script.line;
-        match command {
-            Command::Act { action, background } => {
-                let request = self.act_in_console(&action)?.filter(|_| !background);
-                script.awaited = request.map(|id| self.awaits(WaitTarget::Answer(id), None));
-            }
-            Command::Curl(Curl { call: Err(answer), .. }) => {
-                return Err(Problem::BadRequest(answer.body));
-            }
-            Command::Curl(curl) => {
-                let request = self.curl(curl)?;
-                script.awaited = request.map(|id| self.awaits(WaitTarget::Answer(id), None));
-            }
-            Command::Wait(Wait::For(span)) => {
-                script.awaited = Some(self.awaits(WaitTarget::End, Some(span)));
-            }
-            Command::Wait(Wait::Until { condition, at_most }) => {
-                let awaited = self.awaits(WaitTarget::Met(condition), at_most);
+    /// Executes a step of a script. Unlike a typed line, a script waits for answers, stops at a malformed request, and
+    /// keeps playing after `why`.
+    fn execute_in_script(&mut self, script: &mut ScriptRun, step: Step) -> Result<(), Problem> {
+        let now = self.now();
+        match step {
+            Step::Line(_) if script.is_one_line() => {}
+            Step::BadCurl(answer) => return Err(Problem::BadRequest(answer.body)),
+            Step::Wait(wait) => {
+                let awaited = PendingWait::new(wait, now);
                 let last = self.console.last_answer();
                 if awaited.has_come(&mut self.shown.run.playback.run, &[], last) {
                     self.print_wait(&awaited);
@@ -104,38 +87,19 @@ impl Playground {
                     script.awaited = Some(awaited);
                 }
             }
-            Command::At { events: Some(_), .. } => return Err(Problem::Recorded),
-            Command::At { at, events: None, action } => {
-                let now = self.run().cluster().now();
-                let span = if at < now { None } else { Some(at.since(now)) };
-                script.awaited =
-                    Some(self.awaits(WaitTarget::End, Some(span.ok_or(Problem::IsOver)?)));
-                script.rest.push_front((line, Command::Act { action, background: true }));
+            Step::PassTo { events: Some(_), .. } => return Err(Problem::Recorded),
+            Step::PassTo { at, .. } if at < now => return Err(Problem::IsOver),
+            Step::PassTo { at, .. } => {
+                script.awaited = Some(PendingWait::new(Wait::For(at.since(now)), now));
             }
-            Command::Repeat(repeat) => {
-                let commands: Vec<&Command> = repeat.all().collect();
-                for command in commands.into_iter().rev() {
-                    script.rest.push_front((line, command.clone()));
-                }
-            }
-            Command::Unresolved(unresolved) => {
-                let command = unresolved.resolve(self.run().cluster()).map_err(Problem::Nobody)?;
-                script.rest.push_front((line, command));
-            }
-            Command::Why(question) => {
+            Step::Why(question) => {
                 let playing = self.playing;
                 self.ask_why(question, true);
                 self.playing = playing;
             }
-            Command::Cluster(..) | Command::Together(_) | Command::Expect(_) | Command::Help => {
-                self.execute(command)?;
-            }
+            step => script.awaited = self.execute(step)?.map(|id| PendingWait::for_answer(id, now)),
         }
         Ok(())
-    }
-
-    fn awaits(&self, what: WaitTarget, at_most: Option<Duration>) -> PendingWait {
-        PendingWait { what, since: self.run().cluster().now(), at_most }
     }
 
     /// The deadline of the script's current wait.
@@ -204,15 +168,15 @@ impl Playground {
         self.playing &= script.was_playing;
         let text = match script.is_one_line() {
             true => "stopped".to_string(),
-            false => format!("the script was stopped at line {}", script.line),
+            false => format!("the script was stopped at line {}", script.interpreter.line()),
         };
         self.console.print_output(text);
     }
 
     /// The progress of the running script.
     pub fn script_progress(&self) -> Option<ScriptProgress> {
-        let script = self.script.as_ref()?;
-        Some(ScriptProgress { line: script.line, lines: script.text.len() })
+        let script = &self.script.as_ref()?.interpreter;
+        Some(ScriptProgress { line: script.line(), lines: script.line_count() })
     }
 }
 
@@ -220,7 +184,7 @@ impl Playground {
 fn in_script(script: &ScriptRun, problem: Problem) -> Problem {
     match script.is_one_line() {
         true => problem,
-        false => Problem::InScript(script.line, Box::new(problem)),
+        false => Problem::InScript(script.interpreter.line(), Box::new(problem)),
     }
 }
 

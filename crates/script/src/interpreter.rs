@@ -1,0 +1,151 @@
+//! Turns a script into steps for its host.
+//!
+//! The interpreter keeps the place in the script, unrolls `repeat`, resolves `leader` and `all`, and splits `at` into
+//! its two parts. It has no cluster and no clock: a host asks for the next [`Step`], performs it in its own kind of
+//! time, and asks again. The hosts are [`Runner`](crate::Runner), a playground, and a cluster of real processes.
+
+use std::collections::VecDeque;
+
+use kvorum_determinism::time::Time;
+use kvorum_raft::Behavior;
+use kvorum_sim::cluster::{Action, Cluster, ClusterConfig, YOU};
+
+use crate::{AliasError, Command, Curl, CurlAnswer, Expect, Question, UnresolvedCommand, Wait};
+
+/// One thing that a script asks of its host.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Step {
+    /// A line with this text begins.
+    Line(String),
+    /// Starts a new cluster with this behavior, or with the newest.
+    NewCluster(ClusterConfig, Option<Behavior>),
+    /// Performs an action. Unless it is in the background, the next step follows its answer.
+    Act { action: Action, background: bool },
+    /// Performs several actions together.
+    ActAll(Vec<Action>),
+    /// Sends a request, waits for its answer, and prints that as `curl` does.
+    Curl(Action),
+    /// Reports a malformed `curl` request.
+    BadCurl(CurlAnswer),
+    /// Lets time pass up to `at` and, if given, to exactly this event count.
+    PassTo { at: Time, events: Option<u64> },
+    /// Lets time pass.
+    Wait(Wait),
+    /// Checks the current state.
+    Check(Expect),
+    /// Asks for the causes of a node's state.
+    Why(Question),
+    /// Lists the commands.
+    Help,
+}
+
+impl Step {
+    /// The step of a single command in a simulated cluster; `None` for `repeat` and `at`, which have several.
+    pub fn of(command: Command, cluster: &Cluster) -> Result<Option<Self>, AliasError> {
+        if matches!(command, Command::Repeat(_) | Command::At { .. }) {
+            return Ok(None);
+        }
+        Interpreter::new("", vec![(0, command)]).next_step_in(cluster)
+    }
+}
+
+/// A script that is being run.
+#[derive(Debug)]
+pub struct Interpreter {
+    lines: Vec<String>,
+    /// The remaining commands, each with its line number.
+    rest: VecDeque<(usize, Command)>,
+    line: usize,
+}
+
+impl Interpreter {
+    /// Starts a script, given its text and the result of [`parse_script`](crate::parse_script).
+    pub fn new(text: &str, commands: Vec<(usize, Command)>) -> Self {
+        let lines = text.lines().map(|line| line.trim().to_string()).collect();
+        Self { lines, rest: commands.into(), line: 0 }
+    }
+
+    /// The number of the current line; 0 before the first.
+    pub fn line(&self) -> usize {
+        self.line
+    }
+
+    /// The number of lines of the text, including empty ones.
+    pub fn line_count(&self) -> usize {
+        self.lines.len()
+    }
+
+    /// The next step in a simulated cluster, or `None` at the end. Fails if an alias matches no node.
+    pub fn next_step_in(&mut self, cluster: &Cluster) -> Result<Option<Step>, AliasError> {
+        self.next_step(|command| command.resolve(cluster))
+    }
+
+    /// The next step, or `None` at the end. `resolve` replaces the aliases in a command, just before it runs.
+    pub fn next_step<E>(
+        &mut self,
+        resolve: impl Fn(&UnresolvedCommand) -> Result<Command, E>,
+    ) -> Result<Option<Step>, E> {
+        while let Some((line, command)) = self.rest.pop_front() {
+            let mut put_back = |command| self.rest.push_front((line, command));
+            if std::mem::replace(&mut self.line, line) != line {
+                put_back(command);
+                return Ok(Some(Step::Line(self.lines[line - 1].clone())));
+            }
+            return Ok(Some(match command {
+                Command::Repeat(repeat) => {
+                    (0..repeat.times)
+                        .flat_map(|_| repeat.commands.iter().rev().cloned())
+                        .for_each(put_back);
+                    continue;
+                }
+                Command::Unresolved(command) => {
+                    put_back(resolve(&command)?);
+                    continue;
+                }
+                Command::At { at, events, action } => {
+                    put_back(Command::Act { action, background: true });
+                    Step::PassTo { at, events }
+                }
+                Command::Curl(Curl { call: Ok(operation), via }) => {
+                    Step::Curl(Action::Request { client: YOU, operation, via })
+                }
+                Command::Curl(Curl { call: Err(answer), .. }) => Step::BadCurl(answer),
+                Command::Cluster(config, behavior) => Step::NewCluster(config, behavior),
+                Command::Act { action, background } => Step::Act { action, background },
+                Command::Together(actions) => Step::ActAll(actions),
+                Command::Wait(wait) => Step::Wait(wait),
+                Command::Expect(expect) => Step::Check(expect),
+                Command::Why(question) => Step::Why(question),
+                Command::Help => Step::Help,
+            }));
+        }
+        Ok(None)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use kvorum_raft::NodeId;
+
+    use super::*;
+    use crate::parse_script;
+
+    #[test]
+    fn a_repeated_alias_is_resolved_anew_each_time() {
+        let text = "# A comment.\n repeat 2 { kill leader; heal }";
+        let mut script = Interpreter::new(text, parse_script(text).unwrap());
+        let leader = Cell::new(0);
+        let resolve = |command: &UnresolvedCommand| {
+            leader.set(leader.get() + 1);
+            command.resolve_for(Some(NodeId(leader.get())), Vec::new())
+        };
+        let steps: Vec<Step> = std::iter::from_fn(|| script.next_step(resolve).unwrap()).collect();
+        let act = |action| Step::Act { action, background: false };
+        let line = Step::Line("repeat 2 { kill leader; heal }".to_string());
+        let kill = |node| act(Action::Kill(NodeId(node)));
+        assert_eq!(steps, [line, kill(1), act(Action::Heal), kill(2), act(Action::Heal)]);
+        assert_eq!(script.line(), 2);
+    }
+}
