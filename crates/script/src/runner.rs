@@ -11,6 +11,7 @@ use super::answers::Answers;
 use super::curl::CurlAnswer;
 use super::expect::UnmetExpectation;
 use super::grammar::help_lines;
+use super::recording::replay::{has_event_by, rest};
 use super::trace::{self, Event};
 use super::{
     AliasError, Command, Interpreter, Mistake, PendingWait, Step, Wait, WaitTimeout, parse_script,
@@ -198,9 +199,8 @@ impl Runner {
 
     /// Advances the run to `at` and, if given, to exactly this event count.
     fn pass_to(&mut self, line: usize, at: Time, events: Option<u64>) -> Result<(), Failure> {
-        let comes = |run: &mut Run| run.cluster_mut().next_time();
         let wants_more = |run: &Run| events.is_none_or(|events| run.cluster().events() < events);
-        while wants_more(&self.run) && comes(&mut self.run).is_some_and(|next| next <= at) {
+        while wants_more(&self.run) && has_event_by(&mut self.run, at) {
             self.step();
             self.keep_answers(None);
         }
@@ -209,7 +209,7 @@ impl Runner {
         if !is_there || cluster.now() > at || cluster.next_time().is_some_and(|next| next < at) {
             return Err(Failure::Diverged { line });
         }
-        cluster.rest_until(at);
+        rest(&mut self.run, at);
         Ok(())
     }
 
@@ -264,7 +264,7 @@ impl Runner {
     fn wait_for_answer(&mut self, line: usize, id: RequestId) -> Result<Answer, Failure> {
         // Background requests that end meanwhile appear in the transcript.
         let end = self.run.cluster().now() + Wait::LIMIT;
-        while self.run.cluster_mut().next_time().is_some_and(|next| next <= end) {
+        while has_event_by(&mut self.run, end) {
             self.step();
             if let Some(answer) = self.keep_answers(Some(id)) {
                 return Ok(answer);
@@ -278,9 +278,9 @@ impl Runner {
     fn wait(&mut self, line: usize, wait: &PendingWait) -> Result<(), Failure> {
         let end = wait.ends();
         while !wait.has_come(&mut self.run, &[], self.answers.of_last_asker()) {
-            if self.run.cluster_mut().next_time().is_none_or(|next| next > end) {
+            if !has_event_by(&mut self.run, end) {
                 let timeout = wait.timeout_error(&mut self.run, self.answers.of_last_asker());
-                self.run.cluster_mut().rest_until(end);
+                rest(&mut self.run, end);
                 return timeout.map_or(Ok(()), |in_vain| Err(Failure::Waited { line, in_vain }));
             }
             self.step();

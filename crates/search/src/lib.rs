@@ -20,6 +20,7 @@ use kvorum_determinism::digest::Digest;
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::{Index, Node, NodeId, Rule};
+use kvorum_script::recording::replay::step_to_time;
 use kvorum_script::recording::{Instant, Recording, TimedAction};
 use kvorum_sim::check::{Property, Run, Violation, WrongStep};
 use kvorum_sim::cluster::{Action, Cluster, ClusterConfig, FaultKind, Server, Status};
@@ -286,8 +287,7 @@ impl Search {
     fn pass(&self, run: &mut Run, span: Duration, hunts: bool) -> Option<Finding> {
         let until = run.cluster().now() + span;
         let before = run.cluster().leader();
-        while run.cluster_mut().next_time().is_some_and(|next| next <= until) {
-            run.step();
+        while step_to_time(run, until) {
             if run.violation().is_some()
                 && let Some(found) = self.found(run)
             {
@@ -297,7 +297,6 @@ impl Search {
                 return None;
             }
         }
-        run.cluster_mut().rest_until(until);
         None
     }
 

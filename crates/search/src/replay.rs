@@ -2,6 +2,7 @@
 //! size or seed.
 
 use kvorum_determinism::time::Time;
+use kvorum_script::recording::replay::has_event_by;
 use kvorum_script::recording::{Instant, TimedAction};
 use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::{Action, ClusterConfig};
@@ -35,7 +36,7 @@ impl Replay {
     /// Handles all events up to a time, as long as `goes_on` holds. Returns whether it still does.
     pub fn pass(&mut self, until: Time, goes_on: impl Fn(&Run) -> bool) -> bool {
         while goes_on(&self.run) {
-            if self.run.cluster_mut().next_time().is_none_or(|next| next > until) {
+            if !has_event_by(&mut self.run, until) {
                 return true;
             }
             self.run.step();

@@ -4,6 +4,7 @@
 
 use kvorum_playground::view::{MAX_EXCERPT_CHARS, excerpt};
 use kvorum_raft::{MessageKind, NodeId};
+use kvorum_script::recording::replay::step_to_instant;
 use kvorum_script::recording::{Instant, Recording};
 use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{Action, ProgramStep, Server};
@@ -42,7 +43,6 @@ impl Steps {
         let mut steps = Self { all: Vec::new(), since: 0, has_crash: false };
         for timed in &recording.actions {
             steps.pass(&mut run, timed.when);
-            run.cluster_mut().rest_until(timed.when.at);
             steps.since = steps.all.len();
             steps.has_crash |= matches!(timed.action, Action::Kill(_));
             if run.apply(&timed.action).is_ok() {
@@ -54,7 +54,7 @@ impl Steps {
     }
 
     fn pass(&mut self, run: &mut Run, until: Instant) {
-        while run.cluster().events() < until.events && run.step().is_some() {
+        while step_to_instant(run, until) {
             self.note(run);
         }
     }

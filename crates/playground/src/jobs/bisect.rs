@@ -13,7 +13,8 @@ use std::collections::VecDeque;
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::Rule;
-use kvorum_script::recording::{RunPosition, TimedAction};
+use kvorum_script::recording::replay::{Move, next_move};
+use kvorum_script::recording::{Instant, RunPosition, TimedAction};
 use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::Action;
 
@@ -235,18 +236,13 @@ fn play(
         if run.violation_of(property).is_some() {
             return Some(true);
         }
-        let next = run.cluster_mut().next_time();
-        let act = left.front().map(|timed| timed.when.at);
-        match (act, next) {
-            (Some(act), next) if act <= until && next.is_none_or(|next| act <= next) => {
-                run.cluster_mut().rest_until(act);
-                // An action of the original run may be refused in this one.
-                let _ = left.pop_front().map(|timed| run.apply(&timed.action));
-            }
-            (_, Some(next)) if next <= until => {
-                run.step();
-            }
-            _ => return Some(false),
+        // The trial has other events than the original run, so only the time of an action counts.
+        let action = left.front().map(|timed| Instant { events: 0, at: timed.when.at });
+        match next_move(run, action, until) {
+            // An action of the original run may be refused in this one.
+            Some(Move::Action) => drop(left.pop_front().map(|timed| run.apply(&timed.action))),
+            Some(Move::Event) => drop(run.step()),
+            None => return Some(false),
         }
         run.cluster_mut().take_facts();
         run.cluster_mut().take_finished();

@@ -7,6 +7,7 @@
 
 use kvorum_determinism::time::Time;
 use kvorum_script::recording::Instant;
+use kvorum_script::recording::replay::rest;
 use kvorum_sim::cluster::{Cluster, Server};
 
 use crate::history::branch::{BranchHistory, Destination};
@@ -192,8 +193,9 @@ fn meet(
     }
     let (mine, others) = (acts(history, ours), acts(other, theirs));
     let now = ours.instant().at.max(theirs.instant().at);
-    rest(ours, now);
-    rest(theirs, now);
+    // The actions of one branch can cause an event before `now`; that branch then rests only up to the event.
+    rest(&mut ours.run, now);
+    rest(&mut theirs.run, now);
     if is_same(ours, theirs) {
         let (mine, other) = (step(history, ours), step(other, theirs));
         return match (&mine, &other) {
@@ -212,14 +214,6 @@ fn meet(
 fn message_work(playback: &Playback) -> u32 {
     let flights = playback.run.cluster().network().flights().count();
     u32::try_from(flights / MESSAGES_PER_EVENT).unwrap_or(u32::MAX)
-}
-
-/// Lets time pass without events, up to the next event at most: the actions of one branch can cause
-/// an event before the other branch has any action.
-fn rest(playback: &mut Playback, until: Time) {
-    let cluster = playback.run.cluster_mut();
-    let until = cluster.next_time().map_or(until, |next| next.min(until));
-    cluster.rest_until(until);
 }
 
 /// Two steps that differ, each with the first text that the other does not have, if any.

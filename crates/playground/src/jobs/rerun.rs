@@ -6,6 +6,7 @@
 use std::collections::VecDeque;
 
 use kvorum_determinism::time::Time;
+use kvorum_script::recording::replay::is_action_next;
 use kvorum_script::recording::{Instant, TimedAction};
 
 use crate::history::Program;
@@ -54,11 +55,10 @@ impl Rerun {
         false
     }
 
-    /// Records the next action if it comes before the next event. If both have the same time, the number of events decides.
+    /// Records the next action if it comes before the next event.
     fn record_if_due(&mut self) {
-        let next = self.playback.run.cluster_mut().next_time().unwrap_or(Time::END);
         let events = self.playback.instant().events;
-        let is_due = |timed: &mut TimedAction| (timed.when.at, timed.when.events) <= (next, events);
+        let is_due = |timed: &mut TimedAction| is_action_next(&mut self.playback.run, timed.when);
         if let Some(TimedAction { when, action }) = self.actions.pop_front_if(is_due) {
             self.history.add(vec![TimedAction { when: Instant { events, ..when }, action }]);
         }

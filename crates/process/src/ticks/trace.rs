@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kvorum_raft::store::{ClientId, Outcome};
 use kvorum_raft::{Behavior, NodeId};
+use kvorum_script::recording::replay::step_to_instant;
 use kvorum_script::recording::{Instant, Recording};
 use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{
@@ -60,12 +61,9 @@ impl Tracer {
     }
 
     fn pass_to(&mut self, when: Instant) {
-        while self.run.cluster().events() < when.events && self.run.step().is_some() {
+        while step_to_instant(&mut self.run, when) {
             self.look();
         }
-        // With a nondeterministic program, the replay's times can differ from the recorded ones.
-        let next = self.run.cluster_mut().next_time();
-        self.run.cluster_mut().rest_until(next.map_or(when.at, |next| next.min(when.at)));
     }
 
     fn act(&mut self, action: &Action) {

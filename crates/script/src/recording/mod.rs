@@ -5,6 +5,7 @@
 //! up to 1.5 s, over 120 events since the beginning, and then performs the action.
 
 mod limits;
+pub mod replay;
 
 use std::cmp::Ordering;
 use std::fmt;

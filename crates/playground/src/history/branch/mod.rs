@@ -15,6 +15,7 @@ mod keyframes;
 use kvorum_determinism::sorted::SortedSet;
 use kvorum_determinism::time::Time;
 use kvorum_raft::Behavior;
+use kvorum_script::recording::replay::{self, Move};
 use kvorum_script::recording::{Instant, LIMITS, Limits, Recording, RunPosition, TimedAction};
 use kvorum_sim::cluster::{Action, ActionError, ClusterConfig, RequestId, RequestTrace};
 
@@ -159,27 +160,24 @@ impl BranchHistory {
         playback: &mut Playback,
         until: Time,
     ) -> Option<Vec<RequestTrace>> {
-        let next = playback.run.cluster_mut().next_time();
         let before = playback.position();
-        let until = until.min(self.limits.time);
-        if let Some(TimedAction { when, action }) = self.act_before(playback, next) {
-            if when.at > until {
-                return None;
+        let when = self.next_action(playback).map(|next| next.when);
+        match replay::next_move(&mut playback.run, when, until.min(self.limits.time))? {
+            Move::Action => {
+                let TimedAction { when, action } = self.next_action(playback)?.clone();
+                if when.events != before.instant.events {
+                    self.move_action(playback.done, before.instant.events);
+                }
+                playback.done += 1;
+                // Only a diverged branch can refuse a recorded action. The action then does nothing, and stays in the
+                // recording.
+                let _request = playback.act(&action);
             }
-            let (when, action) = (*when, action.clone());
-            if when.events != before.instant.events {
-                self.move_action(playback.done, before.instant.events);
+            Move::Event if before.instant.events >= self.limits.events => return None,
+            Move::Event => {
+                playback.step();
+                self.drop_recent_past(playback);
             }
-            playback.done += 1;
-            playback.run.cluster_mut().rest_until(when.at);
-            // Only a diverged branch can refuse a recorded action. The action then does nothing, and stays in the
-            // recording.
-            let _request = playback.act(&action);
-        } else {
-            let has_room = before.instant.events < self.limits.events;
-            next.filter(|next| has_room && *next <= until)?;
-            playback.step();
-            self.drop_recent_past(playback);
         }
         let finished = self.collect_facts(playback, before);
         self.played(playback);
@@ -189,9 +187,7 @@ impl BranchHistory {
     /// Lets time pass in `playback` without events: up to the next event or action at most.
     pub(crate) fn rest(&mut self, playback: &mut Playback, until: Time) {
         let action = self.next_action(playback).map_or(Time::END, |next| next.when.at);
-        let cluster = playback.run.cluster_mut();
-        let next = cluster.next_time().unwrap_or(Time::END).min(action);
-        cluster.rest_until(until.min(next).min(self.limits.time));
+        replay::rest(&mut playback.run, until.min(action).min(self.limits.time));
         self.end = self.end.max(playback.instant());
         self.settle_end(playback);
     }
@@ -309,19 +305,8 @@ impl BranchHistory {
 
     /// The next recorded action after `playback`, if it comes before the next event.
     pub(crate) fn act_next(&self, playback: &mut Playback) -> Option<&TimedAction> {
-        let next = playback.run.cluster_mut().next_time();
-        self.act_before(playback, next)
-    }
-
-    /// The next recorded action after `playback`, if it comes before the next event, which is due
-    /// at `next`. If both have the same time, the number of events decides.
-    fn act_before(&self, playback: &Playback, next: Option<Time>) -> Option<&TimedAction> {
-        let events = playback.run.cluster().events();
-        let is_next = |act: &&TimedAction| {
-            let Instant { events: after, at } = act.when;
-            next.is_none_or(|next| at < next || at == next && after <= events)
-        };
-        self.next_action(playback).filter(is_next)
+        self.next_action(playback)
+            .filter(|next| replay::is_action_next(&mut playback.run, next.when))
     }
 
     /// Whether the branch goes on after `playback`.

@@ -7,8 +7,10 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 
+use kvorum_determinism::time::Time;
 use kvorum_raft::store::{Seq, SessionId};
 use kvorum_raft::{Behavior, Index, NodeId, Rule, Term};
+use kvorum_script::recording::replay::{Move, next_move};
 use kvorum_script::recording::{Instant, Recording, RunPosition, TimedAction};
 use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{
@@ -207,15 +209,13 @@ impl CausalReplay {
 
     fn go_on(&mut self, recording: &Recording, to: RunPosition) -> bool {
         let events = self.run.cluster().events();
-        let next = self.run.cluster_mut().next_time();
         // An action recorded for an instant that never occurs is never done.
-        let is_next =
-            |when: &Instant| when.events == events && next.is_none_or(|next| when.at <= next);
-        match recording.actions.get(self.done) {
-            Some(TimedAction { when, action }) if self.done < to.done && is_next(when) => {
+        let is_due = |timed: &&TimedAction| self.done < to.done && timed.when.events == events;
+        let due = recording.actions.get(self.done).filter(is_due);
+        match (due, next_move(&mut self.run, due.map(|timed| timed.when), Time::END)) {
+            (Some(timed), Some(Move::Action)) => {
                 self.done += 1;
-                self.run.cluster_mut().rest_until(when.at);
-                self.act(action);
+                self.act(&timed.action);
                 true
             }
             _ if events < to.instant.events => self.step(),
