@@ -1,22 +1,28 @@
 //! The playground's read accessors for the page: plain data, as of the instant that is shown.
 
+use std::rc::Rc;
+
+use kvorum_determinism::time::Time;
 use kvorum_raft::{NodeId, Rule};
 use kvorum_sim::check::WrongStep;
 use kvorum_sim::cluster::{Action, ClusterConfig};
+use kvorum_sim::program::Source;
 
 use super::history::Introduction;
 use super::history::charts::Charts;
 use super::history::event_log::LogLine;
 use super::history::message_trace::Spacetime;
 use super::history::operation_history::{Operations, Version};
+use super::jobs::Job;
 use super::projection::difference::{Pin, of_clusters, of_nodes};
 use super::projection::rules::{self, RuleView};
 use super::projection::{DiffBase, cluster, inspection, motion, program};
 use super::view::{
-    ClockView, ConsoleLine, MessageDetail, Motion, NodeDifference, Parts, PinView, Sentence,
-    TimeScale, Timeline, Verdict, View,
+    ClockView, ConsoleLine, Contradiction, Explanation, MessageDetail, Motion, NodeDifference,
+    Parts, PinView, Remark, ScriptProgress, Sentence, TimeScale, Timeline, TurningPoint, Verdict,
+    View,
 };
-use super::{Playground, Problem};
+use super::{Permission, Playground, Problem, Program, ProgramChange};
 
 impl Playground {
     /// The title and the note that are shared with the run.
@@ -239,5 +245,102 @@ impl Playground {
     /// All rules, with their state at this instant.
     pub fn rules(&self) -> Vec<RuleView> {
         rules::rules(self.run().cluster())
+    }
+
+    /// The progress of the running script.
+    pub fn script_progress(&self) -> Option<ScriptProgress> {
+        self.console.script_progress()
+    }
+
+    /// The latest remark.
+    pub fn remark(&self) -> Option<&Remark> {
+        self.remarks.latest.as_ref()
+    }
+
+    /// The restriction on actions in this run; `None` if all are allowed.
+    pub fn permission(&self) -> Option<&Permission> {
+        self.shown.effective_permission()
+    }
+
+    /// The other branch of the comparison at the instant that is shown: its cluster, and how far it
+    /// was played.
+    pub fn other_view(&self) -> Option<View> {
+        let comparison = self.shown.comparison.as_ref()?;
+        let (with, _) = comparison.branches();
+        let of = comparison.playback().run.cluster();
+        let clock = ClockView {
+            now: of.now(),
+            events: of.events(),
+            end: self.shown.run.branches.get(with)?.history.end().at,
+            ..ClockView::default()
+        };
+        Some(View { clock, ..cluster::of_playback(comparison.playback()) })
+    }
+
+    /// The moving parts (messages, timers) of the other branch of the comparison.
+    pub fn other_motion(&self) -> Option<Motion> {
+        let comparison = self.shown.comparison.as_ref()?;
+        Some(motion::motion(comparison.playback().run.cluster(), self.passing()))
+    }
+
+    /// When the compared branches diverge, if known.
+    pub fn parting(&self) -> Option<Time> {
+        self.shown.comparison.as_ref()?.parting()
+    }
+
+    /// The latest explanation.
+    pub fn explanation(&self) -> Option<Rc<Explanation>> {
+        self.shown.reasons.explanation.clone()
+    }
+
+    /// The contradictory facts of the properties that broke on this branch, as far as explanations
+    /// have found them. Some may break only after the instant that is shown.
+    pub fn contradictions(&self) -> Vec<Contradiction> {
+        self.shown.reasons.broken_in(self.shown.run.current).cloned().collect()
+    }
+
+    /// The latest turning point that was found.
+    pub fn turning_point(&self) -> Option<&TurningPoint> {
+        self.shown.turning_point.as_ref()
+    }
+
+    /// The program that the shown branch begins with.
+    pub fn program(&self) -> Option<Program> {
+        Program::of(self.recording())
+    }
+
+    /// The effect of the last change of the program, while its branch is shown.
+    pub fn change(&self) -> Option<&ProgramChange> {
+        self.shown.change.as_ref().filter(|change| change.is_of(self.branch()))
+    }
+
+    /// The node whose program had the latest effects, and the source lines that caused them.
+    pub fn lines_that_ran(&self) -> Option<(NodeId, &[u32])> {
+        self.shown.run.playback.ran.as_ref().map(|(node, lines)| (*node, &lines[..]))
+    }
+
+    /// The programs of the run that is being opened.
+    pub fn programs_to_open(&self) -> Vec<Source> {
+        match &self.job {
+            Some(Job::Opening(opening)) => opening.archive.programs(),
+            _ => Vec::new(),
+        }
+    }
+
+    /// Whether this playground mirrors another one.
+    pub fn is_mirror(&self) -> bool {
+        self.mirrored.is_some()
+    }
+
+    /// Whether the mirror has reached the last position that it received.
+    pub fn has_arrived(&self) -> bool {
+        let here = self.shown.run.playback.position();
+        self.progress().is_none() && self.mirrored.is_none_or(|target| target.position == here)
+    }
+
+    /// Whether the mirror's state differs from the source's at the same position, which means that their versions
+    /// differ.
+    pub fn has_diverged(&self) -> bool {
+        self.mirrored.is_some_and(|target| target.has_diverged)
     }
 }

@@ -17,20 +17,22 @@ pub mod view;
 mod view_source;
 
 use kvorum_determinism::time::{Duration, RealTime, Time};
-use kvorum_raft::Behavior;
+use kvorum_raft::store::ClientId;
+use kvorum_raft::{Behavior, NodeId};
 use kvorum_sim::check::Run;
-use kvorum_sim::cluster::{Action, ClusterConfig, RequestId, RequestTrace};
+use kvorum_sim::cluster::{
+    Action, CLIENT_TIMEOUT, ClusterConfig, Operation, RequestId, RequestTrace,
+};
 
 use history::branch::BranchHistory;
 use history::run::ShownRun;
 use jobs::Job;
 use reducer::automatic_speed::AutomaticSpeed;
 use reducer::console::Console;
+use reducer::context::RunContext;
 use reducer::mirror::MirrorTarget;
 use reducer::outside::OutsideRequests;
-use reducer::runs::RunContext;
-use reducer::script_run::ScriptRun;
-use view::Remark;
+use reducer::remarks::{Remarks, describe_upcoming};
 
 pub use exportable::Exportable;
 pub use formats::{
@@ -82,11 +84,7 @@ pub struct Playground {
     outside: OutsideRequests,
     /// The position to reach, while this playground mirrors another one.
     mirrored: Option<MirrorTarget>,
-    remark: Option<Remark>,
-    /// The number of remarks so far.
-    remarks: u64,
-    /// The script that is being run in the console.
-    script: Option<ScriptRun>,
+    remarks: Remarks,
     /// At most [`EVENTS_PER_ADVANCE`].
     events_per_advance: u32,
 }
@@ -114,9 +112,7 @@ impl Playground {
             console: Console::default(),
             outside: OutsideRequests::default(),
             mirrored: None,
-            remark: None,
-            remarks: 0,
-            script: None,
+            remarks: Remarks::default(),
             events_per_advance: EVENTS_PER_ADVANCE,
         }
     }
@@ -139,7 +135,7 @@ impl Playground {
             }
             return Err(problem);
         }
-        if let Some(remark) = &mut self.remark {
+        if let Some(remark) = &mut self.remarks.latest {
             remark.is_latest = false;
         }
         match input {
@@ -178,7 +174,7 @@ impl Playground {
             Input::Rename(number, name) => self.rename(number, &name)?,
             Input::Delete(number) => self.delete_branch(number)?,
             Input::Introduce(introduction) => self.shown.run.introduction = introduction,
-            Input::Compare(with) => self.compare(with)?,
+            Input::Compare(with) => self.shown.compare(with)?,
             Input::Why(question) => self.ask_why(question, false),
             Input::Bisect(property) => self.bisect(property)?,
             Input::Pin(true) => self.set_pin(),
@@ -223,7 +219,7 @@ impl Playground {
             self.deliver_answers(&finished);
             return Ok(request);
         }
-        self.check_permission(action)?;
+        self.shown.check_permission(action)?;
         self.shown.run.check_room(std::slice::from_ref(action))?;
         let (history, playback) = self.shown.run.parts();
         if history.goes_on_after(playback) {
@@ -241,10 +237,46 @@ impl Playground {
         let mut playback = playback.clone();
         let mut fork = history.fork(&playback);
         let (request, _) = fork.act(&mut playback, action).map_err(Problem::Refused)?;
-        self.remark_on_fork(self.shown.run.current);
+        self.remarks.on_fork(&self.shown.run);
         self.begin_branch(fork, &playback);
         self.shown.run.playback = playback;
         Ok(request)
+    }
+
+    /// Sends a request from outside, as `client` or as a free client. Fails with [`Problem::ShowsPast`] if it would
+    /// start a branch, and with [`Problem::StandsStill`] while paused, since no answer could come.
+    fn ask_from_outside(
+        &mut self,
+        ticket: Ticket,
+        operation: Operation,
+        via: Option<NodeId>,
+        client: Option<ClientId>,
+    ) -> Result<(), Problem> {
+        if self.is_past() {
+            return Err(Problem::ShowsPast);
+        }
+        self.shown.run.check_time()?;
+        if !self.playing {
+            return Err(Problem::StandsStill);
+        }
+        let client = self.outside.choose_client(client);
+        if let Some(id) = self.act(&Action::Request { client, operation, via })? {
+            self.outside.awaits(id, ticket, client);
+        }
+        Ok(())
+    }
+
+    /// Plays until no request from outside is pending, so that the run can be handed over without losing one. The
+    /// clients' timeout bounds how long this takes. Fails if a running script fails.
+    pub fn finish_outside_requests(&mut self) -> Result<(), Problem> {
+        let end = self.now() + CLIENT_TIMEOUT + CLIENT_TIMEOUT;
+        while self.outside.is_waiting() && self.go_on(end)? {}
+        Ok(())
+    }
+
+    /// Takes the answers to requests from outside that have come since the last call.
+    pub fn take_outside_answers(&mut self) -> Vec<OutsideAnswer> {
+        self.outside.take_answers()
     }
 
     /// Does the next piece of the running job or, without one, plays and continues the comparison.
@@ -256,8 +288,8 @@ impl Playground {
             return self.approach_mirrored(real);
         }
         let played = self.play(real);
-        if self.shown.comparison.is_some() {
-            self.continue_comparison();
+        if self.shown.comparison.is_some() && self.shown.continue_comparison() {
+            self.revision += 1;
         }
         played
     }
@@ -313,7 +345,7 @@ impl Playground {
     /// Handles the next recorded action, event or end of a script's wait up to `until`. Returns whether there was one.
     /// Fails if a running script fails.
     fn go_on(&mut self, until: Time) -> Result<bool, Problem> {
-        let end = self.script_waits_until().filter(|end| *end <= until);
+        let end = self.console.script_waits_until().filter(|end| *end <= until);
         let known = self.run().violations().len();
         let (history, playback) = self.shown.run.parts();
         let Some(finished) = history.go_on(playback, end.unwrap_or(until)) else {
@@ -334,6 +366,24 @@ impl Playground {
         if self.run().violations().len() > known {
             self.playing = false;
         }
+    }
+
+    /// Pauses, handles exactly one event, and describes it in a remark. Fails at the limit of the run's length, or if a
+    /// running script fails.
+    fn step_with_remark(&mut self) -> Result<(), Problem> {
+        self.shown.run.check_time()?;
+        self.playing = false;
+        let came = self.shown.run.playback.run.cluster_mut().upcoming();
+        let came = came.map(|(_, upcoming)| describe_upcoming(&upcoming));
+        let known = self.sentences(0).next_back().map_or(0, |last| last.id + 1);
+        let events = self.run().cluster().events();
+        self.step()?;
+        if self.run().cluster().events() == events {
+            return Ok(());
+        }
+        let sentences = self.sentences(known).map(|sentence| sentence.text).collect();
+        self.remarks.on_step(sentences, came);
+        Ok(())
     }
 
     /// Handles exactly one event, after the recorded actions before it. Fails if a running script fails.

@@ -8,8 +8,6 @@ use std::sync::LazyLock;
 
 use kvorum_sim::cluster::{Action, Cluster};
 
-use super::{Playground, Problem};
-
 /// The actions that are allowed in a run, each named by the first word of its command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Permission {
@@ -63,7 +61,7 @@ fn word(line: &str) -> &str {
 
 /// Everything except the actions that only Kvorum's own Raft has. In a mixed cluster, rules and timing still apply to its nodes.
 #[inline(never)]
-fn for_programs(cluster: &Cluster) -> &'static Permission {
+pub(crate) fn for_programs(cluster: &Cluster) -> &'static Permission {
     fn all_but(words: &str, why: &str) -> Permission {
         Permission::Impossible {
             words: words.split(' ').map(String::from).collect(),
@@ -83,27 +81,6 @@ fn for_programs(cluster: &Cluster) -> &'static Permission {
         )
     });
     if cluster.servers().all(|server| server.program().is_some()) { &ALONE } else { &MIXED }
-}
-
-impl Playground {
-    /// The restriction on actions in this run; `None` if all are allowed.
-    pub fn permission(&self) -> Option<&Permission> {
-        let cluster = self.run().cluster();
-        self.shown
-            .permission
-            .as_ref()
-            .or_else(|| cluster.has_programs().then(|| for_programs(cluster)))
-    }
-
-    /// Fails with [`Problem::NotPermitted`] unless the action is allowed in this run.
-    pub(super) fn check_permission(&self, action: &Action) -> Result<(), Problem> {
-        match self.permission() {
-            Some(permission) if !permission.allows(action) => {
-                Err(Problem::NotPermitted(permission.clone()))
-            }
-            Some(_) | None => Ok(()),
-        }
-    }
 }
 
 #[cfg(test)]

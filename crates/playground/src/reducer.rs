@@ -1,23 +1,32 @@
-//! The parts of [`Playground::apply`](super::Playground::apply), grouped by the subject of the input.
+//! The parts of a [`Playground`](super::Playground).
 //!
-//! | parts | what they do |
+//! These parts are types with their own state. They have no access to the playground:
+//!
+//! | part | its state |
 //! |---|---|
-//! | `navigation`, `automatic_speed`, `remarks` | seek, switch branches, choose the speed, and report the result |
-//! | `runs`, `working` | create, open and store runs, and drive the long-running job |
-//! | `console`, `script_run`, `following` | execute typed lines, scripts and the commands of a lesson |
-//! | `asking`, `comparing` | find causes and differences |
-//! | `outside`, `mirror` | take requests from outside, and mirror another playground |
+//! | `context` | the run that is shown, with the results of jobs, a comparison and a permission |
+//! | `console` | printed lines, awaited answers, and the running script |
+//! | `mirror` | the position of the playground that is mirrored |
+//! | `outside` | requests from terminals and classes |
+//! | `remarks`, `programs`, `automatic_speed` | the latest remark, the effect of a changed program, the chosen speed |
+//!
+//! These parts implement the inputs that change several of the above:
+//!
+//! | part | its inputs |
+//! |---|---|
+//! | `commands` | typed lines, scripts and the commands of a lesson |
+//! | `navigation` | seeks and branches |
+//! | `runs` | new, opened and mirrored runs |
+//! | `job_control` | explanations, bisections and reruns |
 
 pub(super) mod automatic_speed;
-mod comparison;
+mod commands;
 pub(super) mod console;
-mod explanations;
+pub(super) mod context;
 mod job_control;
-mod lesson_commands;
 pub(super) mod mirror;
 mod navigation;
 pub(super) mod outside;
 pub(super) mod programs;
-mod remarks;
-pub(super) mod runs;
-pub(super) mod script_run;
+pub(super) mod remarks;
+mod runs;

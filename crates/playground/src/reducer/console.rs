@@ -1,30 +1,53 @@
-//! The console: executes lines of the script language while the cluster keeps playing.
-//!
-//! A typed request does not block; its answer is printed when it arrives. Waits and input of several lines run as a
-//! script (`script_run.rs`).
+//! The console: its lines, the requests whose answers it will print, and the script that it runs.
 
 use std::collections::VecDeque;
 
 use kvorum_determinism::sorted::SortedMap;
-use kvorum_script::{Answers, Command, CurlAnswer, Step, help_lines, parse_line, parse_script};
+use kvorum_determinism::time::Time;
+use kvorum_script::{
+    Answers, Command, CurlAnswer, Interpreter, PendingWait, WaitTarget, parse_script,
+};
+use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{Action, Answer, RequestId, RequestTrace, YOU};
-use kvorum_sim::counts::counted;
 
+use crate::Problem;
 use crate::input::InputClass;
-use crate::view::{ConsoleKind, ConsoleLine, Explanation, cut};
-use crate::{Playground, Problem};
+use crate::view::{ConsoleKind, ConsoleLine, Explanation, ScriptProgress, cut};
 
 /// The maximum number of lines that are kept.
 const MAX_LINES: usize = 500;
 
 /// The format in which an answer is printed.
 #[derive(Clone, Copy, Debug)]
-enum AnswerStyle {
+pub(super) enum AnswerStyle {
     Plain,
     Curl,
 }
 
-/// The lines of the console, and the requests that it waits for.
+/// A running script.
+#[derive(Debug)]
+pub(super) struct ScriptRun {
+    pub(super) interpreter: Interpreter,
+    pub(super) awaited: Option<PendingWait>,
+    /// Whether the playground was playing before the script started.
+    pub(super) was_playing: bool,
+}
+
+impl ScriptRun {
+    pub(super) fn is_one_line(&self) -> bool {
+        self.interpreter.line_count() == 1
+    }
+
+    /// Adds the line number to a problem, if the script has several lines.
+    pub(super) fn locate(&self, problem: Problem) -> Problem {
+        match self.is_one_line() {
+            true => problem,
+            false => Problem::InScript(self.interpreter.line(), Box::new(problem)),
+        }
+    }
+}
+
+/// The state of the console.
 #[derive(Debug, Default)]
 pub(crate) struct Console {
     lines: VecDeque<ConsoleLine>,
@@ -32,6 +55,7 @@ pub(crate) struct Console {
     /// Pending requests, each with the id that its answer's line gets if nothing is printed in between.
     asked: SortedMap<RequestId, (AnswerStyle, u64)>,
     answers: Answers,
+    pub(super) script: Option<ScriptRun>,
 }
 
 impl Console {
@@ -41,8 +65,66 @@ impl Console {
         self.lines.range(skip.min(self.lines.len())..)
     }
 
+    /// Parses a script, and makes it the running one. Fails at a syntax error, or while another script runs.
+    pub(super) fn start_script(&mut self, text: &str, was_playing: bool) -> Result<(), Problem> {
+        if self.script.is_some() {
+            return Err(Problem::ScriptRuns);
+        }
+        let commands = parse_script(text).map_err(Problem::Mistake)?;
+        // The page saves a run before an input replaces it. It would miss a replacement in the middle of a script.
+        let begins = |(_, command): &&(usize, Command)| matches!(command, Command::Cluster(..));
+        if let Some((line, _)) = commands.iter().skip(1).find(begins) {
+            return Err(Problem::LateCluster(*line));
+        }
+        let interpreter = Interpreter::new(text, commands);
+        self.script = Some(ScriptRun { interpreter, awaited: None, was_playing });
+        Ok(())
+    }
+
+    /// Stops the running script, prints that, and returns the script.
+    pub(super) fn stop_script(&mut self) -> Option<ScriptRun> {
+        let script = self.script.take()?;
+        self.print_output(match script.is_one_line() {
+            true => "stopped".to_string(),
+            false => format!("the script was stopped at line {}", script.interpreter.line()),
+        });
+        Some(script)
+    }
+
+    pub(crate) fn script_progress(&self) -> Option<ScriptProgress> {
+        let script = &self.script.as_ref()?.interpreter;
+        Some(ScriptProgress { line: script.line(), lines: script.line_count() })
+    }
+
+    /// The deadline of the script's current wait.
+    pub(crate) fn script_waits_until(&self) -> Option<Time> {
+        Some(self.script.as_ref()?.awaited.as_ref()?.ends())
+    }
+
+    /// Ends the script's wait if it is satisfied, after an event that ended the requests `finished`. Returns whether
+    /// it has ended.
+    pub(super) fn poll_wait(&mut self, run: &mut Run, finished: &[RequestTrace]) -> bool {
+        let Some(script) = &mut self.script else { return false };
+        let last = self.answers.of_last_asker();
+        let ended = script.awaited.take_if(|awaited| awaited.has_come(run, finished, last));
+        ended.inspect(|awaited| self.print_wait(awaited, run.cluster().now())).is_some()
+    }
+
+    /// Prints a wait that has ended at `now`.
+    pub(super) fn print_wait(&mut self, awaited: &PendingWait, now: Time) {
+        let span = now.since(awaited.since);
+        match &awaited.what {
+            // The answer itself is printed.
+            WaitTarget::Answer(_) => {}
+            WaitTarget::End => self.print_output(format!("waited {span}")),
+            WaitTarget::Met(condition) => {
+                self.print_output(format!("waited {} for {condition}", Time::ZERO + span));
+            }
+        }
+    }
+
     /// Registers a request whose answer is to be printed.
-    fn awaits(&mut self, id: RequestId, style: AnswerStyle) {
+    pub(super) fn awaits(&mut self, id: RequestId, style: AnswerStyle) {
         self.asked.insert(id, (style, self.next_id));
     }
 
@@ -80,7 +162,7 @@ impl Console {
         self.answers = Answers::default();
     }
 
-    fn print_curl(&mut self, answer: &CurlAnswer) {
+    pub(super) fn print_curl(&mut self, answer: &CurlAnswer) {
         let kind = if answer.status == 200 { ConsoleKind::Output } else { ConsoleKind::Error };
         for line in answer.lines() {
             self.print(kind, line);
@@ -124,6 +206,10 @@ impl Console {
         self.print(ConsoleKind::Error, problem.to_string());
     }
 
+    pub(super) fn print_if_failed(&mut self, result: Result<(), Problem>) -> Result<(), Problem> {
+        result.inspect_err(|problem| self.print_error(problem))
+    }
+
     fn print(&mut self, kind: ConsoleKind, text: String) {
         if self.lines.len() == MAX_LINES {
             self.lines.pop_front();
@@ -140,85 +226,5 @@ pub(crate) fn class_of(text: &str) -> InputClass {
         Some((_, Command::Cluster(..))) => InputClass::BeginsRun,
         None | Some((_, Command::Help)) => InputClass::Playback,
         Some(_) => InputClass::AtInstant,
-    }
-}
-
-impl Playground {
-    /// Executes a line, or a script of several lines, and prints the result. A problem is both printed and returned.
-    #[inline(never)]
-    pub(crate) fn type_text(&mut self, text: &str) -> Result<(), Problem> {
-        let text = text.trim();
-        if text.is_empty() {
-            return Ok(());
-        }
-        let result = if text.contains('\n') {
-            self.run_script(text)
-        } else {
-            self.console.print_input(text);
-            self.type_line(text)
-        };
-        if let Err(problem) = &result {
-            self.console.print_error(problem);
-        }
-        result
-    }
-
-    fn type_line(&mut self, line: &str) -> Result<(), Problem> {
-        let Some(command) = parse_line(line).map_err(Problem::Mistake)? else { return Ok(()) };
-        match Step::of(command, self.run().cluster()).map_err(Problem::Nobody)? {
-            None | Some(Step::Wait(_)) => self.run_script(line),
-            Some(step) => self.execute(step).map(drop),
-        }
-    }
-
-    /// Prints a line that can't be executed at the moment, and why.
-    pub(crate) fn refuse_line(&mut self, line: &str, problem: &Problem) {
-        self.revision += 1;
-        self.console.print_input(line.trim());
-        self.console.print_error(problem);
-    }
-
-    /// Executes a step that takes no time, and prints its result; the answer to a request is printed when it arrives.
-    /// Returns the request that a script has to wait for.
-    #[inline(never)]
-    pub(crate) fn execute(&mut self, step: Step) -> Result<Option<RequestId>, Problem> {
-        match step {
-            Step::Line(text) => self.console.print_input(&text),
-            Step::NewCluster(cluster_config, behavior) => {
-                self.start_new_cluster(cluster_config, behavior);
-                let nodes = counted(cluster_config.nodes.into(), "node", "nodes");
-                self.console.print_output(format!("a new cluster of {nodes}"));
-            }
-            Step::Act { action, background } => {
-                let request = self.act(&action)?;
-                match request {
-                    Some(id) => self.console.awaits(id, AnswerStyle::Plain),
-                    None => self.console.print_output(format!("done: {}", action.label())),
-                }
-                return Ok(request.filter(|_| !background));
-            }
-            Step::ActAll(actions) => {
-                self.act_all(&actions)?;
-                let done: Vec<String> = actions.iter().map(ToString::to_string).collect();
-                self.console.print_output(format!("done: {}", done.join(", ")));
-            }
-            Step::Curl(action) => {
-                let request = self.act(&action)?;
-                request.into_iter().for_each(|id| self.console.awaits(id, AnswerStyle::Curl));
-                return Ok(request);
-            }
-            Step::BadCurl(answer) => self.console.print_curl(&answer),
-            Step::Check(expect) => {
-                let answer = self.console.last_answer();
-                let met = expect.check(&mut self.shown.run.playback.run, answer);
-                met.map_err(|unmet| Problem::Unmet(unmet.to_string()))?;
-                self.console.print_output("as expected".to_string());
-            }
-            Step::Why(question) => self.ask_why(question, true),
-            Step::Help => help_lines().for_each(|line| self.console.print_output(line)),
-            // These take time, so they only occur in a script.
-            Step::Wait(_) | Step::PassTo { .. } => {}
-        }
-        Ok(None)
     }
 }

@@ -3,10 +3,19 @@
 //! A new job or a new run cancels the running job. While a run is being opened, changes to the current run are refused,
 //! since they would be lost as soon as the other run is open.
 
+use kvorum_script::Question;
+use kvorum_sim::program::engine;
+
+use crate::history::Program;
+use crate::history::branch::Destination;
 use crate::input::InputClass;
 use crate::jobs::Job;
+use crate::jobs::bisect::Bisection;
+use crate::jobs::causality::Inquiry;
+use crate::jobs::rerun::Rerun;
+use crate::jobs::seek::Arrival;
 use crate::view::JobProgress;
-use crate::{Input, Playground, Problem};
+use crate::{Input, Playground, Problem, ProgramChange};
 
 impl Playground {
     /// Starts a job, and ends the running one.
@@ -17,8 +26,10 @@ impl Playground {
 
     /// Cancels the running job.
     pub(crate) fn end_job(&mut self) {
-        if let Some(Job::Asking(inquiry)) = self.job.take() {
-            self.cancel_inquiry(&inquiry);
+        if let Some(Job::Asking(inquiry)) = self.job.take()
+            && inquiry.for_console
+        {
+            self.console.print_inquiry_canceled();
         }
     }
 
@@ -86,5 +97,100 @@ impl Playground {
             Job::Asking(inquiry) => JobProgress::Explaining(inquiry.percent(&self.shown.reasons)),
             Job::Bisecting(bisection) => JobProgress::Bisecting(bisection.percent()),
         })
+    }
+
+    /// Starts to find the causes of something at the instant that is shown.
+    pub(crate) fn ask_why(&mut self, question: Question, for_console: bool) {
+        self.playing = false;
+        let inquiry = self.shown.reasons.ask(&self.shown.run, question, for_console);
+        self.end_job();
+        self.continue_inquiry(inquiry);
+    }
+
+    /// Plays the next piece of the replay for an explanation.
+    fn continue_inquiry(&mut self, inquiry: Inquiry) {
+        self.revision += 1;
+        if !inquiry.go_on(&mut self.shown.reasons, &self.shown.run) {
+            self.job = Some(Job::Asking(inquiry));
+        } else if let Some(explanation) = &self.shown.reasons.explanation
+            && inquiry.for_console
+        {
+            self.console.explained(explanation);
+        }
+    }
+
+    /// Starts to find the last instant from which a broken property could still be avoided.
+    #[inline(never)]
+    pub(crate) fn bisect(&mut self, name: &'static str) -> Result<(), Problem> {
+        self.playing = false;
+        self.shown.turning_point = None;
+        match Bisection::new(&self.shown.run, &self.shown.reasons, name) {
+            Err(instead) => {
+                self.shown.turning_point = Some(instead);
+                Ok(())
+            }
+            Ok(bisection) => {
+                self.end_job();
+                self.continue_bisection(Box::new(bisection))
+            }
+        }
+    }
+
+    /// Plays the next piece of a trial; once the turning point is found, seeks to it.
+    fn continue_bisection(&mut self, mut bisection: Box<Bisection>) -> Result<(), Problem> {
+        self.revision += 1;
+        match bisection.go_on(&mut self.shown.run) {
+            None => {
+                self.job = Some(Job::Bisecting(bisection));
+                Ok(())
+            }
+            Some(found) => {
+                let spot = found.spot;
+                self.shown.turning_point = Some(found);
+                let Some(spot) = spot else { return Ok(()) };
+                self.start_seek(spot.branch, Destination::Position(spot.position), Arrival::Show)
+            }
+        }
+    }
+
+    /// Replays the branch with this program. If the branch has no program yet, starts a new cluster of the same size
+    /// and seed. Fails if the program is invalid or not permitted, or if no engine is installed.
+    #[inline(never)]
+    pub(crate) fn take_program(&mut self, program: Program) -> Result<(), Problem> {
+        let action = program.clone().into_action();
+        self.shown.check_permission(&action)?;
+        engine().ok_or(Problem::NeedsEngine)?.check(&program.source).map_err(Problem::Program)?;
+        match self.program() {
+            None => {
+                self.start_new_cluster(self.recording().cluster_config, None);
+                self.act(&action)?;
+            }
+            Some(own) if own == program => self.end_job(),
+            Some(_) => {
+                self.shown.run.check_room_for_branch(self.recording().actions.len())?;
+                let rerun = Rerun::new(self.history(), self.now(), program);
+                self.begin_job(Job::Rerunning(Box::new(rerun)));
+            }
+        }
+        Ok(())
+    }
+
+    /// Plays the next piece of a rerun, and shows it once it has arrived.
+    #[inline(never)]
+    fn continue_rerun(&mut self, mut rerun: Box<Rerun>) {
+        if !rerun.go_on() {
+            self.job = Some(Job::Rerunning(rerun));
+            return;
+        }
+        let Rerun { history, playback, .. } = *rerun;
+        let change = ProgramChange::new(&self.shown.run, &playback.run);
+        let broken = self.run().violations().len() - change.restored.len();
+        self.shown.comparison = None;
+        change.delete_outdated(&mut self.shown.run.branches, &history.recording.actions);
+        self.begin_branch(history, &playback);
+        change.pass_name_on(&mut self.shown.run.branches);
+        self.shown.change = Some(change);
+        self.show(playback);
+        self.pause_on_new_violation(broken);
     }
 }

@@ -8,11 +8,10 @@ use kvorum_determinism::time::{Duration, RealTime};
 use kvorum_raft::Behavior;
 use kvorum_script::recording::{Instant, Recording, RunPosition, TimedAction};
 
-use crate::history::branch::{BranchHistory, Destination};
+use crate::history::branch::Destination;
 use crate::history::run::ShownRun;
-use crate::jobs::seek::Arrival;
 use crate::view::Speed;
-use crate::{EVENTS_PER_ADVANCE, Permission, Playground, Problem};
+use crate::{EVENTS_PER_ADVANCE, Permission};
 
 /// A message to a playground that mirrors another one.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,10 +37,10 @@ pub enum MirrorUpdate {
 /// The position to be shown, and the cluster's digest there.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct MirrorTarget {
-    position: RunPosition,
+    pub(crate) position: RunPosition,
     digest: Option<Digest>,
     /// Whether the mirror's digest there differed from the source's.
-    has_diverged: bool,
+    pub(crate) has_diverged: bool,
     /// The real time left to reach the position.
     left: RealTime,
 }
@@ -53,145 +52,86 @@ const ALLOWED_COMMANDS: [&str; 2] = ["set", "get"];
 /// so that playback is smooth.
 const CATCH_UP_TIME: RealTime = RealTime::from_millis(110);
 
-impl Playground {
-    /// Whether this playground mirrors another one.
-    pub fn is_mirror(&self) -> bool {
-        self.mirrored.is_some()
+impl MirrorTarget {
+    /// The target of a mirror that has a run, but no position from the source yet.
+    pub(super) fn at_rest(run: &ShownRun) -> Self {
+        let position = run.playback.position();
+        Self { position, digest: None, has_diverged: false, left: RealTime::ZERO }
     }
 
-    /// Whether the mirror has reached the last position that it received.
-    pub fn has_arrived(&self) -> bool {
-        let here = self.shown.run.playback.position();
-        self.progress().is_none() && self.mirrored.is_none_or(|target| target.position == here)
+    /// Takes the source's position and digest. Without `done`, all actions up to the instant are done.
+    pub(super) fn aim(
+        &mut self,
+        run: &ShownRun,
+        instant: Instant,
+        done: Option<usize>,
+        digest: Digest,
+    ) {
+        let actions = &run.history().recording.actions;
+        let done = done.unwrap_or_else(|| actions.partition_point(|timed| timed.when <= instant));
+        self.position = RunPosition { instant, done };
+        (self.digest, self.left) = (Some(digest), CATCH_UP_TIME);
     }
 
-    /// Whether the mirror's state differs from the source's at the same position, which means that their versions
-    /// differ.
-    pub fn has_diverged(&self) -> bool {
-        self.mirrored.is_some_and(|target| target.has_diverged)
+    /// Whether the position is shown, and its digest was checked.
+    pub(super) fn is_settled(&self, run: &ShownRun) -> bool {
+        run.playback.position() == self.position && self.digest.is_none()
     }
 
-    /// Applies an update from the source. A nearby position is approached smoothly; any other is reached by a seek.
-    #[inline(never)]
-    pub(crate) fn mirror(&mut self, mirror: MirrorUpdate) -> Result<(), Problem> {
-        match mirror {
-            MirrorUpdate::Run(recording, behavior) => {
-                self.take_recording(recording, behavior);
-                let position = self.shown.run.playback.position();
-                let left = RealTime::ZERO;
-                self.mirrored =
-                    Some(MirrorTarget { position, digest: None, has_diverged: false, left });
-                let permitted = ALLOWED_COMMANDS.map(ToString::to_string).to_vec();
-                self.shown.permission = Some(Permission::Only(permitted));
-            }
-            MirrorUpdate::Actions(actions) if self.is_mirror() => {
-                self.shown.run.parts().0.add(actions)
-            }
-            MirrorUpdate::Position { instant, done, digest, playing, speed }
-                if self.is_mirror() =>
-            {
-                (self.playing, self.speed) = (playing, speed);
-                let by_then = || {
-                    let actions = &self.recording().actions;
-                    actions.partition_point(|timed| timed.when <= instant)
-                };
-                let position = RunPosition { instant, done: done.unwrap_or_else(by_then) };
-                let (digest, has_diverged) = (Some(digest), self.has_diverged());
-                self.mirrored =
-                    Some(MirrorTarget { position, digest, has_diverged, left: CATCH_UP_TIME });
-                if self.progress().is_none() && !self.is_near(position) {
-                    let to = Destination::Position(position);
-                    self.start_seek(self.shown.run.current, to, Arrival::Show)?;
-                }
-            }
-            // Ignore updates until a run has arrived.
-            MirrorUpdate::Actions(_) | MirrorUpdate::Position { .. } => {}
-            MirrorUpdate::End => {
-                self.end_job();
-                if self.mirrored.take().is_some() {
-                    self.shown.permission = None;
-                    let (history, playback) = self.shown.run.parts();
-                    *history = history.fork(playback);
-                }
-            }
-        }
-        Ok(())
-    }
-
-    /// Whether a position is ahead, and within reach of one `Advance`.
-    fn is_near(&self, to: RunPosition) -> bool {
-        let here = self.shown.run.playback.position();
+    /// The destination to seek, unless the position is ahead and within reach of one `Advance`.
+    pub(super) fn needed_seek(&self, run: &ShownRun) -> Option<Destination> {
+        let (here, to) = (run.playback.position(), self.position);
         let most = here.instant.events + u64::from(EVENTS_PER_ADVANCE);
-        here.instant <= to.instant && here.done <= to.done && to.instant.events <= most
+        let is_near =
+            here.instant <= to.instant && here.done <= to.done && to.instant.events <= most;
+        (!is_near).then_some(Destination::Position(to))
     }
 
-    /// Switches to another recording. Continues from the current instant if both agree up to it, or else from the last
-    /// keyframe before they differ.
-    fn take_recording(&mut self, recording: Recording, behavior: Behavior) {
-        self.end_job();
-        let known = self.recording();
-        let beginning = (known.cluster_config, self.behavior());
-        if !self.is_mirror() || beginning != (recording.cluster_config, behavior) {
-            let id = self.allocate_run_id();
-            let mut run = ShownRun::of_new_cluster(id, recording.cluster_config, behavior);
-            (run.branches[0].history, run.playback) =
-                BranchHistory::of(recording, behavior, Instant::default());
-            self.replace_run(run);
-            return;
-        }
-        let both = known.actions.iter().zip(&recording.actions);
-        let shared = both.take_while(|(one, other)| one == other).count();
-        let here = self.shown.run.playback.position();
-        let next = [known, &recording].map(|of| of.actions.get(shared).map(|next| next.when));
-        let parting = next.into_iter().flatten().min().unwrap_or(here.instant);
-        if here.done > shared || here.instant > parting {
-            let last = RunPosition { instant: parting.min(here.instant), done: shared };
-            let playback = self.history().start_seek(Destination::Position(last), None);
-            self.show(playback);
-        }
-        let (history, playback) = self.shown.run.parts();
-        *history = history.fork_with(playback, recording);
-    }
-
-    /// Moves toward the source's position, in proportion to the real time that has passed.
-    pub(crate) fn approach_mirrored(&mut self, real: RealTime) -> Result<(), Problem> {
-        let Some(target) = self.mirrored else { return Ok(()) };
-        let (to, here) = (target.position, self.shown.run.playback.position());
-        if here == to && target.digest.is_none() {
-            return Ok(());
-        }
-        let destination = Destination::Position(to);
-        if !self.is_near(to) {
-            return self.start_seek(self.shown.run.current, destination, Arrival::Show);
-        }
-        self.revision += 1;
-        let (history, playback) = self.shown.run.parts();
-        let way = u128::from(to.instant.at.since(here.instant.at).as_micros());
-        let part = way * real.as_micros() / target.left.as_micros().max(1);
-        let left = target.left.saturating_sub(real);
-        self.mirrored = Some(MirrorTarget { left, ..target });
-        let until =
-            here.instant.at + Duration::from_micros(u64::try_from(part).unwrap_or(u64::MAX));
+    /// Moves the run toward a near position, in proportion to the real time that has passed.
+    pub(super) fn approach(&mut self, run: &mut ShownRun, real: RealTime) {
+        let (history, playback) = run.parts();
+        let (here, to) = (playback.instant(), self.position);
+        let way = u128::from(to.instant.at.since(here.at).as_micros());
+        let part = way * real.as_micros() / self.left.as_micros().max(1);
+        let left = self.left.saturating_sub(real);
+        let until = here.at + Duration::from_micros(u64::try_from(part).unwrap_or(u64::MAX));
         if !left.is_zero() && until < to.instant.at {
+            self.left = left;
             while history.go_on(playback, until).is_some() {}
             history.rest(playback, until);
-            return Ok(());
+            return;
         }
+        let destination = Destination::Position(to);
         while history.go_on_to(playback, destination).is_some() {}
         history.arrive(playback, destination);
-        let is_there = playback.position() == to;
         let digest = playback.run.cluster().digest();
-        let has_diverged = !is_there || target.digest.is_some_and(|expected| expected != digest);
         // Check the digest only once for each position.
-        self.mirrored = Some(MirrorTarget { has_diverged, digest: None, ..target });
-        Ok(())
+        let differs = self.digest.take().is_some_and(|expected| expected != digest);
+        self.has_diverged = playback.position() != to || differs;
     }
+}
+
+/// The permission of a mirror.
+pub(super) fn permission() -> Permission {
+    Permission::Only(ALLOWED_COMMANDS.map(ToString::to_string).to_vec())
+}
+
+/// The last position that the shown branch shares with `recording`; `None` if they agree up to the instant that is
+/// shown.
+pub(super) fn last_shared_position(run: &ShownRun, recording: &Recording) -> Option<RunPosition> {
+    let (known, here) = (&run.history().recording, run.playback.position());
+    let both = known.actions.iter().zip(&recording.actions);
+    let shared = both.take_while(|(one, other)| one == other).count();
+    let next = [known, recording].map(|of| of.actions.get(shared).map(|next| next.when));
+    let parting = next.into_iter().flatten().min().unwrap_or(here.instant);
+    (here.done > shared || here.instant > parting)
+        .then(|| RunPosition { instant: parting.min(here.instant), done: shared })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Input;
+    use crate::{Input, Playground, Problem};
 
     fn told(other: &Playground) -> [Input; 2] {
         let position = MirrorUpdate::Position {

@@ -1,6 +1,6 @@
-//! Gives the nodes a program, or a changed one.
+//! The effect of a changed program on a run's nodes and branches.
 //!
-//! A changed program plays the shown branch again ([`Rerun`]). The result takes the name of that branch, and the version
+//! A changed program plays the shown branch again (`jobs::rerun`). The result takes the name of that branch, and the version
 //! before the last change is kept for comparison.
 
 use kvorum_determinism::time::Time;
@@ -8,13 +8,9 @@ use kvorum_raft::NodeId;
 use kvorum_script::recording::TimedAction;
 use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::Server;
-use kvorum_sim::program::{ProgramValue, Source, engine};
+use kvorum_sim::program::ProgramValue;
 
-use crate::history::Program;
-use crate::history::run::Branch;
-use crate::jobs::Job;
-use crate::jobs::rerun::Rerun;
-use crate::{Playground, Problem};
+use crate::history::run::{Branch, ShownRun};
 
 /// The name of the branch with the previous program.
 const PREVIOUS_BRANCH_NAME: &str = "Before the change";
@@ -35,81 +31,41 @@ pub struct ProgramChange {
     pub restored: Vec<Property>,
 }
 
-impl Playground {
-    /// The program that the shown branch begins with.
-    pub fn program(&self) -> Option<Program> {
-        Program::of(self.recording())
-    }
-
-    /// The effect of the last change of the program, while its branch is shown.
-    pub fn change(&self) -> Option<&ProgramChange> {
-        self.shown.change.as_ref().filter(|change| change.after == self.branch())
-    }
-
-    /// The node whose program had the latest effects, and the source lines that caused them.
-    pub fn lines_that_ran(&self) -> Option<(NodeId, &[u32])> {
-        self.shown.run.playback.ran.as_ref().map(|(node, lines)| (*node, &lines[..]))
-    }
-
-    /// The programs of the run that is being opened.
-    pub fn programs_to_open(&self) -> Vec<Source> {
-        match &self.job {
-            Some(Job::Opening(opening)) => opening.archive.programs(),
-            _ => Vec::new(),
+impl ProgramChange {
+    /// Compares the instant that is shown with the same instant of a rerun, which becomes the run's next branch.
+    pub(super) fn new(run: &ShownRun, new: &Run) -> Self {
+        let old = &run.playback.run;
+        Self {
+            at: old.cluster().now(),
+            before: run.current,
+            after: run.branches.len(),
+            nodes: differing_nodes(old, new),
+            restored: restored(old, new),
         }
     }
 
-    /// Replays the branch with this program. If the branch has no program yet, starts a new cluster of the same size
-    /// and seed. Fails if the program is invalid or not permitted, or if no engine is installed.
-    #[inline(never)]
-    pub(crate) fn take_program(&mut self, program: Program) -> Result<(), Problem> {
-        let action = program.clone().into_action();
-        self.check_permission(&action)?;
-        engine().ok_or(Problem::NeedsEngine)?.check(&program.source).map_err(Problem::Program)?;
-        match self.program() {
-            None => {
-                self.start_new_cluster(self.recording().cluster_config, None);
-                self.act(&action)?;
-            }
-            Some(own) if own == program => self.end_job(),
-            Some(_) => {
-                self.shown.run.check_room_for_branch(self.recording().actions.len())?;
-                let rerun = Rerun::new(self.history(), self.now(), program);
-                self.begin_job(Job::Rerunning(Box::new(rerun)));
-            }
-        }
-        Ok(())
+    /// Whether this branch has the new program.
+    pub(crate) fn is_of(&self, branch: usize) -> bool {
+        self.after == branch
     }
 
-    /// Plays the next piece of a rerun, and shows it once it has arrived.
-    #[inline(never)]
-    pub(crate) fn continue_rerun(&mut self, mut rerun: Box<Rerun>) {
-        if !rerun.go_on() {
-            self.job = Some(Job::Rerunning(rerun));
-            return;
-        }
-        let Rerun { history, playback, .. } = *rerun;
-        let (before, after) = (self.branch(), self.shown.run.branches.len());
-        let (old, new) = (self.run(), &playback.run);
-        let (nodes, restored) = (differing_nodes(old, new), restored(old, new));
-        let broken = old.violations().len() - restored.len();
-        self.shown.change = Some(ProgramChange { at: self.now(), before, after, nodes, restored });
-        self.shown.comparison = None;
-        for (place, branch) in self.shown.run.branches.iter_mut().enumerate() {
-            if place != before && is_outdated(branch, &history.recording.actions) {
+    /// Deletes the branches that only preserve earlier programs. `actions` are those of the rerun.
+    pub(super) fn delete_outdated(&self, branches: &mut [Branch], actions: &[TimedAction]) {
+        for (place, branch) in branches.iter_mut().enumerate() {
+            if place != self.before && is_outdated(branch, actions) {
                 branch.is_gone = true;
                 branch.history.fold();
             }
         }
-        self.begin_branch(history, &playback);
-        let branches = &mut self.shown.run.branches;
-        branches[after].left = Some((before, Time::ZERO));
-        if branches[before].name != PREVIOUS_BRANCH_NAME {
-            branches[after].name =
-                std::mem::replace(&mut branches[before].name, PREVIOUS_BRANCH_NAME.into());
+    }
+
+    /// Gives the rerun's branch the name of the branch that it has replayed.
+    pub(super) fn pass_name_on(&self, branches: &mut [Branch]) {
+        branches[self.after].left = Some((self.before, Time::ZERO));
+        if branches[self.before].name != PREVIOUS_BRANCH_NAME {
+            branches[self.after].name =
+                std::mem::replace(&mut branches[self.before].name, PREVIOUS_BRANCH_NAME.into());
         }
-        self.show(playback);
-        self.pause_on_new_violation(broken);
     }
 }
 

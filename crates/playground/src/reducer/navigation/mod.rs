@@ -186,7 +186,7 @@ impl Playground {
             }
             Arrival::Fork => {
                 let fork = self.shown.run.branches[branch].history.fork(&playback);
-                self.remark_on_undo(fork.recording.actions.len(), branch);
+                self.remarks.on_undo(&self.shown.run, fork.recording.actions.len(), branch);
                 self.begin_branch(fork, &playback);
                 // Repeated undos keep only one branch of undone actions.
                 let is_repeated = self.shown.run.is_repeated(branch);
@@ -194,7 +194,7 @@ impl Playground {
             }
         }
         self.show(playback);
-        self.remark_on_divergence();
+        self.remarks.on_divergence(&mut self.shown.run);
         match missing {
             Some(landmark) => {
                 self.shown.run.check_time()?;
@@ -323,6 +323,21 @@ impl Playground {
     /// How far each branch was played.
     pub fn ends(&self) -> Vec<Time> {
         self.shown.run.branches.iter().map(|branch| branch.history.end().at).collect()
+    }
+
+    /// The position that is shown, to return to.
+    pub fn spot(&self) -> Spot {
+        self.shown.run.spot()
+    }
+
+    /// Returns to a position, and pauses there. Fails with [`Problem::NoBranch`] if the position belongs to another
+    /// run.
+    pub(crate) fn return_to(&mut self, spot: Spot) -> Result<(), Problem> {
+        if spot.run != self.shown.run.id || spot.branch >= self.shown.run.branches.len() {
+            return Err(Problem::NoBranch);
+        }
+        (self.shown.awaited, self.playing) = (None, false);
+        self.start_seek(spot.branch, Destination::Position(spot.position), Arrival::Show)
     }
 }
 

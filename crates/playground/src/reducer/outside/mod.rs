@@ -2,11 +2,8 @@
 //! it is drawn and judged like any other request.
 
 use kvorum_determinism::sorted::{SortedMap, SortedSet};
-use kvorum_raft::NodeId;
 use kvorum_raft::store::ClientId;
-use kvorum_sim::cluster::{Action, Answer, CLIENT_TIMEOUT, Operation, RequestId, RequestTrace};
-
-use crate::{Playground, Problem};
+use kvorum_sim::cluster::{Answer, RequestId, RequestTrace};
 
 /// The caller's id for a request, returned with its answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -26,14 +23,28 @@ pub(crate) struct OutsideRequests {
 }
 
 impl OutsideRequests {
-    /// The first named client that is neither taken nor waiting; the last one if none is free.
-    fn client(&self) -> ClientId {
+    /// The wanted client, or else the first named one that is neither taken nor waiting; the last if none is free.
+    pub(crate) fn choose_client(&mut self, wanted: Option<ClientId>) -> ClientId {
+        self.taken.extend(wanted);
         let is_free = |client: &ClientId| {
             !self.taken.contains(client) && self.waiting.values().all(|(_, busy)| busy != client)
         };
         let mut clients = (1..=ClientId::MOST_NAMED).filter_map(ClientId::named);
         let last = clients.clone().next_back();
-        clients.find(is_free).or(last).unwrap_or(ClientId::YOU)
+        wanted.or_else(|| clients.find(is_free)).or(last).unwrap_or(ClientId::YOU)
+    }
+
+    /// Registers a request whose answer is to be queued.
+    pub(crate) fn awaits(&mut self, id: RequestId, ticket: Ticket, client: ClientId) {
+        self.waiting.insert(id, (ticket, client));
+    }
+
+    pub(crate) fn is_waiting(&self) -> bool {
+        !self.waiting.is_empty()
+    }
+
+    pub(crate) fn take_answers(&mut self) -> Vec<OutsideAnswer> {
+        std::mem::take(&mut self.answers)
     }
 
     /// Queues the answer, if the request came from outside.
@@ -47,44 +58,6 @@ impl OutsideRequests {
     pub(crate) fn forget_requests(&mut self) {
         let waiting = std::mem::take(&mut self.waiting);
         self.answers.extend(waiting.into_values().map(|(ticket, _)| (ticket, None)));
-    }
-}
-
-impl Playground {
-    /// Sends a request from outside, as `client` or as a free client. Fails with [`Problem::ShowsPast`] if it would
-    /// start a branch, and with [`Problem::StandsStill`] while paused, since no answer could come.
-    pub(crate) fn ask_from_outside(
-        &mut self,
-        ticket: Ticket,
-        operation: Operation,
-        via: Option<NodeId>,
-        client: Option<ClientId>,
-    ) -> Result<(), Problem> {
-        if self.is_past() {
-            return Err(Problem::ShowsPast);
-        }
-        self.shown.run.check_time()?;
-        if !self.playing {
-            return Err(Problem::StandsStill);
-        }
-        self.outside.taken.extend(client);
-        let client = client.unwrap_or_else(|| self.outside.client());
-        let request = self.act(&Action::Request { client, operation, via })?;
-        self.outside.waiting.extend(request.map(|id| (id, (ticket, client))));
-        Ok(())
-    }
-
-    /// Plays until no request from outside is pending, so that the run can be handed over without losing one. The
-    /// clients' timeout bounds how long this takes. Fails if a running script fails.
-    pub fn finish_outside_requests(&mut self) -> Result<(), Problem> {
-        let end = self.now() + CLIENT_TIMEOUT + CLIENT_TIMEOUT;
-        while !self.outside.waiting.is_empty() && self.go_on(end)? {}
-        Ok(())
-    }
-
-    /// Takes the answers to requests from outside that have come since the last call.
-    pub fn take_outside_answers(&mut self) -> Vec<OutsideAnswer> {
-        std::mem::take(&mut self.outside.answers)
     }
 }
 

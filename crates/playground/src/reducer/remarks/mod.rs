@@ -5,73 +5,64 @@ use kvorum_raft::Message;
 use kvorum_sim::cluster::{Body, Flight, NextEvent};
 use kvorum_sim::counts::grouped;
 
+use crate::history::run::ShownRun;
 use crate::view::{Remark, type_of};
-use crate::{Playground, Problem};
 
 /// The maximum number of sentences in the remark about a step.
 const MAX_SENTENCES: usize = 3;
 
-impl Playground {
-    /// The latest remark.
-    pub fn remark(&self) -> Option<&Remark> {
-        self.remark.as_ref()
-    }
+/// The latest remark, and the means to make the next one.
+#[derive(Debug, Default)]
+pub(crate) struct Remarks {
+    pub(crate) latest: Option<Remark>,
+    /// The number of remarks so far.
+    count: u64,
+}
 
+impl Remarks {
     fn say(&mut self, text: String, kept_in: Option<usize>) {
-        self.remarks += 1;
-        self.remark = Some(Remark { number: self.remarks, text, kept_in, is_latest: true });
+        self.count += 1;
+        self.latest = Some(Remark { number: self.count, text, kept_in, is_latest: true });
     }
 
-    /// Pauses, handles exactly one event, and describes it in a remark: with its sentences from the event log or, if it
-    /// has none, with its trigger. Fails at the limit of the run's length, or if a running script fails.
-    pub(crate) fn step_with_remark(&mut self) -> Result<(), Problem> {
-        self.shown.run.check_time()?;
-        self.playing = false;
-        let came = self.shown.run.playback.run.cluster_mut().upcoming();
-        let came = came.map(|(_, upcoming)| describe_upcoming(&upcoming));
-        let known = self.sentences(0).next_back().map_or(0, |last| last.id + 1);
-        let events = self.run().cluster().events();
-        self.step()?;
-        if self.run().cluster().events() == events {
-            return Ok(());
-        }
-        let told: Vec<String> =
-            self.sentences(known).take(MAX_SENTENCES).map(|sentence| sentence.text).collect();
-        let text = if told.is_empty() { came } else { Some(told.join(" ")) };
+    /// Describes a step with its first sentences from the event log or, if it has none, with its trigger.
+    pub(crate) fn on_step(&mut self, mut sentences: Vec<String>, trigger: Option<String>) {
+        sentences.truncate(MAX_SENTENCES);
+        let text = if sentences.is_empty() { trigger } else { Some(sentences.join(" ")) };
         if let Some(text) = text {
             self.say(text, None);
         }
-        Ok(())
     }
 
     /// Remarks that the action with this index in branch `from` was undone.
-    pub(crate) fn remark_on_undo(&mut self, action: usize, from: usize) {
-        let branch = &self.shown.run.branches[from];
+    pub(crate) fn on_undo(&mut self, run: &ShownRun, action: usize, from: usize) {
+        let branch = &run.branches[from];
         let undone = branch.history.recording.actions.get(action);
         let what = undone.map_or(String::new(), |timed| format!("`{}` is ", timed.action.label()));
         let text = format!("{what}undone. Branch {} keeps it.", branch.name);
         self.say(text, Some(from));
     }
 
-    /// Remarks that an action in the past of branch `from` starts another branch.
-    pub(crate) fn remark_on_fork(&mut self, from: usize) {
-        let name = &self.shown.run.branches[from].name;
+    /// Remarks that an action in the past of the current branch starts another branch.
+    pub(crate) fn on_fork(&mut self, run: &ShownRun) {
+        let from = run.current;
+        let name = &run.branches[from].name;
         let text = format!("This starts another branch. Branch {name} keeps what came after.");
         self.say(text, Some(from));
     }
 
     /// If the current branch diverges from its recording, remarks on that once.
-    pub(crate) fn remark_on_divergence(&mut self) {
-        let branch = &mut self.shown.run.branches[self.shown.run.current];
+    pub(crate) fn on_divergence(&mut self, run: &mut ShownRun) {
+        let branch = &mut run.branches[run.current];
         if let Some(event) = branch.history.differs_from
             && !std::mem::replace(&mut branch.is_told, true)
         {
-            self.remark_on_divergence_at(event);
+            self.on_divergence_at(event);
         }
     }
 
     #[inline(never)]
-    fn remark_on_divergence_at(&mut self, event: u64) {
+    fn on_divergence_at(&mut self, event: u64) {
         let event = grouped(event);
         let text = format!(
             "This version of Kvorum plays this branch differently, from event {event} on. Each action is done at its time."
@@ -80,7 +71,8 @@ impl Playground {
     }
 }
 
-fn describe_upcoming(upcoming: &NextEvent<'_>) -> String {
+/// The trigger of the next event, as a sentence.
+pub(crate) fn describe_upcoming(upcoming: &NextEvent<'_>) -> String {
     match upcoming {
         NextEvent::Timer(node) => format!("The timer of {node} runs out."),
         NextEvent::Mail(flight) => match flight.lost {

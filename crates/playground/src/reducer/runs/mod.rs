@@ -1,64 +1,28 @@
-//! The run that is shown, and everything that belongs to it: its branches, the instant, and results
-//! of jobs. Also how another run replaces it, and how it is stored.
+//! Creates, opens, mirrors, exports and stores runs.
 //!
 //! A run is replaced as a whole ([`Playground::replace_run`]), so that nothing of the previous one can remain. Each run
 //! gets a [`RunId`] when it is created or starts to open.
 
-use kvorum_determinism::time::Time;
+use kvorum_determinism::time::{RealTime, Time};
 use kvorum_raft::Behavior;
-use kvorum_script::PendingWait;
+use kvorum_script::recording::{Instant, Recording};
 use kvorum_sim::cluster::ClusterConfig;
 use kvorum_sim::program::engine;
 
 use crate::formats::{Archive, ArchivedBranch, Format, LinkStart};
+use crate::history::branch::{BranchHistory, Destination};
 use crate::history::run::{Branch, ResumePoint, ShownRun};
 use crate::jobs::Job;
-use crate::jobs::causality::CauseCache;
-use crate::jobs::comparison::Comparison;
 use crate::jobs::export::{BranchReplay, Export};
 use crate::jobs::film::{BranchFrames, Film};
 use crate::jobs::opening::Opening;
+use crate::jobs::seek::Arrival;
 use crate::jobs::storyboard::StoryboardJob;
-use crate::projection::difference::Pin;
 use crate::reducer::automatic_speed::AutomaticSpeed;
-use crate::view::{RunId, Speed, TurningPoint};
-use crate::{Permission, Playground, Problem, ProgramChange};
-
-/// The current run, with all state that is discarded when another run replaces it.
-#[derive(Debug)]
-pub(crate) struct RunContext {
-    pub(crate) run: ShownRun,
-    /// The wait at whose end playback pauses.
-    pub(crate) awaited: Option<PendingWait>,
-    pub(crate) comparison: Option<Comparison>,
-    pub(crate) pin: Option<Box<Pin>>,
-    pub(crate) reasons: CauseCache,
-    pub(crate) turning_point: Option<TurningPoint>,
-    pub(crate) change: Option<ProgramChange>,
-    /// The restriction on actions; `None` if all are allowed.
-    pub(crate) permission: Option<Permission>,
-}
-
-impl RunContext {
-    pub(crate) fn new(run: ShownRun) -> Self {
-        Self {
-            run,
-            awaited: None,
-            comparison: None,
-            pin: None,
-            reasons: CauseCache::default(),
-            turning_point: None,
-            change: None,
-            permission: None,
-        }
-    }
-
-    /// Folds the least recently shown branches: only their actions are kept.
-    pub(crate) fn fold_branches(&mut self) {
-        let compared = self.comparison.as_ref();
-        self.run.fold_branches(|branch| compared.is_some_and(|compared| compared.is_of(branch)));
-    }
-}
+use crate::reducer::context::RunContext;
+use crate::reducer::mirror::{self, MirrorTarget, MirrorUpdate};
+use crate::view::{RunId, Speed};
+use crate::{Playground, Problem};
 
 impl Playground {
     /// Allocates the id for a run that is created or starts to open.
@@ -86,7 +50,7 @@ impl Playground {
     /// Replaces the run that is shown, and ends its jobs.
     pub(crate) fn replace_run(&mut self, run: ShownRun) {
         self.end_job();
-        self.remark = None;
+        self.remarks.latest = None;
         self.prepare_jump(&run.playback);
         self.shown = RunContext::new(run);
     }
@@ -133,7 +97,7 @@ impl Playground {
         let start = opening.archive.start;
         (self.speed, self.playing) = (opening.archive.speed, opening.archive.playing);
         self.replace_run(opening.into_run());
-        self.remark_on_divergence();
+        self.remarks.on_divergence(&mut self.shown.run);
         match (start, self.before_last_action()) {
             (LinkStart::Beginning, _) => self.seek(Time::ZERO),
             (LinkStart::LastAction, Some(spot)) => self.return_to(spot),
@@ -215,6 +179,74 @@ impl Playground {
             introduction: self.introduction().clone(),
             start: LinkStart::default(),
         }
+    }
+
+    /// Applies an update from a mirror's source. A nearby position is approached smoothly; any other is reached by a
+    /// seek.
+    #[inline(never)]
+    pub(crate) fn mirror(&mut self, update: MirrorUpdate) -> Result<(), Problem> {
+        match (update, &mut self.mirrored) {
+            (MirrorUpdate::Run(recording, behavior), _) => {
+                self.take_recording(recording, behavior);
+                self.mirrored = Some(MirrorTarget::at_rest(&self.shown.run));
+                self.shown.permission = Some(mirror::permission());
+            }
+            (MirrorUpdate::Actions(actions), Some(_)) => self.shown.run.parts().0.add(actions),
+            (MirrorUpdate::Position { instant, done, digest, playing, speed }, Some(target)) => {
+                (self.playing, self.speed) = (playing, speed);
+                target.aim(&self.shown.run, instant, done, digest);
+                if let Some(to) = target.needed_seek(&self.shown.run).filter(|_| self.job.is_none())
+                {
+                    self.start_seek(self.shown.run.current, to, Arrival::Show)?;
+                }
+            }
+            // Ignore updates until a run has arrived.
+            (MirrorUpdate::Actions(_) | MirrorUpdate::Position { .. }, None) => {}
+            (MirrorUpdate::End, _) => {
+                self.end_job();
+                if self.mirrored.take().is_some() {
+                    self.shown.permission = None;
+                    let (history, playback) = self.shown.run.parts();
+                    *history = history.fork(playback);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Switches a mirror to another recording. Continues from the current instant if both agree up to it, or else from
+    /// the last keyframe before they differ.
+    fn take_recording(&mut self, recording: Recording, behavior: Behavior) {
+        self.end_job();
+        let beginning = (self.recording().cluster_config, self.behavior());
+        if !self.is_mirror() || beginning != (recording.cluster_config, behavior) {
+            let id = self.allocate_run_id();
+            let mut run = ShownRun::of_new_cluster(id, recording.cluster_config, behavior);
+            (run.branches[0].history, run.playback) =
+                BranchHistory::of(recording, behavior, Instant::default());
+            self.replace_run(run);
+            return;
+        }
+        if let Some(last) = mirror::last_shared_position(&self.shown.run, &recording) {
+            let playback = self.history().start_seek(Destination::Position(last), None);
+            self.show(playback);
+        }
+        let (history, playback) = self.shown.run.parts();
+        *history = history.fork_with(playback, recording);
+    }
+
+    /// Moves a mirror toward its source's position.
+    pub(crate) fn approach_mirrored(&mut self, real: RealTime) -> Result<(), Problem> {
+        let run = &mut self.shown.run;
+        let Some(target) = self.mirrored.as_mut().filter(|it| !it.is_settled(run)) else {
+            return Ok(());
+        };
+        if let Some(to) = target.needed_seek(run) {
+            return self.start_seek(self.shown.run.current, to, Arrival::Show);
+        }
+        self.revision += 1;
+        target.approach(run, real);
+        Ok(())
     }
 }
 
