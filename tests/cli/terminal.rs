@@ -114,6 +114,8 @@ fn what_cannot_be_done_is_explained() {
         (&["run", "no/such/file"], "no/such/file"),
         (&["trace", "no/such/file"], "no/such/file"),
         (&["swarm", "--seeds", "many"], "0..1000"),
+        (&["swarm", "--faults", "kil"], "`kil` is not a fault"),
+        (&["swarm", "--faults", "wipe"], "can't use the fault wipe. It can use kill, tear, "),
         (&["swarm", "--program", "no/such/file.js"], "no/such/file.js: can't be read"),
         (&["swarm", "--program", &empty], "empty.js: this file is empty"),
         (&["run", "--program", &script, &script], "short.kvorum: line 1: "),
@@ -124,6 +126,17 @@ fn what_cannot_be_done_is_explained() {
         assert_eq!(status, Some(2), "{arguments:?}: {said}");
         assert!(said.contains(words), "{arguments:?}: {said}");
     }
+}
+
+#[test]
+fn a_search_takes_the_names_of_faults_that_storms_take() {
+    let summaries = ["none", "drop", "delay", "kill", "kill,no-drop"].map(|faults| {
+        let (status, said) = done(&["swarm", "--seeds", "0..4", "--faults", faults]);
+        assert_eq!(status, Some(0), "{faults}: {said}");
+        said
+    });
+    let different = std::collections::BTreeSet::from(summaries.clone());
+    assert_eq!(different.len(), summaries.len(), "{summaries:?}");
 }
 
 /// The repository has an `index.html` that will do.

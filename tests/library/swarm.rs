@@ -1,11 +1,12 @@
 //! A small swarm of random clusters, and the shrinking of findings; `kvorum swarm` runs larger swarms.
 
+use kvorum_determinism::rng::Chance;
 use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Bookmark, Input, Playground};
 use kvorum_raft::Rule;
-use kvorum_search::{Effort, Finding, Search, ShrunkRun, shrink};
+use kvorum_search::{Effort, FaultChoice, Finding, Search, ShrunkRun, record_trial, shrink};
 use kvorum_sim::check::Property;
-use kvorum_sim::cluster::FaultKind;
+use kvorum_sim::cluster::{Action, FaultKind};
 
 #[test]
 fn random_clusters_under_random_faults_break_nothing() {
@@ -148,6 +149,43 @@ fn faults_are_aimed_in_some_runs_and_only_with_the_kinds_that_may_be() {
         let small = Search { most_nodes: 3, ..search };
         assert!((0..10).all(|seed| small.record(seed).1.cluster_config.nodes == 3), "{rule}");
     }
+}
+
+/// The faults that twelve trials have with this value of `--faults`, among drop, duplicate, cut and kill.
+fn injected(faults: &str) -> Vec<&'static str> {
+    let choice: FaultChoice = faults.parse().expect("a list of faults");
+    let (faults, background) = choice.for_trials(&FaultKind::ALL).expect("a search can use them");
+    let search = Search { faults, most_nodes: 3, ..Search::default() };
+    let mut names = std::collections::BTreeSet::new();
+    for seed in 0..12 {
+        for timed in record_trial(&search, background, seed, &[]).1.actions {
+            match timed.action {
+                Action::Network(change) => {
+                    let happens = |chance| chance > Some(Chance::NEVER);
+                    names.extend(happens(change.loss).then_some("drop"));
+                    names.extend(happens(change.duplicate).then_some("duplicate"));
+                }
+                Action::Cut { .. } => names.extend(["cut"]),
+                Action::Kill(_) => names.extend(["kill"]),
+                _ => {}
+            }
+        }
+    }
+    names.into_iter().collect()
+}
+
+#[test]
+fn a_list_with_none_or_a_fault_of_messages_gives_only_its_faults() {
+    assert_eq!(injected("none"), [""; 0]);
+    assert_eq!(injected("drop"), ["drop"]);
+    assert_eq!(injected("duplicate,kill"), ["duplicate", "kill"]);
+    assert_eq!(injected("none,kill"), ["kill"]);
+}
+
+#[test]
+fn other_lists_keep_the_faults_that_every_trial_has() {
+    assert_eq!(injected("kill"), ["cut", "drop", "duplicate", "kill"]);
+    assert_eq!(injected("no-drop"), ["cut", "duplicate", "kill"]);
 }
 
 fn line(rule: Rule, seed: u64) -> String {

@@ -13,8 +13,11 @@ use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::Bookmark;
 use kvorum_process::{platform, ticks};
 use kvorum_raft::{Behavior, Rule};
-use kvorum_script::recording::Instant;
-use kvorum_search::{Effort, Finding, MAX_SWARM_NODES, Report, Search, ShrunkRun, Size, shrink};
+use kvorum_script::recording::{Instant, Recording};
+use kvorum_search::{
+    Background, Effort, FaultChoice, Finding, MAX_SWARM_NODES, Report, Search, ShrunkRun, Size,
+    record_trial, shrink,
+};
 use kvorum_sim::check::Property;
 use kvorum_sim::cluster::{Action, FaultKind};
 use kvorum_sim::counts::counted;
@@ -78,8 +81,9 @@ pub(super) struct SearchArgs {
     /// The largest number of nodes that a cluster can start with, from 3 to 7
     #[arg(long, alias = "nodes", default_value_t = MAX_SWARM_NODES, value_parser = clap::value_parser!(u32).range(3..=7))]
     most_nodes: u32,
-    /// The kinds of faults, separated by commas; `no-kill` leaves one out. By default all; with `--rule-off`, all except disk, ask and demote;
-    /// with `--on`, all except ask.
+    /// Only these faults, separated by commas; `no-kill` leaves one out, `none` all. Drop, delay and duplicate stay on unless
+    /// the list names one of them or `none`. By default all; with `--rule-off`, all except disk, ask and demote; with `--on`,
+    /// all except ask.
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     faults: Vec<String>,
 }
@@ -88,8 +92,15 @@ pub(super) struct SearchArgs {
 struct Plan {
     seeds: Range<u64>,
     search: Search,
+    background: Background,
     /// The first actions of every run, which install the nodes' program.
     first: Vec<Action>,
+}
+
+impl Plan {
+    fn record(&self, seed: u64) -> (Report, Recording) {
+        record_trial(&self.search, self.background, seed, &self.first)
+    }
 }
 
 impl SearchArgs {
@@ -116,21 +127,14 @@ impl SearchArgs {
             (None, [rule]) => Search::for_rule(*rule).wanted,
             (None, _) => None,
         };
-        let named = |name: &String| {
-            let names = FaultKind::ALL.iter().map(|kind| kind.name());
-            FaultKind::named(name).ok_or_else(|| unknown("kind of fault", name, names))
+        let mut defaults = Search::usual_faults(&switched);
+        // The clients of `ask` also delete keys, which Maelstrom's protocol does not support.
+        defaults.retain(|kind| self.on.is_none() || *kind != FaultKind::Ask);
+        let choice = match self.faults.is_empty() {
+            true => FaultChoice::default(),
+            false => self.faults.join(",").parse()?,
         };
-        let kinds = self.faults.iter().filter(|name| !name.starts_with("no-"));
-        let mut faults: Vec<FaultKind> = kinds.map(named).collect::<Result<_, _>>()?;
-        if faults.is_empty() {
-            faults = Search::usual_faults(&switched);
-            // The clients of `ask` also delete keys, which Maelstrom's protocol does not support.
-            faults.retain(|kind| self.on.is_none() || *kind != FaultKind::Ask);
-        }
-        for name in self.faults.iter().filter_map(|name| name.strip_prefix("no-")) {
-            let unwanted = named(&name.to_string())?;
-            faults.retain(|kind| *kind != unwanted);
-        }
+        let (faults, background) = choice.for_trials(&defaults)?;
         let most_nodes = self.most_nodes;
         let program = self.program.as_deref().map(files::program).transpose()?;
         let process = self.on.as_deref().map(|on| run::process(on, self.mapping.as_deref()));
@@ -138,7 +142,7 @@ impl SearchArgs {
             .or(process.transpose()?)
             .map(|source| Action::Program { nodes: Vec::new(), source });
         let search = Search { switched, wanted, most_nodes, faults, aimed_at };
-        Ok(Plan { seeds, search, first: first.into_iter().collect() })
+        Ok(Plan { seeds, search, background, first: first.into_iter().collect() })
     }
 
     /// The flags that select the nodes' program; `None` for the built-in Raft.
@@ -168,7 +172,7 @@ impl SearchArgs {
             line += &format!(" --most-nodes {}", self.most_nodes);
         }
         if !self.faults.is_empty() {
-            line += &format!(" --faults {}", self.faults.join(","));
+            line += &format!(" --faults {}", quoted(&self.faults.join(",")));
         }
         line
     }
@@ -244,7 +248,7 @@ fn search(asked: &SearchArgs, order: FindingArgs, name: BinaryName) -> Result<Sw
         let (recording, end) = match small.iter().flatten().next() {
             Some((_, small)) => (small.recording.clone(), small.shown),
             None => {
-                let (report, recording) = plan.search.record_after(seed, &plan.first);
+                let (report, recording) = plan.record(seed);
                 (recording, Instant { events: report.events, at: Time::ZERO + report.lasted })
             }
         };
@@ -258,7 +262,7 @@ fn search(asked: &SearchArgs, order: FindingArgs, name: BinaryName) -> Result<Sw
 /// Whether a run of processes is reproducible: in fresh processes, in reused ones, and in fresh ones again. Meanwhile
 /// `ticks` compares their output, and reports any difference as a protocol error.
 fn is_reproducible(plan: &Plan, report: &Report) -> bool {
-    let events = || plan.search.record_after(report.seed, &plan.first).0.events;
+    let events = || plan.record(report.seed).0.events;
     let (new, used) = (events(), events());
     ticks::end_processes();
     [new, used, events()] == [report.events; 3]
@@ -325,7 +329,7 @@ fn print_findings(found: &SwarmResult, replay: impl Fn(u64) -> String) {
 /// Shrinks a finding if `is_wanted`, or else only replays it. `None` if the replay breaks no property.
 fn shrink_first(plan: &Plan, report: &Report, is_wanted: bool) -> Option<ShrunkRun> {
     let Some(Finding::Broken(_, violation)) = report.finding else { return None };
-    let (_, recording) = plan.search.record_after(report.seed, &plan.first);
+    let (_, recording) = plan.record(report.seed);
     let effort = match (is_wanted, plan.first.is_empty()) {
         (false, _) => Effort(0),
         (true, true) => Effort::default(),
@@ -411,7 +415,7 @@ struct Total {
 }
 
 fn run_all(plan: &Plan, is_first_enough: bool) -> (Total, Vec<Report>) {
-    let Plan { seeds, search, first } = plan;
+    let seeds = &plan.seeds;
     let progress = Progress::begin();
     let next = AtomicU64::new(seeds.start);
     let total = Mutex::new(Total::default());
@@ -424,7 +428,7 @@ fn run_all(plan: &Plan, is_first_enough: bool) -> (Total, Vec<Report>) {
                     if seed >= seeds.end || ticks::protocol_error().is_some() {
                         break;
                     }
-                    let (report, _) = search.record_after(seed, first);
+                    let (report, _) = plan.record(seed);
                     if is_first_enough && report.finding.is_some() {
                         next.fetch_max(seeds.end, Ordering::Relaxed);
                     }

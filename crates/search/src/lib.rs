@@ -10,6 +10,7 @@
 
 mod aim;
 mod bursts;
+mod faults;
 mod programs;
 mod replay;
 mod scenario;
@@ -27,6 +28,7 @@ use kvorum_sim::cluster::{Action, Cluster, ClusterConfig, FaultKind, Server, Sta
 use crate::aim::Aim;
 use crate::scenario::{LaterFaults, Scenario};
 
+pub use faults::{Background, Fault, FaultChoice};
 pub use replay::Replay;
 pub use shrink::{Effort, ShrunkRun, Size, shrink};
 
@@ -140,31 +142,7 @@ impl Search {
 
     /// Runs the cluster of a seed after these actions, such as [`Action::Program`], and returns all actions too.
     pub fn record_after(&self, seed: u64, first: &[Action]) -> (Report, Recording) {
-        let mut rng = Rng::new(seed, STREAM);
-        let scenario = Scenario::new(self, &mut rng);
-        let aim = Aim::draw(self, seed);
-        let scenario = match &aim {
-            Some((aim, _)) => scenario.aimed(aim),
-            None => scenario,
-        };
-        let mut world = World::new(ClusterConfig { nodes: scenario.nodes, seed }, self.wanted);
-        first.iter().for_each(|action| world.attempt(action.clone()));
-        for rule in &self.switched {
-            world.attempt(Action::Rule { rule: *rule, on: !rule.on_by_default() });
-        }
-        let finding = match bursts::is_due(world.run.cluster(), seed) {
-            true => self.burst(&mut world, seed),
-            false => self.trial(&mut world, &scenario, aim, &mut rng),
-        };
-        let finding = finding.or_else(|| {
-            world.run.audit();
-            self.found(&world.run)
-        });
-        let cluster = world.run.cluster();
-        let lasted = cluster.now().since(Time::ZERO);
-        let (events, digest) = (cluster.events(), cluster.digest());
-        let wrong_step = world.run.wrong_step();
-        (Report { seed, events, lasted, digest, finding, wrong_step }, world.recording)
+        record_trial(self, Background::ALL, seed, first)
     }
 
     /// Plays the faults, aimed or not, and then the quiet period.
@@ -179,7 +157,7 @@ impl Search {
         let mut later = LaterFaults::new(self, seed);
         let has_programs = world.run.cluster().has_programs();
         let finding = has_programs.then(|| self.contest(world, seed)).flatten().or_else(|| {
-            for action in scenario.beginning(world.run.cluster(), rng) {
+            for action in scenario.beginning(world.run.cluster(), world.background, rng) {
                 world.attempt(action);
             }
             match aim {
@@ -310,17 +288,58 @@ impl Search {
     }
 }
 
+/// Plays a trial as [`Search::record_after`] does, with only some of the background faults.
+pub fn record_trial(
+    search: &Search,
+    background: Background,
+    seed: u64,
+    first: &[Action],
+) -> (Report, Recording) {
+    let mut rng = Rng::new(seed, STREAM);
+    let scenario = Scenario::new(search, &mut rng);
+    let aim = Aim::draw(search, seed);
+    let scenario = match &aim {
+        Some((aim, _)) => scenario.aimed(aim),
+        None => scenario,
+    };
+    let mut world =
+        World::new(ClusterConfig { nodes: scenario.nodes, seed }, search.wanted, background);
+    first.iter().for_each(|action| world.attempt(action.clone()));
+    for rule in &search.switched {
+        world.attempt(Action::Rule { rule: *rule, on: !rule.on_by_default() });
+    }
+    let finding = match bursts::is_due(world.run.cluster(), seed) {
+        true => search.burst(&mut world, seed),
+        false => search.trial(&mut world, &scenario, aim, &mut rng),
+    };
+    let finding = finding.or_else(|| {
+        world.run.audit();
+        search.found(&world.run)
+    });
+    let cluster = world.run.cluster();
+    let lasted = cluster.now().since(Time::ZERO);
+    let (events, digest) = (cluster.events(), cluster.digest());
+    let wrong_step = world.run.wrong_step();
+    (Report { seed, events, lasted, digest, finding, wrong_step }, world.recording)
+}
+
 /// A run and its actions.
 struct World {
     run: Run,
     recording: Recording,
+    background: Background,
 }
 
 impl World {
-    fn new(cluster_config: ClusterConfig, wanted: Option<Property>) -> Self {
+    fn new(
+        cluster_config: ClusterConfig,
+        wanted: Option<Property>,
+        background: Background,
+    ) -> Self {
         Self {
             run: Run::about(cluster_config, wanted),
             recording: Recording { cluster_config, actions: Vec::new() },
+            background,
         }
     }
 

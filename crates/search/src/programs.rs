@@ -54,7 +54,7 @@ impl Search {
             return None;
         }
         let crashes = rng.range(0..=1) == 0 && self.faults.contains(&FaultKind::Kill);
-        if !crashes {
+        if !crashes && world.background.duplicate {
             let duplicate = Chance::from_ppm(800_000);
             world.attempt(Action::Network(LinkChange { duplicate, ..LinkChange::default() }));
         }

@@ -9,7 +9,7 @@ use kvorum_sim::cluster::{
 };
 
 use super::aim::Aim;
-use super::{Search, World};
+use super::{Background, Search, World};
 
 pub(super) struct Scenario {
     pub(super) nodes: u32,
@@ -77,21 +77,25 @@ impl Scenario {
     }
 
     /// The actions at the beginning: network, timing, snapshots, clients, clocks.
-    pub(super) fn beginning(&self, cluster: &Cluster, rng: &mut Rng) -> Vec<Action> {
+    pub(super) fn beginning(
+        &self,
+        cluster: &Cluster,
+        background: Background,
+        rng: &mut Rng,
+    ) -> Vec<Action> {
         // In a fast network nodes act closer to each other in time.
         let slowest = if rng.range(0..=2) == 0 { 400 } else { 40_000 };
         let latency_min = Duration::from_micros(rng.range(100..=slowest / 4));
         let latency_max = latency_min + Duration::from_micros(rng.range(0..=slowest));
-        let percent = |most: u64, rng: &mut Rng| {
-            let ppm = rng.range(0..=2) * rng.range(0..=most * 5_000);
+        let latency = self.steady.map_or((latency_min, latency_max), |steady| (steady, steady));
+        let percent = |most: u64, is_allowed: bool, rng: &mut Rng| {
+            let ppm = rng.range(0..=2) * rng.range(0..=most * 5_000) * u64::from(is_allowed);
             u32::try_from(ppm).ok().and_then(Chance::from_ppm)
         };
         let change = LinkChange {
-            latency: Some(
-                self.steady.map_or((latency_min, latency_max), |steady| (steady, steady)),
-            ),
-            loss: percent(20, rng),
-            duplicate: percent(10, rng),
+            latency: background.delay.then_some(latency),
+            loss: percent(20, background.drop, rng),
+            duplicate: percent(10, background.duplicate, rng),
         };
         let batch = if rng.range(0..=2) == 0 { 1 } else { rng.range(1..=3) * rng.range(1..=20) };
         let every = [None, Some(3), Some(10), Some(50)];
@@ -166,7 +170,8 @@ impl Scenario {
             rng.range(0..=2) == 0 && settled && can_do_without(world.run.cluster(), *deaf)
         });
         // Without pre-vote, which Figure 2 lacks, a deaf node deposes every leader.
-        let deaf = deaf.filter(|_| !world.run.cluster().has_programs());
+        let deaf =
+            deaf.filter(|_| !world.run.cluster().has_programs() && world.background.deaf_node);
         for other in servers.iter().map(|server| server.id()) {
             actions.extend(deaf.map(|deaf| Action::Cut { from: other, to: deaf }));
         }

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use anyhow::{Result, anyhow};
 use clap::Args;
-use kvorum_process::storm::{Faults, LATENCY, Plan, Workload, read_duration};
+use kvorum_process::storm::{LATENCY, Plan, Workload, read_duration};
+use kvorum_search::FaultChoice;
 
 /// The storm that is asked for, if any.
 #[derive(Args, Clone, Debug, Default)]
@@ -23,7 +24,7 @@ pub(crate) struct StormArgs {
     /// Only these faults: kill, pause, partition, cut, drop, delay, duplicate, wipe, separated by commas. `no-kill` leaves
     /// one out, `none` all. By default all but wipe, and kill only for lin-kv
     #[arg(long, value_name = "LIST", requires = "storm")]
-    faults: Option<Faults>,
+    faults: Option<FaultChoice>,
 }
 
 impl StormArgs {

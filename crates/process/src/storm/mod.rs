@@ -33,7 +33,6 @@ use self::workloads::WorkloadState;
 use crate::live::{Journal, Live};
 use crate::{etcd, nodes};
 
-pub use self::faults::{Fault, Faults};
 pub use self::plan::{Plan, read_duration};
 pub use self::report::{Counts, Failure, Report};
 pub use self::workloads::Workload;

@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::{Error, Result, ensure};
 use kvorum_script::{Command, Wait, parse_line};
+use kvorum_search::{Fault, FaultChoice};
 use kvorum_trace::trace::System;
 
-use super::{Fault, Faults, Workload};
+use super::Workload;
 
 #[derive(Clone, Debug)]
 pub struct Plan {
@@ -15,7 +16,7 @@ pub struct Plan {
     /// Determines the faults and their order, but not the timing of the processes.
     pub seed: u64,
     pub workload: Workload,
-    pub faults: Faults,
+    pub faults: FaultChoice,
     /// Whether the cluster may have data from earlier runs. The storm then takes keys that no earlier storm has used.
     pub has_old_data: bool,
     /// How many beats a cluster without faults may take to serve a request.
@@ -27,7 +28,7 @@ pub struct Plan {
 impl Plan {
     /// A storm on a new cluster, with the default faults.
     pub fn new(duration: Duration, seed: u64, workload: Workload) -> Self {
-        let faults = Faults::default();
+        let faults = FaultChoice::default();
         Self {
             duration,
             seed,
@@ -41,28 +42,34 @@ impl Plan {
 
     /// Whether the storm may use this fault.
     pub fn allows(&self, fault: Fault, system: System) -> bool {
-        let is_usual = match fault {
+        let is_default = match fault {
             Fault::Wipe => false,
             // Maelstrom's other workloads are meant for programs without a disk.
-            Fault::Kill => self.workload == Workload::LinKv,
-            Fault::Duplicate => system == System::Program,
-            Fault::Pause | Fault::Partition | Fault::Cut | Fault::Drop | Fault::Delay => true,
+            Fault::KILL => self.workload == Workload::LinKv,
+            _ => supports(system, fault),
         };
-        self.faults.contains(fault, is_usual)
+        self.faults.allows(fault, is_default)
     }
 
     /// Fails if this kind of cluster does not support the workload or a fault.
     pub fn check(&self, system: System) -> Result<()> {
-        if system != System::Program {
-            ensure!(self.workload == Workload::LinKv, "etcd has only the workload lin-kv.");
-            for fault in [Fault::Duplicate, Fault::Wipe] {
-                ensure!(
-                    !self.allows(fault, system),
-                    "A storm on etcd can't use the fault {fault}."
-                );
-            }
-        }
-        Ok(())
+        let is_program = system == System::Program;
+        ensure!(
+            is_program || self.workload == Workload::LinKv,
+            "etcd has only the workload lin-kv."
+        );
+        let engine = if is_program { "A storm" } else { "A storm on etcd" };
+        self.faults.check(engine, |fault| supports(system, fault)).map_err(Error::msg)
+    }
+}
+
+/// Whether a storm can inject a fault into this kind of cluster.
+fn supports(system: System, fault: Fault) -> bool {
+    match fault {
+        Fault::KILL | Fault::PAUSE | Fault::PARTITION | Fault::CUT => true,
+        Fault::Drop | Fault::Delay => true,
+        Fault::Duplicate | Fault::Wipe => system == System::Program,
+        Fault::Kind(_) => false,
     }
 }
 

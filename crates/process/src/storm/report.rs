@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::{fmt, fs};
 
 use kvorum_determinism::time::Time;
+use kvorum_search::Fault;
 use kvorum_sim::check::Property;
 use kvorum_sim::counts::{counted, grouped};
 use kvorum_trace::TraceEventKind;
@@ -11,7 +12,7 @@ use kvorum_trace::TraceEventKind;
 use super::faults::MAX_RECORDING_BYTES;
 use super::watch::events;
 use super::workloads::WorkloadState;
-use super::{Fault, Storm, Workload};
+use super::{Storm, Workload};
 
 /// How many of the nodes' problems a report repeats.
 const MAX_PROBLEMS: usize = 10;
@@ -103,7 +104,7 @@ impl Storm {
         let follows = |fault| !report.has_passed() && report.counts.faults.contains_key(&fault);
         let hints = [
             (
-                follows(Fault::Kill) && self.has_saved_nothing(),
+                follows(Fault::KILL) && self.has_saved_nothing(),
                 "Nodes were killed before this failure, and the program has written nothing into $KVORUM_DATA. If it is \
                 not meant to survive a restart, leave kills out: --faults no-kill",
             ),

@@ -11,7 +11,8 @@ use kvorum_playground::ViewSource;
 use kvorum_process::nodes::{Options, Program};
 use kvorum_process::scratch::Scratch;
 use kvorum_process::storm;
-use kvorum_process::storm::{Fault, LATENCY, Plan, Report, Workload, read_duration};
+use kvorum_process::storm::{LATENCY, Plan, Report, Workload, read_duration};
+use kvorum_search::Fault;
 use kvorum_sim::check::Linearizability;
 use kvorum_sim::cluster::CallEvent;
 use kvorum_trace::trace::{System, SystemInfo, TraceAnswer};
@@ -310,7 +311,7 @@ fn durations_and_faults_are_read_as_people_write_them() {
     }
     let allowed = |workload, faults| {
         let plan = plan(1, workload, faults);
-        [Fault::Kill, Fault::Pause, Fault::Wipe].map(|fault| plan.allows(fault, System::Program))
+        [Fault::KILL, Fault::PAUSE, Fault::Wipe].map(|fault| plan.allows(fault, System::Program))
     };
     assert_eq!(allowed(Workload::LinKv, "no-drop"), [true, true, false]);
     assert_eq!(allowed(Workload::LinKv, "no-kill"), [false, true, false]);
@@ -327,12 +328,13 @@ fn the_exit_status_tells_a_pass_from_a_command_that_is_not_possible() {
     let (status, said) = run(&folder, &[&words[..], &["--save", "echo.trace"]].concat());
     assert!(status == Some(0) && said.contains("echo: holds"), "{said}");
     assert!(trace::is_trace(&fs::read_to_string(folder.path().join("echo.trace")).unwrap()));
-    let impossible: [(&[&str], &str); 8] = [
+    let impossible: [(&[&str], &str); 9] = [
         (&["--storm", "1"], "--on"),
         (&["--storm", "1", "--on", "kvorum"], "kvorum swarm"),
         (&["--storm", "1", "--on", "no-such-program"], "There is no program"),
         (&["--storm", "1", "--on", &echo, "story.kvorum"], "cannot be used with"),
         (&["--storm", "1", "--on", &echo, "--faults", "kil"], "`kil` is not a fault"),
+        (&["--storm", "1", "--on", &echo, "--faults", "tear"], "fault tear. It can use kill, "),
         (&["--storm", "1", "--on", &echo, "--save", "no/such.trace"], "can't be written"),
         (&["--storm", "1", "--on", "etcd", "--workload", "echo"], "only the workload lin-kv"),
         (&["--storm", "1", "--on", "etcd", "--faults", "wipe"], "can't use the fault wipe"),

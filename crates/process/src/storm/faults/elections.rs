@@ -4,11 +4,11 @@
 //! The scenario then delivers only the messages that it needs, so it does not depend on the speed of the machine.
 
 use kvorum_raft::NodeId;
+use kvorum_search::Fault;
 use kvorum_sim::cluster::{Action, MessageAction};
 use kvorum_trace::trace::Mail;
 use kvorum_trace::{Kind, RaftMessage};
 
-use super::Fault;
 use crate::live::span;
 use crate::nodes::HoldRule;
 use crate::storm::Storm;

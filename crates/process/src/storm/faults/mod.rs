@@ -3,19 +3,16 @@
 //! (`random.rs`). After each scenario all faults are restored, and the cluster gets time to serve again.
 
 mod elections;
-mod kinds;
 mod nemesis;
 mod random;
 mod targeted;
 
 use futures_util::future::LocalBoxFuture;
 use kvorum_determinism::rng::Rng;
+use kvorum_search::Fault;
 use tokio::time::Instant;
 
-use self::Fault::{Cut, Delay, Drop, Duplicate, Kill, Partition, Pause, Wipe};
 use super::Storm;
-
-pub use self::kinds::{Fault, Faults};
 
 /// The faults end when the trace has this size, so that the journal keeps all of it.
 pub(super) const MAX_RECORDING_BYTES: usize = 40 * 1024 * 1024;
@@ -24,24 +21,26 @@ pub(super) const MAX_RECORDING_BYTES: usize = 40 * 1024 * 1024;
 type Scenario = (&'static [Fault], fn(&Storm) -> LocalBoxFuture<'_, Option<()>>);
 
 const TARGETED_SCENARIOS: [Scenario; 7] = [
-    (&[Kill, Delay], |storm| Box::pin(storm.restart_a_voter())),
-    (&[Kill, Delay], |storm| Box::pin(storm.restart_a_candidate())),
-    (&[Partition, Delay, Duplicate], |storm| Box::pin(storm.duplicate_split_votes())),
-    (&[Partition], |storm| Box::pin(storm.isolate_the_leader())),
-    (&[Partition], |storm| Box::pin(storm.isolate_each_new_leader())),
-    (&[Pause], |storm| Box::pin(storm.pause_the_leader())),
-    (&[Kill], |storm| Box::pin(storm.kill_all_after_a_write())),
+    (&[Fault::KILL, Fault::Delay], |storm| Box::pin(storm.restart_a_voter())),
+    (&[Fault::KILL, Fault::Delay], |storm| Box::pin(storm.restart_a_candidate())),
+    (&[Fault::PARTITION, Fault::Delay, Fault::Duplicate], |storm| {
+        Box::pin(storm.duplicate_split_votes())
+    }),
+    (&[Fault::PARTITION], |storm| Box::pin(storm.isolate_the_leader())),
+    (&[Fault::PARTITION], |storm| Box::pin(storm.isolate_each_new_leader())),
+    (&[Fault::PAUSE], |storm| Box::pin(storm.pause_the_leader())),
+    (&[Fault::KILL], |storm| Box::pin(storm.kill_all_after_a_write())),
 ];
 
 const RANDOM_SCENARIOS: [Scenario; 8] = [
-    (&[Kill], |storm| Box::pin(storm.kill_some())),
-    (&[Pause], |storm| Box::pin(storm.pause_some())),
-    (&[Partition], |storm| Box::pin(storm.partition())),
-    (&[Cut], |storm| Box::pin(storm.cut_links())),
-    (&[Drop], |storm| Box::pin(storm.disturb_messages(Drop))),
-    (&[Delay], |storm| Box::pin(storm.disturb_messages(Delay))),
-    (&[Duplicate], |storm| Box::pin(storm.disturb_messages(Duplicate))),
-    (&[Wipe], |storm| Box::pin(storm.wipe_one())),
+    (&[Fault::KILL], |storm| Box::pin(storm.kill_some())),
+    (&[Fault::PAUSE], |storm| Box::pin(storm.pause_some())),
+    (&[Fault::PARTITION], |storm| Box::pin(storm.partition())),
+    (&[Fault::CUT], |storm| Box::pin(storm.cut_links())),
+    (&[Fault::Drop], |storm| Box::pin(storm.disturb_messages(Fault::Drop))),
+    (&[Fault::Delay], |storm| Box::pin(storm.disturb_messages(Fault::Delay))),
+    (&[Fault::Duplicate], |storm| Box::pin(storm.disturb_messages(Fault::Duplicate))),
+    (&[Fault::Wipe], |storm| Box::pin(storm.wipe_one())),
 ];
 
 /// The random stream for faults.

@@ -4,10 +4,10 @@ use std::ops::RangeInclusive;
 
 use futures_util::future::join_all;
 use kvorum_raft::NodeId;
+use kvorum_search::Fault;
 use kvorum_sim::cluster::{Action, MessageAction, MessageId, MessageRef, Status};
 use tokio::time::{Instant, sleep_until, timeout_at};
 
-use super::Fault;
 use crate::storm::Storm;
 
 /// How many beats a scenario waits for its trigger. Maelstrom's tutorial has election timeouts of up to 4 s.
@@ -18,7 +18,7 @@ impl Storm {
     /// first.
     pub(super) async fn act(&self, action: Action) -> Option<()> {
         self.target.live.act(&action).await.ok()?;
-        if let Some(fault) = Fault::of(&action) {
+        if let Some(fault) = fault_of(&action) {
             self.count_fault(fault);
         }
         if let Action::Restart(node) = action {
@@ -86,4 +86,19 @@ impl Storm {
     pub(in crate::storm) fn is_raft(&self) -> bool {
         self.journal().look(|cluster| cluster.speaks_raft())
     }
+}
+
+/// The fault that an action injects; `None` if the action restores something.
+fn fault_of(action: &Action) -> Option<Fault> {
+    Some(match action {
+        Action::Kill(_) => Fault::KILL,
+        Action::Pause(_) => Fault::PAUSE,
+        Action::Partition(_) => Fault::PARTITION,
+        Action::Cut { .. } => Fault::CUT,
+        Action::Mail { handling: MessageAction::Drop, .. } => Fault::Drop,
+        Action::Mail { handling: MessageAction::Delay(_), .. } => Fault::Delay,
+        Action::Mail { handling: MessageAction::Duplicate, .. } => Fault::Duplicate,
+        Action::Wipe(_) => Fault::Wipe,
+        _ => return None,
+    })
 }

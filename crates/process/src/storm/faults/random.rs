@@ -4,19 +4,17 @@ use std::future::pending;
 
 use kvorum_determinism::rng::Rng;
 use kvorum_raft::NodeId;
+use kvorum_search::Fault;
 use kvorum_sim::cluster::{Action, MessageAction};
 use kvorum_trace::Kind;
 use kvorum_trace::trace::Mail;
 
-use super::Fault;
 use crate::live::span;
 use crate::storm::watch::MessageWatcher;
 use crate::storm::{Storm, Workload};
 
 /// How long a scenario lasts, in tenths of a beat: sometimes shorter than an election timeout, sometimes longer.
 const SCENARIO_TENTHS: std::ops::RangeInclusive<u64> = 5..=25;
-
-const MESSAGE_FAULTS: [Fault; 3] = [Fault::Drop, Fault::Delay, Fault::Duplicate];
 
 impl Storm {
     pub(super) async fn kill_some(&self) -> Option<()> {
@@ -70,7 +68,7 @@ impl Storm {
     async fn apply_and_wait(&self, faults: impl IntoIterator<Item = Action>) -> Option<()> {
         self.act_all(faults).await;
         let mut also: Vec<_> =
-            MESSAGE_FAULTS.into_iter().filter(|fault| self.may(*fault)).collect();
+            Fault::OF_MESSAGES.into_iter().filter(|fault| self.may(*fault)).collect();
         if self.draw(0..=1) == 0 {
             also.clear();
         }

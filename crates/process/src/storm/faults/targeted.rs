@@ -1,10 +1,10 @@
 //! Scenarios that wait until a leader has entries in flight, or a client has an answer.
 
 use kvorum_raft::NodeId;
+use kvorum_search::Fault;
 use kvorum_sim::cluster::Action;
 use kvorum_trace::Kind;
 
-use super::Fault;
 use crate::storm::Storm;
 use crate::storm::watch::MessageWatcher;
 
@@ -35,7 +35,7 @@ impl Storm {
         let (leader, term) = self.wait_for_append(0).await?;
         self.act(Action::Pause(leader)).await?;
         // Otherwise the leader would learn of the new term as soon as it resumes.
-        if self.may(Fault::Partition) {
+        if self.may(Fault::PARTITION) {
             self.act(self.partition_off(vec![leader])).await?;
         }
         self.focus.set(Some(leader));

@@ -1,0 +1,144 @@
+//! The list of faults, and the parser of `--faults`, for trials and storms alike.
+//!
+//! Each engine has its own defaults, and names the faults that it supports to [`FaultChoice::check`].
+
+use std::fmt;
+use std::str::FromStr;
+
+use kvorum_sim::cluster::FaultKind;
+
+/// A fault that users can name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Fault {
+    /// A fault that the simulation draws one at a time. The library offers [`FaultKind`], so it can get no new variant.
+    Kind(FaultKind),
+    Drop,
+    Delay,
+    Duplicate,
+    /// A node loses its disk.
+    Wipe,
+}
+
+impl Fault {
+    pub const KILL: Self = Self::Kind(FaultKind::Kill);
+    pub const PAUSE: Self = Self::Kind(FaultKind::Pause);
+    pub const PARTITION: Self = Self::Kind(FaultKind::Partition);
+    pub const CUT: Self = Self::Kind(FaultKind::Cut);
+
+    /// The faults that hit single messages.
+    pub const OF_MESSAGES: [Self; 3] = [Self::Drop, Self::Delay, Self::Duplicate];
+
+    fn all() -> impl Iterator<Item = Self> {
+        FaultKind::ALL.map(Self::Kind).into_iter().chain(Self::OF_MESSAGES).chain([Self::Wipe])
+    }
+
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Kind(kind) => kind.name(),
+            Self::Drop => "drop",
+            Self::Delay => "delay",
+            Self::Duplicate => "duplicate",
+            Self::Wipe => "wipe",
+        }
+    }
+}
+
+impl fmt::Display for Fault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
+}
+
+fn names(faults: impl Iterator<Item = Fault>) -> String {
+    faults.map(Fault::name).collect::<Vec<_>>().join(", ")
+}
+
+/// The value of `--faults`: `kill,pause` for only these, `no-kill` for the defaults without it, or `none`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct FaultChoice {
+    /// `None` for the defaults.
+    only: Option<Vec<Fault>>,
+    without: Vec<Fault>,
+    /// Whether the list contains `none` or a fault of messages. Other lists keep the whole [`Background`].
+    is_complete: bool,
+}
+
+impl FaultChoice {
+    /// Whether an engine may inject a fault that is, or is not, among its defaults.
+    pub fn allows(&self, fault: Fault, is_default: bool) -> bool {
+        self.only.as_ref().map_or(is_default, |only| only.contains(&fault))
+            && !self.without.contains(&fault)
+    }
+
+    /// Fails if the list asks for a fault that an engine does not support. `engine` begins the sentence.
+    pub fn check(&self, engine: &str, supports: impl Fn(Fault) -> bool) -> Result<(), String> {
+        match Fault::all().find(|fault| self.allows(*fault, false) && !supports(*fault)) {
+            Some(fault) => {
+                let supported = names(Fault::all().filter(|fault| supports(*fault)));
+                Err(format!("{engine} can't use the fault {fault}. It can use {supported}."))
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// The faults of trials: the kinds for a [`Search`](crate::Search), and the background.
+    pub fn for_trials(
+        &self,
+        defaults: &[FaultKind],
+    ) -> Result<(Vec<FaultKind>, Background), String> {
+        // Raft guarantees nothing after a wipe, so a search would report correct programs.
+        self.check("A search in simulated time", |fault| fault != Fault::Wipe)?;
+        let mut kinds = FaultKind::ALL.to_vec();
+        kinds.retain(|kind| self.allows(Fault::Kind(*kind), defaults.contains(kind)));
+        let [drop, delay, duplicate] = Fault::OF_MESSAGES.map(|fault| match self.is_complete {
+            true => self.allows(fault, true),
+            false => !self.without.contains(&fault),
+        });
+        let deaf_node = !self.is_complete || self.allows(Fault::CUT, true);
+        Ok((kinds, Background { drop, delay, duplicate, deaf_node }))
+    }
+}
+
+impl FromStr for FaultChoice {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let named = |word: &str| {
+            Fault::all().find(|fault| fault.name() == word).ok_or_else(|| {
+                format!(
+                    "`{word}` is not a fault. Choose from {}, separated by commas; `no-kill` leaves one out, and \
+                    `none` all",
+                    names(Fault::all())
+                )
+            })
+        };
+        let mut choice = Self::default();
+        for word in text.split(',').map(str::trim) {
+            if let Some(word) = word.strip_prefix("no-") {
+                choice.without.push(named(word)?);
+            } else if word == "none" {
+                (choice.only, choice.is_complete) = (Some(Vec::new()), true);
+            } else {
+                let fault = named(word)?;
+                choice.only.get_or_insert_default().push(fault);
+                choice.is_complete |= Fault::OF_MESSAGES.contains(&fault);
+            }
+        }
+        Ok(choice)
+    }
+}
+
+/// The faults that a trial may have whatever the kinds of its [`Search`](crate::Search) are.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Background {
+    pub(crate) drop: bool,
+    /// Whether each trial draws its own latency.
+    pub(crate) delay: bool,
+    pub(crate) duplicate: bool,
+    /// Whether the links to one node may stay cut after the repair.
+    pub(crate) deaf_node: bool,
+}
+
+impl Background {
+    pub(crate) const ALL: Self = Self { drop: true, delay: true, duplicate: true, deaf_node: true };
+}
