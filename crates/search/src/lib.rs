@@ -13,7 +13,7 @@ mod bursts;
 mod faults;
 mod programs;
 mod replay;
-mod scenario;
+mod setup;
 mod shrink;
 mod simpler;
 
@@ -26,7 +26,7 @@ use kvorum_sim::check::{Property, Run, Violation, WrongStep};
 use kvorum_sim::cluster::{Action, Cluster, ClusterConfig, FaultKind, Server, Status};
 
 use crate::aim::Aim;
-use crate::scenario::{LaterFaults, Scenario};
+use crate::setup::{LaterFaults, Scenario};
 
 pub use faults::{Background, Fault, FaultChoice};
 pub use replay::Replay;

@@ -1,7 +1,7 @@
 //! A storm: clients under random faults on a real cluster, to find its bugs.
 //!
 //! Clients (`clients.rs`) continuously send the requests of a [`Workload`]. As soon as the cluster serves them, the
-//! nemesis injects and restores one fault after another (`faults/`). At the end the cluster must serve again, and final
+//! nemesis injects and restores one fault after another (`scenarios/`). At the end the cluster must serve again, and final
 //! reads show whether it has lost data. The judges of the [`Journal`] check Raft's properties and linearizability, and
 //! each other workload has a small judge of its own. The first violation ends the storm, and leaves the cluster as it
 //! is.
@@ -9,9 +9,10 @@
 //! All times are multiples of a *beat*: a second, or longer for a slow cluster. A storm is one task, so its state is in cells.
 
 mod clients;
-mod faults;
+mod nemesis;
 mod plan;
 mod report;
+mod scenarios;
 mod watch;
 mod workloads;
 

@@ -9,7 +9,7 @@ use kvorum_sim::check::Property;
 use kvorum_sim::counts::{counted, grouped};
 use kvorum_trace::TraceEventKind;
 
-use super::faults::MAX_RECORDING_BYTES;
+use super::scenarios::MAX_RECORDING_BYTES;
 use super::watch::events;
 use super::workloads::WorkloadState;
 use super::{Storm, Workload};

@@ -3,7 +3,6 @@
 //! (`random.rs`). After each scenario all faults are restored, and the cluster gets time to serve again.
 
 mod elections;
-mod nemesis;
 mod random;
 mod targeted;
 
