@@ -12,10 +12,10 @@ use kvorum_determinism::time::Duration;
 use kvorum_raft::{Change, NodeId, Rule};
 use kvorum_sim::cluster::{
     Action, ClockChange, Cluster, Consistency, FaultKind, LinkChange, Operation, Rate, Server,
-    Status, Timing, Workload, YOU,
+    Timing, Workload, YOU,
 };
 
-use super::Search;
+use super::{Search, node_ids, scenarios};
 
 /// The random stream of aimed runs.
 const STREAM: u64 = 7;
@@ -219,8 +219,7 @@ impl Aim {
                 actions.extend(operation.map(request));
             }
             Strike::Reboot | Strike::Rush => {
-                actions.extend(others.iter().map(|it| Action::Kill(*it)));
-                actions.extend(others.iter().map(|it| Action::Restart(*it)));
+                actions.extend(scenarios::reboot(&others));
                 let first = rng.pick(&others).filter(|_| self.strike == Strike::Rush);
                 actions.extend(first.map(|it| Action::Timeout(*it)));
             }
@@ -236,13 +235,11 @@ impl Aim {
 
 /// Restarts all nodes, and cuts all links to one of them.
 fn deafen(cluster: &Cluster, rng: &mut Rng) -> Vec<Action> {
-    let all: Vec<NodeId> = cluster.servers().map(Server::id).collect();
+    let all = node_ids(cluster);
     let Some(deaf) = rng.pick(&all).copied() else { return Vec::new() };
     let mut actions = vec![Action::Heal];
-    actions.extend(all.iter().map(|it| Action::Kill(*it)));
-    actions.extend(all.iter().map(|it| Action::Restart(*it)));
-    let others = all.iter().filter(|it| **it != deaf);
-    actions.extend(others.map(|it| Action::Cut { from: *it, to: deaf }));
+    actions.extend(scenarios::reboot(&all));
+    actions.extend(scenarios::deafen(deaf, &all));
     actions
         .extend(all.iter().map(|it| clock(*it, if *it == deaf { 1_100_000 } else { 1_000_000 })));
     actions
@@ -262,10 +259,5 @@ pub(super) fn recovery(cluster: &Cluster) -> Vec<Action> {
 
 /// Restarts or resumes every node that is not running.
 fn revive_all(cluster: &Cluster) -> Vec<Action> {
-    let back = |server: &Server| match server.status() {
-        Status::Down => Some(Action::Restart(server.id())),
-        Status::Paused => Some(Action::Resume(server.id())),
-        Status::Running => None,
-    };
-    cluster.servers().filter_map(back).collect()
+    cluster.servers().filter_map(|it| scenarios::revive(it.id(), it.status())).collect()
 }

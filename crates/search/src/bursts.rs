@@ -13,7 +13,7 @@ use kvorum_sim::cluster::{
 };
 use kvorum_sim::program::ProgramValue;
 
-use super::{Finding, Search, World};
+use super::{Finding, Search, Trial, node_ids, scenarios};
 
 /// The random stream of bursts.
 const STREAM: u64 = 9;
@@ -45,59 +45,56 @@ pub(super) fn is_due(cluster: &Cluster, seed: u64) -> bool {
 
 impl Search {
     /// Plays a burst, and then reads its key.
-    pub(super) fn burst(&self, world: &mut World, seed: u64) -> Option<Finding> {
+    pub(super) fn burst(&self, trial: &mut Trial, seed: u64) -> Option<Finding> {
         let mut rng = Rng::new(seed, STREAM);
         let is_outage = rng.range(0..=3) == 0 && self.faults.contains(&FaultKind::Kill);
         let found = match is_outage {
-            true => self.outage(world, &mut rng),
-            false => self.scatter(world, 4 + seed.min(MAX_STEPS - 4), &mut rng),
+            true => self.outage(trial, &mut rng),
+            false => self.scatter(trial, 4 + seed.min(MAX_STEPS - 4), &mut rng),
         };
-        found.or_else(|| self.read_back(world, 1))
+        found.or_else(|| self.read_back(trial, 1))
     }
 
     /// A node dies for good while it serves a write. The others are a majority, and must make progress.
-    fn outage(&self, world: &mut World, rng: &mut Rng) -> Option<Finding> {
-        world.attempt(request(1, FAVORITE, true)?);
-        let found = self.pass(&mut world.run, Duration::from_millis(rng.range(10..=100)), false);
-        world.attempt(Action::Kill(FAVORITE));
+    fn outage(&self, trial: &mut Trial, rng: &mut Rng) -> Option<Finding> {
+        trial.attempt(request(1, FAVORITE, true)?);
+        let found = self.pass(&mut trial.run, Duration::from_millis(rng.range(10..=100)), false);
+        trial.attempt(Action::Kill(FAVORITE));
         found
     }
 
     /// Clients ask any node while faults come and go. Then the faults end.
-    fn scatter(&self, world: &mut World, longest: u64, rng: &mut Rng) -> Option<Finding> {
+    fn scatter(&self, trial: &mut Trial, longest: u64, rng: &mut Rng) -> Option<Finding> {
         let allowed = FAULTS.into_iter().filter(|kind| self.faults.contains(kind));
         let first = allowed.clone().next();
         let kinds = allowed.filter(|kind| Some(*kind) == first || rng.range(0..=1) == 0).collect();
         let mix = FaultMix { kinds, hunts: false };
-        let nodes: Vec<NodeId> = world.run.cluster().servers().map(Server::id).collect();
+        let nodes = node_ids(trial.run.cluster());
         if self.faults.contains(&FaultKind::Cut) && rng.range(0..=1) == 0 {
             // One node's messages reach only one other node.
             let (from, reached) = (*rng.pick(&[FAVORITE, *nodes.last()?])?, *rng.pick(&nodes)?);
-            let others = nodes.iter().filter(|to| ![from, reached].contains(to));
-            others.for_each(|to| world.attempt(Action::Cut { from, to: *to }));
+            let others: Vec<_> = nodes.iter().copied().filter(|to| *to != reached).collect();
+            trial.attempt_all(scenarios::mute(from, &others));
         }
         for number in 1..=rng.range(2..=longest) {
             let actions = if !mix.kinds.is_empty() && rng.range(0..=2) == 0 {
-                mix.draw(world.run.cluster(), rng).unwrap_or_default()
+                mix.draw(trial.run.cluster(), rng).unwrap_or_default()
             } else {
                 Vec::from_iter(request(number, *rng.pick(&nodes)?, rng.range(0..=2) == 0))
             };
-            actions.into_iter().for_each(|action| world.attempt(action));
+            trial.attempt_all(actions);
             // Within a round trip, after a request, or after a timeout.
             let span = *rng.pick(&[20, 150, 150, 600])?;
             let pause = Duration::from_millis(rng.range(1..=span));
-            if let Some(found) = self.pass(&mut world.run, pause, false) {
+            if let Some(found) = self.pass(&mut trial.run, pause, false) {
                 return Some(found);
             }
         }
         if !mix.kinds.is_empty() {
-            world.attempt(Action::Heal);
+            trial.attempt(Action::Heal);
         }
-        let is_paused = |server: &&Server| server.status() == Status::Paused;
-        let paused: Vec<_> =
-            world.run.cluster().servers().filter(is_paused).map(Server::id).collect();
-        paused.into_iter().for_each(|node| world.attempt(Action::Resume(node)));
-        world.restart_all();
+        trial.revive(Status::Paused);
+        trial.revive(Status::Down);
         None
     }
 }

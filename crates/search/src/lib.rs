@@ -7,12 +7,15 @@
 //! nearly everything is repaired: a leader must then be elected within a bounded time, and all stores must agree.
 //! `programs.rs` has the differences for nodes that run programs, and `bursts.rs` the short trials for programs that
 //! don't implement Raft.
+//!
+//! Storms on real processes share the list of faults (`faults.rs`) and the [`scenarios`] with these trials.
 
 mod aim;
 mod bursts;
 mod faults;
 mod programs;
 mod replay;
+pub mod scenarios;
 mod setup;
 mod shrink;
 mod simpler;
@@ -26,7 +29,7 @@ use kvorum_sim::check::{Property, Run, Violation, WrongStep};
 use kvorum_sim::cluster::{Action, Cluster, ClusterConfig, FaultKind, Server, Status};
 
 use crate::aim::Aim;
-use crate::setup::{LaterFaults, Scenario};
+use crate::setup::{LaterFaults, Setup};
 
 pub use faults::{Background, Fault, FaultChoice};
 pub use replay::Replay;
@@ -146,73 +149,65 @@ impl Search {
     }
 
     /// Plays the faults, aimed or not, and then the quiet period.
-    fn trial(
+    fn long_trial(
         &self,
-        world: &mut World,
-        scenario: &Scenario,
+        trial: &mut Trial,
+        setup: &Setup,
         aim: Option<(Aim, Rng)>,
         rng: &mut Rng,
     ) -> Option<Finding> {
-        let seed = world.recording.cluster_config.seed;
+        let seed = trial.recording.cluster_config.seed;
         let mut later = LaterFaults::new(self, seed);
-        let has_programs = world.run.cluster().has_programs();
-        let finding = has_programs.then(|| self.contest(world, seed)).flatten().or_else(|| {
-            for action in scenario.beginning(world.run.cluster(), world.background, rng) {
-                world.attempt(action);
-            }
+        let has_programs = trial.run.cluster().has_programs();
+        let finding = has_programs.then(|| self.contest(trial, seed)).flatten().or_else(|| {
+            trial.attempt_all(setup.beginning(trial.run.cluster(), trial.background, rng));
             match aim {
-                Some((aim, mut aimed)) => self.strikes(world, &aim, &mut aimed),
-                None => self.random_faults(world, scenario, &mut later, rng),
+                Some((aim, mut aimed)) => self.strikes(trial, &aim, &mut aimed),
+                None => self.random_faults(trial, setup, &mut later, rng),
             }
         });
-        finding.or_else(|| self.quiet(world, scenario, &later, rng))
+        finding.or_else(|| self.quiet(trial, setup, &later, rng))
     }
 
     fn random_faults(
         &self,
-        world: &mut World,
-        scenario: &Scenario,
+        trial: &mut Trial,
+        setup: &Setup,
         later: &mut LaterFaults,
         rng: &mut Rng,
     ) -> Option<Finding> {
-        let end = world.run.cluster().now() + FAULT_PERIOD;
-        while world.run.cluster().now() < end {
-            let pace = if rng.range(0..=4) == 0 { Duration::from_secs(1) } else { scenario.pace };
+        let end = trial.run.cluster().now() + FAULT_PERIOD;
+        while trial.run.cluster().now() < end {
+            let pace = if rng.range(0..=4) == 0 { Duration::from_secs(1) } else { setup.pace };
             let pause = Duration::from_micros(rng.range(1_000..=pace.as_micros()));
-            if let Some(found) = self.pass(&mut world.run, pause, scenario.mix.hunts) {
+            if let Some(found) = self.pass(&mut trial.run, pause, setup.mix.hunts) {
                 return Some(found);
             }
-            for action in scenario.mix.draw(world.run.cluster(), rng).into_iter().flatten() {
-                world.attempt(action);
-            }
-            if let Some(action) = later.draw(world.run.cluster()) {
-                world.attempt(action);
+            trial.attempt_all(setup.mix.draw(trial.run.cluster(), rng).unwrap_or_default());
+            if let Some(action) = later.draw(trial.run.cluster()) {
+                trial.attempt(action);
             }
         }
         None
     }
 
     /// Attacks each new leader in turn.
-    fn strikes(&self, world: &mut World, aim: &Aim, rng: &mut Rng) -> Option<Finding> {
-        for action in aim.beginning(world.run.cluster(), rng) {
-            world.attempt(action);
-        }
+    fn strikes(&self, trial: &mut Trial, aim: &Aim, rng: &mut Rng) -> Option<Finding> {
+        trial.attempt_all(aim.beginning(trial.run.cluster(), rng));
         let (lasts, patience) = aim.spans();
-        let end = world.run.cluster().now() + lasts;
-        while world.run.cluster().now() < end {
-            let before = world.run.cluster().leader();
-            if let Some(found) = self.pass(&mut world.run, patience, true) {
+        let end = trial.run.cluster().now() + lasts;
+        while trial.run.cluster().now() < end {
+            let before = trial.run.cluster().leader();
+            if let Some(found) = self.pass(&mut trial.run, patience, true) {
                 return Some(found);
             }
-            let is_new = world.run.cluster().leader().is_some_and(|it| Some(it) != before);
-            if is_new && let Some(found) = self.pass(&mut world.run, aim.pause(rng), false) {
+            let is_new = trial.run.cluster().leader().is_some_and(|it| Some(it) != before);
+            if is_new && let Some(found) = self.pass(&mut trial.run, aim.pause(rng), false) {
                 return Some(found);
             }
-            let cluster = world.run.cluster();
+            let cluster = trial.run.cluster();
             let actions = if is_new { aim.strike(cluster, rng) } else { aim::recovery(cluster) };
-            for action in actions {
-                world.attempt(action);
-            }
+            trial.attempt_all(actions);
         }
         None
     }
@@ -220,40 +215,40 @@ impl Search {
     /// Repairs everything except a fault that a cluster must tolerate forever, and waits until all nodes agree.
     fn quiet(
         &self,
-        world: &mut World,
-        scenario: &Scenario,
+        trial: &mut Trial,
+        setup: &Setup,
         later: &LaterFaults,
         rng: &mut Rng,
     ) -> Option<Finding> {
-        let keys = world.run.cluster().workload().map_or(1, |workload| workload.keys);
-        if world.run.cluster().has_programs() {
-            self.cut_power(world, rng);
+        let keys = trial.run.cluster().workload().map_or(1, |workload| workload.keys);
+        if trial.run.cluster().has_programs() {
+            self.cut_power(trial, rng);
         }
-        let deaf = scenario.repair(world, later, rng);
+        let deaf = setup.repair(trial, later, rng);
         // A node that was paused or busy while its disk failed notices that only now, and stops.
-        if let Some(found) = self.pass(&mut world.run, LAST_STOPS, false) {
+        if let Some(found) = self.pass(&mut trial.run, LAST_STOPS, false) {
             return Some(found);
         }
-        world.restart_all();
-        if world.run.cluster().has_programs() {
-            return self.read_back(world, keys);
+        trial.revive(Status::Down);
+        if trial.run.cluster().has_programs() {
+            return self.read_back(trial, keys);
         }
         let is_about_progress = self.wanted.is_none_or(|wanted| wanted == Property::Liveness);
         let quiet = if is_about_progress { QUIET } else { SETTLING };
         let rest = Duration::from_micros(quiet.as_micros() - LAST_STOPS.as_micros());
-        if let Some(found) = self.pass(&mut world.run, rest, false) {
+        if let Some(found) = self.pass(&mut trial.run, rest, false) {
             return Some(found);
         }
         if self.wanted.is_some() {
             return None;
         }
         // A node that is far behind may take longer, as long as it makes progress.
-        while !agrees(world.run.cluster(), deaf) {
-            let before = min_applied(world.run.cluster(), deaf);
-            if let Some(found) = self.pass(&mut world.run, QUIET, false) {
+        while !agrees(trial.run.cluster(), deaf) {
+            let before = min_applied(trial.run.cluster(), deaf);
+            if let Some(found) = self.pass(&mut trial.run, QUIET, false) {
                 return Some(found);
             }
-            if min_applied(world.run.cluster(), deaf) <= before {
+            if min_applied(trial.run.cluster(), deaf) <= before {
                 return Some(Finding::Stuck);
             }
         }
@@ -296,41 +291,41 @@ pub fn record_trial(
     first: &[Action],
 ) -> (Report, Recording) {
     let mut rng = Rng::new(seed, STREAM);
-    let scenario = Scenario::new(search, &mut rng);
+    let setup = Setup::new(search, &mut rng);
     let aim = Aim::draw(search, seed);
-    let scenario = match &aim {
-        Some((aim, _)) => scenario.aimed(aim),
-        None => scenario,
+    let setup = match &aim {
+        Some((aim, _)) => setup.aimed(aim),
+        None => setup,
     };
-    let mut world =
-        World::new(ClusterConfig { nodes: scenario.nodes, seed }, search.wanted, background);
-    first.iter().for_each(|action| world.attempt(action.clone()));
+    let mut trial =
+        Trial::new(ClusterConfig { nodes: setup.nodes, seed }, search.wanted, background);
+    first.iter().for_each(|action| trial.attempt(action.clone()));
     for rule in &search.switched {
-        world.attempt(Action::Rule { rule: *rule, on: !rule.on_by_default() });
+        trial.attempt(Action::Rule { rule: *rule, on: !rule.on_by_default() });
     }
-    let finding = match bursts::is_due(world.run.cluster(), seed) {
-        true => search.burst(&mut world, seed),
-        false => search.trial(&mut world, &scenario, aim, &mut rng),
+    let finding = match bursts::is_due(trial.run.cluster(), seed) {
+        true => search.burst(&mut trial, seed),
+        false => search.long_trial(&mut trial, &setup, aim, &mut rng),
     };
     let finding = finding.or_else(|| {
-        world.run.audit();
-        search.found(&world.run)
+        trial.run.audit();
+        search.found(&trial.run)
     });
-    let cluster = world.run.cluster();
+    let cluster = trial.run.cluster();
     let lasted = cluster.now().since(Time::ZERO);
     let (events, digest) = (cluster.events(), cluster.digest());
-    let wrong_step = world.run.wrong_step();
-    (Report { seed, events, lasted, digest, finding, wrong_step }, world.recording)
+    let wrong_step = trial.run.wrong_step();
+    (Report { seed, events, lasted, digest, finding, wrong_step }, trial.recording)
 }
 
-/// A run and its actions.
-struct World {
+/// A run in simulated time, and its actions.
+struct Trial {
     run: Run,
     recording: Recording,
     background: Background,
 }
 
-impl World {
+impl Trial {
     fn new(
         cluster_config: ClusterConfig,
         wanted: Option<Property>,
@@ -353,11 +348,19 @@ impl World {
         }
     }
 
-    fn restart_all(&mut self) {
-        let is_down = |server: &&Server| server.status() == Status::Down;
-        let down: Vec<_> = self.run.cluster().servers().filter(is_down).map(Server::id).collect();
-        down.into_iter().for_each(|node| self.attempt(Action::Restart(node)));
+    fn attempt_all(&mut self, actions: Vec<Action>) {
+        actions.into_iter().for_each(|action| self.attempt(action));
     }
+
+    /// Revives the nodes that have this status.
+    fn revive(&mut self, status: Status) {
+        let servers = self.run.cluster().servers().filter(|server| server.status() == status);
+        self.attempt_all(servers.filter_map(|it| scenarios::revive(it.id(), status)).collect());
+    }
+}
+
+fn node_ids(cluster: &Cluster) -> Vec<NodeId> {
+    cluster.servers().map(Server::id).collect()
 }
 
 /// Whether there is a leader and all voters have the same store.

@@ -10,7 +10,7 @@ use kvorum_sim::cluster::{
     YOU,
 };
 
-use super::{Finding, Search, World};
+use super::{Finding, Search, Trial, scenarios};
 
 /// The random stream of the opening.
 const STREAM: u64 = 8;
@@ -48,59 +48,59 @@ pub(super) fn fitted(mut action: Action, cluster: &Cluster) -> Option<Action> {
 impl Search {
     /// Opens half of the trials with a contested election: two nodes time out together. Either each voter crashes right
     /// after its vote, or most messages arrive twice. Voting bugs then show within a few events.
-    pub(super) fn contest(&self, world: &mut World, seed: u64) -> Option<Finding> {
+    pub(super) fn contest(&self, trial: &mut Trial, seed: u64) -> Option<Finding> {
         let mut rng = Rng::new(seed, STREAM);
         if rng.range(0..=1) == 0 || !self.faults.contains(&FaultKind::Timeout) {
             return None;
         }
         let crashes = rng.range(0..=1) == 0 && self.faults.contains(&FaultKind::Kill);
-        if !crashes && world.background.duplicate {
+        if !crashes && trial.background.duplicate {
             let duplicate = Chance::from_ppm(800_000);
-            world.attempt(Action::Network(LinkChange { duplicate, ..LinkChange::default() }));
+            trial.attempt(Action::Network(LinkChange { duplicate, ..LinkChange::default() }));
         }
-        world.attempt(Action::Timeout(NodeId(1)));
-        world.attempt(Action::Timeout(NodeId(2)));
-        let end = world.run.cluster().now() + OPENING;
-        while world.run.cluster_mut().next_time().is_some_and(|next| next <= end) {
-            world.run.step();
-            if let Some(found) = self.found(&world.run) {
+        trial.attempt(Action::Timeout(NodeId(1)));
+        trial.attempt(Action::Timeout(NodeId(2)));
+        let end = trial.run.cluster().now() + OPENING;
+        while trial.run.cluster_mut().next_time().is_some_and(|next| next <= end) {
+            trial.run.step();
+            if let Some(found) = self.found(&trial.run) {
                 return Some(found);
             }
-            let voter = world.run.cluster().server_events().iter().find_map(|event| match event {
+            let voter = trial.run.cluster().server_events().iter().find_map(|event| match event {
                 ServerEvent::Voted { by, candidate, .. } if by != candidate => Some(*by),
                 _ => None,
             });
             if let Some(voter) = voter.filter(|_| crashes) {
-                world.attempt(Action::Kill(voter));
-                world.attempt(Action::Restart(voter));
+                trial.attempt_all(scenarios::reboot(&[voter]));
             }
         }
         None
     }
 
     /// Ends half of the trials with a power failure of all nodes, so that acknowledged writes survive only on disk.
-    pub(super) fn cut_power(&self, world: &mut World, rng: &mut Rng) {
+    pub(super) fn cut_power(&self, trial: &mut Trial, rng: &mut Rng) {
         if rng.range(0..=1) == 0 && self.faults.contains(&FaultKind::Kill) {
-            let nodes = 1..=world.run.cluster().cluster_config().nodes;
-            nodes.for_each(|node| world.attempt(Action::Kill(NodeId(node))));
+            let nodes: Vec<_> =
+                (1..=trial.run.cluster().cluster_config().nodes).map(NodeId).collect();
+            trial.attempt_all(scenarios::power_failure(&nodes));
         }
     }
 
     /// Reads the workload's keys from the repaired cluster. The judges then see a lost write, or that no answer comes.
-    pub(super) fn read_back(&self, world: &mut World, keys: u32) -> Option<Finding> {
+    pub(super) fn read_back(&self, trial: &mut Trial, keys: u32) -> Option<Finding> {
         for key in (1..=keys).filter_map(|number| Key::new(format!("k{number}")).ok()) {
             let operation = Operation::Read { key, consistency: Consistency::Linearizable };
             let read = Action::Request { client: YOU, operation, via: None };
             for _ in 0..MAX_READ_ATTEMPTS {
-                let gives_up = world.run.cluster().now() + CLIENT_TIMEOUT;
-                world.attempt(read.clone());
-                while world.run.cluster().request_traces().any(|request| request.client == YOU) {
-                    world.run.step()?;
-                    if let Some(found) = self.found(&world.run) {
+                let gives_up = trial.run.cluster().now() + CLIENT_TIMEOUT;
+                trial.attempt(read.clone());
+                while trial.run.cluster().request_traces().any(|request| request.client == YOU) {
+                    trial.run.step()?;
+                    if let Some(found) = self.found(&trial.run) {
                         return Some(found);
                     }
                 }
-                if world.run.cluster().now() < gives_up {
+                if trial.run.cluster().now() < gives_up {
                     break;
                 }
             }

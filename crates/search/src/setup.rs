@@ -1,17 +1,17 @@
-//! The scenario of a run: its size, network, clients and faults, and the repair.
+//! The setup of a trial: its size, network, clients and faults, and the repair.
 
 use kvorum_determinism::rng::{Chance, Rng};
 use kvorum_determinism::time::Duration;
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{
-    Action, Cluster, Consistency, DiskState, FaultKind, FaultMix, LinkChange, Server, Status,
-    Timing, Workload, drift, later_fault,
+    Action, Cluster, Consistency, DiskState, FaultKind, FaultMix, LinkChange, Server, Timing,
+    Workload, drift, later_fault,
 };
 
 use super::aim::Aim;
-use super::{Background, Search, World};
+use super::{Background, Search, Trial, node_ids, scenarios};
 
-pub(super) struct Scenario {
+pub(super) struct Setup {
     pub(super) nodes: u32,
     pub(super) mix: FaultMix,
     /// The longest pause between two faults.
@@ -51,8 +51,8 @@ impl LaterFaults {
     }
 }
 
-impl Scenario {
-    /// Draws a scenario. Kinds that the search excludes are drawn too and then dropped, so that the
+impl Setup {
+    /// Draws a setup. Kinds that the search excludes are drawn too and then dropped, so that the
     /// others are the same as in any search.
     pub(super) fn new(search: &Search, rng: &mut Rng) -> Self {
         let first = FaultKind::ALL.into_iter().filter(|kind| !kind.is_later());
@@ -69,7 +69,7 @@ impl Scenario {
         Self { nodes, mix, pace, steady: (rng.range(0..=5) == 0).then_some(steady) }
     }
 
-    /// The same scenario for aimed faults.
+    /// The same setup for aimed faults.
     pub(super) fn aimed(mut self, aim: &Aim) -> Self {
         self.nodes = aim.nodes();
         self.mix.kinds.extend(aim.kinds());
@@ -138,7 +138,7 @@ impl Scenario {
     /// Repairs everything. In some runs a single node stays deaf: it sends, but receives nothing.
     pub(super) fn repair(
         &self,
-        world: &mut World,
+        trial: &mut Trial,
         later: &LaterFaults,
         rng: &mut Rng,
     ) -> Option<NodeId> {
@@ -150,7 +150,7 @@ impl Scenario {
             Action::Clients(None),
             Action::Network(LinkChange { latency: Some(latency), loss: never, duplicate: never }),
         ];
-        let servers: Vec<&Server> = world.run.cluster().servers().collect();
+        let servers: Vec<&Server> = trial.run.cluster().servers().collect();
         for server in &servers {
             let node = server.id();
             actions.push(Action::Disk { node, fsync: millis(1) });
@@ -158,26 +158,20 @@ impl Scenario {
                 actions.push(Action::SetDisk { node, state: DiskState::Good });
             }
             actions.push(Action::Cpu { node, takes: Duration::ZERO });
-            actions.extend(match server.status() {
-                Status::Down => Some(Action::Restart(node)),
-                Status::Paused => Some(Action::Resume(node)),
-                Status::Running => None,
-            });
+            actions.extend(scenarios::revive(node, server.status()));
         }
         let deaf = rng.pick(&servers).map(|server| server.id());
         let settled = !self.mix.kinds.contains(&FaultKind::Membership) && !later.changes_members();
         let deaf = deaf.filter(|deaf| {
-            rng.range(0..=2) == 0 && settled && can_do_without(world.run.cluster(), *deaf)
+            rng.range(0..=2) == 0 && settled && can_do_without(trial.run.cluster(), *deaf)
         });
         // Without pre-vote, which Figure 2 lacks, a deaf node deposes every leader.
         let deaf =
-            deaf.filter(|_| !world.run.cluster().has_programs() && world.background.deaf_node);
-        for other in servers.iter().map(|server| server.id()) {
-            actions.extend(deaf.map(|deaf| Action::Cut { from: other, to: deaf }));
+            deaf.filter(|_| !trial.run.cluster().has_programs() && trial.background.deaf_node);
+        if let Some(deaf) = deaf {
+            actions.extend(scenarios::deafen(deaf, &node_ids(trial.run.cluster())));
         }
-        for action in actions {
-            world.attempt(action);
-        }
+        trial.attempt_all(actions);
         deaf
     }
 }

@@ -42,7 +42,7 @@ pub struct Exercise {
     pub epilogue: Option<&'static str>,
     /// All versions of its program.
     source: &'static str,
-    weather: ExerciseScenario,
+    scenario: ExerciseScenario,
 }
 
 impl PartialEq for Exercise {
@@ -82,7 +82,7 @@ impl Exercise {
 
     /// The size of the cluster on which a student tries the program by hand.
     pub fn nodes(&self) -> u32 {
-        self.weather.sizes[0]
+        self.scenario.sizes[0]
     }
 
     /// The starter code: the program with its gaps, and without the code of later exercises.

@@ -1,4 +1,4 @@
-//! A running trial, and the building blocks of the scenarios in `weather.rs`.
+//! A running trial, and the building blocks of the scenarios in `scenarios.rs`.
 //!
 //! A trial steers (it makes a certain node time out, but continues if another one wins) and demands (a leader, an
 //! answer). The demands make a program fail that does nothing, and every correct program meets them.
@@ -9,7 +9,7 @@ use kvorum_determinism::rng::{Chance, Rng};
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{ClientId, Command, Key, Value};
-use kvorum_search::Replay;
+use kvorum_search::{Replay, scenarios};
 use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{
     Action, Cluster, ClusterConfig, Consistency, LinkChange, Operation, YOU,
@@ -59,7 +59,7 @@ impl<'a> TrialRunner<'a> {
         goes_on: &'a dyn Fn() -> bool,
     ) -> Self {
         let (replay, rng) = (Replay::new(config), Rng::new(config.seed, STREAM));
-        let mut storm = Self {
+        let mut trial = Self {
             replay,
             wrong_answer: None,
             now: Time::ZERO,
@@ -68,8 +68,8 @@ impl<'a> TrialRunner<'a> {
             clients: 0,
             goes_on,
         };
-        storm.act(Action::Program { nodes: Vec::new(), source: source.clone() });
-        storm
+        trial.act(Action::Program { nodes: Vec::new(), source: source.clone() });
+        trial
     }
 
     pub(super) fn cluster(&self) -> &Cluster {
@@ -141,8 +141,7 @@ impl<'a> TrialRunner<'a> {
 
     /// The node crashes and starts again.
     pub(super) fn reboot(&mut self, node: NodeId) {
-        self.act(Action::Kill(node));
-        self.act(Action::Restart(node));
+        scenarios::reboot(&[node]).into_iter().for_each(|action| self.act(action));
     }
 
     /// Lets a node time out until it leads, a few times at most.

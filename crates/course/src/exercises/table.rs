@@ -26,7 +26,7 @@ pub static EXERCISES: [Exercise; 8] = [
         difficulty: "easy",
         epilogue: None,
         source: include_str!("../../../../content/programs/stages/store.js"),
-        weather: ExerciseScenario::new(&[1], scenarios::store),
+        scenario: ExerciseScenario::new(&[1], scenarios::store),
     },
     Exercise {
         number: 2,
@@ -49,7 +49,7 @@ pub static EXERCISES: [Exercise; 8] = [
             n2 still has `v1`: the write is lost. No way to fill the gaps can prevent that.",
         ),
         source: include_str!("../../../../content/programs/stages/backup.js"),
-        weather: ExerciseScenario {
+        scenario: ExerciseScenario {
             shrinks: false,
             ..ExerciseScenario::new(&[2], scenarios::backup)
         },
@@ -72,7 +72,7 @@ pub static EXERCISES: [Exercise; 8] = [
         difficulty: "medium",
         epilogue: None,
         source: RAFT,
-        weather: ExerciseScenario::new(&[3, 4, 5], scenarios::election),
+        scenario: ExerciseScenario::new(&[3, 4, 5], scenarios::election),
     },
     Exercise {
         number: 4,
@@ -92,7 +92,7 @@ pub static EXERCISES: [Exercise; 8] = [
         difficulty: "medium",
         epilogue: None,
         source: RAFT,
-        weather: ExerciseScenario::new(&[3], scenarios::vote),
+        scenario: ExerciseScenario::new(&[3], scenarios::vote),
     },
     Exercise {
         number: 5,
@@ -113,7 +113,7 @@ pub static EXERCISES: [Exercise; 8] = [
         difficulty: "medium",
         epilogue: None,
         source: RAFT,
-        weather: ExerciseScenario::new(&[3], scenarios::log),
+        scenario: ExerciseScenario::new(&[3], scenarios::log),
     },
     Exercise {
         number: 6,
@@ -135,7 +135,7 @@ pub static EXERCISES: [Exercise; 8] = [
         difficulty: "hard",
         epilogue: None,
         source: RAFT,
-        weather: ExerciseScenario::new(&[3], scenarios::repair),
+        scenario: ExerciseScenario::new(&[3], scenarios::repair),
     },
     Exercise {
         number: 7,
@@ -157,7 +157,7 @@ pub static EXERCISES: [Exercise; 8] = [
         difficulty: "hard",
         epilogue: None,
         source: RAFT,
-        weather: ExerciseScenario::new(&[3, 4, 3, 5], scenarios::commit),
+        scenario: ExerciseScenario::new(&[3, 4, 3, 5], scenarios::commit),
     },
     Exercise {
         number: 8,
@@ -178,6 +178,6 @@ pub static EXERCISES: [Exercise; 8] = [
         difficulty: "medium",
         epilogue: None,
         source: RAFT,
-        weather: ExerciseScenario::new(&[3], scenarios::once),
+        scenario: ExerciseScenario::new(&[3], scenarios::once),
     },
 ];

@@ -69,10 +69,10 @@ struct FailedTrial {
 }
 
 impl ExerciseProgram {
-    /// Runs `storms` trials. `goes_on` is called very often with the number of finished trials, and returns false to
+    /// Runs so many trials. `goes_on` is called very often with the number of finished trials, and returns false to
     /// cancel.
-    pub fn play(&self, storms: u64, goes_on: &dyn Fn(u64) -> bool) -> Verdict {
-        self.judge(storms, goes_on, false)
+    pub fn play(&self, trials: u64, goes_on: &dyn Fn(u64) -> bool) -> Verdict {
+        self.judge(trials, goes_on, false)
     }
 
     /// Runs all trials, and shrinks the one that failed.
@@ -83,10 +83,10 @@ impl ExerciseProgram {
     /// Runs the partition that follows exercise 2, in which even a solution loses data.
     pub fn epilogue(&self) -> Option<ExerciseFailure> {
         self.stage.epilogue?;
-        Some(self.storm(0, scenarios::partition, &|| true)?.to_failure())
+        Some(self.play_trial(0, scenarios::partition, &|| true)?.to_failure())
     }
 
-    fn judge(&self, storms: u64, goes_on: &dyn Fn(u64) -> bool, shrinks: bool) -> Verdict {
+    fn judge(&self, trials: u64, goes_on: &dyn Fn(u64) -> bool, shrinks: bool) -> Verdict {
         match engine().map(|engine| engine.check(&self.source)) {
             Some(Ok(())) => {}
             Some(Err(failure)) => {
@@ -102,8 +102,9 @@ impl ExerciseProgram {
             None => return Verdict::not_played("there is no engine that runs programs"),
         }
         let (mut passed, mut clearest) = (0, None::<FailedTrial>);
-        for seed in 0..storms {
-            let Some(lost) = self.storm(seed, self.stage.weather.play, &|| goes_on(seed)) else {
+        for seed in 0..trials {
+            let Some(lost) = self.play_trial(seed, self.stage.scenario.play, &|| goes_on(seed))
+            else {
                 passed += 1;
                 continue;
             };
@@ -117,24 +118,24 @@ impl ExerciseProgram {
                 break;
             }
         }
-        let shrinks = shrinks && self.stage.weather.shrinks;
+        let shrinks = shrinks && self.stage.scenario.shrinks;
         let failed = clearest.map(|lost| {
             shrinks.then(|| self.shrunk(&lost)).flatten().unwrap_or_else(|| lost.to_failure())
         });
         Verdict { storms: passed, failed }
     }
 
-    fn storm(
+    fn play_trial(
         &self,
         seed: u64,
         play: fn(&mut TrialRunner) -> Flow,
         goes_on: &dyn Fn() -> bool,
     ) -> Option<FailedTrial> {
-        let sizes = self.stage.weather.sizes;
+        let sizes = self.stage.scenario.sizes;
         let nodes = sizes[usize::try_from(seed % sizes.len() as u64).unwrap_or(0)];
-        let mut storm = TrialRunner::new(ClusterConfig { nodes, seed }, &self.source, goes_on);
-        let halt = play(&mut storm).err();
-        let TrialRunner { replay, wrong_answer, .. } = storm;
+        let mut trial = TrialRunner::new(ClusterConfig { nodes, seed }, &self.source, goes_on);
+        let halt = play(&mut trial).err();
+        let TrialRunner { replay, wrong_answer, .. } = trial;
         (halt.is_some() || replay.run().wrong_step().is_some()).then_some(FailedTrial {
             halt,
             wrong_answer,
