@@ -1,10 +1,9 @@
 //! A storm: clients under random faults on a real cluster, to find its bugs.
 //!
-//! Clients (`clients.rs`) continuously send the requests of a [`Workload`]. As soon as the cluster serves them, the
-//! nemesis injects and restores one fault after another (`scenarios/`). At the end the cluster must serve again, and final
-//! reads show whether it has lost data. The judges of the [`Journal`] check Raft's properties and linearizability, and
-//! each other workload has a small judge of its own. The first violation ends the storm, and leaves the cluster as it
-//! is.
+//! The [`Clients`] continuously send the requests of a [`Workload`]. As soon as the cluster serves them, the [`Nemesis`]
+//! plays one of the [`scenarios`] after another. At the end the cluster must serve again, and final reads show whether it
+//! has lost data. The judges of the [`Journal`] check Raft's properties and linearizability, and each other workload has a
+//! small judge of its own. The first violation ends the storm with a [`Report`], and leaves the cluster as it is.
 //!
 //! All times are multiples of a *beat*: a second, or longer for a slow cluster. A storm is one task, so its state is in cells.
 
@@ -21,16 +20,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
-use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
 use kvorum_sim::check::Property;
 use kvorum_trace::TraceEventKind;
 use kvorum_trace::trace::SystemInfo;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, timeout};
 
+use self::clients::Clients;
+use self::nemesis::Nemesis;
 use self::watch::events;
-use self::workloads::WorkloadState;
 use crate::live::{Journal, Live};
 use crate::{etcd, nodes};
 
@@ -71,34 +70,44 @@ impl Target {
 pub async fn play(target: Target, plan: &Plan) -> Result<Report> {
     plan.check(target.live.journal().system())?;
     let storm = Storm::new(target, plan.clone());
+    let clients = Clients::new(&storm);
+    let nemesis = Nemesis::new(&storm, &clients);
     let (end, mut read) = (Cell::new(None), 0);
-    let course = async { end.set(Some(storm.course().await)) };
-    let mut course = std::pin::pin!(course);
+    let phases = async { end.set(Some(run_phases(&clients, &nemesis).await)) };
+    let mut phases = std::pin::pin!(phases);
     loop {
-        let _ = timeout(Duration::from_millis(50), &mut course).await;
+        let _ = timeout(Duration::from_millis(50), &mut phases).await;
         // Report a crash first: it explains the failures that follow from it.
         let end = storm.crash(&mut read).map(Err).or(end.take());
         if end.is_some() || storm.journal().look(|cluster| !cluster.broken().is_empty()) {
-            storm.stop_holding();
-            return Ok(storm.report(end));
+            nemesis.stop_holding();
+            return Ok(Report::new(&storm, clients.property(), end));
         }
     }
 }
 
+async fn run_phases(clients: &Clients<'_>, nemesis: &Nemesis<'_>) -> Result<(), Failure> {
+    clients.greet_all().await;
+    let is_over = Cell::new(false);
+    let faults = async {
+        clients.must_be_served("before the first fault").await?;
+        scenarios::play_rounds(nemesis).await;
+        clients.must_be_served("after all faults were restored").await?;
+        is_over.set(true);
+        Ok(())
+    };
+    tokio::try_join!(clients.run(&is_over), faults)?;
+    clients.final_reads().await
+}
+
+/// The cluster, settings and counts that the clients and the nemesis share.
 struct Storm {
     target: Target,
     plan: Plan,
     nodes: Vec<NodeId>,
     beat: Duration,
-    /// When the faults end.
-    until: Cell<Instant>,
-    /// Makes the random choices of the current scenario.
-    rng: RefCell<Rng>,
-    /// The node that gets half of all requests during the current fault.
-    focus: Cell<Option<NodeId>>,
-    requests: WorkloadState,
-    /// When the latest successful request began; reads don't count.
-    served: tokio::sync::watch::Sender<Instant>,
+    /// When the cluster was started, in milliseconds since 1970.
+    began_ms: u64,
     counts: RefCell<Counts>,
 }
 
@@ -111,15 +120,10 @@ impl Storm {
         });
         let SystemInfo { election_timeout, latency, began_ms, .. } = about.unwrap_or_default();
         let beat = Duration::from_micros(election_timeout.max(latency * 10).as_micros());
-        let first_key = if plan.has_old_data { began_ms } else { 0 };
         Self {
             nodes: journal.look(|cluster| cluster.servers().map(|(node, _)| node).collect()),
             beat: beat.max(Duration::from_secs(1)),
-            until: Cell::new(Instant::now()),
-            rng: RefCell::new(Rng::new(plan.seed, 0)),
-            focus: Cell::default(),
-            requests: WorkloadState::new(plan.workload, first_key),
-            served: tokio::sync::watch::Sender::new(Instant::now()),
+            began_ms,
             counts: RefCell::default(),
             target,
             plan,
@@ -134,49 +138,9 @@ impl Storm {
         self.journal().time_of(Instant::now())
     }
 
-    async fn course(&self) -> Result<(), Failure> {
-        futures_util::future::join_all(self.nodes.iter().map(|node| self.greet(*node))).await;
-        let is_over = Cell::new(false);
-        let faults = async {
-            self.must_serve("before the first fault").await?;
-            self.until.set(Instant::now() + self.plan.duration);
-            self.cause_faults().await;
-            self.must_serve("after all faults were restored").await?;
-            is_over.set(true);
-            Ok(())
-        };
-        tokio::try_join!(self.run_clients(&is_over), faults)?;
-        self.final_reads().await
-    }
-
-    /// Waits until a request that begins from now on has succeeded.
-    async fn wait_until_serving(&self) {
-        let since = Instant::now();
-        // Can't fail: `self` holds the sender.
-        let _ = self.served.subscribe().wait_for(|began| *began > since).await;
-    }
-
-    async fn must_serve(&self, when: &str) -> Result<(), Failure> {
-        let what = format!("no {} succeeded {when}", self.plan.workload.main_request());
-        self.with_liveness_timeout(&what, self.wait_until_serving()).await
-    }
-
-    /// Awaits `work` on a cluster without faults. A timeout is a liveness failure, described by `what`.
-    async fn with_liveness_timeout<T>(
-        &self,
-        what: &str,
-        work: impl Future<Output = T>,
-    ) -> Result<T, Failure> {
-        let patience = self.beat * self.plan.patience;
-        timeout(patience, work).await.map_err(|_| {
-            let sentence = format!("{what}, though clients tried for {} s", patience.as_secs());
-            Failure::new(Property::Liveness.name(), self.now(), sentence)
-        })
-    }
-
-    /// Sleeps between two attempts at a final read.
-    async fn before_retry(&self) {
-        sleep(self.beat / 10).await;
+    /// Whether the nodes were seen to send Raft's messages.
+    fn is_raft(&self) -> bool {
+        self.journal().look(|cluster| cluster.speaks_raft())
     }
 
     /// Looks for a process that exited on its own, in the journal from offset `read` on. Advances `read`.

@@ -9,9 +9,8 @@ use kvorum_sim::check::Property;
 use kvorum_sim::counts::{counted, grouped};
 use kvorum_trace::TraceEventKind;
 
-use super::scenarios::MAX_RECORDING_BYTES;
+use super::nemesis::MAX_RECORDING_BYTES;
 use super::watch::events;
-use super::workloads::WorkloadState;
 use super::{Storm, Workload};
 
 /// How many of the nodes' problems a report repeats.
@@ -59,52 +58,53 @@ impl Failure {
 }
 
 impl Report {
-    pub fn has_passed(&self) -> bool {
-        self.broken.is_empty() && self.failure.is_none()
-    }
-}
-
-impl Storm {
     /// `end` is `None` if the journal's judges have ended the storm.
-    pub(super) fn report(&self, end: Option<Result<(), Failure>>) -> Report {
+    pub(super) fn new(
+        storm: &Storm,
+        workload_property: Option<&'static str>,
+        end: Option<Result<(), Failure>>,
+    ) -> Self {
         let mut holding = vec![Property::Program.name()];
         if let Some(Ok(())) = end {
             holding.push(Property::Liveness.name());
-            if let WorkloadState::Judged(judge) = &self.requests {
-                holding.push(judge.borrow().property());
-            }
+            holding.extend(workload_property);
         }
         let failure = end.and_then(Result::err);
         holding.retain(|property| failure.as_ref().is_none_or(|it| it.property != *property));
-        let broken = self.journal().look(|cluster| cluster.broken());
+        let broken = storm.journal().look(|cluster| cluster.broken());
         if let Some(Failure { property, sentence, facts, .. }) = &failure {
             let facts = (!facts.is_empty()).then(|| format!(" ({})", facts.join("; ")));
             let sentence = format!("{sentence}{}", facts.unwrap_or_default());
-            self.journal()
+            storm
+                .journal()
                 .record(TraceEventKind::Violated { property: property.to_string(), sentence });
         }
-        let mut report = Report {
-            recording: self.journal().trace(),
-            counts: self.counts.take(),
+        let mut report = Self {
+            recording: storm.journal().trace(),
+            counts: storm.counts.take(),
             broken,
             holding,
             failure,
             notes: Vec::new(),
         };
-        report.notes = self.notes(&report);
+        report.notes = report.collect_notes(storm);
         report
     }
 
-    fn notes(&self, report: &Report) -> Vec<String> {
-        let problems = events(&report.recording, "problem").filter_map(|event| match event.what {
+    pub fn has_passed(&self) -> bool {
+        self.broken.is_empty() && self.failure.is_none()
+    }
+
+    fn collect_notes(&self, storm: &Storm) -> Vec<String> {
+        let problems = events(&self.recording, "problem").filter_map(|event| match event.what {
             TraceEventKind::Problem { node, sentence } => Some(format!("n{node}: {sentence}")),
             _ => None,
         });
         let mut notes: Vec<_> = problems.take(MAX_PROBLEMS).collect();
-        let follows = |fault| !report.has_passed() && report.counts.faults.contains_key(&fault);
+        let follows = |fault| !self.has_passed() && self.counts.faults.contains_key(&fault);
         let hints = [
             (
-                follows(Fault::KILL) && self.has_saved_nothing(),
+                follows(Fault::KILL) && has_saved_nothing(storm),
                 "Nodes were killed before this failure, and the program has written nothing into $KVORUM_DATA. If it is \
                 not meant to survive a restart, leave kills out: --faults no-kill",
             ),
@@ -113,25 +113,25 @@ impl Storm {
                 "Disks were wiped before this failure. Even a correct Raft does not survive every wipe.",
             ),
             (
-                self.plan.workload == Workload::LinKv && self.nodes.len() > 1 && !self.is_raft(),
+                storm.plan.workload == Workload::LinKv && storm.nodes.len() > 1 && !storm.is_raft(),
                 "No message was recognized as Raft's, so no fault was aimed at a leader or an election. If the program \
                 is a Raft, name its messages with --mapping.",
             ),
             (
-                report.recording.len() > MAX_RECORDING_BYTES,
+                self.recording.len() > MAX_RECORDING_BYTES,
                 "The faults ended early, because the recording is full. Run more storms with other seeds.",
             ),
         ];
         notes.extend(hints.into_iter().filter(|(is_due, _)| *is_due).map(|(_, it)| it.to_string()));
         notes
     }
+}
 
-    fn has_saved_nothing(&self) -> bool {
-        self.target.programs.as_ref().is_some_and(|cluster| {
-            let folders = self.nodes.iter().map(|node| cluster.options().folder(node.0));
-            folders.filter_map(|folder| fs::read_dir(folder).ok()).flatten().next().is_none()
-        })
-    }
+fn has_saved_nothing(storm: &Storm) -> bool {
+    storm.target.programs.as_ref().is_some_and(|cluster| {
+        let folders = storm.nodes.iter().map(|node| cluster.options().folder(node.0));
+        folders.filter_map(|folder| fs::read_dir(folder).ok()).flatten().next().is_none()
+    })
 }
 
 impl fmt::Display for Report {

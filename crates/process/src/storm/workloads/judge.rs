@@ -12,9 +12,8 @@ use kvorum_trace::TraceEventKind;
 use serde_json::Value;
 use tokio::time::Instant;
 
-use super::WorkloadState;
 use crate::nodes::protocol::{is_definite_error, shortened};
-use crate::storm::clients::{ClientRoute, Outcome};
+use crate::storm::clients::{ClientRoute, Clients, Outcome};
 use crate::storm::{Failure, Storm};
 
 /// Makes the requests of a workload, and judges their answers.
@@ -80,96 +79,91 @@ impl fmt::Display for Call {
     }
 }
 
-impl Storm {
-    /// Sends the workload's setup request, if any, to a node that has just started.
-    pub(in crate::storm) async fn greet(&self, node: NodeId) {
-        let (WorkloadState::Judged(judge), Some(cluster)) = (&self.requests, &self.target.programs)
-        else {
-            return;
-        };
-        let Some(request) = judge.borrow().greeting(&self.nodes) else { return };
-        let answer = cluster.call(0, node.0, request.clone()).await;
-        if !answer.is_some_and(|answer| is_success(&request, &answer)) {
-            let sentence = format!("it has not acknowledged the request {}.", request["type"]);
-            self.journal().record(TraceEventKind::Problem { node: node.0, sentence });
+/// Sends the workload's setup request, if any, to a node that has just started.
+pub(in crate::storm) async fn greet(storm: &Storm, judge: &RefCell<dyn Judge>, node: NodeId) {
+    let Some(cluster) = &storm.target.programs else { return };
+    let Some(request) = judge.borrow().greeting(&storm.nodes) else { return };
+    let answer = cluster.call(0, node.0, request.clone()).await;
+    if !answer.is_some_and(|answer| is_success(&request, &answer)) {
+        let sentence = format!("it has not acknowledged the request {}.", request["type"]);
+        storm.journal().record(TraceEventKind::Problem { node: node.0, sentence });
+    }
+}
+
+/// Sends a request, and judges its answer. `None` if the request has not succeeded.
+pub(in crate::storm) async fn call(
+    clients: &Clients<'_>,
+    judge: &RefCell<dyn Judge>,
+    ClientRoute { client, node }: ClientRoute,
+    request: Value,
+) -> Result<Option<Call>, Failure> {
+    let (Some(cluster), began) = (&clients.storm.target.programs, Instant::now()) else {
+        return Ok(None);
+    };
+    let answer = cluster.call(client, node.0, request.clone()).await;
+    if answer.as_ref().is_some_and(is_definite_error) {
+        judge.borrow_mut().refused(&request);
+        clients.count(Outcome::Refused, None);
+        return Ok(None);
+    }
+    let Some(answer) = answer.filter(|answer| answer["type"] != "error") else {
+        clients.count(Outcome::Unknown, None);
+        return Ok(None);
+    };
+    clients.count(Outcome::Answered, (request["type"] != "read").then_some(began));
+    let call = Call { node, request, answer, at: clients.storm.now() };
+    let judged = match is_success(&call.request, &call.answer) {
+        true => judge.borrow_mut().answered(&call),
+        false => {
+            Err(format!("{node} answers with the type {}", shown(&call.answer["type"])).into())
         }
-    }
+    };
+    judged.map_err(|flaw| failure(judge, &call, flaw))?;
+    Ok(Some(call))
+}
 
-    /// Sends a request, and judges its answer. `None` if the request has not succeeded.
-    pub(in crate::storm) async fn call(
-        &self,
-        judge: &RefCell<dyn Judge>,
-        ClientRoute { client, node }: ClientRoute,
-        request: Value,
-    ) -> Result<Option<Call>, Failure> {
-        let (Some(cluster), began) = (&self.target.programs, Instant::now()) else {
-            return Ok(None);
-        };
-        let answer = cluster.call(client, node.0, request.clone()).await;
-        if answer.as_ref().is_some_and(is_definite_error) {
-            judge.borrow_mut().refused(&request);
-            self.count(Outcome::Refused, None);
-            return Ok(None);
-        }
-        let Some(answer) = answer.filter(|answer| answer["type"] != "error") else {
-            self.count(Outcome::Unknown, None);
-            return Ok(None);
-        };
-        self.count(Outcome::Answered, (request["type"] != "read").then_some(began));
-        let call = Call { node, request, answer, at: self.now() };
-        let judged = match is_success(&call.request, &call.answer) {
-            true => judge.borrow_mut().answered(&call),
-            false => {
-                Err(format!("{node} answers with the type {}", shown(&call.answer["type"])).into())
-            }
-        };
-        judged.map_err(|flaw| self.failure(judge, &call, flaw))?;
-        Ok(Some(call))
-    }
-
-    /// Asks every node until it has converged.
-    pub(in crate::storm) async fn read_all_nodes(
-        &self,
-        judge: &RefCell<dyn Judge>,
-    ) -> Result<(), Failure> {
-        let until = Instant::now() + self.beat * self.plan.convergence;
-        let readers = (1..).zip(&self.nodes).map(async |(client, node)| {
-            let silence = format!("{node} did not answer after all faults were restored");
-            loop {
-                let is_last = Instant::now() >= until;
-                let answered = self.final_call(judge, ClientRoute { client, node: *node });
-                let call = self.with_liveness_timeout(&silence, answered).await??;
-                let converged = judge.borrow().has_converged(&call);
-                match converged {
-                    Ok(()) => return Ok(()),
-                    Err(flaw) if is_last => return Err(self.failure(judge, &call, flaw)),
-                    Err(_) => self.before_retry().await,
-                }
-            }
-        });
-        try_join_all(readers).await.map(drop)
-    }
-
-    async fn final_call(
-        &self,
-        judge: &RefCell<dyn Judge>,
-        asker: ClientRoute,
-    ) -> Result<Call, Failure> {
+/// Asks every node until it has converged.
+pub(in crate::storm) async fn read_all_nodes(
+    clients: &Clients<'_>,
+    judge: &RefCell<dyn Judge>,
+) -> Result<(), Failure> {
+    let until = Instant::now() + clients.storm.beat * clients.storm.plan.convergence;
+    let readers = (1..).zip(&clients.storm.nodes).map(async |(client, node)| {
+        let silence = format!("{node} did not answer after all faults were restored");
         loop {
-            let request = judge.borrow_mut().final_request(&mut self.rng.borrow_mut());
-            match self.call(judge, asker, request).await? {
-                Some(call) => return Ok(call),
-                None => self.before_retry().await,
+            let is_last = Instant::now() >= until;
+            let answered = final_call(clients, judge, ClientRoute { client, node: *node });
+            let call = clients.with_liveness_timeout(&silence, answered).await??;
+            let converged = judge.borrow().has_converged(&call);
+            match converged {
+                Ok(()) => return Ok(()),
+                Err(flaw) if is_last => return Err(failure(judge, &call, flaw)),
+                Err(_) => clients.before_retry().await,
             }
         }
-    }
+    });
+    try_join_all(readers).await.map(drop)
+}
 
-    fn failure(&self, judge: &RefCell<dyn Judge>, call: &Call, flaw: WrongAnswer) -> Failure {
-        let WrongAnswer { sentence, earlier } = flaw;
-        let facts: Vec<_> =
-            earlier.as_deref().into_iter().chain([call]).map(Call::to_string).collect();
-        Failure { property: judge.borrow().property(), at: call.at, sentence, facts }
+async fn final_call(
+    clients: &Clients<'_>,
+    judge: &RefCell<dyn Judge>,
+    asker: ClientRoute,
+) -> Result<Call, Failure> {
+    let mut rng = Rng::new(clients.storm.plan.seed, asker.client.into());
+    loop {
+        let request = judge.borrow_mut().final_request(&mut rng);
+        match call(clients, judge, asker, request).await? {
+            Some(call) => return Ok(call),
+            None => clients.before_retry().await,
+        }
     }
+}
+
+fn failure(judge: &RefCell<dyn Judge>, call: &Call, flaw: WrongAnswer) -> Failure {
+    let WrongAnswer { sentence, earlier } = flaw;
+    let facts: Vec<_> = earlier.as_deref().into_iter().chain([call]).map(Call::to_string).collect();
+    Failure { property: judge.borrow().property(), at: call.at, sentence, facts }
 }
 
 fn is_success(request: &Value, answer: &Value) -> bool {

@@ -13,8 +13,8 @@ use kvorum_sim::cluster::{Action, Consistency, Operation};
 use kvorum_trace::trace::TraceAnswer;
 use tokio::time::Instant;
 
-use crate::storm::clients::{ClientRoute, Outcome};
-use crate::storm::{Failure, Storm};
+use crate::storm::Failure;
+use crate::storm::clients::{ClientRoute, Clients, Outcome};
 
 const MAX_OPEN_OPERATIONS: u32 = 5;
 
@@ -115,66 +115,66 @@ impl Keys {
     }
 }
 
-impl Storm {
-    pub(in crate::storm) async fn ask_store(
-        &self,
-        keys: &RefCell<Keys>,
-        asker: ClientRoute,
-        rng: &mut Rng,
-    ) {
-        let (place, request) = keys.borrow_mut().begin(rng);
-        let operation = keys.borrow().operation(place, request);
-        if let Some((told, _)) = self.send(asker, operation).await {
-            keys.borrow_mut().end(place, request, &told);
-        }
+pub(in crate::storm) async fn ask(
+    clients: &Clients<'_>,
+    keys: &RefCell<Keys>,
+    asker: ClientRoute,
+    rng: &mut Rng,
+) {
+    let (place, request) = keys.borrow_mut().begin(rng);
+    let operation = keys.borrow().operation(place, request);
+    if let Some((told, _)) = send(clients, asker, operation).await {
+        keys.borrow_mut().end(place, request, &told);
     }
+}
 
-    /// Reads every key with an acknowledged write. Any node may answer: a follower need not forward requests.
-    pub(in crate::storm) async fn read_all_keys(
-        &self,
-        keys: &RefCell<Keys>,
-    ) -> Result<(), Failure> {
-        let places: Vec<_> = keys.borrow().written().collect();
-        let shares = places.chunks(places.len().div_ceil(READERS).max(1));
-        let readers = (1..).zip(shares).map(async |(client, places)| {
-            let mut turn = client as usize;
-            for place in places {
-                let read = keys.borrow().operation(*place, Request::Read);
-                let answered = async {
-                    loop {
-                        let asker =
-                            ClientRoute { client, node: self.nodes[turn % self.nodes.len()] };
-                        if let Some((_, Outcome::Answered)) = self.send(asker, read.clone()).await {
-                            return;
-                        }
-                        turn += 1;
-                        self.before_retry().await;
+/// Reads every key with an acknowledged write. Any node may answer: a follower need not forward requests.
+pub(in crate::storm) async fn read_all_keys(
+    clients: &Clients<'_>,
+    keys: &RefCell<Keys>,
+) -> Result<(), Failure> {
+    let places: Vec<_> = keys.borrow().written().collect();
+    let shares = places.chunks(places.len().div_ceil(READERS).max(1));
+    let readers = (1..).zip(shares).map(async |(client, places)| {
+        let mut turn = client as usize;
+        for place in places {
+            let read = keys.borrow().operation(*place, Request::Read);
+            let answered = async {
+                loop {
+                    let asker = ClientRoute {
+                        client,
+                        node: clients.storm.nodes[turn % clients.storm.nodes.len()],
+                    };
+                    if let Some((_, Outcome::Answered)) = send(clients, asker, read.clone()).await {
+                        return;
                     }
-                };
-                self.with_liveness_timeout("no node answered a final read", answered).await?;
-            }
-            Ok(())
-        });
-        try_join_all(readers).await.map(drop)
-    }
+                    turn += 1;
+                    clients.before_retry().await;
+                }
+            };
+            clients.with_liveness_timeout("no node answered a final read", answered).await?;
+        }
+        Ok(())
+    });
+    try_join_all(readers).await.map(drop)
+}
 
-    /// `None` if the request was not sent.
-    async fn send(
-        &self,
-        asker: ClientRoute,
-        operation: Option<Operation>,
-    ) -> Option<(TraceAnswer, Outcome)> {
-        let (client, via) = (ClientId::named(asker.client)?, Some(asker.node));
-        let action = Action::Request { client, operation: operation?, via };
-        let (live, began) = (Arc::clone(&self.target.live), Instant::now());
-        // In a task, so that the request also ends on the page if the storm ends first.
-        let told = tokio::spawn(async move { live.act(&action).await }).await.ok()?.ok()??;
-        let outcome = match told {
-            TraceAnswer::Unknown | TraceAnswer::Unread => Outcome::Unknown,
-            TraceAnswer::Failed(_) | TraceAnswer::NoVote { .. } => Outcome::Refused,
-            _ => Outcome::Answered,
-        };
-        self.count(outcome, (told == TraceAnswer::Written).then_some(began));
-        Some((told, outcome))
-    }
+/// `None` if the request was not sent.
+async fn send(
+    clients: &Clients<'_>,
+    asker: ClientRoute,
+    operation: Option<Operation>,
+) -> Option<(TraceAnswer, Outcome)> {
+    let (client, via) = (ClientId::named(asker.client)?, Some(asker.node));
+    let action = Action::Request { client, operation: operation?, via };
+    let (live, began) = (Arc::clone(&clients.storm.target.live), Instant::now());
+    // In a task, so that the request also ends on the page if the storm ends first.
+    let told = tokio::spawn(async move { live.act(&action).await }).await.ok()?.ok()??;
+    let outcome = match told {
+        TraceAnswer::Unknown | TraceAnswer::Unread => Outcome::Unknown,
+        TraceAnswer::Failed(_) | TraceAnswer::NoVote { .. } => Outcome::Refused,
+        _ => Outcome::Answered,
+    };
+    clients.count(outcome, (told == TraceAnswer::Written).then_some(began));
+    Some((told, outcome))
 }

@@ -3,8 +3,8 @@
 mod broadcast;
 mod echo;
 mod g_counter;
-mod judge;
-mod lin_kv;
+pub(super) mod judge;
+pub(super) mod lin_kv;
 mod unique_ids;
 
 use std::cell::RefCell;
