@@ -3,7 +3,8 @@
 //! Kvorum starts the processes, sits between them as their network, and writes all that it sees into a trace, which the page
 //! shows and the judges check. [`live`] has the trait and the journal that all such clusters share. [`nodes`] runs any program
 //! that speaks Maelstrom's protocol, and [`etcd`] runs or watches etcd. [`storm`] adds clients and random faults to either.
-//! [`ticks`] runs processes in simulated time instead, one step at a time. [`platform`] hides the differences of Unix and Windows.
+//! [`ticks`] runs processes in simulated time instead, one step at a time. [`supervisor`] starts, pauses and ends all of
+//! these processes, and [`platform`] hides the differences of Unix and Windows.
 
 pub mod etcd;
 pub mod live;
@@ -11,4 +12,5 @@ pub mod nodes;
 pub mod platform;
 pub mod scratch;
 pub mod storm;
+pub mod supervisor;
 pub mod ticks;

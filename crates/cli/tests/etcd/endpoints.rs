@@ -2,12 +2,13 @@
 
 use std::fs;
 use std::net::TcpListener;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
 
 use kvorum_process::etcd::{Cluster, Credentials, Endpoints, run_script};
 use kvorum_process::live::Live;
+use kvorum_process::supervisor::Process;
 use kvorum_trace::{TraceEventKind, trace};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 use serde_json::{Value, json};
@@ -80,16 +81,6 @@ async fn a_cluster_is_watched_and_only_written_with_permission() {
     assert!(why.contains(&format!("{}: Connection refused", urls[1])), "{why}");
 }
 
-/// An etcd process that is killed on drop.
-struct Member(Child);
-
-impl Drop for Member {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
 /// Writes `ca.pem`, and `own.pem` and `own.key`, which serve the member and its client.
 fn certify(folder: &Folder) -> anyhow::Result<()> {
     let mut authority = CertificateParams::default();
@@ -124,7 +115,7 @@ async fn certificates_and_passwords_are_used() {
     );
     command.args(flags.split(' ')).current_dir(&folder.0).stderr(Stdio::null());
     command.env("ETCD_UNSUPPORTED_ARCH", std::env::consts::ARCH.replace("aarch64", "arm64"));
-    let _member = Member(command.spawn().unwrap());
+    let _member = Process::start(&mut command).unwrap();
     for (path, question) in [
         ("user/add", json!({ "name": "root", "password": "open" })),
         ("role/add", json!({ "name": "root" })),

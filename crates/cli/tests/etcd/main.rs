@@ -3,6 +3,7 @@
 mod endpoints;
 #[path = "../../../../tests/incidents/mod.rs"]
 mod incidents;
+mod lifetime;
 mod speed;
 mod storm;
 

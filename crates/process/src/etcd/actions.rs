@@ -1,6 +1,6 @@
 //! Performs script actions on a real etcd cluster.
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Action;
 use kvorum_trace::check_action;
@@ -23,12 +23,12 @@ impl Cluster {
                 via.iter().try_for_each(|node| self.check_node(*node))?;
                 return Ok(Some(self.request(*client, operation, *via).await));
             }
-            Action::Kill(node) => self.processes.kill(self.known(*node)?).await?,
+            Action::Kill(node) => {
+                ensure!(self.processes.kill(self.known(*node)?), "{node} is already down");
+            }
             Action::Wipe(node) => {
                 let node = self.known(*node)?;
-                if self.processes.runs(node) {
-                    self.processes.kill(node).await?;
-                }
+                self.processes.kill(node);
                 self.processes.wipe(node)?;
             }
             Action::Restart(node) => return self.restart(*node, action).await.map(|()| None),
@@ -154,10 +154,8 @@ impl Cluster {
         let number = self.known(node)?;
         let id = self.id_of(number).await?;
         self.ask_leader("cluster/member/remove", &json!({ "ID": id.to_string() })).await?;
-        if self.processes.runs(number) {
-            // It may already have exited, on learning of its removal.
-            let _ = self.processes.kill(number).await;
-        }
+        // The member may already have exited, on learning of its removal.
+        self.processes.kill(number);
         self.processes.wipe(number)?;
         self.addresses.remove(number)?;
         self.journal.record(self.journal.look(|cluster| cluster.members_without(node)));

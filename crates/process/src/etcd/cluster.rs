@@ -222,9 +222,8 @@ impl Cluster {
         let mut tasks =
             std::mem::take(&mut *self.tasks.lock().unwrap_or_else(PoisonError::into_inner));
         tasks.shutdown().await;
-        for node in self.addresses.all().into_keys().filter(|node| self.processes.runs(*node)) {
-            // It may have exited in the meantime.
-            let _ = self.processes.kill(node).await;
+        for node in self.addresses.all().into_keys() {
+            self.processes.kill(node);
         }
         self.lock.lock().unwrap_or_else(PoisonError::into_inner).take();
     }

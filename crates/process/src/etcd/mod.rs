@@ -2,7 +2,7 @@
 //!
 //! Members advertise the addresses of our [`proxy`], so all their traffic passes through this process. Messages are
 //! decoded ([`frames`], [`raftpb`]), delayed by the network, and recorded in the journal (both in
-//! [`live`](crate::live)). [`processes`] supervises the members, [`api`] is a client of etcd, and [`actions`] performs
+//! [`live`](crate::live)). [`processes`] starts and kills the members, [`api`] is a client of etcd, and [`actions`] performs
 //! script actions.
 //!
 //! A cluster that somebody else runs is seen through the API alone ([`Endpoints`]).

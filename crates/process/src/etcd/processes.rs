@@ -1,37 +1,37 @@
-//! The members' processes. On Linux, the kernel kills them when the thread that started them ends, so none outlives
-//! this process.
+//! The members' processes, with their data folders and logs.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::process::{Command, Stdio};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
 use anyhow::{Context, Result, bail};
 use kvorum_trace::TraceEventKind;
-use tokio::process::{Child, Command};
-use tokio::sync::{mpsc, oneshot};
+use tokio::time::sleep;
 
 use super::cluster::Pace;
 use super::executable::EtcdExecutable;
 use super::ports::Ports;
 use crate::live::Journal;
-use crate::platform::{self, Signal};
+use crate::platform;
+use crate::supervisor::{EXIT_POLL_INTERVAL, Process};
 
 struct RunningProcess {
-    pid: u32,
+    process: Process,
     is_paused: bool,
-    /// Asks the supervising task to kill the process. The task replies once the process has exited.
-    end: mpsc::Sender<oneshot::Sender<()>>,
+    log: PathBuf,
 }
 
-/// All processes, by their members' numbers.
+/// The running processes, by their members' numbers.
+type Running = BTreeMap<u32, RunningProcess>;
+
+/// The processes of all members. Dropping it kills them.
 pub(super) struct Processes {
     program: EtcdExecutable,
     folder: PathBuf,
     pace: Pace,
-    journal: Arc<Journal>,
-    running: Arc<Mutex<BTreeMap<u32, RunningProcess>>>,
+    running: Arc<Mutex<Running>>,
 }
 
 /// How a member finds the others when it is started.
@@ -49,61 +49,30 @@ impl Processes {
         pace: Pace,
         journal: Arc<Journal>,
     ) -> Self {
-        Self { program, folder, pace, journal, running: Arc::default() }
+        let running = Arc::default();
+        tokio::spawn(record_exits(Arc::downgrade(&running), journal));
+        Self { program, folder, pace, running }
     }
 
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<u32, RunningProcess>> {
+    fn lock(&self) -> MutexGuard<'_, Running> {
         lock(&self.running)
     }
 
-    /// Starts a member's process, and a task that supervises it.
     pub(super) fn start(&self, node: u32, ports: Ports, others: &InitialCluster) -> Result<()> {
         let log = self.log(node);
         let written =
             File::create(&log).with_context(|| format!("{} can't be written.", log.display()))?;
-        let mut child = self
-            .command(node, ports, others)
-            .stdin(Stdio::null())
-            .stdout(written.try_clone()?)
-            .stderr(written)
-            .kill_on_drop(true)
-            .spawn()
+        let mut command = self.command(node, ports, others);
+        command.stdin(Stdio::null()).stdout(written.try_clone()?).stderr(written);
+        let process = Process::start(&mut command)
             .with_context(|| format!("{} can't be started.", self.program.file.display()))?;
-        let pid = child.id().context("A process stopped as soon as it started.")?;
-        let (end, mut ends) = mpsc::channel::<oneshot::Sender<()>>(1);
-        self.lock().insert(node, RunningProcess { pid, is_paused: false, end });
-        let (running, journal) = (Arc::clone(&self.running), Arc::clone(&self.journal));
-        tokio::spawn(async move {
-            tokio::select! {
-                ended = child.wait() => {
-                    lock(&running).remove(&node);
-                    let signal = ended.ok().and_then(platform::ending_signal);
-                    let by_signal = signal.map(|signal| format!("by signal {signal}"));
-                    let said = by_signal.unwrap_or_else(|| fatal_error(&log));
-                    journal.record(TraceEventKind::Ended { node, said });
-                }
-                Some(answer) = ends.recv() => {
-                    kill(&mut child).await;
-                    lock(&running).remove(&node);
-                    // The caller may have stopped waiting.
-                    let _ = answer.send(());
-                }
-            }
-        });
+        self.lock().insert(node, RunningProcess { process, is_paused: false, log });
         Ok(())
     }
 
     fn command(&self, node: u32, ports: Ports, others: &InitialCluster) -> Command {
         let url = |port: u16| format!("http://127.0.0.1:{port}");
-        let mut command = match cfg!(target_os = "linux") {
-            // Make the kernel kill etcd when this process exits, for whatever reason.
-            true => {
-                let mut command = Command::new("setpriv");
-                command.args(["--pdeathsig", "KILL"]).arg(&self.program.file);
-                command
-            }
-            false => Command::new(&self.program.file),
-        };
+        let mut command = Command::new(&self.program.file);
         let state = if others.exists { "existing" } else { "new" };
         let millis = |span: std::time::Duration| span.as_millis().to_string();
         let arguments = [
@@ -128,29 +97,20 @@ impl Processes {
         command
     }
 
-    /// Kills a member's process and waits for its exit. Fails if it is not running.
-    pub(super) async fn kill(&self, node: u32) -> Result<()> {
-        let end = self.lock().get(&node).map(|running| running.end.clone());
-        let end = end.with_context(|| format!("n{node} is already down"))?;
-        let (answer, ended) = oneshot::channel();
-        end.send(answer).await.ok().with_context(|| format!("n{node} has just stopped"))?;
-        // The supervising task replies, or has ended because the process exited.
-        let _ = ended.await;
-        Ok(())
+    /// Kills a member's process and waits for its exit. Returns whether it was running.
+    pub(super) fn kill(&self, node: u32) -> bool {
+        self.lock().remove(&node).is_some()
     }
 
     /// Pauses or resumes a process. Fails if it is down or already in that state.
     pub(super) fn pause(&self, node: u32, is_paused: bool) -> Result<()> {
         let mut running = self.lock();
-        let Some(process) = running.get_mut(&node) else { bail!("n{node} is down") };
-        if process.is_paused == is_paused {
+        let Some(member) = running.get_mut(&node) else { bail!("n{node} is down") };
+        if member.is_paused == is_paused {
             bail!("n{node} is already {}", if is_paused { "paused" } else { "running" });
         }
-        platform::signal_process(
-            process.pid,
-            if is_paused { Signal::Pause } else { Signal::Resume },
-        )?;
-        process.is_paused = is_paused;
+        member.process.pause(is_paused)?;
+        member.is_paused = is_paused;
         Ok(())
     }
 
@@ -191,14 +151,24 @@ impl Processes {
     }
 }
 
-async fn kill(child: &mut Child) {
-    // An error means that it has already exited.
-    let _ = child.kill().await;
+/// Records each process that exits on its own, for as long as the cluster exists.
+async fn record_exits(running: Weak<Mutex<Running>>, journal: Arc<Journal>) {
+    loop {
+        sleep(EXIT_POLL_INTERVAL).await;
+        let Some(running) = running.upgrade() else { return };
+        let ended: Vec<_> =
+            lock(&running).extract_if(.., |_, member| member.process.ended().is_some()).collect();
+        for (node, mut member) in ended {
+            let said = match member.process.ended().and_then(platform::ending_signal) {
+                Some(signal) => format!("by signal {signal}"),
+                None => fatal_error(&member.log),
+            };
+            journal.record(TraceEventKind::Ended { node, said });
+        }
+    }
 }
 
-fn lock(
-    running: &Mutex<BTreeMap<u32, RunningProcess>>,
-) -> MutexGuard<'_, BTreeMap<u32, RunningProcess>> {
+fn lock(running: &Mutex<Running>) -> MutexGuard<'_, Running> {
     running.lock().unwrap_or_else(PoisonError::into_inner)
 }
 

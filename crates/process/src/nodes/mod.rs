@@ -1,6 +1,6 @@
 //! A cluster of any program that speaks Maelstrom's protocol: one JSON message a line, on stdin and stdout.
 //!
-//! The [`Program`] runs once for each node, as a [`process`] that never outlives this one. `node.rs` reads and writes
+//! The [`Program`] runs once for each node, as a process that never outlives this one. `node.rs` reads and writes
 //! the lines of one process, and [`protocol`] interprets them. `router.rs` routes each message to its receiver: another
 //! node, a client, or one of Maelstrom's [`services`]. `actions.rs` performs script actions. `docs/test-your-system/nodes.md` has the
 //! rules for authors of programs.
@@ -8,12 +8,12 @@
 mod actions;
 mod cluster;
 mod node;
-pub mod process;
 mod program;
 pub mod protocol;
 mod router;
 pub mod services;
 
 pub use cluster::{Cluster, MAX_PROCESS_NODES, Options};
+pub(crate) use program::Pipes;
 pub use program::Program;
 pub(crate) use router::HoldRule;

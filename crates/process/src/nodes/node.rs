@@ -14,11 +14,11 @@ use tokio::task::{JoinHandle, coop};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::Options;
-use super::process::{Process, explains_better};
-use super::protocol::{self, Message, shortened};
+use super::protocol::{self, Message, explains_better, shortened};
 use super::router::{Inbox, MessageRouter};
 use crate::live::Journal;
 use crate::platform;
+use crate::supervisor::{EXIT_POLL_INTERVAL, Process};
 
 /// The longest line that is read, in bytes.
 const MAX_LINE_BYTES: usize = 4 * 1024 * 1024;
@@ -31,9 +31,6 @@ const MAX_STDERR_CHARS: usize = 1_000;
 
 /// How many problems of one process are reported.
 const MAX_PROBLEMS: usize = 5;
-
-/// How often to check whether a process has exited. Closed pipes are no reliable sign: a child may keep them open.
-const EXIT_POLL_INTERVAL: Duration = Duration::from_millis(25);
 
 /// A node whose process was started. Dropping it kills the process, and discards its unread output.
 pub(super) struct Node {
@@ -72,7 +69,7 @@ impl Node {
         let folder = options.folder(node);
         std::fs::create_dir_all(&folder)
             .with_context(|| format!("{} can't be written.", folder.display()))?;
-        let (process, pipes) = Process::start(&options.program, &folder)?;
+        let (process, pipes) = options.program.start(&folder)?;
         let stdin = ChildStdin::from_std(pipes.stdin)?;
         let output = (ChildStdout::from_std(pipes.stdout)?, ChildStderr::from_std(pipes.stderr)?);
         let inbox = post.open(node);

@@ -3,8 +3,21 @@
 use std::fmt;
 use std::io::{self, ErrorKind};
 use std::path::Path;
+use std::process::{ChildStderr, ChildStdin, ChildStdout, Command, Stdio};
 
 use anyhow::{Context, Result, anyhow, ensure};
+
+use crate::supervisor::Process;
+
+/// The variable that names a node's own folder.
+const DATA: &str = "KVORUM_DATA";
+
+#[derive(Debug)]
+pub(crate) struct Pipes {
+    pub(crate) stdin: ChildStdin,
+    pub(crate) stdout: ChildStdout,
+    pub(crate) stderr: ChildStderr,
+}
 
 /// A program with its arguments.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,12 +52,18 @@ impl Program {
         Ok(Self { words })
     }
 
-    pub(super) fn file(&self) -> &str {
-        &self.words[0]
-    }
-
-    pub(super) fn arguments(&self) -> &[String] {
-        &self.words[1..]
+    /// Starts the program for a node that keeps its data in `folder`. The error suggests a fix.
+    pub(crate) fn start(&self, folder: &Path) -> Result<(Process, Pipes)> {
+        let mut command = Command::new(&self.words[0]);
+        command.args(&self.words[1..]).env(DATA, folder);
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        let mut process = Process::start(&mut command).map_err(|why| self.refused(&why))?;
+        let child = process.child();
+        let pipes = (child.stdin.take(), child.stdout.take(), child.stderr.take());
+        let (Some(stdin), Some(stdout), Some(stderr)) = pipes else {
+            unreachable!("all three are piped")
+        };
+        Ok((process, Pipes { stdin, stdout, stderr }))
     }
 
     /// A short name for the page and for files, without folders: `python3 raft.py`.
@@ -54,8 +73,8 @@ impl Program {
     }
 
     /// Explains why the program could not be started, and suggests a fix.
-    pub(super) fn refused(&self, error: &io::Error) -> anyhow::Error {
-        let (file, path) = (self.file(), Path::new(self.file()));
+    fn refused(&self, error: &io::Error) -> anyhow::Error {
+        let (file, path) = (&self.words[0], Path::new(&self.words[0]));
         let interpreter = match path.extension().and_then(|it| it.to_str()) {
             Some("py") => Some("python3"),
             Some("js" | "mjs") => Some("node"),

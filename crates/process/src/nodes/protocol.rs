@@ -178,3 +178,12 @@ pub fn shortened(text: &str, most: usize) -> String {
     short.extend(letters.next().map(|_| '…'));
     short
 }
+
+/// Whether a line on stderr explains the end of a process better than an earlier one. Python names its error in the last
+/// line; Go, Rust, Java and Node.js print more lines after it.
+pub(crate) fn explains_better(line: &str, earlier: &str) -> bool {
+    let names_error = |line: &str| {
+        ["Error:", "error:", "Exception", "panic"].iter().any(|word| line.contains(word))
+    };
+    !line.starts_with(' ') && (names_error(line) || !names_error(earlier))
+}

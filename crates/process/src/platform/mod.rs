@@ -12,7 +12,7 @@ use std::thread;
 
 pub use self::os::{
     check_processes, create_private_folder, ending_signal, is_device_name, lead_new_group,
-    parent_ended, run_main, set_nonblocking, signal_group, signal_process, wait_for_pipes,
+    parent_ended, run_main, set_nonblocking, signal_group, wait_for_pipes,
 };
 
 /// In a debug build, the JavaScript parser needs more than 8 MB for the 100 levels of brackets that a program may have.

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::{Errno, ioctl_fionbio};
-use rustix::process::{self, Pid, kill_process, kill_process_group};
+use rustix::process::{self, Pid, kill_process_group};
 
 use super::Signal;
 
@@ -45,10 +45,6 @@ pub fn check_processes() -> io::Result<()> {
 pub fn lead_new_group(command: &mut Command) -> io::Result<()> {
     command.process_group(0);
     Ok(())
-}
-
-pub fn signal_process(id: u32, signal: Signal) -> io::Result<()> {
-    Ok(kill_process(pid(id)?, signal.into())?)
 }
 
 pub fn signal_group(id: u32, signal: Signal) -> io::Result<()> {

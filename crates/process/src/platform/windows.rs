@@ -52,10 +52,6 @@ pub fn lead_new_group(_: &mut Command) -> io::Result<()> {
     Err(needs_wsl())
 }
 
-pub fn signal_process(_: u32, _: Signal) -> io::Result<()> {
-    Err(needs_wsl())
-}
-
 pub fn signal_group(_: u32, _: Signal) -> io::Result<()> {
     Err(needs_wsl())
 }

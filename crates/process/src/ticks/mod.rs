@@ -41,8 +41,7 @@ use self::clients::Clients;
 use self::determinism::DeterminismCheck;
 use self::node::{Node, SharedState, Step};
 use crate::nodes::Program;
-use crate::nodes::process::explains_better;
-use crate::nodes::protocol::shortened;
+use crate::nodes::protocol::{explains_better, shortened};
 
 pub use self::trace::trace;
 

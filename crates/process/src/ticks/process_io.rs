@@ -7,9 +7,9 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use super::StepError;
-use crate::nodes::Program;
-use crate::nodes::process::{Pipes, Process};
+use crate::nodes::{Pipes, Program};
 use crate::platform;
+use crate::supervisor::Process;
 
 /// The timeout of a step. The first step gets longer, since the program may have to be compiled.
 const STEP_TIMEOUT: Duration = Duration::from_secs(10);
@@ -41,7 +41,7 @@ fn real_time() -> Instant {
 
 impl ProcessIo {
     pub(super) fn start(program: &Program, folder: &Path) -> anyhow::Result<Self> {
-        let (process, pipes) = Process::start(program, folder)?;
+        let (process, pipes) = program.start(folder)?;
         platform::set_nonblocking(&pipes.stdin, &pipes.stderr)?;
         Ok(Self {
             process,

@@ -1,0 +1,71 @@
+//! A member leaves nothing behind: no process, and no open port.
+
+use std::fs;
+use std::net::{Ipv4Addr, TcpStream};
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::time::Duration;
+
+use kvorum_process::etcd::{Cluster, EtcdExecutable, Options};
+use kvorum_process::scratch::Scratch;
+use serde_json::Value;
+use tokio::time::{sleep, timeout};
+
+use crate::{Folder, options, run};
+
+async fn until(what: &str, holds: impl Fn() -> bool) {
+    let waiting = async {
+        while !holds() {
+            sleep(Duration::from_millis(20)).await;
+        }
+    };
+    assert!(timeout(Duration::from_secs(60), waiting).await.is_ok(), "waited in vain for {what}");
+}
+
+/// One of the ports of a member, if the cluster in `data` has that member.
+fn port(data: &Path, node: &str, name: &str) -> Option<u16> {
+    let ports: Value = serde_json::from_slice(&fs::read(data.join("cluster.json")).ok()?).ok()?;
+    ports["members"][node][name].as_u64()?.try_into().ok()
+}
+
+fn is_open(port: u16) -> bool {
+    TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_ok()
+}
+
+/// Writes a script that runs etcd as its child, so that a signal to the script alone does not reach etcd.
+fn wrapper(folder: &Path) -> PathBuf {
+    let file = folder.join("etcd");
+    fs::write(&file, "#!/bin/sh\n\"$ETCD\" \"$@\"\nexit $?\n").expect("a file");
+    fs::set_permissions(&file, fs::Permissions::from_mode(0o755)).expect("our own file");
+    file
+}
+
+#[tokio::test]
+async fn etcd_and_its_wrapper_end_when_kvorum_is_killed() {
+    let folder = Scratch::new().unwrap();
+    let data = folder.path().join("data");
+    let page = r#"<meta name="kvorum-hub" content="none">"#;
+    fs::write(folder.path().join("index.html"), page).unwrap();
+    let mut command = Command::new(env!("CARGO_BIN_EXE_hub"));
+    command.arg("--page").arg(folder.path());
+    command.arg("--etcd").arg(wrapper(folder.path())).arg("--data").arg(&data);
+    command.args(["--fast", "--listen", "127.0.0.1:0", "--with-parent"]).stdout(Stdio::null());
+    let mut kvorum = command.spawn().unwrap();
+    let listens = || port(&data, "1", "peer").is_some_and(is_open);
+    until("the start of n1", listens).await;
+    kvorum.kill().unwrap();
+    kvorum.wait().unwrap();
+    until("the end of n1", || !listens()).await;
+}
+
+#[tokio::test]
+async fn a_kill_reaches_etcd_through_its_wrapper() {
+    let (programs, folder) = (Scratch::new().unwrap(), Folder::new("wrapper"));
+    let program = EtcdExecutable::at(&wrapper(programs.path())).await.unwrap();
+    let cluster = Cluster::start(Options { program, ..options(&folder, 1).await }).await.unwrap();
+    let peer = port(&folder.0, "1", "peer").unwrap();
+    run(&cluster, "wait leader\nkill n1").await.unwrap();
+    until("the end of n1", || !is_open(peer)).await;
+    cluster.end().await;
+}
