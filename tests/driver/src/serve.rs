@@ -9,7 +9,7 @@ use tokio::task::spawn_blocking;
 use tokio::time::{sleep, timeout};
 
 use crate::files;
-use crate::process::Process;
+use crate::process::{self, Process};
 
 /// The lines of the README, and their answers.
 pub const SET: &str = r#"curl "http://localhost:8080/set?key=myKey&value=myValue""#;
@@ -32,7 +32,7 @@ impl DevServer {
         let log = files::output_path(&format!("{name}.txt"));
         let output = File::create(&log).expect("a file for the output");
         command.stdout(output.try_clone().expect("the same file")).stderr(output);
-        Self { process: Process::start(command), log }
+        Self { process: process::start(command), log }
     }
 
     /// Waits until it has printed these words so many times, and returns the rest of the last such line.
@@ -42,7 +42,7 @@ impl DevServer {
     pub async fn says(&mut self, words: &str, times: usize) -> String {
         let said = async {
             loop {
-                let (has_ended, output) = (self.process.has_ended(), self.output());
+                let (has_ended, output) = (self.process.ended().is_some(), self.output());
                 let rest = output.split(words).nth(times).and_then(|rest| rest.split_once('\n'));
                 if let Some((rest, _)) = rest {
                     return rest.to_owned();
@@ -61,7 +61,9 @@ impl DevServer {
 
     /// Kills the server alone, and none of the processes that it has started.
     pub fn kill(&mut self) {
-        self.process.kill();
+        // The server may already have exited.
+        let _ = self.process.child().kill();
+        let _ = self.process.child().wait();
     }
 }
 

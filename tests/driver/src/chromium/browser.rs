@@ -1,13 +1,12 @@
 //! A Chromium and its driver, and the sessions in which tests use it.
 
-use std::env;
 use std::fs::{self, File};
-use std::path::{Path, PathBuf};
-use std::process::{self, Command};
+use std::path::Path;
+use std::process::Command;
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
+use kvorum_process::scratch::Scratch;
 use serde_json::json;
 use thirtyfour::error::WebDriverResult;
 use thirtyfour::{
@@ -17,7 +16,7 @@ use thirtyfour::{
 use tokio::time::{sleep, timeout};
 
 use crate::files::program;
-use crate::process::Process;
+use crate::process::{self, Process};
 
 /// Headless, offline, and with rendering that does not depend on the screen. The last flag emulates a mouse, which the
 /// machine may not have.
@@ -59,7 +58,7 @@ const FOR_A_DRIVER: [&str; 14] = [
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// The pool of unused browsers. They exit with the test process.
+/// The pool of unused browsers. They exit with the test process, and the next `Scratch` removes their folders.
 static IDLE: Mutex<Vec<Browser>> = Mutex::new(Vec::new());
 
 /// A browser with one tab. It ends when it is dropped.
@@ -69,19 +68,22 @@ pub(crate) struct Browser {
     /// The driver's URL.
     driver: String,
     _processes: [Process; 2],
+    /// The folder for all that both processes write. It is declared last, so that they end before it is removed.
+    _folder: Scratch,
 }
 
 impl Browser {
     pub(crate) async fn start() -> Self {
         let [chromium, driver] = ["CHROMIUM", "CHROMEDRIVER"].map(program);
-        let folder = folder();
+        let scratch = Scratch::new().expect("a folder for the browser");
+        let folder = scratch.path();
         let profile = folder.join("profile");
         let mut command = Command::new(chromium);
         command.args(ARGUMENTS).args(FOR_A_DRIVER).arg("--remote-debugging-port=0");
         command.arg(format!("--user-data-dir={}", profile.display())).arg("about:blank");
-        let browser = start(&mut command, &folder, "browser.log");
+        let browser = start(&mut command, folder, "browser.log");
         let mut command = Command::new(driver);
-        let driver = start(command.arg("--port=0"), &folder, "driver.log");
+        let driver = start(command.arg("--port=0"), folder, "driver.log");
 
         let port = port_in(&profile.join("DevToolsActivePort"), "").await;
         let driver_port = port_in(&folder.join("driver.log"), "successfully on port ").await;
@@ -89,6 +91,7 @@ impl Browser {
             address: format!("127.0.0.1:{port}"),
             driver: format!("http://127.0.0.1:{driver_port}"),
             _processes: [driver, browser],
+            _folder: scratch,
         }
     }
 
@@ -138,19 +141,10 @@ pub(crate) async fn tidy(driver: &WebDriver) -> WebDriverResult<()> {
     Ok(())
 }
 
-/// A new folder for all that a browser and its driver write. It holds sockets, whose paths must be short.
-fn folder() -> PathBuf {
-    static COUNT: AtomicU32 = AtomicU32::new(0);
-    let number = COUNT.fetch_add(1, Ordering::Relaxed);
-    let folder = env::temp_dir().join(format!("kvorum-{}-{number}", process::id()));
-    fs::create_dir_all(&folder).expect("a folder for the browser");
-    folder
-}
-
 fn start(command: &mut Command, folder: &Path, log: &str) -> Process {
     let log = File::create(folder.join(log)).expect("a file for its output");
     command.env("TMPDIR", folder).stderr(log.try_clone().expect("the same file")).stdout(log);
-    Process::in_folder(command, folder)
+    process::start(command)
 }
 
 /// Waits until the file contains a port number after `words`, and returns it.

@@ -17,7 +17,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::files::{self, program};
 use crate::page::{Outcome, Page, RoleSource};
-use crate::process::Process;
+use crate::process::{self, Process};
 
 pub(crate) use roles::{find_all, focused, prepare, stopped};
 
@@ -61,7 +61,7 @@ impl Engine {
         }
         let log = File::create(home.join("driver.log")).expect("a file for the driver's words");
         command.env("HOME", &home).stderr(log.try_clone().expect("the same file")).stdout(log);
-        let _driver = Process::start(&mut command);
+        let _driver = process::start(&mut command);
         let running = RunningDriver { engine: self, port, _driver, _screen: screen.map(|it| it.0) };
         running.wait_until_ready().await;
         running
@@ -144,9 +144,10 @@ fn webkit_driver(port: u16) -> Command {
 fn screen() -> (Process, String) {
     let mut command = Command::new(program("XVFB"));
     command.args(["-displayfd", "1", "-screen", "0", "1600x1200x24", "-nolisten", "tcp"]);
-    let mut screen = Process::start(command.stdout(Stdio::piped()).stderr(Stdio::null()));
+    let mut screen = process::start(command.stdout(Stdio::piped()).stderr(Stdio::null()));
     let mut number = String::new();
-    let read = BufReader::new(screen.output()).read_line(&mut number);
+    let output = screen.child().stdout.take().expect("stdout is piped");
+    let read = BufReader::new(output).read_line(&mut number);
     assert!(read.is_ok_and(|bytes| bytes > 0), "the screen does not start");
     (screen, number.trim().to_owned())
 }
