@@ -69,3 +69,30 @@ async fn a_kill_reaches_etcd_through_its_wrapper() {
     until("the end of n1", || !is_open(peer)).await;
     cluster.end().await;
 }
+
+#[tokio::test]
+async fn the_proxy_of_a_refused_or_removed_member_stops_listening() {
+    let folder = Folder::new("proxies");
+    let cluster = Cluster::start(options(&folder, 1).await).await.unwrap();
+    run(&cluster, "wait leader\nadd n2 learner\nwait until learners n2").await.unwrap();
+    // Etcd allows only one learner. The second has its ports only while etcd is being asked.
+    let gate = async {
+        loop {
+            match port(&folder.0, "3", "gate") {
+                Some(gate) => break gate,
+                None => tokio::task::yield_now().await,
+            }
+        }
+    };
+    let gate = timeout(Duration::from_secs(60), gate);
+    let (added, refused) = tokio::join!(run(&cluster, "add n3 learner"), gate);
+    let (error, refused) = (format!("{:#}", added.unwrap_err()), refused.unwrap());
+    assert!(error.contains("too many learner"), "{error}");
+    until("the end of n3's proxy", || !is_open(refused)).await;
+
+    let removed = port(&folder.0, "2", "gate").unwrap();
+    assert!(is_open(removed));
+    run(&cluster, "remove n2").await.unwrap();
+    until("the end of n2's proxy", || !is_open(removed)).await;
+    cluster.end().await;
+}

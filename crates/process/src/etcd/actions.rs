@@ -102,7 +102,7 @@ impl Cluster {
         let url = format!("http://127.0.0.1:{}", ports.gate);
         let question = json!({ "peerURLs": [url], "isLearner": is_learner });
         if let Err(error) = self.ask_leader("cluster/member/add", &question).await {
-            self.addresses.remove(number)?;
+            self.release_ports(number)?;
             return Err(error);
         }
         self.wait_until_known_to_all(number).await;
@@ -157,7 +157,7 @@ impl Cluster {
         // The member may already have exited, on learning of its removal.
         self.processes.kill(number);
         self.processes.wipe(number)?;
-        self.addresses.remove(number)?;
+        self.release_ports(number)?;
         self.journal.record(self.journal.look(|cluster| cluster.members_without(node)));
         Ok(())
     }

@@ -1,5 +1,6 @@
 //! Starts, watches and stops a local etcd cluster.
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
@@ -13,7 +14,7 @@ use kvorum_sim::cluster::Action;
 use kvorum_trace::TraceEventKind;
 use kvorum_trace::trace::{System, SystemInfo, TraceAnswer};
 use tokio::net::TcpListener;
-use tokio::task::JoinSet;
+use tokio::task::{AbortHandle, JoinSet};
 
 use super::api::Api;
 use super::executable::EtcdExecutable;
@@ -107,6 +108,8 @@ pub struct Cluster {
     pub(super) requests: Requests,
     /// Background tasks that live as long as the cluster.
     tasks: Mutex<JoinSet<()>>,
+    /// The task of each member's proxy.
+    proxies: Mutex<BTreeMap<u32, AbortHandle>>,
     /// The lock on the data folder.
     lock: Mutex<Option<File>>,
 }
@@ -147,6 +150,7 @@ impl Cluster {
             http: http(),
             requests: Requests::new(Arc::clone(&journal), options.latency),
             tasks: Mutex::default(),
+            proxies: Mutex::default(),
             lock: Mutex::new(Some(lock)),
             options,
             journal,
@@ -192,8 +196,16 @@ impl Cluster {
             addresses: Arc::clone(&self.addresses),
             http: self.http.clone(),
         };
-        self.spawn_task(serve(listener, gate));
+        let task = self.spawn_task(serve(listener, gate));
+        self.proxies.lock().unwrap_or_else(PoisonError::into_inner).insert(node, task);
         Ok(())
+    }
+
+    /// Stops the proxy of a node that is no member, and forgets its ports.
+    pub(super) fn release_ports(&self, node: u32) -> Result<()> {
+        let proxy = self.proxies.lock().unwrap_or_else(PoisonError::into_inner).remove(&node);
+        proxy.iter().for_each(AbortHandle::abort);
+        self.addresses.remove(node)
     }
 
     /// Starts a member for the first time in this run. With `joins`, it joins an existing cluster.
@@ -213,8 +225,8 @@ impl Cluster {
         self.processes.start(node, ports, &InitialCluster { initial_cluster, exists: joins })
     }
 
-    fn spawn_task(&self, task: impl Future<Output = ()> + Send + 'static) {
-        self.tasks.lock().unwrap_or_else(PoisonError::into_inner).spawn(task);
+    fn spawn_task(&self, task: impl Future<Output = ()> + Send + 'static) -> AbortHandle {
+        self.tasks.lock().unwrap_or_else(PoisonError::into_inner).spawn(task)
     }
 
     /// Stops all processes and background tasks.
