@@ -3,9 +3,13 @@
 
 #![allow(clippy::unwrap_used, reason = "a test that fails says where")]
 
+use std::sync::Arc;
+
 use kvorum_course::{Experiment, PROTOCOLS};
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::{Archive, Input, Playground};
+use kvorum_script::{Runner, Verbosity};
+use kvorum_sim::program::{Context, Engine, Event, Failure, ProgramValue, Source, StepOutput};
 
 fn three_branches() -> Playground {
     let mut playground = Playground::new(3, 7);
@@ -40,4 +44,28 @@ fn a_run_with_a_program_is_refused_where_nothing_runs_it() {
 #[test]
 fn an_experiment_has_no_result_where_nothing_runs_its_program() {
     assert!(PROTOCOLS.iter().all(|protocol| Experiment::NodeDies.on(protocol).is_err()));
+}
+
+/// An engine whose every step fails with its name.
+struct NamedEngine(&'static str);
+
+impl Engine for NamedEngine {
+    fn check(&self, _: &Source) -> Result<(), Failure> {
+        Ok(())
+    }
+
+    fn step(&self, _: &Source, _: Option<&ProgramValue>, _: &Context, _: &Event) -> StepOutput {
+        StepOutput::failed(self.0)
+    }
+}
+
+#[test]
+fn a_program_runs_on_the_engine_that_it_carries() {
+    for name in ["the first engine", "the second engine"] {
+        let source = Source::with_engine("the same text", Arc::new(NamedEngine(name)));
+        let mut runner = Runner::with_program(Verbosity::Details, source);
+        let result = runner.run_script("cluster 1 seed 1\nexpect holds");
+        let output = format!("{result:?} {:?}", runner.take_story());
+        assert!(output.contains(name), "{output}");
+    }
 }

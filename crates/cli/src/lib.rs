@@ -29,8 +29,8 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use clap::Parser;
+use kvorum_js::JavaScript;
 use kvorum_process::platform;
-use kvorum_process::ticks::CliEngine;
 use kvorum_sim::program::install;
 
 use self::arguments::{Headless, Kvorum};
@@ -71,7 +71,7 @@ impl BinaryName {
 
 /// Runs the CLI. `inside` is the embedded page as a zip archive; it is empty if the binary has none.
 pub fn main(name: BinaryName, inside: &'static [u8]) -> ExitCode {
-    install(&CliEngine);
+    install(&JavaScript);
     platform::run_main(|| match name {
         BinaryName::Kvorum => Kvorum::typed().carry_out(inside),
         BinaryName::Headless => Headless::parse().carry_out(),

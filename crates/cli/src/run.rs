@@ -3,14 +3,14 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+use std::sync::Arc;
 
 use kvorum_playground::{Archive, Bookmark};
 use kvorum_process::nodes::Program;
-use kvorum_process::ticks;
+use kvorum_process::ticks::{self, ProcessEngine};
 use kvorum_script::recording::{Instant, Recording};
-use kvorum_script::{Runner, Verbosity};
+use kvorum_script::{Runner, Verbosity, has_program};
 use kvorum_sim::check::WrongStep;
-use kvorum_sim::program::Source;
 use serde_json::{Value, json};
 
 use super::files::{program, read};
@@ -36,17 +36,17 @@ pub(super) struct RunOptions {
 
 /// Executes scripts.
 pub(super) fn run(files: &[PathBuf], order: &RunOptions) -> ExitCode {
-    let status = run_all(files, order).unwrap_or_else(|why| {
+    run_all(files, order).unwrap_or_else(|why| {
         eprintln!("{why}");
         ExitCode::from(EXIT_ERROR)
-    });
-    ticks::end_processes();
-    status
+    })
 }
 
 fn run_all(files: &[PathBuf], order: &RunOptions) -> Result<ExitCode, String> {
-    let program = match &order.on {
-        Some(command) => Some(process(command, order.mapping.as_deref())?),
+    let engine = order.on.as_deref().map(|on| process_engine(on, order.mapping.as_deref()));
+    let engine = engine.transpose()?;
+    let program = match &engine {
+        Some(engine) => Some(engine.source()),
         None => order.program.as_deref().map(program).transpose()?,
     };
     let (mut failed, mut unread) = (0, 0);
@@ -57,11 +57,16 @@ fn run_all(files: &[PathBuf], order: &RunOptions) -> Result<ExitCode, String> {
             None => Runner::new(telling),
         };
         let text = read(file);
+        if engine.is_some() && text.as_deref().is_ok_and(has_program) {
+            let file = file.display();
+            return Err(format!("{file}: The command `program` does not work with `--on`."));
+        }
         unread += usize::from(text.is_err());
         let result =
             text.and_then(|text| runner.run_script(&text).map_err(|failure| failure.to_string()));
         let troubled = || {
-            ticks::protocol_error().map_or(Ok(()), |why| Err(format!("{}: {why}", file.display())))
+            let why = engine.as_ref().and_then(|engine| engine.protocol_error());
+            why.map_or(Ok(()), |why| Err(format!("{}: {why}", file.display())))
         };
         troubled()?;
         let story = runner.take_story();
@@ -83,8 +88,9 @@ fn run_all(files: &[PathBuf], order: &RunOptions) -> Result<ExitCode, String> {
             say!("");
         }
         if let Some(into) = &order.save {
-            let text = match order.on {
-                Some(_) => ticks::trace(
+            let text = match &engine {
+                Some(engine) => ticks::trace(
+                    engine,
                     &Recording::of(&runner),
                     runner.run().cluster().behavior(),
                     end(&runner),
@@ -105,15 +111,19 @@ fn run_all(files: &[PathBuf], order: &RunOptions) -> Result<ExitCode, String> {
     })
 }
 
-/// Registers a command whose processes run in simulated time. Returns its placeholder for runs.
-pub(super) fn process(command: &str, mapping: Option<&Path>) -> Result<Source, String> {
+/// The engine that runs a command's processes in simulated time.
+pub(super) fn process_engine(
+    command: &str,
+    mapping: Option<&Path>,
+) -> Result<Arc<ProcessEngine>, String> {
     if ["etcd", "kvorum"].contains(&command) {
         return Err(format!(
             "`--on {command}` has no ticks. Name a program that asks for them, such as \"python3 raft.py\"."
         ));
     }
-    let named = || anyhow::Ok(ticks::register(&Program::parse(command)?, nodes::dialect(mapping)?));
-    named().map_err(|why| format!("{why:#}"))
+    let engine =
+        || anyhow::Ok(ProcessEngine::new(Program::parse(command)?, nodes::dialect(mapping)?));
+    engine().map_err(|why| format!("{why:#}"))
 }
 
 /// Writes the file of `--save`.

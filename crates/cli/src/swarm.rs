@@ -4,20 +4,22 @@
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::thread;
 
 use clap::Args;
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::Bookmark;
-use kvorum_process::{platform, ticks};
+use kvorum_process::platform;
+use kvorum_process::ticks::{self, ProcessEngine};
 use kvorum_raft::{Behavior, Rule};
 use kvorum_script::recording::Instant;
 use kvorum_search::{Effort, Finding, MAX_SWARM_NODES, Report, Search, ShrunkRun, Size, shrink};
 use kvorum_sim::check::Property;
 use kvorum_sim::cluster::{Action, FaultKind};
 use kvorum_sim::counts::counted;
+use kvorum_sim::program::Source;
 use serde_json::{Value, json};
 
 use super::output::{Progress, print, say};
@@ -90,6 +92,13 @@ struct Plan {
     search: Search,
     /// The first actions of every run, which install the nodes' program.
     first: Vec<Action>,
+    /// The engine of `--on`. It replays findings; each thread of the search has a fork of it.
+    engine: Option<Arc<ProcessEngine>>,
+}
+
+/// The action that makes all nodes run a program.
+fn on_all_nodes(source: Source) -> Action {
+    Action::Program { nodes: Vec::new(), source }
 }
 
 impl SearchArgs {
@@ -133,12 +142,11 @@ impl SearchArgs {
         }
         let most_nodes = self.most_nodes;
         let program = self.program.as_deref().map(files::program).transpose()?;
-        let process = self.on.as_deref().map(|on| run::process(on, self.mapping.as_deref()));
-        let first = program
-            .or(process.transpose()?)
-            .map(|source| Action::Program { nodes: Vec::new(), source });
+        let engine = self.on.as_deref().map(|on| run::process_engine(on, self.mapping.as_deref()));
+        let engine = engine.transpose()?;
+        let first = program.or(engine.as_ref().map(ProcessEngine::source)).map(on_all_nodes);
         let search = Search { switched, wanted, most_nodes, faults, aimed_at };
-        Ok(Plan { seeds, search, first: first.into_iter().collect() })
+        Ok(Plan { seeds, search, first: first.into_iter().collect(), engine })
     }
 
     /// The flags that select the nodes' program; `None` for the built-in Raft.
@@ -190,8 +198,12 @@ struct SwarmResult {
 
 /// Runs the seeds and prints the findings.
 pub(super) fn swarm(asked: &SearchArgs, order: FindingArgs, name: BinaryName) -> ExitCode {
-    let found = search(asked, order, name);
-    ticks::end_processes();
+    let found = asked.read().and_then(|plan| {
+        let found = search(&plan, asked, order, name);
+        // A shrunk run keeps the engine alive, and printing may exit without dropping it.
+        plan.engine.iter().for_each(|engine| engine.end_processes());
+        found
+    });
     let found = match found {
         Ok(found) => found,
         Err(why) => {
@@ -215,32 +227,39 @@ pub(super) fn swarm(asked: &SearchArgs, order: FindingArgs, name: BinaryName) ->
 }
 
 /// Searches, shrinks and saves.
-fn search(asked: &SearchArgs, order: FindingArgs, name: BinaryName) -> Result<SwarmResult, String> {
-    let plan = asked.read()?;
-    let (total, findings) = run_all(&plan, order.is_about_one());
+fn search(
+    plan: &Plan,
+    asked: &SearchArgs,
+    order: FindingArgs,
+    name: BinaryName,
+) -> Result<SwarmResult, String> {
+    let (total, findings) = run_all(plan, order.is_about_one());
     let first = findings.first().or(total.first.as_ref());
-    let seed = total.troubled.or(first.map(|report| report.seed)).unwrap_or(plan.seeds.start);
-    let troubled = || match ticks::protocol_error() {
-        Some(why) => Err(format!("{why}\nIt happened in: {}", asked.line(name, seed))),
+    let seed = first.map_or(plan.seeds.start, |report| report.seed);
+    let located = |why: &str, seed| format!("{why}\nIt happened in: {}", asked.line(name, seed));
+    if let Some((seed, why)) = &total.protocol_error {
+        return Err(located(why, *seed));
+    }
+    let troubled = || match plan.engine.as_ref().and_then(|engine| engine.protocol_error()) {
+        Some(why) => Err(located(&why, seed)),
         None => Ok(()),
     };
-    troubled()?;
-    if let Some(report) = first.filter(|_| asked.on.is_some()) {
-        let is_repeated = is_reproducible(&plan, report);
+    if let Some((report, engine)) = first.zip(plan.engine.as_ref()) {
+        let is_repeated = is_reproducible(plan, engine, report);
         troubled()?;
         if !is_repeated {
-            let line = asked.line(name, seed);
-            return Err(format!(
-                "The program is not deterministic: the runs of one seed differ.\nIt happened in: {line}"
+            return Err(located(
+                "The program is not deterministic: the runs of one seed differ.",
+                seed,
             ));
         }
     }
     let small = findings.first().filter(|_| order.shrink || order.link).map(|report| {
-        let small = shrink_first(&plan, report, order.shrink);
+        let small = shrink_first(plan, report, order.shrink);
         small.map(|small| (asked.on.is_none().then(|| fragment(&small)), small))
     });
     troubled()?;
-    if let Some(file) = &asked.save {
+    if let Some((file, engine)) = asked.save.as_ref().zip(plan.engine.as_ref()) {
         let (recording, end) = match small.iter().flatten().next() {
             Some((_, small)) => (small.recording.clone(), small.shown),
             None => {
@@ -248,7 +267,7 @@ fn search(asked: &SearchArgs, order: FindingArgs, name: BinaryName) -> Result<Sw
                 (recording, Instant { events: report.events, at: Time::ZERO + report.lasted })
             }
         };
-        let trace = ticks::trace(&recording, Behavior::NEWEST, end);
+        let trace = ticks::trace(engine, &recording, Behavior::NEWEST, end);
         troubled()?;
         run::save(file, &trace)?;
     }
@@ -256,11 +275,11 @@ fn search(asked: &SearchArgs, order: FindingArgs, name: BinaryName) -> Result<Sw
 }
 
 /// Whether a run of processes is reproducible: in fresh processes, in reused ones, and in fresh ones again. Meanwhile
-/// `ticks` compares their output, and reports any difference as a protocol error.
-fn is_reproducible(plan: &Plan, report: &Report) -> bool {
+/// the engine compares their output, and reports any difference as a protocol error.
+fn is_reproducible(plan: &Plan, engine: &ProcessEngine, report: &Report) -> bool {
     let events = || plan.search.record_after(report.seed, &plan.first).0.events;
     let (new, used) = (events(), events());
-    ticks::end_processes();
+    engine.end_processes();
     [new, used, events()] == [report.events; 3]
 }
 
@@ -406,12 +425,12 @@ struct Total {
     warning: Option<Report>,
     /// The run of the first seed.
     first: Option<Report>,
-    /// The seed at which a process violated the protocol.
-    troubled: Option<u64>,
+    /// The seed at which a process violated the protocol, and the error.
+    protocol_error: Option<(u64, String)>,
 }
 
 fn run_all(plan: &Plan, is_first_enough: bool) -> (Total, Vec<Report>) {
-    let Plan { seeds, search, first } = plan;
+    let Plan { seeds, search, first, engine } = plan;
     let progress = Progress::begin();
     let next = AtomicU64::new(seeds.start);
     let total = Mutex::new(Total::default());
@@ -419,19 +438,25 @@ fn run_all(plan: &Plan, is_first_enough: bool) -> (Total, Vec<Report>) {
     thread::scope(|scope| {
         for _ in 0..cores {
             let work = || {
+                let engine = engine.as_ref().map(|engine| engine.fork());
+                let own = engine.as_ref().map(|engine| vec![on_all_nodes(engine.source())]);
+                let first = own.as_ref().unwrap_or(first);
                 loop {
                     let seed = next.fetch_add(1, Ordering::Relaxed);
-                    if seed >= seeds.end || ticks::protocol_error().is_some() {
+                    if seed >= seeds.end {
                         break;
                     }
                     let (report, _) = search.record_after(seed, first);
-                    if is_first_enough && report.finding.is_some() {
+                    let error = engine.as_ref().and_then(|engine| engine.protocol_error());
+                    if error.is_some() || (is_first_enough && report.finding.is_some()) {
                         next.fetch_max(seeds.end, Ordering::Relaxed);
                     }
                     let mut total = total.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+                    if let Some(why) = error {
+                        total.protocol_error.get_or_insert((seed, why));
+                    }
                     total.take_in(report, seeds, &progress);
                 }
-                ticks::end_processes();
             };
             platform::thread_builder().spawn_scoped(scope, work).expect("a thread for each core");
         }
@@ -448,9 +473,6 @@ impl Total {
         self.events += report.events;
         self.lasted = self.lasted + report.lasted;
         self.done += 1;
-        if ticks::has_caused_protocol_error() {
-            self.troubled = Some(report.seed);
-        }
         if report.seed == seeds.start {
             self.first = Some(report.clone());
         }

@@ -52,6 +52,10 @@ impl UnresolvedCommand {
         Self(text.to_string())
     }
 
+    pub(super) fn is_program(&self) -> bool {
+        self.0.starts_with("program")
+    }
+
     /// The command with its aliases resolved in this cluster. Fails if an alias matches no node.
     pub fn resolve(&self, cluster: &Cluster) -> Result<Command, AliasError> {
         let servers = cluster.servers().map(|server| (Server::id(server), server.status()));

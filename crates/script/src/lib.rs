@@ -194,6 +194,7 @@ impl Command {
                 matches!(action, Action::Program { .. })
             }
             Self::Repeat(repeat) => repeat.commands.iter().any(Self::is_program),
+            Self::Unresolved(unresolved) => unresolved.is_program(),
             _ => false,
         }
     }

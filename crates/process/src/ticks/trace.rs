@@ -12,20 +12,24 @@ use kvorum_sim::cluster::{
 use kvorum_trace::trace::{Fate, Mail, System, SystemInfo, TraceAnswer, write};
 use kvorum_trace::{Interpreter, TraceEvent, TraceEventKind};
 
-use super::{REGISTERED, messages};
+use super::{ProcessEngine, messages};
 
-/// Plays a run of the named program up to `end`, and returns its trace.
-pub fn trace(recording: &Recording, behavior: Behavior, end: Instant) -> String {
-    let Some(named) = REGISTERED.get() else { return String::new() };
+/// Plays a run of the engine's program up to `end`, and returns its trace.
+pub fn trace(
+    engine: &ProcessEngine,
+    recording: &Recording,
+    behavior: Behavior,
+    end: Instant,
+) -> String {
     let mut tracer = Tracer {
         run: Run::with_behavior(recording.cluster_config, behavior),
-        interpreter: Interpreter::new(named.dialect.clone()),
+        interpreter: Interpreter::new(engine.dialect.clone()),
         flights: BTreeSet::new(),
         sent: 0,
         violations: 0,
         text: String::new(),
     };
-    let engine = format!("{} in simulated time", named.program.title());
+    let engine = format!("{} in simulated time", engine.program.title());
     tracer.record(TraceEventKind::Begun(SystemInfo {
         engine,
         system: System::Program,

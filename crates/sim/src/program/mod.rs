@@ -8,14 +8,15 @@
 //!
 //! A node's memory is [`ProgramValue`] data, so that it can be copied, compared, shown and judged without the engine. An
 //! [`Engine`] runs programs. Engines are large and most runs need none, so this package only defines the trait, and the
-//! application [installs](install) an implementation. An engine may cache, but a step must depend only on the source,
-//! the memory, the context and the event.
+//! application [installs](install) the default one, for JavaScript. Any other program [carries](Source::with_engine) its
+//! engine. An engine may cache, but a step must depend only on the source, the memory, the context and the event.
 
 mod patch;
 pub mod remote;
 mod value;
 
 use std::fmt;
+use std::panic::RefUnwindSafe;
 use std::sync::{Arc, OnceLock};
 
 use kvorum_determinism::digest::Digest;
@@ -27,33 +28,60 @@ use serde::{Deserialize, Serialize};
 pub use value::ProgramValue;
 
 /// The source code of a program. Cheap to clone.
-#[derive(Clone, PartialEq, Eq)]
-pub struct Source {
+#[derive(Clone)]
+pub struct Source(Arc<SourceData>);
+
+struct SourceData {
     text: Arc<str>,
     digest: Digest,
+    /// The bounds keep a run usable across threads and inside `catch_unwind`.
+    engine: Option<Arc<dyn Engine + Send + RefUnwindSafe>>,
 }
 
 impl Source {
+    /// A program for the [installed](install) engine.
     pub fn new(text: impl Into<Arc<str>>) -> Self {
         let text = text.into();
+        Self(Arc::new(SourceData { digest: Digest::of(text.as_bytes()), text, engine: None }))
+    }
+
+    /// A program that `engine` runs. Scripts, links and recordings hold only the text, so they can't name an engine.
+    pub fn with_engine(text: &str, engine: Arc<dyn Engine + Send + RefUnwindSafe>) -> Self {
         let digest = Digest::of(text.as_bytes());
-        Self { text, digest }
+        Self(Arc::new(SourceData { text: text.into(), digest, engine: Some(engine) }))
     }
 
     pub fn text(&self) -> &str {
-        &self.text
+        &self.0.text
     }
 
     /// The key under which an engine caches the parsed program.
     pub fn digest(&self) -> Digest {
-        self.digest
+        self.0.digest
+    }
+
+    /// The program's own engine, or else the installed one.
+    pub(crate) fn engine(&self) -> Option<&dyn Engine> {
+        match &self.0.engine {
+            Some(own) => Some(&**own),
+            None => engine(),
+        }
     }
 }
+
+/// Sources are equal if their texts are.
+impl PartialEq for Source {
+    fn eq(&self, other: &Self) -> bool {
+        self.0.text == other.0.text
+    }
+}
+
+impl Eq for Source {}
 
 /// Prints only the digest, because a program has hundreds of lines.
 impl fmt::Debug for Source {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Source({})", self.digest)
+        write!(f, "Source({})", self.digest())
     }
 }
 
@@ -210,7 +238,7 @@ pub trait Engine: Sync {
 
 static ENGINE: OnceLock<&'static dyn Engine> = OnceLock::new();
 
-/// Installs the global engine. Only the first call has an effect.
+/// Installs the default engine, which runs every program that has none of its own. Only the first call has an effect.
 pub fn install(engine: &'static dyn Engine) {
     // All engines give the same results, so a second one can be ignored.
     let _ = ENGINE.set(engine);

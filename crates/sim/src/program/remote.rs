@@ -95,7 +95,7 @@ impl<F: FnMut(&[u8]) -> Option<Vec<u8>>> Caller<F> {
 
     fn call<T: DeserializeOwned>(&mut self, source: &Source, function: Function) -> Option<T> {
         let known = self.source.replace(source.clone());
-        let text = (known.as_ref() != Some(source)).then(|| Arc::clone(&source.text));
+        let text = (known.as_ref() != Some(source)).then(|| Arc::clone(&source.0.text));
         let call = postcard::to_allocvec(&Call { text, function }).ok()?;
         postcard::from_bytes(&(self.exchange)(&call)?).ok()
     }

@@ -259,3 +259,12 @@ fn a_program_that_is_not_deterministic_is_noticed() {
     let said = desk.says("swarm --seeds 0..1 --property linearizability", 2);
     assert_has(&said, &["n1: line ", "not deterministic", "before: ", "--seeds 0..1"]);
 }
+
+#[test]
+fn a_script_cannot_replace_the_processes_with_javascript() {
+    for nodes in ["", "leader"] {
+        let script = format!("cluster 1 seed 1\nprogram {nodes} example paxos\nwait 1s");
+        let said = Workspace::new(store()).plays(&script, 2);
+        assert_has(&said, &["The command `program` does not work with `--on`."]);
+    }
+}

@@ -25,7 +25,7 @@ use self::entries::ReceivedAppend;
 use self::misstep::{MiscountedVote, Misstep};
 use super::property::{Evidence, Property, Violation, broken};
 use crate::cluster::{CallEvent, ProgramStep, RequestId};
-use crate::program::{ClientOp, EffectKind, Event, ProgramValue, engine};
+use crate::program::{ClientOp, EffectKind, Event, ProgramValue};
 
 /// After this many elections against a leader that was just heard, the cluster has no steady leader (paper, section 5.6).
 const NEEDLESS_ELECTIONS: u32 = 5;
@@ -327,7 +327,7 @@ impl Finding {
             Blame::Began => return handler_line(step).into_iter().collect(),
             Blame::Changed(_) | Blame::Asked(_) => {}
         }
-        let way = engine().map(|engine| {
+        let way = step.source.engine().map(|engine| {
             engine.follow(&step.source, step.memory.as_ref(), &step.context, &step.event)
         });
         let way = way.unwrap_or_default();

@@ -16,7 +16,7 @@ use super::super::machine::server::Status;
 use super::super::network::{Endpoint, LinkChange};
 use super::super::{Cluster, TouchedNodes};
 use super::action::{Action, ActionError, ClockChange, MessageAction, MessageRef, Timing};
-use crate::program::{Source, engine};
+use crate::program::Source;
 
 /// The minimum interval of timers and clients. Shorter ones are too fast to watch, and stall the simulation.
 const MIN_INTERVAL: Duration = Duration::from_millis(1);
@@ -389,7 +389,7 @@ impl Cluster {
     /// is kept.
     #[inline(never)]
     fn set_program(&mut self, nodes: &[NodeId], source: &Source) -> Result<(), ActionError> {
-        if engine().is_none() {
+        if source.engine().is_none() {
             return Err(ActionError::NoEngine);
         }
         let all: Vec<NodeId> = self.servers.keys().copied().collect();

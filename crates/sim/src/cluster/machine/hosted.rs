@@ -31,7 +31,7 @@ use super::raft_fields::{RaftFields, promised_vote};
 use super::server::{Requester, Server};
 use super::translation::{for_program, for_raft};
 use crate::program::{
-    ClientOp, Context, Effect, EffectKind, Event, Failure, ProgramValue, Source, StepOutput, engine,
+    ClientOp, Context, Effect, EffectKind, Event, Failure, ProgramValue, Source, StepOutput,
 };
 
 /// The volatile state of a running program, which a crash destroys.
@@ -143,7 +143,7 @@ impl Cluster {
         let now = server.clock.steady(self.now);
         let hosted = server.hosted.as_mut()?;
         let context = Context { id, peers, now, seed: hosted.rng.range(0..=u64::MAX) };
-        let StepOutput { memory, effects, failed } = match engine() {
+        let StepOutput { memory, effects, failed } = match hosted.source.engine() {
             Some(engine) => engine.step(&hosted.source, hosted.memory.as_ref(), &context, &event),
             None => StepOutput::failed("there is nothing here that runs programs"),
         };
