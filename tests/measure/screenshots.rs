@@ -42,8 +42,8 @@ pub(crate) async fn run() -> Outcome {
 
 /// Three real etcd processes: the leader is cut off, and the others have elected another.
 async fn of_real_processes(page: &Page, folder: &Path) -> Outcome {
-    let data = env::temp_dir().join(format!("kvorum-screenshots-{}", std::process::id()));
-    let (etcd, data) = (env::var("ETCD")?, data.display().to_string());
+    let temporary = tempfile::tempdir()?;
+    let (etcd, data) = (env::var("ETCD")?, temporary.path().display().to_string());
     let arguments =
         ["--etcd", &etcd, "--page", &files::page(), "--data", &data, "--fast", "--latency", "250"];
     let (_hub, addresses) = Hub::start(&arguments, 1).await;
@@ -54,8 +54,6 @@ async fn of_real_processes(page: &Page, folder: &Path) -> Outcome {
     page.click("button", &format!("Cut off n{leader}")).await?;
     page.leader(&[leader]).await?;
     take(page, folder, |size, scheme| picture("etcd", size, scheme)).await?;
-    // Any leftovers are in a temporary folder.
-    let _ = fs::remove_dir_all(data);
     Ok(())
 }
 

@@ -1,6 +1,7 @@
 //! `kvorum swarm`: many runs on all cores. It prints one line per finding that replays it and, on
 //! request, shrinks the first finding and prints it as a link.
 
+use std::borrow::Cow;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -400,13 +401,9 @@ fn in_script(small: &ShrunkRun, asked: &SearchArgs) -> String {
 }
 
 /// Quotes a text as one shell word.
-fn quoted(text: &str) -> String {
-    let is_plain = |letter: char| letter.is_alphanumeric() || "/._-+,:@".contains(letter);
-    if text.chars().all(is_plain) {
-        text.into()
-    } else {
-        format!("'{}'", text.replace('\'', r"'\''"))
-    }
+fn quoted(text: &str) -> Cow<'_, str> {
+    // Only a NUL can't be quoted, and no argument contains one.
+    shlex::try_quote(text).unwrap_or(text.into())
 }
 
 fn parse(seeds: &str) -> Option<Range<u64>> {

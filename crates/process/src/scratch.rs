@@ -2,9 +2,10 @@
 
 use std::env;
 use std::fs::{self, File};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Context, Result};
+use tempfile::TempDir;
 
 use crate::platform;
 
@@ -17,7 +18,7 @@ const LOCK: &str = "lock";
 /// A folder that is removed on drop. If the process is interrupted, a later one removes it.
 #[derive(Debug)]
 pub struct Scratch {
-    folder: PathBuf,
+    folder: TempDir,
     _lock: File,
 }
 
@@ -35,29 +36,19 @@ impl Scratch {
     /// Creates a folder in `parent`.
     pub fn below(parent: &Path) -> Result<Self> {
         forget_interrupted(parent);
-        let number = getrandom::u64().map_err(|why| anyhow!("{why}"))?;
-        let folder = parent.join(format!("{NAME}{number:016x}"));
-        let hold = || {
-            platform::create_private_folder(&folder)?;
+        let create = || {
+            let folder = platform::private_folder().prefix(NAME).tempdir_in(parent)?;
             // Lock, then rename: another process would delete the folder if it found the file unlocked.
-            let unfinished = folder.join("unfinished");
+            let unfinished = folder.path().join("unfinished");
             let lock = File::create(&unfinished)?;
             lock.lock()?;
-            fs::rename(unfinished, folder.join(LOCK)).map(|()| lock)
+            fs::rename(unfinished, folder.path().join(LOCK)).map(|()| Self { folder, _lock: lock })
         };
-        let lock = hold().with_context(|| format!("{} can't be written.", folder.display()))?;
-        Ok(Self { folder, _lock: lock })
+        create().with_context(|| format!("{} can't be written.", parent.display()))
     }
 
     pub fn path(&self) -> &Path {
-        &self.folder
-    }
-}
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        // If this fails, a later process removes the folder.
-        let _ = fs::remove_dir_all(&self.folder);
+        self.folder.path()
     }
 }
 

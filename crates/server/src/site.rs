@@ -142,17 +142,16 @@ mod tests {
     #[tokio::test]
     async fn a_page_is_served_from_a_folder_and_from_the_program() {
         let files = [("index.html", NO_HUB), ("a-0123456789abcdef.css", "a { color: red }")];
-        let folder = std::env::temp_dir().join(format!("kvorum-site-{}", std::process::id()));
-        fs::create_dir_all(&folder).unwrap();
+        let folder = tempfile::tempdir().unwrap();
         let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
         for (name, text) in files {
-            fs::write(folder.join(name), text).unwrap();
+            fs::write(folder.path().join(name), text).unwrap();
             archive.start_file(name, SimpleFileOptions::default()).unwrap();
             archive.write_all(text.as_bytes()).unwrap();
         }
         let archive = archive.finish().unwrap().into_inner();
         for (from, site) in
-            [("folder", Site::of_folder(&folder)), ("program", Site::inside(&archive))]
+            [("folder", Site::of_folder(folder.path())), ("program", Site::inside(&archive))]
         {
             let router = site.unwrap().into_router_for(Backend::Hub);
             let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -172,6 +171,5 @@ mod tests {
                 }
             }
         }
-        fs::remove_dir_all(&folder).unwrap();
     }
 }

@@ -1,35 +1,24 @@
 //! A real etcd on the stage: three processes, the page, and etcd's own client beside it.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 use std::{env, fs};
 
 use driver::{Hub, Outcome, Page, Window, files};
 use serde_json::Value;
+use tempfile::TempDir;
 
-/// The members' data folder, which is removed on drop.
-struct Data(PathBuf);
-
-impl Drop for Data {
-    fn drop(&mut self) {
-        // Any leftovers are in a temporary folder.
-        let _ = fs::remove_dir_all(&self.0);
-    }
-}
-
-impl Data {
-    /// Reads a key from a member with `etcdctl`.
-    fn read_by_etcdctl(&self, node: &str, key: &str) -> String {
-        let kept = fs::read_to_string(self.0.join("cluster.json")).expect("the addresses");
-        let kept: Value = serde_json::from_str(&kept).expect("they are JSON");
-        let port = kept["members"][node]["client"].to_string();
-        let output = Command::new(env::var_os("ETCDCTL").expect("$ETCDCTL names the client"))
-            .env("ETCDCTL_API", "3")
-            .args([&format!("--endpoints=127.0.0.1:{port}"), "get", key, "--print-value-only"])
-            .output()
-            .expect("etcdctl starts");
-        String::from_utf8_lossy(&output.stdout).trim().to_owned()
-    }
+/// Reads a key from a member with `etcdctl`.
+fn read_by_etcdctl(data: &Path, node: &str, key: &str) -> String {
+    let kept = fs::read_to_string(data.join("cluster.json")).expect("the addresses");
+    let kept: Value = serde_json::from_str(&kept).expect("they are JSON");
+    let port = kept["members"][node]["client"].to_string();
+    let output = Command::new(env::var_os("ETCDCTL").expect("$ETCDCTL names the client"))
+        .env("ETCDCTL_API", "3")
+        .args([&format!("--endpoints=127.0.0.1:{port}"), "get", key, "--print-value-only"])
+        .output()
+        .expect("etcdctl starts");
+    String::from_utf8_lossy(&output.stdout).trim().to_owned()
 }
 
 /// How many processes have this folder in their command.
@@ -42,9 +31,9 @@ fn processes(data: &Path) -> usize {
 
 #[tokio::test]
 async fn a_real_cluster_is_seen_and_broken() -> Outcome {
-    let data = Data(env::temp_dir().join(format!("kvorum-e2e-etcd-{}", std::process::id())));
+    let data = TempDir::new()?;
     let (etcd, folder) =
-        (env::var("ETCD").expect("$ETCD names the program"), data.0.display().to_string());
+        (env::var("ETCD").expect("$ETCD names the program"), data.path().display().to_string());
     let page = files::page();
     let arguments =
         ["--etcd", &etcd, "--page", &page, "--data", &folder, "--fast", "--latency", "250"];
@@ -55,7 +44,7 @@ async fn a_real_cluster_is_seen_and_broken() -> Outcome {
             page.sees("etcd 3.").await?;
             page.set("city", "Oslo", leader).await?;
             page.answered("set city Oslo", "success").await?;
-            assert_eq!(data.read_by_etcdctl(&leader.to_string(), "city"), "Oslo");
+            assert_eq!(read_by_etcdctl(data.path(), &leader.to_string(), "city"), "Oslo");
             page.press_on(leader, "Kill").await?;
             let next = page.leader(&[leader]).await?;
             page.press_on(leader, "Restart").await?;
@@ -67,15 +56,15 @@ async fn a_real_cluster_is_seen_and_broken() -> Outcome {
             Ok(())
         })
         .await?;
-    assert!(processes(&data.0) >= 3);
+    assert!(processes(data.path()) >= 3);
     drop(hub);
     for _ in 0..100 {
-        if processes(&data.0) == 0 {
+        if processes(data.path()) == 0 {
             return Ok(());
         }
         tokio::time::sleep(std::time::Duration::from_millis(100)).await;
     }
-    panic!("{} processes are left over", processes(&data.0));
+    panic!("{} processes are left over", processes(data.path()));
 }
 
 /// Closes the card of a message that has arrived before it was held.

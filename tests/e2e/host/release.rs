@@ -1,7 +1,7 @@
 //! A release as people get it: the archives, and the version that the page shows.
 
 use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Output, Stdio};
 use std::{env, fs};
 
@@ -9,27 +9,10 @@ use driver::{Hub, Outcome, Window, files};
 use kvorum_hub_protocol::{
     FromParticipant, LIMITS, StoreRequest, ToParticipant, add, read, split, write,
 };
+use tempfile::TempDir;
 use tokio::task::spawn_blocking;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
-
-/// A folder that is removed with the test.
-struct Folder(PathBuf);
-
-impl Folder {
-    fn new(name: &str) -> Self {
-        let folder = env::temp_dir().join(format!("kvorum-{name}-{}", std::process::id()));
-        fs::create_dir_all(&folder).expect("a folder for the test");
-        Self(folder)
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        // Any leftovers are in a temporary folder.
-        let _ = fs::remove_dir_all(&self.0);
-    }
-}
 
 /// Runs a command to its end. If it fails, the test fails with its error output.
 fn done(command: &mut Command) -> Output {
@@ -92,8 +75,8 @@ fn fetched(address: &str) -> String {
 
 #[tokio::test]
 async fn a_class_needs_nothing_but_the_native_archive() -> Outcome {
-    let folder = Folder::new("release");
-    let machine = folder.0.clone();
+    let folder = TempDir::new()?;
+    let machine = folder.path().to_owned();
     let unpack = move || {
         pack(&files::programs(), None, &machine);
         done(Command::new("sha256sum").args(["--check", "SHA256SUMS"]).current_dir(&machine));
@@ -103,7 +86,7 @@ async fn a_class_needs_nothing_but_the_native_archive() -> Outcome {
         machine.join(name)
     };
     let unpacked = spawn_blocking(unpack).await?;
-    let home = folder.0.join("home");
+    let home = folder.path().join("home");
     fs::create_dir(&home)?;
     let program = |name: &str| {
         let mut program = Command::new(unpacked.join(name));
@@ -134,15 +117,15 @@ async fn a_class_needs_nothing_but_the_native_archive() -> Outcome {
 /// `cargo binstall` looks for `NAME-VERSION-TARGET.zip`, and in it for `NAME-VERSION-TARGET/NAME.exe`.
 #[test]
 fn the_archive_for_windows_is_a_zip_file_that_binstall_finds() -> Outcome {
-    let folder = Folder::new("release-windows");
-    fs::write(folder.0.join("kvorum.exe"), "the program")?;
-    pack(&folder.0, Some("x86_64-pc-windows-gnu"), &folder.0);
-    done(Command::new("sha256sum").args(["--check", "SHA256SUMS"]).current_dir(&folder.0));
+    let folder = TempDir::new()?;
+    fs::write(folder.path().join("kvorum.exe"), "the program")?;
+    pack(folder.path(), Some("x86_64-pc-windows-gnu"), folder.path());
+    done(Command::new("sha256sum").args(["--check", "SHA256SUMS"]).current_dir(folder.path()));
     let name = format!("kvorum-{VERSION}-x86_64-pc-windows-gnu");
     let unzip = ["-m", "zipfile", "--extract", &format!("{name}.zip"), "."];
-    done(Command::new("python3").args(unzip).current_dir(&folder.0));
+    done(Command::new("python3").args(unzip).current_dir(folder.path()));
 
-    let unpacked = folder.0.join(name);
+    let unpacked = folder.path().join(name);
     assert_eq!(fs::read_to_string(unpacked.join("kvorum.exe"))?, "the program");
     assert!(!unpacked.join("hub").exists(), "Windows can't unpack links");
     let readme = fs::read_to_string(unpacked.join("README.txt"))?;

@@ -33,9 +33,9 @@ const MEASURE_DURATION: Duration = Duration::from_secs(8);
 
 /// The 95th percentile, in milliseconds.
 pub(crate) async fn wire_to_stage() -> Result<f64, Box<dyn Error + Send + Sync>> {
-    let data = env::temp_dir().join(format!("kvorum-frames-etcd-{}", std::process::id()));
+    let data = tempfile::tempdir()?;
     let (etcd, folder) =
-        (env::var("ETCD").expect("$ETCD names the program"), data.display().to_string());
+        (env::var("ETCD").expect("$ETCD names the program"), data.path().display().to_string());
     let arguments =
         ["--etcd", &etcd, "--page", &files::page(), "--data", &folder, "--fast", "--new"];
     let (hub, addresses) = Hub::start(&arguments, 1).await;
@@ -47,8 +47,6 @@ pub(crate) async fn wire_to_stage() -> Result<f64, Box<dyn Error + Send + Sync>>
         })
         .await?;
     drop(hub);
-    // Any leftovers are in a temporary folder.
-    let _ = std::fs::remove_dir_all(data);
     Ok(p95)
 }
 

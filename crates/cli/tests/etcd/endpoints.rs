@@ -12,12 +12,13 @@ use kvorum_process::supervisor::Process;
 use kvorum_trace::{TraceEventKind, trace};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 use serde_json::{Value, json};
+use tempfile::TempDir;
 
-use crate::{Folder, options, run};
+use crate::{options, run};
 
 /// The members' addresses for clients.
-fn urls(folder: &Folder) -> Vec<String> {
-    let text = fs::read_to_string(folder.0.join("cluster.json")).expect("the ports");
+fn urls(folder: &TempDir) -> Vec<String> {
+    let text = fs::read_to_string(folder.path().join("cluster.json")).expect("the ports");
     let kept: Value = serde_json::from_str(&text).expect("JSON");
     let members = kept["members"].as_object().expect("members").values();
     members.map(|ports| format!("127.0.0.1:{}", ports["client"])).collect()
@@ -45,7 +46,7 @@ async fn answers(endpoints: &Endpoints, node: u32, wanted: bool) {
 
 #[tokio::test]
 async fn a_cluster_is_watched_and_only_written_with_permission() {
-    let folder = Folder::new("endpoints");
+    let folder = TempDir::new().unwrap();
     let cluster = Cluster::start(options(&folder, 3).await).await.unwrap();
     run(&cluster, "wait leader\nset city Oslo\nset password hidden\nwait agree").await.unwrap();
     let (urls, none) = (urls(&folder), Credentials::default());
@@ -82,7 +83,7 @@ async fn a_cluster_is_watched_and_only_written_with_permission() {
 }
 
 /// Writes `ca.pem`, and `own.pem` and `own.key`, which serve the member and its client.
-fn certify(folder: &Folder) -> anyhow::Result<()> {
+fn certify(folder: &TempDir) -> anyhow::Result<()> {
     let mut authority = CertificateParams::default();
     authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     let authority = CertifiedIssuer::self_signed(authority, KeyPair::generate()?)?;
@@ -92,18 +93,17 @@ fn certify(folder: &Folder) -> anyhow::Result<()> {
     own.distinguished_name.push(rcgen::DnType::OrganizationName, "tests");
     let key = KeyPair::generate()?;
     let own = own.signed_by(&key, &authority)?;
-    fs::create_dir_all(&folder.0)?;
     for (name, text) in
         [("ca.pem", authority.pem()), ("own.pem", own.pem()), ("own.key", key.serialize_pem())]
     {
-        fs::write(folder.0.join(name), text)?;
+        fs::write(folder.path().join(name), text)?;
     }
     Ok(())
 }
 
 #[tokio::test]
 async fn certificates_and_passwords_are_used() {
-    let folder = Folder::new("tls");
+    let folder = TempDir::new().unwrap();
     certify(&folder).unwrap();
     let ports = [(); 3].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
     let [secure, plain, peer] = ports.map(|it| it.local_addr().unwrap());
@@ -113,7 +113,7 @@ async fn certificates_and_passwords_are_used() {
         --listen-peer-urls=http://{peer} --initial-advertise-peer-urls=http://{peer} --initial-cluster=default=http://{peer} \
         --cert-file=own.pem --key-file=own.key --trusted-ca-file=ca.pem --client-cert-auth --bcrypt-cost=4"
     );
-    command.args(flags.split(' ')).current_dir(&folder.0).stderr(Stdio::null());
+    command.args(flags.split(' ')).current_dir(folder.path()).stderr(Stdio::null());
     command.env("ETCD_UNSUPPORTED_ARCH", std::env::consts::ARCH.replace("aarch64", "arm64"));
     let _member = Process::start(&mut command).unwrap();
     for (path, question) in [
@@ -132,7 +132,7 @@ async fn certificates_and_passwords_are_used() {
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
     }
-    let file = |name| Some(folder.0.join(name));
+    let file = |name| Some(folder.path().join(name));
     let (cacert, cert, key) = (file("ca.pem"), file("own.pem"), file("own.key"));
     let right = Credentials { cacert, cert, key, user: Some("root:open".into()) };
     let sets = async |credentials: Credentials| {

@@ -8,11 +8,11 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use kvorum_process::etcd::{Cluster, EtcdExecutable, Options};
-use kvorum_process::scratch::Scratch;
 use serde_json::Value;
+use tempfile::TempDir;
 use tokio::time::{sleep, timeout};
 
-use crate::{Folder, options, run};
+use crate::{options, run};
 
 async fn until(what: &str, holds: impl Fn() -> bool) {
     let waiting = async {
@@ -43,7 +43,7 @@ fn wrapper(folder: &Path) -> PathBuf {
 
 #[tokio::test]
 async fn etcd_and_its_wrapper_end_when_kvorum_is_killed() {
-    let folder = Scratch::new().unwrap();
+    let folder = TempDir::new().unwrap();
     let data = folder.path().join("data");
     let page = r#"<meta name="kvorum-hub" content="none">"#;
     fs::write(folder.path().join("index.html"), page).unwrap();
@@ -61,10 +61,10 @@ async fn etcd_and_its_wrapper_end_when_kvorum_is_killed() {
 
 #[tokio::test]
 async fn a_kill_reaches_etcd_through_its_wrapper() {
-    let (programs, folder) = (Scratch::new().unwrap(), Folder::new("wrapper"));
+    let (programs, folder) = (TempDir::new().unwrap(), TempDir::new().unwrap());
     let program = EtcdExecutable::at(&wrapper(programs.path())).await.unwrap();
     let cluster = Cluster::start(Options { program, ..options(&folder, 1).await }).await.unwrap();
-    let peer = port(&folder.0, "1", "peer").unwrap();
+    let peer = port(folder.path(), "1", "peer").unwrap();
     run(&cluster, "wait leader\nkill n1").await.unwrap();
     until("the end of n1", || !is_open(peer)).await;
     cluster.end().await;
@@ -72,13 +72,13 @@ async fn a_kill_reaches_etcd_through_its_wrapper() {
 
 #[tokio::test]
 async fn the_proxy_of_a_refused_or_removed_member_stops_listening() {
-    let folder = Folder::new("proxies");
+    let folder = TempDir::new().unwrap();
     let cluster = Cluster::start(options(&folder, 1).await).await.unwrap();
     run(&cluster, "wait leader\nadd n2 learner\nwait until learners n2").await.unwrap();
     // Etcd allows only one learner. The second has its ports only while etcd is being asked.
     let gate = async {
         loop {
-            match port(&folder.0, "3", "gate") {
+            match port(folder.path(), "3", "gate") {
                 Some(gate) => break gate,
                 None => tokio::task::yield_now().await,
             }
@@ -90,7 +90,7 @@ async fn the_proxy_of_a_refused_or_removed_member_stops_listening() {
     assert!(error.contains("too many learner"), "{error}");
     until("the end of n3's proxy", || !is_open(refused)).await;
 
-    let removed = port(&folder.0, "2", "gate").unwrap();
+    let removed = port(folder.path(), "2", "gate").unwrap();
     assert!(is_open(removed));
     run(&cluster, "remove n2").await.unwrap();
     until("the end of n2's proxy", || !is_open(removed)).await;

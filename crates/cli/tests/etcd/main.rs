@@ -7,7 +7,7 @@ mod lifetime;
 mod speed;
 mod storm;
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,31 +15,16 @@ use kvorum_determinism::rng::Rng;
 use kvorum_playground::ViewSource;
 use kvorum_process::etcd::{Cluster, EtcdExecutable, Options, Pace, run_script};
 use kvorum_trace::{Observation, Source, trace};
+use tempfile::TempDir;
 
-/// A temporary folder that is removed on drop.
-struct Folder(PathBuf);
-
-impl Folder {
-    fn new(name: &str) -> Self {
-        Self(std::env::temp_dir().join(format!("kvorum-test-{}-{name}", std::process::id())))
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        // Leftovers in the temporary folder are harmless.
-        let _ = std::fs::remove_dir_all(&self.0);
-    }
-}
-
-async fn options(folder: &Folder, members: u32) -> Options {
+async fn options(folder: &TempDir, members: u32) -> Options {
     let program =
         std::env::var_os("ETCD").expect("$ETCD names the program: `cargo xtask test` does");
     Options {
         program: EtcdExecutable::at(Path::new(&program))
             .await
             .expect("an etcd that tells its version"),
-        data: folder.0.clone(),
+        data: folder.path().into(),
         members,
         pace: Pace::Fast,
         latency: Duration::ZERO,
@@ -57,7 +42,7 @@ async fn the_common_scripts_pass() {
     files.sort();
     assert!(files.len() > 10);
     for file in files {
-        let folder = Folder::new("script");
+        let folder = TempDir::new().unwrap();
         let cluster = Cluster::start(options(&folder, 3).await).await.unwrap();
         let text = std::fs::read_to_string(&file).unwrap();
         let done = run_script(Arc::clone(&cluster), &text).await;
@@ -87,7 +72,7 @@ fn the_incidents_pass() {
 /// same. Afterwards all members have the same store, by etcd's own hash, with every acknowledged write.
 #[tokio::test]
 async fn whatever_happens_to_messages_no_member_gets_out_of_step() {
-    let folder = Folder::new("faults");
+    let folder = TempDir::new().unwrap();
     let cluster = Cluster::start(Options {
         // Keeps some messages in flight at all times.
         latency: Duration::from_millis(10),
@@ -150,7 +135,7 @@ async fn run(cluster: &Arc<Cluster>, text: &str) -> anyhow::Result<()> {
 /// Restarted members keep their data, and a folder with unrelated files is not touched.
 #[tokio::test]
 async fn data_outlives_the_program() {
-    let folder = Folder::new("again");
+    let folder = TempDir::new().unwrap();
     let first = options(&folder, 3).await;
     let cluster = Cluster::start(first.clone()).await.unwrap();
     run(&cluster, "wait leader\nset city Oslo\nexpect answer ok").await.unwrap();
@@ -167,14 +152,13 @@ async fn data_outlives_the_program() {
     }
     run(&cluster, "set city Rome\nexpect answer ok").await.unwrap();
     cluster.end().await;
-    std::fs::write(folder.0.join("cluster.json"), "{}").unwrap();
+    std::fs::write(folder.path().join("cluster.json"), "{}").unwrap();
     let error = format!("{:#}", again().await.err().expect("the folder is not its own"));
     assert!(error.contains("--new"), "{error}");
     // Unrelated files are never removed.
-    let notes = Folder::new("notes");
-    std::fs::create_dir_all(&notes.0).unwrap();
-    std::fs::write(notes.0.join("notes.txt"), "mine").unwrap();
+    let notes = TempDir::new().unwrap();
+    std::fs::write(notes.path().join("notes.txt"), "mine").unwrap();
     let error = Cluster::start(options(&notes, 3).await).await.err().expect("it has notes");
     assert!(format!("{error:#}").contains("choose another folder"), "{error:#}");
-    assert_eq!(std::fs::read_to_string(notes.0.join("notes.txt")).unwrap(), "mine");
+    assert_eq!(std::fs::read_to_string(notes.path().join("notes.txt")).unwrap(), "mine");
 }

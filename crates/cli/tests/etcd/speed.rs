@@ -7,9 +7,10 @@ use std::time::Duration;
 
 use kvorum_process::etcd::{Cluster, Options};
 use serde_json::{Value, json};
+use tempfile::TempDir;
 use tokio::time::{Instant, sleep};
 
-use crate::{Folder, options, run};
+use crate::{options, run};
 
 /// How many puts are measured on each cluster.
 const PUTS: usize = 200;
@@ -17,21 +18,22 @@ const PUTS: usize = 200;
 /// A cluster, and the address of its leader for clients.
 struct MeasuredCluster {
     cluster: Arc<Cluster>,
-    _folder: Folder,
+    _folder: TempDir,
     leader: String,
     took: Vec<Duration>,
 }
 
 impl MeasuredCluster {
-    async fn start(name: &str, is_direct: bool) -> Self {
-        let folder = Folder::new(name);
+    async fn start(is_direct: bool) -> Self {
+        let folder = TempDir::new().expect("a folder");
         let options = Options { is_direct, ..options(&folder, 3).await };
         let cluster = Cluster::start(options).await.expect("a cluster that starts");
         // Without the proxy, the leader is still known from the members' status.
         run(&cluster, "wait leader\ntransfer n1\nwait until leader n1\nset begun yes")
             .await
             .expect("commands that a real cluster obeys");
-        let kept = fs::read_to_string(folder.0.join("cluster.json")).expect("the hub keeps it");
+        let kept =
+            fs::read_to_string(folder.path().join("cluster.json")).expect("the hub keeps it");
         let kept: Value = serde_json::from_str(&kept).expect("JSON");
         let leader = format!("http://127.0.0.1:{}/v3/kv/put", kept["members"]["1"]["client"]);
         Self { cluster, _folder: folder, leader, took: Vec::new() }
@@ -56,8 +58,8 @@ impl MeasuredCluster {
 #[tokio::test]
 async fn the_way_through_the_hub_is_measured_beside_the_direct_one() {
     let client = reqwest::Client::builder().no_proxy().build().unwrap();
-    let mut through = MeasuredCluster::start("through", false).await;
-    let mut direct = MeasuredCluster::start("direct", true).await;
+    let mut through = MeasuredCluster::start(false).await;
+    let mut direct = MeasuredCluster::start(true).await;
     sleep(Duration::from_millis(300)).await;
     // Alternate, so that other load on the machine slows both equally.
     for _ in 0..PUTS {

@@ -5,13 +5,14 @@ use std::time::Duration;
 use kvorum_process::etcd::{Cluster, Options};
 use kvorum_process::storm;
 use kvorum_process::storm::{LATENCY, Plan, Workload};
+use tempfile::TempDir;
 
-use crate::{Folder, options};
+use crate::options;
 
 /// The second storm finds the keys of the first one, as `kvorum etcd --storm` does with data that was kept.
 #[tokio::test]
 async fn etcd_passes_a_storm_and_another_one_on_the_same_data() {
-    let folder = Folder::new("storm");
+    let folder = TempDir::new().unwrap();
     let options = Options { latency: LATENCY, ..options(&folder, 3).await };
     for (seconds, is_new) in [(8, true), (1, false)] {
         let cluster = Cluster::start(Options { is_new, ..options.clone() }).await.unwrap();

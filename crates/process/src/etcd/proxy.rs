@@ -335,9 +335,8 @@ mod tests {
     #[tokio::test]
     async fn what_is_let_through_arrives_byte_for_byte() {
         const BYTES: &[u8] = include_bytes!("samples/append.bin");
-        let folder = std::env::temp_dir().join(format!("kvorum-proxy-{}", std::process::id()));
-        std::fs::create_dir_all(&folder).unwrap();
-        let addresses = Arc::new(Addresses::of(&folder, 2).unwrap());
+        let folder = tempfile::tempdir().unwrap();
+        let addresses = Arc::new(Addresses::of(folder.path(), 2).unwrap());
         let ports = addresses.all();
         let member = TcpListener::bind((Ipv4Addr::LOCALHOST, ports[&1].peer)).await.unwrap();
         let pieces = || {
@@ -370,6 +369,5 @@ mod tests {
         );
         let seen = journal.trace();
         assert!(seen.contains("set color blue") && !seen.contains("undecoded"), "{seen}");
-        std::fs::remove_dir_all(folder).unwrap();
     }
 }

@@ -1,10 +1,9 @@
 //! Linux and macOS.
 
-use std::fs::DirBuilder;
+use std::fs::Permissions;
 use std::io;
-use std::os::unix::fs::DirBuilderExt;
+use std::os::unix::fs::PermissionsExt;
 use std::os::unix::process::{CommandExt, ExitStatusExt, parent_id};
-use std::path::Path;
 use std::process::{ChildStderr, ChildStdin, ChildStdout, Command, ExitCode, ExitStatus};
 use std::time::Duration;
 
@@ -26,9 +25,11 @@ pub async fn parent_ended() {
     }
 }
 
-/// Creates a folder that other users can't read.
-pub fn create_private_folder(folder: &Path) -> io::Result<()> {
-    DirBuilder::new().mode(0o700).create(folder)
+/// A builder of temporary folders that other users can't read.
+pub fn private_folder() -> tempfile::Builder<'static, 'static> {
+    let mut builder = tempfile::Builder::new();
+    builder.permissions(Permissions::from_mode(0o700));
+    builder
 }
 
 /// Whether the OS reserves this file stem for a device.

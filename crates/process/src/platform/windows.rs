@@ -1,10 +1,9 @@
 //! Windows. `unix.rs` says what each function is for; `cargo xtask windows` runs this file under Wine.
 
 use std::io::{self, ErrorKind};
-use std::path::Path;
 use std::process::{ChildStderr, ChildStdin, ChildStdout, Command, ExitCode, ExitStatus};
 use std::time::Duration;
-use std::{fs, future, panic, thread};
+use std::{future, panic, thread};
 
 use anstream::AutoStream;
 
@@ -27,8 +26,8 @@ pub async fn parent_ended() {
 }
 
 /// Each user has a temporary folder of their own, and a new folder inherits its permissions.
-pub fn create_private_folder(folder: &Path) -> io::Result<()> {
-    fs::create_dir(folder)
+pub fn private_folder() -> tempfile::Builder<'static, 'static> {
+    tempfile::Builder::new()
 }
 
 /// Before Windows 11, `nul.txt` names a device in every folder.
