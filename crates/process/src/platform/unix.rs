@@ -1,16 +1,15 @@
 //! Linux and macOS.
 
-use std::fs::DirBuilder;
+use std::fs::Permissions;
 use std::io;
-use std::os::unix::fs::DirBuilderExt;
+use std::os::unix::fs::PermissionsExt;
 use std::os::unix::process::{CommandExt, ExitStatusExt, parent_id};
-use std::path::Path;
 use std::process::{ChildStderr, ChildStdin, ChildStdout, Command, ExitCode, ExitStatus};
 use std::time::Duration;
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::{Errno, ioctl_fionbio};
-use rustix::process::{self, Pid, kill_process, kill_process_group};
+use rustix::process::{self, Pid, kill_process_group};
 
 use super::Signal;
 
@@ -26,9 +25,11 @@ pub async fn parent_ended() {
     }
 }
 
-/// Creates a folder that other users can't read.
-pub fn create_private_folder(folder: &Path) -> io::Result<()> {
-    DirBuilder::new().mode(0o700).create(folder)
+/// A builder of temporary folders that other users can't read.
+pub fn private_folder() -> tempfile::Builder<'static, 'static> {
+    let mut builder = tempfile::Builder::new();
+    builder.permissions(Permissions::from_mode(0o700));
+    builder
 }
 
 /// Whether the OS reserves this file stem for a device.
@@ -45,10 +46,6 @@ pub fn check_processes() -> io::Result<()> {
 pub fn lead_new_group(command: &mut Command) -> io::Result<()> {
     command.process_group(0);
     Ok(())
-}
-
-pub fn signal_process(id: u32, signal: Signal) -> io::Result<()> {
-    Ok(kill_process(pid(id)?, signal.into())?)
 }
 
 pub fn signal_group(id: u32, signal: Signal) -> io::Result<()> {
