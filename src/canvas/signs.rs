@@ -5,9 +5,8 @@ use std::f64::consts::TAU;
 
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_playground::view::MarkKind;
-use kvorum_render::geometry::Point;
-use kvorum_render::geometry::signs;
 use kvorum_render::geometry::signs::{Color, Part, Sign};
+use kvorum_render::geometry::{Point, signs};
 use web_sys::{CanvasRenderingContext2d, Path2d};
 
 use crate::canvas::palette::Palette;

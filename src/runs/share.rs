@@ -10,8 +10,7 @@ use yew::prelude::{Callback, Html, Properties, component, html};
 use yew::{TargetCast, UseStateHandle, use_effect_with, use_node_ref, use_state};
 
 use crate::browser::page;
-use crate::runs::embed::Embed;
-use crate::runs::embed::fragment;
+use crate::runs::embed::{Embed, fragment};
 use crate::runs::files;
 use crate::runs::introduction::IntroductionFields;
 use crate::state::answer_files::files_of;

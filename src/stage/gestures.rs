@@ -8,9 +8,8 @@ use std::rc::Rc;
 
 use gloo_events::EventListener;
 use kvorum_raft::NodeId;
-use kvorum_render::geometry::Point;
 use kvorum_render::geometry::layout::Layout;
-use kvorum_render::geometry::{message_path, partition_outline};
+use kvorum_render::geometry::{Point, message_path, partition_outline};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, KeyboardEvent, PointerEvent};
 use yew::prelude::{Callback, NodeRef, UseStateSetter};

@@ -9,10 +9,9 @@ use kvorum_determinism::sorted::SortedSet;
 use kvorum_determinism::time::Duration;
 use kvorum_playground::view::LinkView;
 use kvorum_raft::NodeId;
-use kvorum_render::geometry::Point;
 use kvorum_render::geometry::layout::Layout;
 use kvorum_render::geometry::signs::Sign;
-use kvorum_render::geometry::{message_path, signs};
+use kvorum_render::geometry::{Point, message_path, signs};
 use yew::prelude::{Html, Properties, component, html};
 
 use crate::stage::partition_drawing;

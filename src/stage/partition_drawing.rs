@@ -2,11 +2,10 @@
 
 use kvorum_raft::NodeId;
 use kvorum_render::format::words::side_letter;
-use kvorum_render::geometry::Point;
 use kvorum_render::geometry::layout::Layout;
 use kvorum_render::geometry::message_path::distance_between;
-use kvorum_render::geometry::partition_outline;
 use kvorum_render::geometry::partition_outline::{between, enclosure};
+use kvorum_render::geometry::{Point, partition_outline};
 use yew::prelude::{Html, html};
 
 /// Draws the tinted ground under each side and, if `stands` is set, the wall.

@@ -9,11 +9,10 @@ use std::rc::Rc;
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_playground::view::{MessageView, Motion};
 use kvorum_raft::NodeId;
-use kvorum_render::geometry::Point;
 use kvorum_render::geometry::layout::Layout;
 use kvorum_render::geometry::message_path::{MessagePath, opacity, sign_scale};
 use kvorum_render::geometry::signs::{Color, of as sign_of};
-use kvorum_render::geometry::{message_path, partition_outline};
+use kvorum_render::geometry::{Point, message_path, partition_outline};
 use wasm_bindgen::JsValue;
 use web_sys::{CanvasRenderingContext2d, CanvasWindingRule, Document, Element};
 

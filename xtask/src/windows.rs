@@ -18,8 +18,7 @@ use self::cases::{CASES, REFUSED, SERVERS};
 use self::wine::Wine;
 use crate::release::installed::{Server, http_get};
 use crate::steps::Steps;
-use crate::tools::WINDOWS_TARGET;
-use crate::tools::{Toolbox, prerequisites, run as run_command};
+use crate::tools::{Toolbox, WINDOWS_TARGET, prerequisites, run as run_command};
 
 /// The C compiler that links for [`WINDOWS_TARGET`].
 pub(crate) const LINKER: &str = "x86_64-w64-mingw32-gcc";

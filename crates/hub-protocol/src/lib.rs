@@ -76,8 +76,7 @@ pub use message::{
     FromHub, FromPage, LiveRun, Message, MessageError, OfferedRun, StorageEntry, VERSION, read,
     write,
 };
-pub use news::Position;
-pub use news::{Extent, RunUpdate, UpdateTracker};
+pub use news::{Extent, Position, RunUpdate, UpdateTracker};
 pub use participant::{FromParticipant, ToParticipant};
 pub use prepared_questions::{BadQuestions, MAX_QUESTIONS_CHARS, PreparedQuestion};
 pub use state::{ClassQuestion, ClassView, Command, HostView, Person, RequestPolicy};

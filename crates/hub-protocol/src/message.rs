@@ -22,8 +22,7 @@ use kvorum_trace::trace;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::news::Position;
-use super::news::RunUpdate;
+use super::news::{Position, RunUpdate};
 use super::participant::{FromParticipant, ToParticipant};
 use super::state::{Command, HostView};
 use super::store_request::StoreRequest;

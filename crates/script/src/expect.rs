@@ -145,11 +145,9 @@ impl Expect {
                 let held = vote.map_or("nobody".to_string(), |vote| vote.to_string());
                 same(&format!("the vote of {}", server.id()), candidate.to_string(), held)
             }),
-            Self::NoVote { on } => each(cluster, *on, |server| match State::of(server).vote {
-                None => Ok(()),
-                Some(vote) => {
-                    Err(UnmetExpectation(format!("{} has voted for {vote}", server.id())))
-                }
+            Self::NoVote { on } => each(cluster, *on, |server| {
+                let Some(vote) = State::of(server).vote else { return Ok(()) };
+                Err(UnmetExpectation(format!("{} has voted for {vote}", server.id())))
             }),
             Self::Value { key, value, on } => each(cluster, *on, |server| {
                 let held = server.store().and_then(|store| store.get(key));

@@ -11,13 +11,11 @@ use kvorum_sim::cluster::{
     Status as Process,
 };
 
-use super::flight::HELD;
-use super::flight::{Body, Flight};
+use super::flight::{Body, Flight, HELD};
 use super::judges::{EventStamp, Judges};
 use super::member::{Member, StoreContents};
 use super::requests::Requests;
-use super::trace::Role;
-use super::trace::{Fate, Mail, Status, System, SystemInfo, TraceEvent, TraceEventKind};
+use super::trace::{Fate, Mail, Role, Status, System, SystemInfo, TraceEvent, TraceEventKind};
 
 /// The delay that releases a message that was held for inspection.
 pub const RELEASE_DELAY: Duration = Duration::from_micros(1);

@@ -36,9 +36,7 @@ pub use flight::HELD;
 pub use message::{Entry, Kind, RaftMessage};
 pub use observation::{HubCommand, Observation, Source, TRACE_MARK};
 pub use readers::read as read_raft_trace;
-pub use trace::Report;
-pub use trace::Role;
-pub use trace::{FromObserver, FromPage, TraceError, TraceEvent, TraceEventKind};
+pub use trace::{FromObserver, FromPage, Report, Role, TraceError, TraceEvent, TraceEventKind};
 pub use twin::begin_twin;
 
 #[cfg(test)]

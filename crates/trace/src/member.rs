@@ -8,8 +8,7 @@ use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Status;
 
 use super::message::Entry;
-use super::trace::Health;
-use super::trace::Role;
+use super::trace::{Health, Role};
 
 /// How many entries of a log are kept.
 const MAX_ENTRIES: usize = 256;

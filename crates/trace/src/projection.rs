@@ -19,8 +19,7 @@ use super::cluster::Cluster;
 use super::flight::Flight;
 use super::member::Member;
 use super::message::{Entry, IN_ETCD};
-use super::trace::Role;
-use super::trace::{Fate, System};
+use super::trace::{Fate, Role, System};
 
 /// How many of a log's last entries a card gets.
 const LOG_TAIL: usize = 64;

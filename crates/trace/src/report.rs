@@ -6,8 +6,7 @@ use kvorum_sim::cluster::{RaftChange, RoleKind};
 
 use super::cluster::Cluster;
 use super::member::Member;
-use super::trace::Report;
-use super::trace::Role;
+use super::trace::{Report, Role};
 
 impl Cluster {
     /// Applies a node's report, trusting it.

@@ -8,8 +8,7 @@ use kvorum_sim::cluster::{RaftChange, RoleKind};
 
 use super::cluster::Cluster;
 use super::member::Member;
-use super::trace::Role;
-use super::trace::{Health, Status};
+use super::trace::{Health, Role, Status};
 
 /// The maximum age of a member's status answer.
 const MAX_STATUS_AGE: Duration = Duration::from_millis(1_500);

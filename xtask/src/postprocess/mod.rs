@@ -25,8 +25,7 @@ use sha2::{Digest, Sha256};
 use self::licences::FILE;
 use crate::content::{Minification, fingerprint, replace_once};
 use crate::split;
-use crate::tools::git;
-use crate::tools::{Toolbox, WASM_TARGET, esbuild, wasm_opt};
+use crate::tools::{Toolbox, WASM_TARGET, esbuild, git, wasm_opt};
 
 const INERT_CSP: &str = r#"name="release-content-security-policy""#;
 pub(crate) const ACTIVE_CSP: &str = r#"http-equiv="Content-Security-Policy""#;

@@ -22,8 +22,7 @@ use crate::content::digest;
 use crate::postprocess::ACTIVE_CSP;
 use crate::postprocess::licences::{self, VERSION};
 use crate::release::archive::Archive;
-use crate::tools::git;
-use crate::tools::{Toolbox, has_target, output, prerequisites, run as run_command};
+use crate::tools::{Toolbox, git, has_target, output, prerequisites, run as run_command};
 
 const PROGRAM: &str = "kvorum";
 /// The cargo profile for the fastest and smallest binary.

@@ -17,8 +17,7 @@ use std::{env, fs};
 use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 
-use crate::output_prefix::PrefixedOutput;
-use crate::output_prefix::command_line;
+use crate::output_prefix::{PrefixedOutput, command_line};
 
 /// The newest Trunk that this Rust version compiles.
 const TRUNK: &str = "0.21.14";

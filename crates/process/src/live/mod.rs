@@ -16,8 +16,7 @@ use futures_util::future::BoxFuture;
 use kvorum_sim::cluster::Action;
 use kvorum_trace::trace::TraceAnswer;
 
-pub use journal::Journal;
-pub use journal::span;
+pub use journal::{Journal, span};
 pub(crate) use requests::{Requests, unanswered};
 pub use script::{LiveScriptRunner, read_script, run_script};
 

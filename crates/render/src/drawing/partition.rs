@@ -7,11 +7,10 @@ use kvorum_raft::NodeId;
 
 use super::svg::Svg;
 use crate::format::words::side_letter;
-use crate::geometry::Point;
 use crate::geometry::layout::Layout;
 use crate::geometry::message_path::{self, barrier, distance_between};
 use crate::geometry::partition_outline::{between, enclosure, ground};
-use crate::geometry::signs;
+use crate::geometry::{Point, signs};
 
 /// The background color of a side, as in the style sheets.
 pub(super) fn side_color(svg: &Svg, number: usize) -> &'static str {

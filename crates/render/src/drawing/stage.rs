@@ -10,9 +10,8 @@ use super::{message, partition};
 use crate::format::words::{
     blocked_words, committed_words, empty_log_words, role_words, shown_vote, side_letter,
 };
-use crate::geometry::Point;
 use crate::geometry::layout::{Density, Layout, Rect};
-use crate::geometry::signs;
+use crate::geometry::{Point, signs};
 
 /// The size of a picture of the stage alone, in pixels.
 pub const PICTURE: (f64, f64) = (1120.0, 760.0);

@@ -3,10 +3,9 @@
 use std::fmt::Display;
 
 use super::colors::Colors;
-use crate::geometry::Point;
 use crate::geometry::layout::Rect;
-use crate::geometry::signs;
 use crate::geometry::signs::{Color, Sign};
+use crate::geometry::{Point, signs};
 
 /// A picture that is being drawn.
 #[derive(Debug)]

@@ -8,10 +8,9 @@ use kvorum_determinism::time::Duration;
 use kvorum_playground::view::{LinkView, MessageEnd, MessageView};
 use kvorum_raft::NodeId;
 
-use crate::geometry::Point;
 use crate::geometry::layout::{Density, Layout, Rect};
-use crate::geometry::signs;
 use crate::geometry::signs::Sign;
+use crate::geometry::{Point, signs};
 
 /// The line that a message takes, from edge to edge, a little to the right like traffic on a road.
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -51,8 +51,7 @@ pub use machine::program_step::ProgramStep;
 pub use machine::raft_fields::{RaftFields, RoleKind};
 pub use machine::server::{Server, Status};
 pub use machine::wal::{RecordError, decode as decode_write};
-pub use network::MessageRef;
-pub use network::{Body, Endpoint, Flight, Link, LinkChange, Loss, MessageId, Network};
+pub use network::{Body, Endpoint, Flight, Link, LinkChange, Loss, MessageId, MessageRef, Network};
 
 /// The most servers of a cluster.
 pub const MAX_NODES: usize = 51;

@@ -11,8 +11,7 @@ use super::super::clients::client::{Consistency, Operation};
 use super::super::clients::workload::Workload;
 use super::super::machine::clock::{Offset, Rate};
 use super::super::machine::disk::DiskState;
-use super::super::network::LinkChange;
-use super::super::network::MessageRef;
+use super::super::network::{LinkChange, MessageRef};
 use crate::program::Source;
 
 /// Something done to a cluster from outside. Its `Display` is the line of the script language that
