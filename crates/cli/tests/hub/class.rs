@@ -27,7 +27,7 @@ async fn class() -> (SocketAddr, String) {
     let token = Token::generate().unwrap();
     let digits = token.digits().to_string();
     // The repository's `index.html` is enough of a page.
-    let site = Site::of_folder(&Path::new(env!("CARGO_MANIFEST_DIR")).join("..")).unwrap();
+    let site = Site::of_folder(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")).unwrap();
     let addresses = vec![format!("http://{address}/")];
     tokio::spawn(kvorum_server::serve(
         listener,
