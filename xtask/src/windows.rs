@@ -18,10 +18,7 @@ use self::cases::{CASES, REFUSED, SERVERS};
 use self::wine::Wine;
 use crate::release::installed::{Server, http_get};
 use crate::steps::Steps;
-use crate::tools::{Toolbox, WINDOWS_TARGET, prerequisites, run as run_command};
-
-/// The C compiler that links for [`WINDOWS_TARGET`].
-pub(crate) const LINKER: &str = "x86_64-w64-mingw32-gcc";
+use crate::tools::{Toolbox, WINDOWS_LINKER, WINDOWS_TARGET, prerequisites, run as run_command};
 
 #[derive(clap::Args)]
 pub(crate) struct Options {

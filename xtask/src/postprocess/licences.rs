@@ -87,7 +87,7 @@ fn contained(
     for package in packages {
         match *package {
             // The app is a feature of the root package.
-            "page" => command.args(["--package", "kvorum", "--features", "kvorum/page"]),
+            "page" => command.args(["--package", "kvorum", "--features", "page"]),
             package => command.args(["--package", package]),
         };
     }

@@ -20,10 +20,9 @@ use std::path::{Path, PathBuf};
 use std::{env, fs};
 
 use anyhow::{Context, Result, ensure};
-use sha2::{Digest, Sha256};
 
 use self::licences::FILE;
-use crate::content::{Minification, fingerprint, replace_once};
+use crate::content::{Minification, replace_once};
 use crate::split;
 use crate::tools::{Toolbox, WASM_TARGET, esbuild, git, wasm_opt};
 

@@ -11,7 +11,7 @@ pub(crate) mod archive;
 pub(crate) mod installed;
 
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 use std::{env, fs};
 
 use anyhow::{Context, Result, ensure};

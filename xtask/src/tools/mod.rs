@@ -35,6 +35,9 @@ const AXE: &str = "4.14.1";
 pub(crate) const WASM_TARGET: &str = "wasm32-unknown-unknown";
 pub(crate) const WINDOWS_TARGET: &str = "x86_64-pc-windows-gnu";
 
+/// The C compiler that links for [`WINDOWS_TARGET`].
+pub(crate) const WINDOWS_LINKER: &str = "x86_64-w64-mingw32-gcc";
+
 /// A tool with its pinned version.
 pub(crate) struct Tool {
     /// The package's name at its registry, and of the cache folder.

@@ -104,7 +104,7 @@ pub(crate) fn to_fuzz(root: &Path) -> Result<Toolbox> {
 
 /// Installs what building for Windows and running the result needs.
 pub(crate) fn to_run_wine(root: &Path) -> Result<Toolbox> {
-    let linker = Prerequisite::Debian(windows::LINKER, &["gcc-mingw-w64-x86-64-win32"]);
+    let linker = Prerequisite::Debian(super::WINDOWS_LINKER, &["gcc-mingw-w64-x86-64-win32"]);
     meet(
         root,
         &[Prerequisite::WindowsTarget, linker, Prerequisite::Debian("wine", &["wine", "wine64"])],

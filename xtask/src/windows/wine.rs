@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 
 use anyhow::Result;
 
-use super::LINKER;
+use super::WINDOWS_LINKER;
 use crate::tools::run as run_command;
 
 /// Rust's standard library gets random numbers from `bcryptprimitives.dll`, which Wine 8 lacks. This is its replacement.
@@ -34,7 +34,7 @@ impl Wine {
         if !library.exists() {
             let source = folder.join("random.c");
             fs::write(&source, RANDOM_LIBRARY)?;
-            let mut command = Command::new(LINKER);
+            let mut command = Command::new(WINDOWS_LINKER);
             run_command(
                 command.arg("-shared").arg(source).arg("-ladvapi32").arg("-o").arg(library),
             )?;
