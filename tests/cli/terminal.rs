@@ -139,6 +139,14 @@ fn a_search_takes_the_names_of_faults_that_storms_take() {
     assert_eq!(different.len(), summaries.len(), "{summaries:?}");
 }
 
+#[test]
+fn a_search_of_processes_refuses_clients_that_delete_before_it_starts() {
+    let mut search = kvorum(&["swarm", "--on", "true", "--faults", "ask"]);
+    let output = search.output().expect("it starts");
+    assert_eq!(output.status.code(), Some(2));
+    assert!(String::from_utf8_lossy(&output.stderr).contains("can't use the fault ask"));
+}
+
 /// The repository has an `index.html` that will do.
 fn page() -> &'static str {
     env!("CARGO_MANIFEST_DIR")

@@ -84,7 +84,7 @@ pub(super) struct SearchArgs {
     /// The largest number of nodes that a cluster can start with, from 3 to 7
     #[arg(long, alias = "nodes", default_value_t = MAX_SWARM_NODES, value_parser = clap::value_parser!(u32).range(3..=7))]
     most_nodes: u32,
-    /// Only these faults, separated by commas; `no-kill` leaves one out, `none` all. Drop, delay and duplicate stay on unless
+    /// Only these faults, separated by commas; `no-kill` leaves out kill, and `none` turns all off. Drop, delay and duplicate stay on unless
     /// the list names one of them or `none`. By default all; with `--rule-off`, all except disk, ask and demote; with `--on`,
     /// all except ask.
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
@@ -138,13 +138,15 @@ impl SearchArgs {
             (None, _) => None,
         };
         let mut defaults = Search::usual_faults(&switched);
-        // The clients of `ask` also delete keys, which Maelstrom's protocol does not support.
         defaults.retain(|kind| self.on.is_none() || *kind != FaultKind::Ask);
         let choice = match self.faults.is_empty() {
             true => FaultChoice::default(),
             false => self.faults.join(",").parse()?,
         };
         let (faults, background) = choice.for_trials(&defaults)?;
+        if self.on.is_some() && faults.contains(&FaultKind::Ask) {
+            return Err("`--on` can't use the fault ask: its clients delete keys, which Maelstrom's protocol does not support.".into());
+        }
         let most_nodes = self.most_nodes;
         let program = self.program.as_deref().map(files::program).transpose()?;
         let engine = self.on.as_deref().map(|on| run::process_engine(on, self.mapping.as_deref()));

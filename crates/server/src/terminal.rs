@@ -13,7 +13,7 @@ use kvorum_script::text::decode;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
-use crate::Hub;
+use crate::routes::Hub;
 
 /// The routes for terminals.
 pub(crate) const PATHS: [&str; 8] =

@@ -22,7 +22,7 @@ pub(crate) struct StormArgs {
     #[arg(long, value_enum, default_value_t, requires = "storm")]
     workload: Workload,
     /// Only these faults: kill, pause, partition, cut, drop, delay, duplicate, wipe, separated by commas. `no-kill` leaves
-    /// one out, `none` all. By default all but wipe, and kill only for lin-kv
+    /// out kill, and `none` turns all off. By default all but wipe, and kill only for lin-kv
     #[arg(long, value_name = "LIST", requires = "storm")]
     faults: Option<FaultChoice>,
 }

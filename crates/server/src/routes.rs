@@ -1,0 +1,172 @@
+//! The HTTP server: its routes, and the handlers that accept the connections of pages.
+
+use std::sync::Arc;
+
+use anyhow::{Context, Result};
+use axum::Router;
+use axum::body::Bytes;
+use axum::extract::ws::WebSocketUpgrade;
+use axum::extract::{DefaultBodyLimit, Path, Query, State};
+use axum::http::StatusCode;
+use axum::middleware::{from_fn_with_state, map_response};
+use axum::response::{IntoResponse, Response};
+use axum::routing::{any, get, post};
+use kvorum_hub_protocol::LIMITS;
+use kvorum_process::live::Live;
+use serde::Deserialize;
+use tokio::net::TcpListener;
+use tokio::sync::Semaphore;
+
+use crate::access::Access;
+use crate::class::Class;
+use crate::connection::{Connection, Transport};
+use crate::live_run::Handle;
+use crate::malformed_requests::{ExplainingListener, Peer};
+use crate::polling::PollingPages;
+use crate::site::{Backend, Site};
+use crate::token::Token;
+use crate::{access, pages, participants, real_cluster, terminal};
+
+/// Above the participant limit, since a participant may reconnect before its old connection times out.
+const MAX_CONNECTIONS: usize = LIMITS.participants + 50;
+
+/// The clients that the live run is served to.
+pub enum Audience {
+    /// Local terminals, and a local page that another server delivers.
+    Terminals,
+    /// Local terminals, and this page for local browsers.
+    Own(Site),
+    /// Everybody who can reach this machine.
+    Class(ClassOptions),
+}
+
+pub struct ClassOptions {
+    pub site: Site,
+    /// The secret that identifies the host's page.
+    pub token: Token,
+    /// The addresses of the class for participants.
+    pub addresses: Vec<String>,
+}
+
+/// The state that all handlers share.
+#[derive(Clone)]
+pub(crate) struct Hub {
+    pub(crate) live_run: Handle,
+    polling: PollingPages,
+    connections: Arc<Semaphore>,
+}
+
+/// Serves a live run forever, starting with a new cluster. Without a class, any local page can play the run.
+pub async fn serve(listener: TcpListener, audience: Audience) -> Result<()> {
+    let (access, site, class) = match audience {
+        Audience::Terminals => (Access::ThisMachine, Router::new(), None),
+        Audience::Own(site) => (Access::ThisMachine, site.into_router_for(Backend::Hub), None),
+        Audience::Class(ClassOptions { site, token, addresses }) => {
+            let class = (Class::new(addresses), token);
+            (Access::Network, site.into_router_for(Backend::Class), Some(class))
+        }
+    };
+    let hub = Hub {
+        live_run: Handle::start(class)?,
+        polling: PollingPages::default(),
+        connections: Arc::new(Semaphore::new(MAX_CONNECTIONS)),
+    };
+    let terminals = terminal::PATHS.into_iter();
+    let router = terminals
+        .fold(Router::new(), |router, path| router.route(path, any(terminal::answer)))
+        .route("/hub/{whom}", get(connect))
+        .route("/hub/{whom}/poll", post(poll))
+        .layer(DefaultBodyLimit::max(LIMITS.host_message_bytes))
+        .with_state(hub)
+        .merge(site)
+        .layer(from_fn_with_state(access, access::check))
+        .layer(map_response(terminal::explain_status));
+    let service = router.into_make_service_with_connect_info::<Peer>();
+    axum::serve(ExplainingListener(listener), service)
+        .await
+        .context("The hub's server stopped with an error.")
+}
+
+/// Serves a page that shows a real cluster, forever.
+pub async fn serve_live(listener: TcpListener, site: Site, cluster: Arc<dyn Live>) -> Result<()> {
+    let terminals = terminal::PATHS.into_iter();
+    let router = terminals
+        .fold(Router::new(), |router, path| router.route(path, any(real_cluster::answer)))
+        .route("/hub/etcd", get(watch))
+        .with_state(cluster)
+        .merge(site.into_router_for(Backend::Etcd))
+        .layer(from_fn_with_state(Access::ThisMachine, access::check))
+        .layer(map_response(terminal::explain_status));
+    let service = router.into_make_service_with_connect_info::<Peer>();
+    axum::serve(ExplainingListener(listener), service)
+        .await
+        .context("The hub's server stopped with an error.")
+}
+
+/// Accepts the WebSocket of a page that shows a real cluster.
+async fn watch(State(cluster): State<Arc<dyn Live>>, upgrade: WebSocketUpgrade) -> Response {
+    upgrade.on_upgrade(|socket| {
+        real_cluster::talk(cluster, Connection::new(Transport::Socket(Box::new(socket))))
+    })
+}
+
+/// The role that a page requests in its URL.
+#[derive(Clone, Copy, Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum ConnectionRole {
+    /// A page that can play the live run.
+    Page,
+    /// A participant of the class.
+    Class,
+}
+
+/// Accepts a page's WebSocket.
+async fn connect(
+    State(hub): State<Hub>,
+    Path(whom): Path<ConnectionRole>,
+    upgrade: WebSocketUpgrade,
+) -> Response {
+    let most = match whom {
+        ConnectionRole::Page => LIMITS.host_message_bytes,
+        ConnectionRole::Class => LIMITS.participant_message_bytes,
+    };
+    let upgrade = upgrade.max_message_size(most).max_frame_size(most);
+    upgrade.on_upgrade(move |socket| {
+        hub.talk(whom, Connection::new(Transport::Socket(Box::new(socket))))
+    })
+}
+
+/// The parameter of a poll.
+#[derive(Deserialize)]
+struct Poll {
+    id: String,
+}
+
+/// Answers a poll from a page that has no WebSocket.
+async fn poll(
+    State(hub): State<Hub>,
+    Path(whom): Path<ConnectionRole>,
+    Query(Poll { id }): Query<Poll>,
+    body: Bytes,
+) -> Response {
+    if id.len() > 64 {
+        return StatusCode::BAD_REQUEST.into_response();
+    }
+    let begin = |polls| {
+        tokio::spawn(hub.clone().talk(whom, Connection::new(Transport::Polls(polls))));
+    };
+    hub.polling.answer(id, body, begin).await
+}
+
+impl Hub {
+    /// Serves a page's connection until either side closes it.
+    async fn talk(self, whom: ConnectionRole, connection: Connection) {
+        let Ok(_place) = self.connections.try_acquire() else {
+            return connection.refuse("too many pages are connected").await;
+        };
+        match whom {
+            ConnectionRole::Page => pages::talk(self.live_run.clone(), connection).await,
+            ConnectionRole::Class => participants::talk(self.live_run.clone(), connection).await,
+        }
+    }
+}
