@@ -8,7 +8,7 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 
-use crate::listener::Peer;
+use crate::malformed_requests::Peer;
 use crate::terminal;
 
 /// The original `Host` header, which Trunk's proxy replaces.
