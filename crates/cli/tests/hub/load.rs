@@ -5,6 +5,7 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::io::{BufRead, BufReader};
 use std::net::SocketAddr;
 use std::process::{Child, Command, Stdio};
@@ -91,13 +92,13 @@ impl Drop for HubProcess {
 /// The real time at which the host sent each position, by microseconds of cluster time.
 type SendTimes = Rc<RefCell<BTreeMap<u64, Instant>>>;
 
-/// Plays like a host's page, in real time.
-async fn host(program: SocketAddr, token: String, told: SendTimes, until: Instant) {
+/// Plays like a host's page, in real time, until it is dropped.
+async fn host(program: SocketAddr, token: String, told: SendTimes) -> Infallible {
     let Page { mut socket, mut playground, .. } = Page::host(program, &token).await;
     let (mut teller, mut ticks) =
         (UpdateTracker::new(Extent::Run), interval(Duration::from_millis(10)));
     let (mut last, mut told_at) = (Instant::now(), Instant::now());
-    while Instant::now() < until {
+    loop {
         let mut messages = Vec::new();
         tokio::select! {
             heard = socket.next() => {
@@ -141,7 +142,7 @@ struct ParticipantStats {
     was_dropped: bool,
 }
 
-/// Follows as a participant's page does.
+/// Follows as a participant's page does. After `until` it still waits for the answer to its last write.
 async fn attend(
     program: SocketAddr,
     number: usize,
@@ -151,8 +152,9 @@ async fn attend(
     let mut it = Participant::join(program, &format!("p{number}")).await;
     let (mut attended, mut mirror) = (ParticipantStats::default(), Playground::new(1, 1));
     let (mut frames, mut last) = (interval(Duration::from_millis(17)), Instant::now());
-    let (mut awaited, mut asked_at) = (None, Instant::now());
-    while Instant::now() < until {
+    let (mut awaited, mut answered_at) = (None, Instant::now());
+    let mut is_waiting = false;
+    while Instant::now() < if is_waiting { until + DEADLINE } else { until } {
         tokio::select! {
             heard = it.socket.next() => {
                 let Some(Ok(message)) = heard else {
@@ -169,6 +171,7 @@ async fn attend(
                     }
                     ToParticipant::Answer { status, .. } => {
                         attended.answered += usize::from(status == 200);
+                        (is_waiting, answered_at) = (false, Instant::now());
                     }
                     _ => {}
                 }
@@ -182,10 +185,11 @@ async fn attend(
                     attended.lags.extend(shown);
                 }
                 if number.is_multiple_of(2)
-                    && asked_at.elapsed() > WRITE_EVERY
-                    && until.saturating_duration_since(Instant::now()) > WRITE_EVERY
+                    && !is_waiting
+                    && answered_at.elapsed() > WRITE_EVERY
+                    && Instant::now() < until
                 {
-                    asked_at = Instant::now();
+                    is_waiting = true;
                     attended.asked += 1;
                     it.set(&format!("key{number}"), &attended.asked.to_string()).await;
                 }
@@ -204,8 +208,11 @@ async fn sixty_participants_follow_and_write() {
     let (began, worked) = (Instant::now(), program.worked());
     let participants =
         (0..PARTICIPANTS).map(|number| attend(program.address, number, Rc::clone(&told), until));
-    let host = host(program.address, program.token.clone(), Rc::clone(&told), until);
-    let (attended, ()) = tokio::join!(join_all(participants), host);
+    let host = host(program.address, program.token.clone(), Rc::clone(&told));
+    let attended = tokio::select! {
+        attended = join_all(participants) => attended,
+        never = host => match never {},
+    };
     let part = (program.worked() - worked).as_secs_f64() / began.elapsed().as_secs_f64();
 
     let mut lags: Vec<_> = attended.iter().flat_map(|it| &it.lags).copied().collect();
