@@ -20,6 +20,9 @@ customElements.define(
       const root = this.attachShadow({ mode: "open", delegatesFocus: true });
       root.adoptedStyleSheets = [styles];
       root.append(this.#field, this.#note);
+      const phone = matchMedia("(max-width: 599px)");
+      phone.onchange = () => (this.#field.readOnly = phone.matches);
+      phone.onchange();
       this.#field.oninput = () => this.dispatchEvent(new Event("change", { bubbles: true }));
       this.#showMarks("");
     }

@@ -8,17 +8,17 @@ use kvorum_render::geometry::partition_outline::{between, enclosure};
 use kvorum_render::geometry::{Point, partition_outline};
 use yew::prelude::{Html, html};
 
-/// Draws the tinted ground under each side and, if `stands` is set, the wall.
-pub(crate) fn draw(layout: &Layout, sides: &[Vec<NodeId>], stands: bool) -> Html {
+/// Draws the tinted ground under each side and, if `has_wall` is set, the wall.
+pub(crate) fn draw(layout: &Layout, sides: &[Vec<NodeId>], has_wall: bool) -> Html {
     let straight = match sides {
         [a, b] => between(layout, a, b),
         _ => None,
     };
     let grounds = || (0..sides.len()).map(|number| ground(layout, sides, number)).collect();
-    let (grounds, wall): (Vec<Html>, Html) = match straight.filter(|_| stands) {
+    let (grounds, wall): (Vec<Html>, Html) = match straight.filter(|_| has_wall) {
         Some(line) => (grounds(), bricks(line)),
         // The enclosures' floors serve as the grounds.
-        None if stands && sides.len() > 1 => (Vec::new(), enclosures(layout, sides)),
+        None if has_wall && sides.len() > 1 => (Vec::new(), enclosures(layout, sides)),
         None => (grounds(), html! { <g /> }),
     };
     html! {

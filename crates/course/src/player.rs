@@ -285,7 +285,7 @@ impl Player {
     fn begin_step(&mut self, playground: &mut Playground) {
         // A question is asked again.
         self.predictions.remove(&self.spots.len());
-        // Pause, so that the viewer's waiting time starts anew for this step. This input can't be refused.
+        // Pause, so that this step restarts the viewer's waiting time. This input can't be refused.
         let _ = playground.apply(Input::Pause);
         let spot = self.end.take().unwrap_or_else(|| playground.spot());
         return_from_past(spot, playground);

@@ -1,7 +1,7 @@
 //! The app and the core as WebAssembly in headless Chrome, with `wasm-bindgen-test`. `cargo xtask test wasm` runs them.
 //!
 //! They are linked with the libraries that cargo has compiled for the release page, so they test the code that users
-//! get, and nothing is compiled twice. Compiled natively, they are only linted.
+//! get, and only the app itself is compiled again. Compiled natively, they are only linted.
 
 mod app;
 mod digests;
