@@ -3,7 +3,6 @@
 //!
 //! The argument chooses one. They share a binary because each binary links the whole of Kvorum.
 
-mod commits;
 mod frames;
 mod lab;
 mod monkey;
@@ -16,7 +15,6 @@ use driver::Outcome;
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Outcome {
     match std::env::args().nth(1).as_deref() {
-        Some("commits") => commits::run(),
         Some("frames") => frames::run().await?,
         Some("lab") => lab::run().await?,
         Some("monkey") => monkey::run().await?,
@@ -24,9 +22,7 @@ async fn main() -> Outcome {
         Some("searches") => searches::run().await?,
         Some("serve") => serve::run().await?,
         _ => {
-            return Err(
-                "Name one of commits, frames, lab, monkey, screenshots, searches and serve.".into(),
-            );
+            return Err("Name one of frames, lab, monkey, screenshots, searches and serve.".into());
         }
     }
     Ok(())

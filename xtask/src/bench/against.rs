@@ -4,7 +4,7 @@
 //! does a shared one from minute to minute. The ratio between two versions stays nearly the same.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
@@ -18,15 +18,13 @@ use crate::tools::{Toolbox, output, prerequisites, run as run_command};
 const ROUNDS: usize = 3;
 
 /// The cases of `tests/measure/frames` that are measured.
-const CASES: [&str; 2] = ["5", "51"];
+const CASES: [&str; 3] = ["5", "51", "starting"];
 
 /// Measures both versions, prints how they compare, and writes it to target/against.json.
 pub(crate) fn run(root: &Path, revision: &str) -> Result<()> {
     let steps = Steps::new(4 + ROUNDS);
     let (here, browser) = steps.run("tools", || prerequisites::to_drive(root))?;
-    let folder = root.join("target/against");
-    let there = here.beside(folder.clone());
-    steps.run(&format!("get {revision}"), || check_out(&here, &folder, revision))?;
+    let there = here.beside(steps.run(&format!("get {revision}"), || check_out(&here, revision))?);
     let versions = [&there, &here];
     let mut sizes = Vec::new();
     for (version, title) in versions.into_iter().zip([revision, "this version"]) {
@@ -61,20 +59,20 @@ pub(crate) fn run(root: &Path, revision: &str) -> Result<()> {
     Ok(())
 }
 
-/// Checks out a revision into a folder of its own.
-fn check_out(toolbox: &Toolbox, folder: &Path, revision: &str) -> Result<()> {
+/// Checks out a revision, and returns its folder. Each commit has its own, so that its build serves the next comparison too.
+fn check_out(toolbox: &Toolbox, revision: &str) -> Result<PathBuf> {
     let git = |words: &[&str]| -> Result<String> {
         let mut command = toolbox.command("git")?;
         output(command.args(words))
     };
     let commit = git(&["rev-parse", "--verify", &format!("{revision}^{{commit}}")])?;
+    let folder = toolbox.root().join("target/against").join(commit.trim());
     let path = folder.to_string_lossy();
     if !folder.join(".git").exists() {
         git(&["clone", "--quiet", "--no-checkout", ".", &path])?;
     }
-    git(&["-C", &path, "fetch", "--quiet", "origin"])?;
     git(&["-C", &path, "checkout", "--quiet", "--force", "--detach", commit.trim()])?;
-    Ok(())
+    Ok(folder)
 }
 
 /// Builds the release page as that version does, and measures its size.
@@ -85,8 +83,18 @@ fn build(version: &Toolbox) -> Result<Report> {
     Ok(payload.report())
 }
 
+/// Measures a case on the compressed page, with the driver of that version.
 fn frames(version: &Toolbox, browser: &Browser, case: &str) -> Result<Report> {
-    objects(&output(on_page(version, browser, "frames")?.env("KVORUM_CASE", case))?)
+    let mut command = if version.root().join("tests/measure").exists() {
+        on_page(version, browser, "frames")?
+    } else {
+        // Older versions have a test program for each measurement.
+        let mut command = version.cargo(&["test", "--locked", "--quiet", "--test", "frames"])?;
+        command.env("CHROMIUM", &browser.chromium).env("CHROMEDRIVER", &browser.driver);
+        command
+    };
+    command.env("KVORUM_DIST", version.root().join(COMPRESSED));
+    objects(&output(command.env("KVORUM_CASE", case))?)
 }
 
 /// The medians of each figure that both versions have, and their ratio.

@@ -11,7 +11,6 @@ use anyhow::{Context, Result, ensure};
 use serde_json::{Map, Value};
 
 use crate::build::{is_outdated, release_page};
-use crate::release::PAGE_ARCHIVE;
 use crate::steps::Steps;
 use crate::test::commands::{driven, examples, in_browser, measurement};
 use crate::times;
@@ -153,21 +152,16 @@ fn serve(toolbox: &Toolbox, browser: &Browser) -> Result<Report> {
 
 fn native(toolbox: &Toolbox) -> Result<Report> {
     let mut command = optimized(toolbox, "run")?;
-    // `--against` measures versions in which the package has its earlier name, too.
-    let package = if toolbox.root().join("crates").exists() { "kvorum-cli" } else { "hub" };
-    let text =
-        output(command.args(["--package", package, "--bin", "headless", "--", "bench", "--json"]))?;
+    // No package is named: in the older versions that `--against` measures, the binary belongs to others.
+    let text = output(command.args(["--bin", "headless", "--", "bench", "--json"]))?;
     serde_json::from_str(&text)
         .with_context(|| format!("`headless bench --json` did not print one JSON object:\n{text}"))
 }
 
-/// The output of `tests/measure/commits`: proposals committed per second by this project and by the crate
-/// `raft`.
+/// The output of `crates/raft/benches/commits`: proposals committed per second by this project and by the crate `raft`.
 fn commits(toolbox: &Toolbox) -> Result<Report> {
-    let mut command = optimized(toolbox, "test")?;
-    command.args(["--package", "kvorum", "--test", "measure", "--", "commits"]);
-    // These tests use only the library, so the binary that cargo also builds needs no page.
-    objects(&output(command.env(PAGE_ARCHIVE, ""))?)
+    let mut command = optimized(toolbox, "bench")?;
+    objects(&output(command.args(["--package", "kvorum-raft", "--bench", "commits"]))?)
 }
 
 /// The output of `crates/lab/examples/measure.rs` and `tests/measure/lab.rs`. They have the tests' profile, since the time is
@@ -203,12 +197,7 @@ fn wasm(toolbox: &Toolbox) -> Result<Report> {
 /// A measurement of `tests/measure` that drives a browser.
 fn on_page(toolbox: &Toolbox, browser: &Browser, name: &str) -> Result<Command> {
     let mut command = driven(toolbox, browser)?;
-    if toolbox.root().join("tests/measure").exists() {
-        command.args(measurement(name));
-    } else {
-        // `--against` also measures older versions, which have one test target per measurement.
-        command.args(["--quiet", "--test", name]);
-    }
+    command.args(measurement(name));
     Ok(command)
 }
 

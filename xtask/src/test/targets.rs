@@ -1,4 +1,4 @@
-//! The targets that have tests, as cargo lists them.
+//! The targets that have tests or measure, as cargo lists them.
 
 use anyhow::{Context, Result};
 use serde_json::Value;
@@ -19,9 +19,10 @@ pub(crate) enum Kind {
     Binary,
     /// A file or folder in `tests/`.
     Tests,
+    Benchmark,
 }
 
-/// All targets of the workspace that can have tests.
+/// All targets of the workspace that can have tests, and the benchmarks.
 pub(crate) fn all(metadata: &str) -> Result<Vec<Target>> {
     let metadata: Value =
         serde_json::from_str(metadata).context("`cargo metadata` did not print valid JSON.")?;
@@ -34,6 +35,7 @@ pub(crate) fn all(metadata: &str) -> Result<Vec<Target>> {
             let kind = match () {
                 () if is(target, "lib") => Kind::Library,
                 () if is(target, "test") => Kind::Tests,
+                () if is(target, "bench") => Kind::Benchmark,
                 () if is(target, "bin") && target["test"] == true => Kind::Binary,
                 () => continue,
             };
@@ -69,6 +71,7 @@ impl Target {
             Kind::Library => vec!["--lib".to_owned()],
             Kind::Binary => vec!["--bin".to_owned(), self.name.clone()],
             Kind::Tests => vec!["--test".to_owned(), self.name.clone()],
+            Kind::Benchmark => vec!["--bench".to_owned(), self.name.clone()],
         }
     }
 }
@@ -89,6 +92,7 @@ mod tests {
             target("test", "e2e", false),
             target("bin", "page", true),
             target("test", "measure", false),
+            target("bench", "steps", false),
         ];
         let package = |name: &str, targets: &[String]| {
             format!(r#"{{"name": "{name}", "targets": [{}]}}"#, targets.join(","))
@@ -104,6 +108,7 @@ mod tests {
             ("page", Some(Step::Wasm)),
             ("page", Some(Step::Native)),
             ("measure", None),
+            ("steps", None),
             ("xtask", Some(Step::Chores)),
         ];
         assert_eq!(found, expected);

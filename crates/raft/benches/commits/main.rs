@@ -1,6 +1,6 @@
 //! Throughput of a cluster in memory, in committed proposals per second: our `raft::Node` and the
 //! crate `raft` (TiKV's raft-rs) at its best settings, in one process, under the same conditions.
-//! `cargo xtask bench` runs it in release mode and reads the JSON line it prints; it is not a test.
+//! `cargo xtask bench` runs it with the profile of the archives, and reads the JSON line that it prints.
 //!
 //! The conditions. A command is a key and a value of 16 bytes each. The driver keeps 64 commands in
 //! flight: it proposes the next when the leader has applied one. Servers take turns: in a turn a
@@ -204,8 +204,8 @@ fn median(mut numbers: Vec<f64>) -> f64 {
     numbers[numbers.len() / 2]
 }
 
-pub(crate) fn run() {
-    let batch = std::env::args().nth(2).and_then(|number| number.parse().ok());
+fn main() {
+    let batch = std::env::args().find_map(|number| number.parse().ok());
     let batch = batch.unwrap_or(usize::MAX).max(1);
     let mut report = Map::new();
     for size in [3, 5] {
@@ -220,12 +220,12 @@ pub(crate) fn run() {
             }
         }
         let (ours, theirs) = (median(ours), median(theirs));
-        let mut tell = |name: &str, number: f64| {
+        let mut record = |name: &str, number: f64| {
             report.insert(format!("{name}_{size}"), Value::from(number));
         };
-        tell("commits_ratio_raft_crate", (ours / theirs * 1_000.0).round() / 1_000.0);
-        tell("commits_per_second", ours.round());
-        tell("commits_per_second_raft_crate", theirs.round());
+        record("commits_ratio_raft_crate", (ours / theirs * 1_000.0).round() / 1_000.0);
+        record("commits_per_second", ours.round());
+        record("commits_per_second_raft_crate", theirs.round());
     }
     println!("{}", Value::Object(report));
 }
