@@ -86,11 +86,11 @@ impl Config {
 
     /// Whether the node votes in either set.
     pub fn is_voter(&self, id: NodeId) -> bool {
-        has(self.voters(), id) || has(self.outgoing(), id)
+        self.voters().contains(&id) || self.outgoing().contains(&id)
     }
 
     pub fn is_learner(&self, id: NodeId) -> bool {
-        has(self.learners(), id)
+        self.learners().contains(&id)
     }
 
     /// Whether the node is a voter or a learner.
@@ -148,10 +148,6 @@ impl Config {
             }
         }
     }
-}
-
-fn has(list: &[NodeId], id: NodeId) -> bool {
-    list.contains(&id)
 }
 
 fn sorted(ids: impl IntoIterator<Item = NodeId>) -> Vec<NodeId> {

@@ -79,9 +79,9 @@ impl Node {
     /// entries.
     fn needed_after(&self, now: Time) -> u64 {
         let Role::Leader(leader) = &self.role else { return u64::MAX };
-        let patience = self.settings.election_timeout_max;
+        let timeout = self.settings.election_timeout_max;
         let in_need = leader.followers.values().filter(|progress| {
-            progress.is_slow || (progress.catches_up && progress.is_heard(now, patience))
+            progress.is_slow || (progress.catches_up && progress.is_heard(now, timeout))
         });
         in_need.map(|progress| count(progress.reaches())).min().unwrap_or(u64::MAX)
     }
@@ -89,13 +89,13 @@ impl Node {
     /// Aborts snapshot transfers that have become useless: the follower is silent and the entries after the snapshot
     /// are compacted, so it would need a newer snapshot anyway.
     fn abort_useless_snapshots(&mut self, now: Time, effects: &mut Effects) {
-        let patience = self.settings.election_timeout_max;
+        let timeout = self.settings.election_timeout_max;
         let base = self.log.base().map(|base| base.index);
         let Role::Leader(leader) = &mut self.role else { return };
         for (follower, progress) in leader.followers.iter_mut() {
             if let Some(last) = progress.sending()
                 && Some(last.index) < base
-                && !progress.is_heard(now, patience)
+                && !progress.is_heard(now, timeout)
             {
                 let (follower, why) = (*follower, SnapshotAbort::Silent);
                 effects.notes.push(Note::GaveUpSnapshot { follower, last, why });

@@ -76,8 +76,8 @@ impl Node {
                 (heard_lately || leader == self.id, RefusedVote::HasLeader(leader))
             }
             (ElectionRequest::HigherTerm, Some(leader)) if leader == self.id => {
-                let patience = self.settings.election_timeout_min;
-                (in_force && self.hears_quorum(now, patience), RefusedVote::HasLeader(leader))
+                let timeout = self.settings.election_timeout_min;
+                (in_force && self.hears_quorum(now, timeout), RefusedVote::HasLeader(leader))
             }
             (ElectionRequest::HigherTerm, Some(leader)) => {
                 (in_force && heard_lately, RefusedVote::HasLeader(leader))

@@ -35,7 +35,7 @@ pub(super) struct QuorumAck {
     /// The round's number.
     pub(super) round: Option<u64>,
     /// The round's start time, from which the lease runs (thesis, section 6.4.1).
-    pub(super) what_left_at: Option<Time>,
+    pub(super) sent_at: Option<Time>,
 }
 
 impl Leader {
@@ -77,7 +77,7 @@ pub struct Progress {
     /// When it was last heard of in this term.
     pub(super) heard_at: Time,
     /// When the latest round began that it has answered (thesis, section 6.4.1).
-    pub(super) answered_what_left_at: Option<Time>,
+    pub(super) answered_sent_at: Option<Time>,
     pub(super) state: ProgressState,
     /// Set from the start of a snapshot transfer until the follower has all committed entries. Meanwhile the log
     /// retains the entries that it needs, as long as it responds or is known to be slow.
@@ -93,8 +93,8 @@ impl Progress {
     }
 
     /// Whether it has answered within this span.
-    pub(super) fn is_heard(&self, now: Time, patience: Duration) -> bool {
-        now.since(self.heard_at) <= patience
+    pub(super) fn is_heard(&self, now: Time, timeout: Duration) -> bool {
+        now.since(self.heard_at) <= timeout
     }
 
     /// The last entry of the snapshot in transfer, if any.
@@ -165,13 +165,13 @@ impl Leader {
         };
         if let Some(progress) = self.followers.get_mut(&from) {
             progress.heard_at = now;
-            if round > progress.round || began > progress.answered_what_left_at {
+            if round > progress.round || began > progress.answered_sent_at {
                 progress.round = progress.round.max(round);
-                progress.answered_what_left_at = progress.answered_what_left_at.max(began);
+                progress.answered_sent_at = progress.answered_sent_at.max(began);
                 // The cache stays valid if a majority had already acknowledged this round.
                 self.answered = self.answered.filter(|known| {
                     Some(progress.round) <= known.round
-                        && progress.answered_what_left_at <= known.what_left_at
+                        && progress.answered_sent_at <= known.sent_at
                 });
             }
         }
@@ -193,7 +193,7 @@ impl Leader {
                 match_index: None,
                 round: 0,
                 heard_at: now,
-                answered_what_left_at: None,
+                answered_sent_at: None,
                 state: ProgressState::Probe { waiting: false },
                 catches_up: false,
                 is_slow: false,
@@ -215,7 +215,7 @@ mod tests {
         let answered = |leader: &Leader, round| {
             let mut leader = leader.clone();
             leader.record_response(at(999), follower, round);
-            leader.followers[&follower].answered_what_left_at
+            leader.followers[&follower].answered_sent_at
         };
         (1..=64).for_each(|round| leader.begin_round(at(round)));
         assert_eq!(answered(&leader, 64), Some(at(64)), "the present one");

@@ -21,7 +21,7 @@ use crate::{Effects, Index, Note, ReadAnswer, ReadId, ReadMode, ReadProof, Rule}
 pub(super) struct PendingRead {
     pub(super) id: ReadId,
     pub(super) mode: ReadMode,
-    pub(super) stage: ReadPhase,
+    pub(super) phase: ReadPhase,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,7 +44,7 @@ impl Node {
             effects.reads.push(ReadAnswer::Ready { id, read_index: last_applied });
             return;
         }
-        state.reads.push_back(PendingRead { id, mode, stage: ReadPhase::Waiting });
+        state.reads.push_back(PendingRead { id, mode, phase: ReadPhase::Waiting });
         self.confirm_reads(now, effects);
     }
 
@@ -61,7 +61,7 @@ impl Node {
             "{}: must be updated after each change",
             self.id
         );
-        let since = leader.answered?.what_left_at?;
+        let since = leader.answered?.sent_at?;
         Some(since + self.settings.lease())
     }
 
@@ -73,13 +73,13 @@ impl Node {
             Some(progress) => Some(progress.round),
             None => (id == self.id).then_some(u64::MAX),
         };
-        let what_left_at = |id| match leader.followers.get(&id) {
-            Some(progress) => progress.answered_what_left_at,
+        let sent_at = |id| match leader.followers.get(&id) {
+            Some(progress) => progress.answered_sent_at,
             None => (id == self.id).then_some(leader.round_began),
         };
         Some(QuorumAck {
             round: reached_by_majority(config, rules, round),
-            what_left_at: reached_by_majority(config, rules, what_left_at),
+            sent_at: reached_by_majority(config, rules, sent_at),
         })
     }
 
@@ -109,8 +109,8 @@ impl Node {
         let Role::Leader(leader) = &mut self.role else {
             return;
         };
-        while let Some(PendingRead { id, stage, .. }) = leader.reads.front().copied() {
-            let ReadPhase::Confirming { read_index, round } = stage else {
+        while let Some(PendingRead { id, phase, .. }) = leader.reads.front().copied() {
+            let ReadPhase::Confirming { read_index, round } = phase else {
                 break;
             };
             let answered = leader.answered.and_then(|answered| answered.round);
@@ -163,8 +163,8 @@ impl Node {
         };
         let round = leader.round + 1;
         let mut any = false;
-        for read in leader.reads.iter_mut().filter(|read| read.stage == ReadPhase::Waiting) {
-            read.stage = ReadPhase::Confirming { read_index, round };
+        for read in leader.reads.iter_mut().filter(|read| read.phase == ReadPhase::Waiting) {
+            read.phase = ReadPhase::Confirming { read_index, round };
             any = true;
         }
         any

@@ -95,8 +95,8 @@ impl Node {
 
     /// Sends AppendEntries to every follower, with missing entries or empty.
     pub(super) fn heartbeat(&mut self, now: Time, effects: &mut Effects) {
-        let patience = self.settings.election_timeout_max;
-        if self.obeys(Rule::CheckQuorum) && !self.hears_quorum(now, patience) {
+        let timeout = self.settings.election_timeout_max;
+        if self.obeys(Rule::CheckQuorum) && !self.hears_quorum(now, timeout) {
             self.become_follower(None, StepDown::NoQuorum, effects);
             self.reset_election_timer(now);
             return;
@@ -114,11 +114,11 @@ impl Node {
     }
 
     /// Whether the leader has heard from a majority within this span.
-    pub(super) fn hears_quorum(&self, now: Time, patience: Duration) -> bool {
+    pub(super) fn hears_quorum(&self, now: Time, timeout: Duration) -> bool {
         let Role::Leader(leader) = &self.role else { return false };
         is_majority(self.config(), self.settings.rules, |voter| {
             match leader.followers.get(&voter) {
-                Some(progress) => progress.is_heard(now, patience),
+                Some(progress) => progress.is_heard(now, timeout),
                 None => voter == self.id,
             }
         })
