@@ -27,8 +27,14 @@ pub fn has_event_by(run: &mut Run, until: Time) -> bool {
 /// decides.
 #[inline]
 pub fn is_action_next(run: &mut Run, when: Instant) -> bool {
+    next_event(run).is_none_or(|event| when <= event)
+}
+
+/// The instant just before the next event.
+#[inline]
+fn next_event(run: &mut Run) -> Option<Instant> {
     let events = run.cluster().events();
-    run.cluster_mut().next_time().is_none_or(|at| when <= Instant { events, at })
+    run.cluster_mut().next_time().map(|at| Instant { events, at })
 }
 
 /// Lets time pass without events: up to `until`, or to the next event if that is earlier.
@@ -42,13 +48,14 @@ pub fn rest(run: &mut Run, until: Time) {
 /// makes the move. For an action, the run has already rested up to its time.
 #[inline]
 pub fn next_move(run: &mut Run, action: Option<Instant>, until: Time) -> Option<Move> {
-    match action.filter(|when| is_action_next(run, *when)) {
+    let event = next_event(run);
+    match action.filter(|when| event.is_none_or(|event| *when <= event)) {
         Some(when) if when.at > until => None,
         Some(when) => {
             rest(run, when.at);
             Some(Move::Action)
         }
-        None => has_event_by(run, until).then_some(Move::Event),
+        None => event.is_some_and(|event| event.at <= until).then_some(Move::Event),
     }
 }
 
