@@ -1,4 +1,4 @@
-//! Formats counts with singular or plural nouns. Every sentence with a count uses these functions.
+//! Formats counts with singular or plural nouns, and limits the length of texts. Every sentence with a count uses these functions.
 
 /// `1 run`, `2 runs`, `12,345 runs`.
 pub fn counted(number: u64, one: &str, many: &str) -> String {
@@ -19,6 +19,15 @@ pub fn grouped(number: u64) -> String {
             text.push(',');
         }
         text.push(digit);
+    }
+    text
+}
+
+/// The first `max_chars` characters of a text, and `…` if it has more.
+pub fn shortened(mut text: String, max_chars: usize) -> String {
+    if let Some((end, _)) = text.char_indices().nth(max_chars) {
+        text.truncate(end);
+        text.push('…');
     }
     text
 }

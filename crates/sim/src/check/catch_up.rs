@@ -78,31 +78,31 @@ impl LaggingFollower {
 struct LagTrend {
     /// When the lag started to grow.
     since: Time,
-    /// The start of the current period; `least` and `before` are the minimum lag in this period and the previous one.
+    /// The start of the current period; `min_lag` and `previous_min_lag` are the minimum lag in this period and the previous one.
     began: Time,
-    least: u64,
-    before: u64,
+    min_lag: u64,
+    previous_min_lag: u64,
     /// The number of consecutive periods in which the lag has grown.
     growths: u32,
 }
 
 impl LagTrend {
     fn new(now: Time) -> Self {
-        Self { since: now, began: now, least: u64::MAX, before: u64::MAX, growths: 0 }
+        Self { since: now, began: now, min_lag: u64::MAX, previous_min_lag: u64::MAX, growths: 0 }
     }
 
     /// Records the current lag. Returns whether the follower keeps falling further behind.
     fn measure(&mut self, now: Time, missing: u64) -> bool {
-        self.least = self.least.min(missing);
+        self.min_lag = self.min_lag.min(missing);
         if now.since(self.began) <= PROGRESS_TIMEOUT {
             return false;
         }
-        if self.least <= self.before && self.before != u64::MAX {
-            *self = Self { before: self.least, ..Self::new(now) };
+        if self.min_lag <= self.previous_min_lag && self.previous_min_lag != u64::MAX {
+            *self = Self { previous_min_lag: self.min_lag, ..Self::new(now) };
             return false;
         }
-        self.growths += u32::from(self.before != u64::MAX);
-        (self.before, self.least, self.began) = (self.least, u64::MAX, now);
+        self.growths += u32::from(self.previous_min_lag != u64::MAX);
+        (self.previous_min_lag, self.min_lag, self.began) = (self.min_lag, u64::MAX, now);
         self.growths >= MAX_LAG_GROWTHS && missing > MAX_LAG
     }
 }
@@ -222,15 +222,16 @@ mod tests {
     use kvorum_determinism::rng::Chance;
     use kvorum_raft::MessageKind;
 
-    use super::super::Run;
     use super::*;
+    use crate::check::Run;
+    use crate::check::test_support::{index, millis, workload};
     use crate::cluster::{
-        Action, ClusterConfig, Consistency, Endpoint, LinkChange, MailKind, MessageAction,
-        MessageId, MessageRef, Timing, Workload,
+        Action, ClusterConfig, Endpoint, LinkChange, MailKind, MessageAction, MessageId,
+        MessageRef, Timing,
     };
 
-    fn index(number: u64) -> Index {
-        Index::new(number).unwrap()
+    fn latency(min: u64, max: u64) -> LinkChange {
+        LinkChange { latency: Some((millis(min), millis(max))), ..LinkChange::default() }
     }
 
     /// Whether each of these steps is progress.
@@ -275,15 +276,7 @@ mod tests {
     #[test]
     fn a_follower_that_gets_fewer_entries_than_are_written_is_left_behind() {
         let mut run = Run::new(ClusterConfig { nodes: 3, seed: 118 });
-        let writes = Chance::from_ppm(1_000_000).unwrap();
-        let every = Duration::from_millis(28);
-        let workload =
-            Workload { clients: 20, keys: 4, writes, every, reads: Consistency::Linearizable };
-        let latency = |millis| {
-            let latency = Duration::from_millis(millis);
-            LinkChange { latency: Some((latency, latency)), ..LinkChange::default() }
-        };
-        let (fast, slow) = (latency(1), latency(200));
+        let (fast, slow) = (latency(1, 1), latency(200, 200));
         let timing = Timing { batch: Some(1), ..Timing::default() };
         for action in [
             Action::Timeout(NodeId(1)),
@@ -291,7 +284,7 @@ mod tests {
             Action::Network(fast),
             Action::Link { from: NodeId(1), to: NodeId(3), change: slow },
             Action::Link { from: NodeId(3), to: NodeId(1), change: slow },
-            Action::Clients(Some(workload)),
+            workload(20, 4, 100, 28),
         ] {
             run.apply(&action).unwrap();
         }
@@ -301,7 +294,7 @@ mod tests {
         while found.is_none() && run.cluster().now() < Time::ZERO + Duration::from_secs(60) {
             run.step();
             if run.cluster().now() >= next {
-                next = run.cluster().now() + Duration::from_millis(200);
+                next = run.cluster().now() + millis(200);
                 found = catch_up.check(run.cluster()).err();
             }
         }
@@ -315,11 +308,8 @@ mod tests {
         let mut run = Run::new(ClusterConfig { nodes: 3, seed: 118 });
         let mut catch_up = CatchUp::default();
         let mut rejected = false;
-        let (writes, every) = (Chance::from_ppm(1_000_000).unwrap(), Duration::from_millis(100));
-        let reads = Consistency::Linearizable;
         run.apply(&Action::Timeout(NodeId(1))).unwrap();
-        let clients = Workload { clients: 1, keys: 1, writes, every, reads };
-        run.apply(&Action::Clients(Some(clients))).unwrap();
+        run.apply(&workload(1, 1, 100, 100)).unwrap();
         for action in between {
             run.apply(action).unwrap();
         }
@@ -336,7 +326,7 @@ mod tests {
                 run.apply(&Action::Mail { which, handling }).unwrap();
             }
             if run.cluster().now() >= next {
-                next = run.cluster().now() + Duration::from_millis(200);
+                next = run.cluster().now() + millis(200);
                 rejected |= catch_up.check(run.cluster()).is_err();
             }
         }
@@ -352,10 +342,7 @@ mod tests {
     #[test]
     fn an_unreachable_server_may_be_behind() {
         let (n1, n3) = (NodeId(1), NodeId(3));
-        let slow = LinkChange {
-            latency: Some((Duration::from_millis(1), Duration::from_millis(251))),
-            ..LinkChange::default()
-        };
+        let slow = latency(1, 251);
         let lossy = LinkChange { loss: Chance::from_ppm(20_001), ..LinkChange::default() };
         let unkind = [
             Action::Cut { from: n1, to: n3 },
@@ -364,8 +351,8 @@ mod tests {
             Action::Kill(n3),
             Action::Link { from: n1, to: n3, change: slow },
             Action::Link { from: n3, to: n1, change: lossy },
-            Action::Disk { node: n3, fsync: Duration::from_millis(40) },
-            Action::Cpu { node: n1, takes: Duration::from_millis(1) },
+            Action::Disk { node: n3, fsync: millis(40) },
+            Action::Cpu { node: n1, takes: millis(1) },
         ];
         for action in unkind {
             assert!(!left_behind(true, std::slice::from_ref(&action)), "{action}");

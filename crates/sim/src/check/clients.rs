@@ -77,17 +77,13 @@ mod tests {
     use kvorum_raft::store::ClientId;
 
     use super::*;
+    use crate::check::test_support::{index, property};
 
     const SESSION: SessionId = SessionId { client: ClientId(1), opened: 0 };
 
-    fn index(number: u64) -> Index {
-        Index::new(number).unwrap()
-    }
-
     fn applies(clients: &mut Clients, node: u32, at: u64, seq: u64, now: bool) -> Option<Property> {
         let request = Some((SESSION, Seq(seq), now));
-        let result = clients.applied(NodeId(node), index(at), request);
-        result.err().map(|violation| violation.property)
+        property(clients.applied(NodeId(node), index(at), request))
     }
 
     #[test]
@@ -104,13 +100,13 @@ mod tests {
         let lost = Some(Property::AcknowledgedWrites);
         let mut clients = Clients::default();
         let early = clients.answered(RequestId(1), (SESSION, Seq(1)));
-        assert_eq!(early.err().map(|violation| violation.property), lost, "executed nowhere");
+        assert_eq!(property(early), lost, "executed nowhere");
         assert_eq!(applies(&mut clients, 1, 3, 1, true), None);
         assert_eq!(clients.answered(RequestId(1), (SESSION, Seq(1))), Ok(()));
         assert_eq!(applies(&mut clients, 2, 3, 1, true), None);
         assert_eq!(applies(&mut clients, 3, 3, 2, true), lost);
         let noop = clients.applied(NodeId(3), index(3), None);
-        assert_eq!(noop.err().map(|violation| violation.property), lost);
+        assert_eq!(property(noop), lost);
         assert_eq!(applies(&mut clients, 3, 4, 2, true), None);
     }
 

@@ -125,7 +125,7 @@ fn is_done(cluster: &Cluster) -> bool {
 /// from the moment it is appended (section 6).
 fn has_good_conditions(cluster: &Cluster) -> bool {
     let config = cluster.members();
-    let soon = cluster.settings().election_timeout_min / 4;
+    let soon = max_delay(cluster);
     let well: Vec<NodeId> =
         cluster.servers().filter(|server| is_healthy(cluster, server)).map(Server::id).collect();
     let network = cluster.network();
@@ -169,34 +169,18 @@ pub(super) fn is_working(cluster: &Cluster, server: &Server) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use kvorum_determinism::rng::Chance;
     use kvorum_raft::Rule;
 
-    use super::super::Run;
     use super::*;
-    use crate::cluster::{
-        Action, ClockChange, ClusterConfig, Consistency, DiskState, LinkChange, Rate, Workload,
-    };
+    use crate::check::Run;
+    use crate::check::test_support::{millis, percent, play_for, workload};
+    use crate::cluster::{Action, ClockChange, ClusterConfig, DiskState, LinkChange, Rate};
 
     const N1: NodeId = NodeId(1);
     const N2: NodeId = NodeId(2);
     const N3: NodeId = NodeId(3);
     const N4: NodeId = NodeId(4);
     const N5: NodeId = NodeId(5);
-
-    fn percent(percent: u32) -> Chance {
-        Chance::from_ppm(percent * 10_000).unwrap()
-    }
-
-    fn millis(millis: u64) -> Duration {
-        Duration::from_millis(millis)
-    }
-
-    fn clients(clients: u32, writes: u32, every: u64) -> Action {
-        let (writes, every) = (percent(writes), millis(every));
-        let reads = Consistency::Linearizable;
-        Action::Clients(Some(Workload { clients, keys: 1, writes, every, reads }))
-    }
 
     fn cut(from: NodeId, to: NodeId) -> Action {
         Action::Cut { from, to }
@@ -210,14 +194,11 @@ mod tests {
     fn stalls_with(nodes: u32, actions: &[Action]) -> bool {
         let mut run = Run::new(ClusterConfig { nodes, seed: 5 });
         // A client keeps asking: without events there are no checks.
-        run.apply(&clients(1, 0, 200)).unwrap();
+        run.apply(&workload(1, 1, 0, 200)).unwrap();
         for action in actions {
             run.apply(action).unwrap();
         }
-        let until = Time::ZERO + Duration::from_secs(12);
-        while run.cluster_mut().next_time().is_some_and(|next| next <= until) {
-            run.step();
-        }
+        play_for(&mut run, Duration::from_secs(12));
         run.violation_of(Property::Liveness).is_some()
     }
 
@@ -230,7 +211,7 @@ mod tests {
         assert!(stalls(&NO_LEADER));
         assert!(!stalls(&[]), "there is a leader that has committed all");
         assert!(!stalls(&[Action::Kill(N1)]), "the others elect one");
-        assert!(!stalls(&[clients(2, 50, 50)]), "there is progress");
+        assert!(!stalls(&[workload(2, 1, 50, 50)]), "there is progress");
     }
 
     #[test]

@@ -20,6 +20,8 @@ mod property;
 mod servers;
 mod steps;
 mod tally;
+#[cfg(test)]
+mod test_support;
 mod window;
 
 use kvorum_determinism::digest::Digest;
@@ -55,7 +57,7 @@ pub struct Run {
     changes: Changes,
     linearizability: Linearizability,
     /// Whether the clients' history is judged: that may cost more than everything else.
-    asks_for_order: bool,
+    checks_linearizability: bool,
     catch_up: CatchUp,
     liveness: Liveness,
     tally: Tally,
@@ -83,7 +85,7 @@ impl Run {
             clients: Clients::default(),
             changes: Changes::default(),
             linearizability: Linearizability::default(),
-            asks_for_order: true,
+            checks_linearizability: true,
             catch_up: CatchUp::default(),
             liveness: Liveness::default(),
             tally: Tally::default(),
@@ -97,8 +99,9 @@ impl Run {
     /// A new cluster for a search for one property (`None` for any). It plays like any run of this configuration, but
     /// records no facts, and checks linearizability only if the search may be for it.
     pub fn about(cluster_config: ClusterConfig, wanted: Option<Property>) -> Self {
-        let asks_for_order = wanted.is_none_or(|wanted| wanted == Property::Linearizability);
-        let mut run = Self { asks_for_order, ..Self::new(cluster_config) };
+        let checks_linearizability =
+            wanted.is_none_or(|wanted| wanted == Property::Linearizability);
+        let mut run = Self { checks_linearizability, ..Self::new(cluster_config) };
         run.cluster.be_quiet();
         run
     }
@@ -340,7 +343,7 @@ impl Run {
                         self.coverage.requested_changes += 1;
                     }
                     self.tally.began(now, *id, operation);
-                    if self.asks_for_order {
+                    if self.checks_linearizability {
                         self.linearizability.began(*id, operation);
                     }
                     Ok(())
@@ -445,19 +448,10 @@ fn observation_of_program<'a>(
 
 #[cfg(test)]
 mod tests {
-    use kvorum_determinism::rng::Chance;
-    use kvorum_determinism::time::Duration;
     use kvorum_raft::{Data, Payload};
 
+    use super::test_support::workload;
     use super::*;
-    use crate::cluster::{Consistency, Workload};
-
-    /// A workload of one client that writes one key.
-    fn a_writer() -> Action {
-        let (writes, every) = (Chance::from_ppm(1_000_000).unwrap(), Duration::from_millis(50));
-        let reads = Consistency::Linearizable;
-        Action::Clients(Some(Workload { clients: 1, keys: 1, writes, every, reads }))
-    }
 
     /// The judges were shown another first entry of the leader. Between events they compare only
     /// the end of a log.
@@ -468,7 +462,7 @@ mod tests {
             let leader = run.cluster.leader().and_then(|id| run.cluster.server(id));
             leader.and_then(Server::node).and_then(|node| node.log().last_index())
         };
-        run.apply(&a_writer()).unwrap();
+        run.apply(&workload(1, 1, 100, 50)).unwrap();
         while last_index(&run) < Index::new(3) {
             run.step().unwrap();
         }

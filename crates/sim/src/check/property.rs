@@ -428,24 +428,7 @@ impl Evidence {
                 "no order of the clients' operations explains the answer to request {}",
                 request.0
             ),
-            Self::TwoLeaders { .. }
-            | Self::Overwritten { .. }
-            | Self::Mismatch { .. }
-            | Self::Missing { .. }
-            | Self::Different { .. }
-            | Self::Diverged { .. }
-            | Self::Beyond { .. }
-            | Self::TwoVotes { .. }
-            | Self::TermWentBack { .. }
-            | Self::CommitWentBack { .. }
-            | Self::NoOverlap { .. }
-            | Self::LeaseOverlap { .. }
-            | Self::TransferGoesOn { .. }
-            | Self::LeftBehind { .. }
-            | Self::Stalled { .. }
-            | Self::Unanswered { .. }
-            | Self::Restless { .. }
-            | Self::Failed { .. } => Ok(()),
+            _ => Ok(()),
         }
     }
 }

@@ -23,8 +23,8 @@ use kvorum_determinism::sorted::{SortedMap, SortedSet};
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::store::{ClientId, Seq, SessionId, Store};
 use kvorum_raft::{
-    Behavior, ByNode, Change, Config, DurableState, Effects, Envelope, Index, Input, Message, Node,
-    NodeId, Note, Settings, Term,
+    Behavior, ByNode, Change, Config, Effects, Envelope, Index, Input, Message, Node, NodeId, Note,
+    Settings, Term,
 };
 
 use actions::random_faults::Chaos;
@@ -269,26 +269,26 @@ impl Cluster {
         self.step_node_and(id, input, |_, _| ()).map(|()| id)
     }
 
-    /// Steps a node, and lets `look` read the effects before they are carried out.
+    /// Steps a node, and lets `inspect` read the effects before they are carried out.
     fn step_node_and<T>(
         &mut self,
         id: NodeId,
         input: Input,
-        look: impl FnOnce(&mut Self, &mut Effects) -> T,
+        inspect: impl FnOnce(&mut Self, &mut Effects) -> T,
     ) -> Option<T> {
         let mut effects = self.effects.take().unwrap_or_default();
         let server = self.servers.get_mut(&id)?;
         let steady = server.clock.steady(self.now);
         server.process.as_mut()?.node.step(steady, input, &mut effects);
         let is_blocked = server.may_be_blocked(self.now, self.settings.election_timeout_min);
-        let seen = look(self, &mut effects);
+        let result = inspect(self, &mut effects);
         self.carry_out(id, &mut effects);
         effects.clear();
         self.effects = Some(effects);
         if is_blocked {
             self.report_blocked(id);
         }
-        Some(seen)
+        Some(result)
     }
 
     fn tick(&mut self, id: NodeId) -> Option<NodeId> {
@@ -313,26 +313,19 @@ impl Cluster {
             && let Some(server) = self.servers.get_mut(&id)
             && server.disk.submit(at, write)
         {
-            let done = at + server.disk.answers_after();
-            self.queue.push(done, Event::Fsync(id, server.incarnation));
+            server.schedule_fsync(at, &mut self.queue);
         }
         for envelope in effects.messages.drain(..) {
-            let to = Endpoint::Node(envelope.to);
-            let Envelope { from: by, term, .. } = envelope;
+            let Envelope { from: by, to, term, .. } = envelope;
+            let vote = |candidate| ServerEvent::Voted { by, term, candidate };
             match envelope.message {
                 Message::RequestVoteResponse { vote_granted: true } => {
-                    self.server_events.push(ServerEvent::Voted {
-                        by,
-                        term,
-                        candidate: envelope.to,
-                    });
+                    self.server_events.push(vote(to))
                 }
-                Message::RequestVote { .. } => {
-                    self.server_events.push(ServerEvent::Voted { by, term, candidate: by });
-                }
+                Message::RequestVote { .. } => self.server_events.push(vote(by)),
                 _ => {}
             }
-            self.send(Endpoint::Node(id), to, Body::Raft(envelope));
+            self.send(Endpoint::Node(id), Endpoint::Node(to), Body::Raft(envelope));
         }
         if let Some(data) = effects.restore.take() {
             self.restore_store(id, &data);
@@ -353,8 +346,8 @@ impl Cluster {
         }
         if !self.is_quiet {
             let at = self.now;
-            let tell = |note| Fact { at, what: FactKind::Server(id, note) };
-            self.facts.extend(notes.drain(..).map(tell));
+            let fact = |note| Fact { at, what: FactKind::Server(id, note) };
+            self.facts.extend(notes.drain(..).map(fact));
         }
         if refuses {
             self.report_blocked(id);
@@ -393,7 +386,7 @@ impl Cluster {
             paused: false,
             inbox: std::collections::VecDeque::new(),
             known_committed: None,
-            told_blocked: Vec::new(),
+            reported_blockages: Vec::new(),
             incarnation: 0,
         };
         self.servers.insert(id, server);
@@ -407,17 +400,17 @@ impl Cluster {
         };
         server.incarnation += 1;
         server.paused = false;
-        server.told_blocked.clear();
+        server.reported_blockages.clear();
         server.busy_until = now;
         server.failure = None;
         let recovered = server.disk.recover();
         let stream = SERVER_STREAMS + u64::from(id.0) + (u64::from(server.incarnation) << 32);
+        let rng = Rng::new(seed, stream);
         if let Some(program) = server.program.clone() {
-            self.start_program(id, program, Rng::new(seed, stream));
+            self.start_program(id, program, rng);
             return recovered;
         }
-        let durable: DurableState = server.disk.durable().clone();
-        let rng = Rng::new(seed, stream);
+        let durable = server.disk.durable().clone();
         let snapshot = durable.snapshot.as_ref();
         let store = snapshot.map(|snapshot| Store::restore(snapshot.data.as_bytes()));
         assert!(!matches!(store, Some(Err(_))), "{id}: the snapshot on disk must contain a store");

@@ -23,6 +23,15 @@ pub enum Endpoint {
     Client(ClientId),
 }
 
+impl Endpoint {
+    pub fn node(self) -> Option<NodeId> {
+        match self {
+            Self::Node(node) => Some(node),
+            Self::Client(_) => None,
+        }
+    }
+}
+
 /// The payload of a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Body {
@@ -126,13 +135,8 @@ impl fmt::Display for LinkChange {
             Some((min, max)) => write!(f, " latency {min}..{max}")?,
             None => {}
         }
-        if let Some(loss) = self.loss {
-            write!(f, " loss {loss}")?;
-        }
-        match self.duplicate {
-            Some(duplicate) => write!(f, " duplicate {duplicate}"),
-            None => Ok(()),
-        }
+        self.loss.iter().try_for_each(|loss| write!(f, " loss {loss}"))?;
+        self.duplicate.iter().try_for_each(|duplicate| write!(f, " duplicate {duplicate}"))
     }
 }
 
@@ -234,7 +238,7 @@ impl Network {
     /// The links whose properties differ from the default.
     pub fn own_links(&self) -> impl Iterator<Item = ((NodeId, NodeId), &Link)> {
         let own = self.links.iter().filter(|(_, link)| **link != self.default);
-        own.map(|(way, link)| (*way, link))
+        own.map(|(ends, link)| (*ends, link))
     }
 
     /// All messages in flight, in no particular order.
@@ -287,15 +291,15 @@ impl Network {
         to: Endpoint,
         body: Body,
     ) -> (Departure, Option<Departure>) {
-        let (link, cut) = self.way(from, to);
+        let (link, cut) = self.route(from, to);
         let twice = self.rng.happens(link.duplicate).then(|| body.clone());
-        let mut post = |body| self.post(now, (from, to), body, (link, cut));
-        let first = post(body);
-        (first, twice.map(post))
+        let mut launch = |body| self.launch(now, (from, to), body, (link, cut));
+        let first = launch(body);
+        (first, twice.map(launch))
     }
 
     /// The properties of the link between two endpoints, and whether it is cut.
-    fn way(&self, from: Endpoint, to: Endpoint) -> (Link, bool) {
+    fn route(&self, from: Endpoint, to: Endpoint) -> (Link, bool) {
         match (from, to) {
             (Endpoint::Node(from), Endpoint::Node(to)) => {
                 (*self.link(from, to), self.is_cut(from, to))
@@ -304,7 +308,7 @@ impl Network {
         }
     }
 
-    fn post(
+    fn launch(
         &mut self,
         now: Time,
         (from, to): (Endpoint, Endpoint),
@@ -344,7 +348,7 @@ impl Network {
     }
 
     pub(super) fn find(&self, which: MessageRef) -> Option<Slot> {
-        let is_meant = |flight: &Flight| match which {
+        let is_selected = |flight: &Flight| match which {
             MessageRef::Numbered(id) => flight.id == id,
             MessageRef::Oldest { kind, from, to } => {
                 flight.body.raft_kind() == Some(kind)
@@ -352,8 +356,8 @@ impl Network {
                     && flight.to == Endpoint::Node(to)
             }
         };
-        let meant = self.flights.iter().filter(|(_, flight)| is_meant(flight));
-        meant.min_by_key(|(_, flight)| flight.id).map(|(place, _)| Slot::new(place))
+        let selected = self.flights.iter().filter(|(_, flight)| is_selected(flight));
+        selected.min_by_key(|(_, flight)| flight.id).map(|(place, _)| Slot::new(place))
     }
 
     /// Takes a message out by hand.
@@ -378,8 +382,7 @@ impl Network {
     /// Sends a copy of a message on its way.
     pub(super) fn copy(&mut self, now: Time, slot: Slot) -> Departure {
         let Flight { from, to, body, .. } = self.flights[slot.place()].clone();
-        let way = self.way(from, to);
-        self.post(now, (from, to), body, way)
+        self.launch(now, (from, to), body, self.route(from, to))
     }
 }
 

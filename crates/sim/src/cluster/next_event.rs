@@ -47,7 +47,7 @@ impl Cluster {
 
     fn look_for_next(&mut self) -> Option<(Time, Event)> {
         let mut queued = self.queue.peek();
-        while queued.is_some_and(|(at, event)| self.is_void(at, event)) {
+        while queued.is_some_and(|(at, event)| self.is_stale(at, event)) {
             self.queue.pop();
             queued = self.queue.peek();
         }
@@ -79,7 +79,7 @@ impl Cluster {
     }
 
     /// Whether a scheduled event is stale and must be skipped.
-    fn is_void(&self, at: Time, event: Event) -> bool {
+    fn is_stale(&self, at: Time, event: Event) -> bool {
         match event {
             Event::Timer(_) => false,
             Event::Mail(slot, id) => !self.network.is_due(at, slot, id),
@@ -93,7 +93,7 @@ impl Cluster {
                 self.clients.pending.get(&request).is_none_or(|pending| pending.timer != timer)
             }
             Event::Turn(client, workload) => self.workload.is_none_or(|current| {
-                client.0 > current.clients || workload != self.workload_generation()
+                client.0 > current.clients || workload != self.queue.workloads
             }),
             Event::Chaos(setting) => self.chaos.level.is_none() || setting != self.chaos.setting,
         }

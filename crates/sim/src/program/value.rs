@@ -101,12 +101,10 @@ impl ProgramValue {
                 digester.number(1 + u64::from(*is));
             }
             Self::Number(number) => {
-                digester.number(3);
-                digester.number(number.to_bits());
+                digester.number(3).number(number.to_bits());
             }
             Self::Text(text) => {
-                digester.number(4);
-                digester.bytes(text.as_bytes());
+                digester.number(4).bytes(text.as_bytes());
             }
             Self::List(items) | Self::Set(items) => {
                 digester.number(if matches!(self, Self::List(_)) { 5 } else { 6 });
@@ -114,16 +112,14 @@ impl ProgramValue {
                 items.iter().for_each(|item| item.add_to(digester));
             }
             Self::Record(fields) => {
-                digester.number(7);
-                digester.number(fields.len() as u64);
+                digester.number(7).number(fields.len() as u64);
                 for (name, value) in fields.iter() {
                     digester.bytes(name.as_bytes());
                     value.add_to(digester);
                 }
             }
             Self::Map(entries) => {
-                digester.number(8);
-                digester.number(entries.len() as u64);
+                digester.number(8).number(entries.len() as u64);
                 for (key, value) in entries.iter() {
                     key.add_to(digester);
                     value.add_to(digester);

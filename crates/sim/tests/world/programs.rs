@@ -9,8 +9,7 @@ use kvorum_raft::NodeId;
 use kvorum_raft::store::{Command, Key, Outcome, Value};
 use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::{
-    Action, ActionError, Answer, ClusterConfig, Consistency, Fact, FactKind, Operation, RequestId,
-    Status, YOU,
+    Action, ActionError, Answer, ClusterConfig, Consistency, Fact, FactKind, Operation, Status, YOU,
 };
 use kvorum_sim::program;
 use kvorum_sim::program::{
@@ -92,9 +91,9 @@ fn clock(
                 ("term", ProgramValue::Number(1.0)),
             ]);
             let send = |to: &NodeId| EffectKind::Send { to: *to, message: message.clone() };
-            let told =
+            let log =
                 EffectKind::Log(format!("{name} at {}", context.now.as_micros() / 1_000).into());
-            (memory, std::iter::once(told).chain(context.peers.iter().map(send)).collect())
+            (memory, std::iter::once(log).chain(context.peers.iter().map(send)).collect())
         }
         Event::Receive { from, message } => {
             (memory, vec![EffectKind::Log(format!("{from}: {message}").into())])
@@ -111,29 +110,27 @@ fn run_of(program: &str, nodes: u32) -> Run {
     run
 }
 
-fn request(run: &mut Run, operation: Operation) -> RequestId {
-    run.apply(&Action::Request { client: YOU, operation, via: Some(N1) }).unwrap().unwrap()
-}
-
-fn set(run: &mut Run, value: &str) -> RequestId {
-    let (key, value) = (Key::new("color").unwrap(), Value::new(value).unwrap());
-    request(run, Operation::Write(Command::Set { key, value }))
-}
-
-fn get(run: &mut Run) -> RequestId {
-    let key = Key::new("color").unwrap();
-    request(run, Operation::Read { key, consistency: Consistency::Linearizable })
-}
-
-/// Plays until a request is answered.
-fn answer(run: &mut Run, id: RequestId) -> Answer {
+/// Sends a request to n1, and plays until it is answered.
+fn request(run: &mut Run, operation: Operation) -> Answer {
+    let id =
+        run.apply(&Action::Request { client: YOU, operation, via: Some(N1) }).unwrap().unwrap();
     loop {
-        run.step().expect("an answer, or the end of the client's patience");
+        run.step().expect("an answer, or the client's timeout");
         let ended = run.cluster_mut().take_finished().find(|ended| ended.id == id);
         if let Some((_, answer)) = ended.and_then(|ended| ended.answer) {
             return answer;
         }
     }
+}
+
+fn set(run: &mut Run, value: &str) -> Answer {
+    let (key, value) = (Key::new("color").unwrap(), Value::new(value).unwrap());
+    request(run, Operation::Write(Command::Set { key, value }))
+}
+
+fn get(run: &mut Run) -> Answer {
+    let key = Key::new("color").unwrap();
+    request(run, Operation::Read { key, consistency: Consistency::Linearizable })
 }
 
 fn color(name: &str) -> Answer {
@@ -143,13 +140,11 @@ fn color(name: &str) -> Answer {
 #[test]
 fn what_was_answered_after_it_was_saved_survives_a_crash() {
     let mut run = run_of("careful", 1);
-    let id = set(&mut run, "blue");
-    assert_eq!(answer(&mut run, id), Answer::Outcome(Outcome::Written));
+    assert_eq!(set(&mut run, "blue"), Answer::Outcome(Outcome::Written));
     run.apply(&Action::Kill(N1)).unwrap();
     assert_eq!(run.cluster().server(N1).unwrap().status(), Status::Down);
     run.apply(&Action::Restart(N1)).unwrap();
-    let id = get(&mut run);
-    assert_eq!(answer(&mut run, id), color("blue"));
+    assert_eq!(get(&mut run), color("blue"));
     assert_eq!(run.violations(), []);
 }
 
@@ -158,12 +153,10 @@ fn what_was_answered_after_it_was_saved_survives_a_crash() {
 fn what_was_answered_before_it_was_saved_can_be_lost() {
     let mut run = run_of("careless", 1);
     run.apply(&Action::Disk { node: N1, fsync: Duration::from_millis(500) }).unwrap();
-    let id = set(&mut run, "blue");
-    assert_eq!(answer(&mut run, id), Answer::Outcome(Outcome::Written));
+    assert_eq!(set(&mut run, "blue"), Answer::Outcome(Outcome::Written));
     run.apply(&Action::Kill(N1)).unwrap();
     run.apply(&Action::Restart(N1)).unwrap();
-    let id = get(&mut run);
-    assert_eq!(answer(&mut run, id), Answer::Value(None));
+    assert_eq!(get(&mut run), Answer::Value(None));
     assert!(run.violation_of(Property::Linearizability).is_some());
 }
 
@@ -172,9 +165,8 @@ fn what_was_answered_before_it_was_saved_can_be_lost() {
 fn a_slow_disk_holds_answers_back() {
     let mut run = run_of("careful", 1);
     run.apply(&Action::Disk { node: N1, fsync: Duration::from_millis(200) }).unwrap();
-    let id = set(&mut run, "blue");
     let began = run.cluster().now();
-    assert_eq!(answer(&mut run, id), Answer::Outcome(Outcome::Written));
+    assert_eq!(set(&mut run, "blue"), Answer::Outcome(Outcome::Written));
     assert!(run.cluster().now().since(began) >= Duration::from_millis(200));
 }
 
@@ -210,8 +202,7 @@ fn a_program_that_fails_ends_its_node_alone_and_can_be_replaced() {
     let server = run.cluster().server(N2).unwrap();
     assert_eq!((server.status(), server.memory()), (Status::Down, None));
     assert_eq!(server.failure().unwrap().to_string(), "it does not know what to do");
-    let id = set(&mut run, "blue");
-    assert_eq!(answer(&mut run, id), Answer::Outcome(Outcome::Written));
+    assert_eq!(set(&mut run, "blue"), Answer::Outcome(Outcome::Written));
     run.apply(&Action::Program { nodes: vec![N2], source: Source::new("careful") }).unwrap();
     assert_eq!(run.cluster().server(N2).unwrap().status(), Status::Running);
 }
@@ -227,8 +218,7 @@ fn a_restart_tells_whether_something_was_saved() {
         facts.last().cloned().unwrap_or_default()
     };
     assert_eq!(restarted(&mut run), "n1 starts again; its program has saved nothing.");
-    let id = set(&mut run, "blue");
-    answer(&mut run, id);
+    set(&mut run, "blue");
     assert_eq!(restarted(&mut run), "n1 starts again with what its program has saved.");
 }
 
@@ -236,11 +226,9 @@ fn a_restart_tells_whether_something_was_saved() {
 #[test]
 fn another_program_finds_what_was_saved() {
     let mut run = run_of("careful", 1);
-    let id = set(&mut run, "blue");
-    answer(&mut run, id);
+    set(&mut run, "blue");
     run.apply(&Action::Program { nodes: vec![N1], source: Source::new("careless") }).unwrap();
-    let id = get(&mut run);
-    assert_eq!(answer(&mut run, id), color("blue"));
+    assert_eq!(get(&mut run), color("blue"));
 }
 
 #[test]

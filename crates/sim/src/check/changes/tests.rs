@@ -2,8 +2,9 @@
 
 use kvorum_determinism::rng::Chance;
 
-use super::super::Run;
 use super::*;
+use crate::check::Run;
+use crate::check::test_support::{play_for, property};
 use crate::cluster::{Action, ClusterConfig, LinkChange};
 
 const N1: NodeId = NodeId(1);
@@ -160,11 +161,7 @@ fn run() -> Run {
 }
 
 fn pass(run: &mut Run, millis: u64) {
-    let until = run.cluster().now() + Duration::from_millis(millis);
-    while run.cluster_mut().next_time().is_some_and(|next| next <= until) {
-        run.step();
-    }
-    run.cluster_mut().rest_until(until);
+    play_for(run, Duration::from_millis(millis));
     assert_eq!(run.violation(), None);
 }
 
@@ -189,8 +186,7 @@ fn answered(
     first(&mut changes, &mut run);
     pass(&mut run, millis);
     changes.look(run.cluster());
-    let result = changes.ended(RequestId(1), answer, run.cluster());
-    result.err().map(|violation| violation.property)
+    property(changes.ended(RequestId(1), answer, run.cluster()))
 }
 
 #[test]
@@ -229,6 +225,6 @@ fn an_answer_for_a_change_that_never_happened_is_rejected() {
     let mut later = Changes::default();
     later.began(RequestId(1), &REMOVE_2, &config(&[1, 3], &[]));
     later.look(&cluster);
-    let told = later.ended(RequestId(1), &Answer::Changed, &cluster);
-    assert_eq!(told, Ok(()), "it had happened before it was requested, and may be undone by now");
+    let result = later.ended(RequestId(1), &Answer::Changed, &cluster);
+    assert_eq!(result, Ok(()), "it had happened before it was requested, and may be undone by now");
 }

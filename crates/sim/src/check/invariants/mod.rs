@@ -204,7 +204,7 @@ impl Invariants {
         let mirror = self.mirrors.or_default(seen.node);
         let mut common = 0;
         let mut chain = mirror.base_chain;
-        let is_moved = mirror.base != seen.base.map_or(0, |base| place(Some(base.index)));
+        let is_moved = mirror.base != place(seen.base.map(|base| base.index));
         if is_moved || mirror.incarnation != seen.incarnation {
             return self.observe(seen);
         }
@@ -281,8 +281,8 @@ impl Invariants {
     }
 
     fn forget_what_all_have_compacted(&mut self) {
-        let least = self.mirrors.values().map(|mirror| mirror.compacted_on_disk.min(mirror.base));
-        if let Some(last) = least.min().and_then(|least| least.checked_sub(1)) {
+        let lowest = self.mirrors.values().map(|mirror| mirror.compacted_on_disk.min(mirror.base));
+        if let Some(last) = lowest.min().and_then(|lowest| lowest.checked_sub(1)) {
             self.entries.forget_before(last);
             self.committed.forget_before(last);
             self.stores.forget_before(last);
@@ -375,15 +375,15 @@ impl Invariants {
         broken(Property::LeaderCompleteness, evidence)
     }
 
-    /// Checks the entries that the node newly considers committed, up to the index `most`.
-    fn check_commit(&mut self, seen: &Observation<'_>, most: usize) -> Result<(), Violation> {
+    /// Checks the entries that the node newly considers committed, up to the index `limit`.
+    fn check_commit(&mut self, seen: &Observation<'_>, limit: usize) -> Result<(), Violation> {
         let Some(mirror) = self.mirrors.get_mut(&seen.node) else {
             return Ok(());
         };
         if seen.commit_index == mirror.commit_index {
             return Ok(());
         }
-        let (from, to) = (place(mirror.commit_index), place(seen.commit_index).min(most));
+        let (from, to) = (place(mirror.commit_index), place(seen.commit_index).min(limit));
         mirror.commit_index = seen.commit_index.min(Index::new(to as u64));
         let unsafe_commit = |evidence| broken(Property::StateMachineSafety, evidence);
         let mut new = false;

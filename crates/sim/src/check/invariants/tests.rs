@@ -1,6 +1,7 @@
 //! For each property a history that must be rejected, and a sound one.
 
 use super::*;
+use crate::check::test_support::{index, property};
 
 fn entry(term: u64, word: &str) -> Entry {
     Entry { term: Term(term), payload: Payload::Command(kvorum_raft::Data::new(word.as_bytes())) }
@@ -33,14 +34,19 @@ fn applied(observation: Observation<'_>, index: u64, store: u64) -> Observation<
     Observation { last_applied: Index::new(index), store_digest: Digest(store), ..at }
 }
 
-/// The property that the last of these observations breaks; all earlier ones must be sound.
-fn judge(history: &[Observation<'_>]) -> Option<Property> {
+/// A judge that has seen these observations, which must be sound.
+fn after(history: &[Observation<'_>]) -> Invariants {
     let mut invariants = Invariants::default();
-    let (last, before) = history.split_last().unwrap();
-    for observation in before {
+    for observation in history {
         assert_eq!(invariants.observe(observation), Ok(()));
     }
-    invariants.observe(last).err().map(|violation| violation.property)
+    invariants
+}
+
+/// The property that the last of these observations breaks; all earlier ones must be sound.
+fn judge(history: &[Observation<'_>]) -> Option<Property> {
+    let (last, before) = history.split_last().unwrap();
+    property(after(before).observe(last))
 }
 
 #[test]
@@ -76,10 +82,8 @@ fn a_leader_that_shortens_or_overwrites_its_log_breaks_append_only() {
 #[test]
 fn an_overwrite_in_the_middle_is_found_by_the_audit() {
     let before = log(&[(1, "a"), (1, "b"), (1, "c")]);
-    let after = log(&[(1, "a"), (1, "x"), (1, "c")]);
-    let mut invariants = Invariants::default();
-    assert_eq!(invariants.observe(&leader(1, 1, &before)), Ok(()));
-    let found = invariants.audit(&leader(1, 1, &after)).unwrap_err();
+    let changed = log(&[(1, "a"), (1, "x"), (1, "c")]);
+    let found = after(&[leader(1, 1, &before)]).audit(&leader(1, 1, &changed)).unwrap_err();
     assert_eq!(found.property, Property::LeaderAppendOnly);
 }
 
@@ -177,7 +181,6 @@ fn evidence(history: &[Observation<'_>]) -> Option<Evidence> {
 
 #[test]
 fn the_evidence_names_the_first_entry_that_is_wrong() {
-    let index = |number| Index::new(number).unwrap();
     let full = log(&[(1, "a"), (1, "b"), (2, "c"), (2, "d")]);
     let changed = log(&[(2, "c"), (2, "x")]);
     let compacted_before_c = compacted(committed(leader(1, 2, &full[2..]), 2), 1, 2);
@@ -201,8 +204,7 @@ fn a_leader_that_has_compacted_more_than_it_owes_lacks_nothing() {
 #[test]
 fn an_audit_of_a_log_that_was_compacted_meanwhile_finds_nothing_wrong() {
     let full = log(&[(1, "a"), (2, "b"), (2, "c")]);
-    let mut invariants = Invariants::default();
-    assert_eq!(invariants.observe(&committed(leader(1, 2, &full), 2)), Ok(()));
+    let mut invariants = after(&[committed(leader(1, 2, &full), 2)]);
     assert_eq!(invariants.audit(&compacted(leader(1, 2, &full[2..]), 2, 2)), Ok(()));
     assert_eq!(invariants.audit(&compacted(leader(1, 2, &full[2..]), 2, 2)), Ok(()), "nor again");
 }
@@ -211,11 +213,9 @@ fn an_audit_of_a_log_that_was_compacted_meanwhile_finds_nothing_wrong() {
 fn a_removed_server_is_not_judged() {
     let full = log(&[(1, "a"), (1, "b")]);
     let judge = |is_gone: bool| {
-        let mut invariants = Invariants::default();
-        assert_eq!(invariants.observe(&leader(1, 1, &full)), Ok(()));
-        assert_eq!(invariants.observe(&leader(2, 2, &full[..1])), Ok(()));
+        let mut invariants = after(&[leader(1, 1, &full), leader(2, 2, &full[..1])]);
         invariants.keep_only(|node| node != NodeId(2) || !is_gone);
-        invariants.observe(&committed(leader(1, 1, &full), 2)).err().map(|found| found.property)
+        property(invariants.observe(&committed(leader(1, 1, &full), 2)))
     };
     assert_eq!(judge(true), None);
     assert_eq!(judge(false), Some(Property::LeaderCompleteness));
@@ -224,10 +224,8 @@ fn a_removed_server_is_not_judged() {
 #[test]
 fn only_what_all_have_compacted_is_forgotten() {
     let full = log(&[(1, "a"), (1, "b"), (1, "c")]);
-    let mut invariants = Invariants::default();
-    for seen in [applied(leader(1, 1, &full), 3, 7), applied(sees(2, 1, &full), 3, 7)] {
-        assert_eq!(invariants.observe(&seen), Ok(()));
-    }
+    let mut invariants =
+        after(&[applied(leader(1, 1, &full), 3, 7), applied(sees(2, 1, &full), 3, 7)]);
     let kept = |invariants: &Invariants| [0, 1, 2].map(|at| invariants.committed.get(at).is_some());
     let one = compacted(applied(leader(1, 1, &full[2..]), 3, 7), 1, 2);
     assert_eq!(invariants.observe(&one), Ok(()));
@@ -239,13 +237,7 @@ fn only_what_all_have_compacted_is_forgotten() {
 
 #[test]
 fn entries_that_give_way_to_others_are_counted() {
-    let overwritten = |history: &[Observation<'_>]| {
-        let mut invariants = Invariants::default();
-        for observation in history {
-            assert_eq!(invariants.observe(observation), Ok(()));
-        }
-        invariants.overwritten_entries()
-    };
+    let overwritten = |history: &[Observation<'_>]| after(history).overwritten_entries();
     let (short, long) = (log(&[(1, "a")]), log(&[(1, "a"), (1, "b"), (1, "c")]));
     let other = log(&[(1, "a"), (2, "x")]);
     assert_eq!(overwritten(&[sees(1, 1, &long), sees(1, 2, &other)]), 2);

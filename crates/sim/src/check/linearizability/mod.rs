@@ -192,30 +192,30 @@ impl<T: Trail> History<T> {
         let is_direct = self.under_way.len() == 1 && self.loose.is_empty()
             || self.under_way.iter().all(|(_, it)| it.operation.is_set());
         let mut reached = if is_direct { States::default() } else { states.clone() };
-        let start = states.iter().map(|(state, way)| (state.clone(), way.clone(), Latest::NONE));
+        let start = states.iter().map(|(state, path)| (state.clone(), path.clone(), Latest::NONE));
         let mut fresh: Vec<_> = start.collect();
         if ends_a_set && *effect == Effect::Wrote {
-            for (state, way) in states.iter() {
-                if !state.has_done(id) && way.has_set_since(ending.rank) {
-                    allowing.add(state.clone(), way.with_overwritten(id));
+            for (state, path) in states.iter() {
+                if !state.has_done(id) && path.has_set_since(ending.rank) {
+                    allowing.add(state.clone(), path.with_overwritten(id));
                 }
             }
         }
-        while let Some((mut state, way, latest)) = fresh.pop() {
+        while let Some((mut state, path, latest)) = fresh.pop() {
             if let Some(result) = state.forget(id) {
                 if result.explains(effect) {
-                    allowing.add(state, way);
+                    allowing.add(state, path);
                 }
                 continue;
             }
             if *effect == Effect::Never {
-                allowing.add(state, way);
+                allowing.add(state, path);
                 continue;
             }
             if !is_direct {
-                self.for_each_successor(&state, &way, latest, id, |next, way, latest| {
-                    if reached.add(next.clone(), way.clone()) {
-                        fresh.push((next, way, latest));
+                self.for_each_successor(&state, &path, latest, id, |next, path, latest| {
+                    if reached.add(next.clone(), path.clone()) {
+                        fresh.push((next, path, latest));
                     }
                 });
             }
@@ -225,7 +225,7 @@ impl<T: Trail> History<T> {
             let (value, result) = state.after(&ending.operation);
             if result.explains(effect) && !(ends_a_set && latest.is_set) {
                 state.value = value;
-                allowing.add(state, way.then(id, &ending.operation, self.begun));
+                allowing.add(state, path.then(id, &ending.operation, self.begun));
             }
         }
         Some(allowing)
@@ -235,7 +235,7 @@ impl<T: Trail> History<T> {
     fn for_each_successor(
         &self,
         state: &State,
-        way: &StatePath<T>,
+        path: &StatePath<T>,
         latest: Latest,
         ending: RequestId,
         mut visit: impl FnMut(State, StatePath<T>, Latest),
@@ -243,22 +243,22 @@ impl<T: Trail> History<T> {
         for (&id, Pending { operation, .. }) in &self.under_way {
             let is_abandoned = self.abandoned.contains(&id);
             let this = Latest { is_set: operation.is_set(), is_abandoned };
-            let is_done = state.has_done(id) || way.has_spent(id);
+            let is_done = state.has_done(id) || path.has_spent(id);
             if id == ending || is_done || latest.is_hidden_by(this, operation) {
                 continue;
             }
             let (value, result) = state.after(operation);
-            let (mut next, mut way) =
-                (state.with_value(value), way.then(id, operation, self.begun));
+            let (mut next, mut path) =
+                (state.with_value(value), path.then(id, operation, self.begun));
             if is_abandoned {
-                way.spend(id);
+                path.spend(id);
             } else {
                 next.note(id, result);
             }
-            visit(next, way, this);
+            visit(next, path, this);
         }
         for value in self.loose.iter() {
-            visit(state.with_value(value.clone()), way.clone(), Latest::NONE);
+            visit(state.with_value(value.clone()), path.clone(), Latest::NONE);
         }
     }
 }

@@ -95,7 +95,7 @@ impl Linearizability<Linearization> {
     /// not have taken effect yet; `None` if too many were pending at once.
     pub fn orders(&self) -> impl Iterator<Item = (&Key, Option<Vec<RequestId>>)> {
         self.keys.iter().map(|(key, history)| {
-            let order = history.states.as_ref().and_then(States::least);
+            let order = history.states.as_ref().and_then(States::shortest);
             (key, order.map(Linearization::operations))
         })
     }

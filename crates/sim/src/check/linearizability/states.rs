@@ -172,12 +172,12 @@ impl<T> Default for States<T> {
 impl States<()> {
     /// The same states, to record from here on how others are reached.
     pub(super) fn with_trail<T: Trail>(&self) -> States<T> {
-        let anew = |way: &StatePath<()>| StatePath {
-            spent: way.spent.clone(),
-            begun_at_set: way.begun_at_set,
+        let anew = |path: &StatePath<()>| StatePath {
+            spent: path.spent.clone(),
+            begun_at_set: path.begun_at_set,
             trail: T::default(),
         };
-        States(self.0.iter().map(|(state, way)| (state.clone(), anew(way))).collect())
+        States(self.0.iter().map(|(state, path)| (state.clone(), anew(path))).collect())
     }
 }
 
@@ -188,23 +188,23 @@ impl<T: Trail> States<T> {
     }
 
     /// Adds a path to a state. Returns `false` if another path makes it redundant.
-    pub(super) fn add(&mut self, state: State, way: StatePath<T>) -> bool {
+    pub(super) fn add(&mut self, state: State, path: StatePath<T>) -> bool {
         let place = match self.0.binary_search_by(|(other, _)| other.cmp(&state)) {
             Ok(place) => place,
             Err(place) => {
-                self.0.insert(place, (state, way));
+                self.0.insert(place, (state, path));
                 return true;
             }
         };
         let is_same = |(other, _): &&(State, StatePath<T>)| *other == state;
         let first = place - self.0[..place].iter().rev().take_while(is_same).count();
         let mut end = place + self.0[place..].iter().take_while(is_same).count();
-        if self.0[first..end].iter().any(|(_, other)| other.covers(&way)) {
+        if self.0[first..end].iter().any(|(_, other)| other.covers(&path)) {
             return false;
         }
-        let superfluous = |(_, other): &mut (State, StatePath<T>)| way.covers(other);
+        let superfluous = |(_, other): &mut (State, StatePath<T>)| path.covers(other);
         end -= self.0.extract_if(first..end, superfluous).count();
-        self.0.insert(end, (state, way));
+        self.0.insert(end, (state, path));
         true
     }
 
@@ -219,29 +219,30 @@ impl<T: Trail> States<T> {
 
     /// The client of an operation gave up: its result is of no interest any more.
     pub(super) fn give_up(&mut self, id: RequestId, is_write: bool) {
-        for (mut state, mut way) in std::mem::take(self).0 {
+        for (mut state, mut path) in std::mem::take(self).0 {
             if state.forget(id).is_some() && is_write {
-                way.spend(id);
+                path.spend(id);
             }
-            self.add(state, way);
+            self.add(state, path);
         }
     }
 
     /// Removes and returns the abandoned writes that have taken effect on every path.
     pub(super) fn take_certain(&mut self) -> Vec<RequestId> {
-        let mut certain = self.0.first().map_or_else(Vec::new, |(_, way)| way.spent.clone());
-        certain.retain(|id| self.0.iter().all(|(_, way)| way.has_spent(*id)));
+        let mut certain = self.0.first().map_or_else(Vec::new, |(_, path)| path.spent.clone());
+        certain.retain(|id| self.0.iter().all(|(_, path)| path.has_spent(*id)));
         if !certain.is_empty() {
-            for (_, way) in &mut self.0 {
-                way.spent.retain(|id| !certain.contains(id));
+            for (_, path) in &mut self.0 {
+                path.spent.retain(|id| !certain.contains(id));
             }
         }
         certain
     }
 
     /// The trail of the state in which the fewest pending or abandoned operations have taken effect.
-    pub(super) fn least(&self) -> Option<&T> {
-        let least = self.0.iter().min_by_key(|(state, way)| state.done.len() + way.spent.len());
-        least.map(|(_, way)| &way.trail)
+    pub(super) fn shortest(&self) -> Option<&T> {
+        let shortest =
+            self.0.iter().min_by_key(|(state, path)| state.done.len() + path.spent.len());
+        shortest.map(|(_, path)| &path.trail)
     }
 }

@@ -3,6 +3,7 @@
 use kvorum_raft::Transfer;
 
 use super::*;
+use crate::check::test_support::property;
 
 fn config(voters: &[u32]) -> Config {
     Config::new(voters.iter().copied().map(NodeId))
@@ -15,10 +16,6 @@ fn at(millis: u64) -> Time {
 /// A server of `config` in `term`, leading or not.
 fn sees<'a>(node: u32, term: u64, leads: bool, config: &'a Config) -> Observation<'a> {
     Observation { is_leader: leads, ..Observation::blank(NodeId(node), Term(term), config) }
-}
-
-fn property(result: Result<(), Violation>) -> Option<Property> {
-    result.err().map(|violation| violation.property)
 }
 
 #[test]
@@ -54,7 +51,7 @@ fn majorities_that_may_be_disjoint_are_rejected() {
         let first = servers.observe(at(1), &sees(1, 2, true, committed));
         servers.committed(committed);
         let then = servers.observe(at(2), &sees(3, term, true, acts_by));
-        first.and(then).err().map(|violation| violation.property)
+        property(first.and(then))
     };
     let broken = Some(Property::QuorumOverlap);
     let three = config(&[1, 2, 3]);
@@ -80,7 +77,7 @@ fn an_election_during_anothers_lease_is_rejected() {
             servers.keep_only(|node| node != NodeId(1));
         }
         let then = servers.observe(at(100), &sees(2, 3, true, &config));
-        first.and(then).err().map(|violation| violation.property)
+        property(first.and(then))
     };
     assert_eq!(judge(101, false), Some(Property::LeaseSafety));
     assert_eq!(judge(100, false), None, "it ended in time");

@@ -8,7 +8,7 @@ use kvorum_raft::{Index, NodeId, Term};
 use super::misstep::Misstep;
 use super::{Blame, Mistake, NodeRecord, entries, witness};
 use crate::cluster::{ProgramStep, RoleKind};
-use crate::program::layout::StateField;
+use crate::program::layout::{StateField, StateLayout};
 use crate::program::{Context, EffectKind, Event, ProgramValue, Source};
 
 /// The data that a node has saved last, and the program that would start with it.
@@ -22,8 +22,7 @@ impl SavedData {
     /// Whether this entry can be seen in the data.
     pub(super) fn shows_entry(&self, index: Index, term: Term) -> bool {
         let layout = &self.source.layout().saved;
-        let entry = self.data.as_ref().and_then(|data| layout.log(data)?.get(place(index)));
-        entry.and_then(|entry| layout.term_of(entry)) == Some(term)
+        self.data.as_ref().is_some_and(|data| contains(layout, data, index, term))
     }
 
     /// Whether the node would have this entry after a crash.
@@ -33,15 +32,15 @@ impl SavedData {
         };
         let layout = &self.source.layout().memory;
         self.shows_entry(index, term)
-            || witness::restart(&self.source, context, Some(data)).is_none_or(|memory| {
-                let entry = layout.log(&memory).and_then(|log| log.get(place(index)));
-                entry.and_then(|entry| layout.term_of(entry)) == Some(term)
-            })
+            || witness::restart(&self.source, context, Some(data))
+                .is_none_or(|memory| contains(layout, &memory, index, term))
     }
 }
 
-fn place(index: Index) -> usize {
-    usize::try_from(index.get() - 1).unwrap_or(usize::MAX)
+/// Whether the log in a memory or in saved data has this entry.
+fn contains(layout: &StateLayout, data: &ProgramValue, index: Index, term: Term) -> bool {
+    let place = usize::try_from(index.get() - 1).unwrap_or(usize::MAX);
+    layout.log(data).and_then(|log| layout.term_of(log.get(place)?)) == Some(term)
 }
 
 /// A vote or an entry that a node promises before it has saved it. Also records what the step saves.

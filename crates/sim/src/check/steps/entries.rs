@@ -70,6 +70,11 @@ pub(super) fn term_at(log: &[Entry], at: u64) -> Option<Term> {
     log.get(place).map(|entry| entry.term)
 }
 
+/// The term and the index of a log's last entry, by which logs are compared in an election.
+pub(super) fn last_entry(log: &[Entry]) -> (u64, u64) {
+    (log.last().map_or(0, |last| last.term.0), log.len() as u64)
+}
+
 fn index(at: u64) -> Index {
     Index::new(at).unwrap_or(Index::FIRST)
 }
@@ -83,13 +88,13 @@ pub(super) fn check_follower(step: &ProgramStep, offer: &ReceivedAppend) -> Opti
     let is_new = before.log != after.log;
     let fits = offer.before == 0 || term_at(&before.log, offer.before) == Some(offer.before_term);
     if let Some(place) = accepted(step, offer) {
-        let deed = if is_new { Blame::Changed(StateField::Log) } else { Blame::Asked(place) };
+        let blame = if is_new { Blame::Changed(StateField::Log) } else { Blame::Asked(place) };
         if !fits {
             return Some((Misstep::Mismatch(index(offer.before)), Blame::Asked(place)));
         }
         let missing = offer.terms().find(|(at, term)| term_at(&after.log, *at) != Some(*term));
         if let Some((at, _)) = missing {
-            return Some((Misstep::NotTaken(index(at)), deed));
+            return Some((Misstep::NotTaken(index(at)), blame));
         }
         if after.log.len() as u64 > offer.last() && offer.conflicts_with(&before.log) {
             return Some((Misstep::KeptAfterConflict(index(offer.last() + 1)), Blame::Cut));
@@ -103,7 +108,7 @@ pub(super) fn check_follower(step: &ProgramStep, offer: &ReceivedAppend) -> Opti
         let removed = index(after.log.len() as u64 + 1);
         return Some((Misstep::Removed(removed), Blame::Cut));
     }
-    let committed = after.commit_index.filter(|_| after.commit_index > before.commit_index)?;
+    let committed = step.new_commit_index()?;
     // An entry of the leader's own term is the leader's, whichever message has brought it. Some labs rely on that.
     let is_leaders =
         step.source.module().is_some() && term_at(&after.log, committed.get()) == Some(offer.term);
@@ -157,7 +162,7 @@ pub(super) fn check_leader(
             return Some((Misstep::Rewrote(index(at)), Blame::Cut));
         }
     }
-    let committed = after.commit_index.filter(|_| after.commit_index > before.commit_index)?;
+    let committed = step.new_commit_index()?;
     let term = term_at(&after.log, committed.get())?;
     let misstep = if Some(term) < after.current_term {
         // No leader can replace an entry that every node has (paper, end of section 5.4.2).

@@ -131,7 +131,7 @@ struct LeaderContact {
     when: (Time, u64),
     step: ProgramStep,
     leader: NodeId,
-    deed: Blame,
+    blame: Blame,
 }
 
 /// The first wrong step.
@@ -200,8 +200,8 @@ impl Steps {
     ) -> Option<Finding> {
         let own = |wrong| Finding { when, step: step.clone(), wrong };
         if let Some(failure) = &step.failed {
-            let deed = failure.place.map_or(Blame::Began, |(line, _)| Blame::Line(line));
-            return Some(own((Misstep::Failed(Arc::clone(&failure.why)), deed)));
+            let blame = failure.place.map_or(Blame::Began, |(line, _)| Blame::Line(line));
+            return Some(own((Misstep::Failed(Arc::clone(&failure.why)), blame)));
         }
         self.knows_votes |= votes::note_vote(step, known);
         let is_module = step.source.module().is_some();
@@ -361,8 +361,8 @@ fn leader_contact(when: (Time, u64), step: &ProgramStep) -> Option<LeaderContact
         return None;
     }
     let answer = step.sent().find(|(_, kind, ..)| *kind == MessageKind::AppendEntriesResponse);
-    let deed = answer.map_or(Blame::Began, |(place, ..)| Blame::Asked(place));
-    Some(LeaderContact { when, step: step.clone(), leader, deed })
+    let blame = answer.map_or(Blame::Began, |(place, ..)| Blame::Asked(place));
+    Some(LeaderContact { when, step: step.clone(), leader, blame })
 }
 
 impl Finding {

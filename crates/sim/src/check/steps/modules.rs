@@ -55,8 +55,8 @@ pub(super) fn with_disk(step: &ProgramStep, known: &mut NodeRecord) -> Option<Mi
         return None;
     }
     let reported = step.after.reported.mistake.as_ref();
-    let reported = reported.map(|(line, words)| (Misstep::Reported(Arc::clone(words)), *line));
-    let reported = reported.map(|(misstep, line)| (misstep, Blame::Line(line)));
+    let reported =
+        reported.map(|(line, words)| (Misstep::Reported(Arc::clone(words)), Blame::Line(*line)));
     reported.or(unsaved).or_else(|| forgotten(step))
 }
 
@@ -107,10 +107,9 @@ pub(super) fn unsaved_commit(
     known: &NodeRecord,
     copies: impl Fn(Index, Term) -> Option<usize>,
 ) -> Option<Mistake> {
-    let (before, after) = (&step.before, &step.after);
-    step.source.module().filter(|module| module.part.needs_disk() && after.is_leader())?;
-    let index = after.commit_index.filter(|_| after.commit_index > before.commit_index)?;
-    let term = entries::term_at(&after.log, index.get())?;
+    step.source.module().filter(|module| module.part.needs_disk() && step.after.is_leader())?;
+    let index = step.new_commit_index()?;
+    let term = entries::term_at(&step.after.log, index.get())?;
     let others = copies(index, term)?.checked_sub(1)?;
     (!known.saved.as_ref()?.shows_entry(index, term) && others * 2 <= step.nodes()).then(|| {
         let words =

@@ -6,9 +6,9 @@
 use std::sync::Arc;
 
 use kvorum_determinism::time::Time;
-use kvorum_raft::{Entry, Index, MessageKind, NodeId, Term, count};
+use kvorum_raft::{Index, MessageKind, NodeId, Term, count};
 
-use super::entries::{ReceivedAppend, term_at};
+use super::entries::{ReceivedAppend, last_entry, term_at};
 use super::misstep::Misstep;
 use super::{Blame, Finding, witness};
 use crate::cluster::ProgramStep;
@@ -181,11 +181,6 @@ fn has_believed(step: &ProgramStep, length: u64, compared: u64) -> Option<bool> 
             && witness::memory_after(step, &Event::Receive { from, message: honest })
                 .is_some_and(|other| other != memory)
     }))
-}
-
-/// The term and the index of a log's last entry, by which logs are compared in an election.
-fn last_entry(log: &[Entry]) -> (u64, u64) {
-    (log.last().map_or(0, |last| last.term.0), log.len() as u64)
 }
 
 /// How a message contradicts the memory of the node that sends it in this step.

@@ -1,7 +1,7 @@
 //! Summarizes a node's memory before a step, and the event that it handled.
 
 use crate::cluster::ProgramStep;
-use crate::counts::counted;
+use crate::counts::{counted, shortened};
 use crate::program::layout::{STATEMENT, StateField, StateLayout};
 use crate::program::{ClientOp, Event, ProgramValue};
 
@@ -51,14 +51,14 @@ pub(super) fn summarize_event(step: &ProgramStep) -> String {
             }
         }
     };
-    cut(text, MAX_EVENT_CHARS)
+    shortened(text, MAX_EVENT_CHARS)
 }
 
 fn fields(record: Option<&ProgramValue>, layout: &StateLayout) -> Vec<(String, String)> {
     record
         .map_or(&[][..], ProgramValue::visible_fields)
         .iter()
-        .map(|(name, value)| (cut(name.to_string(), MAX_VALUE_CHARS), short(value, layout)))
+        .map(|(name, value)| (shortened(name.to_string(), MAX_VALUE_CHARS), short(value, layout)))
         .collect()
 }
 
@@ -68,14 +68,6 @@ fn short(value: &ProgramValue, layout: &StateLayout) -> String {
         Some(term) => {
             format!("{} up to term {term}", counted(entries.len() as u64, "entry", "entries"))
         }
-        None => cut(value.to_string(), MAX_VALUE_CHARS),
+        None => shortened(value.to_string(), MAX_VALUE_CHARS),
     }
-}
-
-fn cut(mut text: String, letters: usize) -> String {
-    if let Some((end, _)) = text.char_indices().nth(letters) {
-        text.truncate(end);
-        text.push('…');
-    }
-    text
 }

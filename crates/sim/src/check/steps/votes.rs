@@ -2,6 +2,7 @@
 
 use kvorum_raft::MessageKind;
 
+use super::entries::last_entry;
 use super::misstep::{MiscountedVote, Misstep};
 use super::{Blame, LeaderContact, Mistake, NodeRecord};
 use crate::cluster::{ProgramStep, RoleKind};
@@ -82,13 +83,11 @@ pub(super) fn votes(step: &ProgramStep, known: &NodeRecord) -> Option<Mistake> {
             messages.number(message, MessageField::LastLogIndex),
             messages.number(message, MessageField::LastLogTerm),
         )
+        && last_entry(&before.log) > (term, index)
     {
-        let own = before.log.last().map_or(0, |last| last.term.0);
-        if (own, before.log.len() as u64) > (term, index) {
-            let is_new = after.voted_for != before.voted_for;
-            let deed = if is_new { Blame::Changed(StateField::Vote) } else { Blame::Asked(place) };
-            return Some((Misstep::OlderLog(candidate), deed));
-        }
+        let is_new = after.voted_for != before.voted_for;
+        let blame = if is_new { Blame::Changed(StateField::Vote) } else { Blame::Asked(place) };
+        return Some((Misstep::OlderLog(candidate), blame));
     }
     None
 }
@@ -136,11 +135,11 @@ pub(super) fn timers<'k>(
     step.after.stance?;
     if !step.has_timer && step.nodes() > 1 {
         let is_new = step.before.stance != step.after.stance;
-        let deed = if is_new { Blame::Changed(StateField::Role) } else { Blame::Began };
-        return Some(((Misstep::NoTimer, deed), None));
+        let blame = if is_new { Blame::Changed(StateField::Role) } else { Blame::Began };
+        return Some(((Misstep::NoTimer, blame), None));
     }
     let heard = disregarded(step, known)?;
-    Some(((Misstep::Impatient(heard.leader), heard.deed), Some(heard)))
+    Some(((Misstep::Impatient(heard.leader), heard.blame), Some(heard)))
 }
 
 /// The message of the leader that a step disregards by starting an election. A program may check the time instead of resetting

@@ -7,11 +7,9 @@ use kvorum_determinism::time::Duration;
 use kvorum_raft::store::{ClientId, Word};
 use kvorum_raft::{NodeId, Refusal, Rule};
 
-use super::super::clients::client::{Consistency, Operation};
-use super::super::clients::workload::Workload;
-use super::super::machine::clock::{Offset, Rate};
-use super::super::machine::disk::DiskState;
-use super::super::network::{LinkChange, MessageRef};
+use crate::cluster::{
+    Consistency, DiskState, LinkChange, MAX_NODES, MessageRef, Offset, Operation, Rate, Workload,
+};
 use crate::program::Source;
 
 /// Something done to a cluster from outside. Its `Display` is the line of the script language that
@@ -201,18 +199,14 @@ impl fmt::Display for Action {
             Self::Remove(node) => write!(f, "remove {node}"),
             Self::Demote(node) => write!(f, "demote {node}"),
             Self::Learn(node) => write!(f, "add {node} learner"),
-            Self::Members(nodes) => write!(f, "members {}", join(nodes.iter())),
+            Self::Members(nodes) => write!(f, "members {}", join(nodes)),
             Self::Kill(node) => write!(f, "kill {node}"),
             Self::KillTorn(node) => write!(f, "kill {node} torn"),
             Self::Wipe(node) => write!(f, "wipe {node}"),
             Self::Restart(node) => write!(f, "restart {node}"),
             Self::Pause(node) => write!(f, "pause {node}"),
             Self::Resume(node) => write!(f, "resume {node}"),
-            Self::Partition(groups) => {
-                let group = |nodes: &Vec<NodeId>| join(nodes.iter());
-                let groups: Vec<String> = groups.iter().map(group).collect();
-                write!(f, "partition {}", groups.join(" | "))
-            }
+            Self::Partition(groups) => write!(f, "partition {}", sides(groups)),
             Self::Heal => write!(f, "heal"),
             Self::Cut { from, to } => write!(f, "cut {from} -> {to}"),
             Self::Mend { from, to } => write!(f, "mend {from} -> {to}"),
@@ -259,8 +253,13 @@ impl fmt::Display for Action {
     }
 }
 
-fn join<T: fmt::Display>(items: impl Iterator<Item = T>) -> String {
-    items.map(|item| item.to_string()).collect::<Vec<_>>().join(" ")
+fn join(nodes: &[NodeId]) -> String {
+    nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
+}
+
+/// `n1 n2 | n3`.
+pub(in crate::cluster) fn sides(groups: &[Vec<NodeId>]) -> String {
+    groups.iter().map(|group| join(group)).collect::<Vec<_>>().join(" | ")
 }
 
 fn write_request(
@@ -269,7 +268,6 @@ fn write_request(
     via: Option<NodeId>,
 ) -> fmt::Result {
     match (operation, via) {
-        // Changes of the membership are actions of their own. They travel as requests.
         (Operation::Read { consistency, .. }, from) => {
             write!(f, "{operation}")?;
             from.iter().try_for_each(|node| write!(f, " from {node}"))?;
@@ -288,9 +286,7 @@ impl fmt::Display for Timing {
         if let Some((min, max)) = self.election {
             write!(f, " election {min}..{max}")?;
         }
-        if let Some(heartbeat) = self.heartbeat {
-            write!(f, " heartbeat {heartbeat}")?;
-        }
+        self.heartbeat.iter().try_for_each(|heartbeat| write!(f, " heartbeat {heartbeat}"))?;
         self.batch.iter().try_for_each(|batch| write!(f, " batch {batch}"))?;
         self.session.iter().try_for_each(|session| write!(f, " session {session}"))?;
         self.drift.iter().try_for_each(|drift| write!(f, " drift {drift}%"))
@@ -316,7 +312,7 @@ impl fmt::Display for ActionError {
                 )
             }
             Self::Full => {
-                write!(f, "the cluster has {} nodes, which is the maximum", super::super::MAX_NODES)
+                write!(f, "the cluster has {MAX_NODES} nodes, which is the maximum")
             }
             Self::Last(node) => write!(f, "{node} is the last node and can't be removed"),
             Self::Down(node) => write!(f, "{node} is down"),

@@ -4,10 +4,8 @@
 
 use kvorum_raft::{Change, Config, NodeId};
 
-use super::super::clients::client::{Operation, RequestId};
-use super::super::facts::fact::FactKind;
-use super::super::{Cluster, MAX_NODES, TouchedNodes, YOU};
 use super::action::ActionError;
+use crate::cluster::{Cluster, FactKind, MAX_NODES, Operation, RequestId, TouchedNodes, YOU};
 
 /// The highest number that a node may have in its name.
 const MAX_NODE_ID: NodeId = NodeId(9_999);

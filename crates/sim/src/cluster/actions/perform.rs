@@ -3,19 +3,16 @@
 use std::sync::Arc;
 
 use kvorum_determinism::sorted::SortedMap;
-use kvorum_determinism::time::{Duration, Time};
+use kvorum_determinism::time::Duration;
 use kvorum_raft::store::ClientId;
-use kvorum_raft::{Change, Config, Input, NodeId, Rule, Settings, count};
+use kvorum_raft::{Change, Config, DurableState, Input, NodeId, Rule, count};
 
-use super::super::clients::client::{Operation, RequestId};
-use super::super::clients::workload::Workload;
-use super::super::event::Event;
-use super::super::facts::fact::{FactKind, Fault};
-use super::super::machine::disk::DiskState;
-use super::super::machine::server::Status;
-use super::super::network::{Endpoint, LinkChange, MessageRef};
-use super::super::{Cluster, TouchedNodes};
 use super::action::{Action, ActionError, ClockChange, MessageAction, Timing};
+use crate::cluster::event::Event;
+use crate::cluster::{
+    Cluster, DiskState, FactKind, Fault, LinkChange, MessageRef, Operation, RequestId, Server,
+    Status, TouchedNodes, Workload,
+};
 use crate::program::Source;
 
 /// The minimum interval of timers and clients. Shorter ones are too fast to watch, and stall the simulation.
@@ -71,15 +68,10 @@ impl Cluster {
                 self.check_link(*from, *to)?;
                 self.network.change_link(*from, *to, check_change(*change)?);
             }
-            Action::Disk { node, fsync } => {
-                let server = self.servers.get_mut(node).ok_or(ActionError::Unknown(*node))?;
-                server.disk.set_fsync(*fsync);
-            }
+            Action::Disk { node, fsync } => self.server_mut(*node)?.disk.set_fsync(*fsync),
             Action::SetDisk { node, state } => self.set_disk(*node, *state)?,
             Action::Clock { node, change } => self.set_clock(*node, *change)?,
-            Action::Cpu { node, takes } => {
-                self.servers.get_mut(node).ok_or(ActionError::Unknown(*node))?.cpu = *takes;
-            }
+            Action::Cpu { node, takes } => self.server_mut(*node)?.cpu = *takes,
             Action::Transfer(node) => self.transfer(*node)?,
             Action::Snapshot(node) => self.snapshot(*node)?,
             Action::Snapshots { every, chunk } => self.set_snapshots(*every, *chunk)?,
@@ -101,7 +93,11 @@ impl Cluster {
     }
 
     pub(super) fn known(&self, node: NodeId) -> Result<Status, ActionError> {
-        self.servers.get(&node).map(super::super::Server::status).ok_or(ActionError::Unknown(node))
+        self.server(node).map(Server::status).ok_or(ActionError::Unknown(node))
+    }
+
+    fn server_mut(&mut self, node: NodeId) -> Result<&mut Server, ActionError> {
+        self.servers.get_mut(&node).ok_or(ActionError::Unknown(node))
     }
 
     fn check_link(&self, from: NodeId, to: NodeId) -> Result<(), ActionError> {
@@ -150,7 +146,7 @@ impl Cluster {
         server.incarnation += 1;
         if let Some((applied, store)) =
             ended.and_then(|it| Some((it.node.last_applied()?, it.store)))
-            && self.ended_store.as_ref().is_none_or(|(most, _)| applied > *most)
+            && self.ended_store.as_ref().is_none_or(|(highest, _)| applied > *highest)
         {
             self.ended_store = Some((applied, Arc::new(store)));
         }
@@ -162,12 +158,10 @@ impl Cluster {
     /// Sets a disk's state. Once a disk lies, Raft's invariants can no longer be asserted.
     #[inline(never)]
     fn set_disk(&mut self, node: NodeId, state: DiskState) -> Result<(), ActionError> {
-        let server = self.servers.get_mut(&node).ok_or(ActionError::Unknown(node))?;
-        server.disk.set_state(state);
+        self.server_mut(node)?.disk.set_state(state);
         if state == DiskState::Lying {
-            let mut settings = self.settings;
-            settings.lapses.add_lost_disk();
-            self.change_settings(settings);
+            self.settings.lapses.add_lost_disk();
+            self.distribute_settings();
         }
         self.report(FactKind::Fault(Fault::DiskSet(node, state)));
         Ok(())
@@ -176,16 +170,13 @@ impl Cluster {
     /// Erases a disk, after which Raft's invariants can no longer be asserted. The node restarts blank, and must learn
     /// the configuration again.
     fn wipe(&mut self, node: NodeId) -> Result<(), ActionError> {
-        self.known(node)?;
         self.end_process(node, false);
-        if let Some(server) = self.servers.get_mut(&node) {
-            server.disk.wipe();
-            server.known_committed = None;
-            server.initial = Config::default();
-        }
-        let mut settings = self.settings;
-        settings.lapses.add_lost_disk();
-        self.change_settings(settings);
+        let server = self.server_mut(node)?;
+        server.disk.wipe();
+        server.known_committed = None;
+        server.initial = Config::default();
+        self.settings.lapses.add_lost_disk();
+        self.distribute_settings();
         self.report(FactKind::Fault(Fault::Wiped(node)));
         Ok(())
     }
@@ -193,7 +184,7 @@ impl Cluster {
     #[inline(never)]
     fn set_clock(&mut self, node: NodeId, change: ClockChange) -> Result<(), ActionError> {
         let now = self.now;
-        let server = self.servers.get_mut(&node).ok_or(ActionError::Unknown(node))?;
+        let server = self.server_mut(node)?;
         if let Some(rate) = change.rate {
             server.clock.set_rate(now, rate);
         }
@@ -216,8 +207,8 @@ impl Cluster {
         if self.known(node)? == Status::Down {
             return Err(ActionError::Down(node));
         }
-        let applied = self.servers.get(&node).and_then(super::super::Server::node);
-        if applied.is_none_or(|node| node.applied_since_snapshot() == 0) {
+        let state = self.server(node).and_then(Server::node);
+        if state.is_none_or(|node| node.applied_since_snapshot() == 0) {
             return Err(ActionError::NothingNew(node));
         }
         self.take_snapshot(node, 0);
@@ -231,8 +222,8 @@ impl Cluster {
         }
         self.snapshots.every = every;
         if let Some(chunk) = chunk {
-            let snapshot_chunk = usize::try_from(chunk).unwrap_or(usize::MAX);
-            self.change_settings(Settings { snapshot_chunk, ..self.settings });
+            self.settings.snapshot_chunk = usize::try_from(chunk).unwrap_or(usize::MAX);
+            self.distribute_settings();
         }
         Ok(())
     }
@@ -242,16 +233,15 @@ impl Cluster {
             return Err(ActionError::Running(node));
         }
         let recovered = self.boot(node);
-        let server = self.servers.get(&node);
-        if let Some(server) = server.filter(|server| server.program().is_some()) {
-            let has_saved = server.disk.durable().snapshot.is_some();
-            self.report(FactKind::Fault(Fault::Relaunched { node, has_saved }));
-            return Ok(());
-        }
-        let log = server.map(|server| &server.disk.durable().log);
-        let entries = log.map_or(0, |log| count(log.last_index()));
-        let snapshot = log.map_or(0, |log| count(log.base().map(|base| base.index)));
-        self.report(FactKind::Fault(Fault::Restarted { node, entries, snapshot, recovered }));
+        let server = self.server_mut(node)?;
+        let DurableState { log, snapshot, .. } = server.disk.durable();
+        let fault = if server.program.is_some() {
+            Fault::Relaunched { node, has_saved: snapshot.is_some() }
+        } else {
+            let snapshot = count(log.base().map(|base| base.index));
+            Fault::Restarted { node, entries: count(log.last_index()), snapshot, recovered }
+        };
+        self.report(FactKind::Fault(fault));
         Ok(())
     }
 
@@ -259,10 +249,7 @@ impl Cluster {
         match self.known(node)? {
             Status::Down => return Err(ActionError::Down(node)),
             Status::Paused => return Err(ActionError::Paused(node)),
-            Status::Running => {}
-        }
-        if let Some(server) = self.servers.get_mut(&node) {
-            server.paused = true;
+            Status::Running => self.server_mut(node)?.paused = true,
         }
         self.report(FactKind::Fault(Fault::Paused(node)));
         Ok(())
@@ -338,25 +325,22 @@ impl Cluster {
         {
             return Err(ActionError::BadTiming);
         }
-        self.session_lasts = session_lasts;
-        self.change_settings(settings);
+        (self.settings, self.session_lasts) = (settings, session_lasts);
+        self.distribute_settings();
         Ok(())
     }
 
     fn switch_rule(&mut self, rule: Rule, on: bool) {
-        let mut settings = self.settings;
-        settings.rules.set(rule, on);
-        settings.lapses.add_rules(settings.rules);
-        self.change_settings(settings);
+        self.settings.rules.set(rule, on);
+        self.settings.lapses.add_rules(self.settings.rules);
+        self.distribute_settings();
         self.report(FactKind::Switched(rule, on));
     }
 
-    fn change_settings(&mut self, settings: Settings) {
-        self.settings = settings;
-        for server in self.servers.values_mut() {
-            if let Some(process) = &mut server.process {
-                process.node.set_settings(settings);
-            }
+    /// Gives every process the cluster's settings. Call this after each change of them.
+    fn distribute_settings(&mut self) {
+        for process in self.servers.values_mut().filter_map(|server| server.process.as_mut()) {
+            process.node.set_settings(self.settings);
         }
     }
 
@@ -395,15 +379,14 @@ impl Cluster {
         let all: Vec<NodeId> = self.servers.keys().copied().collect();
         let nodes = if nodes.is_empty() { &all } else { nodes };
         nodes.iter().try_for_each(|node| self.known(*node).map(drop))?;
-        let ours = || self.servers.values().filter(|server| server.program.is_none());
-        if !self.is_mixed() && ours().any(|server| !nodes.contains(&server.id)) {
+        let built_in = || self.servers.values().filter(|server| server.program.is_none());
+        if !self.is_mixed() && built_in().any(|server| !nodes.contains(&server.id)) {
             // Their logs could contain sessions, members and snapshots, which have no translation.
-            if ours().any(|server| server.disk.durable().current_term.0 > 0) {
+            if built_in().any(|server| server.disk.durable().current_term.0 > 0) {
                 return Err(ActionError::MixedTooLate);
             }
-            let mut settings = self.settings;
-            settings.lapses.add_programs();
-            self.change_settings(settings);
+            self.settings.lapses.add_programs();
+            self.distribute_settings();
         }
         for node in nodes {
             self.end_process(*node, false);
@@ -420,17 +403,15 @@ impl Cluster {
     }
 
     fn expire_timer(&mut self, node: NodeId) -> Result<(), ActionError> {
-        let now: Time = self.now;
-        let status = self.known(node)?;
-        let server = self.servers.get_mut(&node);
-        let steady = server.as_ref().map_or(now, |server| server.clock.steady(now));
-        let expired = server.filter(|_| status == Status::Running).is_some_and(|server| {
-            match (&mut server.process, &mut server.hosted) {
-                (Some(process), _) => process.node.expire_election_timer(steady),
-                (None, Some(hosted)) => hosted.hurry_timer(steady),
-                (None, None) => false,
-            }
-        });
+        let now = self.now;
+        let server = self.server_mut(node)?;
+        let steady = server.clock.steady(now);
+        let expired = match (&mut server.process, &mut server.hosted) {
+            _ if server.paused => false,
+            (Some(process), _) => process.node.expire_election_timer(steady),
+            (None, Some(hosted)) => hosted.hurry_timer(steady),
+            (None, None) => false,
+        };
         if expired { Ok(()) } else { Err(ActionError::NoTimer(node)) }
     }
 
@@ -463,14 +444,5 @@ fn check_change(change: LinkChange) -> Result<LinkChange, ActionError> {
     match change.latency {
         Some((min, max)) if max < min => Err(ActionError::BadTiming),
         _ => Ok(change),
-    }
-}
-
-impl Endpoint {
-    pub fn node(self) -> Option<NodeId> {
-        match self {
-            Self::Node(node) => Some(node),
-            Self::Client(_) => None,
-        }
     }
 }

@@ -7,7 +7,7 @@ use kvorum_determinism::time::Duration;
 use kvorum_raft::store::{ClientId, Command, Key, Value};
 use kvorum_raft::{Change, NodeId};
 
-use super::super::{
+use crate::cluster::{
     Action, ClockChange, Cluster, Consistency, DiskState, Event, Operation, Rate, Server, Status,
     YOU,
 };
@@ -70,45 +70,32 @@ impl FaultKind {
 
     /// The name by which users select it.
     pub const fn name(self) -> &'static str {
-        match self {
-            Self::Kill => "kill",
-            Self::Tear => "tear",
-            Self::Pause => "pause",
-            Self::Timeout => "timeout",
-            Self::Partition => "partition",
-            Self::Cut => "cut",
-            Self::Fsync => "fsync",
-            Self::Cpu => "cpu",
-            Self::Clock => "clock",
-            Self::Membership => "membership",
-            Self::Transfer => "transfer",
-            Self::Snapshot => "snapshot",
-            Self::Leader => "leader",
-            Self::Disk => "disk",
-            Self::Ask => "ask",
-            Self::Demote => "demote",
-        }
+        self.texts().0
     }
 
     /// A description in a few words.
     pub const fn about(self) -> &'static str {
+        self.texts().1
+    }
+
+    const fn texts(self) -> (&'static str, &'static str) {
         match self {
-            Self::Kill => "a node is killed but keeps its disk",
-            Self::Tear => "a node is killed, and its last write may be torn",
-            Self::Pause => "a process pauses for a while",
-            Self::Timeout => "an election timer runs out early",
-            Self::Partition => "some nodes are cut off from the others",
-            Self::Cut => "a link is cut in one direction",
-            Self::Fsync => "a disk becomes slow",
-            Self::Cpu => "a processor becomes slow",
-            Self::Clock => "clocks run fast or slow, within what leases allow",
-            Self::Membership => "nodes are added and removed",
-            Self::Transfer => "the leader hands over to another node",
-            Self::Snapshot => "a node takes a snapshot",
-            Self::Leader => "faults target the leader",
-            Self::Disk => "a disk is full or fails, and its node stops",
-            Self::Ask => "named clients send requests, even to followers",
-            Self::Demote => "voters become learners, and learners voters",
+            Self::Kill => ("kill", "a node is killed but keeps its disk"),
+            Self::Tear => ("tear", "a node is killed, and its last write may be torn"),
+            Self::Pause => ("pause", "a process pauses for a while"),
+            Self::Timeout => ("timeout", "an election timer runs out early"),
+            Self::Partition => ("partition", "some nodes are cut off from the others"),
+            Self::Cut => ("cut", "a link is cut in one direction"),
+            Self::Fsync => ("fsync", "a disk becomes slow"),
+            Self::Cpu => ("cpu", "a processor becomes slow"),
+            Self::Clock => ("clock", "clocks run fast or slow, within what leases allow"),
+            Self::Membership => ("membership", "nodes are added and removed"),
+            Self::Transfer => ("transfer", "the leader hands over to another node"),
+            Self::Snapshot => ("snapshot", "a node takes a snapshot"),
+            Self::Leader => ("leader", "faults target the leader"),
+            Self::Disk => ("disk", "a disk is full or fails, and its node stops"),
+            Self::Ask => ("ask", "named clients send requests, even to followers"),
+            Self::Demote => ("demote", "voters become learners, and learners voters"),
         }
     }
 
@@ -188,18 +175,13 @@ impl FaultMix {
         rng: &mut Rng,
     ) -> Option<Vec<Action>> {
         let other = rng.pick(servers)?.id();
-        let alone = Action::Partition(vec![vec![leader]]);
-        let with_other = Action::Partition(vec![if other == leader {
-            vec![leader]
-        } else {
-            vec![leader, other]
-        }]);
-        let mut actions = vec![match rng.range(0..=3) {
+        let side = match rng.range(0..=3) {
             0 => return Some(vec![Action::Kill(leader)]),
             1 => return Some(vec![Action::Pause(leader)]),
-            2 => alone,
-            _ => with_other,
-        }];
+            3 if other != leader => vec![leader, other],
+            _ => vec![leader],
+        };
+        let mut actions = vec![Action::Partition(vec![side])];
         if self.kinds.contains(&FaultKind::Membership) && cluster.members().voters().len() > 3 {
             let leaves = rng.pick(servers)?.id();
             let operation = Operation::Change(Change::Remove(leaves));
@@ -293,7 +275,7 @@ fn some_of(servers: &[&Server], rng: &mut Rng) -> Vec<NodeId> {
 }
 
 /// The stream of the run's randomness that the dial draws from.
-pub(in crate::cluster) const STREAM: u64 = 5;
+const STREAM: u64 = 5;
 
 /// Roughly the mean pause between two faults at the dial's lowest setting.
 const MAX_MEAN_PAUSE: Duration = Duration::from_secs(4);

@@ -367,7 +367,8 @@ impl Clients {
         &mut self,
         client: ClientId,
         operation: &Operation,
-        (now, session_lasts): (Time, Duration),
+        now: Time,
+        session_lasts: Duration,
     ) -> (RequestId, Call) {
         self.next_request += 1;
         let call = match operation {
@@ -406,15 +407,15 @@ impl Clients {
         answer: Answer,
     ) -> Option<(RequestTrace, Option<(SessionId, Seq)>)> {
         let PendingRequest { mut request_trace, call, .. } = self.pending.remove(&id)?;
-        let wrote = match &call {
+        let wrote = match call {
             Call::Write(request) => Some((request.session, request.seq)),
             Call::Read { .. } | Call::Change(_) => None,
         };
-        if let Call::Write(request) = call
-            && let Some(session) = self.sessions.get_mut(&request.session.client)
-            && session.opened.as_micros() == request.session.opened
+        if let Some((SessionId { client, opened }, seq)) = wrote
+            && let Some(session) = self.sessions.get_mut(&client)
+            && session.opened.as_micros() == opened
         {
-            session.unanswered.remove(&request.seq);
+            session.unanswered.remove(&seq);
             if let Answer::Outcome(Outcome::Expired(clock)) = answer {
                 // Use the store's time if the client's clock is behind it.
                 let opened = now.max(Time::from_micros(clock)).max(session.next_opening());
@@ -428,12 +429,5 @@ impl Clients {
     /// Whether the client waits for an answer.
     pub(in crate::cluster) fn is_busy(&self, client: ClientId) -> bool {
         self.pending.values().any(|pending| pending.request_trace.client == client)
-    }
-
-    /// Adds a hop to a request's trace.
-    pub(in crate::cluster) fn note(&mut self, id: RequestId, at: Time, hop: Hop) {
-        if let Some(pending) = self.pending.get_mut(&id) {
-            pending.request_trace.hops.push((at, hop));
-        }
     }
 }

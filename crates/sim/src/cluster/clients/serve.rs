@@ -6,16 +6,14 @@ use kvorum_raft::{
     ReadMode, Refusal, Rule, Term,
 };
 
-use super::super::event::Event;
-use super::super::facts::fact::FactKind;
-use super::super::machine::server::{PendingRead, Process, Proposal, ReadTarget, Requester};
-use super::super::machine::translation;
-use super::super::network::{Body, Endpoint};
-use super::super::{Cluster, ServerEvent};
 use super::client::{
     ATTEMPT_TIMEOUT, Answer, BACKOFF, CLIENT_TIMEOUT, Call, CallEvent, ClientAnswer, ClientRequest,
     Consistency, Hop, Operation, PendingRequest, Postponement, Reply, RequestId, RequestTrace,
 };
+use crate::cluster::event::Event;
+use crate::cluster::machine::server::{PendingRead, Process, Proposal, ReadTarget, Requester};
+use crate::cluster::machine::translation;
+use crate::cluster::{Body, Cluster, Endpoint, FactKind, ServerEvent};
 
 /// The servers' side.
 impl Cluster {
@@ -65,7 +63,7 @@ impl Cluster {
                 let (now, server) = (self.now, self.servers.get_mut(&by)?);
                 let leased = mode == ReadMode::Lease && server.lease_end() > Some(now);
                 let process = server.process.as_mut()?;
-                process.reads.insert(id, PendingRead { sought: ReadTarget::Value(key), asker });
+                process.reads.insert(id, PendingRead { target: ReadTarget::Value(key), asker });
                 let asks = process.node.settings().rules.on(Rule::ReadConfirmation);
                 if process.node.is_leader() && asks && !leased && mode != ReadMode::Leader {
                     self.note(id, Hop::Confirming { by });
@@ -118,16 +116,16 @@ impl Cluster {
     /// Removes and returns the clients that waited for a superseded change, each with the change that superseded it.
     fn take_ended(&mut self, at: NodeId, notes: &[Note]) -> Vec<(Requester, Change)> {
         let Some(process) = self.process_mut(at) else { return Vec::new() };
-        let mut told = Vec::new();
+        let mut superseded = Vec::new();
         for note in notes {
             let Note::ChangeEnded { ended, by } = note else { continue };
             let is_ended = |waiting: &mut Proposal| waiting.change.as_ref() == Some(ended);
             let proposed = process.proposals.extract_if(|_, waiting| is_ended(waiting));
             let waiting = proposed.map(|(_, waiting)| waiting);
             let waiting = waiting.chain(process.changing.extract_if(.., is_ended));
-            told.extend(waiting.map(|waiting| (waiting.asker, by.clone())));
+            superseded.extend(waiting.map(|waiting| (waiting.asker, by.clone())));
         }
-        told
+        superseded
     }
 
     /// Registers the client as waiting for the entry at `position`.
@@ -183,8 +181,8 @@ impl Cluster {
     /// first confirms the leadership, as a read does (thesis, section 6.4).
     fn confirm_no_change(&mut self, by: NodeId, asker: Requester) {
         let Some(process) = self.process_mut(by) else { return };
-        let sought = ReadTarget::NoChange;
-        process.reads.insert(asker.id, PendingRead { sought, asker });
+        let target = ReadTarget::NoChange;
+        process.reads.insert(asker.id, PendingRead { target, asker });
         self.note(asker.id, Hop::Confirming { by });
         self.step_node(by, Input::Read(ReadId(asker.id.0), ReadMode::ReadIndex));
     }
@@ -253,7 +251,7 @@ impl Cluster {
         let Some(process) = self.process_mut(by) else {
             return;
         };
-        let Some(PendingRead { sought, asker }) = process.reads.remove(&RequestId(id.0)) else {
+        let Some(PendingRead { target, asker }) = process.reads.remove(&RequestId(id.0)) else {
             return;
         };
         let reply = match answer {
@@ -262,7 +260,7 @@ impl Cluster {
                     process.node.last_applied() >= read_index,
                     "{by} must have applied what it reads"
                 );
-                Reply::Done(match sought {
+                Reply::Done(match target {
                     ReadTarget::Value(key) => Answer::Value(process.store.get(&key).cloned()),
                     ReadTarget::NoChange => Answer::Changed,
                 })
@@ -290,19 +288,16 @@ impl Cluster {
     }
 
     pub(in crate::cluster) fn reply(&mut self, by: NodeId, asker: Requester, reply: Reply) {
-        let hop = match &reply {
-            Reply::Done(_) => Some(Hop::Answered { by }),
-            Reply::Redirect(leader) => Some(Hop::Redirected { by, leader: *leader }),
-            Reply::Busy => None,
-        };
-        if let Some(hop) = hop {
-            self.note(asker.id, hop);
+        match reply {
+            Reply::Done(_) => self.note(asker.id, Hop::Answered { by }),
+            Reply::Redirect(leader) => self.note(asker.id, Hop::Redirected { by, leader }),
+            Reply::Busy => {}
         }
-        let body = Body::Answer(asker.answer(reply));
+        let body = Body::Answer(ClientAnswer { id: asker.id, attempt: asker.attempt, reply });
         self.send(Endpoint::Node(by), Endpoint::Client(asker.client), body);
     }
 
-    fn process_mut(&mut self, id: NodeId) -> Option<&mut Process> {
+    pub(in crate::cluster) fn process_mut(&mut self, id: NodeId) -> Option<&mut Process> {
         self.servers.get_mut(&id)?.process.as_mut()
     }
 }
@@ -316,8 +311,7 @@ impl Cluster {
         operation: Operation,
         via: Option<NodeId>,
     ) -> RequestId {
-        let terms = (self.now, self.session_lasts);
-        let (id, call) = self.clients.new_call(client, &operation, terms);
+        let (id, call) = self.clients.new_call(client, &operation, self.now, self.session_lasts);
         self.clients.named.extend(client.name().map(|_| client));
         let target = via
             .or(self.clients.believed_leader.get(&client).copied())
@@ -354,12 +348,11 @@ impl Cluster {
         pending.attempt += 1;
         pending.timer += 1;
         pending.pausing = false;
-        let timer = pending.timer;
         let (client, attempt, target) =
             (pending.request_trace.client, pending.attempt, pending.target);
         let call = pending.call.clone();
         let deadline = (self.now + ATTEMPT_TIMEOUT).min(pending.give_up_at);
-        self.queue.push(deadline, Event::ClientTimer(id, timer));
+        self.queue.push(deadline, Event::ClientTimer(id, pending.timer));
         self.note(id, Hop::Sent { to: target, attempt });
         let body = Body::Request(ClientRequest { id, client, attempt, call });
         self.send(Endpoint::Client(client), Endpoint::Node(target), body);
@@ -388,16 +381,16 @@ impl Cluster {
                 self.clients.believed_leader.insert(pending.request_trace.client, leader);
                 self.attempt(id);
             }
-            Reply::Redirect(_) => self.ask_again_later(id, true),
-            Reply::Busy => self.ask_again_later(id, false),
+            Reply::Redirect(_) => {
+                self.turn_to_next(id);
+                self.ask_again_later(id);
+            }
+            Reply::Busy => self.ask_again_later(id),
         }
     }
 
-    /// Retries after a backoff; at the next node if `elsewhere`.
-    fn ask_again_later(&mut self, id: RequestId, elsewhere: bool) {
-        if elsewhere {
-            self.turn_to_next(id);
-        }
+    /// Retries after a backoff.
+    fn ask_again_later(&mut self, id: RequestId) {
         let Some(pending) = self.clients.pending.get_mut(&id) else {
             return;
         };
@@ -463,19 +456,18 @@ impl Cluster {
         if self.is_quiet {
             return;
         }
-        let Some(pending) = self.clients.pending.get(&id) else {
+        let Some(pending) = self.clients.pending.get_mut(&id) else {
             return;
         };
-        let client = pending.request_trace.client;
+        let RequestTrace { client, ref operation, ref mut hops, .. } = pending.request_trace;
         // A postponed request gets the same reason at each retry; report it once.
         let is_known = matches!(hop, Hop::Postponed { .. } | Hop::AwaitsLearner { .. })
-            && pending.request_trace.hops.iter().any(|(_, known)| *known == hop);
-        if !client.is_by_hand() || is_known {
-            return;
+            && hops.iter().any(|(_, known)| *known == hop);
+        if client.is_by_hand() && !is_known {
+            hops.push((self.now, hop));
+            let operation = operation.clone();
+            self.report(FactKind::Request { id, client, operation, hop });
         }
-        let operation = pending.request_trace.operation.clone();
-        self.clients.note(id, self.now, hop);
-        self.report(FactKind::Request { id, client, operation, hop });
     }
 
     /// A client of the workload takes its turn.
@@ -490,9 +482,5 @@ impl Cluster {
         if let Ok(operation) = workload.operation(&mut self.workload_rng, self.events) {
             self.begin_request(client, operation, None);
         }
-    }
-
-    pub(in crate::cluster) fn workload_generation(&self) -> u64 {
-        self.queue.workloads
     }
 }

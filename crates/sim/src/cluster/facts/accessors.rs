@@ -5,12 +5,12 @@ use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::store::{ClientId, Store};
 use kvorum_raft::{Behavior, Config, Index, Node, NodeId, Role, Settings, SharedEntries, count};
 
-use super::super::clients::client::{CallEvent, RequestTrace};
-use super::super::clients::workload::Workload;
-use super::super::machine::server::{Process, Server, Status};
-use super::super::network::{Flight, Network};
-use super::super::{Cluster, ClusterConfig, ProgramStep, ServerEvent, SnapshotPolicy};
 use super::fact::Fact;
+use crate::cluster::machine::server::Process;
+use crate::cluster::{
+    CallEvent, Cluster, ClusterConfig, Flight, Network, ProgramStep, RequestTrace, Server,
+    ServerEvent, SnapshotPolicy, Status, Workload,
+};
 use crate::program::module::ModuleRef;
 
 impl Cluster {

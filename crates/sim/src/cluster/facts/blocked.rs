@@ -8,10 +8,9 @@ use std::fmt;
 use kvorum_determinism::time::Duration;
 use kvorum_raft::{Agreement, Index, Message, Node, NodeId, Role, Rule, Settings};
 
-use super::super::Cluster;
-use super::super::machine::server::{Server, Status};
 use super::fact::{FactKind, Topic};
 use super::sentences::CountOfNeeded;
+use crate::cluster::{Cluster, Server, Status};
 use crate::counts::{counted, noun};
 
 /// A server that can't go on for now.
@@ -126,14 +125,14 @@ impl Cluster {
         let Some(blocked) = blocked else {
             // Elections repeat while there is no leader, so don't report their obstacles again.
             let goes_on = server.node().is_some_and(|node| node.leader().is_none());
-            server.told_blocked.retain(|on| goes_on && on.topic() == Topic::Election);
+            server.reported_blockages.retain(|on| goes_on && on.topic() == Topic::Election);
             return;
         };
         // A membership change was already reported when it was proposed.
-        let is_told =
-            matches!(blocked.on, BlockedOn::Change(_)) || server.told_blocked.contains(&blocked.on);
-        if !is_told {
-            server.told_blocked.push(blocked.on.clone());
+        let is_reported = matches!(blocked.on, BlockedOn::Change(_))
+            || server.reported_blockages.contains(&blocked.on);
+        if !is_reported {
+            server.reported_blockages.push(blocked.on.clone());
             self.report(FactKind::Blocked(Box::new(blocked)));
         }
     }
@@ -144,9 +143,11 @@ impl Cluster {
         let explains = |on: &BlockedOn| {
             matches!(on, BlockedOn::LostEntries { .. } | BlockedOn::Unheard { .. })
         };
-        let told =
-            self.servers.get(&id).is_some_and(|server| server.told_blocked.iter().any(explains));
-        told && self.blocked(id).is_some_and(|blocked| explains(&blocked.on))
+        let is_reported = self
+            .servers
+            .get(&id)
+            .is_some_and(|server| server.reported_blockages.iter().any(explains));
+        is_reported && self.blocked(id).is_some_and(|blocked| explains(&blocked.on))
     }
 
     /// Detects a follower that hears its leader but can't answer.
@@ -374,7 +375,7 @@ impl fmt::Display for Blockage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let node = self.node;
         match &self.on {
-            BlockedOn::Disk(awaited) => write_disk(f, node, *awaited),
+            BlockedOn::Disk(waiter) => write_disk(f, node, *waiter),
             BlockedOn::LostEntries { leader, last } => write!(
                 f,
                 "{leader} relies on entries up to {last} that {node} has lost, and only sends it later ones (§5.3)."
@@ -398,7 +399,7 @@ impl fmt::Display for Blockage {
                 write!(f, " (§5.3).")
             }
             BlockedOn::Learner { learner, obstacle } => {
-                let kept = match obstacle {
+                let reason = match obstacle {
                     Some(ObstacleKind::Down) => ", which is down,",
                     Some(ObstacleKind::Paused) => ", which is paused,",
                     Some(_) => ", which can't be reached,",
@@ -406,7 +407,7 @@ impl fmt::Display for Blockage {
                 };
                 write!(
                     f,
-                    "{node} waits for {learner}{kept} to catch up with its log before {learner} gets a vote \
+                    "{node} waits for {learner}{reason} to catch up with its log before {learner} gets a vote \
                      (thesis §4.2.1)."
                 )
             }
@@ -429,9 +430,9 @@ fn wait_for_disks(in_reach: &Agreement, others: &[Obstacle]) -> bool {
         .all(|half| half.agree + slow >= half.needed)
 }
 
-fn write_disk(f: &mut fmt::Formatter<'_>, node: NodeId, awaited: DiskWaiter) -> fmt::Result {
+fn write_disk(f: &mut fmt::Formatter<'_>, node: NodeId, waiter: DiskWaiter) -> fmt::Result {
     write!(f, "{node} waits for its disk: ")?;
-    match awaited {
+    match waiter {
         DiskWaiter::OwnVote => {
             write!(f, "it asks for votes only once its own vote is on disk (Figure 2).")
         }
@@ -450,13 +451,11 @@ fn write_disk(f: &mut fmt::Formatter<'_>, node: NodeId, awaited: DiskWaiter) -> 
 
 /// `; n2 is down; n3 and n4 can't be reached`.
 fn write_obstacles(f: &mut fmt::Formatter<'_>, node: NodeId, others: &[Obstacle]) -> fmt::Result {
-    others.iter().try_for_each(|obstacle| {
-        write!(f, "; ")?;
-        write_obstacle(f, node, obstacle)
-    })
+    others.iter().try_for_each(|obstacle| write_obstacle(f, node, obstacle))
 }
 
 fn write_obstacle(f: &mut fmt::Formatter<'_>, node: NodeId, obstacle: &Obstacle) -> fmt::Result {
+    write!(f, "; ")?;
     write_nodes(f, &obstacle.nodes)?;
     let verb = |one, many| noun(obstacle.nodes.len() as u64, one, many);
     match obstacle.kind {

@@ -8,15 +8,15 @@ use kvorum_determinism::time::Time;
 use kvorum_raft::store::ClientId;
 use kvorum_raft::{MessageKind, NodeId, Note, RefusedVote, Rule};
 
-use super::super::actions::action::{ClockChange, MessageAction};
-use super::super::clients::client::{Answer, Hop, Operation, RequestId};
-use super::super::machine::disk::{DiskRecovery, DiskState};
-use super::super::machine::raft_fields::RoleKind;
-use super::super::network::{Body, Endpoint, Loss};
 use super::blocked::Blockage;
 use super::programs::RaftChange;
-use super::requests::{ClientName, write_answer, write_hop};
+use super::requests::{write_answer, write_hop};
 use super::sentences;
+use crate::cluster::actions::action::sides;
+use crate::cluster::{
+    Answer, Body, ClockChange, DiskRecovery, DiskState, Endpoint, Hop, Loss, MessageAction,
+    Operation, RequestId, RoleKind,
+};
 use crate::counts::{counted, noun};
 use crate::program::Failure;
 
@@ -184,19 +184,19 @@ impl FactKind {
                 | Note::RefusedVote { .. }
                 | Note::CountedVote { .. }
                 | Note::BecameLeader { .. }
-                | Note::SteppedDown { .. } => Topic::Election,
-                Note::Committed { .. } | Note::LearnedCommit { .. } => Topic::Commit,
-                Note::ProposedConfig { .. } | Note::ChangeEnded { .. } => Topic::Membership,
-                Note::TransferBegan { .. }
+                | Note::SteppedDown { .. }
+                | Note::TransferBegan { .. }
                 | Note::AskedToStand { .. }
                 | Note::TransferEnded { .. } => Topic::Election,
+                Note::Committed { .. } | Note::LearnedCommit { .. } => Topic::Commit,
+                Note::ProposedConfig { .. } | Note::ChangeEnded { .. } => Topic::Membership,
+                Note::ConfirmedRead { .. } => Topic::Client,
                 Note::TookSnapshot { .. }
                 | Note::SendsSnapshot { .. }
                 | Note::GaveUpSnapshot { .. }
                 | Note::InstalledSnapshot { .. }
-                | Note::RefusedSnapshot { .. } => Topic::Replication,
-                Note::ConfirmedRead { .. } => Topic::Client,
-                Note::Proposed { .. }
+                | Note::RefusedSnapshot { .. }
+                | Note::Proposed { .. }
                 | Note::Appended { .. }
                 | Note::Truncated { .. }
                 | Note::Conflicted { .. }
@@ -207,7 +207,7 @@ impl FactKind {
             Self::Fault(_) | Self::Lost { .. } | Self::Handled { .. } | Self::Switched(..) => {
                 Topic::Fault
             }
-            Self::Shifted(_, shift) => shift.topic(),
+            Self::Shifted(_, change) => change.topic(),
             Self::Said { .. } | Self::Printed { is_problem: false, .. } => Topic::Program,
             Self::Failed(..) | Self::Printed { .. } => Topic::Fault,
             Self::Blocked(blocked) => blocked.on.topic(),
@@ -232,7 +232,7 @@ impl FactKind {
                     | Note::ConfirmedRead { .. }
                     | Note::LearnedCommit { .. }
             ),
-            Self::Shifted(node, shift) => shift.is_detail(*node),
+            Self::Shifted(node, change) => change.is_detail(*node),
             Self::Lost { loss, .. } => *loss != Loss::Dropped,
             _ => false,
         }
@@ -281,7 +281,7 @@ impl fmt::Display for FactKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Server(node, note) => sentences::write_note(f, *node, note),
-            Self::Shifted(node, shift) => shift.write(f, *node),
+            Self::Shifted(node, change) => change.write(f, *node),
             Self::Said { node, line, words } => write!(f, "{node}, line {line}: {words}"),
             Self::Printed { node, words, .. } => write!(f, "{node}: {words}"),
             Self::Failed(node, failure) => write!(f, "The program of {node} has ended: {failure}."),
@@ -312,11 +312,9 @@ impl fmt::Display for FactKind {
                     MessageAction::Deliver => write!(f, "is delivered at once, by hand."),
                 }
             }
-            Self::Request { client, operation, hop, .. } => {
-                write_hop(f, ClientName(*client), operation, hop)
-            }
+            Self::Request { client, operation, hop, .. } => write_hop(f, *client, operation, hop),
             Self::Answered { client, operation, answer, .. } => {
-                write_answer(f, ClientName(*client), operation, answer)
+                write_answer(f, *client, operation, answer)
             }
         }
     }
@@ -358,7 +356,7 @@ impl fmt::Display for Fault {
             ),
             Self::Restarted { node, entries, snapshot, recovered } => {
                 write!(f, "{node} starts again ")?;
-                write_found(f, *entries, *snapshot, *recovered)
+                write_recovery(f, *entries, *snapshot, *recovered)
             }
             Self::Relaunched { node, has_saved: true } => {
                 write!(f, "{node} starts again with what its program has saved.")
@@ -374,13 +372,7 @@ impl fmt::Display for Fault {
             }
             Self::Paused(node) => write!(f, "{node} is paused; its messages wait."),
             Self::Resumed(node) => write!(f, "{node} resumes."),
-            Self::Partitioned(groups) => {
-                let side = |group: &Vec<NodeId>| {
-                    group.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
-                };
-                let sides: Vec<String> = groups.iter().map(side).collect();
-                write!(f, "The network is split: {}.", sides.join(" | "))
-            }
+            Self::Partitioned(groups) => write!(f, "The network is split: {}.", sides(groups)),
             Self::Healed => write!(f, "All links are restored."),
             Self::Cut(from, to) => write!(f, "The link from {from} to {to} is cut."),
             Self::Mended(from, to) => write!(f, "The link from {from} to {to} is restored."),
@@ -398,23 +390,19 @@ fn write_clock(f: &mut fmt::Formatter<'_>, node: NodeId, change: ClockChange) ->
 }
 
 fn write_disk(f: &mut fmt::Formatter<'_>, node: NodeId, state: DiskState) -> fmt::Result {
-    match state {
-        DiskState::Good => write!(f, "The disk of {node} accepts writes again."),
-        DiskState::Full => {
-            write!(f, "The disk of {node} is full: it accepts no more writes.")
+    let predicate = match state {
+        DiskState::Good => "accepts writes again",
+        DiskState::Full => "is full: it accepts no more writes",
+        DiskState::Failing => "fails: each fsync returns an error",
+        DiskState::Lying => {
+            "lies: it reports writes as done that a crash will lose, so Raft guarantees nothing"
         }
-        DiskState::Failing => {
-            write!(f, "The disk of {node} fails: each fsync returns an error.")
-        }
-        DiskState::Lying => write!(
-            f,
-            "The disk of {node} lies: it reports writes as done that a crash will lose, so Raft guarantees nothing."
-        ),
-    }
+    };
+    write!(f, "The disk of {node} {predicate}.")
 }
 
 /// Writes what a process found on its disk when it started again.
-fn write_found(
+fn write_recovery(
     f: &mut fmt::Formatter<'_>,
     entries: u64,
     snapshot: u64,

@@ -8,9 +8,9 @@ use kvorum_raft::store::Request;
 use kvorum_raft::{AppendResult, Entry, Envelope, Index, Message, Payload, Position, Term, count};
 use serde::Serialize;
 
-use super::super::clients::client::{Call, Reply};
-use super::super::machine::translation::carried_words;
-use super::super::network::Body;
+use crate::cluster::clients::client::Call;
+use crate::cluster::machine::translation::carried_words;
+use crate::cluster::{Body, Reply};
 use crate::program::ProgramValue;
 
 /// The value of a field.
@@ -37,9 +37,8 @@ impl fmt::Display for Value {
             Self::Flag(false) => write!(f, "no"),
             Self::Number(number) => number.fmt(f),
             Self::Text(text) => f.write_str(text),
-            Self::List(items) if items.is_empty() => write!(f, "none"),
-            Self::List(items) => f.write_str(&items.join("; ")),
-            Self::None(()) => write!(f, "none"),
+            Self::List(items) if !items.is_empty() => f.write_str(&items.join("; ")),
+            Self::List(_) | Self::None(()) => write!(f, "none"),
         }
     }
 }
@@ -66,44 +65,34 @@ impl Body {
                         ("operation", Value::Text(format!("get {key}"))),
                         ("consistency", text(consistency.name())),
                     ]),
-                    Call::Change(change) => {
-                        let operation = super::super::Operation::Change(change.clone());
-                        fields.push(("operation", text(operation)));
-                    }
+                    Call::Change(change) => fields.push(("operation", text(change))),
                 }
                 fields
             }
-            Self::Answer(answer) => vec![
-                ("request", Value::Number(answer.id.0)),
-                ("attempt", Value::Number(answer.attempt.into())),
-                (
-                    "reply",
-                    match &answer.reply {
-                        Reply::Done(answer) => text(answer),
-                        Reply::Redirect(Some(leader)) => {
-                            Value::Text(format!("ask {leader}, the leader"))
-                        }
-                        Reply::Redirect(None) => text("no leader is known"),
-                        Reply::Busy => text("ask again later"),
-                    },
-                ),
-            ],
+            Self::Answer(answer) => {
+                let reply = match &answer.reply {
+                    Reply::Done(answer) => text(answer),
+                    Reply::Redirect(Some(leader)) => {
+                        Value::Text(format!("ask {leader}, the leader"))
+                    }
+                    Reply::Redirect(None) => text("no leader is known"),
+                    Reply::Busy => text("ask again later"),
+                };
+                vec![
+                    ("request", Value::Number(answer.id.0)),
+                    ("attempt", Value::Number(answer.attempt.into())),
+                    ("reply", reply),
+                ]
+            }
         }
     }
 }
 
 /// The fields of a program's message, under the program's own names.
 fn own_fields(message: &ProgramValue) -> Value {
-    match message {
-        ProgramValue::Record(_) => Value::List(
-            message
-                .visible_fields()
-                .iter()
-                .map(|(name, value)| format!("{name}: {value}"))
-                .collect(),
-        ),
-        other => text(other),
-    }
+    let ProgramValue::Record(_) = message else { return text(message) };
+    let fields = message.visible_fields().iter();
+    Value::List(fields.map(|(name, value)| format!("{name}: {value}")).collect())
 }
 
 /// The fields of Figures 2 and 13 and of the thesis's sections 9.6 and 3.10, plus Kvorum's own for rounds (thesis 6.4)

@@ -4,8 +4,8 @@ use std::fmt;
 
 use kvorum_raft::{NodeId, Term, count};
 
-use super::super::{Action, Hop, ProgramStep, RaftFields, RoleKind};
 use super::fact::{FactKind, Fault, Topic};
+use crate::cluster::{Action, Hop, ProgramStep, RaftFields, RoleKind};
 use crate::counts::counted;
 
 /// A change in the Raft fields of a program's memory. The term is 0 for a program without terms.
@@ -34,7 +34,7 @@ impl ProgramStep {
         let first = same_entries(before, after) + 1;
         let (had, has) = (before.log.len() as u64, after.log.len() as u64);
         let last = count(after.commit_index);
-        let shifts = [
+        let changes = [
             became.filter(|_| after.stance != before.stance || (is_new_term && !follows)),
             vote.map(|candidate| RaftChange::Voted { candidate, term }),
             (first <= had).then_some(RaftChange::Deleted { first, last: had }),
@@ -42,7 +42,7 @@ impl ProgramStep {
             (after.commit_index > before.commit_index)
                 .then_some(RaftChange::Committed { last, leads }),
         ];
-        shifts.into_iter().flatten().collect()
+        changes.into_iter().flatten().collect()
     }
 }
 

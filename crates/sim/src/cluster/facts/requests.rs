@@ -5,35 +5,23 @@ use std::fmt;
 use kvorum_raft::NodeId;
 use kvorum_raft::store::{ClientId, Command, Outcome, Word};
 
-use super::super::clients::client::{Answer, Hop, Operation, Postponement};
-
-/// A client as the subject of a sentence.
-pub(super) struct ClientName(pub(super) ClientId);
-
-impl ClientName {
-    fn is_you(&self) -> bool {
-        self.0 == super::super::YOU
-    }
-
-    fn capital(&self) -> String {
-        if self.is_you() { "You".to_string() } else { self.0.to_string() }
-    }
-}
+use crate::cluster::{Answer, Hop, Operation, Postponement, YOU};
 
 /// Writes the sentence for one hop of a request.
 #[inline(never)]
 pub(super) fn write_hop(
     f: &mut fmt::Formatter<'_>,
-    who: ClientName,
+    client: ClientId,
     operation: &Operation,
     hop: &Hop,
 ) -> fmt::Result {
+    let sender = || if client == YOU { "You".to_string() } else { client.to_string() };
     match hop {
         Hop::Sent { to, attempt: 1 } => {
-            write!(f, "{} sent `{operation}` to {to}.", who.capital())
+            write!(f, "{} sent `{operation}` to {to}.", sender())
         }
         Hop::Sent { to, attempt } => {
-            write!(f, "{} sent `{operation}` to {to}, attempt {attempt}.", who.capital())
+            write!(f, "{} sent `{operation}` to {to}, attempt {attempt}.", sender())
         }
         Hop::Received { by } => write!(f, "{by} gets `{operation}`."),
         Hop::Redirected { by, leader: Some(leader) } => {
@@ -101,7 +89,7 @@ fn write_postponed(
 #[inline(never)]
 pub(super) fn write_answer(
     f: &mut fmt::Formatter<'_>,
-    who: ClientName,
+    client: ClientId,
     operation: &Operation,
     answer: &Answer,
 ) -> fmt::Result {
@@ -116,11 +104,11 @@ pub(super) fn write_answer(
         (Operation::Read { key, .. }, Answer::Value(Some(value))) => {
             ("read", format!("{key} = {}", Word(value.as_str())))
         }
-        _ if who.is_you() => return write!(f, "The answer to `{operation}`: {answer}."),
-        _ => return write!(f, "The answer to `{operation}` for {}: {answer}.", who.0),
+        _ if client == YOU => return write!(f, "The answer to `{operation}`: {answer}."),
+        _ => return write!(f, "The answer to `{operation}` for {client}: {answer}."),
     };
-    match who.is_you() {
+    match client == YOU {
         true => write!(f, "{}{}: `{what}`.", done[..1].to_ascii_uppercase(), &done[1..]),
-        false => write!(f, "{} {done} `{what}`.", who.0),
+        false => write!(f, "{client} {done} `{what}`."),
     }
 }

@@ -7,11 +7,11 @@ use super::fact::FactKind;
 impl FactKind {
     /// The sentence for newcomers.
     pub fn in_plain_words(&self) -> String {
-        let told = match self {
+        let simple = match self {
             Self::Server(node, note) => in_everyday_words(*node, note),
             _ => None,
         };
-        told.unwrap_or_else(|| without_sections(&self.to_string()))
+        simple.unwrap_or_else(|| without_sections(&self.to_string()))
     }
 }
 
@@ -56,7 +56,6 @@ fn in_everyday_words(node: NodeId, note: &Note) -> Option<String> {
                 "Entry {last} is committed: {agree} of {of} nodes have it on disk, so it can't be lost anymore."
             )
         }
-        Note::LearnedCommit { last } => format!("{node} learns that entry {last} is committed."),
         Note::Conflicted { leader, found: None, .. } => {
             format!(
                 "{node} lacks entries before the one that {leader} has sent, and asks for them."

@@ -9,9 +9,8 @@ use std::sync::Arc;
 use kvorum_raft::store::{Outcome, Request, Seq, SessionId, Store};
 use kvorum_raft::{Config, Data, Index, Input, Node, NodeId, Payload, Rule};
 
-use super::super::clients::client::Answer;
-use super::super::{Cluster, ServerEvent};
 use super::translation::carried;
+use crate::cluster::{Answer, Cluster, ServerEvent};
 
 /// A request's session and sequence number, and whether it was executed now (`false` for a duplicate).
 type Execution = (SessionId, Seq, bool);
@@ -47,10 +46,7 @@ impl RequestCache {
 impl Cluster {
     /// Replaces a node's store with the contents of a snapshot.
     pub(in crate::cluster) fn restore_store(&mut self, id: NodeId, data: &Data) {
-        let Some(process) = self.servers.get_mut(&id).and_then(|server| server.process.as_mut())
-        else {
-            return;
-        };
+        let Some(process) = self.process_mut(id) else { return };
         let restored = Store::restore(data.as_bytes());
         assert!(restored.is_ok(), "{id}: a snapshot whose checksum fits must be one of a store");
         process.store = restored.unwrap_or_default();
@@ -60,8 +56,7 @@ impl Cluster {
     #[inline(never)]
     pub(in crate::cluster) fn take_snapshot(&mut self, id: NodeId, keep: u64) {
         let with_sessions = self.settings.rules.on(Rule::SessionsInSnapshots);
-        let process = self.servers.get(&id).and_then(|server| server.process.as_ref());
-        if let Some(process) = process {
+        if let Some(process) = self.process_mut(id) {
             let data = Data::new(process.store.snapshot(with_sessions));
             self.step_node(id, Input::Snapshot { data, keep });
         }
@@ -76,7 +71,7 @@ impl Cluster {
     }
 
     /// Returns how many entries were applied since the last snapshot.
-    pub(in crate::cluster) fn apply_all(&mut self, id: NodeId) -> u64 {
+    fn apply_all(&mut self, id: NodeId) -> u64 {
         loop {
             let Some(process) =
                 self.servers.get_mut(&id).and_then(|server| server.process.as_mut())
@@ -113,16 +108,14 @@ impl Cluster {
     }
 
     /// A configuration is committed: machines that are no longer members are to be switched off.
-    pub(in crate::cluster) fn on_committed_config(&mut self, index: Index, config: Config) {
-        if Some(index) <= self.committed_config.0 {
-            self.switch_off_retired();
-            return;
+    fn on_committed_config(&mut self, index: Index, config: Config) {
+        if Some(index) > self.committed_config.0 {
+            let before = std::mem::replace(&mut self.committed_config, (Some(index), config));
+            let config = &self.committed_config.1;
+            self.retired.extend(before.1.members().filter(|gone| !config.contains(*gone)));
+            // A machine that became a member again before it learned of its removal keeps running.
+            self.retired.retain(|gone| !config.contains(*gone));
         }
-        let before = std::mem::replace(&mut self.committed_config, (Some(index), config));
-        let config = &self.committed_config.1;
-        self.retired.extend(before.1.members().filter(|gone| !config.contains(*gone)));
-        // A machine that became a member again before it learned of its removal keeps running.
-        self.retired.retain(|gone| !config.contains(*gone));
         self.switch_off_retired();
     }
 

@@ -66,15 +66,15 @@ impl fmt::Display for Offset {
 pub struct Clock {
     rate: Rate,
     offset: Offset,
-    /// The steady clock read `showed` at the true time `at`, when the rate last changed.
-    showed: Time,
+    /// The steady clock's reading at the true time `at`, when the rate last changed.
+    reading: Time,
     at: Time,
 }
 
 impl Default for Clock {
     fn default() -> Self {
         let offset = Offset::Ahead(Duration::ZERO);
-        Self { rate: Rate::TRUE, offset, showed: Time::ZERO, at: Time::ZERO }
+        Self { rate: Rate::TRUE, offset, reading: Time::ZERO, at: Time::ZERO }
     }
 }
 
@@ -90,36 +90,33 @@ impl Clock {
 
     /// The steady clock's reading at the true time `now`.
     pub fn steady(&self, now: Time) -> Time {
-        if self.rate == Rate::TRUE && self.showed == self.at {
+        if self.rate == Rate::TRUE && self.reading == self.at {
             return now;
         }
-        self.showed + scale(now.since(self.at), self.rate.0.into(), 1_000_000)
+        let micros = u128::from(now.since(self.at).as_micros()) * u128::from(self.rate.0);
+        self.reading + saturating_span(micros / 1_000_000)
     }
 
     /// The calendar's reading at the true time `now`.
     pub fn calendar(&self, now: Time) -> Time {
         match self.offset {
             Offset::Ahead(by) => self.steady(now) + by,
-            Offset::Behind(by) => {
-                Time::from_micros(self.steady(now).as_micros().saturating_sub(by.as_micros()))
-            }
+            Offset::Behind(by) => self.steady(now) - by,
         }
     }
 
     /// The true time at which the steady clock shows `shown`, or has gone past it.
     pub fn true_time(&self, shown: Time) -> Time {
-        if self.rate == Rate::TRUE && self.showed == self.at {
+        if self.rate == Rate::TRUE && self.reading == self.at {
             return shown;
         }
-        let ahead = shown.since(self.showed);
-        let rate = u64::from(self.rate.0);
-        let micros = (u128::from(ahead.as_micros()) * 1_000_000).div_ceil(rate.into());
-        self.at + Duration::from_micros(u64::try_from(micros).unwrap_or(u64::MAX))
+        let micros = u128::from(shown.since(self.reading).as_micros()) * 1_000_000;
+        self.at + saturating_span(micros.div_ceil(self.rate.0.into()))
     }
 
     /// Changes the rate from `now` on.
     pub(in crate::cluster) fn set_rate(&mut self, now: Time, rate: Rate) {
-        (self.showed, self.at) = (self.steady(now), now);
+        (self.reading, self.at) = (self.steady(now), now);
         self.rate = rate;
     }
 
@@ -128,8 +125,7 @@ impl Clock {
     }
 }
 
-fn scale(span: Duration, times: u64, by: u64) -> Duration {
-    let micros = u128::from(span.as_micros()) * u128::from(times) / u128::from(by);
+fn saturating_span(micros: u128) -> Duration {
     Duration::from_micros(u64::try_from(micros).unwrap_or(u64::MAX))
 }
 

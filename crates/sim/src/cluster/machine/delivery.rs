@@ -5,12 +5,10 @@
 use kvorum_determinism::time::Duration;
 use kvorum_raft::{Input, NodeId};
 
-use super::super::event::Event;
-use super::super::facts::fact::{FactKind, Fault};
-use super::super::network::{Body, Endpoint, Flight, Loss};
-use super::super::{Cluster, TouchedNodes};
 use super::disk::{DiskState, FsyncResult};
 use super::server::{InboxItem, Status};
+use crate::cluster::event::Event;
+use crate::cluster::{Body, Cluster, Endpoint, FactKind, Fault, Flight, Loss, TouchedNodes};
 
 impl Cluster {
     /// Delivers a message that is due, or reports its loss.
@@ -52,9 +50,8 @@ impl Cluster {
             Body::Program(_) | Body::Request(_) if self.runs_program(to) => {
                 self.receive_by_program(to, from, body)
             }
-            Body::Program(_) => None,
             Body::Request(request) => self.serve(to, request),
-            Body::Answer(_) => None,
+            Body::Program(_) | Body::Answer(_) => None,
         }
     }
 
@@ -66,26 +63,25 @@ impl Cluster {
 
     pub(in crate::cluster) fn finish_fsync(&mut self, id: NodeId) -> Option<NodeId> {
         let server = self.servers.get_mut(&id)?;
-        let waiting = match server.disk.complete(self.now) {
+        let item = match server.disk.complete(self.now) {
             FsyncResult::Done { last, next } => {
                 if next {
-                    let done = self.now + server.disk.answers_after();
-                    self.queue.push(done, Event::Fsync(id, server.incarnation));
+                    server.schedule_fsync(self.now, &mut self.queue);
                 }
                 InboxItem::Durable(last?)
             }
             FsyncResult::Refused => InboxItem::Refused,
         };
         if server.paused || server.cpu > Duration::ZERO {
-            self.enqueue(id, waiting);
+            self.enqueue(id, item);
             return None;
         }
-        self.handle_input(id, waiting)
+        self.handle_input(id, item)
     }
 
     /// Hands one input to a process.
-    fn handle_input(&mut self, id: NodeId, waiting: InboxItem) -> Option<NodeId> {
-        match waiting {
+    fn handle_input(&mut self, id: NodeId, item: InboxItem) -> Option<NodeId> {
+        match item {
             InboxItem::Mail(flight) => self.receive(id, flight.from, flight.body),
             InboxItem::Durable(ticket) if self.runs_program(id) => self.on_saved(id, ticket),
             InboxItem::Durable(ticket) => self.step_node(id, Input::Durable(ticket)),
@@ -103,9 +99,9 @@ impl Cluster {
     }
 
     /// Queues an input for a paused or slow process. A slow one handles it after all earlier inputs.
-    fn enqueue(&mut self, id: NodeId, waiting: InboxItem) {
+    fn enqueue(&mut self, id: NodeId, item: InboxItem) {
         let Some(server) = self.servers.get_mut(&id) else { return };
-        server.inbox.push_back(waiting);
+        server.inbox.push_back(item);
         if !server.paused {
             server.busy_until = server.busy_until.max(self.now) + server.cpu;
             self.queue.push(server.busy_until, Event::Inbox(id, server.incarnation));
@@ -113,7 +109,7 @@ impl Cluster {
     }
 
     pub(in crate::cluster) fn open_inbox(&mut self, id: NodeId) -> Option<NodeId> {
-        let waiting = self.servers.get_mut(&id)?.inbox.pop_front()?;
-        self.handle_input(id, waiting)
+        let item = self.servers.get_mut(&id)?.inbox.pop_front()?;
+        self.handle_input(id, item)
     }
 }

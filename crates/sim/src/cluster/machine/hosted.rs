@@ -15,21 +15,21 @@ use kvorum_determinism::digest::Digester;
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::sorted::SortedMap;
 use kvorum_determinism::time::Time;
-use kvorum_raft::store::{Command, Outcome};
+use kvorum_raft::store::{Command, Outcome, Value};
 use kvorum_raft::{
     Config, Data, Envelope, Index, Message, NodeId, Position, Snapshot, Term, Ticket, Write,
 };
 
 use self::flood::{FloodGuard, count_timers};
 use self::save_encoder::Encoder;
-use super::super::clients::client::{Answer, Call, ClientRequest, Hop, Reply, RequestId};
-use super::super::facts::fact::FactKind;
-use super::super::network::{Body, Endpoint};
-use super::super::{Cluster, ServerEvent, event};
 use super::program_step::ProgramStep;
 use super::raft_fields::{EngineReport, RaftFields};
 use super::server::{Requester, Server};
 use super::translation::{for_program, for_raft};
+use crate::cluster::clients::client::{Call, ClientRequest};
+use crate::cluster::{
+    Answer, Body, Cluster, Endpoint, FactKind, Hop, Reply, RequestId, ServerEvent,
+};
 use crate::program::module::Part;
 use crate::program::{
     ClientOp, Context, Effect, EffectKind, Event, Failure, ProgramValue, Source, StepOutput,
@@ -40,7 +40,7 @@ use crate::program::{
 pub(in crate::cluster) struct ProgramProcess {
     source: Source,
     memory: Option<ProgramValue>,
-    watch: display::DisplayState,
+    display: display::DisplayState,
     /// When each timer runs out, by the machine's own clock.
     timers: SortedMap<Arc<str>, Time>,
     rng: Rng,
@@ -68,7 +68,7 @@ impl ProgramProcess {
         Self {
             source,
             memory: None,
-            watch: display::DisplayState::default(),
+            display: display::DisplayState::default(),
             timers: SortedMap::new(),
             rng,
             askers: SortedMap::new(),
@@ -131,13 +131,13 @@ impl Cluster {
         self.step_program(id, Event::Start { saved }, None);
     }
 
-    /// Runs one step of a node's program and carries out its effects; `None` if the node runs no program. `asked` is
+    /// Runs one step of a node's program and carries out its effects; `None` if the node runs no program. `request` is
     /// the built-in Raft's message that the event was translated from.
     fn step_program(
         &mut self,
         id: NodeId,
         event: Event,
-        asked: Option<&Envelope>,
+        request: Option<&Envelope>,
     ) -> Option<NodeId> {
         let peers = self.servers.keys().copied().filter(|peer| *peer != id).collect();
         let server = self.servers.get_mut(&id)?;
@@ -178,12 +178,12 @@ impl Cluster {
             if hosted.source.module().is_some() {
                 hosted.shown.reported = EngineReport::of(&memory);
             }
-            hosted.watch.note(&step);
+            hosted.display.note(&step);
             hosted.memory = Some(memory);
             step.after = hosted.shown.clone();
             self.report_changes(id, &step);
             for effect in &step.effects {
-                self.carry_out_effect(id, effect.clone(), asked);
+                self.carry_out_effect(id, effect.clone(), request);
             }
             let hosted = self.servers.get(&id).and_then(|server| server.hosted.as_ref());
             step.has_timer = hosted.is_some_and(|hosted| !hosted.timers.is_empty());
@@ -201,10 +201,12 @@ impl Cluster {
         }
     }
 
-    fn carry_out_effect(&mut self, id: NodeId, effect: Effect, asked: Option<&Envelope>) {
-        let is_ours = |to| self.servers.get(to).is_some_and(|server| server.program.is_none());
+    fn carry_out_effect(&mut self, id: NodeId, effect: Effect, request: Option<&Envelope>) {
+        let is_built_in = |to| self.servers.get(to).is_some_and(|server| server.program.is_none());
         let translated = match &effect.does {
-            EffectKind::Send { to, message } if is_ours(to) => for_raft((id, *to), message, asked),
+            EffectKind::Send { to, message } if is_built_in(to) => {
+                for_raft((id, *to), message, request)
+            }
             _ => None,
         };
         let Some(server) = self.servers.get_mut(&id) else { return };
@@ -228,16 +230,15 @@ impl Cluster {
                 hosted.saved = Ticket(hosted.saved.0 + 1);
                 let write = write_of(hosted.saved, hosted.encoder.encode(&data));
                 if server.disk.submit(self.now, write) {
-                    let done = self.now + server.disk.answers_after();
-                    self.queue.push(done, event::Event::Fsync(id, server.incarnation));
+                    server.schedule_fsync(self.now, &mut self.queue);
                 }
             }
             EffectKind::Send { .. } | EffectKind::Reply { .. } | EffectKind::Redirect { .. } => {
-                let leaving = OutgoingEffect { does: effect.does, translated };
+                let outgoing = OutgoingEffect { does: effect.does, translated };
                 if hosted.saved > hosted.durable {
-                    hosted.held.push_back((hosted.saved, leaving));
+                    hosted.held.push_back((hosted.saved, outgoing));
                 } else {
-                    self.send_outgoing(id, leaving);
+                    self.send_outgoing(id, outgoing);
                 }
             }
         }
@@ -250,7 +251,7 @@ impl Cluster {
         hosted.durable = last;
         let ready = hosted.held.partition_point(|(needs, _)| *needs <= last);
         let ready: Vec<_> = hosted.held.drain(..ready).collect();
-        ready.into_iter().for_each(|(_, leaving)| self.send_outgoing(id, leaving));
+        ready.into_iter().for_each(|(_, outgoing)| self.send_outgoing(id, outgoing));
         Some(id)
     }
 
@@ -268,22 +269,8 @@ impl Cluster {
                 self.send(Endpoint::Node(id), Endpoint::Node(to), body);
             }
             EffectKind::Reply { id: request, before } => {
-                if let Some((asker, wanted)) = self.take_requester(id, RequestId(request)) {
-                    let answer = match wanted {
-                        ClientOp::Read(_) => Answer::Value(before),
-                        ClientOp::Write(Command::Set { .. }) => Answer::Outcome(Outcome::Written),
-                        ClientOp::Write(Command::Delete { .. }) => Answer::Outcome(match before {
-                            Some(_) => Outcome::Deleted,
-                            None => Outcome::NotFound,
-                        }),
-                        ClientOp::Write(Command::Cas { old, .. }) => {
-                            Answer::Outcome(match before {
-                                Some(value) if value == old => Outcome::Written,
-                                value => Outcome::Mismatch(value),
-                            })
-                        }
-                    };
-                    self.reply(id, asker, Reply::Done(answer));
+                if let Some((asker, operation)) = self.take_requester(id, RequestId(request)) {
+                    self.reply(id, asker, Reply::Done(answer_to(operation, before)));
                 }
             }
             EffectKind::Redirect { id: request, to } => {
@@ -338,9 +325,9 @@ impl Cluster {
                 self.send(Endpoint::Node(to), asker, Body::Raft(answer));
                 Some(to)
             }
-            (Body::Raft(asked), _) => {
-                let event = Event::Receive { from: asked.from, message: for_program(&asked)? };
-                self.step_program(to, event, Some(&asked))
+            (Body::Raft(request), _) => {
+                let event = Event::Receive { from: request.from, message: for_program(&request)? };
+                self.step_program(to, event, Some(&request))
             }
             (Body::Request(request), _) => self.serve_by_program(to, request),
             _ => None,
@@ -384,9 +371,21 @@ impl Cluster {
     /// Reports the changes in a program's Raft fields as facts.
     fn report_changes(&mut self, id: NodeId, step: &ProgramStep) {
         if !self.is_quiet {
-            step.shifts().into_iter().for_each(|shift| self.report(FactKind::Shifted(id, shift)));
+            step.shifts().into_iter().for_each(|change| self.report(FactKind::Shifted(id, change)));
         }
     }
+}
+
+/// The answer to an operation on a key that had the value `before`.
+fn answer_to(operation: ClientOp, before: Option<Value>) -> Answer {
+    let ClientOp::Write(command) = operation else { return Answer::Value(before) };
+    Answer::Outcome(match command {
+        Command::Set { .. } => Outcome::Written,
+        Command::Delete { .. } if before.is_some() => Outcome::Deleted,
+        Command::Delete { .. } => Outcome::NotFound,
+        Command::Cas { old, .. } if before.as_ref() == Some(&old) => Outcome::Written,
+        Command::Cas { .. } => Outcome::Mismatch(before),
+    })
 }
 
 /// The failure as people read it: in a module, with the name of its file.

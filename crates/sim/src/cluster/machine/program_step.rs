@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use kvorum_raft::{MessageKind, NodeId, Term};
+use kvorum_raft::{Index, MessageKind, NodeId, Term};
 
 use super::raft_fields::RaftFields;
 use crate::program::layout::Layout;
@@ -44,6 +44,11 @@ impl ProgramStep {
     pub(crate) fn rewrites_log_of_module(&self) -> bool {
         let (before, after) = (&self.before.log, &self.after.log);
         self.source.module().is_some() && !Arc::ptr_eq(before, after) && !after.starts_with(before)
+    }
+
+    /// The commit index after the step, if the step has raised it.
+    pub(crate) fn new_commit_index(&self) -> Option<Index> {
+        self.after.commit_index.filter(|index| Some(*index) > self.before.commit_index)
     }
 
     /// The message that the step handled, if it is one of Raft's.

@@ -95,14 +95,14 @@ impl RaftFields {
             return;
         }
         let old = self.log_items();
-        let kept = entries.iter().zip(old).take_while(|(one, other)| one == other).count();
-        if kept < entries.len().max(old.len()) {
+        let common = entries.iter().zip(old).take_while(|(one, other)| one == other).count();
+        if common < entries.len().max(old.len()) {
             let log = Arc::make_mut(&mut self.log);
-            log.truncate(kept);
-            log.extend(entries[kept..].iter().map(|item| entry(layout, item)));
+            log.truncate(common);
+            log.extend(entries[common..].iter().map(|item| entry(layout, item)));
             if let Some(log) = self.translated.as_mut().map(Arc::make_mut) {
-                log.truncate(kept);
-                log.extend(entries[kept..].iter().map(entry_for_raft));
+                log.truncate(common);
+                log.extend(entries[common..].iter().map(entry_for_raft));
             }
         }
         (self.items, self.dummies) = (Some(Arc::clone(items)), items.len() - entries.len());
@@ -155,19 +155,19 @@ mod tests {
         ])
     }
 
+    fn update(fields: &mut RaftFields, memory: &ProgramValue) {
+        fields.update(&StateLayout::default(), NodeId(1), memory);
+    }
+
     #[test]
     fn the_papers_names_are_understood() {
-        let mut shown = RaftFields::default();
-        shown.update(
-            &StateLayout::default(),
-            NodeId(1),
-            &memory(&[item(1.0, "a"), item(3.0, "b")]),
-        );
-        assert!(shown.is_leader());
-        assert_eq!((shown.current_term, shown.voted_for), (Some(Term(3)), Some(NodeId(2))));
-        assert_eq!((shown.commit_index, shown.log.len()), (None, 2));
-        shown.update(&StateLayout::default(), NodeId(1), &ProgramValue::Null);
-        assert_eq!((shown.stance, shown.current_term, shown.log.len()), (None, None, 0));
+        let mut fields = RaftFields::default();
+        update(&mut fields, &memory(&[item(1.0, "a"), item(3.0, "b")]));
+        assert!(fields.is_leader());
+        assert_eq!((fields.current_term, fields.voted_for), (Some(Term(3)), Some(NodeId(2))));
+        assert_eq!((fields.commit_index, fields.log.len()), (None, 2));
+        update(&mut fields, &ProgramValue::Null);
+        assert_eq!((fields.stance, fields.current_term, fields.log.len()), (None, None, 0));
     }
 
     /// Incremental updates must give the same result as reading the log from scratch.
@@ -187,9 +187,9 @@ mod tests {
         for from in logs {
             for to in logs {
                 let (mut followed, mut fresh) = (RaftFields::default(), RaftFields::default());
-                followed.update(&StateLayout::default(), NodeId(1), &memory(from));
-                followed.update(&StateLayout::default(), NodeId(1), &memory(to));
-                fresh.update(&StateLayout::default(), NodeId(1), &memory(to));
+                update(&mut followed, &memory(from));
+                update(&mut followed, &memory(to));
+                update(&mut fresh, &memory(to));
                 assert_eq!(followed.log, fresh.log, "{from:?} to {to:?}");
                 assert_eq!(fresh.log.iter().filter(|entry| entry.term == Term(0)).count(), 0);
             }

@@ -8,13 +8,12 @@ use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::store::{ClientId, Key, Store};
 use kvorum_raft::{Change, Config, Index, Node, NodeId, SharedEntries, Term, Ticket};
 
-use super::super::clients::client::{ClientAnswer, Postponement, RequestId};
-use super::super::facts::blocked::BlockedOn;
-use super::super::network::Flight;
 use super::clock::Clock;
 use super::disk::Disk;
 use super::hosted::ProgramProcess;
 use super::raft_fields::RaftFields;
+use crate::cluster::event::{Event, Queue};
+use crate::cluster::{BlockedOn, Flight, Postponement, RequestId};
 use crate::program::layout::StateLayout;
 use crate::program::{Failure, ProgramValue, Source};
 
@@ -43,7 +42,7 @@ pub struct Server {
     /// The commit index of the last process, capped by the log on disk. Only used to display a node that is down.
     pub(in crate::cluster) known_committed: Option<Index>,
     /// The reasons for waiting that the event log has reported since the node last waited for nothing.
-    pub(in crate::cluster) told_blocked: Vec<BlockedOn>,
+    pub(in crate::cluster) reported_blockages: Vec<BlockedOn>,
     /// Counts the starts, so that nothing from before a crash reaches the process after it.
     pub(in crate::cluster) incarnation: u32,
 }
@@ -94,7 +93,7 @@ pub(in crate::cluster) struct Proposal {
 
 #[derive(Clone, Debug)]
 pub(in crate::cluster) struct PendingRead {
-    pub(in crate::cluster) sought: ReadTarget,
+    pub(in crate::cluster) target: ReadTarget,
     pub(in crate::cluster) asker: Requester,
 }
 
@@ -113,15 +112,6 @@ pub(in crate::cluster) struct Requester {
     pub(in crate::cluster) client: ClientId,
     pub(in crate::cluster) id: RequestId,
     pub(in crate::cluster) attempt: u32,
-}
-
-impl Requester {
-    pub(in crate::cluster) fn answer(
-        self,
-        reply: super::super::clients::client::Reply,
-    ) -> ClientAnswer {
-        ClientAnswer { id: self.id, attempt: self.attempt, reply }
-    }
 }
 
 /// The state of a machine's process.
@@ -228,7 +218,7 @@ impl Server {
 
     /// A cheap test for whether to look for a blockage: the disk hangs, or the node was blocked before.
     pub(in crate::cluster) fn may_be_blocked(&self, now: Time, limit: Duration) -> bool {
-        !self.told_blocked.is_empty() || self.disk.hangs(now, limit)
+        !self.reported_blockages.is_empty() || self.disk.hangs(now, limit)
     }
 
     pub fn clock(&self) -> &Clock {
@@ -275,6 +265,11 @@ impl Server {
     /// The number of the machine's current life. Every start and every crash begins a new one.
     pub fn incarnation(&self) -> u32 {
         self.incarnation
+    }
+
+    /// Schedules the end of an fsync that begins now.
+    pub(in crate::cluster) fn schedule_fsync(&self, now: Time, queue: &mut Queue) {
+        queue.push(now + self.disk.answers_after(), Event::Fsync(self.id, self.incarnation));
     }
 
     /// The first item of the inbox, if it is a message.

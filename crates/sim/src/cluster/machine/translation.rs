@@ -80,17 +80,17 @@ pub(super) fn for_program(envelope: &Envelope) -> Option<ProgramValue> {
 /// that the program is handling.
 pub(super) fn for_raft(
     (from, to): (NodeId, NodeId),
-    plain: &ProgramValue,
+    message: &ProgramValue,
     asked: Option<&Envelope>,
 ) -> Option<Envelope> {
-    let whole = |name| plain.get(name)?.as_whole();
-    let is_set = |name| plain.get(name) == Some(&ProgramValue::Bool(true));
+    let whole = |name| message.get(name)?.as_whole();
+    let is_set = |name| message.get(name) == Some(&ProgramValue::Bool(true));
     let position = |index, term| match Index::new(whole(index)?) {
         Some(index) => Some(Some(Position { index, term: Term(whole(term)?) })),
         None => Some(None),
     };
     let term = Term(whole("term")?);
-    let message = match kind_of(plain)? {
+    let translated = match kind_of(message)? {
         MessageKind::RequestVote => {
             Message::RequestVote { last: position("lastLogIndex", "lastLogTerm")?, transfer: false }
         }
@@ -99,7 +99,7 @@ pub(super) fn for_raft(
         }
         MessageKind::AppendEntries => Message::AppendEntries {
             prev: position("prevLogIndex", "prevLogTerm")?,
-            entries: plain.get("entries")?.as_list()?.iter().map(entry_for_raft).collect(),
+            entries: message.get("entries")?.as_list()?.iter().map(entry_for_raft).collect(),
             leader_commit: Index::new(whole("leaderCommit")?),
             round: 0,
         },
@@ -109,7 +109,7 @@ pub(super) fn for_raft(
         }
         _ => return None,
     };
-    Some(Envelope { from, to, term, message })
+    Some(Envelope { from, to, term, message: translated })
 }
 
 /// Builds the response to the AppendEntries `asked`. In the paper it is an RPC result, so a program need not repeat the

@@ -42,7 +42,7 @@ impl std::error::Error for RecordError {}
 struct Record {
     ticket: u64,
     current_term: u64,
-    voted_for: Option<u32>,
+    voted_for: Option<NodeId>,
     snapshot: Option<SnapshotRecord>,
     base: Option<(u64, u64)>,
     first: u64,
@@ -58,9 +58,9 @@ struct SnapshotRecord {
 
 #[derive(Serialize, Deserialize)]
 struct ConfigRecord {
-    voters: Vec<u32>,
-    outgoing: Vec<u32>,
-    learners: Vec<u32>,
+    voters: Vec<NodeId>,
+    outgoing: Vec<NodeId>,
+    learners: Vec<NodeId>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -76,7 +76,7 @@ pub(in crate::cluster) fn encode(write: &Write) -> Vec<u8> {
     let record = Record {
         ticket: write.ticket.0,
         current_term: write.current_term.0,
-        voted_for: write.voted_for.map(|id| id.0),
+        voted_for: write.voted_for,
         snapshot: write.snapshot.as_ref().map(|snapshot| SnapshotRecord {
             last: position(&snapshot.about.last),
             config: config_record(&snapshot.about.config),
@@ -92,11 +92,10 @@ pub(in crate::cluster) fn encode(write: &Write) -> Vec<u8> {
 }
 
 fn config_record(config: &Config) -> ConfigRecord {
-    let numbers = |ids: &[NodeId]| ids.iter().map(|id| id.0).collect();
     ConfigRecord {
-        voters: numbers(config.voters()),
-        outgoing: numbers(config.outgoing()),
-        learners: numbers(config.learners()),
+        voters: config.voters().to_vec(),
+        outgoing: config.outgoing().to_vec(),
+        learners: config.learners().to_vec(),
     }
 }
 
@@ -148,7 +147,7 @@ fn write(record: Record) -> Option<Write> {
     Some(Write {
         ticket: Ticket(record.ticket),
         current_term: Term(record.current_term),
-        voted_for: record.voted_for.map(NodeId),
+        voted_for: record.voted_for,
         snapshot,
         base,
         first: Index::new(record.first)?,
@@ -161,8 +160,7 @@ fn position((term, index): (u64, u64)) -> Option<Position> {
 }
 
 fn config(record: ConfigRecord) -> Config {
-    let ids = |numbers: Vec<u32>| numbers.into_iter().map(NodeId);
-    Config::with_all(ids(record.voters), ids(record.outgoing), ids(record.learners))
+    Config::with_all(record.voters, record.outgoing, record.learners)
 }
 
 #[cfg(test)]

@@ -39,7 +39,7 @@ impl ProgramProcess {
     /// When its election timer was set and when it runs out, by the machine's own clock.
     pub(in crate::cluster) fn election_timer(&self) -> Option<(Time, Time)> {
         let (_, deadline) = self.timers.iter().find(|(name, _)| ***name == *ELECTION)?;
-        Some((self.watch.election_set, *deadline))
+        Some((self.display.election_set, *deadline))
     }
 }
 
@@ -48,7 +48,7 @@ impl Server {
     pub fn saved(&self) -> Option<ProgramValue> {
         self.program()?;
         match &self.hosted {
-            Some(hosted) if hosted.saved == hosted.durable => hosted.watch.saved.clone(),
+            Some(hosted) if hosted.saved == hosted.durable => hosted.display.saved.clone(),
             _ => on_disk(self),
         }
     }

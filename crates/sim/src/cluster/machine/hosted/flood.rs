@@ -27,7 +27,7 @@ pub(super) struct FloodGuard {
     since: Time,
     /// How many requests the clients had begun by then.
     requests: u64,
-    rings: u64,
+    expiries: u64,
     messages: u64,
 }
 
@@ -37,16 +37,16 @@ impl FloodGuard {
         if step.context.now >= self.since + WINDOW {
             *self = Self { since: step.context.now, requests, ..Self::default() };
         }
-        self.rings += u64::from(matches!(step.event, Event::Timer { .. }));
+        self.expiries += u64::from(matches!(step.event, Event::Timer { .. }));
         let for_clients = MESSAGES_PER_REQUEST * (requests - self.requests);
-        let most = (MAX_MESSAGES + for_clients) * step.nodes() as u64;
+        let limit = (MAX_MESSAGES + for_clients) * step.nodes() as u64;
         step.effects.iter().find_map(|effect| {
             self.messages += u64::from(matches!(effect.does, EffectKind::Send { .. }));
             let why = match effect.does {
-                EffectKind::Send { .. } if self.messages > most => format!(
-                    "more than {most} messages in {WINDOW}: look for messages that cause each other without end"
+                EffectKind::Send { .. } if self.messages > limit => format!(
+                    "more than {limit} messages in {WINDOW}: look for messages that cause each other without end"
                 ),
-                EffectKind::SetTimer { .. } if self.rings > MAX_TIMER_EXPIRIES => format!(
+                EffectKind::SetTimer { .. } if self.expiries > MAX_TIMER_EXPIRIES => format!(
                     "timers have run out more than {MAX_TIMER_EXPIRIES} times in {WINDOW}: set them to a longer time"
                 ),
                 _ => return None,

@@ -156,8 +156,8 @@ fn raised_terms(paths: &[Path], before: &ProgramValue, rig: &Rig, is_stated: boo
 
 /// The memory of the leader n1 after n2 has won the next election.
 fn deposed(rig: &Rig, term: &Path) -> Option<ProgramValue> {
-    let (mut rig, was) = (rig.clone(), term.integer(&rig.memory(N2)));
-    rig.campaign(N2, |rig| term.integer(&rig.memory(N2)) > was)?;
+    let mut rig = rig.clone();
+    rig.campaign_of_n2(|memory| term.integer(memory))?;
     rig.settle(None)?;
     Some(rig.memory(N1))
 }

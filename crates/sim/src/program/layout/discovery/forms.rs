@@ -145,8 +145,8 @@ fn consent(own: &[Mail], refusals: &[&Mail]) -> Option<Vec<(Path, ProgramValue)>
     let denials = |(path, yes): &(Path, ProgramValue)| {
         refusals.iter().filter(|mail| path.get(&mail.message) != Some(yes)).count()
     };
-    let telling = flags.iter().filter(|flag| denials(flag) > 0);
-    if let Some(flag) = telling.rev().max_by_key(|flag| (denials(flag), is_bool(&flag.1))) {
+    let deciding = flags.iter().filter(|flag| denials(flag) > 0);
+    if let Some(flag) = deciding.rev().max_by_key(|flag| (denials(flag), is_bool(&flag.1))) {
         return Some(vec![flag.clone()]);
     }
     // The program has refused nothing, or it refuses by silence or with another kind of message.

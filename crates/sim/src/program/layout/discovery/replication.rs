@@ -125,17 +125,17 @@ impl Discovery {
         replicate(&mut idle, None)?;
         paths.retain(|path| path.get(&idle.memory(N1)) == path.get(&done) && rises(path));
         if self.stated(StateField::Commit).is_none() {
-            let telling = |rig: &Rig, other: &ProgramValue| -> Vec<Path> {
+            let influential = |rig: &Rig, other: &ProgramValue| -> Vec<Path> {
                 let usual = heartbeats(rig, rig.memory(N1));
-                let is_telling = |path: &&Path| {
+                let is_influential = |path: &&Path| {
                     let changed = path.get(other).map(|it| path.replaced(&rig.memory(N1), it));
                     changed.is_some_and(|memory| heartbeats(rig, memory) != usual)
                 };
-                paths.iter().filter(is_telling).cloned().collect()
+                paths.iter().filter(is_influential).cloned().collect()
             };
             // A leader that counts the copies before each heartbeat corrects a number that is too low, but not one that is too high.
-            let too_low = telling(&write.done, &before);
-            paths = if too_low.is_empty() { telling(&write.requested, &done) } else { too_low };
+            let too_low = influential(&write.done, &before);
+            paths = if too_low.is_empty() { influential(&write.requested, &done) } else { too_low };
         }
         let mut unanswered = write.requested.clone();
         unanswered.time_out(N1)?;
@@ -185,8 +185,7 @@ impl Discovery {
         let _ = early.round(None);
         for mut rig in [early, rig.clone()] {
             for _ in 0..2 {
-                let was = state.term(&rig.memory(N2));
-                if rig.campaign(N2, |rig| state.term(&rig.memory(N2)) > was).is_some() {
+                if rig.campaign_of_n2(|memory| state.term(memory)).is_some() {
                     self.samples.vote_requests.extend(rig.mail_to(N3));
                     let outdated = append.and_then(|append| rig.after(append, N2)?.mail_to(N1));
                     self.samples.refused_entries.extend(outdated);
@@ -198,8 +197,7 @@ impl Discovery {
     /// Lets n2 lead and get writes. In the messages of one term, a constant could pass for a term.
     fn collect_second_term(&mut self, mut rig: Rig) -> Option<()> {
         let state = &self.layout.memory;
-        let was = state.term(&rig.memory(N2));
-        rig.campaign(N2, |rig| state.term(&rig.memory(N2)) > was)?;
+        rig.campaign_of_n2(|memory| state.term(memory))?;
         rig.round(None)?;
         let is_vote = |mail: &&Mail| mail.to == N2 && state.vote(&mail.after) == Some(N2);
         let votes: Vec<Mail> = rig.mail.iter().filter(is_vote).cloned().collect();

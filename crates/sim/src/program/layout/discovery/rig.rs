@@ -139,10 +139,8 @@ impl<'a> Rig<'a> {
     /// Gives a node a client's write.
     pub(super) fn request(&mut self, node: NodeId, id: u64) -> Option<()> {
         let (key, value) = (Key::new("key").ok()?, Value::new(format!("value{id}")).ok()?);
-        self.step(
-            node,
-            &Event::Request { id, wanted: ClientOp::Write(Command::Set { key, value }) },
-        )
+        let wanted = ClientOp::Write(Command::Set { key, value });
+        self.step(node, &Event::Request { id, wanted })
     }
 
     /// The first message that is on its way to a node.
@@ -191,5 +189,14 @@ impl<'a> Rig<'a> {
             }
         }
         asks(self).then_some(pre_vote)
+    }
+
+    /// Lets n2 campaign for a higher term. `term` reads the term in a memory.
+    pub(super) fn campaign_of_n2<T: PartialOrd>(
+        &mut self,
+        term: impl Fn(&ProgramValue) -> T,
+    ) -> Option<()> {
+        let was = term(&self.memory(N2));
+        self.campaign(N2, |rig| term(&rig.memory(N2)) > was).map(drop)
     }
 }

@@ -31,8 +31,8 @@ pub(super) struct Ballots {
 impl Ballots {
     /// With one candidate only, any constant could pass for its number.
     pub(super) fn add_election_of_n2(&mut self, start: &Rig, term: &Path) -> Option<()> {
-        let (mut rig, was) = (start.clone(), term.integer(&start.memory(N2)));
-        rig.campaign(N2, |rig| term.integer(&rig.memory(N2)) > was)?;
+        let mut rig = start.clone();
+        rig.campaign_of_n2(|memory| term.integer(memory))?;
         let voter = rig.after(&rig.mail_to(N3)?, N3)?;
         self.own.push(Ballot::of(&rig, N2, N2));
         self.given.push(Ballot::of(&voter, N3, N2));
