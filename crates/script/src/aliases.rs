@@ -68,11 +68,11 @@ impl UnresolvedCommand {
         leader: Option<NodeId>,
         servers: Vec<(NodeId, Status)>,
     ) -> Result<Command, AliasError> {
-        let names = Aliases::Known { leader, servers };
-        let state = ParserState { names, ..ParserState::default() };
+        let aliases = Aliases::Known { leader, servers };
+        let state = ParserState { aliases, ..ParserState::default() };
         let mut input = Words { input: &self.0, state };
         // The line has parsed before, so only an alias can fail.
-        command(&mut input).map_err(|_| input.state.nobody.unwrap_or(AliasError::Leads))
+        command(&mut input).map_err(|_| input.state.alias_error.unwrap_or(AliasError::Leads))
     }
 }
 
@@ -81,36 +81,36 @@ const PLACEHOLDER_NODE: NodeId = NodeId(1);
 
 /// Resolves `leader`, if that is the next word.
 pub(super) fn leader(input: In<'_, '_>) -> Option<ModalResult<NodeId>> {
-    let leader = match &input.state.names {
+    let leader = match &input.state.aliases {
         Aliases::Refused => return None,
         Aliases::Unknown => Some(PLACEHOLDER_NODE),
         Aliases::Known { leader, .. } => *leader,
     };
-    optional(input, "leader").then(|| stand_in(input, leader, AliasError::Leads))
+    optional(input, "leader").then(|| substitute(input, leader, AliasError::Leads))
 }
 
 /// Resolves `all`, if that is the next word, to the nodes that the command applies to.
 pub(super) fn all(
     input: In<'_, '_>,
     command: &'static str,
-    can_be_done: fn(Status) -> bool,
+    applies_to: fn(Status) -> bool,
 ) -> Option<ModalResult<Vec<NodeId>>> {
-    let all = match &input.state.names {
+    let all = match &input.state.aliases {
         Aliases::Refused => return None,
         Aliases::Unknown => vec![PLACEHOLDER_NODE],
         Aliases::Known { servers, .. } => {
-            let able = servers.iter().filter(|(_, status)| can_be_done(*status));
+            let able = servers.iter().filter(|(_, status)| applies_to(*status));
             able.map(|(node, _)| *node).collect()
         }
     };
     let all = Some(all).filter(|all| !all.is_empty());
-    optional(input, "all").then(|| stand_in(input, all, AliasError::Is(command)))
+    optional(input, "all").then(|| substitute(input, all, AliasError::Is(command)))
 }
 
-fn stand_in<T>(input: In<'_, '_>, meant: Option<T>, nobody: AliasError) -> ModalResult<T> {
-    input.state.stands_in |= matches!(input.state.names, Aliases::Unknown);
-    meant.ok_or_else(|| {
-        input.state.nobody = Some(nobody);
+fn substitute<T>(input: In<'_, '_>, nodes: Option<T>, alias_error: AliasError) -> ModalResult<T> {
+    input.state.has_alias |= matches!(input.state.aliases, Aliases::Unknown);
+    nodes.ok_or_else(|| {
+        input.state.alias_error = Some(alias_error);
         expected(input, "a name that stands for a node")
     })
 }

@@ -5,7 +5,7 @@ use std::fmt;
 use kvorum_sim::check::Run;
 use kvorum_sim::cluster::Answer;
 
-use super::expect::UnmetExpectation;
+use super::expect::{UnmetExpectation, unmet};
 use super::{Command, Mistake, parse_line};
 
 const EXPECT: &str = "expect ";
@@ -55,10 +55,10 @@ impl Claim {
         let resolved;
         let command = match &self.command {
             None if self.text == RIGHT => return Ok(()),
-            None => return Err(UnmetExpectation("it is marked as wrong".to_string())),
+            None => return unmet("it is marked as wrong"),
             Some(Command::Unresolved(unresolved)) => {
                 let known = unresolved.resolve(run.cluster());
-                resolved = known.map_err(|nobody| UnmetExpectation(nobody.to_string()))?;
+                resolved = known.map_err(|error| UnmetExpectation(error.to_string()))?;
                 &resolved
             }
             Some(command) => command,
@@ -89,8 +89,8 @@ mod tests {
     fn a_claim_names_whoever_leads_when_it_is_asked() {
         let mut run = Run::new(ClusterConfig { nodes: 3, seed: 1 });
         let claim = Claim::parse("term 1 on leader").unwrap();
-        let nobody = claim.check(&mut run, None).unwrap_err();
-        assert!(nobody.to_string().contains("there is no leader"), "{nobody}");
+        let error = claim.check(&mut run, None).unwrap_err();
+        assert!(error.to_string().contains("there is no leader"), "{error}");
         run.apply(&Action::Timeout(NodeId(2))).unwrap();
         while run.cluster().leader().is_none() {
             run.step();

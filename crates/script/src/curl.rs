@@ -72,21 +72,21 @@ fn read(
         let found = parameters.iter().find(|(key, _)| key == name);
         found.map(|(_, value)| value.clone())
     };
-    let needed = |name: &str| {
+    let required = |name: &str| {
         optional(name)
             .ok_or_else(|| CurlAnswer::bad_request(format!("the parameter `{name}` is missing")))
     };
     let refuse = |error: LimitError| CurlAnswer::bad_request(error.to_string());
-    let asked = |name: &str| match optional(name) {
+    let named_node = |name: &str| match optional(name) {
         None => Ok(None),
         Some(value) => node(&value).map(Some).ok_or_else(|| {
             CurlAnswer::bad_request(format!("`{name}` must be a node such as n1, not `{value}`"))
         }),
     };
-    let key = Key::new(needed("key")?).map_err(refuse)?;
+    let key = Key::new(required("key")?).map_err(refuse)?;
     if path == "set" {
-        let value = Value::new(needed("value")?).map_err(refuse)?;
-        return Ok((Operation::Write(Command::Set { key, value }), asked("via")?));
+        let value = Value::new(required("value")?).map_err(refuse)?;
+        return Ok((Operation::Write(Command::Set { key, value }), named_node("via")?));
     }
     let consistency = optional("reads").map_or(Ok(Consistency::default()), |mode| {
         Consistency::ALL.into_iter().find(|known| known.name() == mode).ok_or_else(|| {
@@ -94,7 +94,7 @@ fn read(
             CurlAnswer::bad_request(format!("`reads` must be one of {names}, not `{mode}`"))
         })
     })?;
-    Ok((Operation::Read { key, consistency }, asked("from")?))
+    Ok((Operation::Read { key, consistency }, named_node("from")?))
 }
 
 /// Fails with an HTTP answer if a parameter is unknown or occurs twice.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use kvorum_raft::store::Outcome;
+use kvorum_raft::store::{Outcome, Value};
 use kvorum_raft::{Config, Entry, Index, Node, NodeId, Role, Term, count};
 use kvorum_sim::check::{Linearizability, MissingEvidence, Property, Run};
 use kvorum_sim::cluster::{Answer, Cluster, RoleKind, Server, Status};
@@ -46,14 +46,14 @@ impl<'a> State<'a> {
 }
 
 /// Checks that every running program has this field, under any name.
-pub(super) fn has_field(cluster: &Cluster, field: StateField) -> Result<(), UnmetExpectation> {
+pub(super) fn has_field(cluster: &Cluster, field: StateField) -> CheckResult {
     let lacks = |server: &&Server| {
         let program = server.program().zip(server.memory());
         program.is_some_and(|(source, memory)| source.layout().memory.get(field, memory).is_none())
     };
     let field = field.paper_name();
     cluster.servers().find(lacks).map_or(Ok(()), |server| {
-        Err(UnmetExpectation(format!("the program of {} has no field `{field}`", server.id())))
+        unmet(format!("the program of {} has no field `{field}`", server.id()))
     })
 }
 
@@ -67,10 +67,17 @@ impl fmt::Display for UnmetExpectation {
     }
 }
 
+pub(super) type CheckResult = Result<(), UnmetExpectation>;
+
+/// Fails a check with this description of the actual state.
+pub(super) fn unmet<T>(actual: impl Into<String>) -> Result<T, UnmetExpectation> {
+    Err(UnmetExpectation(actual.into()))
+}
+
 impl Expect {
     /// Checks the expectation in a run; `answer` is the answer to the last request. The error describes the actual
     /// state.
-    pub fn check(&self, run: &mut Run, answer: Option<&Answer>) -> Result<(), UnmetExpectation> {
+    pub fn check(&self, run: &mut Run, answer: Option<&Answer>) -> CheckResult {
         match self {
             Self::Holds | Self::Linearizable | Self::Violates(_) => {
                 run.audit();
@@ -84,24 +91,22 @@ impl Expect {
         }
     }
 
-    fn check_verdict(&self, run: &Run) -> Result<(), UnmetExpectation> {
+    fn check_verdict(&self, run: &Run) -> CheckResult {
         let broken = match self {
             Self::Violates(property) if run.violation_of(*property).is_some() => return Ok(()),
             Self::Linearizable => run.violation_of(Property::Linearizability),
             _ => run.violation(),
         };
         match (self, broken) {
-            (Self::Violates(_), None) => Err(UnmetExpectation("all properties hold".to_string())),
+            (Self::Violates(_), None) => unmet("all properties hold"),
             (Self::Linearizable, None) => check_decided(run.linearizability()),
             (_, None) => Ok(()),
-            (_, Some((at, violation))) => {
-                Err(UnmetExpectation(format!("at {at} the cluster broke {violation}")))
-            }
+            (_, Some((at, violation))) => unmet(format!("at {at} the cluster broke {violation}")),
         }
     }
 
     /// Checks that the programs expose the state that this expectation needs.
-    fn check_shown(&self, cluster: &Cluster) -> Result<(), UnmetExpectation> {
+    fn check_exposed(&self, cluster: &Cluster) -> CheckResult {
         match self {
             Self::Standing {
                 standing: NodeCondition::Leads | NodeCondition::Follows | NodeCondition::Candidate,
@@ -122,52 +127,51 @@ impl Expect {
             | Self::NotLeader(_)
             | Self::NoLeader
             | Self::Members { on: None, .. } => Ok(()),
-            _ => Err(UnmetExpectation(HIDDEN_STATE_ERROR.to_string())),
+            _ => unmet(HIDDEN_STATE_ERROR),
         }
     }
 
-    fn check_cluster(&self, cluster: &Cluster) -> Result<(), UnmetExpectation> {
+    fn check_cluster(&self, cluster: &Cluster) -> CheckResult {
         if cluster.has_programs() {
-            self.check_shown(cluster)?;
+            self.check_exposed(cluster)?;
         }
         match self {
             Self::Leader(node) => match cluster.leader() {
                 Some(leader) if leader == *node => Ok(()),
-                Some(leader) => Err(UnmetExpectation(format!("{leader} leads, not {node}"))),
-                None => Err(UnmetExpectation("nobody leads".to_string())),
+                Some(leader) => unmet(format!("{leader} leads, not {node}")),
+                None => unmet("nobody leads"),
             },
             Self::NotLeader(node) => match cluster.leader() {
-                Some(leader) if leader == *node => Err(UnmetExpectation(format!("{leader} leads"))),
+                Some(leader) if leader == *node => unmet(format!("{leader} leads")),
                 Some(_) | None => Ok(()),
             },
             Self::NoLeader => match cluster.leader() {
-                Some(leader) => Err(UnmetExpectation(format!("{leader} leads"))),
+                Some(leader) => unmet(format!("{leader} leads")),
                 None => Ok(()),
             },
-            Self::Standing { node, standing } => check_standing(cluster, *node, *standing),
+            Self::Standing { node, standing } => check_condition(cluster, *node, *standing),
             Self::Term { term, on } => check_term(cluster, *term, *on),
             Self::Vote { candidate, on } => each(cluster, *on, |server| {
                 let vote = State::of(server).vote;
-                let held = vote.map_or("nobody".to_string(), |vote| vote.to_string());
-                same(&format!("the vote of {}", server.id()), candidate.to_string(), held)
+                let actual = vote.map_or("nobody".to_string(), |vote| vote.to_string());
+                same(&format!("the vote of {}", server.id()), candidate.to_string(), actual)
             }),
             Self::NoVote { on } => each(cluster, *on, |server| {
                 let Some(vote) = State::of(server).vote else { return Ok(()) };
-                Err(UnmetExpectation(format!("{} has voted for {vote}", server.id())))
+                unmet(format!("{} has voted for {vote}", server.id()))
             }),
             Self::Value { key, value, on } => each(cluster, *on, |server| {
-                let held = server.store().and_then(|store| store.get(key));
-                let name = |value: Option<&kvorum_raft::store::Value>| {
+                let actual = server.store().and_then(|store| store.get(key));
+                let name = |value: Option<&Value>| {
                     value.map_or("nothing".to_string(), |value| format!("`{value}`"))
                 };
-                same(&format!("{key} on {}", server.id()), name(value.as_ref()), name(held))
+                same(&format!("{key} on {}", server.id()), name(value.as_ref()), name(actual))
             }),
             Self::Commit { index, bound, on } => check_commit(cluster, *index, *bound, *on),
             Self::Log { terms, on } => each(cluster, Scope::Node(*on), |server| {
                 let entries = State::of(server).log;
-                let held: Vec<u64> = entries.iter().map(|entry| entry.term.0).collect();
-                let wanted: Vec<u64> = terms.iter().map(|term| term.0).collect();
-                same(&format!("the terms of {on}'s log"), join(&wanted), join(&held))
+                let actual: Vec<Term> = entries.iter().map(|entry| entry.term).collect();
+                same(&format!("the terms of {on}'s log"), join(terms), join(&actual))
             }),
             Self::Members { voters, on } => {
                 each_config(cluster, *on, |config, of| check_members(config, &of, voters))
@@ -201,34 +205,29 @@ impl Expect {
 }
 
 /// Checks the term of every node in the scope or, without a scope, the highest term of all running nodes.
-fn check_term(cluster: &Cluster, term: Term, on: Option<Scope>) -> Result<(), UnmetExpectation> {
+fn check_term(cluster: &Cluster, term: Term, on: Option<Scope>) -> CheckResult {
     let Some(on) = on else {
         let running = cluster.servers().filter(|server| server.status() == Status::Running);
         let highest = running.map(|server| State::of(server).term).max().unwrap_or_default();
         return same("the highest term", term.0, highest.0);
     };
     each(cluster, on, |server| {
-        let held = State::of(server).term;
-        same(&format!("the term of {}", server.id()), term.0, held.0)
+        let actual = State::of(server).term;
+        same(&format!("the term of {}", server.id()), term.0, actual.0)
     })
 }
 
 /// Compares a field as the page shows it: a text without quotes, all else as JavaScript writes it.
-fn check_memory(server: &Server, field: &str, wanted: &str) -> Result<(), UnmetExpectation> {
+fn check_memory(server: &Server, field: &str, wanted: &str) -> CheckResult {
     let node = server.id();
     let memory =
         server.memory().ok_or_else(|| UnmetExpectation(format!("{node} runs no program")))?;
-    let held = memory.get(field).unwrap_or(&ProgramValue::Null);
-    let held = held.as_str().map_or_else(|| held.to_string(), str::to_string);
-    same(&format!("{field} on {node}"), format!("`{wanted}`"), format!("`{held}`"))
+    let actual = memory.get(field).unwrap_or(&ProgramValue::Null);
+    let actual = actual.as_str().map_or_else(|| actual.to_string(), str::to_string);
+    same(&format!("{field} on {node}"), format!("`{wanted}`"), format!("`{actual}`"))
 }
 
-fn check_commit(
-    cluster: &Cluster,
-    index: Index,
-    bound: Bound,
-    on: Scope,
-) -> Result<(), UnmetExpectation> {
+fn check_commit(cluster: &Cluster, index: Index, bound: Bound, on: Scope) -> CheckResult {
     let commit_index = |server: &Server| State::of(server).commit_index;
     each(cluster, on, |server| match bound {
         Bound::Exactly | Bound::AtMost => {
@@ -236,31 +235,27 @@ fn check_commit(
             within(&what, bound, index.get(), commit_index(server))
         }
         Bound::AtLeast => {
-            each_lag(std::iter::once((server.id(), commit_index(server))), index.get())
+            check_reached(std::iter::once((server.id(), commit_index(server))), index.get())
         }
     })
 }
 
 /// Checks that all nodes have reached `goal`. The error names each lagging node and its index.
-pub(super) fn each_lag(
+pub(super) fn check_reached(
     reached: impl Iterator<Item = (NodeId, u64)>,
     goal: u64,
-) -> Result<(), UnmetExpectation> {
+) -> CheckResult {
     let late = reached.filter(|(_, index)| *index < goal);
     let late: Vec<String> =
         late.map(|(node, index)| format!("{node} lags: {index} of {goal}")).collect();
-    if late.is_empty() { Ok(()) } else { Err(UnmetExpectation(late.join(", "))) }
+    if late.is_empty() { Ok(()) } else { unmet(late.join(", ")) }
 }
 
-fn check_standing(
-    cluster: &Cluster,
-    node: NodeId,
-    wanted: NodeCondition,
-) -> Result<(), UnmetExpectation> {
+fn check_condition(cluster: &Cluster, node: NodeId, wanted: NodeCondition) -> CheckResult {
     let server = cluster.server(node);
     let status = server.map(Server::status);
     let role = server.and_then(Server::node).map(Node::role);
-    let stance = match role {
+    let kind = match role {
         Some(Role::Leader(_)) => Some(RoleKind::Leader),
         Some(Role::Follower { .. }) => Some(RoleKind::Follower),
         Some(Role::Candidate(candidate)) => {
@@ -268,18 +263,18 @@ fn check_standing(
         }
         None => server.and_then(|server| server.shown()?.stance),
     };
-    let is_so = match wanted {
-        NodeCondition::Leads => stance == Some(RoleKind::Leader),
-        NodeCondition::Follows => stance == Some(RoleKind::Follower),
-        NodeCondition::Candidate => stance == Some(RoleKind::Candidate),
+    let is_met = match wanted {
+        NodeCondition::Leads => kind == Some(RoleKind::Leader),
+        NodeCondition::Follows => kind == Some(RoleKind::Follower),
+        NodeCondition::Candidate => kind == Some(RoleKind::Candidate),
         NodeCondition::Down => status == Some(Status::Down),
         NodeCondition::Paused => status == Some(Status::Paused),
         NodeCondition::Removed => cluster.is_removed(node),
     };
-    if is_so {
+    if is_met {
         return Ok(());
     }
-    let role = match stance {
+    let role = match kind {
         Some(RoleKind::Leader) => "leads",
         Some(RoleKind::Follower) => "follows",
         Some(RoleKind::Candidate) => "is a candidate",
@@ -287,10 +282,10 @@ fn check_standing(
         None if server.and_then(Server::shown).is_some() => "runs a program",
         None if cluster.is_removed(node) => "was removed",
         None if status.is_some() => "is down",
-        None => return Err(UnmetExpectation(format!("there is no node {node}"))),
+        None => return unmet(format!("there is no node {node}")),
     };
     let paused = if status == Some(Status::Paused) { " and is paused" } else { "" };
-    Err(UnmetExpectation(format!("{node} {role}{paused}")))
+    unmet(format!("{node} {role}{paused}"))
 }
 
 /// Checks the last committed configuration, or that of every node in the scope. `check` also gets the owner as a
@@ -298,8 +293,8 @@ fn check_standing(
 fn each_config(
     cluster: &Cluster,
     on: Option<Scope>,
-    check: impl Fn(&Config, String) -> Result<(), UnmetExpectation>,
-) -> Result<(), UnmetExpectation> {
+    check: impl Fn(&Config, String) -> CheckResult,
+) -> CheckResult {
     let Some(on) = on else {
         return check(cluster.members(), String::new());
     };
@@ -309,17 +304,17 @@ fn each_config(
     })
 }
 
-fn check_members(config: &Config, of: &str, members: &[NodeId]) -> Result<(), UnmetExpectation> {
-    let held = if config.is_joint() {
+fn check_members(config: &Config, of: &str, members: &[NodeId]) -> CheckResult {
+    let actual = if config.is_joint() {
         format!("{} (changing from {})", join(config.voters()), join(config.outgoing()))
     } else {
         join(config.voters())
     };
-    same(&format!("the members{of}"), join(members), held)
+    same(&format!("the members{of}"), join(members), actual)
 }
 
 /// Checks that these nodes (if empty: all running nodes) have equal stores.
-fn check_agreement(cluster: &Cluster, nodes: &[NodeId]) -> Result<(), UnmetExpectation> {
+fn check_agreement(cluster: &Cluster, nodes: &[NodeId]) -> CheckResult {
     for node in nodes {
         running_server(cluster, *node)?;
     }
@@ -335,23 +330,13 @@ fn check_agreement(cluster: &Cluster, nodes: &[NodeId]) -> Result<(), UnmetExpec
     }
     let mut groups: Vec<String> = groups.values().map(|nodes| join(nodes)).collect();
     groups.sort_unstable();
-    Err(UnmetExpectation(format!(
-        "the nodes have {} different stores: {}",
-        groups.len(),
-        groups.join(" | ")
-    )))
+    unmet(format!("the nodes have {} different stores: {}", groups.len(), groups.join(" | ")))
 }
 
-fn each(
-    cluster: &Cluster,
-    scope: Scope,
-    check: impl Fn(&Server) -> Result<(), UnmetExpectation>,
-) -> Result<(), UnmetExpectation> {
+fn each(cluster: &Cluster, scope: Scope, check: impl Fn(&Server) -> CheckResult) -> CheckResult {
     let is_running = |server: &&Server| server.status() == Status::Running;
     match scope {
-        Scope::All if !cluster.servers().any(|server| is_running(&server)) => {
-            Err(UnmetExpectation("no node runs".to_string()))
-        }
+        Scope::All if !cluster.servers().any(|server| is_running(&server)) => unmet("no node runs"),
         Scope::All => cluster.servers().filter(is_running).try_for_each(check),
         Scope::Node(node) => running_server(cluster, node).and_then(check),
     }
@@ -359,35 +344,25 @@ fn each(
 
 fn running_server(cluster: &Cluster, node: NodeId) -> Result<&Server, UnmetExpectation> {
     match cluster.server(node) {
-        None => Err(UnmetExpectation(format!("there is no node {node}"))),
-        Some(server) if server.status() == Status::Down => {
-            Err(UnmetExpectation(format!("{node} is down")))
-        }
+        None => unmet(format!("there is no node {node}")),
+        Some(server) if server.status() == Status::Down => unmet(format!("{node} is down")),
         Some(server) => Ok(server),
     }
 }
 
-/// Checks that `held` equals `wanted`; `what` names the value in the error.
-pub fn same<T: PartialEq + fmt::Display>(
-    what: &str,
-    wanted: T,
-    held: T,
-) -> Result<(), UnmetExpectation> {
-    if wanted == held {
-        Ok(())
-    } else {
-        Err(UnmetExpectation(format!("{what}: {held}, not {wanted}")))
-    }
+/// Checks that `actual` equals `wanted`; `what` names the value in the error.
+pub fn same<T: PartialEq + fmt::Display>(what: &str, wanted: T, actual: T) -> CheckResult {
+    if wanted == actual { Ok(()) } else { unmet(format!("{what}: {actual}, not {wanted}")) }
 }
 
-fn within(what: &str, bound: Bound, wanted: u64, held: u64) -> Result<(), UnmetExpectation> {
+fn within(what: &str, bound: Bound, wanted: u64, actual: u64) -> CheckResult {
     match bound {
-        Bound::Exactly => same(what, wanted, held),
-        Bound::AtLeast if held < wanted => {
-            Err(UnmetExpectation(format!("{what}: {held}, not at least {wanted}")))
+        Bound::Exactly => same(what, wanted, actual),
+        Bound::AtLeast if actual < wanted => {
+            unmet(format!("{what}: {actual}, not at least {wanted}"))
         }
-        Bound::AtMost if held > wanted => {
-            Err(UnmetExpectation(format!("{what}: {held}, not at most {wanted}")))
+        Bound::AtMost if actual > wanted => {
+            unmet(format!("{what}: {actual}, not at most {wanted}"))
         }
         Bound::AtLeast | Bound::AtMost => Ok(()),
     }
@@ -402,19 +377,16 @@ pub fn join<T: fmt::Display>(items: &[T]) -> String {
 }
 
 /// Fails if the judge of linearizability gave up, since a history without a violation may then still have one.
-pub fn check_decided(judge: &Linearizability) -> Result<(), UnmetExpectation> {
+pub fn check_decided(judge: &Linearizability) -> CheckResult {
     judge.gave_up().map_or(Ok(()), |MissingEvidence { reason, advice }| {
-        Err(UnmetExpectation(format!("linearizability is not judged: {reason}. {advice}")))
+        unmet(format!("linearizability is not judged: {reason}. {advice}"))
     })
 }
 
 /// Whether the last answer is the expected one.
-pub fn check_answer(
-    expected: &ExpectedAnswer,
-    answer: Option<&Answer>,
-) -> Result<(), UnmetExpectation> {
+pub fn check_answer(expected: &ExpectedAnswer, answer: Option<&Answer>) -> CheckResult {
     let Some(answer) = answer else {
-        return Err(UnmetExpectation("no request has been answered yet".to_string()));
+        return unmet("no request has been answered yet");
     };
     let met = match expected {
         ExpectedAnswer::Ok => {
@@ -426,8 +398,8 @@ pub fn check_answer(
         ExpectedAnswer::Mismatch => matches!(answer, Answer::Outcome(Outcome::Mismatch(_))),
         ExpectedAnswer::None => !answer.has_come(),
         ExpectedAnswer::Value(value) => {
-            matches!(answer, Answer::Value(Some(held)) if held == value)
+            matches!(answer, Answer::Value(Some(actual)) if actual == value)
         }
     };
-    if met { Ok(()) } else { Err(UnmetExpectation(format!("the answer was: {answer}"))) }
+    if met { Ok(()) } else { unmet(format!("the answer was: {answer}")) }
 }

@@ -113,24 +113,19 @@ pub const GRAMMAR: &[Form] = &[
         machines::kill,
     ),
     form("wipe NODE...|all", "ends a node's process and empties its disk", "wipe n1", |input| {
-        machines::on_nodes(("wipe", Action::Wipe), |_| true, input)
+        machines::on_nodes("wipe", Action::Wipe, |_| true, input)
     }),
     form("restart NODE...|all", "starts a node with the data on its disk", "restart n1", |input| {
-        let is_down = |status| status == Status::Down;
-        machines::on_nodes(("restart", Action::Restart), is_down, input)
+        machines::on_nodes("restart", Action::Restart, |it| it == Status::Down, input)
     }),
     form(
         "pause NODE...|all",
         "freezes a node's process; it keeps its memory",
         "pause n1",
-        |input| {
-            let runs = |status| status == Status::Running;
-            machines::on_nodes(("pause", Action::Pause), runs, input)
-        },
+        |input| machines::on_nodes("pause", Action::Pause, |it| it == Status::Running, input),
     ),
     form("resume NODE...|all", "lets a paused node continue", "resume n1", |input| {
-        let stands = |status| status == Status::Paused;
-        machines::on_nodes(("resume", Action::Resume), stands, input)
+        machines::on_nodes("resume", Action::Resume, |it| it == Status::Paused, input)
     }),
     form(
         "partition NODE... [| NODE...]...",
@@ -293,7 +288,7 @@ mod tests {
     #[test]
     fn every_example_is_a_correct_line_of_its_command() {
         for form in GRAMMAR {
-            let parsed = super::super::parse_line(form.example);
+            let parsed = crate::parse_line(form.example);
             assert!(parsed.as_ref().is_ok_and(Option::is_some), "{}: {parsed:?}", form.example);
             assert_eq!(form.example.split(' ').next(), Some(form.name()));
         }
@@ -311,21 +306,13 @@ mod tests {
     fn action(command: &Command) -> Option<&Action> {
         match command {
             Command::Act { action, .. } | Command::At { action, .. } => Some(action),
-            Command::Cluster(..)
-            | Command::Curl(_)
-            | Command::Wait(_)
-            | Command::Expect(_)
-            | Command::Together(_)
-            | Command::Repeat(_)
-            | Command::Unresolved(_)
-            | Command::Why(_)
-            | Command::Help => None,
+            _ => None,
         }
     }
 
     #[test]
     fn every_row_reads_prints_and_reads_the_same() {
-        let read = |line: &str| super::super::parse_line(line).ok().flatten();
+        let read = |line: &str| crate::parse_line(line).ok().flatten();
         let mut silent = Vec::new();
         for form in GRAMMAR {
             let Some(command) = read(form.example) else { panic!("{}", form.example) };

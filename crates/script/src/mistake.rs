@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use kvorum_sim::counts::shortened;
 use winnow::error::{ContextError, StrContext, StrContextValue};
 
 use super::parse::reads;
@@ -62,7 +63,7 @@ impl Mistake {
             line: 1,
             column: line[..offset].chars().count() + 1,
             expected: expected.to_string(),
-            found: shortened(found),
+            found: shortened(found.to_string(), MAX_WORD_CHARS),
             meant: suggestion(line, line.len() - rest.len(), found, &words),
         }
     }
@@ -106,20 +107,13 @@ fn suggestion(line: &str, at: usize, found: &str, words: &[&'static str]) -> Opt
 /// The word most similar to `found`, if any is close: up to a third of its letters (at least one) may be wrong,
 /// missing, extra or swapped. Words of one or two letters may differ only in case.
 pub fn nearest(found: &str, words: &[&'static str]) -> Option<&'static str> {
-    let small = found.to_lowercase();
-    let far = |word: &str| strsim::osa_distance(&small, &word.to_lowercase());
+    let lowercase = found.to_lowercase();
+    let distance = |word: &str| strsim::osa_distance(&lowercase, &word.to_lowercase());
     let is_near = |word: &&str| match word.len() {
         // Don't suggest the word itself, which was refused because it is repeated.
         _ if *word == found => false,
-        0..=2 => far(word) == 0,
-        length => far(word) <= (length / 3).max(1),
+        0..=2 => distance(word) == 0,
+        length => distance(word) <= (length / 3).max(1),
     };
-    words.iter().copied().filter(is_near).min_by_key(|word| far(word))
-}
-
-fn shortened(word: &str) -> String {
-    match word.char_indices().nth(MAX_WORD_CHARS) {
-        Some((cut, _)) => format!("{}…", &word[..cut]),
-        None => word.to_string(),
-    }
+    words.iter().copied().filter(is_near).min_by_key(|word| distance(word))
 }

@@ -25,7 +25,7 @@ use super::grammar::GRAMMAR;
 use super::mistake::Mistake;
 use values::{duration, number};
 use words::{
-    In, ParserState, Words, at_end, bare, expected, one_of, optional, skip_space, take_rest, word,
+    In, ParserState, Words, at_end, bare, clause, expected, one_of, optional, skip_space, word,
 };
 
 /// Parses a line; `None` for an empty line or a comment. An error names the column of the first wrong word and what was
@@ -75,7 +75,7 @@ fn content(input: In<'_, '_>) -> ModalResult<Option<Command>> {
         input.input = if is_fence { "" } else { inside };
     }
     if at_end(input) {
-        take_rest(input);
+        input.finish();
         return Ok(None);
     }
     let command = command(input)?;
@@ -83,7 +83,7 @@ fn content(input: In<'_, '_>) -> ModalResult<Option<Command>> {
     if !at_end(input) {
         return Err(expected(input, "the end of the line"));
     }
-    take_rest(input);
+    input.finish();
     Ok(Some(command))
 }
 
@@ -99,8 +99,8 @@ pub(super) fn command(input: In<'_, '_>) -> ModalResult<Command> {
     };
     let command = (form.read)(input)?;
     let taken = &text[..text.len() - input.input.len()];
-    let stands_in = std::mem::take(&mut input.state.stands_in);
-    Ok(if stands_in { Command::Unresolved(UnresolvedCommand::new(taken)) } else { command })
+    let has_alias = std::mem::take(&mut input.state.has_alias);
+    Ok(if has_alias { Command::Unresolved(UnresolvedCommand::new(taken)) } else { command })
 }
 
 /// A command for an action that takes effect at once.
@@ -130,15 +130,10 @@ pub(super) fn cluster(input: In<'_, '_>) -> ModalResult<Command> {
         let size: u32 = text.parse().ok()?;
         (1..=u32::try_from(MAX_NODES).ok()?).contains(&size).then_some(size)
     })?;
-    let mut seed = 1;
-    if optional(input, "seed") {
-        seed = number(input)?;
-    }
-    let mut behavior = None;
-    if optional(input, "behavior") {
-        let known = |text: &str| Behavior::numbered(text.parse().ok()?).ok();
-        behavior = Some(word(input, KNOWN_BEHAVIOR, known)?);
-    }
+    let seed = clause(input, "seed", number)?.unwrap_or(1);
+    let known = |text: &str| Behavior::numbered(text.parse().ok()?).ok();
+    let behavior =
+        optional(input, "behavior").then(|| word(input, KNOWN_BEHAVIOR, known)).transpose()?;
     Ok(Command::Cluster(ClusterConfig { nodes, seed }, behavior))
 }
 
@@ -150,13 +145,13 @@ pub(super) fn at(input: In<'_, '_>) -> ModalResult<Command> {
     skip_space(input);
     let start = input.checkpoint();
     // A recorded line must not depend on which node leads, so aliases are refused.
-    let names = std::mem::replace(&mut input.state.names, Aliases::Refused);
+    let aliases = std::mem::replace(&mut input.state.aliases, Aliases::Refused);
     let is_recorded = std::mem::replace(&mut input.state.is_recorded, true);
     // A nested `at` is never an action. Reject it without recursing, however deep the nesting.
     if !input.starts_with("at ")
         && let Command::Act { action, background: false } = command(input)?
     {
-        (input.state.names, input.state.is_recorded) = (names, is_recorded);
+        (input.state.aliases, input.state.is_recorded) = (aliases, is_recorded);
         return Ok(Command::At { at, events, action });
     }
     input.reset(&start);

@@ -5,6 +5,7 @@ use std::fmt;
 use kvorum_determinism::time::Time;
 use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{Action, ActionError, Answer, ClusterConfig, Fact, RequestId};
+use kvorum_sim::counts::shortened;
 use kvorum_sim::program::Source;
 
 use super::answers::Answers;
@@ -64,8 +65,8 @@ pub struct Runner {
     run: Run,
     done: Vec<PerformedAction>,
     answers: Answers,
-    story: Vec<String>,
-    telling: Verbosity,
+    transcript: Vec<String>,
+    verbosity: Verbosity,
     /// The program that the nodes of each cluster run instead of Raft.
     program: Option<Source>,
 }
@@ -98,15 +99,15 @@ impl Default for Runner {
 
 impl Runner {
     /// A runner with a cluster of five nodes.
-    pub fn new(telling: Verbosity) -> Self {
+    pub fn new(verbosity: Verbosity) -> Self {
         let run = Run::new(ClusterConfig { nodes: 5, seed: 1 });
-        let (done, story) = (Vec::new(), Vec::new());
-        Self { run, done, answers: Answers::default(), story, telling, program: None }
+        let (done, transcript) = (Vec::new(), Vec::new());
+        Self { run, done, answers: Answers::default(), transcript, verbosity, program: None }
     }
 
     /// A runner whose nodes run this program instead of Raft, from the beginning of each cluster.
-    pub fn with_program(telling: Verbosity, program: Source) -> Self {
-        Self { program: Some(program), ..Self::new(telling) }
+    pub fn with_program(verbosity: Verbosity, program: Source) -> Self {
+        Self { program: Some(program), ..Self::new(verbosity) }
     }
 
     /// Executes a script. Stops at the first line that is refused, has a failed expectation, or times out. Syntax
@@ -147,12 +148,12 @@ impl Runner {
 
     /// Takes the transcript since the last call, one sentence per line.
     pub fn take_story(&mut self) -> Vec<String> {
-        std::mem::take(&mut self.story)
+        std::mem::take(&mut self.transcript)
     }
 
     fn perform(&mut self, line: usize, step: Step) -> Result<(), Failure> {
         match step {
-            Step::Line(text) => self.story.push(match self.telling {
+            Step::Line(text) => self.transcript.push(match self.verbosity {
                 Verbosity::Events => trace::note("command", &text),
                 Verbosity::Summary | Verbosity::Details => format!("> {text}"),
             }),
@@ -202,7 +203,7 @@ impl Runner {
         let wants_more = |run: &Run| events.is_none_or(|events| run.cluster().events() < events);
         while wants_more(&self.run) && has_event_by(&mut self.run, at) {
             self.step();
-            self.keep_answers(None);
+            self.record_answers(None);
         }
         let cluster = self.run.cluster_mut();
         let is_there = events.is_none_or(|events| cluster.events() == events);
@@ -217,7 +218,7 @@ impl Runner {
         let cluster = self.run.cluster();
         let (events, at, sent) = (cluster.events(), cluster.now(), cluster.network().sent());
         let result = self.run.apply(action);
-        self.tell(None, sent);
+        self.transcribe(None, sent);
         if result.is_ok() {
             self.done.push(PerformedAction { events, at, action: action.clone() });
             self.answers.did(action);
@@ -225,39 +226,38 @@ impl Runner {
         result.map_err(|refused| Failure::Refused { line, refused })
     }
 
-    fn step(&mut self) -> bool {
+    fn step(&mut self) {
         let sent = self.run.cluster().network().sent();
-        let traces = self.telling == Verbosity::Events;
+        let traces = self.verbosity == Verbosity::Events;
         let event = if traces { Event::next(self.run.cluster_mut()) } else { None };
-        let stepped = self.run.step().is_some();
-        self.tell(event, sent);
-        stepped
+        self.run.step();
+        self.transcribe(event, sent);
     }
 
     /// Adds the new facts to the transcript. `sent` is the number of messages sent before them.
-    fn tell(&mut self, event: Option<Event>, sent: u64) {
-        let details = self.telling != Verbosity::Summary;
+    fn transcribe(&mut self, event: Option<Event>, sent: u64) {
+        let details = self.verbosity != Verbosity::Summary;
         let has_programs = self.run.cluster().has_programs();
         let words = |fact: &Fact| {
             let general = has_programs.then(|| fact.what.in_general_words()).flatten();
-            shortened(general.unwrap_or_else(|| fact.what.to_string()))
+            shortened(general.unwrap_or_else(|| fact.what.to_string()), MAX_SENTENCE_CHARS)
         };
         let facts =
             self.run.cluster_mut().take_facts().filter(|fact| details || !fact.what.is_detail());
-        if self.telling == Verbosity::Events {
-            let told: Vec<String> = facts.map(|fact| words(&fact)).collect();
-            self.story.push(trace::line(event, self.run.cluster(), sent, &told));
+        if self.verbosity == Verbosity::Events {
+            let sentences: Vec<String> = facts.map(|fact| words(&fact)).collect();
+            self.transcript.push(trace::line(event, self.run.cluster(), sent, &sentences));
             return;
         }
         let sentence = |fact: Fact| format!("{} {}", fact.at, words(&fact));
-        self.story.extend(facts.map(sentence));
+        self.transcript.extend(facts.map(sentence));
     }
 
     /// Adds output that is not an event to the transcript.
     fn print(&mut self, lines: impl IntoIterator<Item = String>) {
-        let traces = self.telling == Verbosity::Events;
+        let traces = self.verbosity == Verbosity::Events;
         let lines = lines.into_iter();
-        self.story
+        self.transcript
             .extend(lines.map(|line| if traces { trace::note("output", &line) } else { line }));
     }
 
@@ -266,7 +266,7 @@ impl Runner {
         let end = self.run.cluster().now() + Wait::LIMIT;
         while has_event_by(&mut self.run, end) {
             self.step();
-            if let Some(answer) = self.keep_answers(Some(id)) {
+            if let Some(answer) = self.record_answers(Some(id)) {
                 return Ok(answer);
             }
         }
@@ -284,14 +284,14 @@ impl Runner {
                 return timeout.map_or(Ok(()), |in_vain| Err(Failure::Waited { line, in_vain }));
             }
             self.step();
-            self.keep_answers(None);
+            self.record_answers(None);
         }
         Ok(())
     }
 
     /// Records finished requests, and returns the answer to `awaited`. That one is recorded last, so it is its client's
     /// last answer.
-    fn keep_answers(&mut self, awaited: Option<RequestId>) -> Option<Answer> {
+    fn record_answers(&mut self, awaited: Option<RequestId>) -> Option<Answer> {
         let mut own = None;
         for request_trace in self.run.cluster_mut().take_finished() {
             let Some((_, answer)) = request_trace.answer else { continue };
@@ -320,13 +320,4 @@ pub fn spin(run: &mut Run, events: u64) {
             return;
         }
     }
-}
-
-/// Truncates a sentence that contains a very long value.
-fn shortened(mut sentence: String) -> String {
-    if let Some((cut, _)) = sentence.char_indices().nth(MAX_SENTENCE_CHARS) {
-        sentence.truncate(cut);
-        sentence.push('…');
-    }
-    sentence
 }

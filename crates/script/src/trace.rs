@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use kvorum_sim::cluster::{Cluster, Endpoint, FieldValue, Flight, NextEvent};
+use kvorum_sim::cluster::{Cluster, FieldValue, Flight, NextEvent};
 use serde::Serialize;
 
 /// The description of an event, captured before it is processed.
@@ -74,12 +74,11 @@ fn receiver(flight: &Flight) -> Option<String> {
 
 impl Mail {
     fn of(flight: &Flight) -> Self {
-        let name = |end: Endpoint| end.to_string();
         Self {
             id: flight.id.0,
             kind: flight.body.kind().to_string(),
-            from: name(flight.from),
-            to: name(flight.to),
+            from: flight.from.to_string(),
+            to: flight.to.to_string(),
             sent_at_us: flight.sent_at.as_micros(),
             arrives_at_us: flight.arrives_at.as_micros(),
             lost: flight.lost.map(|loss| loss.to_string()),

@@ -11,7 +11,9 @@ use kvorum_sim::cluster::{Answer, Cluster, RequestId, RequestTrace, Server, Stat
 use kvorum_sim::program::layout::StateField;
 
 use super::Expect;
-use super::expect::{HIDDEN_STATE_ERROR, State, UnmetExpectation, each_lag, has_field};
+use super::expect::{
+    CheckResult, HIDDEN_STATE_ERROR, State, UnmetExpectation, check_reached, has_field, unmet,
+};
 
 /// A condition or an answer that a script waits for.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -54,19 +56,19 @@ impl Condition {
     }
 
     /// Checks the condition. The error describes the actual state.
-    pub fn check(&self, run: &mut Run, answer: Option<&Answer>) -> Result<(), UnmetExpectation> {
+    pub fn check(&self, run: &mut Run, answer: Option<&Answer>) -> CheckResult {
         let cluster = run.cluster();
         if cluster.has_programs() && matches!(self, Self::Agree) {
-            return Err(UnmetExpectation(HIDDEN_STATE_ERROR.to_string()));
+            return unmet(HIDDEN_STATE_ERROR);
         }
         match self {
             Self::Met(expect) => expect.check(run, answer),
             Self::Leader if cluster.leader().is_some() => Ok(()),
-            Self::Leader => Err(UnmetExpectation("nobody leads".to_string())),
+            Self::Leader => unmet("nobody leads"),
             Self::Idle => match cluster.request_traces().count() {
                 0 => Ok(()),
-                1 => Err(UnmetExpectation("a request has no answer yet".to_string())),
-                many => Err(UnmetExpectation(format!("{many} requests have no answer yet"))),
+                1 => unmet("a request has no answer yet"),
+                many => unmet(format!("{many} requests have no answer yet")),
             },
             Self::Commit { index, on_all } => check_commit(cluster, *index, *on_all),
             Self::Agree => check_agreement(cluster),
@@ -80,7 +82,7 @@ fn nodes(cluster: &Cluster) -> impl Iterator<Item = &Node> {
     cluster.running_nodes().filter(|node| members.contains(node.id()))
 }
 
-fn check_commit(cluster: &Cluster, index: Index, on_all: bool) -> Result<(), UnmetExpectation> {
+fn check_commit(cluster: &Cluster, index: Index, on_all: bool) -> CheckResult {
     has_field(cluster, StateField::Commit)?;
     let counts = |server: &&Server| {
         server.status() == Status::Running && cluster.members().contains(server.id())
@@ -89,20 +91,20 @@ fn check_commit(cluster: &Cluster, index: Index, on_all: bool) -> Result<(), Unm
         cluster.servers().filter(counts).map(|server| (server.id(), State::of(server).commit_index))
     };
     if reached().next().is_none() {
-        return Err(UnmetExpectation("no member runs".to_string()));
+        return unmet("no member runs");
     }
     if !on_all && reached().any(|(_, own)| own >= index.get()) {
         return Ok(());
     }
-    each_lag(reached(), index.get())
+    check_reached(reached(), index.get())
 }
 
 /// Checks that all running members have applied the same whole log, and have equal stores.
-fn check_agreement(cluster: &Cluster) -> Result<(), UnmetExpectation> {
+fn check_agreement(cluster: &Cluster) -> CheckResult {
     let state = |node: &Node| (node.last_applied(), node.log().last());
     let mut states = nodes(cluster).map(state);
     let Some(first) = states.next() else {
-        return Err(UnmetExpectation("no member runs".to_string()));
+        return unmet("no member runs");
     };
     if first.0 == first.1.map(|last| last.index) && states.all(|state| state == first) {
         let stores = nodes(cluster).filter_map(|node| cluster.server(node.id())?.store());
@@ -110,15 +112,13 @@ fn check_agreement(cluster: &Cluster) -> Result<(), UnmetExpectation> {
         let first = digests.next();
         return match digests.all(|digest| Some(digest) == first) {
             true => Ok(()),
-            false => Err(UnmetExpectation("the stores differ".to_string())),
+            false => unmet("the stores differ"),
         };
     }
     let longest = nodes(cluster).map(|node| count(node.log().last_index())).max();
-    each_lag(
-        nodes(cluster).map(|node| (node.id(), count(node.last_applied()))),
-        longest.unwrap_or_default(),
-    )?;
-    Err(UnmetExpectation("the logs differ".to_string()))
+    let applied = nodes(cluster).map(|node| (node.id(), count(node.last_applied())));
+    check_reached(applied, longest.unwrap_or_default())?;
+    unmet("the logs differ")
 }
 
 /// Completes "wait for": `a leader`, `the commit of entry 3 on all nodes`.

@@ -4,12 +4,14 @@ use kvorum_sim::check::{Metric, Property};
 use winnow::prelude::ModalResult;
 use winnow::stream::Stream;
 
-use super::super::{Bound, Condition, Expect, ExpectedAnswer, NodeCondition, Scope, Wait};
 use super::members::nodes;
 use super::values::{
     duration, index, key, node, node_or, number, read_duration, read_node, read_term, term, value,
 };
-use super::words::{In, bare, expected, keyword, measured, name, optional, skip_space, word};
+use super::words::{
+    In, bare, comes, expected, keyword, measured, name, optional, skip_space, word,
+};
+use crate::{Bound, Condition, Expect, ExpectedAnswer, NodeCondition, Scope, Wait};
 
 pub(crate) fn wait(input: In<'_, '_>) -> ModalResult<Wait> {
     let Some(condition) = condition(input)? else {
@@ -61,12 +63,11 @@ pub(crate) fn expect(input: In<'_, '_>) -> ModalResult<Expect> {
             keyword(input, "leader", "`leader` and a node")?;
             Expect::NotLeader(node(input)?)
         }
-        "no" => nothing(input)?,
+        "no" => negation(input)?,
         "term" => Expect::Term { term: term(input)?, on: scope_if_any(input)? },
         "vote" => Expect::Vote { candidate: node(input)?, on: scope(input)? },
         "value" => {
-            let (key, value) = (key(input)?, Some(value(input)?));
-            Expect::Value { key, value, on: scope(input)? }
+            Expect::Value { key: key(input)?, value: Some(value(input)?), on: scope(input)? }
         }
         "commit" => commit(input)?,
         "log" => {
@@ -85,10 +86,7 @@ pub(crate) fn expect(input: In<'_, '_>) -> ModalResult<Expect> {
             Expect::Learners { learners, on: scope_if_any(input)? }
         }
         "lease" => Expect::Lease { on: node(input)?, held: true },
-        "snapshot" => {
-            let index = index(input)?;
-            Expect::Snapshot { index, on: scope(input)? }
-        }
+        "snapshot" => Expect::Snapshot { index: index(input)?, on: scope(input)? },
         "memory" => {
             let text = |text: &str| Some(text.to_string());
             let field = word(input, "the name of a field", text)?;
@@ -105,12 +103,12 @@ pub(crate) fn expect(input: In<'_, '_>) -> ModalResult<Expect> {
         }
         "count" => {
             let what = "something to count, such as `terms-without-leader`";
-            let counted = name(input, what, Metric::TABLE.into_iter())?;
+            let counted = name(input, what, Metric::TABLE)?;
             let bound = bound(input, "`least` or `most`, and a number")?;
             Expect::Count { counted, bound, number: number(input)? }
         }
         word => match read_node(word) {
-            Some(node) => Expect::Standing { node, standing: standing(input)? },
+            Some(node) => Expect::Standing { node, standing: node_condition(input)? },
             None => {
                 input.reset(&start);
                 return Err(expected(input, EXPECTATIONS));
@@ -120,7 +118,7 @@ pub(crate) fn expect(input: In<'_, '_>) -> ModalResult<Expect> {
 }
 
 /// Reads the words after `no`.
-fn nothing(input: In<'_, '_>) -> ModalResult<Expect> {
+fn negation(input: In<'_, '_>) -> ModalResult<Expect> {
     if optional(input, "leader") {
         return Ok(Expect::NoLeader);
     }
@@ -134,15 +132,13 @@ fn nothing(input: In<'_, '_>) -> ModalResult<Expect> {
         return Ok(Expect::NoVote { on: scope(input)? });
     }
     keyword(input, "value", "`leader`, `lease`, `learners`, `value` or `vote`")?;
-    let key = key(input)?;
-    Ok(Expect::Value { key, value: None, on: scope(input)? })
+    Ok(Expect::Value { key: key(input)?, value: None, on: scope(input)? })
 }
 
 /// Reads the words after `commit`.
 fn commit(input: In<'_, '_>) -> ModalResult<Expect> {
     let bound = bound(input, "`least` or `most`, and an index")?;
-    let index = index(input)?;
-    Ok(Expect::Commit { index, bound, on: scope(input)? })
+    Ok(Expect::Commit { index: index(input)?, bound, on: scope(input)? })
 }
 
 /// Parses an optional `at least` or `at most`. `what` describes the expected input if another word follows `at`.
@@ -150,10 +146,10 @@ fn bound(input: In<'_, '_>, what: &'static str) -> ModalResult<Bound> {
     if !optional(input, "at") {
         return Ok(Bound::Exactly);
     }
-    name(input, what, [("least", Bound::AtLeast), ("most", Bound::AtMost)].into_iter())
+    name(input, what, [("least", Bound::AtLeast), ("most", Bound::AtMost)])
 }
 
-fn standing(input: In<'_, '_>) -> ModalResult<NodeCondition> {
+fn node_condition(input: In<'_, '_>) -> ModalResult<NodeCondition> {
     if optional(input, "is") {
         let states = [
             ("candidate", NodeCondition::Candidate),
@@ -161,10 +157,10 @@ fn standing(input: In<'_, '_>) -> ModalResult<NodeCondition> {
             ("paused", NodeCondition::Paused),
             ("removed", NodeCondition::Removed),
         ];
-        return name(input, "`candidate`, `down`, `paused` or `removed`", states.into_iter());
+        return name(input, "`candidate`, `down`, `paused` or `removed`", states);
     }
     let states = [("leads", NodeCondition::Leads), ("follows", NodeCondition::Follows)];
-    name(input, "`leads`, `follows` or `is`", states.into_iter())
+    name(input, "`leads`, `follows` or `is`", states)
 }
 
 fn expected_answer(input: In<'_, '_>) -> ModalResult<ExpectedAnswer> {
@@ -178,7 +174,7 @@ fn expected_answer(input: In<'_, '_>) -> ModalResult<ExpectedAnswer> {
         ("none", ExpectedAnswer::None),
     ];
     let what = "`ok`, `not-found`, `mismatch`, `none` or `value` and a value";
-    name(input, what, answers.into_iter())
+    name(input, what, answers)
 }
 
 fn scope(input: In<'_, '_>) -> ModalResult<Scope> {
@@ -190,10 +186,5 @@ fn scope(input: In<'_, '_>) -> ModalResult<Scope> {
 }
 
 fn scope_if_any(input: In<'_, '_>) -> ModalResult<Option<Scope>> {
-    let start = input.checkpoint();
-    if !optional(input, "on") {
-        return Ok(None);
-    }
-    input.reset(&start);
-    scope(input).map(Some)
+    comes(input, &["on"]).then(|| scope(input)).transpose()
 }

@@ -4,12 +4,12 @@ use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{Action, ClockChange, DiskState, Status};
 use winnow::prelude::ModalResult;
 
-use super::super::Command;
-use super::super::aliases::all;
 use super::members::nodes;
 use super::values::{duration, node, offset, rate};
 use super::words::{In, at_end, expected, name, optional, skip_space};
 use super::{act, act_all};
+use crate::Command;
+use crate::aliases::all;
 
 /// Parses an action whose only argument is a node.
 pub(crate) fn on_node(action: fn(NodeId) -> Action, input: In<'_, '_>) -> ModalResult<Command> {
@@ -19,29 +19,31 @@ pub(crate) fn on_node(action: fn(NodeId) -> Action, input: In<'_, '_>) -> ModalR
 /// Parses an action on one or more nodes, or on `all` that it applies to. The command's name is for the error if there
 /// are none.
 pub(crate) fn on_nodes(
-    (command, action): (&'static str, fn(NodeId) -> Action),
-    can_be_done: fn(Status) -> bool,
+    command: &'static str,
+    action: fn(NodeId) -> Action,
+    applies_to: fn(Status) -> bool,
     input: In<'_, '_>,
 ) -> ModalResult<Command> {
-    let nodes = several((command, "a node such as n1"), can_be_done, input)?;
+    let nodes = several(command, "a node such as n1", applies_to, input)?;
     Ok(act_all(nodes.into_iter().map(action).collect()))
 }
 
 pub(crate) fn kill(input: In<'_, '_>) -> ModalResult<Command> {
     let next = "a node such as n1, or `torn`";
-    let nodes = several(("kill", next), |status| status != Status::Down, input)?;
+    let nodes = several("kill", next, |status| status != Status::Down, input)?;
     let action = if optional(input, "torn") { Action::KillTorn } else { Action::Kill };
     Ok(act_all(nodes.into_iter().map(action).collect()))
 }
 
 /// Parses a command's nodes; `next` describes the expected input after the first.
 fn several(
-    (command, next): (&'static str, &'static str),
-    can_be_done: fn(Status) -> bool,
+    command: &'static str,
+    next: &'static str,
+    applies_to: fn(Status) -> bool,
     input: In<'_, '_>,
 ) -> ModalResult<Vec<NodeId>> {
     let first = "a node such as n1, or `all`";
-    all(input, command, can_be_done).unwrap_or_else(|| nodes(input, first, next))
+    all(input, command, applies_to).unwrap_or_else(|| nodes(input, first, next))
 }
 
 pub(crate) fn disk(input: In<'_, '_>) -> ModalResult<Command> {

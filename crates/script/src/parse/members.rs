@@ -5,10 +5,10 @@ use kvorum_raft::{Change, NodeId};
 use kvorum_sim::cluster::{Action, Operation};
 use winnow::prelude::ModalResult;
 
-use super::super::Command;
 use super::in_background;
 use super::values::{node, node_or};
-use super::words::{In, at_end, comes, optional};
+use super::words::{In, at_end, clause, comes, optional};
+use crate::Command;
 
 pub(crate) fn add(input: In<'_, '_>) -> ModalResult<Command> {
     let node = node(input)?;
@@ -34,12 +34,11 @@ pub(crate) fn demote(input: In<'_, '_>) -> ModalResult<Command> {
 
 /// A membership change: a direct action or, with `via`, the user's request to that node.
 fn change(input: In<'_, '_>, action: Action, change: Change) -> ModalResult<Command> {
-    if !optional(input, "via") {
-        return Ok(in_background(input, action));
-    }
-    let via = Some(node(input)?);
-    let operation = Operation::Change(change);
-    Ok(in_background(input, Action::Request { client: ClientId::YOU, operation, via }))
+    let action = match clause(input, "via", node)? {
+        None => action,
+        via => Action::Request { client: ClientId::YOU, operation: Operation::Change(change), via },
+    };
+    Ok(in_background(input, action))
 }
 
 /// The words that end a list of nodes, beside the end of the command.

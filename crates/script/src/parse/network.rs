@@ -5,10 +5,10 @@ use kvorum_sim::cluster::{Action, LinkChange, MessageAction, MessageId, MessageR
 use winnow::prelude::ModalResult;
 use winnow::stream::Stream;
 
-use super::super::Command;
 use super::values::{chance, duration, node, node_or, range, read_node};
-use super::words::{In, at_end, bare, expected, one_of, optional, skip_space, word};
+use super::words::{In, at_end, bare, expected, name, optional, skip_space, word};
 use super::{act, act_all};
+use crate::Command;
 
 pub(crate) fn partition(input: In<'_, '_>) -> ModalResult<Command> {
     let mut groups = vec![vec![node(input)?]];
@@ -24,13 +24,13 @@ pub(crate) fn partition(input: In<'_, '_>) -> ModalResult<Command> {
 }
 
 pub(crate) fn cut(input: In<'_, '_>) -> ModalResult<Command> {
-    let ways = directions(input)?.into_iter();
-    Ok(act_all(ways.map(|(from, to)| Action::Cut { from, to }).collect()))
+    let links = directions(input)?.into_iter();
+    Ok(act_all(links.map(|(from, to)| Action::Cut { from, to }).collect()))
 }
 
 pub(crate) fn mend(input: In<'_, '_>) -> ModalResult<Command> {
-    let ways = directions(input)?.into_iter();
-    Ok(act_all(ways.map(|(from, to)| Action::Mend { from, to }).collect()))
+    let links = directions(input)?.into_iter();
+    Ok(act_all(links.map(|(from, to)| Action::Mend { from, to }).collect()))
 }
 
 pub(crate) fn network(input: In<'_, '_>) -> ModalResult<Command> {
@@ -38,19 +38,19 @@ pub(crate) fn network(input: In<'_, '_>) -> ModalResult<Command> {
 }
 
 pub(crate) fn link(input: In<'_, '_>) -> ModalResult<Command> {
-    let ways = directions(input)?;
+    let links = directions(input)?;
     let change = link_change(input)?;
-    Ok(act_all(ways.into_iter().map(|(from, to)| Action::Link { from, to, change }).collect()))
+    Ok(act_all(links.into_iter().map(|(from, to)| Action::Link { from, to, change }).collect()))
 }
 
 pub(crate) fn delay(input: In<'_, '_>) -> ModalResult<Command> {
-    let which = which(input)?;
+    let which = message_ref(input)?;
     Ok(act(Action::Mail { which, handling: MessageAction::Delay(duration(input)?) }))
 }
 
 /// Parses an action on a message that needs no further arguments.
 pub(crate) fn mail(handling: MessageAction, input: In<'_, '_>) -> ModalResult<Command> {
-    Ok(act(Action::Mail { which: which(input)?, handling }))
+    Ok(act(Action::Mail { which: message_ref(input)?, handling }))
 }
 
 /// Arrows as they are typed, and as word processors write them.
@@ -85,8 +85,8 @@ fn directions(input: In<'_, '_>) -> ModalResult<Vec<(NodeId, NodeId)>> {
     if let Some((one, other)) = joined(input, &BOTH) {
         return Ok(vec![(one, other), (other, one)]);
     }
-    if let Some(way) = joined(input, &TO) {
-        return Ok(vec![way]);
+    if let Some(link) = joined(input, &TO) {
+        return Ok(vec![link]);
     }
     let one = node(input)?;
     if BOTH.iter().any(|arrow| optional(input, arrow)) {
@@ -98,26 +98,14 @@ fn directions(input: In<'_, '_>) -> ModalResult<Vec<(NodeId, NodeId)>> {
 }
 
 /// Parses a message, given by its kind and link or by its number.
-fn which(input: In<'_, '_>) -> ModalResult<MessageRef> {
-    enum MessageSelector {
-        Kind(MessageKind),
-        Number(u64),
-    }
+fn message_ref(input: In<'_, '_>) -> ModalResult<MessageRef> {
     let what = "a message such as RequestVote, AppendEntriesResponse or m17";
-    let kinds = MessageKind::ALL.into_iter().map(|kind| (kind.name(), kind));
-    let named = word(input, what, |text| {
-        let kind = kinds.clone().find(|(name, _)| *name == text).map(|(_, kind)| kind);
-        let number = || text.strip_prefix('m')?.parse().ok();
-        kind.map(MessageSelector::Kind).or_else(|| number().map(MessageSelector::Number))
-    });
-    let named = named.map_err(|error| one_of(input, error, kinds.clone().map(|(name, _)| name)))?;
-    match named {
-        MessageSelector::Number(number) => Ok(MessageRef::Numbered(MessageId(number))),
-        MessageSelector::Kind(kind) => {
-            let (from, to) = arrow(input)?;
-            Ok(MessageRef::Oldest { kind, from, to })
-        }
+    if let Ok(number) = word(input, what, |text| text.strip_prefix('m')?.parse().ok()) {
+        return Ok(MessageRef::Numbered(MessageId(number)));
     }
+    let kind = name(input, what, MessageKind::ALL.map(|kind| (kind.name(), kind)))?;
+    let (from, to) = arrow(input)?;
+    Ok(MessageRef::Oldest { kind, from, to })
 }
 
 fn link_change(input: In<'_, '_>) -> ModalResult<LinkChange> {

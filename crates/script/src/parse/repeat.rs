@@ -3,9 +3,9 @@
 use winnow::prelude::ModalResult;
 use winnow::stream::Stream;
 
-use super::super::{Command, Repeat};
 use super::command;
 use super::words::{In, comes, expected, skip_space, word};
+use crate::{Command, Repeat};
 
 /// The most commands that a line can expand to.
 const MAX_COMMANDS: usize = 1_000;
@@ -19,11 +19,9 @@ pub(crate) fn repeat(input: In<'_, '_>) -> ModalResult<Command> {
     let times = word(input, "a number of times from 1 to 1000", |text| {
         text.parse().ok().filter(|times| (1..=MAX_COMMANDS).contains(times))
     })?;
-    skip_space(input);
-    if !input.starts_with('{') {
+    if !punctuation(input, '{') {
         return Err(expected(input, "`{` and a command"));
     }
-    input.input = &input.input[1..];
     input.state.in_braces = true;
     let commands = commands(input)?;
     input.state.in_braces = false;
@@ -43,14 +41,17 @@ fn commands(input: In<'_, '_>) -> ModalResult<Vec<Command>> {
             return Err(expected(input, "an action, a wait or an expectation"));
         }
         commands.push(command(input)?);
-        skip_space(input);
-        if input.starts_with('}') {
-            input.input = &input.input[1..];
+        if punctuation(input, '}') {
             return Ok(commands);
         }
-        if !input.starts_with(';') {
+        if !punctuation(input, ';') {
             return Err(expected(input, "`;` and another command, or `}`"));
         }
-        input.input = &input.input[1..];
     }
+}
+
+/// Takes this character if it comes next.
+fn punctuation(input: In<'_, '_>, character: char) -> bool {
+    skip_space(input);
+    input.input.strip_prefix(character).inspect(|rest| input.input = rest).is_some()
 }

@@ -5,11 +5,11 @@ use kvorum_raft::{NodeId, store};
 use kvorum_sim::cluster::{Action, Consistency, Operation};
 use winnow::prelude::ModalResult;
 
-use super::super::Command;
-use super::super::curl::Curl;
 use super::in_background;
 use super::values::{client, key, node, value};
-use super::words::{In, name, optional, word};
+use super::words::{In, clause, name, optional, word};
+use crate::Command;
+use crate::curl::Curl;
 
 /// An operation, and the node to send it to, if one is named.
 pub(crate) type ParsedRequest = (Operation, Option<NodeId>);
@@ -22,19 +22,19 @@ pub(crate) const KEY_REQUESTS: [(&str, RequestParser); 4] =
     [("set", set), ("get", get), ("delete", delete), ("cas", cas)];
 
 /// A request of the user's own client.
-pub(crate) fn own(asked: RequestParser, input: In<'_, '_>) -> ModalResult<Command> {
-    request(ClientId::YOU, asked, input)
+pub(crate) fn own(parser: RequestParser, input: In<'_, '_>) -> ModalResult<Command> {
+    request(ClientId::YOU, parser, input)
 }
 
 /// A request of a named client.
 pub(crate) fn named(input: In<'_, '_>) -> ModalResult<Command> {
     let client = client(input)?;
-    let asked = name(input, "`set`, `get`, `delete` or `cas`", KEY_REQUESTS.into_iter())?;
-    request(client, asked, input)
+    let parser = name(input, "`set`, `get`, `delete` or `cas`", KEY_REQUESTS)?;
+    request(client, parser, input)
 }
 
-fn request(client: ClientId, asked: RequestParser, input: In<'_, '_>) -> ModalResult<Command> {
-    let (operation, via) = asked(input)?;
+fn request(client: ClientId, parser: RequestParser, input: In<'_, '_>) -> ModalResult<Command> {
+    let (operation, via) = parser(input)?;
     Ok(in_background(input, Action::Request { client, operation, via }))
 }
 
@@ -45,9 +45,9 @@ pub(crate) fn set(input: In<'_, '_>) -> ModalResult<ParsedRequest> {
 
 pub(crate) fn get(input: In<'_, '_>) -> ModalResult<ParsedRequest> {
     let key = key(input)?;
-    let from = if optional(input, "from") { Some(node(input)?) } else { None };
-    let consistency = consistency(input);
-    Ok((Operation::Read { key, consistency }, from))
+    let from = clause(input, "from", node)?;
+    let named = Consistency::ALL.into_iter().find(|mode| optional(input, mode.name()));
+    Ok((Operation::Read { key, consistency: named.unwrap_or_default() }, from))
 }
 
 pub(crate) fn delete(input: In<'_, '_>) -> ModalResult<ParsedRequest> {
@@ -62,14 +62,7 @@ pub(crate) fn cas(input: In<'_, '_>) -> ModalResult<ParsedRequest> {
 }
 
 fn write(input: In<'_, '_>, command: store::Command) -> ModalResult<ParsedRequest> {
-    let via = if optional(input, "via") { Some(node(input)?) } else { None };
-    Ok((Operation::Write(command), via))
-}
-
-/// Parses an optional consistency level.
-fn consistency(input: In<'_, '_>) -> Consistency {
-    let named = Consistency::ALL.into_iter().find(|mode| optional(input, mode.name()));
-    named.unwrap_or_default()
+    Ok((Operation::Write(command), clause(input, "via", node)?))
 }
 
 pub(crate) fn curl(input: In<'_, '_>) -> ModalResult<Command> {

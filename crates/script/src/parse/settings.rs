@@ -6,10 +6,10 @@ use kvorum_sim::program::Source;
 use winnow::prelude::ModalResult;
 use winnow::stream::Stream;
 
-use super::super::Command;
 use super::act;
-use super::values::{chance, duration, node, node_or, number, range, read_chance};
-use super::words::{In, at_end, expected, keyword, name, optional, skip_space, word};
+use super::values::{chance, duration, integer, node, node_or, number, range, read_chance};
+use super::words::{In, at_end, clause, expected, keyword, name, optional, skip_space, word};
+use crate::Command;
 use crate::examples::{Example, gaps};
 
 pub(crate) fn snapshot(input: In<'_, '_>) -> ModalResult<Command> {
@@ -20,17 +20,14 @@ pub(crate) fn snapshot(input: In<'_, '_>) -> ModalResult<Command> {
     } else {
         return node_or(input, "a node, `every` or `off`").map(Action::Snapshot).map(act);
     };
-    let mut chunk = None;
-    if optional(input, "chunk") {
-        chunk = Some(word(input, "a number of bytes", |text| text.parse().ok())?);
-    }
+    let chunk = clause(input, "chunk", |input| integer(input, "a number of bytes"))?;
     Ok(act(Action::Snapshots { every, chunk }))
 }
 
 pub(crate) fn rule(input: In<'_, '_>) -> ModalResult<Command> {
     let rules = Rule::TABLE.iter().map(|about| (about.name, about.rule));
     let rule = name(input, "a rule such as step-down", rules)?;
-    let on = name(input, "`on` or `off`", [("on", true), ("off", false)].into_iter())?;
+    let on = name(input, "`on` or `off`", [("on", true), ("off", false)])?;
     Ok(act(Action::Rule { rule, on }))
 }
 
@@ -75,7 +72,7 @@ pub(crate) fn timing(input: In<'_, '_>) -> ModalResult<Command> {
         } else if timing.heartbeat.is_none() && optional(input, "heartbeat") {
             timing.heartbeat = Some(duration(input)?);
         } else if timing.batch.is_none() && optional(input, "batch") {
-            timing.batch = Some(word(input, "a number of entries", |text| text.parse().ok())?);
+            timing.batch = Some(integer(input, "a number of entries")?);
         } else if timing.session.is_none() && optional(input, "session") {
             timing.session = Some(duration(input)?);
         } else if timing.drift.is_none() && optional(input, "drift") {
@@ -95,9 +92,9 @@ pub(crate) fn clients(input: In<'_, '_>) -> ModalResult<Command> {
     if optional(input, "off") {
         return Ok(act(Action::Clients(None)));
     }
-    let clients = word(input, "a number of clients, or `off`", |text| text.parse().ok())?;
+    let clients = integer(input, "a number of clients, or `off`")?;
     keyword(input, "keys", "`keys` and a number")?;
-    let keys = word(input, "a number of keys", |text| text.parse().ok())?;
+    let keys = integer(input, "a number of keys")?;
     keyword(input, "writes", "`writes` and a percentage")?;
     let writes = chance(input)?;
     keyword(input, "every", "`every` and a time")?;

@@ -1,8 +1,10 @@
 use kvorum_determinism::time::Duration;
+use kvorum_raft::store::{self, Key, Value};
+use kvorum_sim::cluster::{Operation, YOU};
 
-use super::super::{AliasError, Wait};
 use super::values::read_duration;
 use super::*;
+use crate::{AliasError, Wait};
 
 fn mistake(line: &str) -> String {
     parse_line(line).unwrap_err().to_string()
@@ -66,16 +68,9 @@ fn whatever_is_stored_is_read_as_it_is_printed() {
         "C:\temp", "C:\"x", "C:\\temp", "C:\\a\"b", "'a'", "`a`", "“a”", "‘a’", "it's", "> a",
         "D:\n", "é:\t",
     ] {
-        let value = kvorum_raft::store::Value::new(text).unwrap();
-        let key = kvorum_raft::store::Key::new("k").unwrap();
-        let action = Action::Request {
-            client: kvorum_raft::store::ClientId::YOU,
-            operation: kvorum_sim::cluster::Operation::Write(kvorum_raft::store::Command::Set {
-                key,
-                value,
-            }),
-            via: None,
-        };
+        let (key, value) = (Key::new("k").unwrap(), Value::new(text).unwrap());
+        let operation = Operation::Write(store::Command::Set { key, value });
+        let action = Action::Request { client: YOU, operation, via: None };
         let line = action.to_string();
         assert_eq!(
             parse_line(&line),
@@ -256,7 +251,7 @@ fn names_stand_where_a_node_can_and_only_there() {
 
 #[test]
 fn names_stand_for_the_servers_of_the_instant() {
-    let mut runner = super::super::Runner::default();
+    let mut runner = crate::Runner::default();
     runner.run_script("cluster 3 seed 1\ntimeout n2\nwait leader\nkill n3").unwrap();
     let resolve = |line: &str| match parse_line(line) {
         Ok(Some(Command::Unresolved(unresolved))) => unresolved.resolve(runner.run().cluster()),

@@ -1,5 +1,7 @@
 //! Parses single values: nodes, numbers, times and probabilities.
 
+use std::str::FromStr;
+
 use kvorum_determinism::rng::Chance;
 use kvorum_determinism::time::Duration;
 use kvorum_raft::store::{ClientId, Key, Value};
@@ -7,8 +9,8 @@ use kvorum_raft::{Index, NodeId, Term};
 use kvorum_sim::cluster::{Offset, Rate};
 use winnow::prelude::ModalResult;
 
-use super::super::aliases::leader;
 use super::words::{In, measured, word};
+use crate::aliases::leader;
 
 pub(crate) fn node(input: In<'_, '_>) -> ModalResult<NodeId> {
     node_or(input, "a node such as n1")
@@ -32,7 +34,12 @@ pub(crate) fn client(input: In<'_, '_>) -> ModalResult<ClientId> {
 }
 
 pub(crate) fn number(input: In<'_, '_>) -> ModalResult<u64> {
-    word(input, "a whole number", |text| text.parse().ok())
+    integer(input, "a whole number")
+}
+
+/// Parses a number; `what` says for errors what it counts.
+pub(crate) fn integer<T: FromStr>(input: In<'_, '_>, what: &'static str) -> ModalResult<T> {
+    word(input, what, |text| text.parse().ok())
 }
 
 pub(crate) fn index(input: In<'_, '_>) -> ModalResult<Index> {

@@ -9,7 +9,7 @@ use winnow::prelude::{ModalResult, Parser};
 use winnow::stream::{Stateful, Stream};
 use winnow::token::{any, none_of, take_till, take_while};
 
-use super::super::aliases::{AliasError, Aliases};
+use crate::aliases::{AliasError, Aliases};
 
 /// The rest of a line, with the parser's state.
 pub(crate) type Words<'i> = Stateful<&'i str, ParserState>;
@@ -21,11 +21,11 @@ pub(crate) type In<'a, 'i> = &'a mut Words<'i>;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ParserState {
     /// How `leader` and `all` are resolved.
-    pub(crate) names: Aliases,
+    pub(crate) aliases: Aliases,
     /// Whether an alias was parsed whose nodes are not known yet.
-    pub(crate) stands_in: bool,
+    pub(crate) has_alias: bool,
     /// The alias that matched no node.
-    pub(crate) nobody: Option<AliasError>,
+    pub(crate) alias_error: Option<AliasError>,
     /// Whether the words are inside of braces, where `;` and `}` end a command.
     pub(crate) in_braces: bool,
     /// Whether Kvorum wrote the line, rather than a person.
@@ -42,10 +42,6 @@ pub(crate) fn at_end(input: &Words<'_>) -> bool {
 /// Whether a character ends a command, as it does inside of braces.
 fn ends_command(in_braces: bool, character: char) -> bool {
     in_braces && matches!(character, ';' | '}')
-}
-
-pub(crate) fn take_rest(input: In<'_, '_>) {
-    input.finish();
 }
 
 /// The next word, read by `read`; where it is missing or cannot be read, the error is at its
@@ -102,8 +98,9 @@ pub(crate) fn measured<T>(
 pub(crate) fn name<T>(
     input: In<'_, '_>,
     what: &'static str,
-    names: impl Iterator<Item = (&'static str, T)> + Clone,
+    names: impl IntoIterator<Item = (&'static str, T), IntoIter: Clone>,
 ) -> ModalResult<T> {
+    let names = names.into_iter();
     let named = |text: &str| names.clone().find(|(name, _)| *name == text).map(|(_, value)| value);
     word(input, what, named).map_err(|error| one_of(input, error, names.map(|(name, _)| name)))
 }
@@ -135,6 +132,15 @@ pub(crate) fn optional(input: In<'_, '_>, wanted: &str) -> bool {
     }
     input.reset(&start);
     false
+}
+
+/// The value after the word `wanted`, if that word comes next.
+pub(crate) fn clause<T>(
+    input: In<'_, '_>,
+    wanted: &str,
+    value: fn(In<'_, '_>) -> ModalResult<T>,
+) -> ModalResult<Option<T>> {
+    optional(input, wanted).then(|| value(input)).transpose()
 }
 
 /// Whether one of these words comes next.

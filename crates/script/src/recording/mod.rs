@@ -179,6 +179,30 @@ impl Recording {
         }
         timed(parse_script(lines)?.into_iter(), &self.actions)
     }
+
+    /// How the run deviates from Raft: rules that were switched, a disk that was wiped or that
+    /// lied. Empty for unmodified Raft.
+    pub fn modified(&self) -> String {
+        let mut words: Vec<String> = Vec::new();
+        for word in self.actions.iter().filter_map(|timed| deviation(&timed.action)) {
+            if !words.contains(&word) {
+                words.push(word);
+            }
+        }
+        words.join(DEVIATIONS_JOINED_BY)
+    }
+
+    /// Writes the lines after the header, with the behavior in the `cluster` line.
+    pub fn write_lines(&self, f: &mut impl fmt::Write, behavior: Option<Behavior>) -> fmt::Result {
+        let ClusterConfig { nodes, seed } = self.cluster_config;
+        let behavior = behavior.map_or(String::new(), |number| format!(" behavior {number}"));
+        writeln!(f, "cluster {nodes} seed {seed}{behavior}")?;
+        let modified = self.modified();
+        if !modified.is_empty() {
+            writeln!(f, "# Modified, so not standard Raft: {modified}.")?;
+        }
+        self.actions.iter().try_for_each(|timed| writeln!(f, "{timed}"))
+    }
 }
 
 /// The actions of lines that continue the `known` ones. Fails if a line is not allowed or out of order, or there are
@@ -206,20 +230,6 @@ fn timed(
     Ok(actions)
 }
 
-impl Recording {
-    /// How the run deviates from Raft: rules that were switched, a disk that was wiped or that
-    /// lied. Empty for unmodified Raft.
-    pub fn modified(&self) -> String {
-        let mut words: Vec<String> = Vec::new();
-        for word in self.actions.iter().filter_map(|timed| deviation(&timed.action)) {
-            if !words.contains(&word) {
-                words.push(word);
-            }
-        }
-        words.join(DEVIATIONS_JOINED_BY)
-    }
-}
-
 const DEVIATIONS_JOINED_BY: &str = ", ";
 
 /// How an action makes a run deviate from Raft, if it does.
@@ -233,20 +243,6 @@ fn deviation(action: &Action) -> Option<String> {
         Action::SetDisk { node, state: DiskState::Lying } => format!("disk of {node} lies"),
         _ => return None,
     })
-}
-
-impl Recording {
-    /// Writes the lines after the header, with the behavior in the `cluster` line.
-    pub fn write_lines(&self, f: &mut impl fmt::Write, behavior: Option<Behavior>) -> fmt::Result {
-        let ClusterConfig { nodes, seed } = self.cluster_config;
-        let behavior = behavior.map_or(String::new(), |number| format!(" behavior {number}"));
-        writeln!(f, "cluster {nodes} seed {seed}{behavior}")?;
-        let modified = self.modified();
-        if !modified.is_empty() {
-            writeln!(f, "# Modified, so not standard Raft: {modified}.")?;
-        }
-        self.actions.iter().try_for_each(|timed| writeln!(f, "{timed}"))
-    }
 }
 
 impl fmt::Display for Recording {
@@ -323,10 +319,10 @@ mod tests {
         let text = format!("{VERSION}\ncluster 3 seed 9\n{lines}");
         let recording = Recording::parse(&text).unwrap();
         assert_eq!(recording.modified(), "no-op off, disk of n2 wiped, disk of n3 lies");
-        let told = recording.to_string();
+        let written = recording.to_string();
         let modified = "no-op off, disk of n2 wiped, disk of n3 lies";
-        assert!(told.contains(&format!("# Modified, so not standard Raft: {modified}.\n")));
-        assert_eq!(Recording::parse(&told).as_ref(), Ok(&recording));
+        assert!(written.contains(&format!("# Modified, so not standard Raft: {modified}.\n")));
+        assert_eq!(Recording::parse(&written).as_ref(), Ok(&recording));
         let plain = format!("{VERSION}\ncluster 3 seed 9\nat 1s 100 kill n1\n");
         assert_eq!(Recording::parse(&plain).unwrap().to_string(), plain);
     }
