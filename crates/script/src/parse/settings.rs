@@ -4,7 +4,6 @@ use kvorum_raft::Rule;
 use kvorum_sim::cluster::{Action, Consistency, Timing, Workload};
 use kvorum_sim::program::Source;
 use winnow::prelude::ModalResult;
-use winnow::stream::Stream;
 
 use super::act;
 use super::values::{chance, duration, integer, node, node_or, number, range, read_chance};
@@ -34,14 +33,11 @@ pub(crate) fn rule(input: In<'_, '_>) -> ModalResult<Command> {
 pub(crate) fn program(input: In<'_, '_>) -> ModalResult<Command> {
     let mut nodes = Vec::new();
     loop {
-        skip_space(input);
-        let start = input.checkpoint();
         match node(input) {
             Ok(node) => nodes.push(node),
-            Err(_) => {
-                input.reset(&start);
-                break;
-            }
+            // `leader` names no node at the moment, and must not pass for the program's text.
+            Err(error) if input.state.alias_error.is_some() => return Err(error),
+            Err(_) => break,
         }
     }
     let source = if optional(input, "example") {

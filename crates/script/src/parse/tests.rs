@@ -267,6 +267,14 @@ fn names_stand_for_the_servers_of_the_instant() {
 }
 
 #[test]
+fn a_program_for_the_leader_needs_a_leader() {
+    let Ok(Some(Command::Unresolved(command))) = parse_line("program leader example store") else {
+        panic!("`leader` is an alias")
+    };
+    assert_eq!(command.resolve_for(None, Vec::new()), Err(AliasError::Leads));
+}
+
+#[test]
 fn a_repetition_is_bounded_and_not_nested() {
     let read = |line: &str| match parse_line(line) {
         Ok(Some(Command::Repeat(repeat))) => Ok(repeat.all().count()),
