@@ -265,7 +265,8 @@ impl BranchHistory {
         let recording = std::mem::replace(&mut self.recording, nothing);
         let (folded, _) = Self::of(recording, self.behavior(), end);
         let (joined, differs_from) = (std::mem::take(&mut self.joined), self.differs_from);
-        *self = Self { joined, differs_from, seen, limits, ..folded };
+        let origins = std::mem::take(&mut self.origins);
+        *self = Self { joined, origins, differs_from, seen, limits, ..folded };
     }
 
     /// Whether only the actions are kept.

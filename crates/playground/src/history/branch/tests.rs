@@ -4,7 +4,7 @@ use kvorum_determinism::time::{Duration, RealTime};
 
 use super::*;
 use crate::Input;
-use crate::tests::driver::{act, go, playing, shown};
+use crate::tests::driver::{act, go, pass, playing, shown};
 use crate::view::Speed;
 
 #[test]
@@ -83,4 +83,18 @@ fn fewer_keyframes_are_kept_of_a_large_cluster() {
     };
     assert!(kept(5) > 200);
     assert!(kept(51) <= 80);
+}
+
+/// Without them, the original program would not give the original run again.
+#[test]
+fn a_folded_rerun_keeps_the_original_event_counts_of_its_actions() {
+    let mut playground = playing(3, 7);
+    pass(&mut playground, 500);
+    act(&mut playground, "kill n1");
+    let (mut rerun, _, original) = playground.history().for_rerun();
+    let mut moved = original.clone();
+    moved[0].when.events += 5;
+    rerun.add(moved);
+    rerun.fold();
+    assert_eq!(rerun.for_rerun().2, original);
 }
