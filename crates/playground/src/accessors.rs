@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use kvorum_determinism::time::Time;
-use kvorum_raft::{NodeId, Rule};
+use kvorum_raft::NodeId;
 use kvorum_sim::check::{Judgments, WrongStep};
 use kvorum_sim::cluster::{Action, ClusterConfig};
 use kvorum_sim::program::Source;
@@ -195,10 +195,9 @@ impl Playground {
         let cluster = self.run().cluster();
         let is_meant = |difference: &NodeDifference| node.is_none_or(|id| difference.id == id);
         let mut differences = match with {
-            DiffBase::Pin => match &self.shown.pin {
-                Some(pin) => of_clusters(&pin.cluster, cluster),
-                None => Vec::new(),
-            },
+            DiffBase::Pin => {
+                self.shown.pin.as_ref().map_or(Vec::new(), |pin| of_clusters(&pin.cluster, cluster))
+            }
             DiffBase::Node(other) => of_nodes(cluster, other),
         };
         differences.retain(is_meant);
@@ -220,9 +219,9 @@ impl Playground {
         inspection::message(self.run().cluster(), id)
     }
 
-    /// Up to `most` messages in flight, the oldest first, and the total number in flight.
-    pub fn messages(&self, most: usize) -> (Vec<MessageDetail>, usize) {
-        inspection::messages(self.run().cluster(), most)
+    /// Up to `max` messages in flight, the oldest first, and the total number in flight.
+    pub fn messages(&self, max: usize) -> (Vec<MessageDetail>, usize) {
+        inspection::messages(self.run().cluster(), max)
     }
 
     /// The actions that repair everything broken or slow in the environment.
@@ -237,10 +236,7 @@ impl Playground {
 
     /// The actions that reset all rules to their defaults.
     pub fn default_rules(&self) -> Vec<Action> {
-        let now = self.run().cluster().settings().rules;
-        let rules = Rule::TABLE.iter().map(|about| (about.rule, about.rule.on_by_default()));
-        let switched = rules.filter(|(rule, by_default)| now.on(*rule) != *by_default);
-        switched.map(|(rule, on)| Action::Rule { rule, on }).collect()
+        rules::resets(self.run().cluster())
     }
 
     /// Whether anything in the environment is broken or slow.
@@ -272,37 +268,36 @@ impl Playground {
     /// was played.
     pub fn other_view(&self) -> Option<View> {
         let comparison = self.shown.comparison.as_ref()?;
-        let (with, _) = comparison.branches();
-        let of = comparison.playback().run.cluster();
+        let of = comparison.playback.run.cluster();
         let clock = ClockView {
             now: of.now(),
             events: of.events(),
-            end: self.shown.run.branches.get(with)?.history.end().at,
+            end: self.shown.run.branches.get(comparison.with)?.history.end().at,
             ..ClockView::default()
         };
-        Some(View { clock, ..cluster::of_playback(comparison.playback()) })
+        Some(View { clock, ..cluster::of_playback(&comparison.playback) })
     }
 
     /// The moving parts (messages, timers) of the other branch of the comparison.
     pub fn other_motion(&self) -> Option<Motion> {
         let comparison = self.shown.comparison.as_ref()?;
-        Some(motion::motion(comparison.playback().run.cluster(), self.passing()))
+        Some(motion::motion(comparison.playback.run.cluster(), self.passing()))
     }
 
     /// When the compared branches diverge, if known.
     pub fn parting(&self) -> Option<Time> {
-        self.shown.comparison.as_ref()?.parting()
+        self.shown.comparison.as_ref()?.parting()?.at()
     }
 
     /// The latest explanation.
     pub fn explanation(&self) -> Option<Rc<Explanation>> {
-        self.shown.reasons.explanation.clone()
+        self.shown.cause_cache.explanation.clone()
     }
 
     /// The contradictory facts of the properties that broke on this branch, as far as explanations
     /// have found them. Some may break only after the instant that is shown.
     pub fn contradictions(&self) -> Vec<Contradiction> {
-        self.shown.reasons.broken_in(self.shown.run.current).cloned().collect()
+        self.shown.cause_cache.broken_in(self.shown.run.current).cloned().collect()
     }
 
     /// The latest turning point that was found.

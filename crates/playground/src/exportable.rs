@@ -3,6 +3,7 @@
 use kvorum_determinism::time::Time;
 
 use super::view::Motion;
+use super::view_source::delegate_to_playground;
 use super::{Export, Film, Format, Playground, StoryboardJob, ViewSource};
 
 /// A source of files for other programs, and of pictures. The methods of [`Playground`] with the same names have more
@@ -23,24 +24,12 @@ pub trait Exportable: ViewSource {
 }
 
 impl Exportable for Playground {
-    fn title(&self) -> String {
-        Self::title(self)
-    }
-
-    fn export(&self, format: Format) -> Export {
-        Self::export(self, format)
-    }
-
-    fn storyboard(&self) -> StoryboardJob {
-        Self::storyboard(self)
-    }
-
-    fn film(&self, stretch: (Time, Time), frames: u32) -> Film {
-        Self::film(self, stretch, frames)
-    }
-
-    fn still_motion(&self) -> Motion {
-        Self::still_motion(self)
+    delegate_to_playground! {
+        title() -> String;
+        export(format: Format) -> Export;
+        storyboard() -> StoryboardJob;
+        film(stretch: (Time, Time), frames: u32) -> Film;
+        still_motion() -> Motion;
     }
 
     fn as_run(&self) -> Option<&Playground> {

@@ -26,7 +26,7 @@ use kvorum_sim::cluster::{
     Action, CLIENT_TIMEOUT, ClusterConfig, Operation, RequestId, RequestTrace,
 };
 
-use history::branch::BranchHistory;
+use history::branch::{BranchHistory, Destination};
 use history::run::ShownRun;
 use jobs::Job;
 use reducer::automatic_speed::AutomaticSpeed;
@@ -160,9 +160,9 @@ impl Playground {
             }
             Input::Seek(at) => {
                 self.playing = false;
-                self.seek(at)?;
+                self.seek(Destination::Time(at))?;
             }
-            Input::SeekEnd => self.seek(self.history().end().at)?,
+            Input::SeekEnd => self.seek(Destination::Time(self.end()))?,
             Input::Return(spot) => self.return_to(spot)?,
             Input::Next(landmark) => {
                 self.playing = false;
@@ -318,7 +318,7 @@ impl Playground {
         self.leftover = scaled % 1_000;
         let until = if self.speed == Speed::UNBOUNDED { Time::END } else { target };
         // Only program steps can reach this much work within one `Advance`.
-        let most = self.shown.run.playback.work() + 2 * u64::from(jobs::WORK_PER_PIECE);
+        let max = self.shown.run.playback.work + 2 * u64::from(jobs::WORK_PER_PIECE);
         for _ in 0..self.events_per_advance {
             if !self.go_on(until)? {
                 // At unbounded speed this means that no event is left; time still passes.
@@ -327,7 +327,7 @@ impl Playground {
                 history.rest(playback, target);
                 return Ok(());
             }
-            if !self.playing || self.shown.run.playback.work() > most {
+            if !self.playing || self.shown.run.playback.work > max {
                 return Ok(());
             }
         }
@@ -380,8 +380,8 @@ impl Playground {
     fn step_with_remark(&mut self) -> Result<(), Problem> {
         self.shown.run.check_time()?;
         self.playing = false;
-        let came = self.shown.run.playback.run.cluster_mut().upcoming();
-        let came = came.map(|(_, upcoming)| describe_upcoming(&upcoming));
+        let upcoming = self.shown.run.playback.run.cluster_mut().upcoming();
+        let trigger = upcoming.map(|(_, upcoming)| describe_upcoming(&upcoming));
         let known = self.sentences(0).next_back().map_or(0, |last| last.id + 1);
         let events = self.run().cluster().events();
         self.step()?;
@@ -389,7 +389,7 @@ impl Playground {
             return Ok(());
         }
         let sentences = self.sentences(known).map(|sentence| sentence.text).collect();
-        self.remarks.on_step(sentences, came);
+        self.remarks.on_step(sentences, trigger);
         Ok(())
     }
 

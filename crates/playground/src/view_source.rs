@@ -47,8 +47,8 @@ pub trait ViewSource {
     /// Changes whenever the operations do, apart from the time.
     fn operations_version(&self) -> Version;
     fn message(&self, id: u64) -> Option<MessageDetail>;
-    /// Up to `most` messages in flight, the oldest first, and the total number in flight.
-    fn messages(&self, most: usize) -> (Vec<MessageDetail>, usize);
+    /// Up to `max` messages in flight, the oldest first, and the total number in flight.
+    fn messages(&self, max: usize) -> (Vec<MessageDetail>, usize);
 
     /// The outcome for each property at the instant that is shown.
     fn judgments(&self) -> Judgments {
@@ -76,7 +76,7 @@ pub trait ViewSource {
 }
 
 /// Implements each method by delegating to the `Playground` method of the same name.
-macro_rules! asks_the_playground {
+macro_rules! delegate_to_playground {
     ($($name:ident($($argument:ident: $of:ty),*) -> $answer:ty;)*) => {
         $(fn $name(&self, $($argument: $of),*) -> $answer {
             Playground::$name(self, $($argument),*)
@@ -84,8 +84,10 @@ macro_rules! asks_the_playground {
     };
 }
 
+pub(crate) use delegate_to_playground;
+
 impl ViewSource for Playground {
-    asks_the_playground! {
+    delegate_to_playground! {
         view() -> View;
         motion() -> Motion;
         now() -> Time;
@@ -107,7 +109,7 @@ impl ViewSource for Playground {
         operations() -> Operations;
         operations_version() -> Version;
         message(id: u64) -> Option<MessageDetail>;
-        messages(most: usize) -> (Vec<MessageDetail>, usize);
+        messages(max: usize) -> (Vec<MessageDetail>, usize);
         parting() -> Option<Time>;
         parts() -> Parts;
         remark() -> Option<&Remark>;

@@ -150,6 +150,8 @@ impl Archive {
     fn read_branch(&mut self, recording: Recording, chunk: &str) -> Result<(), RecordingError> {
         let place = self.branches.len();
         let last = recording.actions.last().map_or(Instant::default(), |last| last.when);
+        let differs_from =
+            chunk.lines().find_map(|it| it.strip_prefix(DIFFERS)?.trim().parse().ok());
         let mut branch = ArchivedBranch {
             name: letters(place),
             left: None,
@@ -158,9 +160,7 @@ impl Archive {
             shown: last,
             done: None,
             digest: None,
-            differs_from: chunk
-                .lines()
-                .find_map(|line| line.strip_prefix(DIFFERS)?.trim().parse().ok()),
+            differs_from,
         };
         for (number, line) in chunk.lines().enumerate() {
             let Some(words) = line.strip_prefix("#: ") else { continue };
@@ -232,12 +232,11 @@ const DIFFERS: &str = "#+ differs ";
 /// The recordings in a text, each with the number of lines before it.
 fn chunks(text: &str) -> Vec<(usize, &str)> {
     let mut starts = vec![(0, 0)];
-    let (mut line, mut at) = (0, 0);
-    for piece in text.split_inclusive('\n') {
+    let mut at = 0;
+    for (line, piece) in text.split_inclusive('\n').enumerate() {
         if at > 0 && piece.trim_end() == VERSION {
             starts.push((line, at));
         }
-        line += 1;
         at += piece.len();
     }
     let ends = starts.iter().skip(1).map(|(_, at)| *at).chain([text.len()]);
@@ -255,14 +254,8 @@ fn instant(text: &str) -> Option<Instant> {
 
 /// An instant and, if given, the number of actions done by then.
 fn shown(text: &str) -> Option<(Instant, Option<usize>)> {
-    let place = match numbers(text) {
-        Some([events, at, done]) => {
-            let done = usize::try_from(done).ok()?;
-            (Instant { events, at: Time::from_micros(at) }, Some(done))
-        }
-        None => (instant(text)?, None),
-    };
-    Some(place)
+    let Some([events, at, done]) = numbers(text) else { return Some((instant(text)?, None)) };
+    Some((Instant { events, at: Time::from_micros(at) }, Some(usize::try_from(done).ok()?)))
 }
 
 impl fmt::Display for Archive {

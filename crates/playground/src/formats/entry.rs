@@ -21,7 +21,7 @@ pub struct Entry {
     pub replaces: Option<String>,
     /// The playground's revision and time at the last save.
     state: Option<(u64, Time)>,
-    was_kept: bool,
+    was_saved: bool,
 }
 
 impl Entry {
@@ -87,8 +87,8 @@ impl StorageEntries {
         let Some((_, entry)) = self.shown.as_mut().filter(|(_, entry)| entry.id == id) else {
             return false;
         };
-        let was_kept = std::mem::replace(&mut entry.was_kept, true);
-        entry.replaces.take().is_none() && !was_kept
+        let was_saved = std::mem::replace(&mut entry.was_saved, true);
+        entry.replaces.take().is_none() && !was_saved
     }
 
     /// Registers that saving the entry with this id has failed.
@@ -113,9 +113,9 @@ mod tests {
     /// A page without a browser: a playground whose runs are saved.
     struct Page {
         playground: Playground,
-        keeping: StorageEntries,
+        entries: StorageEntries,
         /// The saved texts by their ids.
-        kept: BTreeMap<String, String>,
+        saved: BTreeMap<String, String>,
         drawn: u32,
     }
 
@@ -128,9 +128,9 @@ mod tests {
                 before.apply(Input::Speed(crate::view::Speed::FASTEST)).expect("a speed");
                 before.apply(Input::Advance(RealTime::from_millis(100))).expect("time passes");
             }
-            let kept = BTreeMap::from([("old".to_string(), before.archive().to_string())]);
+            let saved = BTreeMap::from([("old".to_string(), before.archive().to_string())]);
             let playground = Playground::new(3, 8);
-            let mut page = Self { playground, keeping: StorageEntries::default(), kept, drawn: 0 };
+            let mut page = Self { playground, entries: StorageEntries::default(), saved, drawn: 0 };
             page.act(1);
             page.save();
             page
@@ -147,20 +147,20 @@ mod tests {
         fn save(&mut self) {
             self.drawn += 1;
             let fresh = || Entry::new(format!("new{}", self.drawn), self.playground.title());
-            let entry = self.keeping.entry(self.playground.run_id(), fresh).clone();
-            self.kept.insert(entry.id.clone(), self.playground.archive().to_string());
-            entry.replaces.and_then(|old| self.kept.remove(&old));
-            self.keeping.mark_saved(&entry.id);
+            let entry = self.entries.entry(self.playground.run_id(), fresh).clone();
+            self.saved.insert(entry.id.clone(), self.playground.archive().to_string());
+            entry.replaces.and_then(|old| self.saved.remove(&old));
+            self.entries.mark_saved(&entry.id);
         }
 
         /// Starts to open the run saved under this id.
         fn open(&mut self, id: &str) {
-            let archive = Archive::parse(&self.kept[id]).expect("it was kept");
+            let archive = Archive::parse(&self.saved[id]).expect("it was kept");
             self.apply(Input::Open(Box::new(archive)));
             self.drawn += 1;
             let run = self.playground.opening_id().expect("it takes a while");
             let entry = Entry::of_kept(format!("new{}", self.drawn), String::new(), id, "old");
-            self.keeping.expect(run, entry);
+            self.entries.expect(run, entry);
         }
 
         fn wait(&mut self) {
@@ -176,7 +176,7 @@ mod tests {
                 let recording = &archive.branches[0].recording;
                 (recording.cluster_config.seed, recording.actions.len())
             };
-            let mut runs: Vec<(u64, usize)> = self.kept.values().map(run).collect();
+            let mut runs: Vec<(u64, usize)> = self.saved.values().map(run).collect();
             runs.sort_unstable();
             runs
         }
@@ -191,7 +191,7 @@ mod tests {
         page.act(2);
         page.save();
         assert_eq!(page.runs(), [(7, 2), (8, 1)]);
-        assert!(!page.kept.contains_key("old"));
+        assert!(!page.saved.contains_key("old"));
         page.act(3);
         page.save();
         assert_eq!(page.runs(), [(7, 3), (8, 1)], "later it stays in that entry");

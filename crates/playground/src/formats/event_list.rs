@@ -6,8 +6,8 @@ use super::export::{NodeSentence, seconds};
 pub(crate) const CSV_HEADER: &str = "seconds,topic,node,detail,event\r\n";
 
 /// Adds a line for each sentence, except details.
-pub(crate) fn write_lines(text: &mut String, told: &[NodeSentence]) {
-    for NodeSentence { sentence, .. } in told.iter().filter(|told| !told.sentence.detail) {
+pub(crate) fn write_lines(text: &mut String, sentences: &[NodeSentence]) {
+    for NodeSentence { sentence, .. } in sentences.iter().filter(|it| !it.sentence.detail) {
         // A value may have several lines.
         let line = sentence.text.replace(['\r', '\n'], " ");
         *text += &format!("{} s  {line}\n", seconds(sentence.at));
@@ -15,8 +15,8 @@ pub(crate) fn write_lines(text: &mut String, told: &[NodeSentence]) {
 }
 
 /// Adds a row for each sentence.
-pub(crate) fn write_rows(text: &mut String, told: &[NodeSentence]) {
-    for NodeSentence { node, sentence } in told {
+pub(crate) fn write_rows(text: &mut String, sentences: &[NodeSentence]) {
+    for NodeSentence { node, sentence } in sentences {
         let node = node.map_or(String::new(), |node| node.to_string());
         let detail = if sentence.detail { "yes" } else { "no" };
         let (at, topic) = (seconds(sentence.at), sentence.topic.name());

@@ -76,9 +76,7 @@ impl Format {
             }
         }
     }
-}
 
-impl Format {
     /// Splits an exported text into its files, each with a label that distinguishes it; empty for a single file.
     pub fn files(self, text: &str) -> Vec<(String, &str)> {
         match self {

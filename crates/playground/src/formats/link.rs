@@ -249,8 +249,8 @@ fn read_introduction<'a>(
     lines: &mut Peekable<impl Iterator<Item = (usize, &'a str)>>,
 ) -> Result<(Introduction, LinkStart), BadLink> {
     let (mut title, mut note, mut start) = ("", Vec::new(), LinkStart::default());
-    let is_said = |(_, line): &(usize, &str)| line.starts_with(|c: char| c.is_ascii_lowercase());
-    while let Some((at, line)) = lines.next_if(is_said) {
+    let is_keyword = |(_, line): &(usize, &str)| line.starts_with(|c: char| c.is_ascii_lowercase());
+    while let Some((at, line)) = lines.next_if(is_keyword) {
         let wrong = BadLink::Line(at + 1);
         match line.split_once(' ') {
             Some(("title", said)) => title = said,

@@ -25,13 +25,13 @@ pub(crate) struct MessageLog {
     /// The clock of each host.
     clocks: Vec<Clock>,
     /// The sender's clock for each message in flight.
-    under_way: BTreeMap<u64, Clock>,
+    in_flight: BTreeMap<u64, Clock>,
 }
 
 impl Default for MessageLog {
     fn default() -> Self {
         let text = format!("Parser for ShiViz: {SHIVIZ_PARSER}\n\n");
-        Self { text, hosts: Vec::new(), clocks: Vec::new(), under_way: BTreeMap::new() }
+        Self { text, hosts: Vec::new(), clocks: Vec::new(), in_flight: BTreeMap::new() }
     }
 }
 
@@ -43,18 +43,17 @@ impl MessageLog {
     /// Adds a step: first the received message, then the nodes' events, then the sent messages.
     pub(crate) fn take(&mut self, step: &Step<'_>) {
         if let Some(ExportedMessage { id, kind, from, to }) = step.received.clone() {
-            let seen = self.under_way.remove(&id).unwrap_or_default();
+            let seen = self.in_flight.remove(&id).unwrap_or_default();
             self.write(step.at, to, &seen, &format!("receives {kind} {id} from {from}"));
         }
-        for NodeSentence { node, sentence } in step.told.iter().filter(|told| !told.sentence.detail)
-        {
+        for NodeSentence { node, sentence } in step.told.iter().filter(|it| !it.sentence.detail) {
             if let Some(node) = node {
                 self.write(sentence.at, MessageEnd::Node(*node), &[], &sentence.text);
             }
         }
         for ExportedMessage { id, kind, from, to } in &step.sent {
             let clock = self.write(step.at, *from, &[], &format!("sends {kind} {id} to {to}"));
-            self.under_way.insert(*id, clock);
+            self.in_flight.insert(*id, clock);
         }
     }
 

@@ -6,6 +6,8 @@ use kvorum_raft::{Index, NodeId, Note};
 use kvorum_script::recording::RunPosition;
 use kvorum_sim::cluster::{FactKind, Fault};
 
+use super::bounded::push_bounded;
+
 /// The maximum number of changes that are kept; enough for more than an hour of a quiet cluster.
 const MAX_CHANGES: usize = 10_000;
 
@@ -74,7 +76,7 @@ impl NodeChange {
 /// The changes of all nodes of a branch, the oldest first.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NodeChanges {
-    kept: VecDeque<(RunPosition, NodeId, NodeChange)>,
+    changes: VecDeque<(RunPosition, NodeId, NodeChange)>,
     forgotten: bool,
 }
 
@@ -82,17 +84,14 @@ impl NodeChanges {
     /// Adds a fact that was reported at this position, if it is such a change.
     pub(crate) fn note(&mut self, position: RunPosition, what: &FactKind) {
         let Some((node, change)) = NodeChange::of(what) else { return };
-        if self.kept.len() == MAX_CHANGES {
-            self.kept.pop_front();
-            self.forgotten = true;
-        }
-        self.kept.push_back((position, node, change));
+        self.forgotten |= self.changes.len() == MAX_CHANGES;
+        push_bounded(&mut self.changes, (position, node, change), MAX_CHANGES);
     }
 
     /// The changes up to a position.
     pub(crate) fn until(&self, end: RunPosition) -> Self {
-        let kept = self.kept.iter().take_while(|(position, ..)| *position <= end);
-        Self { kept: kept.copied().collect(), forgotten: self.forgotten }
+        let changes = self.changes.iter().take_while(|(position, ..)| *position <= end);
+        Self { changes: changes.copied().collect(), forgotten: self.forgotten }
     }
 
     /// The changes of a node up to a position, the latest first.
@@ -101,8 +100,8 @@ impl NodeChanges {
         node: NodeId,
         end: RunPosition,
     ) -> impl Iterator<Item = (RunPosition, NodeChange)> {
-        let first_after = self.kept.partition_point(|(position, ..)| *position <= end);
-        let ours = self.kept.range(..first_after).rev().filter(move |(_, of, _)| *of == node);
+        let first_after = self.changes.partition_point(|(position, ..)| *position <= end);
+        let ours = self.changes.range(..first_after).rev().filter(move |(_, of, _)| *of == node);
         ours.map(|(position, _, change)| (*position, *change))
     }
 

@@ -76,10 +76,10 @@ impl EventLog {
 
     /// Adds a broken property, given its name and a description of the violation.
     pub fn violated_as(&mut self, at: Time, property: &'static str, words: &str) {
-        let told = LogItem::Violation(at, words.into());
-        self.violation = Some((property, told.clone()));
+        let item = LogItem::Violation(at, words.into());
+        self.violation = Some((property, item.clone()));
         self.broken += 1;
-        self.keep(told);
+        self.keep(item);
     }
 
     /// The number of broken properties that were reported.
@@ -87,14 +87,14 @@ impl EventLog {
         self.broken
     }
 
-    fn keep(&mut self, told: LogItem) {
+    fn keep(&mut self, item: LogItem) {
         let is_full = self.latest.len() == MAX_FACTS;
         let mut room = if is_full { self.latest.pop_front() } else { None };
         // Reuse the oldest item's allocation, unless a keyframe shares it.
         if let Some(free) = room.as_mut().and_then(Rc::get_mut) {
-            *free = told;
+            *free = item;
         } else {
-            room = Some(Rc::new(told));
+            room = Some(Rc::new(item));
         }
         self.latest.extend(room);
         self.count += 1;
@@ -105,15 +105,15 @@ impl EventLog {
         self.count >= earlier.count + MAX_FACTS as u64
     }
 
-    /// Drops everything that [`is_entirely_after`](Self::has_left_behind) compares.
+    /// Drops everything that [`Self::is_entirely_after`] compares.
     pub(crate) fn forget(&mut self) {
         self.latest = VecDeque::new();
     }
 
     /// The property that broke last, and how many are broken if there are several.
     pub(crate) fn violation(&self) -> Option<ViolationSummary> {
-        let (property, told) = self.violation.as_ref()?;
-        let mut sentence = told.sentence(0).text;
+        let (property, item) = self.violation.as_ref()?;
+        let mut sentence = item.sentence(0).text;
         let mut what = property.to_string();
         if self.broken > 1 {
             sentence += &format!(" {} properties are broken in total.", self.broken);

@@ -11,11 +11,11 @@ pub(crate) fn letters(place: usize) -> String {
     }
 }
 
-/// A text as one line of at most `most` characters; `None` if that is empty.
-pub fn tidy(text: &str, most: usize) -> Option<String> {
+/// A text as one line of at most `max` characters; `None` if that is empty.
+pub fn tidy(text: &str, max: usize) -> Option<String> {
     let words = text.split(|c: char| c.is_whitespace() || c.is_control());
     let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
-    let text: String = words.join(" ").chars().take(most).collect();
+    let text: String = words.join(" ").chars().take(max).collect();
     (!text.is_empty()).then(|| text.trim_end().to_string())
 }
 

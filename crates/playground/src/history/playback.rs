@@ -52,15 +52,12 @@ pub struct Playback {
 impl Playback {
     pub(crate) fn new(cluster_config: ClusterConfig, behavior: Behavior) -> Self {
         let run = Run::with_behavior(cluster_config, behavior);
-        let (event_log, ended) = (EventLog::default(), VecDeque::new());
-        let (message_traces, operation_history) =
-            (MessageTraces::new(run.cluster()), OperationHistory::default());
         Self {
+            event_log: EventLog::default(),
+            message_traces: MessageTraces::new(run.cluster()),
+            operation_history: OperationHistory::default(),
+            ended: VecDeque::new(),
             run,
-            event_log,
-            message_traces,
-            operation_history,
-            ended,
             done: 0,
             work: 0,
             ran: None,
@@ -71,11 +68,6 @@ impl Playback {
     pub(crate) fn is_entirely_after(&self, earlier: &Self) -> bool {
         self.event_log.is_entirely_after(&earlier.event_log)
             && self.message_traces.is_entirely_after(&earlier.message_traces)
-    }
-
-    /// The work to get here, in events.
-    pub(crate) fn work(&self) -> u64 {
-        self.work
     }
 
     pub(crate) fn instant(&self) -> Instant {

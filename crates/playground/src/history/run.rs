@@ -41,7 +41,7 @@ pub(crate) struct Branch {
     /// Whether it was deleted. It stays in the list, since positions refer to branches by index.
     pub(crate) is_gone: bool,
     /// Whether the user has seen the remark that it diverges from its recording.
-    pub(crate) is_told: bool,
+    pub(crate) is_divergence_reported: bool,
 }
 
 /// The instant at which a branch was left.
@@ -73,8 +73,15 @@ impl Branch {
     /// A branch that begins now.
     fn new(name: String, left: Option<(usize, Time)>, history: BranchHistory) -> Self {
         // An inherited divergence was already reported on the parent branch.
-        let is_told = history.differs_from.is_some();
-        Self { name, left, history, left_at: ResumePoint::default(), is_gone: false, is_told }
+        let is_divergence_reported = history.differs_from.is_some();
+        Self {
+            name,
+            left,
+            history,
+            left_at: ResumePoint::default(),
+            is_gone: false,
+            is_divergence_reported,
+        }
     }
 
     /// Records a divergence if the digest at `left_at` differs from the stored one.
@@ -114,10 +121,10 @@ impl ShownRun {
         Spot { run: self.id, branch: self.current, position: self.playback.position() }
     }
 
-    /// Adds the branch `history`, which forks at `playback`, and makes it the current one. `seen`
+    /// Adds the branch `history`, which forks at `playback`, and makes it the current one. `jumps`
     /// is the playground's jump counter.
-    pub(crate) fn begin_branch(&mut self, history: BranchHistory, playback: &Playback, seen: u64) {
-        self.leave_branch(seen);
+    pub(crate) fn begin_branch(&mut self, history: BranchHistory, playback: &Playback, jumps: u64) {
+        self.leave_branch(jumps);
         let left = Some((self.current, playback.instant().at));
         self.branches.push(Branch::new(letters(self.branches.len()), left, history));
         self.current = self.branches.len() - 1;
@@ -142,17 +149,18 @@ impl ShownRun {
     }
 
     /// Prepares to show another branch.
-    pub(crate) fn leave_branch(&mut self, seen: u64) {
+    pub(crate) fn leave_branch(&mut self, jumps: u64) {
         let branch = &mut self.branches[self.current];
         branch.left_at = ResumePoint::of(&branch.history, &self.playback);
-        branch.history.seen = seen;
+        branch.history.last_shown = jumps;
     }
 
     /// Folds the least recently shown branches, except those in use.
     pub(crate) fn fold_branches(&mut self, is_used: impl Fn(usize) -> bool) {
         let branches = self.branches.iter().enumerate();
         let whole = branches.filter(|(_, branch)| !branch.history.is_folded());
-        let mut whole: Vec<_> = whole.map(|(place, branch)| (branch.history.seen, place)).collect();
+        let mut whole: Vec<_> =
+            whole.map(|(place, branch)| (branch.history.last_shown, place)).collect();
         tiny_sort::unstable::sort(&mut whole);
         let over = whole.len().saturating_sub(MAX_UNFOLDED_BRANCHES);
         let is_used = |place: usize| place == self.current || is_used(place);
@@ -167,16 +175,15 @@ impl ShownRun {
         let (history, playback) = (self.history(), &self.playback);
         let forks = history.goes_on_after(playback);
         if forks {
-            self.check_room_for_branch(playback.position().done)?;
+            self.check_room_for_branch(playback.done)?;
         }
-        if playback.position().done + actions.len() > history.limits.actions {
+        if playback.done + actions.len() > history.limits.actions {
             return Err(Limit::Actions);
         }
         let timed =
             |action: &Action| TimedAction { when: playback.instant(), action: action.clone() };
         let bytes: usize = actions.iter().map(|action| timed(action).bytes()).sum();
-        let done =
-            if forks { history.bytes_until(playback.position().done) } else { history.bytes() };
+        let done = if forks { history.bytes_until(playback.done) } else { history.bytes };
         if MAX_HEADER_BYTES + done + bytes > history.limits.branch_bytes {
             return Err(Limit::BranchBytes);
         }
@@ -195,7 +202,7 @@ impl ShownRun {
 
     fn check_bytes(&self, more: usize) -> Result<(), Limit> {
         let branches = self.branches.iter();
-        let bytes: usize = branches.map(|branch| MAX_HEADER_BYTES + branch.history.bytes()).sum();
+        let bytes: usize = branches.map(|branch| MAX_HEADER_BYTES + branch.history.bytes).sum();
         if bytes + more > self.history().limits.bytes {
             return Err(Limit::Bytes);
         }
@@ -204,9 +211,6 @@ impl ShownRun {
 
     /// Fails if the branch has reached its limit of time or events.
     pub(crate) fn check_time(&self) -> Result<(), Limit> {
-        match self.history().limit_reached(&self.playback) {
-            Some(limit) => Err(limit),
-            None => Ok(()),
-        }
+        self.history().limit_reached(&self.playback).map_or(Ok(()), Err)
     }
 }

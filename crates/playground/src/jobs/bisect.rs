@@ -12,7 +12,6 @@
 use std::collections::VecDeque;
 
 use kvorum_determinism::time::{Duration, Time};
-use kvorum_raft::Rule;
 use kvorum_script::recording::replay::{Move, next_move};
 use kvorum_script::recording::{Instant, RunPosition, TimedAction};
 use kvorum_sim::check::{Property, Run};
@@ -21,8 +20,9 @@ use kvorum_sim::cluster::Action;
 use crate::history::branch::Destination;
 use crate::history::playback::Playback;
 use crate::history::run::ShownRun;
-use crate::jobs::WORK_PER_PIECE;
 use crate::jobs::causality::CauseCache;
+use crate::jobs::{WORK_PER_PIECE, percent};
+use crate::projection::rules::resets;
 use crate::view::{Spot, TurningPoint};
 
 /// The time after the original break up to which a trial is played.
@@ -44,7 +44,7 @@ pub(crate) struct Bisection {
     /// The size of the last step backwards, in events.
     stride: u64,
     trials: u64,
-    stage: TrialPhase,
+    phase: TrialPhase,
 }
 
 #[derive(Debug)]
@@ -55,22 +55,15 @@ enum TrialPhase {
     Trying { from: Spot, run: Box<Run>, left: VecDeque<TimedAction> },
 }
 
-/// The next step after a trial.
-enum BisectionStep {
-    Try(u64),
-    Found(Spot),
-    Never,
-}
-
 impl Bisection {
     /// Starts the search for the turning point of a broken property. If there is nothing to search for, fails with a
     /// [`TurningPoint`] that has no position and gives the reason.
     pub(crate) fn new(
         run: &ShownRun,
-        reasons: &CauseCache,
+        cause_cache: &CauseCache,
         name: &'static str,
     ) -> Result<Self, TurningPoint> {
-        let Some((property, until, breaks)) = break_to_avoid(run, reasons, name) else {
+        let Some((property, until, breaks)) = break_to_avoid(run, cause_cache, name) else {
             return Err(new_turning_point(name, None, format!("{name} holds at this instant.")));
         };
         if !has_rules_off(run, breaks.done) {
@@ -88,42 +81,36 @@ impl Bisection {
             holds: None,
             stride: 1,
             trials: 0,
-            stage: TrialPhase::new(run, run.current, breaks.saturating_sub(1)),
+            phase: TrialPhase::new(run, run.current, breaks.saturating_sub(1)),
         })
     }
 
     /// Plays the next piece of a trial. Returns the result once it is known.
     pub(crate) fn go_on(&mut self, run: &mut ShownRun) -> Option<TurningPoint> {
         let (from, is_broken) = self.try_on(run)?;
-        match self.judged(from, is_broken) {
-            BisectionStep::Try(events) => {
-                self.stage = TrialPhase::new(run, self.branch, events);
-                None
-            }
-            BisectionStep::Found(spot) => {
-                let property = self.property;
-                let text = format!(
-                    "The violation was still avoidable here: with all rules of Raft restored at this instant, and \
-                    all later actions repeated, {property} still holds a second after it had broken. One event \
-                    later, it breaks anyway."
-                );
-                Some(new_turning_point(property.name(), Some(spot), text))
-            }
-            BisectionStep::Never => {
-                let name = self.property.name();
-                let text = format!(
-                    "The rules alone do not prevent the violation: even with all of them on from the beginning, the \
-                    same actions break {name}."
-                );
-                Some(new_turning_point(name, None, text))
-            }
+        if let Some(events) = self.next_trial(from, is_broken) {
+            self.phase = TrialPhase::new(run, self.branch, events);
+            return None;
         }
+        let (property, name) = (self.property, self.property.name());
+        let text = match self.holds {
+            Some(_) => format!(
+                "The violation was still avoidable here: with all rules of Raft restored at this instant, and \
+                 all later actions repeated, {property} still holds a second after it had broken. One event \
+                 later, it breaks anyway."
+            ),
+            None => format!(
+                "The rules alone do not prevent the violation: even with all of them on from the beginning, the \
+                 same actions break {name}."
+            ),
+        };
+        Some(new_turning_point(name, self.holds, text))
     }
 
     /// Plays the next piece of a trial. Once it is over, returns where it started and whether the
     /// property broke.
     fn try_on(&mut self, run: &mut ShownRun) -> Option<(Spot, bool)> {
-        match &mut self.stage {
+        match &mut self.phase {
             TrialPhase::SettingOut { events, playback } => {
                 let history = &mut run.branches[self.branch].history;
                 if history.approach(playback, Destination::Events(*events), WORK_PER_PIECE) {
@@ -132,7 +119,7 @@ impl Bisection {
                     let later = &history.recording.actions[position.done..self.actions];
                     let left = later.iter().filter(|timed| !is_rule(timed)).cloned().collect();
                     let run = Box::new(with_all_rules(playback.run.clone()));
-                    self.stage = TrialPhase::Trying { from, run, left };
+                    self.phase = TrialPhase::Trying { from, run, left };
                 }
                 None
             }
@@ -144,27 +131,25 @@ impl Bisection {
 
     /// An estimate of the progress, in percent.
     pub(crate) fn percent(&self) -> u64 {
-        let most = 2 * u64::from(u64::BITS - self.breaks.leading_zeros()) + 1;
-        (self.trials * 100 / most).min(99)
+        let max = 2 * u64::from(u64::BITS - self.breaks.leading_zeros()) + 1;
+        percent(self.trials, max)
     }
 
-    /// Narrows the search range with the result of a trial.
-    fn judged(&mut self, from: Spot, is_broken: bool) -> BisectionStep {
+    /// Narrows the search range with the result of a trial. Returns the number of events at which the next trial starts,
+    /// or `None` if the search is over.
+    fn next_trial(&mut self, from: Spot, is_broken: bool) -> Option<u64> {
         self.trials += 1;
         if is_broken {
             self.breaks = from.position.instant.events;
         } else {
             self.holds = Some(from);
         }
-        match self.holds {
-            Some(holds) if holds.position.instant.events + 1 >= self.breaks => {
-                BisectionStep::Found(holds)
-            }
-            Some(holds) => BisectionStep::Try(holds.position.instant.events.midpoint(self.breaks)),
-            None if self.breaks == 0 => BisectionStep::Never,
+        match self.holds.map(|spot| spot.position.instant.events) {
+            Some(holds) => (holds + 1 < self.breaks).then(|| holds.midpoint(self.breaks)),
+            None if self.breaks == 0 => None,
             None => {
                 self.stride *= 2;
-                BisectionStep::Try(self.breaks.saturating_sub(self.stride))
+                Some(self.breaks.saturating_sub(self.stride))
             }
         }
     }
@@ -182,13 +167,13 @@ impl TrialPhase {
 /// an earlier explanation.
 fn break_to_avoid(
     run: &ShownRun,
-    reasons: &CauseCache,
+    cause_cache: &CauseCache,
     name: &str,
 ) -> Option<(Property, Time, RunPosition)> {
     let property = Property::named(name)?;
     let shown = run.playback.position();
     let later = || {
-        let position = reasons.break_of(run.current, name)?;
+        let position = cause_cache.break_of(run.current, name)?;
         Some((property, position.instant.at, position))
     };
     let broken = run.playback.run.violation_of(property);
@@ -215,12 +200,9 @@ fn is_rule(timed: &TimedAction) -> bool {
 
 /// The same run, with all rules at their defaults from now on.
 fn with_all_rules(mut run: Run) -> Run {
-    for about in &Rule::TABLE {
-        let (rule, on) = (about.rule, about.rule.on_by_default());
-        if run.cluster().settings().rules.on(rule) != on {
-            // A rule can always be switched.
-            let _ = run.apply(&Action::Rule { rule, on });
-        }
+    for action in resets(run.cluster()) {
+        // A rule can always be switched.
+        let _ = run.apply(&action);
     }
     run
 }
@@ -255,7 +237,7 @@ mod tests {
     use kvorum_script::Question;
 
     use super::*;
-    use crate::tests::driver::{act, go, pass, play_script, playing};
+    use crate::tests::driver::{act, go, pass, play_script, playing, seek};
     use crate::{Input, Playground};
 
     /// A cluster in which a node that lacks a committed entry is elected leader.
@@ -281,7 +263,7 @@ mod tests {
         let mut history = history.clone();
         let mut playback = history.start_seek(Destination::Events(events), None);
         while !history.approach(&mut playback, Destination::Events(events), WORK_PER_PIECE) {}
-        let later = &history.recording.actions[playback.position().done..];
+        let later = &history.recording.actions[playback.done..];
         let mut left = later.iter().filter(|timed| !is_rule(timed)).cloned().collect();
         let property = Property::LeaderCompleteness;
         let until = playground.run().violation_of(property).unwrap().0 + TRIAL_MARGIN;
@@ -317,7 +299,7 @@ mod tests {
         go(playground, Input::Seek(end.at)).unwrap();
         go(playground, Input::Why(Question::Broken(property))).unwrap();
         let at_the_end = playground.explanation().unwrap();
-        go(playground, Input::Seek(Time::ZERO)).unwrap();
+        seek(playground, 0);
         go(playground, Input::Why(Question::Broken(property))).unwrap();
         assert_eq!(playground.explanation().unwrap().answer, at_the_end.answer);
         assert_eq!(playground.instant().events, 0, "asking does not seek");

@@ -21,18 +21,18 @@ use crate::view::{BranchDivergence, ComparisonView, DivergentStep};
 /// difference.
 const MAX_COMPARED_STEPS: u32 = 20_000;
 
-/// The number of messages in flight that can be compared in the time of an event.
+/// Comparing this many messages in flight takes as long as one event.
 const MESSAGES_PER_EVENT: usize = 16;
 
 /// The comparison of the branch that is shown with another.
 #[derive(Debug)]
 pub(crate) struct Comparison {
     /// The index of the other branch.
-    with: usize,
+    pub(crate) with: usize,
     /// The index of the branch that was shown at the beginning.
-    ours: usize,
+    pub(crate) ours: usize,
     /// The other branch, at the instant that is shown or on the way to it.
-    playback: Playback,
+    pub(crate) playback: Playback,
     is_there: bool,
     search: DivergenceSearch,
 }
@@ -67,16 +67,6 @@ impl Comparison {
         let playback = run.branches[with].history.start_seek(shown, None);
         let (ours, search) = (run.current, DivergenceSearch::new(run, run.current, with));
         Self { with, ours, playback, is_there: false, search }
-    }
-
-    /// The other branch, and the one that was shown at the beginning.
-    pub(crate) fn branches(&self) -> (usize, usize) {
-        (self.with, self.ours)
-    }
-
-    /// The other branch, at the instant that is shown or on the way to it.
-    pub(crate) fn playback(&self) -> &Playback {
-        &self.playback
     }
 
     /// Continues the search, and follows the instant that is shown. Returns whether anything has
@@ -123,8 +113,8 @@ impl Comparison {
                 };
                 let mut work = 0;
                 // Only program steps can reach this much work within one piece.
-                let most = ours.work() + theirs.work() + 2 * u64::from(WORK_PER_PIECE);
-                while work < WORK_PER_PIECE / 2 && ours.work() + theirs.work() < most {
+                let max = ours.work + theirs.work + 2 * u64::from(WORK_PER_PIECE);
+                while work < WORK_PER_PIECE / 2 && ours.work + theirs.work < max {
                     work += 1 + message_work(ours) + message_work(theirs);
                     *left = left.saturating_sub(1);
                     let met =
@@ -142,21 +132,20 @@ impl Comparison {
 
     /// The comparison as a page shows it beside `run`.
     pub(crate) fn view(&self, run: &ShownRun) -> ComparisonView {
-        let parting = match &self.search {
-            DivergenceSearch::Over(parting) => Some(parting.clone()),
-            _ => None,
-        };
-        let at = self.playback.instant().at;
-        let nodes = self
-            .is_there
-            .then(|| of_clusters(run.playback.run.cluster(), self.playback.run.cluster()));
-        ComparisonView { with: self.with, at, parting, nodes }
+        let (ours, theirs) = (run.playback.run.cluster(), self.playback.run.cluster());
+        let nodes = self.is_there.then(|| of_clusters(ours, theirs));
+        ComparisonView {
+            with: self.with,
+            at: theirs.now(),
+            parting: self.parting().cloned(),
+            nodes,
+        }
     }
 
-    /// When the two diverge, if known.
-    pub(crate) fn parting(&self) -> Option<Time> {
+    /// Where the two diverge, if known.
+    pub(crate) fn parting(&self) -> Option<&BranchDivergence> {
         match &self.search {
-            DivergenceSearch::Over(parting) => parting.at(),
+            DivergenceSearch::Over(parting) => Some(parting),
             DivergenceSearch::SettingOut { .. } | DivergenceSearch::Following { .. } => None,
         }
     }
@@ -218,14 +207,14 @@ fn message_work(playback: &Playback) -> u32 {
 
 /// Two steps that differ, each with the first text that the other does not have, if any.
 fn parting(ours: Option<PlayedStep>, theirs: Option<PlayedStep>) -> BranchDivergence {
-    let told = |step: &PlayedStep, other: Option<&PlayedStep>| {
-        let is_own = |text: &&String| other.is_none_or(|other| !other.told.contains(text));
-        let text = step.told.iter().find(is_own).or(step.told.first()).cloned();
+    let describe = |step: &PlayedStep, other: Option<&PlayedStep>| {
+        let is_own = |text: &&String| other.is_none_or(|other| !other.sentences.contains(text));
+        let text = step.sentences.iter().find(is_own).or(step.sentences.first()).cloned();
         DivergentStep { at: step.instant.at, events: step.instant.events, text }
     };
     BranchDivergence::At {
-        ours: ours.as_ref().map(|step| told(step, theirs.as_ref())),
-        theirs: theirs.as_ref().map(|step| told(step, ours.as_ref())),
+        ours: ours.as_ref().map(|step| describe(step, theirs.as_ref())),
+        theirs: theirs.as_ref().map(|step| describe(step, ours.as_ref())),
     }
 }
 
@@ -253,7 +242,7 @@ fn acts(history: &mut BranchHistory, playback: &mut Playback) -> Vec<PlayedStep>
 struct PlayedStep {
     instant: Instant,
     /// Its sentences, the details last.
-    told: Vec<String>,
+    sentences: Vec<String>,
 }
 
 /// Performs the next action or event of a branch, as far as the branch was played.
@@ -261,18 +250,18 @@ fn step(history: &mut BranchHistory, playback: &mut Playback) -> Option<PlayedSt
     if !history.goes_on_after(playback) {
         return None;
     }
-    let acts = playback.position().done;
-    let told = playback.event_log.numbers().end;
+    let acts = playback.done;
+    let next_line = playback.event_log.numbers().end;
     history.go_on(playback, Time::END)?;
-    let told = if playback.position().done > acts {
+    let sentences = if playback.done > acts {
         let act = history.recording.actions.get(acts);
         act.map(|timed| format!("you did `{}`", timed.action.label())).into_iter().collect()
     } else {
-        let mut lines: Vec<_> = playback.event_log.lines(told, 0).collect();
+        let mut lines: Vec<_> = playback.event_log.lines(next_line, 0).collect();
         lines.sort_by_key(|line| line.is_detail());
         lines.into_iter().map(|line| line.sentence().text).collect()
     };
-    Some(PlayedStep { instant: playback.instant(), told })
+    Some(PlayedStep { instant: playback.instant(), sentences })
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ use crate::formats::export::{
 };
 use crate::history::branch::{BranchHistory, Destination};
 use crate::history::playback::Playback;
-use crate::jobs::WORK_PER_PIECE;
+use crate::jobs::{WORK_PER_PIECE, percent};
 use crate::projection::{cluster, motion};
 use crate::view::{MarkKind, Motion, View};
 
@@ -41,25 +41,25 @@ pub struct Export {
     replay: Box<dyn Replay>,
     writer: Writer,
     /// The maximum length of the file, in bytes.
-    most: usize,
+    max: usize,
 }
 
 impl Export {
     pub fn new(replay: Box<dyn Replay>, format: Format) -> Self {
-        Self { replay, writer: Writer::new(format), most: MAX_EXPORT_BYTES }
+        Self { replay, writer: Writer::new(format), max: MAX_EXPORT_BYTES }
     }
 
     /// Sets the maximum length in bytes, instead of [`MAX_EXPORT_BYTES`].
     #[must_use]
-    pub fn at_most(self, most: usize) -> Self {
-        Self { most, ..self }
+    pub fn at_most(self, max: usize) -> Self {
+        Self { max, ..self }
     }
 
     /// Writes the next piece. Returns the file once it is complete, and fails if it exceeds the maximum length.
     pub fn go_on(&mut self) -> Result<Option<String>, TooLong> {
         let is_whole = self.replay.go_on(&mut |step, _| self.writer.take(step));
-        if self.writer.len() > self.most {
-            return Err(TooLong(self.most));
+        if self.writer.len() > self.max {
+            return Err(TooLong(self.max));
         }
         Ok(is_whole.then(|| self.writer.text()))
     }
@@ -86,22 +86,22 @@ pub(crate) struct BranchReplay {
     playback: Playback,
     end: RunPosition,
     /// The number of the next sentence of the event log.
-    told: u64,
+    next_line: u64,
 }
 
 impl BranchReplay {
     pub(crate) fn new(branch: &BranchHistory, end: RunPosition) -> Self {
         let (recording, behavior) = (branch.recording.clone(), branch.behavior());
         let (history, playback) = BranchHistory::of(recording, behavior, end.instant);
-        Self { history, playback, end, told: 0 }
+        Self { history, playback, end, next_line: 0 }
     }
 }
 
 /// Each event and each action is a step.
 impl Replay for BranchReplay {
     fn go_on(&mut self, look: &mut dyn FnMut(&Step<'_>, &StepResult<'_>)) -> bool {
-        let most = self.playback.work() + u64::from(WORK_PER_PIECE);
-        while self.playback.work() < most {
+        let max = self.playback.work + u64::from(WORK_PER_PIECE);
+        while self.playback.work < max {
             let before = self.playback.position();
             let cluster = self.playback.run.cluster_mut();
             let (sent, ahead) = (cluster.network().sent(), arriving(cluster));
@@ -111,8 +111,9 @@ impl Replay for BranchReplay {
             }
             let cluster = self.playback.run.cluster();
             let is_event = cluster.events() > before.instant.events;
-            let told = self.playback.event_log.lines(self.told, 0).map(NodeSentence::of).collect();
-            self.told = self.playback.event_log.numbers().end;
+            let told =
+                self.playback.event_log.lines(self.next_line, 0).map(NodeSentence::of).collect();
+            self.next_line = self.playback.event_log.numbers().end;
             let step = Step {
                 at: cluster.now(),
                 received: ahead.filter(|_| is_event),
@@ -128,8 +129,7 @@ impl Replay for BranchReplay {
     }
 
     fn percent(&self) -> u64 {
-        let (done, all) = (self.playback.instant().events, self.end.instant.events);
-        (done.saturating_mul(100) / all.max(1)).min(99)
+        percent(self.playback.instant().events, self.end.instant.events)
     }
 }
 

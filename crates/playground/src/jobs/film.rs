@@ -46,7 +46,7 @@ impl FrameSource for BranchFrames {
 /// A job that produces the frames of an animation, one at a time.
 #[derive(Debug)]
 pub struct Film {
-    footage: Box<dyn FrameSource>,
+    source: Box<dyn FrameSource>,
     from: Time,
     to: Time,
     /// The total number of frames, and the number produced so far.
@@ -55,8 +55,8 @@ pub struct Film {
 }
 
 impl Film {
-    pub fn new(footage: Box<dyn FrameSource>, (from, to): (Time, Time), frames: u32) -> Self {
-        Self { footage, from, to, frames, made: 0 }
+    pub fn new(source: Box<dyn FrameSource>, (from, to): (Time, Time), frames: u32) -> Self {
+        Self { source, from, to, frames, made: 0 }
     }
 
     /// Plays the next piece. Returns the next frame if that is reached by then.
@@ -66,7 +66,7 @@ impl Film {
         }
         let gaps = u64::from(self.frames.saturating_sub(1).max(1));
         let since = self.to.since(self.from) * u64::from(self.made) / gaps;
-        let frame = self.footage.approach(self.from + since)?;
+        let frame = self.source.approach(self.from + since)?;
         self.made += 1;
         Some(frame)
     }

@@ -20,6 +20,11 @@ use seek::Seek;
 /// The work of one piece of a job, in events.
 pub const WORK_PER_PIECE: u32 = 4_000;
 
+/// The progress of an unfinished job, in percent.
+pub(crate) fn percent(done: u64, all: u64) -> u64 {
+    (done.saturating_mul(100) / all.max(1)).min(99)
+}
+
 /// A long-running job.
 #[derive(Debug)]
 pub(crate) enum Job {

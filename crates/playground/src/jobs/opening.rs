@@ -15,14 +15,14 @@ use crate::formats::archive::{Archive, ArchivedBranch};
 use crate::history::branch::{BranchHistory, Destination};
 use crate::history::playback::Playback;
 use crate::history::run::{Branch, ResumePoint, ShownRun};
-use crate::jobs::WORK_PER_PIECE;
+use crate::jobs::{WORK_PER_PIECE, percent};
 use crate::view::RunId;
 
 /// A run that is being opened.
 #[derive(Debug)]
 pub(crate) struct Opening {
     /// The id that the run will have.
-    id: RunId,
+    pub(crate) id: RunId,
     pub(crate) archive: Archive,
     attempt: Attempt,
     /// The behaviors that are still to be tried, the next one last.
@@ -36,7 +36,7 @@ struct Attempt {
     playback: Playback,
     /// The end of the branch, up to which it is played first.
     end: Instant,
-    stage: AttemptPhase,
+    phase: AttemptPhase,
     /// Whether this attempt is accepted even if it diverges.
     is_last: bool,
 }
@@ -67,21 +67,15 @@ impl Opening {
         Some(Self { id, archive, attempt, untried })
     }
 
-    /// The id that the run will have.
-    pub(crate) fn id(&self) -> RunId {
-        self.id
-    }
-
     /// The progress, in percent.
     pub(crate) fn percent(&self) -> u64 {
-        let (done, all) = (self.attempt.playback.instant().at, self.attempt.end.at);
-        (done.as_micros().saturating_mul(100) / all.as_micros().max(1)).min(99)
+        percent(self.attempt.playback.instant().at.as_micros(), self.attempt.end.at.as_micros())
     }
 
     /// The work of the present attempt so far, in events.
     #[cfg(test)]
     pub(crate) fn work(&self) -> u64 {
-        self.attempt.playback.work()
+        self.attempt.playback.work
     }
 
     /// Plays the next piece. Returns whether the run has come to where it was left.
@@ -113,9 +107,9 @@ impl Opening {
             let mut history =
                 history.unwrap_or_else(|| BranchHistory::of(recording, behavior, end).0);
             // A stored divergence was reported when it was found.
-            let is_told = differs_from.is_some();
+            let is_divergence_reported = differs_from.is_some();
             differs_from.into_iter().for_each(|event| history.note_difference(event));
-            Branch { name, left, history, left_at, is_gone: false, is_told }
+            Branch { name, left, history, left_at, is_gone: false, is_divergence_reported }
         };
         let branches = branches.into_iter().enumerate().map(branch).collect();
         ShownRun { id, playback, branches, current, introduction }
@@ -127,13 +121,13 @@ impl Attempt {
         let (history, playback) =
             BranchHistory::of(branch.recording.clone(), behavior, branch.played);
         let end = branch.shown.max(history.end());
-        Self { history, playback, end, stage: AttemptPhase::ToEnd, is_last: false }
+        Self { history, playback, end, phase: AttemptPhase::ToEnd, is_last: false }
     }
 
     /// Plays the next piece. Returns `Some` once the attempt has arrived or diverged.
     fn go_on(&mut self, branch: &ArchivedBranch) -> Option<Outcome> {
-        let Self { history, playback, end, stage, is_last } = self;
-        let to = match stage {
+        let Self { history, playback, end, phase, is_last } = self;
+        let to = match phase {
             AttemptPhase::ToEnd => Destination::Instant(*end),
             AttemptPhase::Rest => Destination::Time(end.at),
             AttemptPhase::Back(to) => *to,
@@ -141,7 +135,7 @@ impl Attempt {
         if !history.approach(playback, to, WORK_PER_PIECE) {
             return None;
         }
-        match stage {
+        match phase {
             AttemptPhase::ToEnd => {
                 let is_there = history.compare(playback.instant(), *end);
                 if is_there && history.acts_after(playback) {
@@ -159,16 +153,16 @@ impl Attempt {
         if history.differs_from.is_some() && !*is_last {
             return Some(Outcome::Differs);
         }
-        let back = match (*stage, history.differs_from) {
+        let back = match (*phase, history.differs_from) {
             (AttemptPhase::Back(_), _) => return Some(Outcome::Arrived),
             (AttemptPhase::ToEnd, Some(_)) => {
-                *stage = AttemptPhase::Rest;
+                *phase = AttemptPhase::Rest;
                 return None;
             }
             (AttemptPhase::Rest, _) => Destination::Time(branch.shown.at),
             (AttemptPhase::ToEnd, None) => branch.left_at().destination(),
         };
-        *stage = AttemptPhase::Back(back);
+        *phase = AttemptPhase::Back(back);
         *playback = history.start_seek(back, None);
         None
     }

@@ -12,7 +12,7 @@ use kvorum_script::recording::{Instant, TimedAction};
 use crate::history::Program;
 use crate::history::branch::{BranchHistory, Destination};
 use crate::history::playback::Playback;
-use crate::jobs::WORK_PER_PIECE;
+use crate::jobs::{WORK_PER_PIECE, percent};
 
 /// A rerun in progress.
 #[derive(Debug)]
@@ -42,8 +42,8 @@ impl Rerun {
         if self.returns {
             return self.history.approach(&mut self.playback, shown, WORK_PER_PIECE);
         }
-        let most = self.playback.work() + u64::from(WORK_PER_PIECE);
-        while self.playback.work() < most {
+        let max = self.playback.work + u64::from(WORK_PER_PIECE);
+        while self.playback.work < max {
             self.record_if_due();
             if self.history.go_on(&mut self.playback, self.end).is_none() {
                 self.history.rest(&mut self.playback, self.end);
@@ -66,7 +66,6 @@ impl Rerun {
 
     /// The progress, in percent.
     pub(crate) fn percent(&self) -> u64 {
-        let done = self.history.end().at.as_micros();
-        (done.saturating_mul(100) / self.end.as_micros().max(1)).min(99)
+        percent(self.history.end().at.as_micros(), self.end.as_micros())
     }
 }

@@ -8,7 +8,7 @@ use kvorum_script::recording::{Instant, RunPosition};
 use crate::history::branch::Destination;
 use crate::history::playback::Playback;
 use crate::history::run::ShownRun;
-use crate::jobs::WORK_PER_PIECE;
+use crate::jobs::{WORK_PER_PIECE, percent};
 use crate::view::Landmark;
 
 /// A seek in progress.
@@ -76,8 +76,7 @@ impl Seek {
     pub(crate) fn percent(&self, run: &ShownRun) -> u64 {
         let Self { playback, began, branch, to, .. } = self;
         let history = &run.branches[*branch].history;
-        let target = history.keyframe_after(*to).unwrap_or(history.end()).events.max(began + 1);
-        let gone = (playback.instant().events - began) * 100 / (target - began);
-        gone.min(99)
+        let target = history.keyframe_after(*to).unwrap_or(history.end()).events;
+        percent(playback.instant().events - began, target.saturating_sub(*began))
     }
 }

@@ -66,14 +66,14 @@ impl StoryboardJob {
 /// The most important kind of the marks that a step has made, by its place in [`KINDS`].
 fn key_kind(step: &Step<'_>, marks: &[MarkKind]) -> Option<usize> {
     // Ignore the commit of a leader's no-op entry, which belongs to no client.
-    let is_client = step.told.iter().any(|told| told.sentence.topic == Topic::Client);
+    let is_client = step.told.iter().any(|it| it.sentence.topic == Topic::Client);
     KINDS.iter().position(|kind| marks.contains(kind) && (*kind != MarkKind::Commit || is_client))
 }
 
 impl InstantSelection {
     fn take(&mut self, kind: usize, step: &Step<'_>, after: &StepResult<'_>) {
-        let plain = step.told.iter().filter(|told| !told.sentence.detail);
-        let sentences = plain.map(|told| told.sentence.text.clone());
+        let plain = step.told.iter().filter(|it| !it.sentence.detail);
+        let sentences = plain.map(|it| it.sentence.text.clone());
         // Merge simultaneous steps of one kind, as when several nodes are killed.
         if let Some((_, last)) = self.instants.last_mut()
             && (last.at, last.kind) == (step.at, KINDS[kind])
@@ -101,12 +101,11 @@ impl InstantSelection {
 
     /// Leaves out every second instant of the most frequent kind.
     fn thin_out(&mut self) {
-        let most = (0..KINDS.len()).max_by_key(|kind| self.shown(*kind)).unwrap_or_default();
-        self.kinds[most].1 *= 2;
-        let every = self.kinds[most].1;
-        self.instants.retain(|(number, instant)| {
-            instant.kind != KINDS[most] || number.is_multiple_of(every)
-        });
+        let max = (0..KINDS.len()).max_by_key(|kind| self.shown(*kind)).unwrap_or_default();
+        self.kinds[max].1 *= 2;
+        let every = self.kinds[max].1;
+        self.instants
+            .retain(|(number, instant)| instant.kind != KINDS[max] || number.is_multiple_of(every));
     }
 
     fn into_storyboard(self) -> Storyboard {

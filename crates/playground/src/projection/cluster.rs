@@ -4,7 +4,7 @@ use kvorum_determinism::digest::Digest;
 use kvorum_determinism::rng::Chance;
 use kvorum_determinism::sorted::SortedSet;
 use kvorum_determinism::time::Duration;
-use kvorum_raft::store::Store;
+use kvorum_raft::store::{Key, Store, Value};
 use kvorum_raft::{
     Entry, Index, Log, Node, NodeId, ProgressState, Role, Rule, Snapshot, count, majority,
 };
@@ -173,6 +173,11 @@ fn node_view(cluster: &Cluster, server: &Server, heads: &mut StoreHeadCache) -> 
     }
 }
 
+/// The log of a node that runs Kvorum's own Raft: in memory, or on disk if the node is down.
+pub(crate) fn log_of(server: &Server) -> &Log {
+    server.node().map_or(&server.disk().durable().log, Node::log)
+}
+
 /// A running or paused node: its state in memory.
 fn running_view(server: &Server, node: &Node, store: &Store) -> NodeView {
     let (on_disk, committed) = (count(node.durable_index()), count(node.commit_index()));
@@ -285,13 +290,8 @@ fn tail(log: &Log, safety: impl Fn(u64) -> Safety) -> Vec<EntryView> {
     let skip = log.len().saturating_sub(LOG_TAIL);
     let first = log.first_index().get();
     let view = |(at, entry): (usize, &Entry)| {
-        let index = first + at as u64;
-        EntryView {
-            index,
-            term: entry.term.0,
-            safety: safety(index),
-            what: EntryText::Payload(entry.payload.clone()),
-        }
+        let (index, what) = (first + at as u64, EntryText::Payload(entry.payload.clone()));
+        EntryView { index, term: entry.term.0, safety: safety(index), what }
     };
     log.entries().iter().enumerate().skip(skip).map(view).collect()
 }
@@ -306,11 +306,9 @@ impl StoreHeadCache {
         if let Some((_, head)) = self.0.iter().find(|(known, _)| *known == digest) {
             return StoreHead::clone(head);
         }
-        let pair = |(key, value): (&kvorum_raft::store::Key, &kvorum_raft::store::Value)| {
-            (
-                cut(key.to_string()),
-                cut(value.as_str().chars().take(MAX_EXCERPT_CHARS + 1).collect()),
-            )
+        let pair = |(key, value): (&Key, &Value)| {
+            let value = value.as_str().chars().take(MAX_EXCERPT_CHARS + 1).collect();
+            (cut(key.to_string()), cut(value))
         };
         let head: StoreHead = store.entries().take(STORE_HEAD).map(pair).collect();
         self.0.push((digest, StoreHead::clone(&head)));
@@ -334,11 +332,11 @@ fn committed(cluster: &Cluster, heads: &mut StoreHeadCache) -> Option<CommittedD
     let leader = cluster.leader();
     let progress = |node: &Node| (node.last_applied(), Some(node.id()) == leader);
     let (first, store) = running().max_by_key(|(node, _)| progress(node))?;
-    let (most, store) = match cluster.ended_store(first.last_applied()) {
+    let (max, store) = match cluster.ended_store(first.last_applied()) {
         Some((applied, store)) => (Some(applied), store),
         None => (first.last_applied(), store),
     };
-    let lags = |node: &Node| node.last_applied() < most;
+    let lags = |node: &Node| node.last_applied() < max;
     let names = |is_meant: &dyn Fn(&Node, &Store) -> bool| {
         let meant = running().filter(|(node, store)| is_meant(node, store));
         meant.map(|(node, _)| node.id()).collect()
@@ -409,10 +407,8 @@ fn request_traces(playback: &Playback) -> Vec<crate::view::RequestTraceView> {
     let copies = |leader, index| copies(cluster, leader, index);
     let copies: Option<request_trace::ReplicaCounter> =
         if cluster.has_programs() { None } else { Some(&copies) };
-    request_traces
-        .into_iter()
-        .map(|request_trace| request_trace::request_trace(request_trace, cluster.now(), copies))
-        .collect()
+    let view = |trace| request_trace::request_trace(trace, cluster.now(), copies);
+    request_traces.into_iter().map(view).collect()
 }
 
 /// The number of voters that have a leader's entry on disk, and the number that it needs. `None` once the entry is

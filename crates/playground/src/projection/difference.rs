@@ -12,7 +12,7 @@ use kvorum_determinism::sorted::SortedSet;
 use kvorum_raft::{Index, Log, NodeId, count};
 use kvorum_sim::cluster::{Cluster, Server, what};
 
-use crate::projection::cluster::{StoreHeadCache, nodes};
+use crate::projection::cluster::{StoreHeadCache, log_of, nodes};
 use crate::projection::program::{Pairs, store_of};
 use crate::view::{NodeDifference, NodeView, Spot, cut};
 
@@ -73,24 +73,16 @@ impl<'a> State<'a> {
         Some(Self { view, server: cluster.server(id)? })
     }
 
-    /// The log in memory, or that on disk if the node is down.
-    fn log(self) -> &'a Log {
-        self.server.node().map_or(&self.server.disk().durable().log, |node| node.log())
-    }
-
     /// The rows whose value is a single word or number.
     fn words(self) -> [(&'static str, String); 8] {
         let Self { view, .. } = self;
         [
             ("state", view.status.to_string()),
-            ("role", view.role.map_or("none".to_string(), |role| role.to_string())),
+            ("role", or_none(view.role)),
             ("term", view.term.to_string()),
             ("vote", name(view.voted_for)),
             ("leader", name(view.leader)),
-            (
-                "configuration",
-                view.config.as_ref().map_or("none".to_string(), |config| config.to_string()),
-            ),
+            ("configuration", or_none(view.config.as_ref())),
             ("commit index", view.commit_index.to_string()),
             ("applied", view.last_applied.to_string()),
         ]
@@ -106,6 +98,10 @@ impl<'a> State<'a> {
         }
         words
     }
+}
+
+fn or_none(value: Option<impl ToString>) -> String {
+    value.map_or("none".to_string(), |value| value.to_string())
 }
 
 fn name(id: Option<NodeId>) -> String {
@@ -130,10 +126,9 @@ fn rows(one: Option<State>, other: Option<State>) -> Vec<Row> {
     let mut rows: Vec<Row> = words.map(|((what, one), (_, other))| (what, one, other)).collect();
     // The log's row goes before the rows that depend on it.
     let before = rows.len() - 2;
-    rows.splice(before..before, log_row(one.log(), other.log()));
+    rows.splice(before..before, log_row(log_of(one.server), log_of(other.server)));
     rows.extend(store_row(one, other));
-    let digest = |state: State| state.view.digest.clone().unwrap_or("none".to_string());
-    rows.push(("digest", digest(one), digest(other)));
+    rows.push(("digest", or_none(one.view.digest.as_ref()), or_none(other.view.digest.as_ref())));
     rows.push(("disk", one.disk(), other.disk()));
     rows.retain(|(_, one, other)| one != other);
     rows

@@ -13,18 +13,15 @@ use crate::view::{MessageDetail, excerpt};
 
 /// The details of a message in flight; `None` once it has arrived or is lost.
 pub(crate) fn message(cluster: &Cluster, id: u64) -> Option<MessageDetail> {
-    cluster
-        .network()
-        .flights()
-        .find(|flight| flight.id.0 == id)
-        .map(|flight| detail(cluster, flight))
+    let flight = cluster.network().flights().find(|flight| flight.id.0 == id)?;
+    Some(detail(cluster, flight))
 }
 
-/// Up to `most` messages in flight, the oldest first, and the total number in flight.
-pub(crate) fn messages(cluster: &Cluster, most: usize) -> (Vec<MessageDetail>, usize) {
+/// Up to `max` messages in flight, the oldest first, and the total number in flight.
+pub(crate) fn messages(cluster: &Cluster, max: usize) -> (Vec<MessageDetail>, usize) {
     let mut flights: Vec<&Flight> = cluster.network().flights().collect();
     tiny_sort::unstable::sort_by_key(&mut flights, |flight| flight.id);
-    (flights.iter().take(most).map(|flight| detail(cluster, flight)).collect(), flights.len())
+    (flights.iter().take(max).map(|flight| detail(cluster, flight)).collect(), flights.len())
 }
 
 /// The actions that repair everything broken or slow in the environment: links, processes, disks,
@@ -65,12 +62,7 @@ fn detail(cluster: &Cluster, flight: &Flight) -> MessageDetail {
     let data = if let Body::Program(data) = &flight.body { Some(data.clone()) } else { None };
     let mut fields: Vec<_> = match &data {
         Some(data) => vec![("message", excerpt(data, MessageDetail::MAX_VALUE_CHARS))],
-        None => flight
-            .body
-            .fields()
-            .into_iter()
-            .map(|(name, value)| (name, value.to_string()))
-            .collect(),
+        None => flight.body.fields().into_iter().map(|(name, it)| (name, it.to_string())).collect(),
     };
     // A program can redirect to a node that is not the leader.
     if let Body::Answer(ClientAnswer { reply: Reply::Redirect(to), .. }) = &flight.body

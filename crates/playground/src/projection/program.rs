@@ -51,7 +51,7 @@ pub(super) fn node_view(cluster: &Cluster, server: &Server, blank: NodeView) -> 
         log: tail(fields, log, saved_log, count(server.known_committed())),
         log_len: log.len() as u64,
         commit_index: fields.commit(state).unwrap_or_default(),
-        last_applied: number(state, "lastApplied"),
+        last_applied: state.get("lastApplied").and_then(ProgramValue::as_whole).unwrap_or_default(),
         followers: if role == Some(RoleView::Leader) {
             followers(cluster, server.id(), state)
         } else {
@@ -105,11 +105,6 @@ fn parts_in(server: &Server, layout: &StateLayout, state: &ProgramValue) -> Part
     })
 }
 
-/// A whole number in an object; 0 if there is none.
-fn number(data: &ProgramValue, name: &str) -> u64 {
-    data.get(name).and_then(ProgramValue::as_whole).unwrap_or_default()
-}
-
 /// The entries of the log, from index 1 on; `None` if it is no list of entries with terms.
 pub(crate) fn log_in<'v>(
     layout: &StateLayout,
@@ -125,18 +120,13 @@ fn tail(
     committed: u64,
 ) -> Vec<EntryView> {
     let view = |(place, entry): (usize, &ProgramValue)| {
-        let index = place as u64 + 1;
+        let (index, term) = (place as u64 + 1, layout.term_of(entry).unwrap_or_default().0);
         let safety = match on_disk.get(place) {
             _ if index <= committed => Safety::Committed,
             Some(saved) if saved == entry => Safety::OnDisk,
             _ => Safety::InMemory,
         };
-        EntryView {
-            index,
-            term: layout.term_of(entry).unwrap_or_default().0,
-            safety,
-            what: EntryText::Program(entry.clone()),
-        }
+        EntryView { index, term, safety, what: EntryText::Program(entry.clone()) }
     };
     log.iter().enumerate().skip(log.len().saturating_sub(LOG_TAIL)).map(view).collect()
 }
@@ -174,22 +164,16 @@ fn card(state: &ProgramValue, parts: Parts) -> Vec<(String, String)> {
         (excerpt(&name, MAX_EXCERPT_CHARS), value)
     };
     if let Some(names) = state.get("card").and_then(ProgramValue::as_list) {
-        let named = names
-            .iter()
-            .filter_map(ProgramValue::as_str)
-            .filter_map(|name| Some((name, state.get(name)?)));
+        let names = names.iter().filter_map(ProgramValue::as_str);
+        let named = names.filter_map(|name| Some((name, state.get(name)?)));
         return named.take(MAX_CARD_FIELDS).map(words).collect();
     }
     // Without a log, a card shows neither the commit index nor the size of the store.
     let shown = Parts::of(|part| parts.has(part) && !matches!(part, Part::Commit | Part::Store));
     let is_other =
         |(name, _): &&(Arc<str>, ProgramValue)| !parts.has(Part::Log) && !shown.covers(name);
-    fields(state)
-        .iter()
-        .filter(is_other)
-        .take(MAX_CARD_FIELDS)
-        .map(|(name, value)| words((name, value)))
-        .collect()
+    let others = fields(state).iter().filter(is_other).take(MAX_CARD_FIELDS);
+    others.map(|(name, value)| words((name, value))).collect()
 }
 
 /// The field `store`, if it is a `Map` or an object of texts.
@@ -220,11 +204,8 @@ pub(crate) fn store_of(server: &Server) -> Option<Pairs<'_>> {
 }
 
 fn head(store: &Pairs) -> StoreHead {
-    store
-        .iter()
-        .take(STORE_HEAD)
-        .map(|(key, value)| (excerpt(key, MAX_EXCERPT_CHARS), excerpt(value, MAX_EXCERPT_CHARS)))
-        .collect()
+    let cut = |text: &str| excerpt(&text, MAX_EXCERPT_CHARS);
+    store.iter().take(STORE_HEAD).map(|(key, value)| (cut(key), cut(value))).collect()
 }
 
 fn digest(store: &Pairs) -> String {

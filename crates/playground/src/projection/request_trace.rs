@@ -116,7 +116,6 @@ fn replace_last(hops: &mut [HopView], title: &str) {
 
 /// The hops that will follow if nothing fails.
 fn ahead(request_trace: &RequestTrace, copies: Option<ReplicaCounter>) -> Vec<HopView> {
-    let future = |label: String, title: String| HopView { label, title, at: None, failed: false };
     let is_direct = copies.is_none()
         || matches!(
             request_trace.operation,
@@ -124,6 +123,9 @@ fn ahead(request_trace: &RequestTrace, copies: Option<ReplicaCounter>) -> Vec<Ho
         );
     let last = request_trace.hops.last().map(|(_, hop)| *hop);
     let mut hops = Vec::new();
+    let mut add = |label: &str, title: &str| {
+        hops.push(HopView { label: label.into(), title: title.into(), at: None, failed: false });
+    };
     match last {
         Some(Hop::Appended { by, position }) => {
             let known = copies.and_then(|copies| copies(by, position.index.get()));
@@ -132,26 +134,24 @@ fn ahead(request_trace: &RequestTrace, copies: Option<ReplicaCounter>) -> Vec<Ho
                 1 => "1 more copy".to_string(),
                 lacking => format!("{lacking} more copies"),
             };
-            hops.push(future(label, "Waits for a majority.".into()));
+            add(&label, "Waits for a majority.");
         }
-        Some(Hop::Confirming { .. }) => {
-            hops.push(future("majority".into(), "Waits for a majority.".into()));
-        }
+        Some(Hop::Confirming { .. }) => add("majority", "Waits for a majority."),
         Some(Hop::Committed { .. } | Hop::Repeated { .. } | Hop::Answered { .. } | Hop::GaveUp) => {
         }
         Some(Hop::Sent { to, .. }) => {
-            hops.push(future(to.to_string(), format!("On its way to {to}.")));
+            add(&to.to_string(), &format!("On its way to {to}."));
             if !is_direct {
-                hops.push(future("majority".into(), "A majority has to agree.".into()));
+                add("majority", "A majority has to agree.");
             }
         }
         _ if !is_direct => {
-            hops.push(future("leader".into(), "The leader has to decide.".into()));
-            hops.push(future("majority".into(), "A majority has to agree.".into()));
+            add("leader", "The leader has to decide.");
+            add("majority", "A majority has to agree.");
         }
         _ => {}
     }
-    hops.push(future("answer".into(), "There is no answer yet.".into()));
+    add("answer", "There is no answer yet.");
     hops
 }
 

@@ -60,3 +60,9 @@ pub(crate) fn rules(cluster: &Cluster) -> Vec<RuleView> {
     };
     Rule::TABLE.iter().map(view).collect()
 }
+
+/// The actions that reset all switched rules to their defaults.
+pub(crate) fn resets(cluster: &Cluster) -> Vec<Action> {
+    let switched = rules(cluster).into_iter().filter(RuleView::is_switched);
+    switched.map(|rule| rule.switch(rule.on_by_default)).collect()
+}

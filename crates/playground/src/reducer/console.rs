@@ -11,6 +11,7 @@ use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{Action, Answer, RequestId, RequestTrace, YOU};
 
 use crate::Problem;
+use crate::history::bounded::push_bounded;
 use crate::input::InputClass;
 use crate::view::{ConsoleKind, ConsoleLine, Explanation, ScriptProgress, cut};
 
@@ -53,7 +54,7 @@ pub(crate) struct Console {
     lines: VecDeque<ConsoleLine>,
     next_id: u64,
     /// Pending requests, each with the id that its answer's line gets if nothing is printed in between.
-    asked: SortedMap<RequestId, (AnswerStyle, u64)>,
+    pending: SortedMap<RequestId, (AnswerStyle, u64)>,
     answers: Answers,
     pub(super) script: Option<ScriptRun>,
 }
@@ -125,13 +126,13 @@ impl Console {
 
     /// Registers a request whose answer is to be printed.
     pub(super) fn awaits(&mut self, id: RequestId, style: AnswerStyle) {
-        self.asked.insert(id, (style, self.next_id));
+        self.pending.insert(id, (style, self.next_id));
     }
 
     /// Prints the answer to a manual request, if the request was made here.
     pub(crate) fn answered(&mut self, request_trace: &RequestTrace, answer: &Answer) {
         let client = request_trace.client;
-        match self.asked.remove(&request_trace.id) {
+        match self.pending.remove(&request_trace.id) {
             Some((AnswerStyle::Plain, next)) => {
                 // If other lines were printed in between, repeat the request.
                 let request = (next != self.next_id).then(|| request_trace.operation.to_string());
@@ -158,7 +159,7 @@ impl Console {
 
     /// Forgets pending requests, whose answers will not arrive any more: the cluster was replaced.
     pub(crate) fn forget_requests(&mut self) {
-        self.asked.clear();
+        self.pending.clear();
         self.answers = Answers::default();
     }
 
@@ -176,26 +177,16 @@ impl Console {
         }
     }
 
-    /// Prints that the search for an explanation was canceled.
-    pub(crate) fn print_inquiry_canceled(&mut self) {
-        let text = "The search for the causes was stopped.".to_string();
-        self.print_output(text);
-    }
-
     /// Prints what was typed.
     pub(crate) fn print_input(&mut self, line: &str) {
         // The command `program` contains the whole text of a program.
         let shorten = |line: &str| {
-            let words = line.split('"').next().unwrap_or_default();
-            let command = words
-                .split(' ')
-                .find(|word| *word != "at" && word.starts_with(char::is_alphabetic));
+            let mut words = line.split('"').next().unwrap_or_default().split(' ');
+            let command = words.find(|word| *word != "at" && word.starts_with(char::is_alphabetic));
             if command == Some("program") { cut(line.to_string()) } else { line.to_string() }
         };
-        self.print(
-            ConsoleKind::Input,
-            line.split('\n').map(shorten).collect::<Vec<_>>().join("\n"),
-        );
+        let lines: Vec<String> = line.split('\n').map(shorten).collect();
+        self.print(ConsoleKind::Input, lines.join("\n"));
     }
 
     pub(crate) fn print_output(&mut self, text: String) {
@@ -211,10 +202,7 @@ impl Console {
     }
 
     fn print(&mut self, kind: ConsoleKind, text: String) {
-        if self.lines.len() == MAX_LINES {
-            self.lines.pop_front();
-        }
-        self.lines.push_back(ConsoleLine { id: self.next_id, kind, text });
+        push_bounded(&mut self.lines, ConsoleLine { id: self.next_id, kind, text }, MAX_LINES);
         self.next_id += 1;
     }
 }

@@ -20,7 +20,7 @@ pub(crate) struct RunContext {
     pub(crate) awaited: Option<PendingWait>,
     pub(crate) comparison: Option<Comparison>,
     pub(crate) pin: Option<Box<Pin>>,
-    pub(crate) reasons: CauseCache,
+    pub(crate) cause_cache: CauseCache,
     pub(crate) turning_point: Option<TurningPoint>,
     pub(crate) change: Option<ProgramChange>,
     /// The restriction on actions; `None` if all are allowed.
@@ -34,7 +34,7 @@ impl RunContext {
             awaited: None,
             comparison: None,
             pin: None,
-            reasons: CauseCache::default(),
+            cause_cache: CauseCache::default(),
             turning_point: None,
             change: None,
             permission: None,
@@ -69,7 +69,7 @@ impl RunContext {
     #[inline(never)]
     pub(crate) fn continue_comparison(&mut self) -> bool {
         let Some(mut comparison) = self.comparison.take() else { return false };
-        let (with, ours) = comparison.branches();
+        let Comparison { with, ours, .. } = comparison;
         if ours != self.run.current {
             // The user has switched branches: compare with the new one, unless it is the other branch.
             if with == self.run.current {

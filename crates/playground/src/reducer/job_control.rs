@@ -28,7 +28,7 @@ impl Playground {
         if let Some(Job::Asking(inquiry)) = self.job.take()
             && inquiry.for_console
         {
-            self.console.print_inquiry_canceled();
+            self.console.print_output("The search for the causes was stopped.".to_string());
         }
     }
 
@@ -36,18 +36,13 @@ impl Playground {
     pub(crate) fn continue_job(&mut self, job: Job) -> Result<(), Problem> {
         self.revision += 1;
         match job {
-            Job::Opening(opening) => self.continue_opening(opening),
-            Job::Seeking(seek) => self.continue_seek(seek),
-            Job::Rerunning(rerun) => {
-                self.continue_rerun(rerun);
-                Ok(())
-            }
-            Job::Asking(inquiry) => {
-                self.continue_inquiry(inquiry);
-                Ok(())
-            }
-            Job::Bisecting(bisection) => self.continue_bisection(bisection),
+            Job::Opening(opening) => self.continue_opening(opening)?,
+            Job::Seeking(seek) => self.continue_seek(seek)?,
+            Job::Rerunning(rerun) => self.continue_rerun(rerun),
+            Job::Asking(inquiry) => self.continue_inquiry(inquiry),
+            Job::Bisecting(bisection) => self.continue_bisection(bisection)?,
         }
+        Ok(())
     }
 
     /// Checks that an input is allowed during the running job or on a mirror. First finishes a short seek if the input
@@ -67,23 +62,7 @@ impl Playground {
                 Err(Problem::Seeking)
             }
             // A new job replaces the running one once it has begun.
-            (
-                Some(
-                    Job::Opening(_)
-                    | Job::Seeking(_)
-                    | Job::Rerunning(_)
-                    | Job::Asking(_)
-                    | Job::Bisecting(_),
-                )
-                | None,
-                InputClass::Time
-                | InputClass::Playback
-                | InputClass::Seeks
-                | InputClass::AtInstant
-                | InputClass::OfRun
-                | InputClass::BeginsRun
-                | InputClass::Mirrors,
-            ) => Ok(()),
+            _ => Ok(()),
         }
     }
 
@@ -93,7 +72,9 @@ impl Playground {
             Job::Opening(opening) => JobProgress::Opening(opening.percent()),
             Job::Seeking(seek) => JobProgress::Seeking(seek.percent(&self.shown.run)),
             Job::Rerunning(rerun) => JobProgress::Seeking(rerun.percent()),
-            Job::Asking(inquiry) => JobProgress::Explaining(inquiry.percent(&self.shown.reasons)),
+            Job::Asking(inquiry) => {
+                JobProgress::Explaining(inquiry.percent(&self.shown.cause_cache))
+            }
             Job::Bisecting(bisection) => JobProgress::Bisecting(bisection.percent()),
         })
     }
@@ -101,7 +82,7 @@ impl Playground {
     /// Starts to find the causes of something at the instant that is shown.
     pub(crate) fn ask_why(&mut self, question: Question, for_console: bool) {
         self.playing = false;
-        let inquiry = self.shown.reasons.ask(&self.shown.run, question, for_console);
+        let inquiry = self.shown.cause_cache.ask(&self.shown.run, question, for_console);
         self.end_job();
         self.continue_inquiry(inquiry);
     }
@@ -109,9 +90,9 @@ impl Playground {
     /// Plays the next piece of the replay for an explanation.
     fn continue_inquiry(&mut self, inquiry: Inquiry) {
         self.revision += 1;
-        if !inquiry.go_on(&mut self.shown.reasons, &self.shown.run) {
+        if !inquiry.go_on(&mut self.shown.cause_cache, &self.shown.run) {
             self.job = Some(Job::Asking(inquiry));
-        } else if let Some(explanation) = &self.shown.reasons.explanation
+        } else if let Some(explanation) = &self.shown.cause_cache.explanation
             && inquiry.for_console
         {
             self.console.explained(explanation);
@@ -123,7 +104,7 @@ impl Playground {
     pub(crate) fn bisect(&mut self, name: &'static str) -> Result<(), Problem> {
         self.playing = false;
         self.shown.turning_point = None;
-        match Bisection::new(&self.shown.run, &self.shown.reasons, name) {
+        match Bisection::new(&self.shown.run, &self.shown.cause_cache, name) {
             Err(instead) => {
                 self.shown.turning_point = Some(instead);
                 Ok(())
@@ -138,18 +119,12 @@ impl Playground {
     /// Plays the next piece of a trial; once the turning point is found, seeks to it.
     fn continue_bisection(&mut self, mut bisection: Box<Bisection>) -> Result<(), Problem> {
         self.revision += 1;
-        match bisection.go_on(&mut self.shown.run) {
-            None => {
-                self.job = Some(Job::Bisecting(bisection));
-                Ok(())
-            }
-            Some(found) => {
-                let spot = found.spot;
-                self.shown.turning_point = Some(found);
-                let Some(spot) = spot else { return Ok(()) };
-                self.start_seek(spot.branch, Destination::Position(spot.position), Arrival::Show)
-            }
-        }
+        let Some(turning_point) = bisection.go_on(&mut self.shown.run) else {
+            self.job = Some(Job::Bisecting(bisection));
+            return Ok(());
+        };
+        let Some(spot) = self.shown.turning_point.insert(turning_point).spot else { return Ok(()) };
+        self.start_seek(spot.branch, Destination::Position(spot.position), Arrival::Show)
     }
 
     /// Replays the branch with this program. If the branch has no program yet, starts a new cluster of the same size

@@ -81,9 +81,9 @@ impl MirrorTarget {
     /// The destination to seek, unless the position is ahead and within reach of one `Advance`.
     pub(super) fn needed_seek(&self, run: &ShownRun) -> Option<Destination> {
         let (here, to) = (run.playback.position(), self.position);
-        let most = here.instant.events + u64::from(EVENTS_PER_ADVANCE);
+        let max = here.instant.events + u64::from(EVENTS_PER_ADVANCE);
         let is_near =
-            here.instant <= to.instant && here.done <= to.done && to.instant.events <= most;
+            here.instant <= to.instant && here.done <= to.done && to.instant.events <= max;
         (!is_near).then_some(Destination::Position(to))
     }
 
@@ -131,9 +131,10 @@ pub(super) fn last_shared_position(run: &ShownRun, recording: &Recording) -> Opt
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::tests::driver::{advance, playing};
     use crate::{Input, Playground, Problem};
 
-    fn told(other: &Playground) -> [Input; 2] {
+    fn updates(other: &Playground) -> [Input; 2] {
         let position = MirrorUpdate::Position {
             instant: other.instant(),
             done: other.done_of_the_instant(),
@@ -147,20 +148,19 @@ mod tests {
 
     /// A source that has played for a second, and its mirror.
     fn both() -> (Playground, Playground) {
-        let mut other = Playground::new(3, 1);
-        other.apply(Input::Speed(Speed::new(1_000))).unwrap();
+        let mut other = playing(3, 1);
         for _ in 0..100 {
-            other.apply(Input::Advance(RealTime::from_millis(10))).unwrap();
+            advance(&mut other, 10);
         }
         let mut mirror = Playground::new(5, 1);
-        told(&other).into_iter().for_each(|input| mirror.apply(input).unwrap());
+        updates(&other).into_iter().for_each(|input| mirror.apply(input).unwrap());
         settle(&mut mirror);
         (other, mirror)
     }
 
     fn settle(mirror: &mut Playground) {
         for _ in 0..200 {
-            mirror.apply(Input::Advance(RealTime::from_millis(17))).unwrap();
+            advance(mirror, 17);
         }
     }
 
@@ -185,9 +185,9 @@ mod tests {
         let (mut other, mut mirror) = both();
         let from = other.now();
         for _ in 0..10 {
-            other.apply(Input::Advance(RealTime::from_millis(10))).unwrap();
+            advance(&mut other, 10);
         }
-        let [_, position] = told(&other);
+        let [_, position] = updates(&other);
         mirror.apply(position).unwrap();
         let way = other.now().since(from).as_micros();
         let parts = (0..11).map(|_| {
@@ -202,7 +202,7 @@ mod tests {
     fn another_state_at_the_same_position_is_noticed() {
         let (other, mut mirror) = both();
         assert!(!mirror.has_diverged());
-        let [_, position] = told(&other);
+        let [_, position] = updates(&other);
         let Input::Mirror(MirrorUpdate::Position { instant, done, digest, playing, speed }) =
             position
         else {

@@ -239,9 +239,9 @@ mod tests {
     /// The reports of a worker for the run of seed 1, which breaks without this rule.
     fn finds() -> Vec<String> {
         let shard = Shard { search: search(Rule::StepDown), first: 1, stride: 2, end: 9 };
-        let mut told = Vec::new();
-        shard.run(&mut |it| told.push(it.to_string()));
-        told
+        let mut reports = Vec::new();
+        shard.run(&mut |it| reports.push(it.to_string()));
+        reports
     }
 
     /// A search by three workers, begun at 1 s.
@@ -269,8 +269,8 @@ mod tests {
     fn the_first_find_ends_the_other_workers_and_is_opened_when_it_is_small() {
         let (mut coordinator, workers) = begun();
         assert_eq!(coordinator.hear(workers[0], "ran 4 900", ms(1_500)), SearchUpdate::Progress);
-        let told = finds();
-        let (last, before) = told.split_last().unwrap();
+        let reports = finds();
+        let (last, before) = reports.split_last().unwrap();
         for text in before {
             assert_eq!(
                 coordinator.hear(workers[1], text, ms(3_000)),
@@ -294,9 +294,9 @@ mod tests {
 
     #[test]
     fn reports_of_inactive_workers_are_ignored() {
-        let told = finds();
+        let reports = finds();
         let (mut coordinator, workers) = begun();
-        for text in &told[..2] {
+        for text in &reports[..2] {
             coordinator.hear(workers[1], text, ms(2_000));
         }
         let shrinking = coordinator.status().clone();
@@ -312,7 +312,7 @@ mod tests {
         coordinator.begin(&search(Rule::NoOp), 0..9, 3, ms(10_000));
         let searching = coordinator.status().clone();
         for (worker_id, text) in
-            workers.iter().flat_map(|worker_id| told.iter().map(move |it| (worker_id, it)))
+            workers.iter().flat_map(|worker_id| reports.iter().map(move |it| (worker_id, it)))
         {
             assert_eq!(coordinator.hear(*worker_id, text, ms(11_000)), SearchUpdate::Progress);
         }

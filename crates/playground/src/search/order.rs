@@ -21,9 +21,9 @@ pub struct WorkerTask {
 }
 
 impl WorkerTask {
-    /// Tries the seeds of its shard, and reports through `tell`. Trials of programs are slow, so each one is reported.
-    pub fn run(mut self, tell: &mut dyn FnMut(&WorkerReport)) {
-        let Some(program) = self.program else { return self.shard.run(tell) };
+    /// Tries the seeds of its shard, and reports through `send`. Trials of programs are slow, so each one is reported.
+    pub fn run(mut self, send: &mut dyn FnMut(&WorkerReport)) {
+        let Some(program) = self.program else { return self.shard.run(send) };
         let background = match program.source.module() {
             Some(module) => limit_to_lab(&mut self.shard.search, module.part),
             None => Background::ALL,
@@ -31,7 +31,7 @@ impl WorkerTask {
         self.shard.run_with(
             (&[program.into_action()], background),
             (0, Effort::FOR_PROGRAMS),
-            tell,
+            send,
         );
     }
 

@@ -31,7 +31,7 @@ const EFFORT: Effort = Effort(3_000_000);
 const MAX_EXAMPLE_EVENTS: u64 = 1_000;
 
 /// How many further seeds a worker tries for a shorter example.
-const PATIENCE: u64 = 250;
+const MAX_EXTRA_SEEDS: u64 = 250;
 
 /// The real time that playing a found run takes, within the bounds of the speed.
 const PLAYBACK_TIME: RealTime = RealTime::from_secs(15);
@@ -75,17 +75,17 @@ pub struct SearchHit {
 }
 
 impl Shard {
-    /// Tries the seeds of its share, and reports through `tell`.
-    pub fn run(self, tell: &mut dyn FnMut(&WorkerReport)) {
-        self.run_with((&[], Background::ALL), (EVENTS_PER_REPORT, EFFORT), tell);
+    /// Tries the seeds of its share, and reports through `send`.
+    pub fn run(self, send: &mut dyn FnMut(&WorkerReport)) {
+        self.run_with((&[], Background::ALL), (EVENTS_PER_REPORT, EFFORT), send);
     }
 
     /// Like `run`, with actions that start each run, its background faults, and a custom report interval and shrinking effort.
     pub(super) fn run_with(
         mut self,
         (first, background): (&[Action], Background),
-        (telling, effort): (u64, Effort),
-        tell: &mut dyn FnMut(&WorkerReport),
+        (events_per_report, effort): (u64, Effort),
+        send: &mut dyn FnMut(&WorkerReport),
     ) {
         let (mut runs, mut events, mut best) = (0, 0, None);
         let seeks_race = self.seeks_race(first);
@@ -99,24 +99,24 @@ impl Shard {
                 Some(Finding::Broken(_, violation)) => Some(violation.property),
                 Some(Finding::Stuck) | None => None,
             };
-            if events >= telling || found.is_some() || self.first >= self.end {
-                tell(&WorkerReport::Ran { runs, events });
+            if events >= events_per_report || found.is_some() || self.first >= self.end {
+                send(&WorkerReport::Ran { runs, events });
                 (runs, events) = (0, 0);
             }
             let is_long = seeks_race && report.events > MAX_EXAMPLE_EVENTS;
             if let Some(property) = found.filter(|_| !is_long || best.is_none()) {
-                let patience = if is_long { PATIENCE * self.stride.max(1) } else { 0 };
-                best = Some((seed.saturating_add(patience), seed, recording, property));
+                let extra_seeds = if is_long { MAX_EXTRA_SEEDS * self.stride.max(1) } else { 0 };
+                best = Some((seed.saturating_add(extra_seeds), seed, recording, property));
             }
             let is_due =
                 |(until, ..): &mut (u64, _, _, _)| seed >= *until || self.first >= self.end;
             if let Some((_, seed, recording, property)) = best.take_if(is_due)
-                && Self::shrink_find((seed, &recording), property, effort, tell)
+                && Self::shrink_find((seed, &recording), property, effort, send)
             {
                 return;
             }
         }
-        tell(&WorkerReport::Over);
+        send(&WorkerReport::Over);
     }
 
     /// Whether the search is for a wrong answer of a program without terms, which takes a race between requests.
@@ -131,17 +131,17 @@ impl Shard {
         (seed, recording): (u64, &Recording),
         property: Property,
         effort: Effort,
-        tell: &mut dyn FnMut(&WorkerReport),
+        send: &mut dyn FnMut(&WorkerReport),
     ) -> bool {
-        let mut is_told = false;
+        let mut is_reported = false;
         let small = shrink(recording, property, effort, |size| {
-            if !std::mem::replace(&mut is_told, true) {
-                tell(&WorkerReport::Found { seed });
+            if !std::mem::replace(&mut is_reported, true) {
+                send(&WorkerReport::Found { seed });
             }
-            tell(&WorkerReport::Smaller(size));
+            send(&WorkerReport::Smaller(size));
         });
         let Some(small) = small else { return false };
-        tell(&WorkerReport::Small(Box::new(SearchHit::new(seed, property, small))));
+        send(&WorkerReport::Small(Box::new(SearchHit::new(seed, property, small))));
         true
     }
 }
@@ -280,6 +280,7 @@ impl WorkerReport {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::tests::driver::{advance, opened};
     use crate::view::{MarkKind, MarkView};
     use crate::{Input, Playground};
 
@@ -288,15 +289,15 @@ mod tests {
         Shard { search, first: seeds.start, stride: 1, end: seeds.end }
     }
 
-    fn told(shard: Shard) -> Vec<WorkerReport> {
+    fn reports(shard: Shard) -> Vec<WorkerReport> {
         let mut all = Vec::new();
-        shard.run(&mut |told| all.push(told.clone()));
+        shard.run(&mut |report| all.push(report.clone()));
         all
     }
 
     #[test]
     fn a_worker_finds_and_shrinks_a_run_and_links_to_where_it_breaks() {
-        let all = told(shard(Rule::StepDown, 0..10));
+        let all = reports(shard(Rule::StepDown, 0..10));
         let Some(WorkerReport::Small(find)) = all.last() else { panic!("{all:?}") };
         assert_eq!((find.seed, find.property), (1, Property::ElectionSafety));
         assert!(find.after < find.before, "{find:?}");
@@ -308,31 +309,27 @@ mod tests {
         assert!(line.starts_with(&start), "{line}");
 
         // It plays from its beginning and pauses where the property breaks.
-        let mut playground = Playground::new(1, 0);
-        playground.apply(Input::Open(Box::new(find.archive().unwrap()))).unwrap();
-        while playground.progress().is_some() {
-            playground.apply(Input::Advance(RealTime::from_millis(1))).unwrap();
-        }
+        let mut playground = opened(find.archive().unwrap());
         assert!(playground.now() < find.at && playground.is_playing());
         playground.apply(Input::Speed(Speed::FASTEST)).unwrap();
-        playground.apply(Input::Advance(RealTime::from_millis(100))).unwrap();
+        advance(&mut playground, 100);
         assert_eq!((playground.now(), playground.is_playing()), (find.at, false));
-        for told in &all {
-            assert_eq!(WorkerReport::parse(&told.to_string()).as_ref(), Some(told));
+        for report in &all {
+            assert_eq!(WorkerReport::parse(&report.to_string()).as_ref(), Some(report));
         }
     }
 
     /// Here an action breaks the property, the restart of a node, and not an event.
     #[test]
     fn a_break_by_an_action_is_reported_and_pauses_the_run_too() {
-        let all = told(shard(Rule::SessionsInSnapshots, 0..1));
+        let all = reports(shard(Rule::SessionsInSnapshots, 0..1));
         let Some(WorkerReport::Small(find)) = all.last() else { panic!("{all:?}") };
         let mut playground = Playground::new(1, 0);
         playground.apply(Input::Open(Box::new(find.archive().unwrap()))).unwrap();
         playground.apply(Input::Speed(Speed::UNBOUNDED)).unwrap();
         while playground.progress().is_some() || playground.is_playing() {
             assert!(playground.now() <= find.at, "it has not stopped");
-            playground.apply(Input::Advance(RealTime::from_millis(1))).unwrap();
+            advance(&mut playground, 1);
         }
         let violation = playground.view().summary.violation.unwrap().sentence;
         assert!(violation.contains("state-machine-safety"), "{violation}");
@@ -346,10 +343,11 @@ mod tests {
         let mut shard = shard(Rule::StepDown, 0..7);
         shard.search.switched.clear();
         shard.stride = 2;
-        let all = told(shard);
+        let all = reports(shard);
         assert_eq!(all.last(), Some(&WorkerReport::Over));
-        let runs =
-            |told: &WorkerReport| if let WorkerReport::Ran { runs, .. } = told { *runs } else { 0 };
+        let runs = |report: &WorkerReport| {
+            if let WorkerReport::Ran { runs, .. } = report { *runs } else { 0 }
+        };
         assert_eq!(all.iter().map(runs).sum::<u64>(), 4, "seeds 0, 2, 4 and 6: {all:?}");
     }
 

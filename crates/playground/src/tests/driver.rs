@@ -1,7 +1,7 @@
 //! Helpers with which the tests of this folder drive a playground as a user would, and observe it.
 
 use kvorum_determinism::digest::Digest;
-use kvorum_determinism::time::{Duration, RealTime};
+use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_script::recording::Instant;
 use kvorum_script::{Command, Wait, parse_script};
 use kvorum_sim::cluster::ClusterConfig;
@@ -9,7 +9,7 @@ use kvorum_sim::cluster::ClusterConfig;
 use crate::history::message_trace::Spacetime;
 use crate::history::operation_history::Operations;
 use crate::view::Speed;
-use crate::{Input, Playground, Problem};
+use crate::{Archive, Input, Playground, Problem};
 
 /// A cluster that is played in real time.
 pub(crate) fn playing(nodes: u32, seed: u64) -> Playground {
@@ -18,12 +18,15 @@ pub(crate) fn playing(nodes: u32, seed: u64) -> Playground {
     playground
 }
 
+/// Reports that milliseconds of real time have passed, as a frame of the page does.
+pub(crate) fn advance(playground: &mut Playground, millis: u64) {
+    playground.apply(Input::Advance(RealTime::from_millis(millis))).unwrap();
+}
+
 /// Lets milliseconds of cluster time pass, in real time, and pauses.
 pub(crate) fn pass(playground: &mut Playground, millis: u64) {
     playground.apply(Input::Play).unwrap();
-    for _ in 0..millis {
-        playground.apply(Input::Advance(RealTime::from_millis(1))).unwrap();
-    }
+    (0..millis).for_each(|_| advance(playground, 1));
     playground.apply(Input::Pause).unwrap();
 }
 
@@ -36,23 +39,40 @@ pub(crate) fn go(playground: &mut Playground, input: Input) -> Result<(), Proble
     Ok(())
 }
 
+/// Goes to an instant, given in microseconds.
+pub(crate) fn seek(playground: &mut Playground, micros: u64) {
+    go(playground, Input::Seek(Time::from_micros(micros))).unwrap();
+}
+
+/// Opens a run in another playground.
+pub(crate) fn opened(archive: impl Into<Archive>) -> Playground {
+    let mut playground = playing(3, 1);
+    go(&mut playground, Input::Open(Box::new(archive.into()))).unwrap();
+    playground
+}
+
+/// Types a line or a script into the console.
+pub(crate) fn types(playground: &mut Playground, text: &str) -> Result<(), Problem> {
+    playground.apply(Input::Console(text.to_string()))
+}
+
 /// Types a line that is not refused.
 pub(crate) fn act(playground: &mut Playground, line: &str) {
-    playground.apply(Input::Console(line.to_string())).unwrap();
+    types(playground, line).unwrap();
+}
+
+/// The actions of the branch that is shown, as commands.
+pub(crate) fn commands(playground: &Playground) -> Vec<String> {
+    playground.recording().actions.iter().map(|timed| timed.action.to_string()).collect()
 }
 
 /// Everything that is shown, except the numbers of sentences and the console.
 pub(crate) fn shown(
     playground: &Playground,
 ) -> (Instant, Digest, Vec<String>, Spacetime, Operations) {
-    let told = playground.sentences(0).map(|sentence| sentence.text).collect();
-    (
-        playground.instant(),
-        playground.digest(),
-        told,
-        playground.spacetime(),
-        playground.operations(),
-    )
+    let sentences = playground.sentences(0).map(|sentence| sentence.text).collect();
+    let (instant, digest) = (playground.instant(), playground.digest());
+    (instant, digest, sentences, playground.spacetime(), playground.operations())
 }
 
 /// Plays a script to its end as a user would, and pauses there. Its expectations are tested
@@ -64,8 +84,7 @@ pub(crate) fn play_script(script: &str) -> Playground {
         command => vec![command],
     });
     let Some(Command::Cluster(cluster_config, _)) = lines.next() else { panic!("no cluster") };
-    let mut playground = Playground::new(cluster_config.nodes, cluster_config.seed);
-    playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
+    let mut playground = playing(cluster_config.nodes, cluster_config.seed);
     playground.apply(Input::Pause).unwrap();
     for command in lines {
         match command {
@@ -83,7 +102,7 @@ pub(crate) fn play_script(script: &str) -> Playground {
         }
         // A run that breaks a property pauses there, whatever is awaited.
         while playground.waits_since().is_some() && playground.is_playing() {
-            playground.apply(Input::Advance(RealTime::from_millis(1))).unwrap();
+            advance(&mut playground, 1);
         }
         playground.apply(Input::GiveUp).unwrap();
     }
@@ -94,7 +113,7 @@ pub(crate) fn play_script(script: &str) -> Playground {
 fn pass_on(playground: &mut Playground, span: Duration) {
     playground.apply(Input::Play).unwrap();
     for _ in 0..span.as_millis() {
-        playground.apply(Input::Advance(RealTime::from_millis(1))).unwrap();
+        advance(playground, 1);
         playground.apply(Input::Play).unwrap();
     }
     playground.apply(Input::Pause).unwrap();

@@ -6,25 +6,18 @@ use kvorum_raft::NodeId;
 use kvorum_sim::cluster::{MessageAction, MessageId, MessageRef};
 
 use super::*;
+use crate::tests::driver::{act, advance, types};
 use crate::view::{
     AnswerKind, ConsoleKind, RaftDeviation, RoleView, Safety, Shape, Status, ViolationSummary,
 };
-
-fn line(playground: &mut Playground, line: &str) -> Result<(), Problem> {
-    playground.apply(Input::Console(line.to_string()))
-}
 
 /// Lets milliseconds of cluster time pass.
 fn pass(playground: &mut Playground, millis: u64) {
     playground.apply(Input::Play).unwrap();
     playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
     for _ in 0..millis {
-        playground.apply(Input::Advance(RealTime::from_millis(1))).unwrap();
+        advance(playground, 1);
     }
-}
-
-fn output(playground: &Playground) -> Vec<String> {
-    playground.console(0).map(|line| line.text.clone()).collect()
 }
 
 #[test]
@@ -45,21 +38,21 @@ fn it_starts_by_itself_and_elects_a_leader() {
 fn committed_data_is_shown_while_no_running_node_has_executed_it() {
     let mut playground = Playground::new(3, 1);
     pass(&mut playground, 1_000);
-    line(&mut playground, "set city Rome").unwrap();
+    act(&mut playground, "set city Rome");
     let shown = |playground: &Playground| playground.view().committed.unwrap();
     while shown(&playground).len == 0 {
         playground.apply(Input::Step).unwrap();
     }
-    line(&mut playground, "kill leader").unwrap();
+    act(&mut playground, "kill leader");
     let left = shown(&playground);
     assert_eq!(*left.entries, [("city".to_string(), "Rome".to_string())]);
     assert_eq!(left.lagging.len(), 2, "the others do not know that it is committed");
     pass(&mut playground, 1_000);
     assert_eq!((shown(&playground).len, shown(&playground).lagging), (1, Vec::new()));
     // A lost disk may take committed data with it.
-    line(&mut playground, "wipe n1").unwrap();
-    line(&mut playground, "kill all").unwrap();
-    line(&mut playground, "restart n2").unwrap();
+    act(&mut playground, "wipe n1");
+    act(&mut playground, "kill all");
+    act(&mut playground, "restart n2");
     assert_eq!(shown(&playground).len, 0);
 }
 
@@ -67,7 +60,7 @@ fn committed_data_is_shown_while_no_running_node_has_executed_it() {
 fn a_message_that_is_too_fast_to_read_has_no_label() {
     let mut playground = Playground::new(3, 1);
     pass(&mut playground, 1_000);
-    line(&mut playground, "set color blue").unwrap();
+    act(&mut playground, "set color blue");
     let appends = |playground: &Playground| {
         let motion = playground.motion();
         let appends = motion.messages.into_iter().filter(|message| message.shape == Shape::Append);
@@ -125,13 +118,13 @@ fn as_fast_as_it_goes_is_bounded_by_events_alone() {
     playground.apply(Input::Advance(RealTime::from_micros(1))).unwrap();
     assert_eq!(playground.view().clock.events, u64::from(EVENTS_PER_ADVANCE));
     for node in 1..=3 {
-        line(&mut playground, &format!("kill n{node}")).unwrap();
+        act(&mut playground, &format!("kill n{node}"));
     }
     for _ in 0..5 {
-        playground.apply(Input::Advance(RealTime::from_millis(16))).unwrap();
+        advance(&mut playground, 16);
     }
     let quiet = playground.now();
-    playground.apply(Input::Advance(RealTime::from_millis(16))).unwrap();
+    advance(&mut playground, 16);
     assert_eq!(
         playground.now(),
         quiet + Duration::from_secs(16),
@@ -156,10 +149,10 @@ fn the_playback_speed_never_changes_the_run() {
     slow.apply(Input::Speed(Speed::new(700))).unwrap();
     fast.apply(Input::Speed(Speed::new(7_000))).unwrap();
     for _ in 0..1_000 {
-        slow.apply(Input::Advance(RealTime::from_millis(1))).unwrap();
+        advance(&mut slow, 1);
     }
     for _ in 0..100 {
-        fast.apply(Input::Advance(RealTime::from_millis(1))).unwrap();
+        advance(&mut fast, 1);
     }
     assert_eq!(slow.digest(), fast.digest());
 }
@@ -168,17 +161,14 @@ fn the_playback_speed_never_changes_the_run() {
 fn curl_lines_are_answered_as_over_http() {
     let mut playground = Playground::new(5, 3);
     pass(&mut playground, 500);
-    line(&mut playground, r#"curl "http://localhost:8080/set?key=myKey&value=myValue""#).unwrap();
+    act(&mut playground, r#"curl "http://localhost:8080/set?key=myKey&value=myValue""#);
     pass(&mut playground, 500);
-    line(&mut playground, r#"curl "http://localhost:8080/get?key=myKey""#).unwrap();
+    act(&mut playground, r#"curl "http://localhost:8080/get?key=myKey""#);
     pass(&mut playground, 500);
-    line(&mut playground, r#"curl "http://localhost:8080/get?key=other""#).unwrap();
+    act(&mut playground, r#"curl "http://localhost:8080/get?key=other""#);
     pass(&mut playground, 500);
-    let output: Vec<String> = playground
-        .console(0)
-        .filter(|line| line.kind != ConsoleKind::Input)
-        .map(|line| line.text.clone())
-        .collect();
+    let output = playground.console(0).filter(|line| line.kind != ConsoleKind::Input);
+    let output: Vec<&str> = output.map(|line| line.text.as_str()).collect();
     let expected =
         [r#"{"status":"success"}"#, r#"{"value":"myValue"}"#, "HTTP status 404", "Key not found"];
     assert_eq!(output, expected);
@@ -188,12 +178,12 @@ fn curl_lines_are_answered_as_over_http() {
 fn a_bad_line_changes_nothing_and_says_where_and_why() {
     let mut playground = Playground::new(3, 1);
     let before = playground.run().cluster().digest();
-    let problem = line(&mut playground, "kill n9").unwrap_err();
+    let problem = types(&mut playground, "kill n9").unwrap_err();
     assert_eq!(problem.to_string(), "there is no node n9");
-    let problem = line(&mut playground, "set k").unwrap_err();
+    let problem = types(&mut playground, "set k").unwrap_err();
     assert!(problem.to_string().contains("column 6"), "{problem}");
     assert_eq!(playground.run().cluster().digest(), before);
-    assert_eq!(output(&playground).len(), 4);
+    assert_eq!(playground.console(0).count(), 4);
 }
 
 #[test]
@@ -202,7 +192,7 @@ fn a_request_has_a_trace_of_hops() {
     pass(&mut playground, 1_000);
     let leader = playground.view().summary.leader.unwrap();
     let follower = (1..=3).map(NodeId).find(|id| *id != leader).unwrap();
-    line(&mut playground, &format!("set color blue via {follower}")).unwrap();
+    act(&mut playground, &format!("set color blue via {follower}"));
     let sent = &playground.view().request_traces[0];
     assert!(sent.answer.is_none());
     assert!(sent.hops.iter().any(|hop| hop.at.is_none()), "some are ahead");
@@ -218,7 +208,7 @@ fn a_request_has_a_trace_of_hops() {
 fn a_request_counts_only_the_copies_that_it_lacks() {
     let mut playground = Playground::new(5, 1);
     pass(&mut playground, 1_000);
-    line(&mut playground, "add n6").unwrap();
+    act(&mut playground, "add n6");
     let mut labels = Vec::new();
     for _ in 0..500 {
         pass(&mut playground, 1);
@@ -266,15 +256,15 @@ fn what_a_node_waits_for_lasts_as_long_as_it_is_so() {
         sentences.filter(|sentence| sentence.text == lost).count()
     };
     assert_eq!(told(&playground), 1);
-    line(&mut playground, "transfer n2").unwrap();
+    act(&mut playground, "transfer n2");
     pass(&mut playground, 300);
     assert_eq!([0, 1, 2].map(|node| on(&playground, node)), [None, None, None]);
-    line(&mut playground, "partition n1 | n2 n3").unwrap();
+    act(&mut playground, "partition n1 | n2 n3");
     pass(&mut playground, 1_000);
     let alone = "n1 can't be elected at the moment. Votes within reach: 1 of 2 needed; n2 and n3 can't be \
                  reached (§5.2).";
     assert_eq!(on(&playground, 0).as_deref(), Some(alone));
-    line(&mut playground, "heal").unwrap();
+    act(&mut playground, "heal");
     pass(&mut playground, 500);
     assert_eq!(on(&playground, 0), None);
 }
@@ -292,10 +282,10 @@ fn a_learner_that_is_down_is_still_one() {
 #[test]
 fn a_leader_that_another_has_replaced_is_shown_as_old() {
     let mut playground = Playground::new(3, 1);
-    line(&mut playground, "rule check-quorum off").unwrap();
-    line(&mut playground, "timeout n1").unwrap();
+    act(&mut playground, "rule check-quorum off");
+    act(&mut playground, "timeout n1");
     pass(&mut playground, 300);
-    line(&mut playground, "partition n1 | n2 n3").unwrap();
+    act(&mut playground, "partition n1 | n2 n3");
     pass(&mut playground, 1_000);
     let roles: Vec<_> = playground.view().nodes.iter().filter_map(|node| node.role).collect();
     assert_eq!(roles[0], RoleView::OldLeader);
@@ -306,9 +296,9 @@ fn a_leader_that_another_has_replaced_is_shown_as_old() {
 fn a_partition_shows_its_sides() {
     let mut playground = Playground::new(5, 1);
     assert!(playground.view().sides.is_empty());
-    line(&mut playground, "partition n1 n2 | n3 n4 n5").unwrap();
+    act(&mut playground, "partition n1 n2 | n3 n4 n5");
     assert_eq!(playground.view().sides, [vec![1, 2], vec![3, 4, 5]]);
-    line(&mut playground, "heal").unwrap();
+    act(&mut playground, "heal");
     assert!(playground.view().sides.is_empty());
 }
 
@@ -316,17 +306,17 @@ fn a_partition_shows_its_sides() {
 fn a_run_with_a_switched_rule_stays_marked_as_modified() {
     let mut playground = Playground::new(3, 1);
     assert_eq!(playground.view().summary.modified, RaftDeviation::No);
-    line(&mut playground, "rule step-down off").unwrap();
+    act(&mut playground, "rule step-down off");
     let off = RaftDeviation::Rules("step-down off".to_string());
     assert_eq!(playground.view().summary.modified, off);
-    line(&mut playground, "rule step-down on").unwrap();
+    act(&mut playground, "rule step-down on");
     assert_eq!(playground.view().summary.modified, RaftDeviation::Before);
 }
 
 #[test]
 fn of_two_leaders_of_one_term_both_are_named() {
     let mut playground = Playground::new(3, 7);
-    line(&mut playground, "rule majority-quorum off").unwrap();
+    act(&mut playground, "rule majority-quorum off");
     pass(&mut playground, 2_000);
     let summary = playground.view().summary;
     assert!(summary.violation.unwrap().sentence.contains("election-safety"));
@@ -337,8 +327,8 @@ fn of_two_leaders_of_one_term_both_are_named() {
 #[test]
 fn a_broken_property_stops_the_run_and_says_what_broke() {
     let mut playground = Playground::new(5, 1);
-    line(&mut playground, "rule consistency-check off").unwrap();
-    line(&mut playground, "clients 5 keys 2 writes 80% every 5ms").unwrap();
+    act(&mut playground, "rule consistency-check off");
+    act(&mut playground, "clients 5 keys 2 writes 80% every 5ms");
     pass(&mut playground, 3_000);
     assert!(!playground.is_playing());
     let ViolationSummary { what, sentence } = playground.view().summary.violation.unwrap();
@@ -400,7 +390,7 @@ fn a_message_in_flight_can_be_inspected_delayed_and_dropped() {
 fn a_link_with_its_own_settings_is_listed() {
     let mut playground = Playground::new(3, 1);
     assert_eq!(playground.view().links, []);
-    line(&mut playground, "link n1 -> n3 latency 100ms loss 20%").unwrap();
+    act(&mut playground, "link n1 -> n3 latency 100ms loss 20%");
     let links = playground.view().links;
     let seen: Vec<_> =
         links.iter().map(|link| (link.from.0, link.to.0, link.latency, link.loss)).collect();
@@ -412,11 +402,11 @@ fn a_link_with_its_own_settings_is_listed() {
 fn everything_that_chaos_breaks_can_be_repaired() {
     let mut playground = Playground::new(5, 7);
     assert_eq!(playground.repairs(), []);
-    line(&mut playground, "chaos 100%").unwrap();
+    act(&mut playground, "chaos 100%");
     assert_eq!(playground.view().network.chaos, 1_000_000);
     pass(&mut playground, 10_000);
-    line(&mut playground, "link n1 -> n2 loss 50%").unwrap();
-    line(&mut playground, "chaos off").unwrap();
+    act(&mut playground, "link n1 -> n2 loss 50%");
+    act(&mut playground, "chaos off");
     assert_eq!(playground.view().network.chaos, 0);
     assert_ne!(playground.repairs(), [], "ten seconds of it leave something broken");
     for repair in playground.repairs() {

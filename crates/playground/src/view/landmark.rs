@@ -22,6 +22,17 @@ pub enum Landmark {
 impl Landmark {
     pub const ALL: [Self; 5] =
         [Self::Election, Self::Commit, Self::Fault, Self::Violation, Self::Answer];
+
+    /// Whether marks of this kind belong to it.
+    pub fn includes(self, kind: MarkKind) -> bool {
+        match self {
+            Self::Election => kind == MarkKind::Elected,
+            Self::Commit => kind == MarkKind::Commit,
+            Self::Fault => matches!(kind, MarkKind::Fault | MarkKind::Repair),
+            Self::Violation => kind == MarkKind::Violation,
+            Self::Answer => kind == MarkKind::Answer,
+        }
+    }
 }
 
 /// `election`, `answer to you`.
@@ -34,18 +45,5 @@ impl fmt::Display for Landmark {
             Self::Violation => "violation",
             Self::Answer => "answer to you",
         })
-    }
-}
-
-impl Landmark {
-    /// Whether marks of this kind belong to it.
-    pub fn includes(self, kind: MarkKind) -> bool {
-        match self {
-            Self::Election => kind == MarkKind::Elected,
-            Self::Commit => kind == MarkKind::Commit,
-            Self::Fault => matches!(kind, MarkKind::Fault | MarkKind::Repair),
-            Self::Violation => kind == MarkKind::Violation,
-            Self::Answer => kind == MarkKind::Answer,
-        }
     }
 }

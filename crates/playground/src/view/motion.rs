@@ -138,11 +138,7 @@ impl MessageDetail {
         const MAX_ROWS: usize = 20;
         let own = self.data.as_ref().map_or(&[][..], fields);
         if own.is_empty() {
-            return self
-                .fields
-                .iter()
-                .map(|(name, value)| (name.to_string(), value.clone()))
-                .collect();
+            return self.fields.iter().map(|(name, it)| (name.to_string(), it.clone())).collect();
         }
         let rows = own
             .iter()
@@ -192,10 +188,8 @@ impl Shape {
             },
         }
     }
-}
 
-/// The shape of a program's Raft message, derived from the paper's field names.
-impl Shape {
+    /// The shape of a program's Raft message, derived from the paper's field names.
     fn of_program(kind: MessageKind, message: &ProgramValue) -> Self {
         let says = |name: &str| matches!(message.get(name), Some(ProgramValue::Bool(true)));
         let has_entries = || {

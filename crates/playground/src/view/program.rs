@@ -82,9 +82,9 @@ pub fn fields(data: &ProgramValue) -> &[(Arc<str>, ProgramValue)] {
     data.visible_fields()
 }
 
-/// The first `most` characters of a text. The rest is never formatted: a program's data can have megabytes.
+/// The first `max` characters of a text. The rest is never formatted: a program's data can have megabytes.
 #[inline(never)]
-pub fn excerpt(data: &dyn fmt::Display, most: usize) -> String {
+pub fn excerpt(data: &dyn fmt::Display, max: usize) -> String {
     struct Bounded(String, usize);
 
     impl Write for Bounded {
@@ -97,7 +97,7 @@ pub fn excerpt(data: &dyn fmt::Display, most: usize) -> String {
         }
     }
 
-    let mut text = Bounded(String::new(), most);
+    let mut text = Bounded(String::new(), max);
     if write!(text, "{data}").is_err() {
         text.0.push('…');
     }

@@ -81,8 +81,8 @@ impl TimeScale {
     pub fn passing(cluster: Duration, real: RealTime) -> Self {
         let cluster = u128::from(cluster.as_micros());
         let scale = (cluster * 1_000).checked_div(real.as_micros());
-        let most = u128::from(Self::FASTEST.0);
-        u32::try_from(scale.unwrap_or(most).min(most)).map_or(Self::FASTEST, Self::new)
+        let max = u128::from(Self::FASTEST.0);
+        u32::try_from(scale.unwrap_or(max).min(max)).map_or(Self::FASTEST, Self::new)
     }
 
     /// How much cluster time passes in `real` time, if the machine is fast enough.

@@ -44,8 +44,8 @@ impl BranchHistory {
 
     /// Plays `playback` towards a destination, by at most `work`. Returns whether it has arrived.
     pub(crate) fn approach(&mut self, playback: &mut Playback, to: Destination, work: u32) -> bool {
-        let most = playback.work + u64::from(work);
-        while playback.work < most {
+        let max = playback.work + u64::from(work);
+        while playback.work < max {
             if self.go_on_to(playback, to).is_none() {
                 self.arrive(playback, to);
                 return true;

@@ -42,8 +42,8 @@ impl BranchHistory {
 
     /// Discards the stored end of a diverged branch once playback has reached its time.
     pub(crate) fn settle_end(&mut self, playback: &Playback) {
-        if self.differs_from.is_some() && self.kept_end.at <= playback.instant().at {
-            self.kept_end = Instant::default();
+        if self.differs_from.is_some() && self.stored_end.at <= playback.instant().at {
+            self.stored_end = Instant::default();
         }
     }
 }

@@ -22,7 +22,7 @@ const MAX_KEYFRAMES: usize = 256;
 
 /// The maximum number of nodes in all keyframes, since a keyframe of a large cluster needs as much
 /// memory as several of a small one.
-const MAX_KEPT_SERVERS: usize = 4_096;
+const MAX_KEYFRAME_NODES: usize = 4_096;
 
 /// Programs replay more slowly, so their keyframes are this many times closer to each other.
 const PROGRAM_DISTANCE_DIVISOR: u64 = 32;
@@ -67,8 +67,8 @@ impl BranchHistory {
     /// Registers that `playback` was reached, and stores a keyframe at each distance.
     pub(super) fn played(&mut self, playback: &Playback) {
         self.end = self.end.max(playback.instant());
-        let kept = self.keyframes.last().map_or(0, |last| last.instant.events);
-        if playback.instant().events >= kept + self.distance_at(playback) {
+        let last = self.keyframes.last().map_or(0, |last| last.instant.events);
+        if playback.instant().events >= last + self.distance_at(playback) {
             self.keep(playback);
         }
     }
@@ -84,7 +84,7 @@ impl BranchHistory {
 
     /// The size of the programs' data in all keyframes, in bytes.
     pub(crate) fn program_bytes(&self) -> usize {
-        self.keyframes.iter().map(|kept| kept.program_bytes).sum()
+        self.keyframes.iter().map(|keyframe| keyframe.program_bytes).sum()
     }
 
     #[inline(never)]
@@ -92,7 +92,7 @@ impl BranchHistory {
         let program_bytes = program_bytes(playback.run.cluster());
         self.keyframes.push(Keyframe { program_bytes, ..Keyframe::new(playback.clone()) });
         let servers = playback.run.cluster().servers().len().max(1);
-        while self.keyframes.len() > MAX_KEYFRAMES.min(MAX_KEPT_SERVERS / servers)
+        while self.keyframes.len() > MAX_KEYFRAMES.min(MAX_KEYFRAME_NODES / servers)
             || self.program_bytes() > MAX_PROGRAM_BYTES
         {
             self.distance *= 2;
@@ -121,18 +121,19 @@ impl BranchHistory {
     /// nearer.
     #[inline(never)]
     pub(crate) fn start_seek(&self, to: Destination, here: Option<&Playback>) -> Playback {
-        let kept = &self.keyframes[self.keyframes_before(to).saturating_sub(1)].playback;
+        let keyframe = &self.keyframes[self.keyframes_before(to).saturating_sub(1)].playback;
         let is_nearer = |here: &&Playback| {
-            self.comes_before(here.instant(), here.done, to) && here.instant() > kept.instant()
+            self.comes_before(here.instant(), here.done, to) && here.instant() > keyframe.instant()
         };
-        here.filter(is_nearer).map_or_else(|| Playback::clone(kept), Playback::clone)
+        here.filter(is_nearer).map_or_else(|| Playback::clone(keyframe), Playback::clone)
     }
 
     /// The number of keyframes that come before a destination and have their complete recent past
     /// again there.
     fn keyframes_before(&self, to: Destination) -> usize {
-        self.keyframes
-            .partition_point(|kept| self.comes_before(kept.whole_from, kept.playback.done, to))
+        self.keyframes.partition_point(|keyframe| {
+            self.comes_before(keyframe.whole_from, keyframe.playback.done, to)
+        })
     }
 
     /// The playbacks of the keyframes up to a position, oldest first. Their recent past may be incomplete.
@@ -140,25 +141,26 @@ impl BranchHistory {
         &self,
         end: RunPosition,
     ) -> impl DoubleEndedIterator<Item = &Playback> {
-        let playbacks = self.keyframes.iter().map(|kept| &*kept.playback);
-        let after = self.keyframes.partition_point(|kept| kept.playback.position() <= end);
+        let playbacks = self.keyframes.iter().map(|keyframe| &*keyframe.playback);
+        let after = self.keyframes.partition_point(|keyframe| keyframe.playback.position() <= end);
         playbacks.take(after)
     }
 
     /// The first keyframe that does not come before a destination.
     pub(crate) fn keyframe_after(&self, to: Destination) -> Option<Instant> {
-        self.keyframes.get(self.keyframes_before(to)).map(|kept| kept.instant)
+        self.keyframes.get(self.keyframes_before(to)).map(|keyframe| keyframe.instant)
     }
 }
 
 /// The size of the programs' memories, saved data and messages in flight, as if they shared nothing.
 fn program_bytes(cluster: &Cluster) -> usize {
-    let kept = cluster.servers().flat_map(|server| [server.memory().cloned(), server.saved()]);
+    let stored = cluster.servers().flat_map(|server| [server.memory().cloned(), server.saved()]);
     let sent = cluster.network().flights().map(|flight| match &flight.body {
         Body::Program(message) => Some(message.clone()),
         _ => None,
     });
-    kept.chain(sent).flatten().fold(0, |sum, data| (sum + bytes(&data)).min(2 * MAX_PROGRAM_BYTES))
+    let values = stored.chain(sent).flatten();
+    values.fold(0, |sum, data| (sum + bytes(&data)).min(2 * MAX_PROGRAM_BYTES))
 }
 
 fn bytes(data: &ProgramValue) -> usize {

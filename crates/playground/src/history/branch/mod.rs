@@ -33,7 +33,7 @@ pub struct BranchHistory {
     /// The limits on its length and its number of actions.
     pub(crate) limits: Limits,
     /// An upper bound of the length of its actions' text, in bytes.
-    bytes: usize,
+    pub(super) bytes: usize,
     /// The indexes of actions that are undone together with the previous action. A recording's text does not store
     /// this.
     joined: SortedSet<usize>,
@@ -45,14 +45,14 @@ pub struct BranchHistory {
     /// How far it has been played.
     end: Instant,
     /// How far it had been played when it was stored.
-    kept_end: Instant,
+    stored_end: Instant,
     /// The first event that is known to diverge from the recording, if any.
     pub differs_from: Option<u64>,
-    /// The index of the branch's events, from the beginning up to `noted`.
+    /// The index of the branch's events, from the beginning up to `indexed`.
     pub(crate) event_index: EventIndex,
-    noted: RunPosition,
+    indexed: RunPosition,
     /// When it was shown last: the value of the playground's jump counter.
-    pub(crate) seen: u64,
+    pub(crate) last_shown: u64,
 }
 
 impl BranchHistory {
@@ -62,32 +62,32 @@ impl BranchHistory {
         Self::of(recording, behavior, Instant::default())
     }
 
-    /// The branch of a stored recording that was played up to `kept_end`, and its beginning.
+    /// The branch of a stored recording that was played up to `stored_end`, and its beginning.
     /// Nothing of it has been played here yet.
-    pub fn of(mut recording: Recording, behavior: Behavior, kept_end: Instant) -> (Self, Playback) {
+    pub fn of(
+        mut recording: Recording,
+        behavior: Behavior,
+        stored_end: Instant,
+    ) -> (Self, Playback) {
         let playback = Playback::new(recording.cluster_config, behavior);
         // Build a second playback instead of cloning, so that the clone code can load after the page's first picture.
         let keyframes = vec![Keyframe::new(Playback::new(recording.cluster_config, behavior))];
         // A cluster has at least one node, whatever was requested.
         recording.cluster_config = playback.run.cluster().cluster_config();
-        let (end, event_index) = (playback.instant(), EventIndex::default());
-        let (joined, noted) = (SortedSet::new(), playback.position());
-        let (limits, bytes) = (LIMITS, recording.actions.iter().map(TimedAction::bytes).sum());
-        let distance = KEYFRAME_DISTANCE;
         let history = Self {
+            limits: LIMITS,
+            bytes: text_bytes(&recording.actions),
             recording,
-            limits,
-            bytes,
-            joined,
+            joined: SortedSet::new(),
             origins: Vec::new(),
             keyframes,
-            distance,
-            end,
-            kept_end,
+            distance: KEYFRAME_DISTANCE,
+            end: playback.instant(),
+            stored_end,
             differs_from: None,
-            event_index,
-            noted,
-            seen: 0,
+            event_index: EventIndex::default(),
+            indexed: playback.position(),
+            last_shown: 0,
         };
         (history, playback)
     }
@@ -101,7 +101,7 @@ impl BranchHistory {
     /// The last instant that was played or recorded.
     pub(crate) fn end(&self) -> Instant {
         let last = self.recording.actions.last().map_or(Instant::default(), |last| last.when);
-        self.end.max(self.kept_end).max(last)
+        self.end.max(self.stored_end).max(last)
     }
 
     /// The next recorded action after `playback`.
@@ -147,9 +147,9 @@ impl BranchHistory {
     /// Collects the facts in `playback` since `before`, and indexes them if the branch has not been played this far.
     /// Returns the manual requests that ended.
     fn collect_facts(&mut self, playback: &mut Playback, before: RunPosition) -> Vec<RequestTrace> {
-        let is_new = before >= self.noted;
+        let is_new = before >= self.indexed;
         let finished = playback.collect_facts(Some(&mut self.event_index).filter(|_| is_new));
-        self.noted = self.noted.max(playback.position());
+        self.indexed = self.indexed.max(playback.position());
         finished
     }
 
@@ -204,27 +204,24 @@ impl BranchHistory {
 
     /// A new branch that starts at `playback`.
     pub(crate) fn fork(&self, playback: &Playback) -> Self {
-        let (end, noted) = (playback.instant(), playback.position());
+        let (end, indexed) = (playback.instant(), playback.position());
         let actions = self.recording.actions.iter().take(playback.done).cloned().collect();
-        let is_before =
-            |kept: &&Keyframe| kept.whole_from <= end && kept.playback.done <= playback.done;
+        let joined = self.joined.iter().copied().take_while(|act| *act < playback.done);
+        let is_before = |keyframe: &&Keyframe| {
+            keyframe.whole_from <= end && keyframe.playback.done <= playback.done
+        };
         Self {
             recording: Recording { cluster_config: self.recording.cluster_config, actions },
-            joined: self
-                .joined
-                .iter()
-                .copied()
-                .take_while(|joined| *joined < playback.done)
-                .collect(),
+            joined: joined.collect(),
             origins: self.origins.iter().take(playback.done).copied().collect(),
             keyframes: self.keyframes.iter().filter(is_before).cloned().collect(),
             distance: self.distance,
             end,
-            kept_end: end,
+            stored_end: end,
             differs_from: self.differs_from.filter(|event| *event <= end.events),
-            event_index: self.event_index.until(noted),
-            noted,
-            seen: self.seen,
+            event_index: self.event_index.until(indexed),
+            indexed,
+            last_shown: self.last_shown,
             limits: self.limits,
             bytes: self.bytes_until(playback.done),
         }
@@ -232,10 +229,7 @@ impl BranchHistory {
 
     /// A new branch that starts at `playback` and continues with `recording`, which has the same actions up to there.
     pub(crate) fn fork_with(&self, playback: &Playback, recording: Recording) -> Self {
-        let mut fork = self.fork(playback);
-        fork.bytes = recording.actions.iter().map(TimedAction::bytes).sum();
-        fork.recording = recording;
-        fork
+        Self { bytes: text_bytes(&recording.actions), recording, ..self.fork(playback) }
     }
 
     /// Prepares a rerun with another program: returns an empty branch, its beginning, and the actions to repeat.
@@ -252,26 +246,25 @@ impl BranchHistory {
 
     /// Adds actions that come after all others. They are done when a playback reaches them.
     pub(crate) fn add(&mut self, actions: Vec<TimedAction>) {
-        self.bytes += actions.iter().map(TimedAction::bytes).sum::<usize>();
+        self.bytes += text_bytes(&actions);
         self.recording.actions.extend(actions);
     }
 
     /// Keeps only the actions and how far the branch was played: it has to be played again to be
     /// shown. No job may be using the branch.
     pub(crate) fn fold(&mut self) {
-        let (end, seen, limits) = (self.end(), self.seen, self.limits);
-        let nothing =
-            Recording { cluster_config: self.recording.cluster_config, actions: Vec::new() };
-        let recording = std::mem::replace(&mut self.recording, nothing);
+        let (end, last_shown, limits) = (self.end(), self.last_shown, self.limits);
+        let actions = std::mem::take(&mut self.recording.actions);
+        let recording = Recording { cluster_config: self.recording.cluster_config, actions };
         let (folded, _) = Self::of(recording, self.behavior(), end);
         let (joined, differs_from) = (std::mem::take(&mut self.joined), self.differs_from);
         let origins = std::mem::take(&mut self.origins);
-        *self = Self { joined, origins, differs_from, seen, limits, ..folded };
+        *self = Self { joined, origins, differs_from, last_shown, limits, ..folded };
     }
 
     /// Whether only the actions are kept.
     pub(crate) fn is_folded(&self) -> bool {
-        self.noted == RunPosition::default()
+        self.indexed == RunPosition::default()
     }
 
     /// The limit that keeps time from passing after `playback`, if any.
@@ -281,11 +274,6 @@ impl BranchHistory {
             return Some(Limit::Time);
         }
         (events >= self.limits.events).then_some(Limit::Events)
-    }
-
-    /// An upper bound of the length of its actions' text, in bytes.
-    pub(crate) fn bytes(&self) -> usize {
-        self.bytes
     }
 
     /// The length in bytes of its first `done` actions.
@@ -312,8 +300,13 @@ impl BranchHistory {
 
     /// Whether the branch goes on after `playback`.
     pub(crate) fn goes_on_after(&self, playback: &Playback) -> bool {
-        playback.done < self.recording.actions.len() || playback.instant() < self.end()
+        self.acts_after(playback) || playback.instant() < self.end()
     }
+}
+
+/// An upper bound of the length of these actions' text, in bytes.
+fn text_bytes(actions: &[TimedAction]) -> usize {
+    actions.iter().map(TimedAction::bytes).sum()
 }
 
 #[cfg(test)]

@@ -1,20 +1,25 @@
 //! The recent past that a keyframe dropped is rebuilt wherever a seek ends.
 
-use kvorum_determinism::time::{Duration, RealTime};
+use kvorum_determinism::time::Duration;
 
 use super::*;
-use crate::Input;
-use crate::tests::driver::{act, go, pass, playing, shown};
+use crate::tests::driver::{act, advance, go, pass, playing, shown};
 use crate::view::Speed;
+use crate::{Input, Playground};
+
+fn busy() -> Playground {
+    let mut playground = playing(5, 7);
+    act(&mut playground, "clients 5 keys 3 writes 50% every 20ms");
+    playground
+}
 
 #[test]
 fn the_recent_past_is_complete_however_near_a_keyframe_is() {
-    let mut playground = playing(5, 7);
-    act(&mut playground, "clients 5 keys 3 writes 50% every 20ms");
+    let mut playground = busy();
     go(&mut playground, Input::Play).unwrap();
     let mut stops = Vec::new();
     while playground.instant().events < 3 * KEYFRAME_DISTANCE {
-        playground.apply(Input::Advance(RealTime::from_millis(90))).unwrap();
+        advance(&mut playground, 90);
         stops.push(shown(&playground));
     }
     let is_near = |kept: &Keyframe| {
@@ -34,12 +39,11 @@ fn the_recent_past_is_complete_however_near_a_keyframe_is() {
 /// On a quieter branch, a replay from the nearest keyframe may never rebuild the whole recent past.
 #[test]
 fn a_branch_that_begins_near_a_keyframe_remembers_its_past() {
-    let mut playground = playing(5, 7);
-    act(&mut playground, "clients 5 keys 3 writes 50% every 20ms");
+    let mut playground = busy();
     go(&mut playground, Input::Speed(Speed::UNBOUNDED)).unwrap();
     go(&mut playground, Input::Play).unwrap();
     while playground.instant().events < 2 * KEYFRAME_DISTANCE {
-        playground.apply(Input::Advance(RealTime::from_millis(1))).unwrap();
+        advance(&mut playground, 1);
     }
     let Keyframe { playback, whole_from, .. } = playground.history().keyframes[1].clone();
     go(&mut playground, Input::Seek(playback.instant().at + Duration::from_millis(1))).unwrap();
@@ -55,10 +59,9 @@ fn a_branch_that_begins_near_a_keyframe_remembers_its_past() {
 
 #[test]
 fn equal_logs_of_a_keyframe_are_kept_once() {
-    let mut playground = playing(5, 7);
-    act(&mut playground, "clients 5 keys 3 writes 50% every 20ms");
+    let mut playground = busy();
     while playground.instant().events < KEYFRAME_DISTANCE {
-        playground.apply(Input::Advance(RealTime::from_millis(90))).unwrap();
+        advance(&mut playground, 90);
     }
     let kept = &playground.history().keyframes[1].playback;
     let logs = kept.run.cluster().servers().map(|server| server.disk().durable().log.entries());
@@ -73,13 +76,13 @@ fn fewer_keyframes_are_kept_of_a_large_cluster() {
     let kept = |nodes: u32| {
         let mut playground = playing(nodes, 7);
         playground.shown.run.branches[0].history.distance = 16;
-        let (mut most, mut distance) = (0, 16);
+        let (mut max, mut distance) = (0, 16);
         while distance < 64 {
-            playground.apply(Input::Advance(RealTime::from_millis(5))).unwrap();
-            most = most.max(playground.history().keyframes.len());
+            advance(&mut playground, 5);
+            max = max.max(playground.history().keyframes.len());
             distance = playground.history().distance;
         }
-        most
+        max
     };
     assert!(kept(5) > 200);
     assert!(kept(51) <= 80);

@@ -13,6 +13,7 @@ use kvorum_raft::{NodeId, Note};
 use kvorum_script::recording::RunPosition;
 use kvorum_sim::cluster::{Fact, FactKind, Fault, RaftChange, RoleKind};
 
+use super::bounded::push_bounded;
 use crate::view::{Part, Parts};
 
 /// The initial width of an interval.
@@ -181,12 +182,7 @@ impl ChartCounters {
                 Note::BecameLeader { term, .. } => self.reign_begins(*node, term.0, at),
                 Note::SteppedDown { led: true, .. } => self.reign_ends(*node, at),
                 Note::Proposed { position, .. } | Note::ProposedConfig { position, .. } => {
-                    let index = position.index.get();
-                    push(
-                        &mut self.open,
-                        Proposal { leader: *node, index, at },
-                        MAX_TRACKED_ENTRIES,
-                    );
+                    self.proposed(*node, position.index.get(), at);
                 }
                 Note::Committed { last, .. } => self.committed(*node, last.get(), at),
                 _ => return,
@@ -207,9 +203,7 @@ impl ChartCounters {
                 self.bucket(at).candidacies += u64::from(stance == RoleKind::Candidate);
             }
             RaftChange::Appended { first, last, leads: true } => {
-                for index in first..=last {
-                    push(&mut self.open, Proposal { leader: node, index, at }, MAX_TRACKED_ENTRIES);
-                }
+                (first..=last).for_each(|index| self.proposed(node, index, at));
             }
             RaftChange::Committed { last, leads: true } => self.committed(node, last, at),
             _ => {}
@@ -234,7 +228,7 @@ impl ChartCounters {
             return;
         }
         self.last = end;
-        let place = self.place(end.instant.at);
+        let place = place(end.instant.at, self.width);
         self.buckets.truncate(place + 1);
         if let Some(bucket) = self.buckets.get_mut(place) {
             // The counts before and after the fork can't be separated.
@@ -290,18 +284,14 @@ impl ChartCounters {
         Charts { width, intervals: (0..count).map(interval).collect(), reigns }
     }
 
-    fn place(&self, at: Time) -> usize {
-        place(at, self.width)
-    }
-
     /// The interval that contains a position.
     fn bucket(&mut self, position: RunPosition) -> &mut Bucket {
         let at = position.instant.at;
-        while self.place(at) >= MAX_INTERVALS {
+        while place(at, self.width) >= MAX_INTERVALS {
             self.buckets = joined(&self.buckets);
             self.width = self.width * 2;
         }
-        let place = self.place(at);
+        let place = place(at, self.width);
         if place >= self.buckets.len() {
             self.buckets.resize_with(place + 1, Bucket::default);
         }
@@ -310,13 +300,17 @@ impl ChartCounters {
 
     fn reign_begins(&mut self, node: NodeId, term: u64, from: RunPosition) {
         self.reign_ends(node, from);
-        push(&mut self.reigns, ReignRecord { node, term, from, to: None }, MAX_REIGNS);
+        push_bounded(&mut self.reigns, ReignRecord { node, term, from, to: None }, MAX_REIGNS);
     }
 
     /// Ends the reign of a node, if it was leader.
     fn reign_ends(&mut self, node: NodeId, at: RunPosition) {
         let lasting = self.reigns.iter_mut().filter(|led| led.node == node && led.to.is_none());
         lasting.for_each(|led| led.to = Some(at));
+    }
+
+    fn proposed(&mut self, leader: NodeId, index: u64, at: RunPosition) {
+        push_bounded(&mut self.open, Proposal { leader, index, at }, MAX_TRACKED_ENTRIES);
     }
 
     /// Counts the entries up to `last` as committed by `leader`. Entries that an earlier leader
@@ -333,13 +327,13 @@ impl ChartCounters {
             if proposal.leader == leader {
                 *since = Some(proposal.at);
             }
-            push(&mut self.closed, (proposal, at), MAX_TRACKED_ENTRIES);
+            push_bounded(&mut self.closed, (proposal, at), MAX_TRACKED_ENTRIES);
         }
         self.open = still_open;
         let bucket = self.bucket(at);
         bucket.commits += since.len() as u64;
         for since in since.into_values().flatten() {
-            bucket.latencies.add(at.instant.at.since(since.instant.at), 1);
+            bucket.latencies.add(at.instant.at.since(since.instant.at));
         }
     }
 }
@@ -372,14 +366,6 @@ fn joined(buckets: &[Bucket]) -> Vec<Bucket> {
     buckets.chunks(2).map(join).collect()
 }
 
-/// Appends to a queue of at most `most` elements; the oldest is dropped.
-fn push<T>(queue: &mut VecDeque<T>, new: T, most: usize) {
-    if queue.len() == most {
-        queue.pop_front();
-    }
-    queue.push_back(new);
-}
-
 /// A histogram of latencies. There are equally many classes between any two powers of two, so the
 /// median has the same relative error at any magnitude.
 #[derive(Clone, Debug, Default)]
@@ -390,8 +376,8 @@ struct Latencies {
 }
 
 impl Latencies {
-    fn add(&mut self, latency: Duration, count: u64) {
-        self.add_class(class(latency), count);
+    fn add(&mut self, latency: Duration) {
+        self.add_class(class(latency), 1);
         self.worst = self.worst.max(latency);
     }
 
@@ -427,8 +413,8 @@ fn greatest(class: u16) -> Duration {
     let parts = 1_u64 << PARTS_LOG2;
     let class = u64::from(class);
     let shift = (class / parts).saturating_sub(1);
-    let least = class - shift * parts;
-    Duration::from_micros((least << shift) + ((1 << shift) - 1))
+    let min = class - shift * parts;
+    Duration::from_micros((min << shift) + ((1 << shift) - 1))
 }
 
 #[cfg(test)]

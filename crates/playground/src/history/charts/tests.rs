@@ -28,10 +28,10 @@ const TWO_OF_THREE: Agreement =
 
 /// A tally that is fed facts by hand.
 #[derive(Default)]
-struct Teller(ChartCounters);
+struct Facts(ChartCounters);
 
-impl Teller {
-    fn tell(&mut self, at: u64, what: FactKind) {
+impl Facts {
+    fn add(&mut self, at: u64, what: FactKind) {
         let at = Time::from_micros(at);
         self.0.note(position(at), &Fact { at, what });
     }
@@ -39,28 +39,28 @@ impl Teller {
     fn answered(&mut self, at: u64, answer: Answer) {
         let key = Key::new("color").unwrap();
         let operation = Operation::Read { key, consistency: Default::default() };
-        self.tell(at, FactKind::Answered { id: RequestId(1), client: YOU, operation, answer });
+        self.add(at, FactKind::Answered { id: RequestId(1), client: YOU, operation, answer });
     }
 
     fn proposed(&mut self, at: u64, leader: u32, index: u64) {
         let position = Position { term: Term(1), index: Index::new(index).unwrap() };
-        self.tell(at, FactKind::Server(NodeId(leader), Note::Proposed { position, noop: false }));
+        self.add(at, FactKind::Server(NodeId(leader), Note::Proposed { position, noop: false }));
     }
 
     fn committed(&mut self, at: u64, leader: u32, last: u64) {
         let last = Index::new(last).unwrap();
         let (copies, own_term, on_disk) = (TWO_OF_THREE, true, true);
         let note = Note::Committed { last, copies, own_term, on_disk };
-        self.tell(at, FactKind::Server(NodeId(leader), note));
+        self.add(at, FactKind::Server(NodeId(leader), note));
     }
 
     fn elected(&mut self, at: u64, node: u32, term: u64) {
         let note = Note::BecameLeader { term: Term(term), votes: TWO_OF_THREE };
-        self.tell(at, FactKind::Server(NodeId(node), note));
+        self.add(at, FactKind::Server(NodeId(node), note));
     }
 
     fn killed(&mut self, at: u64, node: u32) {
-        self.tell(at, FactKind::Fault(Fault::Killed { node: NodeId(node), torn: false }));
+        self.add(at, FactKind::Fault(Fault::Killed { node: NodeId(node), torn: false }));
     }
 }
 
@@ -70,48 +70,48 @@ fn commits(charts: &Charts) -> Vec<u64> {
 
 #[test]
 fn an_answer_counts_where_it_came_and_no_answer_does_not() {
-    let mut teller = Teller::default();
-    teller.answered(3_000, Answer::Value(None));
-    teller.answered(12_000, Answer::Changed);
-    teller.answered(19_999, Answer::Changed);
-    teller.answered(20_000, Answer::Unknown);
-    let charts = teller.0.charts(at(25_000));
+    let mut facts = Facts::default();
+    facts.answered(3_000, Answer::Value(None));
+    facts.answered(12_000, Answer::Changed);
+    facts.answered(19_999, Answer::Changed);
+    facts.answered(20_000, Answer::Unknown);
+    let charts = facts.0.charts(at(25_000));
     let answers: Vec<u64> = charts.intervals.iter().map(|interval| interval.answers).collect();
     assert_eq!((charts.width, answers), (span(10_000), vec![1, 2, 0]));
     let [first, second, last] = charts.intervals[..] else { panic!("{charts:?}") };
     let rates = (charts.rate(&first, 1), charts.rate(&second, 2));
     assert_eq!(rates, (Some(100_000), Some(200_000)), "thousandths");
     assert_eq!((last.to, last.covered, charts.rate(&last, 0)), (at(25_000), span(5_000), Some(0)));
-    let charts = teller.0.charts(at(24_000));
+    let charts = facts.0.charts(at(24_000));
     assert_eq!(charts.rate(&charts.intervals[2], 0), None, "interval too short");
 }
 
 #[test]
 fn a_commit_takes_from_the_append_to_the_leaders_knowledge() {
-    let mut teller = Teller::default();
-    teller.proposed(1_000, 1, 1);
-    teller.proposed(2_000, 1, 2);
-    teller.proposed(3_000, 1, 3);
-    teller.committed(4_000, 1, 2);
-    teller.committed(9_000, 1, 3);
-    let latency = teller.0.charts(at(10_000)).intervals[0].latency.unwrap();
+    let mut facts = Facts::default();
+    facts.proposed(1_000, 1, 1);
+    facts.proposed(2_000, 1, 2);
+    facts.proposed(3_000, 1, 3);
+    facts.committed(4_000, 1, 2);
+    facts.committed(9_000, 1, 3);
+    let latency = facts.0.charts(at(10_000)).intervals[0].latency.unwrap();
     assert_eq!(latency.worst, span(6_000));
     let near = span(3_000)..=span(3_000 + 3_000 / 64);
     assert!(near.contains(&latency.median), "of 2, 3, 6 ms: {latency:?}");
-    assert_eq!(commits(&teller.0.charts(at(10_000))), [3]);
+    assert_eq!(commits(&facts.0.charts(at(10_000))), [3]);
 }
 
 #[test]
 fn what_an_earlier_leader_appended_is_committed_once_and_has_no_latency() {
-    let mut teller = Teller::default();
-    teller.proposed(1_000, 1, 1);
-    teller.proposed(2_000, 1, 2);
-    teller.killed(3_000, 1);
+    let mut facts = Facts::default();
+    facts.proposed(1_000, 1, 1);
+    facts.proposed(2_000, 1, 2);
+    facts.killed(3_000, 1);
     // The second entry was overwritten by another leader's.
-    teller.proposed(4_000, 2, 2);
-    teller.committed(5_000, 2, 2);
-    teller.committed(6_000, 2, 2);
-    let charts = teller.0.charts(at(10_000));
+    facts.proposed(4_000, 2, 2);
+    facts.committed(5_000, 2, 2);
+    facts.committed(6_000, 2, 2);
+    let charts = facts.0.charts(at(10_000));
     assert_eq!(commits(&charts), [2]);
     assert_eq!(
         charts.intervals[0].latency,
@@ -121,29 +121,29 @@ fn what_an_earlier_leader_appended_is_committed_once_and_has_no_latency() {
 
 #[test]
 fn intervals_double_their_width_and_lose_nothing() {
-    let mut teller = Teller::default();
+    let mut facts = Facts::default();
     for index in 1..=5_000 {
-        teller.proposed(index * 1_000, 1, index);
-        teller.committed(index * 1_000 + 500, 1, index);
-        let charts = teller.0.charts(at(0));
+        facts.proposed(index * 1_000, 1, index);
+        facts.committed(index * 1_000 + 500, 1, index);
+        let charts = facts.0.charts(at(0));
         assert!(charts.intervals.len() <= MAX_INTERVALS, "{index}: {}", charts.intervals.len());
     }
-    let charts = teller.0.charts(at(0));
+    let charts = facts.0.charts(at(0));
     assert_eq!((charts.width, commits(&charts).iter().sum::<u64>()), (span(40_000), 5_000));
     assert_eq!(charts.interval(at(40_000)).unwrap().commits, 40, "one each millisecond");
-    let hour = teller.0.charts(at(3_600_000_000));
+    let hour = facts.0.charts(at(3_600_000_000));
     assert!(hour.intervals.len() <= MAX_INTERVALS && hour.intervals.len() > MAX_INTERVALS / 2);
     assert_eq!(commits(&hour).iter().sum::<u64>(), 5_000, "time without facts adds nothing");
 }
 
 #[test]
 fn between_two_reigns_there_is_no_leader() {
-    let mut teller = Teller::default();
-    teller.elected(1_000, 1, 2);
-    teller.killed(5_000, 1);
-    teller.killed(6_000, 3);
-    teller.elected(8_000, 2, 3);
-    let charts = teller.0.charts(at(10_000));
+    let mut facts = Facts::default();
+    facts.elected(1_000, 1, 2);
+    facts.killed(5_000, 1);
+    facts.killed(6_000, 3);
+    facts.elected(8_000, 2, 3);
+    let charts = facts.0.charts(at(10_000));
     let leader = |micros| charts.reign(at(micros)).map(|reign| (reign.node.0, reign.term));
     let leaders = [leader(0), leader(4_999), leader(5_000), leader(8_000)];
     assert_eq!(leaders, [None, Some((1, 2)), None, Some((2, 3))]);
@@ -153,31 +153,31 @@ fn between_two_reigns_there_is_no_leader() {
 
 #[test]
 fn of_two_leaders_at_once_the_one_of_the_later_term_counts() {
-    let mut teller = Teller::default();
-    teller.elected(1_000, 1, 2);
-    teller.elected(4_000, 2, 3);
-    let charts = teller.0.charts(at(10_000));
+    let mut facts = Facts::default();
+    facts.elected(1_000, 1, 2);
+    facts.elected(4_000, 2, 3);
+    let charts = facts.0.charts(at(10_000));
     assert_eq!(charts.reign(at(5_000)).unwrap().node, 2);
     assert_eq!(charts.reigns[0].to, None, "the first does not know");
 }
 
 #[test]
 fn a_fork_has_what_came_before_it() {
-    let mut teller = Teller::default();
-    teller.elected(1_000, 1, 2);
-    teller.proposed(2_000, 1, 1);
-    teller.committed(3_000, 1, 1);
-    teller.proposed(14_000, 1, 2);
-    teller.committed(17_000, 1, 2);
-    teller.killed(18_000, 1);
-    teller.elected(26_000, 2, 3);
-    teller.0.forget_after(position(at(15_000)));
-    let charts = teller.0.charts(at(15_000));
+    let mut facts = Facts::default();
+    facts.elected(1_000, 1, 2);
+    facts.proposed(2_000, 1, 1);
+    facts.committed(3_000, 1, 1);
+    facts.proposed(14_000, 1, 2);
+    facts.committed(17_000, 1, 2);
+    facts.killed(18_000, 1);
+    facts.elected(26_000, 2, 3);
+    facts.0.forget_after(position(at(15_000)));
+    let charts = facts.0.charts(at(15_000));
     assert_eq!(commits(&charts), [1, 0]);
     assert_eq!((charts.reigns.len(), charts.reigns[0].to), (1, None), "{:?}", charts.reigns);
     // The entry that was uncommitted at the fork still is.
-    teller.committed(19_000, 1, 2);
-    let charts = teller.0.charts(at(20_000));
+    facts.committed(19_000, 1, 2);
+    let charts = facts.0.charts(at(20_000));
     let last = charts.intervals[1];
     assert_eq!(last.latency, Some(Latency { median: span(5_000), worst: span(5_000) }));
     let rate = charts.rate(&last, 1);

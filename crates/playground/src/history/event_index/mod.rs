@@ -7,6 +7,7 @@ use kvorum_raft::{NodeId, Note};
 use kvorum_script::recording::{Instant, RunPosition};
 use kvorum_sim::cluster::{DiskState, Fact, FactKind, Fault, RaftChange, RoleKind};
 
+use super::bounded::push_bounded;
 use super::changes::NodeChanges;
 use super::charts::{ChartCounters, Charts};
 use crate::view::{Landmark, MarkKind, MarkView, TermView, Timeline};
@@ -23,14 +24,14 @@ pub struct EventIndex {
     terms: VecDeque<RunPosition>,
     /// The position of the last mark that was dropped.
     forgotten: Option<RunPosition>,
-    tally: ChartCounters,
+    counters: ChartCounters,
     pub(crate) changes: NodeChanges,
 }
 
 impl EventIndex {
     /// Adds the mark of a fact, at the position where it was reported.
     pub fn note(&mut self, position: RunPosition, fact: &Fact) {
-        self.tally.note(position, fact);
+        self.counters.note(position, fact);
         self.changes.note(position, &fact.what);
         let terms = &mut self.timeline.terms;
         match &fact.what {
@@ -38,12 +39,8 @@ impl EventIndex {
             | FactKind::Shifted(_, RaftChange::Became { term, .. })
                 if terms.back().map_or(0, |last| last.term) < term.0 =>
             {
-                if terms.len() == MAX_MARKS {
-                    terms.pop_front();
-                    self.terms.pop_front();
-                }
-                terms.push_back(TermView { term: term.0, from: fact.at });
-                self.terms.push_back(position);
+                push_bounded(terms, TermView { term: term.0, from: fact.at }, MAX_MARKS);
+                push_bounded(&mut self.terms, position, MAX_MARKS);
             }
             _ => {}
         }
@@ -67,7 +64,7 @@ impl EventIndex {
 
     /// Notes that the program of a node has started, which ends the reign of the process before it.
     pub(crate) fn started(&mut self, position: RunPosition, node: NodeId) {
-        self.tally.started(position, node);
+        self.counters.started(position, node);
     }
 
     /// Adds the mark of a broken property.
@@ -84,7 +81,7 @@ impl EventIndex {
             positions: self.positions.range(..marks).copied().collect(),
             terms: self.terms.range(..terms).copied().collect(),
             forgotten: self.forgotten.map(|position| position.min(end)),
-            tally: self.tally.until(end),
+            counters: self.counters.until(end),
             changes: self.changes.until(end),
         }
     }
@@ -101,18 +98,18 @@ impl EventIndex {
 
     /// The charts, for a branch that was played up to `end`.
     pub fn charts(&self, end: Time) -> Charts {
-        self.tally.charts(end)
+        self.counters.charts(end)
     }
 
     /// The instant of the first wanted mark after an instant.
     pub fn next(&self, wanted: impl Fn(MarkKind) -> bool, after: Instant) -> Option<Instant> {
-        let first = self.marks_while(|instant| instant <= after);
+        let first = self.positions.partition_point(|position| position.instant <= after);
         (first..self.positions.len()).find_map(|index| self.mark_if(&wanted, index))
     }
 
     /// The instant of the last wanted mark before an instant.
     pub fn previous(&self, wanted: impl Fn(MarkKind) -> bool, before: Instant) -> Option<Instant> {
-        let end = self.marks_while(|instant| instant < before);
+        let end = self.positions.partition_point(|position| position.instant < before);
         (0..end).rev().find_map(|index| self.mark_if(&wanted, index))
     }
 
@@ -136,28 +133,8 @@ impl EventIndex {
         self.positions.back().map(|position| position.instant)
     }
 
-    /// The number of leading marks for whose instants `holds` is true.
-    fn marks_while(&self, holds: impl Fn(Instant) -> bool) -> usize {
-        let mut end = 0;
-        let mut beyond = self.positions.len();
-        while end < beyond {
-            let middle = end.midpoint(beyond);
-            if self.instant(middle).is_some_and(&holds) {
-                end = middle + 1
-            } else {
-                beyond = middle
-            }
-        }
-        end
-    }
-
-    fn instant(&self, index: usize) -> Option<Instant> {
-        self.positions.get(index).map(|position| position.instant)
-    }
-
     fn mark_if(&self, wanted: impl Fn(MarkKind) -> bool, index: usize) -> Option<Instant> {
-        let mark = self.timeline.marks().get(index).filter(|mark| wanted(mark.kind));
-        mark.and_then(|_| self.instant(index))
+        wanted(self.timeline.marks().get(index)?.kind).then(|| self.positions[index].instant)
     }
 
     fn mark(&mut self, position: RunPosition, kind: MarkKind) {

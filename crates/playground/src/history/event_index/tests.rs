@@ -3,7 +3,7 @@
 use kvorum_determinism::time::Time;
 
 use super::*;
-use crate::tests::driver::{go, pass, playing};
+use crate::tests::driver::{pass, playing, seek};
 use crate::view::Landmark;
 use crate::{Input, Problem};
 
@@ -27,7 +27,7 @@ fn dropped_marks_are_reported_as_dropped_and_not_as_absent() {
     let refused = Err(Problem::NotKept(Landmark::Election));
     assert_eq!(playground.apply(Input::Previous(Landmark::Election)), refused);
     // Only later marks are kept: which one came first is unknown.
-    go(&mut playground, Input::Seek(Time::ZERO)).unwrap();
+    seek(&mut playground, 0);
     assert_eq!(playground.apply(Input::Next(Landmark::Election)), refused);
     let told = Problem::NotKept(Landmark::Election).to_string();
     assert!(

@@ -7,7 +7,7 @@ use kvorum_sim::cluster::Action;
 
 use super::*;
 use crate::formats::{Archive, Bookmark};
-use crate::tests::driver::{act, go, pass, playing};
+use crate::tests::driver::{act, go, opened, pass, playing, seek};
 use crate::view::{Landmark, Speed};
 use crate::{Input, Playground, Problem};
 
@@ -24,8 +24,7 @@ fn opens_again(playground: &Playground) {
     assert_eq!(Archive::parse(&archive.to_string()), Ok(archive.clone()));
     assert_eq!(Bookmark::parse(&bookmark.to_fragment()), Ok(bookmark.clone()));
     for archive in [archive, bookmark.into()] {
-        let mut other = playing(1, 1);
-        go(&mut other, Input::Open(Box::new(archive))).unwrap();
+        let other = opened(archive);
         assert_eq!((other.instant(), other.digest()), (playground.instant(), playground.digest()));
     }
 }
@@ -62,7 +61,7 @@ fn a_branch_lasts_at_most_a_day() {
     assert_eq!(playground.now(), Time::from_micros(86_400_000_000));
     // An action can still be done, and seeking still works.
     act(&mut playground, "heal");
-    go(&mut playground, Input::Seek(Time::from_micros(1_000_000))).unwrap();
+    seek(&mut playground, 1_000_000);
     pass(&mut playground, 100);
 }
 
@@ -105,7 +104,7 @@ fn the_actions_of_a_branch_are_limited() {
     assert_eq!(refused, Err(Problem::Full(Limit::Actions)));
     opens_again(&playground);
     // A fork in the past has room.
-    go(&mut playground, Input::Seek(Time::from_micros(20_000))).unwrap();
+    seek(&mut playground, 20_000);
     act(&mut playground, "kill n1");
 }
 
@@ -132,7 +131,7 @@ fn the_branches_of_a_run_are_limited() {
     assert_eq!(playground.view().branches.len(), LIMITS.branches);
     let full = Err(Problem::Full(Limit::Branches));
     assert_eq!(playground.apply(Input::Undo), full);
-    go(&mut playground, Input::Seek(Time::from_micros(1_000))).unwrap();
+    seek(&mut playground, 1_000);
     let kill = Action::Kill(kvorum_raft::NodeId(1));
     assert_eq!(playground.apply(Input::Act(kill)), full);
     assert_eq!(playground.view().branches.len(), LIMITS.branches);

@@ -91,9 +91,9 @@ pub struct MessageTraces {
     /// The total number of ended messages, including dropped ones.
     count: u64,
     turns: VecDeque<LineChange>,
-    /// The lines before the first kept turn.
+    /// The lines before the first of `turns`.
     before: ByNode<LineState>,
-    /// The lines after the last turn.
+    /// The lines after the last of `turns`.
     after: ByNode<LineState>,
     /// The diagram is complete from this time on.
     since: Time,
@@ -164,9 +164,9 @@ impl MessageTraces {
         flights
     }
 
-    /// Records an event that touched `touch`.
-    pub(crate) fn happened(&mut self, cluster: &Cluster, touch: EventFootprint) {
-        match touch {
+    /// Records an event that touched `footprint`.
+    pub(crate) fn happened(&mut self, cluster: &Cluster, footprint: EventFootprint) {
+        match footprint {
             EventFootprint::Nothing => {}
             EventFootprint::Server(node) => self.look(cluster, node),
             EventFootprint::Mail(trace) => {
@@ -198,7 +198,7 @@ impl MessageTraces {
         self.count > earlier.count + MAX_DIAGRAM_ITEMS as u64
     }
 
-    /// Drops everything that [`is_entirely_after`](Self::has_left_behind) compares.
+    /// Drops everything that [`Self::is_entirely_after`] compares.
     pub(crate) fn forget(&mut self) {
         (self.ended, self.turns) = (VecDeque::new(), VecDeque::new());
         self.before.clone_from(&self.after);
@@ -258,7 +258,7 @@ impl MessageTraces {
         }
     }
 
-    /// Records a turn if a node's line has changed.
+    /// Records the change, if a node's line has changed.
     fn look(&mut self, cluster: &Cluster, id: NodeId) {
         let known = self.after.get(&id);
         let state = cluster.server(id).map(|server| line(server, known));

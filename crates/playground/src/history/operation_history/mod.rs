@@ -94,7 +94,7 @@ struct CallSegment {
     calls: Vec<Rc<Call>>,
     /// The judge's state before the first call, and the invocations that were pending then.
     before: Rc<Linearizability>,
-    under_way: Vec<Rc<Call>>,
+    pending: Vec<Rc<Call>>,
     since: Time,
 }
 
@@ -122,12 +122,12 @@ impl CallSegment {
     fn after(before: &Self, now: Time, judge: &Linearizability) -> Self {
         let ended = before.calls.iter().filter(|call| !call.is_beginning());
         let ended: SortedSet<RequestId> = ended.map(|call| call.id()).collect();
-        let known = before.under_way.iter().chain(&before.calls);
-        let under_way = known.filter(|call| call.is_beginning() && !ended.contains(&call.id()));
+        let known = before.pending.iter().chain(&before.calls);
+        let pending = known.filter(|call| call.is_beginning() && !ended.contains(&call.id()));
         Self {
             calls: Vec::new(),
             before: Rc::new(judge.clone()),
-            under_way: under_way.cloned().collect(),
+            pending: pending.cloned().collect(),
             since: now,
         }
     }
@@ -165,7 +165,7 @@ impl OperationHistory {
     pub fn operations(&self, now: Time) -> Operations {
         let mut histories: BTreeMap<&Key, Vec<Bar>> = BTreeMap::new();
         let mut key_of: BTreeMap<RequestId, &Key> = BTreeMap::new();
-        for call in self.earlier.under_way.iter().chain(self.calls()) {
+        for call in self.earlier.pending.iter().chain(self.calls()) {
             match &call.event {
                 CallEvent::Began { id, client, operation } => {
                     let Some(key) = operation.key() else { continue };
@@ -179,11 +179,11 @@ impl OperationHistory {
                 }
             }
         }
-        let found = self.judged();
+        let results = self.judged();
         let keys = histories.into_iter().map(|(key, mut bars)| {
             bars.sort_by_key(|bar| (bar.began, bar.id));
             let rows = set_in_rows(&mut bars, now);
-            let status = found.status(key, &bars);
+            let status = results.status(key, &bars);
             let order = match &status {
                 OperationStatus::Ordered(order)
                 | OperationStatus::Contradictory { others: order, .. } => order,
@@ -198,7 +198,7 @@ impl OperationHistory {
     /// Searches for orders, and for the conflicting operations where there is none.
     fn judged(&self) -> LinearizationResults {
         let mut judge = self.earlier.before.with_orders();
-        let mut found = LinearizationResults::default();
+        let mut results = LinearizationResults::default();
         for (place, call) in self.calls().enumerate() {
             match &call.event {
                 CallEvent::Began { id, operation, .. } => judge.began(*id, operation),
@@ -208,13 +208,13 @@ impl OperationHistory {
                         let events: Vec<CallEvent> =
                             until_here.map(|call| call.event.clone()).collect();
                         let without_order = || conflict(&self.earlier.before, &events, &key);
-                        found.contradictory.entry(key.clone()).or_insert_with(without_order);
+                        results.contradictory.entry(key.clone()).or_insert_with(without_order);
                     }
                 }
             }
         }
-        found.orders = judge.orders().map(|(key, order)| (key.clone(), order)).collect();
-        found
+        results.orders = judge.orders().map(|(key, order)| (key.clone(), order)).collect();
+        results
     }
 }
 

@@ -128,7 +128,7 @@ fn of_a_long_branch_the_end_is_kept_and_still_ordered() {
     let mut playground = playing(5, 7);
     act(&mut playground, "clients 5 keys 2 writes 50% every 5ms");
     act(&mut playground, "network loss 5%");
-    let mut most = 0;
+    let mut max = 0;
     for _ in 0..40 {
         pass(&mut playground, 100);
         let operations = playground.operations();
@@ -136,12 +136,12 @@ fn of_a_long_branch_the_end_is_kept_and_still_ordered() {
             check(history, playground.now());
             assert!(matches!(history.status, OperationStatus::Ordered(_)), "{history:?}");
         }
-        most = most.max(operations.keys.iter().map(|history| history.bars.len()).sum());
-        assert!(most <= 2 * CALLS_PER_SEGMENT);
+        max = max.max(operations.keys.iter().map(|history| history.bars.len()).sum());
+        assert!(max <= 2 * CALLS_PER_SEGMENT);
     }
     assert!(
-        playground.operations().since > Time::ZERO && most > 2 * CALLS_PER_SEGMENT / 3,
-        "{most} operations"
+        playground.operations().since > Time::ZERO && max > 2 * CALLS_PER_SEGMENT / 3,
+        "{max} operations"
     );
     playground.apply(Input::Seek(Time::from_micros(1_500_000))).unwrap();
     let operations = playground.operations();

@@ -18,15 +18,11 @@ impl CausalReplay {
         }
     }
 
-    pub(super) fn take_fault_in(&mut self, event: &Event, fault: Fault) -> CauseRef {
-        let detail = if self.run.cluster().has_programs() {
-            CausalDetail::General
-        } else {
-            CausalDetail::Told
-        };
-        let (detail, causes) =
-            (detail(FactKind::Fault(fault.clone())), self.causes_of_fault(&fault));
-        let why = self.record_event(detail, causes, matches!(event.trigger, Trigger::Chance));
+    pub(super) fn add_fault(&mut self, event: &Event, fault: Fault) -> CauseRef {
+        let (fact, causes) = (FactKind::Fault(fault.clone()), self.causes_of_fault(&fault));
+        let (node, has_programs) = (fact.node(), self.run.cluster().has_programs());
+        let detail = if has_programs { CausalDetail::General } else { CausalDetail::Told };
+        let why = self.record_event(detail(fact), causes, event.is_random());
         match &fault {
             Fault::DiskSet(node, _) => {
                 self.disks.insert(*node, Rc::clone(&why));
@@ -34,20 +30,16 @@ impl CausalReplay {
             Fault::Lied { .. } => self.lies.push(Rc::clone(&why)),
             _ => {}
         }
-        let Some(node) = FactKind::Fault(fault.clone()).node() else { return why };
-        let (Some(notes), Some(server)) =
-            (self.servers.get_mut(&node), self.run.cluster().server(node))
-        else {
+        let Some(server) = node.and_then(|node| self.run.cluster().server(node)) else {
             return why;
         };
+        let Some(notes) = self.servers.get_mut(&server.id()) else { return why };
         match &fault {
             Fault::Killed { .. }
             | Fault::Paused(_)
             | Fault::Wiped(_)
             | Fault::Stopped { .. }
-            | Fault::Ended { .. } => {
-                notes.stopped = Some(Rc::clone(&why));
-            }
+            | Fault::Ended { .. } => notes.stopped = Some(Rc::clone(&why)),
             Fault::Restarted { .. } => notes.boot(server, &why),
             Fault::Resumed(_) => notes.stopped = None,
             _ => {}
@@ -66,9 +58,7 @@ impl CausalReplay {
         let (term, vote) = (notes.disk.term.0, notes.disk.vote.as_ref().map(|(vote, _)| *vote));
         let cause = notes.disk.vote.as_ref().map_or(&notes.disk.term.1, |(_, why)| why);
         let causes = vec![Rc::clone(cause)];
-        let why = self.record_event(CausalDetail::Kept { node: *id, term, vote }, causes, false);
-        if let Some(notes) = self.servers.get_mut(id) {
-            notes.kept = Some(why);
-        }
+        let why = self.record_event(CausalDetail::Durable { node: *id, term, vote }, causes, false);
+        self.update(*id, |notes| notes.persisted = Some(why));
     }
 }

@@ -8,52 +8,41 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use kvorum_raft::store::{Command, Store};
-use kvorum_raft::{Entry, Index, Log, Message, Node, NodeId, Role};
+use kvorum_raft::{Index, Log, Message, Node, NodeId, Role};
 use kvorum_script::recording::RunPosition;
-use kvorum_sim::cluster::{Body, MessageId, Server};
+use kvorum_sim::cluster::{Body, Server, Status};
 
 use crate::history::changes::{NodeChange, NodeChanges};
 use crate::history::playback::Playback;
 use crate::jobs::causality::graph::{CausalEvent, CauseRef, StateField};
 use crate::jobs::causality::messages::SentMessageCauses;
-use crate::jobs::causality::node_causes::{DiskCauses, EntryCause, KeyCause, Keys, NodeCauses};
-use crate::jobs::causality::replay::{CausalReplay, PastEvents};
+use crate::jobs::causality::node_causes::{
+    DiskCauses, EntryCause, KeyCause, Keys, NodeCauses, indexed,
+};
+use crate::jobs::causality::replay::CausalReplay;
+use crate::projection::cluster::log_of;
 
 impl CausalReplay {
     /// A replay that starts at a keyframe. Requires that no rule was switched and no property broke before it.
     pub(crate) fn midway(playback: &Playback, changes: &NodeChanges) -> Self {
-        let (run, position) = (playback.run.clone(), playback.position());
+        let (cluster, position) = (playback.run.cluster(), playback.position());
         let earlier = CausalEvent::earlier(position, None);
-        let cluster = run.cluster();
         let last = cluster.next_node_id();
         let notes = |server: &Server| {
             let notes = NodeCauses::midway(server, last, (position, changes), &earlier);
             (server.id(), notes)
         };
-        let servers = cluster.servers().map(notes).collect();
-        let sent_message =
-            |(id, body): (MessageId, &Body)| (id, SentMessageCauses::earlier(body, &earlier));
-        let flights = cluster.network().flights().map(|flight| (flight.id, &flight.body));
-        let sent_messages = flights.map(sent_message).collect();
-        let asked = cluster.request_traces().map(|request| {
+        let flights = cluster.network().flights();
+        let sent = flights.map(|it| (it.id, SentMessageCauses::earlier(&it.body, &earlier)));
+        let requests = cluster.request_traces().map(|request| {
             (request.id, (request.operation.clone(), position, Some(Rc::clone(&earlier))))
         });
-        let asked = asked.collect();
         Self {
-            beginning: Rc::clone(&earlier),
-            earlier: Some(earlier),
-            done: position.done,
-            count: 0,
-            here: (position, 0),
-            servers,
-            sent_messages,
-            rules: BTreeMap::new(),
-            disks: BTreeMap::new(),
-            lies: Vec::new(),
-            asked,
-            past: PastEvents::default(),
-            broken: Vec::new(),
-            run,
+            earlier: Some(Rc::clone(&earlier)),
+            servers: cluster.servers().map(notes).collect(),
+            sent_messages: sent.collect(),
+            requests: requests.collect(),
+            ..Self::empty(playback.run.clone(), Rc::clone(&earlier))
         }
     }
 }
@@ -73,7 +62,7 @@ impl SentMessageCauses {
             main: some(),
             term: some(),
             leads: some(),
-            entries: entries.iter().map(|entry| EntryCause::earlier(entry, earlier)).collect(),
+            entries: entries.iter().map(|entry| EntryCause::new(entry, earlier)).collect(),
             commit: some(),
             keys: None,
             line: None,
@@ -91,9 +80,7 @@ pub(crate) fn earlier_keys(store: &Store, earlier: &CauseRef) -> Rc<Keys> {
 }
 
 fn earlier_entries(log: &Log, earlier: &CauseRef) -> BTreeMap<Index, EntryCause> {
-    let indexes = (log.first_index().get()..).filter_map(Index::new);
-    let notes = log.entries().iter().map(|entry| EntryCause::earlier(entry, earlier));
-    indexes.zip(notes).collect()
+    indexed(log).map(|(index, entry)| (index, EntryCause::new(entry, earlier))).collect()
 }
 
 impl NodeCauses {
@@ -130,14 +117,14 @@ impl NodeCauses {
         notes.role = by_itself(StateField::Role);
         notes.leads = server.node().is_some_and(Node::is_leader);
         notes.grants = vec![Rc::clone(earlier)];
-        notes.entries = earlier_entries(server.node().map_or(&durable.log, Node::log), earlier);
+        notes.entries = earlier_entries(log_of(server), earlier);
         if !notes.entries.is_empty() {
             notes.dirty_from = Some(Index::FIRST);
         }
-        notes.kept = some();
-        notes.pushed = some();
+        notes.persisted = some();
+        notes.forced_timeout = some();
         notes.sends_snapshot = some();
-        notes.stopped = some().filter(|_| server.status() != kvorum_sim::cluster::Status::Running);
+        notes.stopped = some().filter(|_| server.status() != Status::Running);
         // Only a transfer since the node's last role change can still matter.
         let since_role = changes.of(id, position).find_map(|(_, change)| match change {
             NodeChange::Transfer => Some(true),
@@ -175,12 +162,5 @@ impl NodeCauses {
             }
         }
         notes
-    }
-}
-
-impl EntryCause {
-    fn earlier(entry: &Entry, earlier: &CauseRef) -> Self {
-        let command = super::node_causes::command_of(entry);
-        Self { term: entry.term, why: Rc::clone(earlier), command }
     }
 }

@@ -9,7 +9,7 @@ use kvorum_raft::store::Command;
 use kvorum_raft::{Index, NodeId, Note, Term};
 use kvorum_script::recording::RunPosition;
 use kvorum_sim::check::Violation;
-use kvorum_sim::cluster::{Action, Answer, Fact, FactKind, Operation};
+use kvorum_sim::cluster::{Action, Answer, FactKind, Operation};
 use kvorum_sim::counts::counted;
 
 use crate::view::{CauseKind, CauseView, Spot};
@@ -63,7 +63,7 @@ pub struct CausePlaceholder {
     /// The state that the event established, if that is enough to locate the event.
     pub(crate) fact: Option<(NodeId, StateField)>,
     /// The event, once it was found.
-    pub(crate) found: OnceCell<CauseRef>,
+    pub(crate) resolved: OnceCell<CauseRef>,
 }
 
 /// A part of a node's state whose cause can be searched for separately.
@@ -77,7 +77,7 @@ pub(crate) enum StateField {
 impl CausalEvent {
     /// A placeholder for an event before a replay that starts at this position.
     pub(crate) fn earlier(position: RunPosition, fact: Option<(NodeId, StateField)>) -> CauseRef {
-        let detail = CausalDetail::Earlier(CausePlaceholder { fact, found: OnceCell::new() });
+        let detail = CausalDetail::Earlier(CausePlaceholder { fact, resolved: OnceCell::new() });
         let (number, kind) = (number(position, 0), CauseKind::Beginning);
         Rc::new(Self { number, position, detail, kind, causes: Vec::new() })
     }
@@ -98,7 +98,7 @@ impl CausalEvent {
     pub(crate) fn resolve_to(&self, why: &CauseRef) {
         if let CausalDetail::Earlier(earlier) = &self.detail {
             // The first resolution wins.
-            let _ = earlier.found.set(Rc::clone(why));
+            let _ = earlier.resolved.set(Rc::clone(why));
         }
     }
 
@@ -125,14 +125,14 @@ pub enum CausalDetail {
     /// A fault in a cluster with programs.
     General(FactKind),
     /// An action of which the cluster reports no fact.
-    Did(Action),
+    Action(Action),
     TookTerm {
         node: NodeId,
         term: Term,
         from: NodeId,
     },
     /// A node's term and vote are durable.
-    Kept {
+    Durable {
         node: NodeId,
         term: Term,
         vote: Option<NodeId>,
@@ -202,7 +202,7 @@ impl CausalDetail {
                 CauseKind::Server
             }
             Self::Founded(_) | Self::Earlier(_) => CauseKind::Beginning,
-            Self::Told(FactKind::Server(_, Note::Persisted { .. })) | Self::Kept { .. } => {
+            Self::Told(FactKind::Server(_, Note::Persisted { .. })) | Self::Durable { .. } => {
                 CauseKind::Disk
             }
             Self::Told(FactKind::Request { .. }) => CauseKind::Request,
@@ -210,7 +210,7 @@ impl CausalDetail {
                 FactKind::Server(..) | FactKind::Answered { .. } | FactKind::SwitchedOff(_),
             ) => CauseKind::Server,
             Self::Told(_) | Self::General(_) if by_chance => CauseKind::Chance,
-            Self::Told(_) | Self::General(_) | Self::Did(_) => CauseKind::Action,
+            Self::Told(_) | Self::General(_) | Self::Action(_) => CauseKind::Action,
             Self::Broken(_) => CauseKind::Broken,
             Self::TookTerm { .. }
             | Self::Observed { .. }
@@ -230,7 +230,7 @@ impl CausalDetail {
             Self::Told(what) | Self::General(what) => what.node(),
             Self::TookTerm { node, .. }
             | Self::Step { node, .. }
-            | Self::Kept { node, .. }
+            | Self::Durable { node, .. }
             | Self::Executed { node, .. }
             | Self::Skipped { node, .. } => Some(*node),
             Self::Acknowledged { by, .. }
@@ -239,7 +239,7 @@ impl CausalDetail {
             | Self::Refuses { by, .. } => Some(*by),
             Self::Observed { node, .. } => *node,
             Self::Founded(_)
-            | Self::Did(_)
+            | Self::Action(_)
             | Self::Unseen(_)
             | Self::Broken(_)
             | Self::Earlier(_) => None,
@@ -260,20 +260,20 @@ impl fmt::Display for CausalDetail {
             Self::General(what) => {
                 f.write_str(&what.in_general_words().unwrap_or_else(|| what.to_string()))
             }
-            Self::Did(action) => write!(f, "The action `{}` takes effect.", action.label()),
+            Self::Action(action) => write!(f, "The action `{}` takes effect.", action.label()),
             Self::Step { words, .. } | Self::Observed { words, .. } | Self::Unseen(words) => {
                 f.write_str(words)
             }
             Self::TookTerm { node, term, from } => {
                 write!(f, "{node} moves to term {term}, which it learns from {from} (§5.1).")
             }
-            Self::Kept { node, term, vote: Some(vote) } if vote == node => {
+            Self::Durable { node, term, vote: Some(vote) } if vote == node => {
                 write!(f, "{node} has term {term} and its vote for itself on disk.")
             }
-            Self::Kept { node, term, vote: Some(vote) } => {
+            Self::Durable { node, term, vote: Some(vote) } => {
                 write!(f, "{node} has term {term} and its vote for {vote} on disk.")
             }
-            Self::Kept { node, term, vote: None } => {
+            Self::Durable { node, term, vote: None } => {
                 write!(f, "{node} has term {term} on disk.")
             }
             Self::Acknowledged { by, from, last } => {
@@ -304,35 +304,29 @@ impl fmt::Display for CausalDetail {
     }
 }
 
-impl From<Fact> for CausalDetail {
-    fn from(fact: Fact) -> Self {
-        Self::Told(fact.what)
-    }
-}
-
 /// The real event behind a resolved placeholder; any other event is returned as it is.
-fn found(why: &CauseRef) -> &CauseRef {
+fn resolved(why: &CauseRef) -> &CauseRef {
     match &why.detail {
-        CausalDetail::Earlier(earlier) => earlier.found.get().map_or(why, found),
+        CausalDetail::Earlier(earlier) => earlier.resolved.get().map_or(why, resolved),
         _ => why,
     }
 }
 
 /// An event and all its transitive causes, each with its number and its sentence, in the order of time. An event that
-/// several replays have found appears several times. Only the `most` nearest events have their causes followed.
-fn all_causes(end: &CauseRef, most: usize) -> Vec<(u64, String, CauseRef)> {
+/// several replays have found appears several times. Only the `max` nearest events have their causes followed.
+fn all_causes(end: &CauseRef, max: usize) -> Vec<(u64, String, CauseRef)> {
     let (mut seen, mut all) = (BTreeSet::new(), Vec::new());
-    let (mut open, mut steps) = (VecDeque::from([Rc::clone(found(end))]), 0);
+    let (mut open, mut steps) = (VecDeque::from([Rc::clone(resolved(end))]), 0);
     while let Some(next) = open.pop_front() {
         if seen.insert(Rc::as_ptr(&next)) {
             let mut text = next.detail.to_string();
             let is_step = matches!(next.detail, CausalDetail::Step { .. });
             steps += usize::from(is_step);
-            let is_far = is_step && steps > MAX_PROGRAM_STEPS || all.len() >= most;
+            let is_far = is_step && steps > MAX_PROGRAM_STEPS || all.len() >= max;
             if is_far && !next.causes.is_empty() {
                 text += " Earlier causes are left out.";
             } else {
-                open.extend(next.causes.iter().map(found).cloned());
+                open.extend(next.causes.iter().map(resolved).cloned());
             }
             all.push((next.number, text, next));
         }
@@ -343,14 +337,14 @@ fn all_causes(end: &CauseRef, most: usize) -> Vec<(u64, String, CauseRef)> {
 
 /// An unresolved placeholder among the causes of an event, preferring one that can't be located separately.
 pub(crate) fn missing(end: &CauseRef) -> Option<CauseRef> {
-    let mut open = vec![Rc::clone(found(end))];
+    let mut open = vec![Rc::clone(resolved(end))];
     let (mut seen, mut missing) = (BTreeSet::new(), None);
     while let Some(next) = open.pop() {
         match &next.detail {
             CausalDetail::Earlier(CausePlaceholder { fact: None, .. }) => return Some(next),
             CausalDetail::Earlier(_) => missing = Some(next),
             _ if seen.insert(Rc::as_ptr(&next)) => {
-                open.extend(next.causes.iter().map(found).cloned())
+                open.extend(next.causes.iter().map(resolved).cloned())
             }
             _ => {}
         }
@@ -384,24 +378,23 @@ pub fn observed_slice(end: &CauseRef) -> (Vec<CauseView>, Option<String>) {
 fn merged(all: Vec<(u64, String, CauseRef)>, spot: impl Fn(RunPosition) -> Spot) -> Vec<CauseView> {
     let mut steps: Vec<CauseView> = Vec::new();
     let mut place_of: BTreeMap<*const CausalEvent, usize> = BTreeMap::new();
-    for (_, text, happening) in all {
-        let RunPosition { instant, .. } = happening.position;
+    for (_, text, event) in all {
+        let RunPosition { instant, .. } = event.position;
         let is_same = |step: &CauseView| step.events == instant.events && step.text == text;
-        let known = steps.iter().rposition(is_same);
-        let at = known.unwrap_or(steps.len());
-        if known.is_none() {
+        let at = steps.iter().rposition(is_same).unwrap_or(steps.len());
+        if at == steps.len() {
             steps.push(CauseView {
                 at: instant.at,
                 events: instant.events,
-                spot: spot(happening.position),
-                node: happening.detail.node(),
+                spot: spot(event.position),
+                node: event.detail.node(),
                 text,
-                kind: happening.kind,
+                kind: event.kind,
                 causes: Vec::new(),
             });
         }
-        place_of.insert(Rc::as_ptr(&happening), at);
-        let causes = happening.causes.iter().map(found);
+        place_of.insert(Rc::as_ptr(&event), at);
+        let causes = event.causes.iter().map(resolved);
         let causes = causes.filter_map(|cause| place_of.get(&Rc::as_ptr(cause)));
         steps[at].causes.extend(causes.filter(|cause| **cause != at));
     }

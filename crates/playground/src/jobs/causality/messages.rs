@@ -6,7 +6,7 @@ use kvorum_raft::{AppendResult, Entry, Envelope, Index, Message, NodeId, Positio
 use kvorum_sim::cluster::{Body, ClientAnswer, Endpoint, Flight, MessageId, Operation, Reply};
 
 use crate::jobs::causality::graph::{CausalDetail, CauseRef};
-use crate::jobs::causality::node_causes::{EntryCause, Keys, NodeCauses};
+use crate::jobs::causality::node_causes::{EntryCause, Keys, NodeCauses, first_covering};
 use crate::jobs::causality::replay::{CausalReplay, Event, Trigger};
 
 /// The causes of a message.
@@ -61,8 +61,8 @@ impl CausalReplay {
                 sent().unwrap_or_default()
             }
             Body::Request(request) => {
-                let what = (request.id, request.client, request.attempt);
-                let main = to.node().and_then(|to| self.request_sent(what, to));
+                let request = (request.id, request.client, request.attempt);
+                let main = to.node().and_then(|to| self.add_request(request, to));
                 SentMessageCauses { main, ..SentMessageCauses::default() }
             }
             Body::Answer(answer) => {
@@ -141,16 +141,13 @@ impl CausalReplay {
     ) -> Option<CauseRef> {
         let ClientAnswer { id, reply, .. } = answer;
         let Reply::Done(answer) = reply else { return event.causes().into_iter().next() };
-        let (operation, ..) = self.asked.get(&id)?.clone();
+        let (operation, ..) = self.requests.get(&id)?.clone();
         if let Some(by) = from.node()
             && let Some(notes) = self.servers.get_mut(&by)
             && let Some(causes) = notes.program.replies.remove(&id)
         {
-            return Some(self.record_event(
-                CausalDetail::Answers { by, operation, answer },
-                causes,
-                false,
-            ));
+            let detail = CausalDetail::Answers { by, operation, answer };
+            return Some(self.record_event(detail, causes, false));
         }
         let by = match (&event.trigger, &event.last) {
             (Trigger::Mail { to: Endpoint::Node(by), .. }, _) | (Trigger::Fsync(by), _) => *by,
@@ -163,7 +160,7 @@ impl CausalReplay {
             }
             Operation::Read { key, .. } => {
                 let key = notes.keys.get(key).map(|note| Rc::clone(&note.why));
-                let asked = self.asked.get(&id).and_then(|(_, _, sent)| sent.clone());
+                let asked = self.requests.get(&id).and_then(|(_, _, sent)| sent.clone());
                 asked.into_iter().chain(key).chain(event.last.clone()).collect()
             }
             Operation::Change(_) => event.last.iter().cloned().collect(),
@@ -178,7 +175,7 @@ impl CausalReplay {
 impl NodeCauses {
     /// The fsync that made an entry durable, if it is still known and came after the entry.
     fn synced_of(&self, last: Index, entry: Option<&CauseRef>) -> Option<CauseRef> {
-        let synced = crate::jobs::causality::node_causes::first_covering(&self.synced, last)?;
+        let synced = first_covering(&self.synced, last)?;
         entry.is_none_or(|entry| synced.number > entry.number).then(|| Rc::clone(synced))
     }
 }

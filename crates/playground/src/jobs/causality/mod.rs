@@ -3,13 +3,15 @@
 //!
 //! No causes are recorded while a branch is played. A question replays stretches of the branch (`stretch.rs`), in
 //! pieces (`replay.rs`), each from a keyframe (`from_keyframe.rs`), and records the cause of each part of a node's state
-//! (`node_causes.rs`), from the cluster's facts (`facts.rs`) and from the causes of messages (`messages.rs`). The answer is
-//! the subgraph that is reachable from one event (`graph.rs`). `violations.rs` finds the facts that contradict each
-//! other according to a judge, and `programs.rs` follows the steps of programs.
+//! (`node_causes.rs`), from the cluster's facts (`facts.rs`, `elections.rs`, `replication.rs`, `faults.rs`) and from the
+//! causes of messages (`messages.rs`). The answer is the subgraph that is reachable from one event (`graph.rs`).
+//! `violations.rs` finds the facts that contradict each other according to a judge, and `programs.rs` follows the steps
+//! of programs.
 //!
 //! Causes follow the protocol's logic: the counted votes cause a leadership, and the counted replicas cause a commit.
 //! The *absence* of an event (a message was lost, a node was down) is not a cause.
 
+mod elections;
 mod facts;
 mod faults;
 mod from_keyframe;
@@ -18,6 +20,7 @@ mod messages;
 mod node_causes;
 mod programs;
 mod replay;
+mod replication;
 mod stable_since;
 mod stretch;
 mod violations;
@@ -25,7 +28,7 @@ mod violations;
 use std::rc::Rc;
 
 use kvorum_raft::store::Key;
-use kvorum_raft::{Config, Index, Node, NodeId, Payload};
+use kvorum_raft::{Config, Index, Node, NodeId};
 use kvorum_script::Question;
 use kvorum_script::recording::RunPosition;
 use kvorum_sim::check::Property;
@@ -33,6 +36,7 @@ use kvorum_sim::cluster::{Cluster, Server, Status};
 
 use crate::history::run::ShownRun;
 use crate::jobs::causality::graph::{CauseRef, missing, slice};
+use crate::jobs::causality::node_causes::configs;
 use crate::jobs::causality::replay::CausalReplay;
 use crate::jobs::causality::stable_since::{needs_full_replay, stable_since};
 use crate::jobs::causality::stretch::{Stretch, stretch_of};
@@ -71,45 +75,45 @@ pub(crate) struct Inquiry {
 
 impl Inquiry {
     /// The progress of the stretch that is replayed, in percent.
-    pub(crate) fn percent(&self, reasons: &CauseCache) -> u64 {
-        reasons.stretches.last().map_or(0, Stretch::percent)
+    pub(crate) fn percent(&self, cache: &CauseCache) -> u64 {
+        cache.stretches.last().map_or(0, Stretch::percent)
     }
 
     /// Plays the next piece of the replay. Returns whether the answer is there.
-    pub(crate) fn go_on(&self, reasons: &mut CauseCache, run: &ShownRun) -> bool {
+    pub(crate) fn go_on(&self, cache: &mut CauseCache, run: &ShownRun) -> bool {
         let history = &run.branches[self.branch].history;
         for _ in 0..MAX_STRETCHES_PER_PIECE {
-            let Some(stretch) = reasons.stretches.last_mut() else { return true };
+            let Some(stretch) = cache.stretches.last_mut() else { return true };
             if !stretch.replay.approach(&history.recording, stretch.until, REPLAY_WORK_PER_PIECE) {
                 return false;
             }
             let found = stretch.found(&self.sought);
             if let Some(missing) = found.as_ref().ok().and_then(missing) {
                 match stretch_of(history, &missing) {
-                    Some(earlier) => reasons.stretches.push(earlier),
+                    Some(earlier) => cache.stretches.push(earlier),
                     None => *stretch = stretch.longer(history),
                 }
                 continue;
             }
             if let (Ok(why), Some(missing)) = (&found, &stretch.missing) {
                 missing.resolve_to(why);
-                reasons.stretches.pop();
+                cache.stretches.pop();
                 continue;
             }
-            self.answer(reasons, run, found);
+            self.answer(cache, run, found);
             return true;
         }
         false
     }
 
-    fn answer(&self, reasons: &mut CauseCache, run: &ShownRun, found: Result<CauseRef, String>) {
+    fn answer(&self, cache: &mut CauseCache, run: &ShownRun, found: Result<CauseRef, String>) {
         let (id, branch) = (run.id, self.branch);
         let spot = |position: RunPosition| Spot { run: id, branch, position };
         let answer = found.map(|why| slice(&why, spot));
-        reasons.keep(branch, spot);
+        cache.keep(branch, spot);
         let at = self.until.instant.at;
         let question = self.question.clone();
-        reasons.explanation = Some(Rc::new(Explanation { question, at, answer, unseen: None }));
+        cache.explanation = Some(Rc::new(Explanation { question, at, answer, unseen: None }));
     }
 }
 
@@ -137,13 +141,9 @@ impl CauseCache {
     /// known to break later, the break.
     fn as_of(&self, run: &ShownRun, question: &Question) -> RunPosition {
         let shown = run.playback.position();
-        match question {
-            Question::Broken(property) => self
-                .break_of(run.current, property)
-                .filter(|position| position.instant > shown.instant)
-                .unwrap_or(shown),
-            _ => shown,
-        }
+        let Question::Broken(property) = question else { return shown };
+        let broken_at = self.break_of(run.current, property);
+        broken_at.filter(|position| position.instant > shown.instant).unwrap_or(shown)
     }
 
     /// Where a property of this branch breaks, if an explanation has found it.
@@ -184,13 +184,8 @@ fn learns_since(node: &Node) -> Option<Index> {
     if !learns(node.config()) {
         return None;
     }
-    let entries = node.log().entries().iter().enumerate().rev();
-    let configs = entries.filter_map(|(place, entry)| match &entry.payload {
-        Payload::Config(config) => Some((place as u64, config)),
-        Payload::Command(_) | Payload::Noop => None,
-    });
-    let since = configs.take_while(|(_, config)| learns(config)).last();
-    since.and_then(|(place, _)| Index::new(node.log().first_index().get() + place))
+    let configs = configs(node.log()).rev();
+    configs.take_while(|(_, config)| learns(config)).last().map(|(index, _)| index)
 }
 
 fn contradiction(
@@ -247,10 +242,8 @@ impl CausalReplay {
             Question::Broken(_) => None,
         };
         // An entry or a key may have existed only before this replay, so fall back to the placeholder.
-        let earlier = self
-            .earlier
-            .as_ref()
-            .filter(|_| matches!(question, Question::Entry(..) | Question::Key(..)));
+        let may_be_earlier = matches!(question, Question::Entry(..) | Question::Key(..));
+        let earlier = self.earlier.as_ref().filter(|_| may_be_earlier);
         found.or(earlier).cloned().ok_or_else(|| match question {
             Question::Vote(_) => format!("{id} has not voted in term {}.", notes.term.0),
             Question::Commit(_) => format!("{id} knows of no committed entry."),

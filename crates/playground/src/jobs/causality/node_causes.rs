@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use kvorum_raft::store::{Command, Key, Request, Value};
-use kvorum_raft::{Entry, Index, NodeId, Payload, Term};
+use kvorum_raft::{Config, Entry, Index, Log, NodeId, Payload, Term};
 use kvorum_sim::cluster::Server;
 
 use crate::jobs::causality::graph::CauseRef;
@@ -20,6 +20,12 @@ pub(crate) struct EntryCause {
     pub(crate) why: CauseRef,
     /// Its command, if it has one.
     pub(crate) command: Option<Rc<Command>>,
+}
+
+impl EntryCause {
+    pub(crate) fn new(entry: &Entry, why: &CauseRef) -> Self {
+        Self { term: entry.term, why: Rc::clone(why), command: command_of(entry) }
+    }
 }
 
 /// The last write to a key, which may be a deletion.
@@ -85,9 +91,9 @@ pub(crate) struct NodeCauses {
     pub(crate) transfer: Option<(NodeId, CauseRef)>,
     pub(crate) change_ended: Option<CauseRef>,
     /// The last fsync of its term or vote.
-    pub(crate) kept: Option<CauseRef>,
+    pub(crate) persisted: Option<CauseRef>,
     /// The action that let its election timer expire.
-    pub(crate) pushed: Option<CauseRef>,
+    pub(crate) forced_timeout: Option<CauseRef>,
     /// Why it is down or paused.
     pub(crate) stopped: Option<CauseRef>,
     pub(crate) disk: DiskCauses,
@@ -119,8 +125,8 @@ impl NodeCauses {
             asked_to_stand: None,
             transfer: None,
             change_ended: None,
-            kept: None,
-            pushed: None,
+            persisted: None,
+            forced_timeout: None,
             stopped: None,
             disk: DiskCauses { term, vote: None, entries: BTreeMap::new() },
             dirty_from: None,
@@ -223,19 +229,11 @@ impl NodeCauses {
         let vote = |node| known.into_iter().flatten().find(|(vote, _)| *vote == node);
         fresh.vote =
             durable.voted_for.map(|node| vote(node).unwrap_or_else(|| (node, Rc::clone(why))));
-        for (place, entry) in durable.log.entries().iter().enumerate() {
-            let Some(index) = Index::new(durable.log.first_index().get() + place as u64) else {
-                continue;
-            };
+        for (index, entry) in indexed(&durable.log) {
             let fits = |note: &&EntryCause| note.term == entry.term;
             let known = self.disk.entries.get(&index).filter(fits);
             let known = known.or_else(|| self.entries.get(&index).filter(fits)).cloned();
-            let note = known.unwrap_or_else(|| EntryCause {
-                term: entry.term,
-                why: Rc::clone(why),
-                command: command_of(entry),
-            });
-            fresh.entries.insert(index, note);
+            fresh.entries.insert(index, known.unwrap_or_else(|| EntryCause::new(entry, why)));
         }
         fresh.disk = DiskCauses {
             term: fresh.term.clone(),
@@ -270,8 +268,9 @@ impl NodeCauses {
         }
     }
 
-    /// Drops acknowledgments and fsyncs up to `last`, which are not needed any more.
-    pub(crate) fn committed(&mut self, last: Index) {
+    /// Registers a commit up to `last`, and drops the acknowledgments and fsyncs that led to it.
+    pub(crate) fn committed(&mut self, last: Index, why: &CauseRef) {
+        self.commits.insert(last, Rc::clone(why));
         let is_open = |known: &(Index, CauseRef)| known.0 > last;
         self.acks.values_mut().for_each(|acks| acks.retain(is_open));
         self.synced.retain(is_open);
@@ -280,8 +279,22 @@ impl NodeCauses {
     /// The fsync that made `what` durable, if known, or else `what` itself. Placeholders have equal numbers and no
     /// known order, so a tie goes to the fsync.
     pub(crate) fn durable_cause<'a>(&'a self, what: &'a CauseRef) -> &'a CauseRef {
-        self.kept.as_ref().filter(|kept| kept.number >= what.number).unwrap_or(what)
+        self.persisted.as_ref().filter(|fsync| fsync.number >= what.number).unwrap_or(what)
     }
+}
+
+/// The entries of a log with their indexes.
+pub(crate) fn indexed(log: &Log) -> impl DoubleEndedIterator<Item = (Index, &Entry)> {
+    let (first, entries) = (log.first_index().get(), log.entries().iter().enumerate());
+    entries.filter_map(move |(place, entry)| Some((Index::new(first + place as u64)?, entry)))
+}
+
+/// The configurations in a log with their indexes.
+pub(crate) fn configs(log: &Log) -> impl DoubleEndedIterator<Item = (Index, &Config)> {
+    indexed(log).filter_map(|(index, entry)| match &entry.payload {
+        Payload::Config(config) => Some((index, config)),
+        Payload::Command(_) | Payload::Noop => None,
+    })
 }
 
 /// The command of an entry, if it has one.

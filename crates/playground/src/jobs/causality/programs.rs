@@ -17,8 +17,9 @@ use kvorum_sim::program::{ClientOp, EffectKind, ProgramValue};
 
 use super::graph::{CausalDetail, CauseRef};
 use super::messages::SentMessageCauses;
-use super::node_causes::{EntryCause, KeyCause, NodeCauses, command_of, first_covering};
+use super::node_causes::{EntryCause, KeyCause, NodeCauses, first_covering};
 use super::replay::{CausalReplay, Event};
+use crate::history::bounded::push_bounded;
 use crate::projection::program::{index_for, parts_of, store_in};
 use crate::view::{MAX_EXCERPT_CHARS, Part, excerpt, fields, type_of};
 
@@ -52,13 +53,13 @@ impl CausalReplay {
         let steps = self.run.cluster().program_steps().to_vec();
         for step in &steps {
             if let Some(mut notes) = self.servers.remove(&step.node()) {
-                self.take_step_in(event, step, &mut notes);
+                self.add_step(event, step, &mut notes);
                 self.servers.insert(step.node(), notes);
             }
         }
     }
 
-    fn take_step_in(&mut self, event: &Event, step: &ProgramStep, notes: &mut NodeCauses) {
+    fn add_step(&mut self, event: &Event, step: &ProgramStep, notes: &mut NodeCauses) {
         let node = step.node();
         let memory =
             self.run.cluster().server(node).and_then(Server::memory).cloned().unwrap_or_default();
@@ -89,7 +90,7 @@ impl CausalReplay {
             }
         }
         for shift in shifts {
-            last = self.take_shift_in(event, (step, &why), shift, notes).unwrap_or(last);
+            last = self.add_shift(event, (step, &why), shift, notes).unwrap_or(last);
         }
         self.note_effects(step, notes, &last);
         if before.get("store") != memory.get("store") {
@@ -98,7 +99,7 @@ impl CausalReplay {
     }
 
     /// Adds a change that the step `by` has made.
-    fn take_shift_in(
+    fn add_shift(
         &mut self,
         event: &Event,
         (step, by): (&ProgramStep, &CauseRef),
@@ -106,14 +107,14 @@ impl CausalReplay {
         notes: &mut NodeCauses,
     ) -> Option<CauseRef> {
         let (node, sent) = (step.node(), event.sent_message.as_ref());
-        let tell = |replay: &mut Self, mut causes: Vec<CauseRef>| {
+        let record = |replay: &mut Self, mut causes: Vec<CauseRef>| {
             causes.push(Rc::clone(by));
             replay.record_fact(event, FactKind::Shifted(node, shift), causes)
         };
         match shift {
             RaftChange::Became { stance, term } => {
                 let leads = stance == RoleKind::Leader;
-                let why = tell(self, if leads { notes.grants.clone() } else { Vec::new() });
+                let why = record(self, if leads { notes.grants.clone() } else { Vec::new() });
                 notes.takes_role(&why, leads);
                 if leads {
                     self.past.led(term, node, &why);
@@ -126,14 +127,14 @@ impl CausalReplay {
                 let is_between =
                     |why: &&CauseRef| first.as_ref().is_some_and(|first| first.number < why.number);
                 let causes = notes.began.iter().filter(is_between).chain(&first).cloned().collect();
-                let why = tell(self, causes);
+                let why = record(self, causes);
                 notes.vote = Some((candidate, Rc::clone(&why)));
                 self.past.voted(node, term, candidate, &why);
                 (candidate != node).then_some(why)
             }
             RaftChange::Deleted { first, .. } => {
                 notes.truncate(Index::new(first)?);
-                notes.truncated = Some(tell(self, Vec::new()));
+                notes.truncated = Some(record(self, Vec::new()));
                 notes.truncated.clone()
             }
             RaftChange::Appended { first, last, .. } => {
@@ -142,30 +143,23 @@ impl CausalReplay {
                 for (index, entry) in
                     (first..=last).rev().zip(step.after.comparable_log().iter().rev())
                 {
-                    let why = tell(
-                        self,
-                        origins.next().iter().map(|origin| Rc::clone(&origin.why)).collect(),
-                    );
-                    notes.add(
-                        Index::new(index)?,
-                        EntryCause { term: entry.term, why, command: command_of(entry) },
-                    );
+                    let origin = origins.next().map(|origin| Rc::clone(&origin.why));
+                    let why = record(self, Vec::from_iter(origin));
+                    notes.add(Index::new(index)?, EntryCause::new(entry, &why));
                 }
                 notes.entry(Index::new(last)?).cloned()
             }
             RaftChange::Committed { last, .. } => {
                 let last = Index::new(last)?;
                 let copies = notes.acks.values().filter_map(|acks| first_covering(acks, last));
-                let told = sent.and_then(|sent| sent.commit.as_ref());
-                let why =
-                    tell(self, copies.chain(told).chain(notes.entry(last)).cloned().collect());
-                for (index, entry) in
-                    notes.entries.range(Index::after(step.before.commit_index)..=last)
+                let leader_commit = sent.and_then(|sent| sent.commit.as_ref());
+                let causes = copies.chain(leader_commit).chain(notes.entry(last));
+                let why = record(self, causes.cloned().collect());
+                for (index, _) in notes.entries.range(Index::after(step.before.commit_index)..=last)
                 {
-                    self.past.committed(*index, node, &why, Some(Rc::clone(&entry.why)));
+                    self.past.committed(*index, node, &why);
                 }
-                notes.commits.insert(last, Rc::clone(&why));
-                notes.committed(last);
+                notes.committed(last, &why);
                 Some(why)
             }
         }
@@ -184,13 +178,11 @@ impl CausalReplay {
                         line: Some(effect.line),
                         ..notes.causes_of_message(message, why)
                     };
-                    notes.program.sent.push_back((*to, message.clone(), sent));
-                    if notes.program.sent.len() > MAX_PENDING_CAUSES {
-                        notes.program.sent.pop_front();
-                    }
+                    let sent = (*to, message.clone(), sent);
+                    push_bounded(&mut notes.program.sent, sent, MAX_PENDING_CAUSES);
                 }
                 EffectKind::Reply { id, .. } => {
-                    let Some((operation, _, asked)) = self.asked.get(&RequestId(*id)) else {
+                    let Some((operation, _, asked)) = self.requests.get(&RequestId(*id)) else {
                         continue;
                     };
                     let read =
@@ -218,12 +210,9 @@ fn causes_of(event: &Event, step: &ProgramStep, notes: &mut NodeCauses) -> Vec<C
         }
         // An election starts because nothing has arrived, so the step that set its timer explains nothing.
         program::Event::Timer { name } => {
-            let set = notes
-                .program
-                .timers
-                .get(name)
-                .filter(|_| step.after.stance != Some(RoleKind::Candidate));
-            set.cloned().into_iter().chain(notes.pushed.take()).collect()
+            let is_election = step.after.stance == Some(RoleKind::Candidate);
+            let set = notes.program.timers.get(name).filter(|_| !is_election);
+            set.cloned().into_iter().chain(notes.forced_timeout.take()).collect()
         }
         _ => event.causes(),
     }
@@ -277,14 +266,7 @@ impl NodeCauses {
         }
         for (index, entry) in (1..).filter_map(Index::new).zip(shown.comparable_log().iter()) {
             let known = old.entries.remove(&index).filter(|known| known.term == entry.term);
-            self.add(
-                index,
-                known.unwrap_or(EntryCause {
-                    term: entry.term,
-                    why: Rc::clone(why),
-                    command: command_of(entry),
-                }),
-            );
+            self.add(index, known.unwrap_or_else(|| EntryCause::new(entry, why)));
         }
         self.commits.extend(shown.commit_index.map(|index| (index, Rc::clone(why))));
     }
@@ -348,18 +330,16 @@ impl NodeCauses {
 /// An error sentence, if the question asks for state that the node's program does not have.
 pub(super) fn refusal(server: &Server, question: &Question) -> Option<String> {
     server.program()?;
-    let (node, part) = (
-        server.id(),
-        match question {
-            Question::Role(_) | Question::Broken(_) => return None,
-            Question::Field(..) => None,
-            Question::Term(_) => Some(Part::Term),
-            Question::Vote(_) => Some(Part::Vote),
-            Question::Commit(_) => Some(Part::Commit),
-            Question::Entry(..) => Some(Part::Log),
-            Question::Key(..) => Some(Part::Store),
-        },
-    );
+    let node = server.id();
+    let part = match question {
+        Question::Role(_) | Question::Broken(_) => return None,
+        Question::Field(..) => None,
+        Question::Term(_) => Some(Part::Term),
+        Question::Vote(_) => Some(Part::Vote),
+        Question::Commit(_) => Some(Part::Commit),
+        Question::Entry(..) => Some(Part::Log),
+        Question::Key(..) => Some(Part::Store),
+    };
     if server.memory().is_none() {
         return Some(format!("{node} is down, so its program has no memory."));
     }

@@ -1,4 +1,4 @@
-//! A replay of a branch from its beginning that records the causes of every event.
+//! A replay of a branch, from its beginning or from a keyframe, that records the causes of every event.
 //!
 //! A run is a function of its recording, so the first playback records no causes; only a question pays for them. The
 //! replay holds only events that can still matter: the cause of each part of a node's state, and of each message in
@@ -7,18 +7,19 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 
-use kvorum_determinism::time::Time;
+use kvorum_determinism::time::{Duration, Time};
 use kvorum_raft::store::{Seq, SessionId};
-use kvorum_raft::{Behavior, Index, NodeId, Rule, Term};
+use kvorum_raft::{Behavior, Index, Node, NodeId, Rule, Term};
 use kvorum_script::recording::replay::{Move, next_move};
 use kvorum_script::recording::{Instant, Recording, RunPosition, TimedAction};
 use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{
-    Action, Answer, Body, CallEvent, Cluster, Endpoint, FactKind, Flight, MessageAction, MessageId,
+    Action, Answer, Body, CallEvent, Cluster, Endpoint, Flight, MessageAction, MessageId,
     MessageRef, NextEvent, Operation, RequestId, Server, ServerEvent, Status, TouchedNodes,
 };
 use kvorum_sim::program::take_time;
 
+use crate::history::bounded::push_bounded;
 use crate::history::playback::WORK_PER_PROGRAM_STEP;
 use crate::jobs::causality::graph::{CausalDetail, CausalEvent, CauseRef, number};
 use crate::jobs::causality::messages::SentMessageCauses;
@@ -49,7 +50,7 @@ pub(crate) struct CausalReplay {
     pub(crate) disks: BTreeMap<NodeId, CauseRef>,
     pub(crate) lies: Vec<CauseRef>,
     /// Pending requests: the operation, when it was invoked, and its last sending.
-    pub(crate) asked: BTreeMap<RequestId, (Operation, RunPosition, Option<CauseRef>)>,
+    pub(crate) requests: BTreeMap<RequestId, (Operation, RunPosition, Option<CauseRef>)>,
     pub(crate) past: PastEvents,
     pub(crate) broken: Vec<TracedViolation>,
 }
@@ -64,8 +65,8 @@ pub(crate) struct PastEvents {
     pub(crate) leaders: BTreeMap<Term, Vec<(NodeId, CauseRef)>>,
     /// Each node's votes.
     pub(crate) votes: BTreeMap<NodeId, VecDeque<Vote>>,
-    /// The first commit of each index: the node, the commit event, and the event that appended the entry.
-    pub(crate) commits: BTreeMap<Index, (NodeId, CauseRef, Option<CauseRef>)>,
+    /// The first commit of each index: the node and the commit event.
+    pub(crate) commits: BTreeMap<Index, (NodeId, CauseRef)>,
     /// The nodes that applied each index, and the requests in it.
     pub(crate) applied: BTreeMap<Index, Vec<AppliedEntry>>,
     pub(crate) answered: VecDeque<AnsweredRequest>,
@@ -105,7 +106,6 @@ pub(crate) struct RefusedRequest {
 /// The trigger of an event.
 #[derive(Debug)]
 pub(crate) enum Trigger {
-    Timer,
     /// A message arrives or is lost; `waits` if its receiver is busy or paused and queues it.
     Mail {
         id: MessageId,
@@ -114,14 +114,14 @@ pub(crate) enum Trigger {
         waits: bool,
     },
     Fsync(NodeId),
-    Inbox,
-    Client,
     Chance,
     /// An action, and the message it is about, if any.
     Action {
         why: CauseRef,
         message: Option<MessageId>,
     },
+    /// A timer, a client's turn, or queued work without a message.
+    Other,
 }
 
 /// An event while its consequences are collected.
@@ -148,11 +148,22 @@ impl Event {
 
     /// The default causes of its consequences: the message, or the action.
     pub(crate) fn causes(&self) -> Vec<CauseRef> {
-        match (&self.trigger, &self.sent_message) {
-            (Trigger::Action { why, .. }, _) => vec![Rc::clone(why)],
-            (_, Some(sent_message)) => sent_message.main.iter().cloned().collect(),
-            _ => Vec::new(),
+        match &self.trigger {
+            Trigger::Action { why, .. } => vec![Rc::clone(why)],
+            _ => self.carried(|sent| &sent.main),
         }
+    }
+
+    /// The cause of one part of the message that has arrived, if it is known.
+    pub(crate) fn carried(
+        &self,
+        part: fn(&SentMessageCauses) -> &Option<CauseRef>,
+    ) -> Vec<CauseRef> {
+        self.sent_message.iter().flat_map(part).cloned().collect()
+    }
+
+    pub(crate) fn is_random(&self) -> bool {
+        matches!(self.trigger, Trigger::Chance)
     }
 }
 
@@ -164,23 +175,39 @@ impl CausalReplay {
         let (position, kind) = (RunPosition::default(), detail.kind(false, true));
         let beginning =
             Rc::new(CausalEvent { number: 0, position, detail, kind, causes: Vec::new() });
-        let ids: Vec<NodeId> = run.cluster().servers().map(Server::id).collect();
-        let servers = ids.into_iter().map(|id| (id, NodeCauses::new(&beginning))).collect();
+        let servers = run.cluster().servers().map(|it| (it.id(), NodeCauses::new(&beginning)));
+        Self { servers: servers.collect(), ..Self::empty(run, beginning) }
+    }
+
+    /// A replay at the position of `beginning` that knows no causes yet.
+    pub(super) fn empty(run: Run, beginning: CauseRef) -> Self {
         Self {
             run,
-            beginning,
             earlier: None,
-            done: 0,
+            done: beginning.position.done,
             count: 0,
-            here: (RunPosition::default(), 0),
-            servers,
+            here: (beginning.position, 0),
+            beginning,
+            servers: BTreeMap::new(),
             sent_messages: BTreeMap::new(),
             rules: BTreeMap::new(),
             disks: BTreeMap::new(),
             lies: Vec::new(),
-            asked: BTreeMap::new(),
+            requests: BTreeMap::new(),
             past: PastEvents::default(),
             broken: Vec::new(),
+        }
+    }
+
+    /// A node that is up and runs Kvorum's own Raft.
+    pub(super) fn node(&self, id: NodeId) -> Option<&Node> {
+        self.run.cluster().server(id)?.node()
+    }
+
+    /// Changes the causes of a node's state, unless the node was removed.
+    pub(super) fn update(&mut self, id: NodeId, change: impl FnOnce(&mut NodeCauses)) {
+        if let Some(notes) = self.servers.get_mut(&id) {
+            change(notes);
         }
     }
 
@@ -195,8 +222,8 @@ impl CausalReplay {
     /// causal event recorded counts one. Returns whether it has arrived.
     pub(crate) fn approach(&mut self, recording: &Recording, to: RunPosition, work: u64) -> bool {
         let mut steps = 0;
-        let told = self.count;
-        while steps + (self.count - told) < work {
+        let before = self.count;
+        while steps + (self.count - before) < work {
             if !self.go_on(recording, to) {
                 return true;
             }
@@ -231,16 +258,13 @@ impl CausalReplay {
         let sent = self.run.cluster().network().sent();
         // The cluster accepted this action when it was recorded, so it accepts it again.
         let _request = self.run.apply(action);
-        let why = self.record_event(CausalDetail::Did(action.clone()), Vec::new(), false);
-        if let Action::Timeout(node) = action
-            && let Some(notes) = self.servers.get_mut(node)
-        {
-            notes.pushed = Some(Rc::clone(&why));
+        let why = self.record_event(CausalDetail::Action(action.clone()), Vec::new(), false);
+        if let Action::Timeout(node) = action {
+            self.update(*node, |notes| notes.forced_timeout = Some(Rc::clone(&why)));
         }
-        let copies = matches!(action, Action::Mail { handling: MessageAction::Duplicate, .. })
-            .then_some(message);
+        let is_copy = matches!(action, Action::Mail { handling: MessageAction::Duplicate, .. });
         let mut event = Event::new(Trigger::Action { why, message }, None);
-        self.look(&mut event, TouchedNodes::Anybody, sent, copies.flatten());
+        self.look(&mut event, TouchedNodes::Anybody, sent, message.filter(|_| is_copy));
     }
 
     /// Handles the next event. Returns `false` if nothing will ever happen again.
@@ -262,12 +286,8 @@ impl CausalReplay {
 
     /// The trigger of the next event.
     fn trigger(&mut self) -> Option<Trigger> {
-        let is_busy = |server: &Server| {
-            server.status() == Status::Paused
-                || server.cpu() > kvorum_determinism::time::Duration::ZERO
-        };
-        let busy: Vec<NodeId> =
-            self.run.cluster().servers().filter(|server| is_busy(server)).map(Server::id).collect();
+        let is_busy = |it: &&Server| it.status() == Status::Paused || it.cpu() > Duration::ZERO;
+        let busy: Vec<_> = self.run.cluster().servers().filter(is_busy).map(Server::id).collect();
         let mail = |flight: &Flight, waits: bool| Trigger::Mail {
             id: flight.id,
             to: flight.to,
@@ -276,15 +296,13 @@ impl CausalReplay {
         };
         let (_, upcoming) = self.run.cluster_mut().upcoming()?;
         Some(match upcoming {
-            NextEvent::Timer(_) => Trigger::Timer,
             NextEvent::Mail(flight) => {
                 mail(flight, flight.to.node().is_some_and(|node| busy.contains(&node)))
             }
             NextEvent::Fsync(node) => Trigger::Fsync(node),
             NextEvent::Inbox { mail: Some(flight), .. } => mail(flight, false),
-            NextEvent::Inbox { .. } => Trigger::Inbox,
-            NextEvent::ClientTimer(_) | NextEvent::Turn(_) => Trigger::Client,
             NextEvent::Chaos => Trigger::Chance,
+            _ => Trigger::Other,
         })
     }
 
@@ -315,11 +333,10 @@ impl CausalReplay {
     ) {
         self.look_at_calls_begun();
         self.look_at_disk(&event.trigger);
-        self.note_acknowledgement(event);
-        let facts: Vec<FactKind> =
-            self.run.cluster_mut().take_facts().map(|fact| fact.what).collect();
+        self.look_at_acknowledgment(event);
+        let facts: Vec<_> = self.run.cluster_mut().take_facts().collect();
         for fact in facts {
-            self.add_fact(event, fact);
+            self.add_fact(event, fact.what);
         }
         self.look_at_programs(event);
         let touched: Vec<NodeId> = match touched {
@@ -340,7 +357,7 @@ impl CausalReplay {
         let position = self.position();
         for call in self.run.cluster().calls() {
             if let CallEvent::Began { id, operation, .. } = call {
-                self.asked.insert(*id, (operation.clone(), position, None));
+                self.requests.insert(*id, (operation.clone(), position, None));
             }
         }
     }
@@ -353,17 +370,16 @@ impl CausalReplay {
         };
         let Some(notes) = self.servers.get_mut(&id) else { return };
         notes.prune(server);
-        let Some(term) = server.node().map(kvorum_raft::Node::current_term) else { return };
+        let Some(term) = server.node().map(Node::current_term) else { return };
         if notes.term.0 == term {
             return;
         }
         let from = match &event.trigger {
-            Trigger::Mail { body: Body::Raft(envelope), .. } => Some(envelope.from),
-            _ => None,
+            Trigger::Mail { body: Body::Raft(envelope), .. } => envelope.from,
+            _ => id,
         };
-        let causes = event.sent_message.as_ref().and_then(|sent_message| sent_message.term.clone());
-        let detail = CausalDetail::TookTerm { node: id, term, from: from.unwrap_or(id) };
-        let why = self.record_event(detail, causes.into_iter().collect(), false);
+        let detail = CausalDetail::TookTerm { node: id, term, from };
+        let why = self.record_event(detail, event.carried(|sent| &sent.term), false);
         if let Some(notes) = self.servers.get_mut(&id) {
             // A vote granted in this very event stays.
             notes.vote = notes.vote.take().filter(|(_, vote)| vote.position == why.position);
@@ -389,10 +405,11 @@ impl CausalReplay {
     }
 
     fn refused(&mut self, event: &Event, by: NodeId, term: Term, id: RequestId) {
-        let Some((operation, ..)) = self.asked.get(&id).cloned() else { return };
+        let Some((operation, ..)) = self.requests.get(&id).cloned() else { return };
         let detail = CausalDetail::Refuses { by, operation: operation.clone() };
         let why = self.record_event(detail, event.causes(), false);
-        self.past.refused(RefusedRequest { id, by, term, operation, why });
+        let refused = RefusedRequest { id, by, term, operation, why };
+        push_bounded(&mut self.past.refused, refused, MAX_PAST_EVENTS);
     }
 
     fn executed(
@@ -412,10 +429,8 @@ impl CausalReplay {
             _ => CausalDetail::Executed { node: by, index, command: command.clone() },
         };
         let why = self.record_event(detail, causes, false);
-        if let (Some(command), Some((_, _, true))) = (command, request)
-            && let Some(notes) = self.servers.get_mut(&by)
-        {
-            notes.executed(&command, &why);
+        if let (Some(command), Some((_, _, true))) = (command, request) {
+            self.update(by, |notes| notes.executed(&command, &why));
         }
         event.executed.push(Rc::clone(&why));
         let applied = AppliedEntry { by, request, why };
@@ -436,10 +451,7 @@ impl PastEvents {
 
     pub(crate) fn voted(&mut self, node: NodeId, term: Term, candidate: NodeId, why: &CauseRef) {
         let votes = self.votes.entry(node).or_default();
-        votes.push_back((term, candidate, Rc::clone(why)));
-        if votes.len() > MAX_PAST_EVENTS {
-            votes.pop_front();
-        }
+        push_bounded(votes, (term, candidate, Rc::clone(why)), MAX_PAST_EVENTS);
     }
 
     /// A node's last vote in this term for a candidate other than `than`.
@@ -450,31 +462,15 @@ impl PastEvents {
     }
 
     /// Adds a node's commit of an index, unless an earlier one is known.
-    pub(crate) fn committed(
-        &mut self,
-        index: Index,
-        by: NodeId,
-        why: &CauseRef,
-        entry: Option<CauseRef>,
-    ) {
-        self.commits.entry(index).or_insert_with(|| (by, Rc::clone(why), entry));
+    pub(crate) fn committed(&mut self, index: Index, by: NodeId, why: &CauseRef) {
+        self.commits.entry(index).or_insert_with(|| (by, Rc::clone(why)));
         if self.commits.len() > MAX_PAST_EVENTS {
             self.commits.pop_first();
         }
     }
 
-    pub(crate) fn refused(&mut self, refused: RefusedRequest) {
-        self.refused.push_back(refused);
-        if self.refused.len() > MAX_PAST_EVENTS {
-            self.refused.pop_front();
-        }
-    }
-
     pub(crate) fn ended(&mut self, answered: AnsweredRequest) {
-        self.answered.push_back(answered);
-        if self.answered.len() > MAX_PAST_EVENTS {
-            self.answered.pop_front();
-        }
+        push_bounded(&mut self.answered, answered, MAX_PAST_EVENTS);
     }
 }
 

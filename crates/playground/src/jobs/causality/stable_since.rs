@@ -32,17 +32,14 @@ pub(crate) fn stable_since(
     (until, here): (RunPosition, &Cluster),
 ) -> RunPosition {
     let changes = &history.event_index.changes;
-    let Some(node) = question.node() else {
-        return until;
-    };
-    let id = NodeId(node);
+    let Some(id) = question.node().map(NodeId) else { return until };
     let Some(server) = here.server(id) else { return until };
     // Nothing changes at a node that is down.
     let status = |change: NodeChange| change.is_role() || change == NodeChange::Status;
     if server.node().is_none() || matches!(question, Question::Role(_)) {
         return changes.last(id, until, status).unwrap_or(until);
     }
-    let found = match question {
+    let since = match question {
         Question::Term(_) => settled_fact(history, (id, StateField::Term), (until, here)),
         Question::Vote(_) => settled_fact(history, (id, StateField::Vote), (until, here)),
         Question::Entry(_, index) => {
@@ -56,7 +53,7 @@ pub(crate) fn stable_since(
         Question::Key(_, key) => settled_key(history, (until, here), id, key),
         _ => None,
     };
-    found.unwrap_or(until)
+    since.unwrap_or(until)
 }
 
 /// The earliest known position since which a node's term, vote or role has had the same value and cause as at `until`.
@@ -68,18 +65,14 @@ pub(crate) fn settled_fact(
     let changes = &history.event_index.changes;
     match slot {
         StateField::Term => {
-            let since =
-                unchanged_since(history, (until, here), node, |node| Some(node.current_term()));
-            Some(since)
+            Some(unchanged_since(history, (until, here), node, |node| Some(node.current_term())))
         }
         StateField::Role => changes.last(node, until, NodeChange::is_role),
         StateField::Vote => {
             here.server(node)?.node()?.voted_for()?;
             let since = changes.last(node, until, NodeChange::is_vote)?;
             // After a start, the vote is the one on its disk.
-            let started = changes
-                .of(node, until)
-                .any(|(at, change)| at == since && change == NodeChange::Started);
+            let started = changes.of(node, until).any(|it| it == (since, NodeChange::Started));
             (!started).then_some(since)
         }
     }
@@ -95,8 +88,9 @@ fn unchanged_since<T: PartialEq>(
 ) -> RunPosition {
     let state = |server: &Server| Some((server.incarnation(), known(server.node()?)?));
     let now = here.server(id).and_then(state);
-    let is_same =
-        |kept: &&Playback| now.is_some() && kept.run.cluster().server(id).and_then(state) == now;
+    let is_same = |keyframe: &&Playback| {
+        now.is_some() && keyframe.run.cluster().server(id).and_then(state) == now
+    };
     let same = history.keyframes_until(until).rev().take_while(is_same);
     same.last().map_or(until, Playback::position)
 }
@@ -121,16 +115,17 @@ fn settled_key(
     );
     let installed = |change| change == NodeChange::Installed;
     let installed = history.event_index.changes.last(id, until, installed)?;
-    let is_settled = |kept: &&Playback| {
-        let (position, cluster) = (kept.position(), kept.run.cluster());
+    let is_settled = |keyframe: &&Playback| {
+        let (position, cluster) = (keyframe.position(), keyframe.run.cluster());
         by_hand.is_none_or(|act| act < position.done)
             && installed <= position
             && !cluster.request_traces().any(|request| writes(&request.operation))
             && !is_to_be_written(cluster, id, key)
     };
     let same = history.keyframes_until(until).rev();
-    let same = same
-        .take_while(|kept| kept.run.cluster().server(id).and_then(known).as_ref() == Some(&now));
+    let same = same.take_while(|keyframe| {
+        keyframe.run.cluster().server(id).and_then(known).as_ref() == Some(&now)
+    });
     same.filter(is_settled).last().map(Playback::position)
 }
 
@@ -140,10 +135,8 @@ fn is_to_be_written(cluster: &Cluster, id: NodeId, key: &Key) -> bool {
     let next = Index::after(node.and_then(Node::last_applied));
     cluster.servers().any(|server| {
         let logs = [Some(&server.disk().durable().log), server.node().map(Node::log)];
-        let mut entries = logs
-            .into_iter()
-            .flatten()
-            .flat_map(|log| log.from(next.max(log.first_index()), usize::MAX));
+        let logs = logs.into_iter().flatten();
+        let mut entries = logs.flat_map(|log| log.from(next.max(log.first_index()), usize::MAX));
         entries.any(|entry| command_of(entry).is_some_and(|command| command.key() == key))
     })
 }

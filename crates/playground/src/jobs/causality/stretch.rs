@@ -15,6 +15,7 @@ use crate::history::playback::Playback;
 use crate::jobs::causality::graph::{CausalDetail, CausePlaceholder, CauseRef, StateField};
 use crate::jobs::causality::replay::CausalReplay;
 use crate::jobs::causality::stable_since::settled_fact;
+use crate::jobs::percent;
 
 /// The minimum number of events between a stretch's keyframe and its end. The messages in flight at the keyframe have
 /// arrived by then.
@@ -55,8 +56,8 @@ impl Stretch {
 
     fn from(history: &BranchHistory, until: RunPosition, back: usize) -> Self {
         match start(history, until, back) {
-            Some(kept) => {
-                Self::of(CausalReplay::midway(kept, &history.event_index.changes), until, back)
+            Some(keyframe) => {
+                Self::of(CausalReplay::midway(keyframe, &history.event_index.changes), until, back)
             }
             None => Self::whole(history, until),
         }
@@ -79,10 +80,10 @@ impl Stretch {
         let at = self.replay.position();
         let is_before = at.instant <= until.instant && at.done <= until.done;
         let fits = if is_whole {
-            self.replay.is_whole()
+            self.replay.earlier.is_none()
         } else {
-            let kept = start(history, until, 0).map(Playback::position);
-            kept.is_none_or(|kept| kept.instant.events <= at.instant.events)
+            let keyframe = start(history, until, 0).map(Playback::position);
+            keyframe.is_none_or(|keyframe| keyframe.instant.events <= at.instant.events)
         };
         (is_before && fits).then(|| Self::of(self.replay, until, self.back))
     }
@@ -98,19 +99,18 @@ impl Stretch {
 
     /// The progress, in percent.
     pub(crate) fn percent(&self) -> u64 {
-        let gone = self.replay.position().instant.events.saturating_sub(self.began);
-        let all = self.until.instant.events.saturating_sub(self.began).max(1);
-        (gone * 100 / all).min(99)
+        let since = |position: RunPosition| position.instant.events.saturating_sub(self.began);
+        percent(since(self.replay.position()), since(self.until))
     }
 }
 
 /// The keyframe from which a stretch begins; `None` for the beginning of the branch.
 fn start(history: &BranchHistory, until: RunPosition, back: usize) -> Option<&Playback> {
-    let is_early = |kept: &&Playback| {
-        kept.position().instant.events + MIN_WARMUP_EVENTS <= until.instant.events
+    let is_early = |keyframe: &&Playback| {
+        keyframe.position().instant.events + MIN_WARMUP_EVENTS <= until.instant.events
     };
-    let kept = history.keyframes_until(until).rev().filter(is_early).nth(back)?;
-    (kept.position() != RunPosition::default()).then_some(kept)
+    let keyframe = history.keyframes_until(until).rev().filter(is_early).nth(back)?;
+    (keyframe.position() != RunPosition::default()).then_some(keyframe)
 }
 
 /// The stretch that contains the real event behind a placeholder, if that can be located separately.
@@ -124,11 +124,6 @@ pub(crate) fn stretch_of(history: &BranchHistory, missing: &CauseRef) -> Option<
 }
 
 impl CausalReplay {
-    /// Whether it began with the branch.
-    fn is_whole(&self) -> bool {
-        self.earlier.is_none()
-    }
-
     /// The real event behind the placeholder `missing`.
     fn established(&self, missing: &CauseRef) -> CauseRef {
         let why = match &missing.detail {

@@ -4,13 +4,15 @@
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use kvorum_raft::{Entry, Index, Log, Node, NodeId, Payload, Role, Rule, Term};
+use kvorum_raft::{Entry, Index, Log, Node, NodeId, Role, Rule, Term};
 use kvorum_script::recording::Instant;
 use kvorum_sim::check::{Evidence, Property, Violation};
-use kvorum_sim::cluster::{Operation, RequestId, Server, what};
+use kvorum_sim::cluster::{Operation, RequestId, what};
 
 use super::graph::{CausalDetail, CauseRef};
+use super::node_causes::configs;
 use super::replay::{AnsweredRequest, CausalReplay, RefusedRequest, Vote};
+use crate::projection::cluster::log_of;
 use crate::projection::program::log_in;
 use crate::view::EntryText;
 
@@ -102,13 +104,13 @@ impl CausalReplay {
                 vec![lease, self.leads(leader, term)]
             }
             Evidence::TransferGoesOn { leader, to, .. } => self.hands_over(leader, to),
-            Evidence::LeftBehind { node, leader, .. } => self.behind(node, leader),
+            Evidence::LeftBehind { node, leader, .. } => {
+                vec![self.log_ends(leader), self.log_ends(node), self.knows_of(leader, node)]
+            }
             Evidence::Restless { node } => {
                 let role = self.servers.get(&node).map(|notes| &notes.role);
-                vec![contrary(
-                    format!("{node} starts an election although it hears a leader"),
-                    role,
-                )]
+                let title = format!("{node} starts an election although it hears a leader");
+                vec![contrary(title, role)]
             }
             Evidence::Failed { node, .. } => {
                 let failed = self.servers.get(&node).and_then(|notes| notes.stopped.as_ref());
@@ -143,30 +145,31 @@ impl CausalReplay {
                 let is_it = |it: &&AnsweredRequest| {
                     it.wrote.is_some_and(|(session, own)| (session.client, own) == (client, seq))
                 };
-                vec![self.past.answered.iter().rfind(is_it).map(told), self.commits(node, index)]
+                let answered = self.past.answered.iter().rfind(is_it);
+                vec![answered.map(answer_fact), self.commits(node, index)]
             }
             Evidence::LostWrite { node, client, seq, index } => {
                 let applied = self.past.applied.get(&index);
-                let kept = applied.and_then(|all| {
-                    all.iter().find(|applied| {
-                        applied.request.is_some_and(|(session, number, _)| {
-                            session.client == client && number == seq
-                        })
-                    })
+                let original = applied.into_iter().flatten().find(|it| {
+                    it.request
+                        .is_some_and(|(session, own, _)| (session.client, own) == (client, seq))
                 });
                 let title =
                     format!("entry {index} is request {} of {client}, which was answered", seq.0);
                 let lost = applied.and_then(|all| all.iter().rfind(|applied| applied.by == node));
                 let instead = format!("{node} executes something else as entry {index}");
                 vec![
-                    contrary(title, kept.map(|applied| &applied.why)),
+                    contrary(title, original.map(|applied| &applied.why)),
                     contrary(instead, lost.map(|applied| &applied.why)),
                 ]
             }
             Evidence::RefusedInPart { leader, request, .. } => {
                 let refused = self.past.refused.iter().rfind(|refused| refused.id == request);
                 let since = refused.map(|refused| refused.why.position.instant);
-                vec![refused.and_then(refusal), since.and_then(|since| self.did(leader, since))]
+                vec![
+                    refused.and_then(refusal),
+                    since.and_then(|since| self.last_change(leader, since)),
+                ]
             }
             Evidence::Unasked { leader, term, node } => self.unasked(leader, term, node),
             Evidence::NeverSo { request } => vec![self.answered(request), self.agreed_members()],
@@ -230,21 +233,16 @@ impl CausalReplay {
     /// Two nodes with the same entry at `index`, and different ones at an earlier index.
     fn mismatch(&self, node: NodeId, index: Index, term: Term) -> Vec<Option<TracedFact>> {
         let differs = |other: NodeId| {
-            let last = self
-                .entry(other, index)
-                .map(|entry| entry.term)
-                .or_else(|| self.log(other)?.term_at(index));
-            last.filter(|last| *last == term)?;
+            let last = self.entry(other, index).map(|entry| entry.term);
+            last.or_else(|| self.log(other)?.term_at(index)).filter(|last| *last == term)?;
             let first =
                 [node, other].into_iter().filter_map(|id| self.log(id)).map(Log::first_index).max();
             let mut places =
                 (first.unwrap_or(Index::FIRST).get()..=index.get()).filter_map(Index::new);
             places.find(|place| self.entry(node, *place) != self.entry(other, *place))
         };
-        let others = self.servers.keys().copied().filter(|other| *other != node);
-        let Some((other, place)) =
-            others.into_iter().find_map(|other| Some((other, differs(other)?)))
-        else {
+        let mut others = self.servers.keys().copied().filter(|other| *other != node);
+        let Some((other, place)) = others.find_map(|other| Some((other, differs(other)?))) else {
             return vec![self.has(node, index)];
         };
         vec![self.has(other, place), self.has(node, place)]
@@ -258,19 +256,17 @@ impl CausalReplay {
 
     /// The first commit of an entry, by any node.
     fn first_commit(&self, index: Index) -> Option<TracedFact> {
-        let (by, why, _) = self.past.commits.get(&index)?;
-        contrary(
-            format!("{by} considers entry {index} committed{}", self.which(*by, index)),
-            Some(why),
-        )
+        let (by, why) = self.past.commits.get(&index)?;
+        self.considers_committed(*by, index, why)
     }
 
     fn commits(&self, node: NodeId, index: Index) -> Option<TracedFact> {
-        let why = self.servers.get(&node).and_then(|notes| notes.commit_of(index));
-        contrary(
-            format!("{node} considers entry {index} committed{}", self.which(node, index)),
-            why,
-        )
+        self.considers_committed(node, index, self.servers.get(&node)?.commit_of(index)?)
+    }
+
+    fn considers_committed(&self, by: NodeId, index: Index, why: &CauseRef) -> Option<TracedFact> {
+        let title = format!("{by} considers entry {index} committed{}", self.which(by, index));
+        contrary(title, Some(why))
     }
 
     fn which(&self, node: NodeId, index: Index) -> String {
@@ -294,11 +290,8 @@ impl CausalReplay {
 
     fn votes(&self, node: NodeId, term: Term, candidate: NodeId) -> Option<TracedFact> {
         let votes = self.past.votes.get(&node)?;
-        let vote = votes.iter().rfind(|(at, whom, _)| *at == term && *whom == candidate);
-        contrary(
-            format!("{node} votes for {candidate} in term {term}"),
-            vote.map(|(_, _, why)| why),
-        )
+        let (_, _, why) = votes.iter().rfind(|(at, whom, _)| (*at, *whom) == (term, candidate))?;
+        contrary(format!("{node} votes for {candidate} in term {term}"), Some(why))
     }
 
     fn is_in(&self, node: NodeId, term: Term) -> Option<TracedFact> {
@@ -314,7 +307,7 @@ impl CausalReplay {
     fn agreed_members(&self) -> Option<TracedFact> {
         let (index, config) = self.run.cluster().committed_config();
         let why = match index {
-            Some(index) => self.past.commits.get(&index).map(|(_, why, _)| why),
+            Some(index) => self.past.commits.get(&index).map(|(_, why)| why),
             None => Some(&self.beginning),
         };
         contrary(format!("the last committed members are {config}"), why)
@@ -322,24 +315,16 @@ impl CausalReplay {
 
     /// The configuration that a leader uses for its quorums, and the event that established it.
     fn decides_with(&self, leader: NodeId, term: Term) -> Option<TracedFact> {
-        let log = self.log(leader)?;
-        let place =
-            log.entries().iter().rposition(|entry| matches!(entry.payload, Payload::Config(_)));
-        let index = place.and_then(|place| Index::new(log.first_index().get() + place as u64));
-        let entry = index.and_then(|index| self.servers.get(&leader)?.entry(index));
-        let fact = self.leads(leader, term)?;
-        let config = self.run.cluster().server(leader)?.node()?.config();
-        let why =
-            entry.into_iter().chain([&fact.why]).max_by_key(|why| why.number).map(Rc::clone)?;
-        Some(TracedFact {
-            title: format!("{leader} leads term {term} with the members {config}"),
-            why,
-        })
+        let last = configs(self.log(leader)?).next_back();
+        let entry = last.and_then(|(index, _)| self.servers.get(&leader)?.entry(index));
+        let (fact, config) = (self.leads(leader, term)?, self.node(leader)?.config());
+        let why = entry.into_iter().chain([&fact.why]).max_by_key(|why| why.number);
+        contrary(format!("{leader} leads term {term} with the members {config}"), why)
     }
 
     /// A leader's latest change since `since`: the last entry of its log, or the end of a membership change that it had
     /// accepted.
-    fn did(&self, leader: NodeId, since: Instant) -> Option<TracedFact> {
+    fn last_change(&self, leader: NodeId, since: Instant) -> Option<TracedFact> {
         let ended = self.servers.get(&leader)?.change_ended.as_ref();
         let ended =
             contrary(format!("{leader} ends a membership change that it had accepted"), ended);
@@ -366,8 +351,7 @@ impl CausalReplay {
         let began = notes.transfer.as_ref().filter(|(target, _)| *target == to);
         let title =
             format!("{leader} hands over to {to}, which may take at most one election timeout");
-        let node = self.run.cluster().server(leader).and_then(Server::node);
-        let asked = node.and_then(Node::transfer).is_some_and(|transfer| transfer.asked);
+        let asked = self.node(leader).and_then(Node::transfer).is_some_and(|it| it.asked);
         let goes_on = if asked {
             let title =
                 format!("{leader} still waits for {to}, which it has asked to start an election");
@@ -379,16 +363,9 @@ impl CausalReplay {
         vec![contrary(title, began.map(|(_, why)| why)), goes_on]
     }
 
-    /// The end of a leader's log, the end of a lagging node's log, and the leader's match index for that node.
-    fn behind(&self, node: NodeId, leader: NodeId) -> Vec<Option<TracedFact>> {
-        vec![self.log_ends(leader), self.log_ends(node), self.knows_of(leader, node)]
-    }
-
     /// The follower's match index, as its leader knows it.
     fn knows_of(&self, leader: NodeId, node: NodeId) -> Option<TracedFact> {
-        let Role::Leader(state) = self.run.cluster().server(leader)?.node()?.role() else {
-            return None;
-        };
+        let Role::Leader(state) = self.node(leader)?.role() else { return None };
         let up_to = state.followers().get(&node)?.match_index;
         let title = match up_to {
             Some(last) => format!("{leader} knows that {node} has the log up to entry {last}"),
@@ -416,7 +393,7 @@ impl CausalReplay {
 
     fn answered(&self, request: RequestId) -> Option<TracedFact> {
         let answered = self.past.answered.iter().rfind(|answered| answered.id == request)?;
-        Some(told(answered))
+        Some(answer_fact(answered))
     }
 
     /// An answer, and the last write of the same key that was answered before the request began.
@@ -432,7 +409,7 @@ impl CausalReplay {
         let writes = || self.past.answered.iter().filter(wrote);
         let before = writes().rfind(|other| other.why.position.instant <= answered.began.instant);
         let before = before.or_else(|| writes().next_back());
-        vec![before.map(told), Some(told(answered))]
+        vec![before.map(answer_fact), Some(answer_fact(answered))]
     }
 
     /// A log entry of a node that runs Kvorum's own Raft or a program.
@@ -445,8 +422,7 @@ impl CausalReplay {
 
     /// The log of a node that runs Kvorum's own Raft.
     fn log(&self, node: NodeId) -> Option<&Log> {
-        let server = self.run.cluster().server(node).filter(|server| server.program().is_none())?;
-        Some(server.node().map_or(&server.disk().durable().log, |node| node.log()))
+        self.run.cluster().server(node).filter(|server| server.program().is_none()).map(log_of)
     }
 
     /// The entry in words: `set b two` of term 2.
@@ -462,7 +438,7 @@ impl CausalReplay {
     }
 }
 
-fn told(answered: &AnsweredRequest) -> TracedFact {
+fn answer_fact(answered: &AnsweredRequest) -> TracedFact {
     let title = format!("`{}` was answered: {}", answered.operation, answered.answer);
     TracedFact { title, why: Rc::clone(&answered.why) }
 }

@@ -1,10 +1,9 @@
 //! Comparison of two branches.
 
-use kvorum_determinism::time::RealTime;
 use kvorum_raft::NodeId;
 
 use super::*;
-use crate::tests::driver::{act, go, pass, playing};
+use crate::tests::driver::{act, advance, go, pass, playing, seek};
 use crate::{Input, Playground, Problem};
 
 /// Branch A kills the leader at 600 ms; branch B does not, and writes a little later.
@@ -23,7 +22,7 @@ fn two_branches() -> (Playground, NodeId) {
 
 fn compared(playground: &mut Playground) -> ComparisonView {
     for _ in 0..50 {
-        playground.apply(Input::Advance(RealTime::from_millis(16))).unwrap();
+        advance(playground, 16);
         let view = playground.view().comparison.unwrap();
         if view.parting.is_some() && view.nodes.is_some() {
             return view;
@@ -59,7 +58,7 @@ fn a_comparison_follows_the_instant_that_is_shown() {
     let (mut playground, _) = two_branches();
     playground.apply(Input::Compare(Some(0))).unwrap();
     assert!(!compared(&mut playground).nodes.unwrap().is_empty());
-    go(&mut playground, Input::Seek(Time::from_micros(500_000))).unwrap();
+    seek(&mut playground, 500_000);
     let view = compared(&mut playground);
     assert_eq!(
         (view.at, view.nodes),
@@ -67,7 +66,7 @@ fn a_comparison_follows_the_instant_that_is_shown() {
         "they are equal before they diverge"
     );
     go(&mut playground, Input::Branch(0)).unwrap();
-    playground.apply(Input::Advance(RealTime::from_millis(16))).unwrap();
+    advance(&mut playground, 16);
     assert_eq!(playground.view().comparison, None, "nothing is compared with itself");
 }
 
@@ -95,7 +94,7 @@ fn parted_by_a_rule() -> Playground {
     let leader = playground.view().summary.leader.unwrap();
     act(&mut playground, &format!("kill {leader}"));
     pass(&mut playground, 900);
-    go(&mut playground, Input::Seek(Time::from_micros(599_999))).unwrap();
+    seek(&mut playground, 599_999);
     act(&mut playground, &format!("kill {leader}"));
     pass(&mut playground, 900);
     playground.apply(Input::Compare(Some(0))).unwrap();
@@ -133,7 +132,7 @@ fn the_other_branch_is_shown_at_the_same_instant() {
     assert_eq!(status(&playground), kvorum_sim::cluster::Status::Down, "there it was killed");
     let timers = playground.other_motion().unwrap().timers;
     assert!(timers.iter().all(|(node, _)| *node != leader), "{timers:?}");
-    go(&mut playground, Input::Seek(Time::from_micros(500_000))).unwrap();
+    seek(&mut playground, 500_000);
     compared(&mut playground);
     assert_eq!(status(&playground), kvorum_sim::cluster::Status::Running, "there it was not yet");
     let (view, other) = (playground.view(), playground.other_view().unwrap());
@@ -145,14 +144,14 @@ fn the_other_branch_is_shown_at_the_same_instant() {
 #[test]
 fn while_nothing_happens_the_other_branch_does_not_raise_the_revision() {
     let (mut playground, _) = two_branches();
-    go(&mut playground, Input::Seek(Time::from_micros(100_000))).unwrap();
+    seek(&mut playground, 100_000);
     playground.apply(Input::Compare(Some(0))).unwrap();
     compared(&mut playground);
     playground.apply(Input::Speed(crate::view::Speed::new(1))).unwrap();
     playground.apply(Input::Play).unwrap();
     let (revision, events) = (playground.revision(), playground.view().clock.events);
     for _ in 0..10 {
-        playground.apply(Input::Advance(RealTime::from_millis(16))).unwrap();
+        advance(&mut playground, 16);
     }
     assert_eq!(playground.view().clock.events, events, "nothing happened");
     assert!(playground.now() > Time::from_micros(100_000) && playground.revision() == revision);
@@ -167,7 +166,7 @@ fn an_action_may_cause_an_event_before_the_other_branch_has_an_action() {
     pass(&mut playground, 20);
     act(&mut playground, "set a b");
     pass(&mut playground, 30);
-    go(&mut playground, Input::Seek(Time::ZERO)).unwrap();
+    seek(&mut playground, 0);
     act(&mut playground, "timeout n1");
     playground.apply(Input::Compare(Some(0))).unwrap();
     let Some(BranchDivergence::At { ours: Some(ours), .. }) = compared(&mut playground).parting

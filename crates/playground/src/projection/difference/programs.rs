@@ -4,7 +4,7 @@ use kvorum_determinism::sorted::SortedSet;
 use kvorum_sim::program::ProgramValue;
 use kvorum_sim::program::layout::StateLayout;
 
-use super::{MAX_ROW_ITEMS, Row, State, list, name, store_row};
+use super::{MAX_ROW_ITEMS, Row, State, list, name, or_none, store_row};
 use crate::projection::program::log_in;
 use crate::view::{EntryText, MAX_EXCERPT_CHARS, NodeView, Part, excerpt, fields};
 
@@ -14,15 +14,12 @@ const MAX_ROW_FIELDS: usize = 12;
 pub(super) fn rows(one: State, other: State) -> Vec<Row> {
     let views = [one.view, other.view];
     let row = |what, part, words: fn(&NodeView) -> String| {
-        let [one, other] =
-            views.map(|view| if view.has(part) { words(view) } else { "none".to_string() });
+        let [one, other] = views.map(|view| or_none(view.has(part).then(|| words(view))));
         (what, one, other)
     };
     let mut rows = vec![
         ("state", one.view.status.to_string(), other.view.status.to_string()),
-        row("role", Part::Role, |view| {
-            view.role.map_or("none".to_string(), |role| role.to_string())
-        }),
+        row("role", Part::Role, |view| or_none(view.role)),
         row("term", Part::Term, |view| view.term.to_string()),
         row("vote", Part::Vote, |view| name(view.voted_for)),
         row("commit index", Part::Commit, |view| view.commit_index.to_string()),

@@ -1,10 +1,9 @@
 //! Differences between two instants and between two nodes.
 
-use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
 
 use super::*;
-use crate::tests::driver::{act, go, pass, playing};
+use crate::tests::driver::{act, go, pass, playing, seek};
 use crate::{Input, Playground};
 
 fn playground() -> Playground {
@@ -59,7 +58,7 @@ fn an_instant_before_the_pinned_one_is_compared_with_it_too() {
     pass(&mut playground, 300);
     playground.apply(Input::Pin(true)).unwrap();
     let pin = playground.pin().unwrap();
-    go(&mut playground, Input::Seek(Time::from_micros(600_000))).unwrap();
+    seek(&mut playground, 600_000);
     assert!(!playground.pin().unwrap().is_shown);
     let since = playground.differences(None, DiffBase::Pin);
     assert_eq!(row(&since, NodeId(1), "store"), Some(("color = blue", "empty")), "{since:?}");

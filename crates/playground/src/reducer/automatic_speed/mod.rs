@@ -6,7 +6,7 @@
 //! This module only reads the cluster, so the run is the same at every speed.
 
 use kvorum_determinism::time::{Duration, RealTime};
-use kvorum_raft::{AppendResult, Message, NodeId, Role};
+use kvorum_raft::{AppendResult, Message, Node, NodeId, Role};
 use kvorum_sim::cluster::{Body, Cluster, Endpoint, Flight, Server};
 
 use crate::view::{Shape, TimeScale};
@@ -83,20 +83,17 @@ impl AutomaticSpeed {
         if leader != self.leader {
             (self.leader, self.hold) = (leader, leader.map_or(RealTime::ZERO, |_| NEW_LEADER_TIME));
         }
-        let attention = if self.hold > RealTime::ZERO {
-            ClusterActivity::NewLeader
-        } else {
-            attention(cluster)
-        };
+        let activity =
+            if self.hold > RealTime::ZERO { ClusterActivity::NewLeader } else { activity(cluster) };
         self.hold = self.hold.saturating_sub(real);
         self.waited = if is_awaited { self.waited + real } else { RealTime::ZERO };
-        let wanted = match attention {
+        let wanted = match activity {
             // Always show a new leader slowly, however long the wait was.
-            ClusterActivity::NewLeader => target(attention, cluster),
-            _ => hurried(target(attention, cluster), self.waited),
+            ClusterActivity::NewLeader => target(activity, cluster),
+            _ => hurried(target(activity, cluster), self.waited),
         };
-        let most = self.scale.map_or(wanted, |scale| accelerated(scale, real));
-        let scale = wanted.min(most);
+        let max = self.scale.map_or(wanted, |scale| accelerated(scale, real));
+        let scale = wanted.min(max);
         self.scale = Some(scale);
         scale
     }
@@ -121,25 +118,23 @@ fn hurried(scale: TimeScale, waited: RealTime) -> TimeScale {
 }
 
 /// The scale that suits this activity.
-fn target(attention: ClusterActivity, cluster: &Cluster) -> TimeScale {
+fn target(activity: ClusterActivity, cluster: &Cluster) -> TimeScale {
     let link = cluster.network().default_link();
     let flight = (link.latency_min + link.latency_max) / 2;
     let settings = cluster.settings();
     let timeout = (settings.election_timeout_min + settings.election_timeout_max) / 2;
     let timeout = cluster.module().map_or(timeout, |_| LAB_ELECTION_TIMEOUT);
     let silence = TimeScale::passing(timeout, IDLE_TIMEOUT_TIME);
-    let followed = TimeScale::passing(flight, FLIGHT_TIME).min(silence);
-    match attention {
-        ClusterActivity::Silence => silence,
-        ClusterActivity::Workload => TimeScale::passing(flight, BUSY_FLIGHT_TIME).min(silence),
-        ClusterActivity::Messages => followed,
-        ClusterActivity::NewLeader => {
-            TimeScale::passing(flight, FLIGHT_TIME * NEW_LEADER_SLOWDOWN).min(silence)
-        }
-    }
+    let flight_time = match activity {
+        ClusterActivity::Silence => return silence,
+        ClusterActivity::Workload => BUSY_FLIGHT_TIME,
+        ClusterActivity::Messages => FLIGHT_TIME,
+        ClusterActivity::NewLeader => FLIGHT_TIME * NEW_LEADER_SLOWDOWN,
+    };
+    TimeScale::passing(flight, flight_time).min(silence)
 }
 
-fn attention(cluster: &Cluster) -> ClusterActivity {
+fn activity(cluster: &Cluster) -> ClusterActivity {
     let is_busy = cluster.workload().is_some();
     let mut flights = cluster.network().flights();
     if flights.any(|flight| is_interesting(flight, cluster, is_busy)) {
@@ -190,21 +185,15 @@ fn is_interesting_of_program(flight: &Flight, cluster: &Cluster, is_busy: bool) 
 }
 
 fn is_by_hand(end: &Endpoint) -> bool {
-    match end {
-        Endpoint::Client(client) => client.is_by_hand(),
-        Endpoint::Node(_) => false,
-    }
+    matches!(end, Endpoint::Client(client) if client.is_by_hand())
 }
 
 /// Whether a follower's response is more than a heartbeat reply: a rejection, or a higher match index.
 fn is_news(result: &AppendResult, follower: NodeId, leader: NodeId, cluster: &Cluster) -> bool {
     let AppendResult::Matched { match_index } = result else { return true };
     let node = cluster.server(leader).and_then(Server::node);
-    let known = node.and_then(|node| match node.role() {
-        Role::Leader(leader) => leader.followers().get(&follower),
-        Role::Follower { .. } | Role::Candidate(_) => None,
-    });
-    known.is_some_and(|progress| *match_index > progress.match_index)
+    let Some(Role::Leader(leader)) = node.map(Node::role) else { return false };
+    leader.followers().get(&follower).is_some_and(|progress| *match_index > progress.match_index)
 }
 
 #[cfg(test)]

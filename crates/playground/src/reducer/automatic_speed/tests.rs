@@ -2,6 +2,7 @@
 
 use kvorum_determinism::time::{Duration, RealTime, Time};
 
+use crate::tests::driver::{act, go};
 use crate::view::{Speed, TimeScale};
 use crate::{Archive, Bookmark, Input, Playground};
 
@@ -33,7 +34,7 @@ fn leads(playground: &Playground) -> bool {
 }
 
 fn play(playground: &mut Playground, line: &str) {
-    playground.apply(Input::Console(line.to_string())).unwrap();
+    act(playground, line);
     playground.apply(Input::Play).unwrap();
 }
 
@@ -46,6 +47,12 @@ fn first_election(nodes: u32, seed: u64) -> (u64, u64) {
         playground.view().nodes.iter().filter(|node| node.commit_index > 0).count() > 1
     };
     (elected, elected + real_time_until(&mut playground, is_committed))
+}
+
+/// The real time that this much cluster time takes, in milliseconds.
+fn real_time_of(playground: &mut Playground, span: Duration) -> u64 {
+    let end = playground.now() + span;
+    real_time_until(playground, |playground| playground.now() > end)
 }
 
 #[test]
@@ -63,10 +70,7 @@ fn a_first_election_takes_about_ten_seconds() {
 fn it_holds_a_moment_on_a_new_leader() {
     let mut playground = automatic(5, 42);
     real_time_until(&mut playground, leads);
-    let at = playground.now();
-    let seen = real_time_until(&mut playground, |playground| {
-        playground.now() > at + Duration::from_millis(6)
-    });
+    let seen = real_time_of(&mut playground, Duration::from_millis(6));
     assert!((1_000..3_000).contains(&seen), "6 ms of cluster time took {seen} ms");
 }
 
@@ -74,8 +78,7 @@ fn it_holds_a_moment_on_a_new_leader() {
 fn silence_passes_quickly_and_a_request_slowly() {
     let mut playground = automatic(5, 42);
     real_time_until(&mut playground, leads);
-    let at = playground.now();
-    real_time_until(&mut playground, |playground| playground.now() > at + Duration::from_secs(1));
+    real_time_of(&mut playground, Duration::from_secs(1));
     let silent = playground.time_scale();
     play(&mut playground, "set color green");
     playground.apply(Input::Advance(FRAME)).unwrap();
@@ -97,10 +100,7 @@ fn the_run_is_the_same_at_the_automatic_speed() {
     while fixed.now() <= chosen.now() {
         fixed.apply(Input::Advance(FRAME)).unwrap();
     }
-    fixed.apply(Input::Seek(chosen.now())).unwrap();
-    while fixed.progress().is_some() {
-        fixed.apply(Input::Advance(FRAME)).unwrap();
-    }
+    go(&mut fixed, Input::Seek(chosen.now())).unwrap();
     assert_eq!(fixed.digest(), chosen.digest());
 }
 
@@ -118,10 +118,7 @@ fn a_workload_neither_stops_time_nor_rushes_it() {
     let mut playground = automatic(5, 42);
     play(&mut playground, "clients 5 keys 3 writes 50% every 20ms");
     real_time_until(&mut playground, leads);
-    let at = playground.now();
-    let took = real_time_until(&mut playground, |playground| {
-        playground.now() > at + Duration::from_millis(200)
-    });
+    let took = real_time_of(&mut playground, Duration::from_millis(200));
     assert!((2_000..9_000).contains(&took), "{took} ms for 200 ms of a busy cluster");
 }
 

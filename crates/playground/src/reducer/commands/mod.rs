@@ -262,9 +262,8 @@ impl Playground {
 
     /// Whether the current wait is overdue, so that its condition may never be met.
     pub fn waits_too_long(&self) -> bool {
-        let now = self.run().cluster().now();
         let is_late = |awaited: &PendingWait| {
-            now > awaited.since + awaited.at_most.unwrap_or(DEFAULT_WAIT_TIMEOUT)
+            self.now() > awaited.since + awaited.at_most.unwrap_or(DEFAULT_WAIT_TIMEOUT)
         };
         self.shown.awaited.as_ref().is_some_and(is_late)
     }

@@ -3,7 +3,7 @@
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_script::Runner;
 
-use crate::tests::driver::{go, shown};
+use crate::tests::driver::{act, advance, commands, go, playing, shown, types};
 use crate::view::{ConsoleKind, Speed};
 use crate::{Input, Playground, Problem};
 
@@ -30,10 +30,6 @@ fn printed(playground: &Playground, kind: ConsoleKind) -> Vec<String> {
     lines.map(|line| line.text.clone()).collect()
 }
 
-fn types(playground: &mut Playground, text: &str) -> Result<(), Problem> {
-    playground.apply(Input::Console(text.to_string()))
-}
-
 /// Lets time pass until the script has ended.
 fn play_on(playground: &mut Playground) -> Result<(), Problem> {
     while playground.script_progress().is_some() {
@@ -43,9 +39,8 @@ fn play_on(playground: &mut Playground) -> Result<(), Problem> {
 }
 
 fn paused(nodes: u32, seed: u64) -> Playground {
-    let mut playground = Playground::new(nodes, seed);
+    let mut playground = playing(nodes, seed);
     playground.apply(Input::Pause).unwrap();
-    playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
     playground
 }
 
@@ -56,7 +51,7 @@ fn at_every_speed_a_script_leads_to_the_run_that_it_leads_to_without_a_page() {
     for speed in [Speed::new(700), Speed::new(20_000), Speed::UNBOUNDED] {
         let mut playground = paused(5, 1);
         playground.apply(Input::Speed(speed)).unwrap();
-        types(&mut playground, SCRIPT).unwrap();
+        act(&mut playground, SCRIPT);
         assert!(playground.is_playing(), "until it ends");
         play_on(&mut playground).unwrap();
         assert_eq!(playground.digest(), runner.run().cluster().digest(), "{speed}");
@@ -77,7 +72,7 @@ fn by_single_steps_a_script_leads_to_the_same_run() {
     let mut runner = Runner::default();
     assert_eq!(runner.run_script(SCRIPT), Ok(()));
     let mut playground = paused(5, 1);
-    types(&mut playground, SCRIPT).unwrap();
+    act(&mut playground, SCRIPT);
     while playground.script_progress().is_some() {
         playground.apply(Input::Step).unwrap();
     }
@@ -96,7 +91,7 @@ fn actions(playground: &Playground) -> Vec<String> {
 /// The actions of a script that is played at once.
 fn recorded_by(script: &str) -> Vec<String> {
     let mut playground = paused(5, 1);
-    types(&mut playground, script).unwrap();
+    act(&mut playground, script);
     play_on(&mut playground).unwrap();
     actions(&playground)
 }
@@ -104,7 +99,7 @@ fn recorded_by(script: &str) -> Vec<String> {
 #[test]
 fn a_line_that_waits_goes_on_at_the_very_event() {
     let mut playground = paused(3, 1);
-    types(&mut playground, "wait leader").unwrap();
+    act(&mut playground, "wait leader");
     assert!(playground.is_playing() && playground.script_progress().is_some());
     play_on(&mut playground).unwrap();
     let mut runner = Runner::default();
@@ -117,7 +112,7 @@ fn a_line_that_waits_goes_on_at_the_very_event() {
 #[test]
 fn success_prints_one_line_and_an_expectation_whether_it_holds() {
     let mut playground = paused(3, 1);
-    types(&mut playground, "timeout n2\nwait leader").unwrap();
+    act(&mut playground, "timeout n2\nwait leader");
     play_on(&mut playground).unwrap();
     let mut says = |line: &str| {
         let before = playground.console(0).count();
@@ -141,14 +136,13 @@ fn success_prints_one_line_and_an_expectation_whether_it_holds() {
 #[test]
 fn of_several_things_all_are_done_or_none() {
     let mut playground = paused(5, 1);
-    types(&mut playground, "kill n3").unwrap();
+    act(&mut playground, "kill n3");
     let before = shown(&playground);
     let refused = types(&mut playground, "kill n1 n2 n3").unwrap_err();
     assert_eq!(refused.to_string(), "n3 is down");
     assert_eq!(shown(&playground), before);
-    types(&mut playground, "kill n1 n2").unwrap();
-    let done = playground.recording().actions.iter().map(|timed| timed.action.to_string());
-    assert_eq!(done.collect::<Vec<_>>(), ["kill n3", "kill n1", "kill n2"]);
+    act(&mut playground, "kill n1 n2");
+    assert_eq!(commands(&playground), ["kill n3", "kill n1", "kill n2"]);
     playground.apply(Input::Undo).unwrap();
     assert_eq!(shown(&playground), before, "they are taken back together");
 }
@@ -168,7 +162,7 @@ fn a_script_stops_at_what_is_wrong_and_names_the_line() {
     assert_eq!(bad.to_string(), "line 1: the parameter `key` is missing");
     let refused = types(&mut playground, "kill n1\nkill n1\nkill n2").unwrap_err();
     assert_eq!(refused.to_string(), "line 2: n1 is down");
-    types(&mut playground, "wait leader\n\nexpect leader n1\nkill n2").unwrap();
+    act(&mut playground, "wait leader\n\nexpect leader n1\nkill n2");
     let unmet = play_on(&mut playground).unwrap_err().to_string();
     assert!(unmet.starts_with("line 3: not as expected: n"), "{unmet}");
     assert!(unmet.ends_with(" leads, not n1"), "{unmet}");
@@ -180,7 +174,7 @@ fn a_script_stops_at_what_is_wrong_and_names_the_line() {
 #[test]
 fn a_wait_in_vain_ends_at_its_limit_and_says_what_is_instead() {
     let mut playground = paused(3, 1);
-    types(&mut playground, "kill n1 n2\nwait leader for at most 2s\nheal").unwrap();
+    act(&mut playground, "kill n1 n2\nwait leader for at most 2s\nheal");
     let problem = play_on(&mut playground).unwrap_err().to_string();
     let expected =
         "line 2: waited 2s of cluster time for a leader, which did not happen: nobody leads";
@@ -192,10 +186,10 @@ fn a_wait_in_vain_ends_at_its_limit_and_says_what_is_instead() {
 #[test]
 fn a_script_can_be_stopped() {
     let mut playground = paused(3, 1);
-    types(&mut playground, "kill n1 n2\nwait leader").unwrap();
+    act(&mut playground, "kill n1 n2\nwait leader");
     let second = types(&mut playground, "wait 1s").unwrap_err();
     assert_eq!(second, Problem::ScriptRuns);
-    types(&mut playground, "set color blue").unwrap();
+    act(&mut playground, "set color blue");
     playground.apply(Input::GiveUp).unwrap();
     assert!(playground.script_progress().is_none() && !playground.is_playing());
     let output = printed(&playground, ConsoleKind::Output);
@@ -204,8 +198,8 @@ fn a_script_can_be_stopped() {
     for input in
         [Input::Seek(Time::from_micros(0)), Input::Undo, Input::Restart { nodes: 3, seed: 1 }]
     {
-        types(&mut playground, "wait 5s").unwrap();
-        playground.apply(Input::Advance(RealTime::from_millis(16))).unwrap();
+        act(&mut playground, "wait 5s");
+        advance(&mut playground, 16);
         go(&mut playground, input).unwrap();
         assert!(playground.script_progress().is_none());
         let output = printed(&playground, ConsoleKind::Output);
@@ -216,11 +210,11 @@ fn a_script_can_be_stopped() {
 #[test]
 fn a_script_stands_still_while_the_cluster_is_paused() {
     let mut playground = paused(3, 1);
-    types(&mut playground, "wait 50ms\nkill n1").unwrap();
-    playground.apply(Input::Advance(RealTime::from_millis(16))).unwrap();
+    act(&mut playground, "wait 50ms\nkill n1");
+    advance(&mut playground, 16);
     playground.apply(Input::Pause).unwrap();
     for _ in 0..10 {
-        playground.apply(Input::Advance(RealTime::from_millis(16))).unwrap();
+        advance(&mut playground, 16);
     }
     assert_eq!(playground.now(), Time::from_micros(16_000));
     playground.apply(Input::Play).unwrap();
@@ -234,7 +228,7 @@ fn lines_of_a_recording_are_no_script() {
     let mut playground = paused(3, 1);
     let problem = types(&mut playground, "at 1s 10 kill n1").unwrap_err();
     assert_eq!(problem, Problem::Recorded);
-    types(&mut playground, "at 1s kill n1\nat 500ms kill n2").unwrap();
+    act(&mut playground, "at 1s kill n1\nat 500ms kill n2");
     assert_eq!(
         play_on(&mut playground).unwrap_err().to_string(),
         "line 2: this run is already past that time"

@@ -44,19 +44,15 @@ impl Playground {
         self.stop_script();
     }
 
-    /// Seeks to this time, or to the end of the branch if that comes first.
-    pub(crate) fn seek(&mut self, to: Time) -> Result<(), Problem> {
-        self.start_seek(self.shown.run.current, Destination::Time(to), Arrival::Show)
+    /// Seeks within the branch that is shown.
+    pub(crate) fn seek(&mut self, to: Destination) -> Result<(), Problem> {
+        self.start_seek(self.shown.run.current, to, Arrival::Show)
     }
 
     /// Goes back by one event.
     pub(crate) fn step_back(&mut self) -> Result<(), Problem> {
-        match self.run().cluster().events().checked_sub(1) {
-            Some(events) => {
-                self.start_seek(self.shown.run.current, Destination::Events(events), Arrival::Show)
-            }
-            None => Ok(()),
-        }
+        let Some(events) = self.run().cluster().events().checked_sub(1) else { return Ok(()) };
+        self.seek(Destination::Events(events))
     }
 
     /// Goes to the first such landmark after this instant. If none was played yet, plays until one occurs. Fails with
@@ -74,7 +70,7 @@ impl Playground {
                 Destination::Landmark { landmark, after, until }
             }
         };
-        self.start_seek(self.shown.run.current, to, Arrival::Show)
+        self.seek(to)
     }
 
     /// Goes to the last such landmark before this instant. If none is known, fails with [`Problem::NotKept`] or
@@ -87,8 +83,7 @@ impl Playground {
             true => Problem::NotKept(landmark),
             false => Problem::NoneBefore(landmark),
         };
-        let to = to.ok_or_else(none)?;
-        self.start_seek(self.shown.run.current, Destination::Instant(to), Arrival::Show)
+        self.seek(Destination::Instant(to.ok_or_else(none)?))
     }
 
     /// Performs several actions atomically: all of them or, if one is refused or exceeds a limit, none.
@@ -120,12 +115,10 @@ impl Playground {
     pub(crate) fn undo(&mut self) -> Result<(), Problem> {
         // A branch's initial program is part of its cluster, and can't be undone.
         let last = self.history().last_act(&self.shown.run.playback);
-        let act = last
-            .filter(|act| *act > 0 || self.program().is_none())
-            .ok_or(Problem::NothingToUndo)?;
+        let last = last.filter(|act| *act > 0 || self.program().is_none());
+        let act = last.ok_or(Problem::NothingToUndo)?;
         self.shown.run.check_room_for_branch(act)?;
-        let to = Destination::Act(act);
-        self.start_seek(self.shown.run.current, to, Arrival::Fork)
+        self.start_seek(self.shown.run.current, Destination::Act(act), Arrival::Fork)
     }
 
     /// Starts a branch at this instant. Fails with [`Problem::Full`] if the run has no room for it.
@@ -133,7 +126,7 @@ impl Playground {
     pub(crate) fn fork(&mut self) -> Result<(), Problem> {
         if self.is_past() {
             let playback = self.shown.run.playback.clone();
-            self.shown.run.check_room_for_branch(playback.position().done)?;
+            self.shown.run.check_room_for_branch(playback.done)?;
             let fork = self.history().fork(&playback);
             self.begin_branch(fork, &playback);
         }
@@ -197,13 +190,9 @@ impl Playground {
         }
         self.show(playback);
         self.remarks.on_divergence(&mut self.shown.run);
-        match missing {
-            Some(landmark) => {
-                self.shown.run.check_time()?;
-                Err(Problem::NoneAfter(landmark))
-            }
-            None => Ok(()),
-        }
+        let Some(landmark) = missing else { return Ok(()) };
+        self.shown.run.check_time()?;
+        Err(Problem::NoneAfter(landmark))
     }
 
     /// Finishes a short seek at once. A long one fails with [`Problem::Seeking`], since the page must stay responsive.

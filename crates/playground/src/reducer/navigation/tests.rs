@@ -2,7 +2,6 @@
 
 mod opened;
 
-use kvorum_determinism::time::RealTime;
 use kvorum_raft::NodeId;
 use kvorum_script::Runner;
 use proptest::prelude::{Strategy, prop, prop_assert_eq, proptest};
@@ -12,7 +11,7 @@ use crate::Input;
 use crate::formats::Archive;
 use crate::history::run::MAX_UNFOLDED_BRANCHES;
 use crate::jobs::WORK_PER_PIECE;
-use crate::tests::driver::{act, go, pass, playing, shown};
+use crate::tests::driver::{act, advance, commands, go, opened, pass, playing, seek, shown};
 
 /// 1.9 s with a workload, a leader that is killed, a write, and the leader's restart.
 fn a_run() -> Playground {
@@ -31,9 +30,8 @@ fn a_run() -> Playground {
 }
 
 /// Opens a link as a page does.
-fn open(playground: &mut Playground, link: &str) -> Result<(), Problem> {
-    let bookmark = crate::formats::Bookmark::parse(link).unwrap();
-    go(playground, Input::Open(Box::new(bookmark.into())))
+fn from_link(link: &str) -> Playground {
+    opened(Bookmark::parse(link).unwrap())
 }
 
 #[test]
@@ -42,12 +40,12 @@ fn seeking_back_and_forth_restores_both_instants() {
     let present = shown(&playground);
     let leader = playground.view().summary.leader;
     assert!(!playground.view().clock.past);
-    go(&mut playground, Input::Seek(Time::from_micros(790_000))).unwrap();
+    seek(&mut playground, 790_000);
     assert!(playground.view().clock.past);
     assert_ne!(playground.view().summary.leader, leader, "the old leader leads");
     go(&mut playground, Input::SeekEnd).unwrap();
     assert_eq!(shown(&playground), present);
-    go(&mut playground, Input::Seek(Time::ZERO)).unwrap();
+    seek(&mut playground, 0);
     assert_eq!(playground.instant(), Instant::default());
     // Playing on from the past replays the recording.
     pass(&mut playground, 1_900);
@@ -71,7 +69,7 @@ fn a_step_back_undoes_a_step() {
 fn acting_in_the_past_begins_a_branch_and_keeps_the_old_one() {
     let mut playground = a_run();
     let present = shown(&playground);
-    go(&mut playground, Input::Seek(Time::from_micros(790_000))).unwrap();
+    seek(&mut playground, 790_000);
     let problem = playground.apply(Input::Console("kill n9".to_string()));
     assert!(problem.is_err());
     assert_eq!(playground.view().branches.len(), 1, "a refused action begins no branch");
@@ -211,10 +209,9 @@ fn an_action_during_a_long_seek_is_refused() {
         "{:?}",
         playground.instant()
     );
-    go(&mut playground, Input::Seek(Time::from_micros(50_000))).unwrap();
+    seek(&mut playground, 50_000);
     act(&mut playground, "kill n2");
-    let mut other = playing(3, 1);
-    go(&mut other, Input::Open(Box::new(playground.archive()))).unwrap();
+    let mut other = opened(playground.archive());
     // This playground has not played the other branch yet.
     go(&mut other, Input::Branch(0)).unwrap();
     other.apply(Input::SeekEnd).unwrap();
@@ -224,7 +221,7 @@ fn an_action_during_a_long_seek_is_refused() {
     assert!(shown(&other) == before);
     assert_eq!(other.console(0).last().unwrap().text, Problem::Seeking.to_string());
     while other.progress().is_some() {
-        other.apply(Input::Advance(RealTime::from_millis(16))).unwrap();
+        advance(&mut other, 16);
     }
     act(&mut other, "kill n1");
     let branches = other.view().branches;
@@ -238,14 +235,14 @@ fn an_action_during_a_long_seek_is_refused() {
 #[test]
 fn the_next_and_previous_landmarks_are_found() {
     let mut playground = a_run();
-    go(&mut playground, Input::Seek(Time::ZERO)).unwrap();
+    seek(&mut playground, 0);
     for landmark in [Landmark::Election, Landmark::Commit, Landmark::Fault, Landmark::Answer] {
-        go(&mut playground, Input::Seek(Time::ZERO)).unwrap();
+        seek(&mut playground, 0);
         assert_eq!(playground.apply(Input::Previous(landmark)), Err(Problem::NoneBefore(landmark)));
         go(&mut playground, Input::Next(landmark)).unwrap();
         let first = shown(&playground);
         assert!(first.0 > Instant::default(), "{landmark}");
-        go(&mut playground, Input::Seek(Time::from_micros(1_900_000))).unwrap();
+        seek(&mut playground, 1_900_000);
         let mut count = 0;
         while go(&mut playground, Input::Previous(landmark)).is_ok() {
             count += 1;
@@ -255,7 +252,7 @@ fn the_next_and_previous_landmarks_are_found() {
         go(&mut playground, Input::Next(landmark)).unwrap();
         assert_eq!(shown(&playground), first);
     }
-    go(&mut playground, Input::Seek(Time::ZERO)).unwrap();
+    seek(&mut playground, 0);
     go(&mut playground, Input::Next(Landmark::Fault)).unwrap();
     assert_eq!(
         playground.instant(),
@@ -294,7 +291,7 @@ fn a_long_seek_is_done_in_pieces_and_can_be_cancelled() {
     playground.apply(Input::Seek(near)).unwrap();
     assert!(playground.progress().is_some() && shown(&playground) == end, "it is on its way");
     playground.apply(Input::GiveUp).unwrap();
-    playground.apply(Input::Advance(RealTime::from_millis(16))).unwrap();
+    advance(&mut playground, 16);
     assert!(playground.progress().is_none() && shown(&playground) == end);
     // An action during a short seek is done at its destination.
     playground.apply(Input::Seek(near)).unwrap();
@@ -330,11 +327,10 @@ fn an_action_at_the_last_instant_is_marked_once() {
     act(&mut playground, "kill n1");
     act(&mut playground, "partition n2 n3");
     let expected = marks(&playground);
-    let mut other = playing(3, 1);
-    open(&mut other, &playground.bookmark().to_fragment()).unwrap();
+    let mut other = from_link(&playground.bookmark().to_fragment());
     assert_eq!(marks(&other), expected, "opened");
     for playground in [&mut playground, &mut other] {
-        go(playground, Input::Seek(Time::from_micros(200_000))).unwrap();
+        seek(playground, 200_000);
         go(playground, Input::SeekEnd).unwrap();
         assert_eq!(marks(playground), expected, "gone back to");
         go(playground, Input::Undo).unwrap();
@@ -354,23 +350,21 @@ fn of_many_branches_those_shown_last_are_kept_whole_and_all_can_be_shown() {
     let mut ends = vec![shown(&playground)];
     for number in 1..MANY {
         go(&mut playground, Input::Branch(0)).unwrap();
-        go(&mut playground, Input::Seek(Time::from_micros(300_000 + number * 50_000))).unwrap();
+        seek(&mut playground, 300_000 + number * 50_000);
         act(&mut playground, &format!("set story {number}"));
         pass(&mut playground, 100);
         ends.push(shown(&playground));
     }
-    let whole = playground.shown.run.branches.iter().filter(|branch| !branch.history.is_folded());
-    assert_eq!(
-        (whole.count(), ends.len()),
-        (MAX_UNFOLDED_BRANCHES, playground.shown.run.branches.len())
-    );
+    let unfolded = |playground: &Playground| {
+        playground.shown.run.branches.iter().filter(|branch| !branch.history.is_folded()).count()
+    };
+    assert_eq!(unfolded(&playground), MAX_UNFOLDED_BRANCHES);
+    assert_eq!(ends.len(), playground.shown.run.branches.len());
     assert!(!playground.shown.run.branches[0].history.is_folded(), "it was shown again and again");
     for (number, end) in ends.iter().enumerate().skip(1) {
         go(&mut playground, Input::Branch(number)).unwrap();
         assert!(shown(&playground) == *end, "branch {number}");
-        let whole =
-            playground.shown.run.branches.iter().filter(|branch| !branch.history.is_folded());
-        assert!(whole.count() <= MAX_UNFOLDED_BRANCHES);
+        assert!(unfolded(&playground) <= MAX_UNFOLDED_BRANCHES);
     }
 }
 
@@ -410,8 +404,7 @@ fn a_branch_that_is_deleted_is_gone_and_those_that_left_it_stay() {
     let branches = playground.view().branches;
     assert!(branches[1].is_gone);
     assert_eq!(branches[2].left.map(|(from, _)| from), Some(0), "it hangs on what is there");
-    let mut opened = Playground::new(1, 1);
-    go(&mut opened, Input::Open(Box::new(playground.archive()))).unwrap();
-    assert_eq!(opened.view().branches.len(), 2);
-    assert_eq!(opened.digest(), playground.digest());
+    let other = opened(playground.archive());
+    assert_eq!(other.view().branches.len(), 2);
+    assert_eq!(other.digest(), playground.digest());
 }

@@ -1,21 +1,21 @@
-use kvorum_determinism::time::{RealTime, Time};
+use kvorum_determinism::time::Time;
 use kvorum_raft::store::Outcome;
 use kvorum_script::Curl;
 use kvorum_sim::cluster::{Answer, Operation};
 
 use super::{OutsideAnswer, Ticket};
-use crate::{Input, Playground, Problem, Speed};
+use crate::tests::driver::{advance, commands, playing};
+use crate::{Input, Playground, Problem};
 
 fn led() -> Playground {
-    let mut playground = Playground::new(3, 1);
-    playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
+    let mut playground = playing(3, 1);
     pass(&mut playground, 1_000);
     playground
 }
 
 fn pass(playground: &mut Playground, millis: u64) {
     for _ in 0..millis / 10 {
-        playground.apply(Input::Advance(RealTime::from_millis(10))).unwrap();
+        advance(playground, 10);
     }
 }
 
@@ -35,11 +35,7 @@ fn each_request_has_a_client_and_an_answer_of_its_own() {
     let mut playground = led();
     ask(&mut playground, 7, "set", "key=a&value=1").unwrap();
     ask(&mut playground, 9, "set", "key=b&value=2").unwrap();
-    let lines = |playground: &Playground| {
-        let actions = playground.recording().actions.iter();
-        actions.map(|timed| timed.action.to_string()).collect::<Vec<_>>()
-    };
-    assert_eq!(lines(&playground), ["as c1 set a 1", "as c2 set b 2"]);
+    assert_eq!(commands(&playground), ["as c1 set a 1", "as c2 set b 2"]);
     assert_eq!(playground.take_outside_answers(), []);
     pass(&mut playground, 500);
     let mut answers = playground.take_outside_answers();
@@ -47,7 +43,11 @@ fn each_request_has_a_client_and_an_answer_of_its_own() {
     assert_eq!(answers, [written(7), written(9)]);
     assert_eq!(playground.take_outside_answers(), [], "an answer is taken once");
     ask(&mut playground, 10, "get", "key=a").unwrap();
-    assert_eq!(lines(&playground)[2], "as c1 get a", "a client that waits for nothing asks again");
+    assert_eq!(
+        commands(&playground)[2],
+        "as c1 get a",
+        "a client that waits for nothing asks again"
+    );
 }
 
 #[test]

@@ -55,7 +55,7 @@ impl Remarks {
     pub(crate) fn on_divergence(&mut self, run: &mut ShownRun) {
         let branch = &mut run.branches[run.current];
         if let Some(event) = branch.history.differs_from
-            && !std::mem::replace(&mut branch.is_told, true)
+            && !std::mem::replace(&mut branch.is_divergence_reported, true)
         {
             self.on_divergence_at(event);
         }

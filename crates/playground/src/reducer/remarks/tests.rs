@@ -1,19 +1,16 @@
 //! Remarks about steps, undo, and actions in the past.
 
-use kvorum_determinism::time::{RealTime, Time};
+use kvorum_determinism::time::Time;
 use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Action;
 
-use crate::view::Speed;
+use crate::tests::driver::{act, pass, playing};
 use crate::{Input, Playground};
 
-fn played(nodes: u32, seed: u64, millis: u64) -> Playground {
-    let mut playground = Playground::new(nodes, seed);
-    playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
-    for _ in 0..millis / 10 {
-        playground.apply(Input::Advance(RealTime::from_millis(10))).unwrap();
-    }
-    playground.apply(Input::Pause).unwrap();
+/// Three nodes, paused after this many milliseconds.
+fn played(millis: u64) -> Playground {
+    let mut playground = playing(3, 1);
+    pass(&mut playground, millis);
     playground
 }
 
@@ -27,7 +24,7 @@ fn every_step_says_what_it_did() {
     for seed in 1..=6 {
         let mut playground = Playground::new(3, seed);
         playground.apply(Input::Pause).unwrap();
-        playground.apply(Input::Console("set color green".to_string())).unwrap();
+        act(&mut playground, "set color green");
         for number in 1..=400 {
             playground.apply(Input::Step).unwrap();
             let (told, text, kept_in) = remark(&playground);
@@ -39,7 +36,7 @@ fn every_step_says_what_it_did() {
 
 #[test]
 fn a_heartbeat_that_changes_nothing_is_told_too() {
-    let mut playground = played(3, 1, 900);
+    let mut playground = played(900);
     let mut told = Vec::new();
     for _ in 0..40 {
         playground.apply(Input::Step).unwrap();
@@ -52,7 +49,7 @@ fn a_heartbeat_that_changes_nothing_is_told_too() {
 
 #[test]
 fn undo_says_what_is_taken_back_and_where_it_is_kept() {
-    let mut playground = played(3, 1, 500);
+    let mut playground = played(500);
     playground.apply(Input::Act(Action::Kill(NodeId(2)))).unwrap();
     assert_eq!(playground.remark(), None, "an act at the end of a branch begins no other");
     playground.apply(Input::Undo).unwrap();
@@ -62,7 +59,7 @@ fn undo_says_what_is_taken_back_and_where_it_is_kept() {
 
 #[test]
 fn an_act_in_the_past_says_where_the_future_is_kept() {
-    let mut playground = played(3, 1, 500);
+    let mut playground = played(500);
     playground.apply(Input::Seek(Time::from_micros(300_000))).unwrap();
     playground.apply(Input::Act(Action::Kill(NodeId(2)))).unwrap();
     let expected = "This starts another branch. Branch A keeps what came after.";

@@ -15,7 +15,6 @@ use crate::jobs::Job;
 use crate::jobs::export::{BranchReplay, Export};
 use crate::jobs::film::{BranchFrames, Film};
 use crate::jobs::opening::Opening;
-use crate::jobs::seek::Arrival;
 use crate::jobs::storyboard::StoryboardJob;
 use crate::reducer::automatic_speed::AutomaticSpeed;
 use crate::reducer::context::RunContext;
@@ -64,7 +63,7 @@ impl Playground {
     /// [`Input::Open`](super::Input::Open) gets a new id; the id of a canceled opening is not reused.
     pub fn opening_id(&self) -> Option<RunId> {
         match &self.job {
-            Some(Job::Opening(opening)) => Some(opening.id()),
+            Some(Job::Opening(opening)) => Some(opening.id),
             _ => None,
         }
     }
@@ -99,7 +98,7 @@ impl Playground {
         self.replace_run(opening.into_run());
         self.remarks.on_divergence(&mut self.shown.run);
         match (start, self.before_last_action()) {
-            (LinkStart::Beginning, _) => self.seek(Time::ZERO),
+            (LinkStart::Beginning, _) => self.seek(Destination::Time(Time::ZERO)),
             (LinkStart::LastAction, Some(spot)) => self.return_to(spot),
             _ => Ok(()),
         }
@@ -164,15 +163,10 @@ impl Playground {
                 differs_from: branch.history.differs_from,
             }
         };
+        let branches = run.branches.iter().enumerate().filter(|(_, it)| !it.is_gone);
         Archive {
             behavior: self.behavior().named(),
-            branches: run
-                .branches
-                .iter()
-                .enumerate()
-                .filter(|(_, it)| !it.is_gone)
-                .map(branch)
-                .collect(),
+            branches: branches.map(branch).collect(),
             current: place_of(run.current),
             speed: self.speed,
             playing: self.playing,
@@ -197,7 +191,7 @@ impl Playground {
                 target.aim(&self.shown.run, instant, done, digest);
                 if let Some(to) = target.needed_seek(&self.shown.run).filter(|_| self.job.is_none())
                 {
-                    self.start_seek(self.shown.run.current, to, Arrival::Show)?;
+                    self.seek(to)?;
                 }
             }
             // Ignore updates until a run has arrived.
@@ -242,7 +236,7 @@ impl Playground {
             return Ok(());
         };
         if let Some(to) = target.needed_seek(run) {
-            return self.start_seek(self.shown.run.current, to, Arrival::Show);
+            return self.seek(to);
         }
         self.revision += 1;
         target.approach(run, real);

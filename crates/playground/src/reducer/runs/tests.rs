@@ -5,7 +5,7 @@ use kvorum_script::recording::{Instant, TimedAction};
 
 use super::*;
 use crate::jobs::WORK_PER_PIECE;
-use crate::tests::driver::{act, go, pass, playing, shown};
+use crate::tests::driver::{act, advance, go, opened, pass, playing, shown};
 use crate::view::{Speed, Status};
 use crate::{Bookmark, Input, Introduction};
 
@@ -14,7 +14,7 @@ fn long_run() -> Archive {
     let mut playground = playing(5, 3);
     playground.apply(Input::Speed(Speed::UNBOUNDED)).unwrap();
     for _ in 0..12 {
-        playground.apply(Input::Advance(RealTime::from_millis(16))).unwrap();
+        advance(&mut playground, 16);
     }
     assert!(playground.instant().events > 2 * u64::from(WORK_PER_PIECE), "it is long");
     playground.apply(Input::Pause).unwrap();
@@ -59,17 +59,15 @@ fn seeking_while_a_run_is_opened_is_refused_and_the_right_run_is_shown() {
                 refused.unwrap_err().to_string(),
                 "a run is still opening: wait for it, or stop it"
             );
-            playground.apply(Input::Advance(RealTime::from_millis(16))).unwrap();
+            advance(&mut playground, 16);
         }
         assert_eq!(shown(&playground), before, "nothing has moved");
         wait(&mut playground);
-        playground.apply(Input::Advance(RealTime::from_millis(16))).unwrap();
+        advance(&mut playground, 16);
         let now = playground.archive();
         assert_eq!(now.branches, archive.branches, "what was opened is shown, where it was left");
         // It can be stored and opened again.
-        let mut other = playing(3, 1);
-        go(&mut other, Input::Open(Box::new(now))).unwrap();
-        assert_eq!(other.digest(), playground.digest());
+        assert_eq!(opened(now).digest(), playground.digest());
     }
 }
 
@@ -94,7 +92,7 @@ fn changes_of_the_old_run_while_another_is_opened_are_refused() {
         assert_eq!(refused, Err(Problem::Opening), "{input:?}");
     }
     // Inputs that don't change the run are accepted: help, a pause, a speed.
-    playground.apply(Input::Console("help".to_string())).unwrap();
+    act(&mut playground, "help");
     assert_eq!(shown(&playground), before);
     playground.apply(Input::Pause).unwrap();
     playground.apply(Input::Speed(Speed::new(77))).unwrap();
@@ -107,18 +105,18 @@ fn changes_of_the_old_run_while_another_is_opened_are_refused() {
 fn a_run_begun_during_an_opening_is_not_replaced_by_it() {
     let begin: [fn(&mut Playground); 2] = [
         |playground| playground.apply(Input::Restart { nodes: 7, seed: 5 }).unwrap(),
-        |playground| playground.apply(Input::Console("cluster 7 seed 5".to_string())).unwrap(),
+        |playground| act(playground, "cluster 7 seed 5"),
     ];
     for begin in begin {
         let mut playground = playing(3, 7);
         playground.apply(Input::Open(Box::new(long_run()))).unwrap();
-        playground.apply(Input::Advance(RealTime::from_millis(16))).unwrap();
+        advance(&mut playground, 16);
         begin(&mut playground);
         assert_eq!(playground.progress(), None);
         let cluster_config = playground.recording().cluster_config;
         assert_ne!(cluster_config.seed, 3);
         for _ in 0..50 {
-            playground.apply(Input::Advance(RealTime::from_millis(16))).unwrap();
+            advance(&mut playground, 16);
         }
         assert_eq!(playground.recording().cluster_config, cluster_config, "it stays");
     }
@@ -141,10 +139,10 @@ fn a_run_with_many_actions_at_one_instant_is_opened_in_bounded_pieces() {
         let work = opening.work();
         assert!(work <= before + u64::from(WORK_PER_PIECE), "a piece is {} events", work - before);
         before = work;
-        playground.apply(Input::Advance(RealTime::from_millis(16))).unwrap();
+        advance(&mut playground, 16);
     }
     assert_eq!(playground.recording().actions.len(), requests, "it is open");
-    let all = playground.shown.run.playback.work();
+    let all = playground.shown.run.playback.work;
     assert!(all <= 2 * requests as u64, "{all} events for {requests} requests");
 }
 
@@ -165,16 +163,13 @@ fn a_shared_run_says_what_it_is_about_and_starts_where_it_should() {
         (LinkStart::LastAction, last),
     ] {
         let link = Bookmark { start, ..playground.bookmark() }.to_fragment();
-        let mut other = playing(1, 1);
-        go(&mut other, Input::Open(Box::new(Bookmark::parse(&link).unwrap().into()))).unwrap();
+        let other = opened(Bookmark::parse(&link).unwrap());
         assert_eq!((other.now(), other.end()), (at, playground.end()), "{start:?}");
         assert_eq!(other.introduction(), &introduction);
         let is_down = other.view().nodes[0].status == Status::Down;
         assert_eq!(is_down, start == LinkStart::Shared, "{start:?}: it is killed only later");
         // Stored, it goes on where it is.
-        let mut again = playing(1, 1);
-        let stored = Archive::parse(&other.archive().to_string()).unwrap();
-        go(&mut again, Input::Open(Box::new(stored))).unwrap();
+        let again = opened(Archive::parse(&other.archive().to_string()).unwrap());
         assert_eq!((again.now(), again.introduction()), (at, &introduction));
     }
 }

@@ -28,7 +28,7 @@ fn the_facts_of_a_contradiction_are_listed() {
         (script!("sessions-in-snapshots-rule-off"), "state-machine-safety"),
         (script!("log-gap"), "log-matching"),
     ];
-    let told = scripts.iter().fold(String::new(), |text, (script, property)| {
+    let listing = scripts.iter().fold(String::new(), |text, (script, property)| {
         let mut playground = play_script(script);
         text + property + "\n" + &contradiction(&mut playground, property) + "\n"
     });
@@ -65,7 +65,7 @@ fn the_facts_of_a_contradiction_are_listed() {
         entry 1 of n1 is `no-op` of term 1: n1 appends entry 1 from n3 (§5.3).
         entry 1 of n4 is `members n1 n2 n3, learning n4` of term 1: n4 appends entry 1 from n3 (§5.3).
 
-    "#]].assert_eq(&told);
+    "#]].assert_eq(&listing);
 }
 
 /// The contradictory facts if a judge found this evidence at the end of a script. With all of Raft
@@ -94,7 +94,7 @@ const WIPED: &str = "cluster 3 seed 31\ncut n1 -> n2\ncut n2 -> n1\ntimeout n1\n
 #[test]
 fn two_leaders_are_told_with_both_their_elections() {
     let halved = "cluster 3 seed 7\nrule majority-quorum off\nwait 1s\n";
-    let told = [halved, FORGOTTEN, WIPED].into_iter().fold(String::new(), |text, script| {
+    let listing = [halved, FORGOTTEN, WIPED].into_iter().fold(String::new(), |text, script| {
         let mut playground = play_script(script);
         text + &contradiction(&mut playground, "election-safety") + "\n"
     });
@@ -112,14 +112,14 @@ fn two_leaders_are_told_with_both_their_elections() {
         n3 votes for n2 in term 1: n3 votes for n2 in term 1: n2's log is at least as new (empty) (§5.4.1).
         n2 leads term 1 with the votes of n2 and n3: n2 becomes leader of term 1 with 2 votes of 3 (§5.2).
 
-    "#]].assert_eq(&told);
+    "#]].assert_eq(&listing);
 }
 
 #[test]
 fn the_causes_of_two_leaders_lead_to_both_elections() {
     let mut playground = play_script(WIPED);
     contradiction(&mut playground, "election-safety");
-    let told = explained(&mut playground, "election-safety");
+    let listing = explained(&mut playground, "election-safety");
     expect![[r#"
         The action `timeout n1` takes effect.
         n1's election timer ran out after 0 ms; it asks who would vote for it in term 1 (thesis §9.6).
@@ -143,14 +143,15 @@ fn the_causes_of_two_leaders_lead_to_both_elections() {
         n2 counts the vote of n3: 2 of 2 needed (§5.2).
         n2 becomes leader of term 1 with 2 votes of 3 (§5.2).
         A property is broken. election-safety: n1 and n2 have both led term 1.
-    "#]].assert_eq(&told);
+    "#]].assert_eq(&listing);
 }
 
 /// A node that votes twice in a term has forgotten its vote, because of a switched-off rule or its disk.
 #[test]
 fn a_second_vote_is_told_with_what_let_it_be_given() {
     let mut playground = play_script(FORGOTTEN);
-    let told = contradiction(&mut playground, "one-vote") + &explained(&mut playground, "one-vote");
+    let listing =
+        contradiction(&mut playground, "one-vote") + &explained(&mut playground, "one-vote");
     expect![[r#"
         n3 votes for n1 in term 1: n3 votes for n1 in term 1: n1's log is at least as new (empty) (§5.4.1).
         n3 votes for n2 in term 1: n3 votes for n2 in term 1: n2's log is at least as new (empty) (§5.4.1).
@@ -169,7 +170,7 @@ fn a_second_vote_is_told_with_what_let_it_be_given() {
         n2 has term 1 on disk.
         n3 votes for n2 in term 1: n2's log is at least as new (empty) (§5.4.1).
         A property is broken. one-vote: n3 has voted for n1 and for n2 in term 1.
-    "#]].assert_eq(&told);
+    "#]].assert_eq(&listing);
 }
 
 /// The causes of a broken property, one a line.
@@ -203,7 +204,7 @@ fn a_refusal_is_listed_with_what_was_done_all_the_same() {
     // The client retries when the transfer is given up, and n1 accepts.
     let later = format!("{REFUSED}wait 600ms\n");
     let property = Property::RefusedStaysRefused;
-    let told = facts(&later, property, in_part) + &facts(&later, property, unasked);
+    let listing = facts(&later, property, in_part) + &facts(&later, property, unasked);
     expect![[r#"
         n1, leading term 1, has refused request 3, but changed its log or its pending changes
         n1 refuses `add n4` in term 1: n1 refuses `add n4`.
@@ -212,7 +213,7 @@ fn a_refusal_is_listed_with_what_was_done_all_the_same() {
         n1 refuses `add n4` in term 1: n1 refuses `add n4`.
         n1 leads term 1 with the members n1 n2 n3 n4: n1 appends entry 5, the configuration: n1 n2 n3 n4 (§6).
         the last committed members are n1 n2 n3 n4: Entry 5 is committed: it is on 3 of 4 disks and from n1's own term (§5.4.2).
-    "#]].assert_eq(&told);
+    "#]].assert_eq(&listing);
 }
 
 #[test]
@@ -220,7 +221,7 @@ fn an_answer_is_listed_with_the_committed_configuration() {
     let never_so = "cluster 5 seed 42\ntiming election 150ms..2s\nrule read-confirmation off\ntimeout n1\n\
                     wait leader\nset color blue\nwait 200ms\npartition n1 n2 | n3 n4 n5\nwait until leader n4\n\
                     members n2 n3 n4 n5 via n4\nmembers n1 n2 n3 n4 n5 via n1\n";
-    let told = contradiction(&mut play_script(never_so), "answered-changes");
+    let listing = contradiction(&mut play_script(never_so), "answered-changes");
     let made = "cluster 3 seed 118\ntimeout n1\nwait leader\nadd n4 learner\nwait agree\n";
     let not_told = facts(made, Property::AnsweredChanges, |replay| {
         let request = replay.past.answered.front().unwrap().id;
@@ -232,7 +233,7 @@ fn an_answer_is_listed_with_the_committed_configuration() {
         the membership change of request 1 was done at 0.222s and its leader n1 still leads, but the client got no answer
         n1 considers entry 2 committed: `members n1 n2 n3, learning n4` of term 1: Entry 2 is committed: it is on 2 of 3 disks and from n1's own term (§5.4.2).
         `add n4 learner` was answered: done: The answer to `add n4 learner`: done.
-    "#]].assert_eq(&(told + &not_told));
+    "#]].assert_eq(&(listing + &not_told));
 }
 
 #[test]
@@ -244,7 +245,7 @@ fn a_transfer_that_goes_on_is_listed_with_its_beginning() {
     let asked = "cluster 3 seed 118\ntimeout n1\nwait leader\nset a one\nwait agree\n\
                  cut n1 -> n3\ntransfer n3\nwait 50ms\n";
     let property = Property::TransferEnds;
-    let told = facts(REFUSED, property, goes_on) + &facts(asked, property, goes_on);
+    let listing = facts(REFUSED, property, goes_on) + &facts(asked, property, goes_on);
     expect![[r#"
         n1, leading term 1, continues its transfer to n3 after the deadline
         n1 still waits until n3 has all of its log: n1 appends entry 3 and sends it to all (§5.3).
@@ -252,7 +253,7 @@ fn a_transfer_that_goes_on_is_listed_with_its_beginning() {
         n1, leading term 1, continues its transfer to n3 after the deadline
         n1 hands over to n3, which may take at most one election timeout: n1 prepares to hand over to n3, and accepts no new commands meanwhile (thesis §3.10).
         n1 still waits for n3, which it has asked to start an election: n1 asks n3, which has all of its log, to start an election at once (thesis §3.10).
-    "#]].assert_eq(&told);
+    "#]].assert_eq(&listing);
 }
 
 #[test]
@@ -263,7 +264,7 @@ fn a_log_that_is_behind_is_listed_with_its_leaders() {
     };
     let nothing = "cluster 3 seed 118\ntimeout n1\nwait leader\ncut n1 -> n3\nset a one\n";
     let property = Property::CatchUp;
-    let told = facts(REFUSED, property, behind) + &facts(nothing, property, behind);
+    let listing = facts(REFUSED, property, behind) + &facts(nothing, property, behind);
     expect![[r#"
         since 0.272s, n3 has been connected to the leader n1 without catching up
         n1 knows that n3 has the log up to entry 2: n1 becomes leader of term 1 with 2 votes of 3 (§5.2).
@@ -273,5 +274,5 @@ fn a_log_that_is_behind_is_listed_with_its_leaders() {
         the log of n3 is empty: The cluster begins with 3 nodes, all followers in term 0.
         n1 does not know of any entry on n3: n1 becomes leader of term 1 with 2 votes of 3 (§5.2).
         the log of n1 ends with entry 2: `set a one` of term 1: n1 appends entry 2 and sends it to all (§5.3).
-    "#]].assert_eq(&told);
+    "#]].assert_eq(&listing);
 }

@@ -8,8 +8,8 @@ use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::{Duration, RealTime, Time};
 use kvorum_script::Question;
 
-use super::{REPLAY_WORK_PER_PIECE, ask, told};
-use crate::tests::driver::go;
+use super::{REPLAY_WORK_PER_PIECE, ask, listing};
+use crate::tests::driver::{advance, go};
 use crate::view::Speed;
 use crate::{Input, Playground};
 
@@ -107,7 +107,7 @@ fn second(playground: &mut Playground) {
     let end = playground.now() + Duration::from_secs(1);
     while playground.now() < end {
         playground.apply(Input::Play).unwrap();
-        playground.apply(Input::Advance(RealTime::from_millis(1))).unwrap();
+        advance(playground, 1);
     }
     playground.apply(Input::Pause).unwrap();
 }
@@ -144,7 +144,7 @@ fn answers(playground: &mut Playground) -> String {
             let steps = explanation.answer.as_ref().map_or(0, Vec::len);
             let spots =
                 explanation.answer.iter().flatten().map(|step| format!("{:?}", step.spot.position));
-            let answer = told(&explanation) + &spots.collect::<String>();
+            let answer = listing(&explanation) + &spots.collect::<String>();
             write!(text, " {steps}:{:08x}", Digest::of(answer.as_bytes()).0 as u32).unwrap();
         }
         text.push('\n');
@@ -163,15 +163,11 @@ fn they_are_answered_as_they_always_were() {
             go(&mut playground, Input::Seek(Time::ZERO + Duration::from_secs(at))).unwrap();
             writeln!(text, " {at} s").unwrap();
             text += &answers(&mut playground);
-            let broken: Vec<_> = playground
-                .run()
-                .violations()
-                .iter()
-                .map(|(_, broken)| broken.property.name())
-                .collect();
+            let broken = playground.run().violations().iter();
+            let broken: Vec<_> = broken.map(|(_, broken)| broken.property.name()).collect();
             for property in broken {
                 let explanation = ask(&mut playground, Question::Broken(property));
-                let answer = Digest::of(told(&explanation).as_bytes());
+                let answer = Digest::of(listing(&explanation).as_bytes());
                 writeln!(text, "  {property} {:08x}", answer.0 as u32).unwrap();
             }
             let contradictions = format!("{:?}", playground.contradictions());

@@ -1,12 +1,12 @@
 //! A stretch of a branch gives the answers that the whole branch gives.
 
-use kvorum_determinism::time::{Duration, RealTime, Time};
+use kvorum_determinism::time::{Duration, Time};
 use kvorum_script::Question;
 use kvorum_script::recording::RunPosition;
 
 use super::super::{REPLAY_WORK_PER_PIECE, Stretch, slice};
 use super::ask;
-use crate::tests::driver::act;
+use crate::tests::driver::{act, advance};
 use crate::view::{Speed, Spot};
 use crate::{Input, Playground};
 
@@ -50,7 +50,7 @@ fn a_stretch_gives_the_answers_of_the_whole_branch() {
         for second in 1..=24 {
             while playground.now() < Time::ZERO + Duration::from_secs(second) {
                 playground.apply(Input::Play).unwrap();
-                playground.apply(Input::Advance(RealTime::from_millis(1))).unwrap();
+                advance(&mut playground, 1);
             }
             let line = match second {
                 3 => "set other one",

@@ -7,11 +7,11 @@ use super::*;
 #[test]
 fn a_link_opens_elsewhere_at_the_same_instant() {
     let mut playground = a_run();
-    go(&mut playground, Input::Seek(Time::from_micros(790_000))).unwrap();
+    seek(&mut playground, 790_000);
     let link = playground.bookmark().to_fragment();
     let mut other = playing(3, 1);
     pass(&mut other, 100);
-    open(&mut other, &link).unwrap();
+    go(&mut other, Input::Open(Box::new(Bookmark::parse(&link).unwrap().into()))).unwrap();
     assert_eq!(shown(&other), shown(&playground));
     assert!(other.view().clock.past && !other.is_playing());
     go(&mut other, Input::SeekEnd).unwrap();
@@ -60,8 +60,7 @@ fn a_run_that_plays_differently_here_keeps_every_action_at_its_time() {
         let mut bookmark = original.bookmark();
         bookmark.recording.actions[2].when.events += more;
         bookmark.digest = digest;
-        let mut other = playing(3, 1);
-        open(&mut other, &bookmark.to_fragment()).unwrap();
+        let other = from_link(&bookmark.to_fragment());
         assert_eq!(shown(&other), shown(&original));
         assert_eq!(other.recording(), original.recording());
         assert_eq!(other.view().branches[0].differs_from, Some(from), "{more} events more");
@@ -70,8 +69,7 @@ fn a_run_that_plays_differently_here_keeps_every_action_at_its_time() {
         assert!(remark.contains(&says), "{remark}");
         assert!(!other.is_past(), "its end is where it ends here");
     }
-    let mut same = playing(3, 1);
-    open(&mut same, &original.bookmark().to_fragment()).unwrap();
+    let same = from_link(&original.bookmark().to_fragment());
     assert_eq!((same.view().branches[0].differs_from, same.remark()), (None, None));
 }
 
@@ -79,14 +77,11 @@ fn a_run_that_plays_differently_here_keeps_every_action_at_its_time() {
 #[test]
 fn a_link_of_a_version_that_played_differently_is_opened_by_its_times() {
     let link = include_str!("../../../../../../tests/recorded/link-1-before-mending.txt").trim();
-    let mut playground = playing(3, 1);
-    open(&mut playground, link).unwrap();
-    let done: Vec<String> =
-        playground.recording().actions.iter().map(|timed| timed.action.to_string()).collect();
+    let playground = from_link(link);
     let lines =
         ["rule check-quorum off", "partition n3", "set color blue", "heal", "set shape round"];
-    assert_eq!(done, lines);
-    let shown = crate::formats::Bookmark::parse(link).unwrap().shown;
+    assert_eq!(commands(&playground), lines);
+    let shown = Bookmark::parse(link).unwrap().shown;
     assert_eq!(playground.instant().at, shown.at);
     assert!(playground.view().branches[0].differs_from.is_some());
     assert!(playground.verdicts().iter().all(|verdict| verdict.broken.is_none()));
@@ -108,8 +103,7 @@ fn a_branch_that_is_not_shown_loses_nothing_either() {
             && (0..2)
                 .all(|branch| now.branches[branch].played.at == kept.branches[branch].played.at)
     };
-    let mut playground = playing(3, 1);
-    go(&mut playground, Input::Open(Box::new(kept.clone()))).unwrap();
+    let mut playground = opened(kept.clone());
     assert!(is_whole(&playground), "the other branch was not played yet");
     for branch in [0, 1] {
         go(&mut playground, Input::Branch(branch)).unwrap();
@@ -122,8 +116,7 @@ fn a_branch_that_is_not_shown_loses_nothing_either() {
 
         // A reload keeps everything, and does not repeat the remark.
         let text = playground.archive().to_string();
-        let mut reloaded = playing(3, 1);
-        go(&mut reloaded, Input::Open(Box::new(Archive::parse(&text).unwrap()))).unwrap();
+        let reloaded = opened(Archive::parse(&text).unwrap());
         assert_eq!(shown(&reloaded), shown(&playground));
         assert_eq!(reloaded.archive().to_string(), text);
         assert_eq!(reloaded.view().branches, playground.view().branches);
@@ -138,9 +131,7 @@ fn a_link_to_just_before_an_action_opens_there() {
     let times: Vec<Time> = playground.recording().actions.iter().map(|act| act.when.at).collect();
     for at in times {
         go(&mut playground, Input::Seek(at - Duration::from_micros(1))).unwrap();
-        let link = playground.bookmark().to_fragment();
-        let mut other = playing(3, 1);
-        open(&mut other, &link).unwrap();
+        let other = from_link(&playground.bookmark().to_fragment());
         assert_eq!(shown(&other), shown(&playground));
     }
 }
@@ -148,7 +139,7 @@ fn a_link_to_just_before_an_action_opens_there() {
 #[test]
 fn a_stored_run_continues_where_it_was_left() {
     let mut playground = a_run();
-    go(&mut playground, Input::Seek(Time::from_micros(790_000))).unwrap();
+    seek(&mut playground, 790_000);
     act(&mut playground, "set shape circle");
     pass(&mut playground, 500);
     playground.apply(Input::Rename(1, " what\n if ".to_string())).unwrap();
@@ -156,9 +147,7 @@ fn a_stored_run_continues_where_it_was_left() {
     playground.apply(Input::Play).unwrap();
     let text = playground.archive().to_string();
 
-    let mut other = playing(3, 1);
-    let archive = Archive::parse(&text).unwrap();
-    go(&mut other, Input::Open(Box::new(archive))).unwrap();
+    let mut other = opened(Archive::parse(&text).unwrap());
     assert_eq!(shown(&other), shown(&playground));
     assert!(other.is_playing());
     assert_eq!(other.archive().to_string(), text);
