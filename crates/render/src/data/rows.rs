@@ -63,12 +63,12 @@ pub fn empty_store_words(node: &NodeView) -> String {
     }
 }
 
-/// For each node, at most `most` rows.
+/// For each node, at most `max` rows.
 #[inline(never)]
 pub fn store_rows(
     nodes: &[&NodeView],
     committed: Option<&CommittedData>,
-    most: usize,
+    max: usize,
 ) -> Vec<StoreRows> {
     let stores: Vec<NodeStore> = nodes.iter().map(|node| NodeStore::of(node)).collect();
     let is_ahead = |store: &&NodeStore| committed.is_some_and(|it| it.entries == store.node.store);
@@ -79,7 +79,7 @@ pub fn store_rows(
         let committed = committed?;
         lookup(&committed.entries, committed.len, key).or_else(|| ahead?.applied(key))
     };
-    let keys = choose_keys(&stores, ahead, committed, most);
+    let keys = choose_keys(&stores, ahead, committed, max);
     let rows_of = |store: &NodeStore| {
         let differs = committed.is_some_and(|it| it.differing.contains(&store.node.id));
         let row = |key: &String| {
@@ -97,7 +97,7 @@ pub fn store_rows(
         // If the node lacks some of the common keys, their rows go to its own.
         let own = store.node.store.iter().map(|(key, _)| key).filter(|key| !keys.contains(key));
         let candidates = keys.iter().chain(own).filter(|_| store.is_shown);
-        let mut rows: Vec<KeyRow> = candidates.filter_map(row).take(most).collect();
+        let mut rows: Vec<KeyRow> = candidates.filter_map(row).take(max).collect();
         tiny_sort::unstable::sort_by(&mut rows, |a, b| a.key.cmp(&b.key));
         let applied = rows.iter().filter(|row| row.applied.is_some()).count();
         let coming = store.new_keys().filter(|key| !keys.contains(key)).count();
@@ -111,13 +111,13 @@ fn choose_keys(
     stores: &[NodeStore],
     ahead: Option<&NodeStore>,
     committed: Option<&CommittedData>,
-    most: usize,
+    max: usize,
 ) -> Vec<String> {
     let shown = || stores.iter().filter(|store| store.is_shown);
     let (truth, len) = committed.map_or((&[][..], 0), |it| (&it.entries[..], it.len));
     let mut keys: Vec<String> = Vec::new();
     let mut take = |candidates: &mut dyn Iterator<Item = String>| {
-        while keys.len() < most
+        while keys.len() < max
             && let Some(key) = candidates.next()
         {
             if !keys.contains(&key) {
@@ -131,7 +131,7 @@ fn choose_keys(
         std::cmp::Reverse(store.node.log.last().map(|it| (it.term, it.index)))
     });
     let changed = |store: &NodeStore<'_>| {
-        store.writes(|_| true).map(|(_, write)| write.key).take(most).collect::<Vec<_>>()
+        store.writes(|_| true).map(|(_, write)| write.key).take(max).collect::<Vec<_>>()
     };
     let recent = latest.first().copied().or(ahead).map(changed).unwrap_or_default();
     take(&mut recent.iter().take(1).cloned());

@@ -31,12 +31,12 @@ impl Stage {
         panic!("the cards show {:?}", self.cards(3));
     }
 
-    fn until_cards(&mut self, most: usize, cards: [&str; 5]) {
-        self.until(|stage| stage.cards(most) == cards);
+    fn until_cards(&mut self, max: usize, cards: [&str; 5]) {
+        self.until(|stage| stage.cards(max) == cards);
     }
 
     /// Each card as text: `!` marks a value that is out of date, and brackets one that waits.
-    fn cards(&self, most: usize) -> Vec<String> {
+    fn cards(&self, max: usize) -> Vec<String> {
         let view = self.0.view();
         let nodes: Vec<&NodeView> = view.nodes.iter().collect();
         let row = |row: &KeyRow| {
@@ -50,7 +50,7 @@ impl Stage {
             let more = (store.more > 0).then(|| format!("+{}", store.more));
             store.rows.iter().map(row).chain(more).collect::<Vec<_>>().join(" ")
         };
-        store_rows(&nodes, view.committed.as_ref(), most).into_iter().map(card).collect()
+        store_rows(&nodes, view.committed.as_ref(), max).into_iter().map(card).collect()
     }
 
     fn labels(&self, shape: Shape) -> Vec<String> {

@@ -52,15 +52,15 @@ fn draw_throughput(svg: &mut Svg, plots: &Plots<'_>, has_commits: bool) {
     let answers = plots.steps(rate(|interval| interval.answers));
     let commits =
         if has_commits { plots.steps(rate(|interval| interval.commits)) } else { Vec::new() };
-    let most = scale_max([&answers, &commits], 1_000);
-    let y = |rate| HEIGHT - rate * HEIGHT / most;
+    let max = scale_max([&answers, &commits], 1_000);
+    let y = |rate| HEIGHT - rate * HEIGHT / max;
     let color = svg.colors.get("message-client");
     let paths = [
-        (plots.bars(&answers, most, HEIGHT), format!("fill=\"{color}\" fill-opacity=\"0.13\"")),
+        (plots.bars(&answers, max, HEIGHT), format!("fill=\"{color}\" fill-opacity=\"0.13\"")),
         (plots.line(&commits, y), line(color, "5 4")),
         (plots.line(&answers, y), line(color, "none")),
     ];
-    let ticks = [format!("{}/s", decimal(most)), decimal(most / 2), "0".to_string()];
+    let ticks = [format!("{}/s", decimal(max)), decimal(max / 2), "0".to_string()];
     let more = if has_commits { ", and committed entries (dashed)" } else { "" };
     draw_chart(svg, 0.0, &format!("Throughput: answered requests{more}"), &ticks, &paths);
 }
@@ -80,9 +80,9 @@ fn draw_latency(svg: &mut Svg, plots: &Plots<'_>, top: f64) {
 
 fn draw_elections(svg: &mut Svg, plots: &Plots<'_>, top: f64) {
     let candidacies = plots.steps(|interval| Some(interval.candidacies));
-    let most = scale_max([&candidacies, &[]], 1).max(2);
+    let max = scale_max([&candidacies, &[]], 1).max(2);
     let ink = svg.colors.get("ink-soft");
-    let mut paths = vec![(plots.bars(&candidacies, most, BANDS.0 - 4), format!("fill=\"{ink}\""))];
+    let mut paths = vec![(plots.bars(&candidacies, max, BANDS.0 - 4), format!("fill=\"{ink}\""))];
     let mut names = Vec::new();
     for (reign, to) in plots.reigns() {
         let color = svg.colors.term(reign.term);
@@ -93,7 +93,7 @@ fn draw_elections(svg: &mut Svg, plots: &Plots<'_>, top: f64) {
         }
     }
     let name = "Elections: candidates and leaders";
-    draw_chart(svg, top, name, &[most.to_string()], &paths);
+    draw_chart(svg, top, name, &[max.to_string()], &paths);
     let on_term = svg.colors.get("on-term");
     let unit = (WIDTH - LEFT - RIGHT) / plots::WIDTH as f64;
     for (left, name) in names {

@@ -3,6 +3,7 @@
 
 use kvorum_course::{Lesson, LessonStep, PlayedStep};
 
+use super::html_file;
 use super::sheet::marked;
 use super::stage::stage;
 use super::svg::escaped;
@@ -58,20 +59,7 @@ pub fn deck(lesson: &Lesson, played: &[PlayedStep]) -> String {
         slides +=
             &slide(&format!("<h1>What to remember</h1><ul>{}</ul>", items.collect::<String>()), "");
     }
-    format!(
-        "<!DOCTYPE html>
-<html xmlns=\"http://www.w3.org/1999/xhtml\" lang=\"en\">
-<head>
-<meta charset=\"utf-8\"/>
-<meta name=\"viewport\" content=\"width=device-width\"/>
-<title>{title}</title>
-<style>{STYLES}</style>
-</head>
-<body><main>
-{slides}</main><script>{SCRIPT}</script></body>
-</html>
-"
-    )
+    html_file(&title, STYLES, &format!("<main>\n{slides}</main><script>{SCRIPT}</script>"))
 }
 
 /// The content of each slide of a step.

@@ -12,8 +12,7 @@ const COLUMNS: [f64; 3] = [20.0, 240.0, 680.0];
 /// `heads` are the headings of the two value columns.
 pub(super) fn differences(nodes: &[NodeDifference], heads: [&str; 2], title: &str) -> String {
     let rows: usize = nodes.iter().map(|node| node.rows.len() + 2).sum();
-    let rows = f64::from(u32::try_from(rows.max(2)).unwrap_or(u32::MAX));
-    let mut svg = Svg::new((WIDTH, rows * ROW + 30.0), title);
+    let mut svg = Svg::new((WIDTH, rows.max(2) as f64 * ROW + 30.0), title);
     let (ink, faint, line) =
         (svg.colors.get("ink"), svg.colors.get("ink-faint"), svg.colors.get("line"));
     let (small, value, name) =

@@ -26,8 +26,8 @@ pub fn frame(Frame { at, sentence, view, motion }: &Frame) -> String {
 }
 
 /// A sentence in two lines, of which the first has at most so many letters.
-fn two_lines(sentence: &str, most: usize) -> [&str; 2] {
-    let Some((end, _)) = sentence.char_indices().nth(most) else { return [sentence, ""] };
+fn two_lines(sentence: &str, max: usize) -> [&str; 2] {
+    let Some((end, _)) = sentence.char_indices().nth(max) else { return [sentence, ""] };
     let space = sentence[..end].rfind(' ').unwrap_or(end);
     [&sentence[..space], sentence[space..].trim_start()]
 }
@@ -99,6 +99,9 @@ struct Area {
 impl Area {
     /// The bounding box of the changed pixels: everything for the first frame, and one pixel if nothing changed.
     fn of_change(pixels: &[u8], before: &[u8]) -> Self {
+        if before.is_empty() {
+            return Self { left: 0, top: 0, width: SIZE.0.into(), height: SIZE.1.into() };
+        }
         let row = usize::from(SIZE.0) * 4;
         let rows = pixels.chunks(row).zip(before.chunks(row));
         let changed = |(y, (new, old)): (usize, (&[u8], &[u8]))| {
@@ -109,9 +112,6 @@ impl Area {
             Some((y, first, last))
         };
         let changed: Vec<_> = rows.enumerate().filter_map(changed).collect();
-        if before.is_empty() {
-            return Self { left: 0, top: 0, width: SIZE.0.into(), height: SIZE.1.into() };
-        }
         let top = changed.first().map_or(0, |(y, ..)| *y);
         let bottom = changed.last().map_or(0, |(y, ..)| *y);
         let left = changed.iter().map(|(_, first, _)| *first).min().unwrap_or(0);

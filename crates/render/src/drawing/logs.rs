@@ -13,14 +13,13 @@ const ROW: f64 = 40.0;
 const COLUMN: f64 = 36.0;
 
 pub(super) fn logs(view: &View, title: &str) -> String {
-    let rows = u32::try_from(view.nodes.len()).unwrap_or(u32::MAX);
-    let mut svg = Svg::new((WIDTH, TOP + ROW * f64::from(rows) + 40.0), title);
+    let mut svg = Svg::new((WIDTH, TOP + ROW * view.nodes.len() as f64 + 40.0), title);
     let (ink, faint, line) =
         (svg.colors.get("ink"), svg.colors.get("ink-faint"), svg.colors.get("line"));
     let last = view.nodes.iter().map(|node| node.log_len).max().unwrap_or_default().max(1);
     // About thirty columns.
-    let most = ((WIDTH - LEFT - 20.0) / COLUMN) as u64;
-    let first = (last + 1).saturating_sub(most).max(1);
+    let max = ((WIDTH - LEFT - 20.0) / COLUMN) as u64;
+    let first = (last + 1).saturating_sub(max).max(1);
     let x = |index: u64| LEFT + COLUMN * (index - first) as f64;
     let (small, name) = (TextStyle::sans(12.0), TextStyle::sans(16.0).bold());
     svg.text((20.0, 28.0), small, faint, "Node");

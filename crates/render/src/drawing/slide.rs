@@ -13,10 +13,10 @@ pub const SLIDE: (f64, f64) = (1280.0, 720.0);
 const MARGIN: f64 = 20.0;
 const LINE_HEIGHT: f64 = 1.3;
 
-/// A caption gets the largest of these sizes at which it has no more lines than stated. Sizes are parts of the picture's width.
+/// A caption gets the largest of these sizes at which it has no more lines than stated. Each number divides the picture's width.
 const SIZES: [(f64, usize); 3] = [(48.0, 2), (58.0, 4), (72.0, usize::MAX)];
 
-/// What a step says once it has played: its sentence, or its question with the right answer and the reason.
+/// The caption of a step that has played: its sentence, or its question with the right answer and the reason.
 pub fn caption_of(step: &LessonStep, played: &PlayedStep) -> String {
     let right = step.choices.as_ref().zip(played.right).and_then(|(all, right)| all.get(right));
     let right = right.map(|choice| format!("✓ {}.", choice.label.trim_end_matches('.')));
@@ -26,10 +26,10 @@ pub fn caption_of(step: &LessonStep, played: &PlayedStep) -> String {
 
 pub fn slide(view: &View, motion: &Motion, caption: &str, (width, height): (f64, f64)) -> String {
     let caption = caption.replace('`', "");
-    let fitted = SIZES.into_iter().find_map(|(part, most)| {
+    let fitted = SIZES.into_iter().find_map(|(part, max)| {
         let style = TextStyle::sans((width / part).round());
         let lines = wrapped(&caption, ((width - 2.0 * MARGIN) / style.letter()) as usize);
-        (lines.len() <= most).then_some((style, lines))
+        (lines.len() <= max).then_some((style, lines))
     });
     let mut svg = Svg::new((width, height), &caption);
     let Some((style, lines)) = fitted else { return svg.finish() };
@@ -45,11 +45,11 @@ pub fn slide(view: &View, motion: &Motion, caption: &str, (width, height): (f64,
 }
 
 /// Breaks a text into lines of at most this many columns, at a space if a line has one.
-fn wrapped(text: &str, most: usize) -> Vec<String> {
+fn wrapped(text: &str, max: usize) -> Vec<String> {
     let (mut lines, mut line) = (Vec::new(), String::new());
     for letter in text.chars() {
         line.push(letter);
-        if columns(&line) > most {
+        if columns(&line) > max {
             let end = line.rfind(' ').unwrap_or(line.len() - letter.len_utf8());
             let rest = line.split_off(end).trim_start().to_string();
             lines.push(std::mem::replace(&mut line, rest));

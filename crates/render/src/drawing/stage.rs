@@ -56,8 +56,7 @@ pub fn stage(view: &View, motion: &Motion, (width, height): (f64, f64), title: &
 /// A small label whose left end is at this point, on the edge of a card.
 fn draw_tag(svg: &mut Svg, (x, y): (f64, f64), words: &str, (ground, ink): (&str, &str)) {
     let style = TextStyle::sans(11.0).bold().at("middle");
-    let letters = f64::from(u32::try_from(words.chars().count()).unwrap_or(40));
-    let width = letters * style.letter() + 14.0;
+    let width = words.chars().count() as f64 * style.letter() + 14.0;
     let place = Rect::around(x + width / 2.0, y, (width, 18.0));
     svg.rect(&place, 9.0, &format!("fill=\"{ground}\" stroke=\"{ink}\""));
     svg.text((place.x, y + 4.0), style, ink, words);
@@ -159,8 +158,7 @@ impl Card<'_> {
         if !self.node.has(Part::Term) {
             return;
         }
-        let letters = f64::from(u32::try_from(words.len()).unwrap_or(20));
-        let (width, height) = (letters * style.letter() + 10.0, style.size + 7.0);
+        let (width, height) = (words.len() as f64 * style.letter() + 10.0, style.size + 7.0);
         let place = Rect::around(right - width / 2.0, top + height / 2.0, (width, height));
         let (ground, ink) = (svg.colors.term(self.node.term), svg.colors.get("on-term"));
         svg.rect(&place, 6.0, &format!("fill=\"{ground}\""));
@@ -191,12 +189,8 @@ impl Card<'_> {
             return;
         }
         if place.width > 60.0 {
-            self.draw_term(
-                svg,
-                (right, top + 4.0),
-                &format!("T{}", node.term),
-                TextStyle::mono(10.0),
-            );
+            let term = format!("T{}", node.term);
+            self.draw_term(svg, (right, top + 4.0), &term, TextStyle::mono(10.0));
         }
         if row.is_some() && place.height < 50.0 {
             return;
@@ -221,7 +215,6 @@ impl Card<'_> {
         self.draw_term(svg, (right, top + 7.0), &format!("term {}", node.term), mono);
         let vote = shown_vote(node).filter(|_| is_full).map(|vote| format!("vote {vote}"));
         let letters = vote.as_ref().map_or(0, String::len);
-        // A few letters: it fits.
         let room = right - beside - letters as f64 * mono.letter() - 4.0;
         let role = cut(&role_words(node), small, room);
         svg.text((beside, top + 40.0), small.bold(), self.role_color(svg), &role);
@@ -306,13 +299,13 @@ impl Card<'_> {
         let width = (11.0 + 6.8 * digits).max(19.0);
         let room = place.width - 24.0 - 14.0;
         // A card has between 1 and 20 of them.
-        let most = (room / (width + 4.0)).floor().clamp(1.0, 20.0) as usize;
+        let max = (room / (width + 4.0)).floor().clamp(1.0, 20.0) as usize;
         let mut x = left;
-        if node.log_len > most as u64 {
+        if node.log_len > max as u64 {
             svg.text((x, top + 14.0), TextStyle::sans(12.0), faint, "…");
             x += 14.0;
         }
-        for entry in node.log.iter().rev().take(most).rev() {
+        for entry in node.log.iter().rev().take(max).rev() {
             draw_entry(svg, (x, top), (width, 4.0), entry, &entry.index.to_string());
             x += width + 4.0;
         }

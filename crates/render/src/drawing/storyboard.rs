@@ -24,12 +24,9 @@ pub fn storyboard(title: &str, storyboard: &Storyboard) -> String {
             counted(count as u64, "key instant", "key instants")
         ),
     };
-    let left_out: Vec<String> = left_out
-        .iter()
-        .map(|(kind, shown, all)| {
-            format!(" Of {all} “{}” instants, {shown} are shown.", kind_words(*kind))
-        })
-        .collect();
+    let left_out = left_out.iter().map(|(kind, shown, all)| {
+        format!(" Of {all} “{}” instants, {shown} are shown.", kind_words(*kind))
+    });
     let figures: String = instants.iter().map(figure).collect();
     format!(
         "<!DOCTYPE html>
@@ -61,7 +58,7 @@ figcaption p {{ margin: 4px 0; }}
         sans = colors.get("sans"),
         ink = colors.get("ink"),
         line = colors.get("line"),
-        left_out = left_out.concat(),
+        left_out = left_out.collect::<String>(),
     )
 }
 

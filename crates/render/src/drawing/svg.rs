@@ -164,9 +164,9 @@ pub fn escaped(text: &str) -> String {
 /// Truncates a text to fit into `room` pixels.
 pub(super) fn cut(text: &str, style: TextStyle, room: f64) -> String {
     // A card or a stage is a few hundred letters wide at most.
-    let most = (room / style.letter()).clamp(1.0, 1_000.0) as usize;
-    if text.chars().count() <= most {
+    let max = (room / style.letter()).clamp(1.0, 1_000.0) as usize;
+    if text.chars().count() <= max {
         return text.to_string();
     }
-    text.chars().take(most - 1).chain(['…']).collect()
+    text.chars().take(max - 1).chain(['…']).collect()
 }

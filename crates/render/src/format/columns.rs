@@ -12,19 +12,19 @@ pub fn columns(text: &str) -> usize {
     text.chars().map(width).sum()
 }
 
-/// The beginning of a text that fits into `most` columns, with an ellipsis if something is left out. The empty text is
+/// The beginning of a text that fits into `max` columns, with an ellipsis if something is left out. The empty text is
 /// `""`, so that it can be seen.
-pub fn fitted(text: &str, most: usize) -> String {
+pub fn fitted(text: &str, max: usize) -> String {
     if text.is_empty() {
         return "\"\"".to_string();
     }
-    if columns(text) <= most {
+    if columns(text) <= max {
         return text.to_string();
     }
     let mut used = 1;
     let fits = |letter: &char| {
         used += width(*letter);
-        used <= most
+        used <= max
     };
     text.chars().take_while(fits).chain(['…']).collect()
 }

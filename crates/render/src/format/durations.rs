@@ -14,10 +14,10 @@ pub fn span(span: Duration) -> String {
 }
 
 /// `10–20 ms`, `2 ms`.
-pub fn latency_words((least, most): (Duration, Duration)) -> String {
-    match least == most {
-        true => millis(most),
-        false => format!("{}–{}", number_of_millis(least), millis(most)),
+pub fn latency_words((min, max): (Duration, Duration)) -> String {
+    match min == max {
+        true => millis(max),
+        false => format!("{}–{}", number_of_millis(min), millis(max)),
     }
 }
 

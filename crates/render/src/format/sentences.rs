@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use kvorum_playground::view::excerpt;
 use kvorum_raft::NodeId;
 
 /// Turns an error message into a sentence, with a capital and a period.
@@ -12,7 +13,7 @@ pub fn sentence(text: &str) -> String {
     };
     // A node's name stays as it is.
     let is_name = first == 'n' && text[1..].starts_with(|next: char| next.is_ascii_digit());
-    let first = if is_name { first.to_string() } else { first.to_ascii_uppercase().to_string() };
+    let first = if is_name { first } else { first.to_ascii_uppercase() };
     let end = if text.ends_with(['.', '!', '?']) { "" } else { "." };
     format!("{first}{}{end}", letters.as_str())
 }
@@ -28,9 +29,8 @@ pub enum Piece<'a> {
 /// Truncates long commands and values (in backticks), for places with little room.
 pub fn brief(text: &str) -> String {
     const MAX_CODE_CHARS: usize = 60;
-    let part = |(number, part): (usize, &str)| match part.char_indices().nth(MAX_CODE_CHARS) {
-        Some((end, _)) if number % 2 == 1 => format!("{}…", &part[..end]),
-        _ => part.to_string(),
+    let part = |(number, part): (usize, &str)| {
+        if number % 2 == 1 { excerpt(&part, MAX_CODE_CHARS) } else { part.to_string() }
     };
     text.split('`').enumerate().map(part).collect::<Vec<_>>().join("`")
 }

@@ -99,7 +99,7 @@ pub fn committed_words(committed: Option<&CommittedData>) -> String {
         // A node that lags behind an empty store misses no data.
         return "Committed data".to_string();
     }
-    let told = |nodes: &[NodeId], one: &str, many: &str| match nodes {
+    let phrase = |nodes: &[NodeId], one: &str, many: &str| match nodes {
         [] => String::new(),
         [node] => format!(" · {node} {one}"),
         [first, second] => format!(" · {first} {second} {many}"),
@@ -107,8 +107,8 @@ pub fn committed_words(committed: Option<&CommittedData>) -> String {
     };
     format!(
         "Committed data{}{}",
-        told(differing, "differs", "differ"),
-        told(lagging, "lags", "lag")
+        phrase(differing, "differs", "differ"),
+        phrase(lagging, "lags", "lag")
     )
 }
 
@@ -123,13 +123,10 @@ pub fn blocked_words(on: &BlockedOn) -> String {
         }
         BlockedOn::LostEntries { leader, .. } => format!("lost entries {leader} expects"),
         BlockedOn::Unheard { leader } => format!("can't answer {leader}"),
-        BlockedOn::Votes { in_reach, .. } => {
+        BlockedOn::Votes { in_reach, .. } | BlockedOn::Copies { in_reach, .. } => {
             let half = in_reach.half_that_lacks_most();
-            format!("can get {} of {} votes", half.agree, half.needed)
-        }
-        BlockedOn::Copies { in_reach, .. } => {
-            let half = in_reach.half_that_lacks_most();
-            format!("can get {} of {} copies", half.agree, half.needed)
+            let what = if matches!(on, BlockedOn::Votes { .. }) { "votes" } else { "copies" };
+            format!("can get {} of {} {what}", half.agree, half.needed)
         }
         BlockedOn::Learner { learner, .. } => format!("waits for {learner}"),
         BlockedOn::Change(_) => "change not committed".to_string(),

@@ -140,10 +140,8 @@ impl Layout {
     /// The best layout for these nodes on a stage of this size.
     pub fn new(width: f64, height: f64, nodes: &[NodeId]) -> Self {
         let stage = (width.max(180.0), height.max(172.0));
-        let sizes = || {
-            let most = nodes.len();
-            SIZES.iter().filter(move |size| most <= MAX_FULL_CARDS || size.3 == Density::Compact)
-        };
+        let is_few = nodes.len() <= MAX_FULL_CARDS;
+        let sizes = || SIZES.iter().filter(move |size| is_few || size.3 == Density::Compact);
         let curves = [2.0, 2.6, 3.6, 6.0].map(Curve::new);
         let ring = |size| Self::ring(stage, nodes, size, &curves);
         // Prefer a ring, where few paths cross a card. If the stage is too small, as on a phone, use rows.
@@ -332,11 +330,9 @@ impl CardRing {
     fn places(&self, curve: &Curve, count: usize) -> Vec<Rect> {
         let points = self.points(curve);
         let total = points.last().map_or(0.0, |last| last.2);
-        let count_f = f64::from(u32::try_from(count).unwrap_or(u32::MAX));
         let first = if count.is_multiple_of(2) { 0.5 } else { 0.0 };
         let place = |number: usize| {
-            let number_f = f64::from(u32::try_from(number).unwrap_or(u32::MAX));
-            let around = (number_f + first) / count_f;
+            let around = (number as f64 + first) / count as f64;
             // The left half mirrors the right one exactly.
             // Subtract a little against rounding errors, so that the same point is found on both sides of a quarter.
             let wanted = 2.0 * around.min(1.0 - around) * total - 1e-6;

@@ -2,6 +2,7 @@
 
 use kvorum_determinism::time::{Duration, Time};
 use kvorum_playground::history::operation_history::{Bar, KeyHistory, Operations};
+use kvorum_playground::view::excerpt;
 
 use crate::geometry::axis::{Axis, SPANS};
 
@@ -28,8 +29,11 @@ pub fn known_span(operations: &Operations, now: Time) -> Duration {
 
 /// The height of the whole diagram.
 pub fn height(operations: &Operations) -> f64 {
-    let rows = |history: &KeyHistory| TITLE + history.rows as f64 * ROW + GAP;
-    TOP + BOTTOM + operations.keys.iter().map(rows).sum::<f64>()
+    TOP + BOTTOM + operations.keys.iter().map(key_height).sum::<f64>()
+}
+
+fn key_height(history: &KeyHistory) -> f64 {
+    TITLE + history.rows as f64 * ROW + GAP
 }
 
 /// The positions of the bars.
@@ -60,7 +64,7 @@ impl Chart {
         let mut top = TOP;
         operations.keys.iter().map(move |history| {
             let here = top;
-            top += TITLE + history.rows as f64 * ROW + GAP;
+            top += key_height(history);
             (here, history)
         })
     }
@@ -78,8 +82,5 @@ pub fn room_beside(dot: Option<f64>, (left, right): (f64, f64), wide: f64) -> Op
 /// Truncates a text to fit into a diagram.
 pub fn shortened(text: &str) -> String {
     const MAX_CHARS: usize = 28;
-    match text.char_indices().nth(MAX_CHARS) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_string(),
-    }
+    excerpt(&text, MAX_CHARS)
 }

@@ -61,12 +61,12 @@ impl Plots<'_> {
         path
     }
 
-    /// Filled bars, where the value `most` has the full `height`.
-    pub fn bars(&self, steps: &[ChartStep], most: u64, height: u64) -> String {
+    /// Filled bars, where the value `max` has the full `height`.
+    pub fn bars(&self, steps: &[ChartStep], max: u64, height: u64) -> String {
         let mut path = String::new();
         for (from, to, value) in steps {
             if let Some(value) = value.filter(|value| *value > 0) {
-                let y = height - value * height / most;
+                let y = height - value * height / max;
                 path += &format!("M{} {height}V{y}H{}V{height}Z", self.x(*from), self.x(*to));
             }
         }

@@ -12,10 +12,13 @@ pub const HEIGHT: u64 = 100;
 /// A segment of a chart: its start, its end, and its value if known.
 pub type ChartStep = (Time, Time, Option<u64>);
 
-/// The top of the scale: a round number that is at least every value and `least`.
-pub fn scale_max(series: [&[ChartStep]; 2], least: u64) -> u64 {
-    let greatest = series.iter().flat_map(|steps| steps.iter().filter_map(|(.., value)| *value));
-    round_up(greatest.max().unwrap_or_default().max(least), 1)
+/// The top of the scale: a round number that is at least every value and `min`.
+pub fn scale_max(series: [&[ChartStep]; 2], min: u64) -> u64 {
+    round_up(values(series).max().unwrap_or_default().max(min), 1)
+}
+
+fn values(series: [&[ChartStep]; 2]) -> impl Iterator<Item = u64> {
+    series.into_iter().flatten().filter_map(|(.., value)| *value)
 }
 
 /// The smallest round number that is at least `wanted` and at least `unit`, a power of ten.
@@ -45,10 +48,8 @@ pub struct Decades {
 
 impl Decades {
     pub fn of(series: [&[ChartStep]; 2]) -> Self {
-        let values =
-            || series.iter().flat_map(|steps| steps.iter().filter_map(|(.., value)| *value));
-        let from = values().min().and_then(u64::checked_ilog10).unwrap_or(3);
-        let to = values().max().and_then(u64::checked_ilog10).unwrap_or(3);
+        let from = values(series).min().and_then(u64::checked_ilog10).unwrap_or(3);
+        let to = values(series).max().and_then(u64::checked_ilog10).unwrap_or(3);
         Self { from, to: to + 1 }
     }
 

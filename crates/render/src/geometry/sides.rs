@@ -71,13 +71,13 @@ fn bands(
     let free_height = whole.height - BUTTON - mark_room - 2.0 * MARGIN;
     let room = axis.turn((whole.width - 2.0 * MARGIN, free_height));
     // A negative number becomes 0.
-    let most = ((room.1 + gap) / (card.1 + gap)) as usize;
-    if most == 0 {
+    let max = ((room.1 + gap) / (card.1 + gap)) as usize;
+    if max == 0 {
         return None;
     }
     let lanes = lanes(whole, sides, axis, |count| {
         let square = if is_square { (count as f64).sqrt().round() as usize } else { 1 };
-        count.div_ceil(most).max(square)
+        count.div_ceil(max).max(square)
     });
     let cracks = (lanes.len() - 1) as f64;
     let gaps = lanes.iter().map(|side| side.len() - 1).sum::<usize>() as f64;
@@ -156,7 +156,7 @@ pub fn grounds(layout: &Layout, sides: &[Vec<NodeId>]) -> Option<Grounds> {
         let padding = 2.0 * (narrowest / 2.0 - 6.0).min(MAX_PADDING);
         let padded = |it: &Rect| {
             let margin = [it.left(), it.top(), layout.width - it.left() - it.width];
-            let padding = margin.into_iter().fold(padding, |least, it| least.min(2.0 * it - 4.0));
+            let padding = margin.into_iter().fold(padding, |min, it| min.min(2.0 * it - 4.0));
             Rect { width: it.width + padding, height: it.height + padding, ..*it }
         };
         let length = axis.turn((layout.width, layout.height - BUTTON - MARGIN / 2.0)).1;

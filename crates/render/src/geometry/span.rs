@@ -48,12 +48,12 @@ impl Span {
 
 /// The greatest round width below this one.
 fn round_below(width: Duration) -> Duration {
-    let least = Duration::from_micros(1);
-    let mut unit = least;
+    let min = Duration::from_micros(1);
+    let mut unit = min;
     while unit * 10 < width {
         unit = unit * 10;
     }
-    [5, 2, 1].into_iter().map(|step| unit * step).find(|round| *round < width).unwrap_or(least)
+    [5, 2, 1].into_iter().map(|step| unit * step).find(|round| *round < width).unwrap_or(min)
 }
 
 /// Adds a margin to a span, and rounds it up.

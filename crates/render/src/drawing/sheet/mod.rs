@@ -5,6 +5,7 @@ mod styles;
 
 use kvorum_course::{Worksheet, WorksheetQuestion};
 
+use super::html_file;
 use super::stage::stage;
 use super::svg::escaped;
 use crate::format::glossary::words_in;
@@ -27,25 +28,15 @@ pub fn sheet(sheet: &Worksheet, reader: Reader) -> String {
     let title = escaped(&sheet.heading.title);
     let questions: String = (1..).zip(&sheet.questions).map(question).collect();
     let key = if reader == Reader::Teacher { key(sheet) } else { String::new() };
-    format!(
-        "<!DOCTYPE html>
-<html xmlns=\"http://www.w3.org/1999/xhtml\" lang=\"en\">
-<head>
-<meta charset=\"utf-8\"/>
-<meta name=\"viewport\" content=\"width=device-width\"/>
-<title>{title}</title>
-<style>{styles}</style>
-</head>
-<body><main>
+    let words = words(sheet);
+    let body = format!(
+        "<main>
 <h1>{title}</h1>
 <p>Predict what happens, and say why. Each picture shows the cluster just before the events of its question.</p>
 <p class=\"name\">Name</p>
-{questions}{words}{key}</main></body>
-</html>
-",
-        styles = styles::STYLES,
-        words = words(sheet),
-    )
+{questions}{words}{key}</main>"
+    );
+    html_file(&title, styles::STYLES, &body)
 }
 
 fn question((number, question): (usize, &WorksheetQuestion)) -> String {
