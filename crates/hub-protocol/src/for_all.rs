@@ -9,7 +9,7 @@ pub fn for_all(sentence: &str) -> String {
     let words = sentence.split(' ').map(|word| {
         let end = word.find(|c: char| !c.is_alphabetic()).unwrap_or(word.len());
         let (bare, rest) = word.split_at(end);
-        let told = match bare {
+        let rewritten = match bare {
             "You" => "We",
             "Your" => "Our",
             "your" => "our",
@@ -20,7 +20,7 @@ pub fn for_all(sentence: &str) -> String {
             _ => bare,
         };
         before = bare;
-        format!("{told}{rest}")
+        format!("{rewritten}{rest}")
     });
     words.collect::<Vec<_>>().join(" ")
 }
@@ -33,20 +33,20 @@ mod tests {
 
     #[test]
     fn a_class_is_told_what_is_done_for_all() {
-        for (sentence, told) in [
+        for (sentence, rewritten) in [
             ("You write city = Rome.", "We write city = Rome."),
             ("n1 answers you. Your write is safe.", "n1 answers us. Our write is safe."),
             ("It redirects you to n1, and you wait.", "It redirects us to n1, and we wait."),
             ("n4 asks: would you vote for me?", "n4 asks: would you vote for me?"),
         ] {
-            assert_eq!(for_all(sentence), told);
+            assert_eq!(for_all(sentence), rewritten);
         }
         for entry in LESSONS {
             let steps = Lesson::parse(entry.text).unwrap().steps;
-            for told in steps.iter().map(|step| for_all(&step.sentence)) {
-                let words = format!(" {told}");
+            for rewritten in steps.iter().map(|step| for_all(&step.sentence)) {
+                let words = format!(" {rewritten}");
                 for wrong in [" You ", " our you", " us write", " us ask", " to we", " us have"] {
-                    assert!(!words.contains(wrong), "{told}");
+                    assert!(!words.contains(wrong), "{rewritten}");
                 }
             }
         }

@@ -1,4 +1,4 @@
-//! What the hub of `kvorum nodes FOLDER` tells its page about the lab's build. The page asks over HTTP, since any tab may
+//! The status of the lab's build under `kvorum nodes FOLDER`. The page asks the hub over HTTP, since any tab may
 //! follow the lab, not only the host of the live run.
 
 use std::fmt;

@@ -172,9 +172,9 @@ pub fn write<T: Message>(message: &T) -> Vec<u8> {
     [&message.since().to_le_bytes()[..], &content].concat()
 }
 
-/// Reads exactly one message of at most `most` bytes. The length is checked before anything is parsed.
-pub fn read<T: DeserializeOwned>(bytes: &[u8], most: usize) -> Result<T, MessageError> {
-    if bytes.len() > most {
+/// Reads exactly one message of at most `max` bytes. The length is checked before anything is parsed.
+pub fn read<T: DeserializeOwned>(bytes: &[u8], max: usize) -> Result<T, MessageError> {
+    if bytes.len() > max {
         return Err(MessageError::TooLong);
     }
     let (version, content) = bytes.split_first_chunk().ok_or(MessageError::Damaged)?;

@@ -34,26 +34,26 @@ impl RunUpdate {
     /// The inputs that apply the changes to a playground that mirrors the run. Fails if the run or the lines don't
     /// parse.
     pub fn for_mirror(&self, mirror: &Playground) -> Result<Vec<Input>, RecordingError> {
-        let mut told = Vec::new();
+        let mut updates = Vec::new();
         if let Some(text) = &self.run {
             let Archive { behavior, mut branches, current, .. } = Archive::parse(text)?;
             // `current` is a valid index in every parsed archive.
             let mut recording = branches.swap_remove(current).recording;
             recording.actions.extend(recording.parse_more(&self.lines)?);
             // The sender omits the behavior only if it is the first.
-            told.push(MirrorUpdate::Run(recording, behavior.unwrap_or(Behavior::FIRST)));
+            updates.push(MirrorUpdate::Run(recording, behavior.unwrap_or(Behavior::FIRST)));
         } else if !self.lines.is_empty() {
-            told.push(MirrorUpdate::Actions(mirror.recording().parse_more(&self.lines)?));
+            updates.push(MirrorUpdate::Actions(mirror.recording().parse_more(&self.lines)?));
         }
         let Position { events, at, done, digest, playing, speed } = self.position;
-        told.push(MirrorUpdate::Position {
+        updates.push(MirrorUpdate::Position {
             instant: Instant { events, at: Time::from_micros(at) },
             done: done.and_then(|done| usize::try_from(done).ok()),
             digest: Digest(digest),
             playing,
             speed: Speed::new(speed),
         });
-        Ok(told.into_iter().map(Input::Mirror).collect())
+        Ok(updates.into_iter().map(Input::Mirror).collect())
     }
 }
 
@@ -70,7 +70,7 @@ pub enum Extent {
 #[derive(Debug)]
 pub struct UpdateTracker {
     extent: Extent,
-    told: Option<LastUpdate>,
+    sent: Option<LastUpdate>,
 }
 
 /// The state at the last update.
@@ -86,12 +86,12 @@ struct LastUpdate {
 
 impl UpdateTracker {
     pub fn new(extent: Extent) -> Self {
-        Self { extent, told: None }
+        Self { extent, sent: None }
     }
 
     /// Makes the next update contain everything, for a new listener.
     pub fn begin_anew(&mut self) {
-        self.told = None;
+        self.sent = None;
     }
 
     /// The changes since the last call; `None` if there are none, or while another run is being opened.
@@ -108,18 +108,18 @@ impl UpdateTracker {
             last_action: actions.last().cloned(),
             position: Position::of(playground),
         };
-        let has_grown = self.told.as_ref().filter(|told| {
-            let last = told.actions.checked_sub(1).and_then(|last| actions.get(last));
-            (told.run, told.branch, told.branches) == (now.run, now.branch, now.branches)
-                && told.actions <= now.actions
-                && last == told.last_action.as_ref()
+        let has_grown = self.sent.as_ref().filter(|sent| {
+            let last = sent.actions.checked_sub(1).and_then(|last| actions.get(last));
+            (sent.run, sent.branch, sent.branches) == (now.run, now.branch, now.branches)
+                && sent.actions <= now.actions
+                && last == sent.last_action.as_ref()
         });
         let (run, lines) = match has_grown {
-            Some(told) if told.actions == now.actions && told.position == now.position => {
+            Some(sent) if sent.actions == now.actions && sent.position == now.position => {
                 return None;
             }
-            Some(told) => {
-                let lines = actions[told.actions..].iter().map(|action| format!("{action}\n"));
+            Some(sent) => {
+                let lines = actions[sent.actions..].iter().map(|action| format!("{action}\n"));
                 (None, lines.collect())
             }
             None => {
@@ -129,7 +129,7 @@ impl UpdateTracker {
             }
         };
         let position = now.position;
-        self.told = Some(now);
+        self.sent = Some(now);
         Some(RunUpdate { run, lines, position })
     }
 }

@@ -102,11 +102,11 @@ impl PreparedQuestion {
                 "the questions are longer than {MAX_QUESTIONS_CHARS} characters"
             ));
         }
-        let finish = |written: RawQuestion| {
-            let line = Some(written.line);
-            written.finish().map_err(|why| BadQuestions { line, why })
+        let finish = |raw: RawQuestion| {
+            let line = Some(raw.line);
+            raw.finish().map_err(|why| BadQuestions { line, why })
         };
-        written(text)?.into_iter().map(finish).collect()
+        raw_questions(text)?.into_iter().map(finish).collect()
     }
 
     /// Reads a question from the two fields of a form. Each line of `answers` is one, with or without a bullet, or the reason.
@@ -139,7 +139,7 @@ impl PreparedQuestion {
     }
 }
 
-fn written(text: &str) -> Result<Vec<RawQuestion>, BadQuestions> {
+fn raw_questions(text: &str) -> Result<Vec<RawQuestion>, BadQuestions> {
     let mut questions: Vec<RawQuestion> = Vec::new();
     let mut follows_gap = true;
     for (number, whole) in (1..).zip(text.lines()) {
@@ -244,7 +244,7 @@ impl RawQuestion {
             }
         }
         let choices: Vec<String> = self.choices.iter().map(|it| it.label.clone()).collect();
-        let (most, longest) = (LIMITS.choices, LIMITS.question_letters);
+        let (max, longest) = (LIMITS.choices, LIMITS.question_letters);
         let texts = choices.iter().chain([&self.text]).chain(&self.because);
         let is_long = texts.map(|text| text.chars().count()).max() > Some(longest);
         let is_double = |place: usize| choices[..place].contains(&choices[place]);
@@ -254,8 +254,8 @@ impl RawQuestion {
                 (a title begins with #)"
                     .to_string(),
             );
-        } else if choices.len() > most {
-            return Err(format!("this question has more than {most} answers"));
+        } else if choices.len() > max {
+            return Err(format!("this question has more than {max} answers"));
         } else if choices.iter().any(String::is_empty) || (0..choices.len()).any(is_double) {
             return Err("an answer to this question is empty, or appears twice".to_string());
         } else if is_long {

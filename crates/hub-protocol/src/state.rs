@@ -40,8 +40,9 @@ pub struct ClassQuestion {
 impl ClassQuestion {
     /// Whether it equals another question, and its answers have not been revealed.
     pub fn is_same(&self, other: &Self) -> bool {
-        let asks = |it: &Self| (it.text.clone(), it.choices.clone(), it.is_of_lesson);
-        asks(self) == asks(other) && self.tally.is_none()
+        (&self.text, &self.choices) == (&other.text, &other.choices)
+            && self.is_of_lesson == other.is_of_lesson
+            && self.tally.is_none()
     }
 }
 

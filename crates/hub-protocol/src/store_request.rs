@@ -70,22 +70,22 @@ impl StoreRequest {
 
 /// The HTTP answer for a finished request from outside.
 pub fn outside_answer(answer: Option<&Answer>) -> CurlAnswer {
-    let gone = || {
-        let body = "the page went to another instant before an answer came: in the run it now shows, the request was \
-        never sent";
-        CurlAnswer::unavailable(body.to_string())
-    };
-    match answer {
-        None => gone(),
-        Some(Answer::Unread) => CurlAnswer::unavailable(format!(
+    let body = match answer {
+        None => {
+            "the page went to another instant before an answer came: in the run it now shows, the request was \
+             never sent"
+                .to_string()
+        }
+        Some(Answer::Unread) => format!(
             "no answer within {CLIENT_TIMEOUT} of cluster time; /cluster shows which node leads"
-        )),
-        Some(Answer::Unknown) => CurlAnswer::unavailable(format!(
+        ),
+        Some(Answer::Unknown) => format!(
             "no answer within {CLIENT_TIMEOUT} of cluster time: a write may or may not have happened; /cluster \
             shows which node leads"
-        )),
-        Some(answer) => CurlAnswer::from_answer(answer),
-    }
+        ),
+        Some(answer) => return CurlAnswer::from_answer(answer),
+    };
+    CurlAnswer::unavailable(body)
 }
 
 /// `{"keys":["color"]}`: the keys of the node that has applied the most entries.

@@ -76,8 +76,8 @@ impl Tallies {
 
     /// Serializes the tallies for the browser's storage.
     pub fn to_text(&self) -> String {
-        let kept = SavedTallies { kvorum_tallies: VERSION, tallies: self.0.clone() };
-        serde_json::to_string(&kept).unwrap_or_default()
+        let saved = SavedTallies { kvorum_tallies: VERSION, tallies: self.0.clone() };
+        serde_json::to_string(&saved).unwrap_or_default()
     }
 
     /// Reads what [`Tallies::to_text`] has written; `None` where it is damaged or of another version.

@@ -47,19 +47,19 @@ fn draw(rng: &mut Rng) -> Input {
 
 /// A follower with its own connection.
 struct Participant {
-    teller: UpdateTracker,
+    tracker: UpdateTracker,
     mirror: Playground,
 }
 
 impl Participant {
     fn new() -> Self {
-        Self { teller: UpdateTracker::new(Extent::Branch), mirror: Playground::new(5, 1) }
+        Self { tracker: UpdateTracker::new(Extent::Branch), mirror: Playground::new(5, 1) }
     }
 
     fn hear(&mut self, host: &Playground) {
-        let Some(news) = self.teller.news(host) else { return };
-        let told = read(&write(&ToParticipant::Shows(news)), usize::MAX);
-        let Ok(ToParticipant::Shows(news)) = told else { panic!("{told:?}") };
+        let Some(news) = self.tracker.news(host) else { return };
+        let message = read(&write(&ToParticipant::Shows(news)), usize::MAX);
+        let Ok(ToParticipant::Shows(news)) = message else { panic!("{message:?}") };
         for input in news.for_mirror(&self.mirror).unwrap() {
             self.mirror.apply(input).unwrap();
         }
@@ -76,20 +76,20 @@ fn class(seed: u64) {
     host.apply(Input::Speed(Speed::new(1_000))).unwrap();
     let mut participants = vec![Participant::new(), Participant::new()];
     // Keep an archive as the hub does, which continues the run when the host is gone.
-    let (mut teller, mut kept) = (UpdateTracker::new(Extent::Run), host.archive());
+    let (mut tracker, mut archive) = (UpdateTracker::new(Extent::Run), host.archive());
     for _ in 0..80 {
         // Some are refused.
         let _ = host.apply(draw(&mut rng));
         for _ in 0..rng.range(0..=20) {
             let _ = host.apply(Input::Advance(RealTime::from_millis(16)));
         }
-        if let Some(news) = teller.news(&host) {
-            news.note_in(&mut kept).unwrap();
+        if let Some(news) = tracker.news(&host) {
+            news.note_in(&mut archive).unwrap();
         }
         for participant in &mut participants {
             match rng.range(0..=15) {
                 // The connection is lost, and the page comes back to the class.
-                0 => participant.teller.begin_anew(),
+                0 => participant.tracker.begin_anew(),
                 // Its page is reloaded.
                 1 => *participant = Participant::new(),
                 // It is slow.
@@ -112,10 +112,10 @@ fn class(seed: u64) {
         assert_eq!(participant.mirror.digest(), host.digest());
         assert!(!participant.mirror.has_diverged());
     }
-    if let Some(news) = teller.news(&host) {
-        news.note_in(&mut kept).unwrap();
+    if let Some(news) = tracker.news(&host) {
+        news.note_in(&mut archive).unwrap();
     }
-    assert_eq!(kept.branches[kept.current], host.archive().branches[kept.current]);
+    assert_eq!(archive.branches[archive.current], host.archive().branches[archive.current]);
 }
 
 #[test]
@@ -130,13 +130,13 @@ fn a_class_reaches_its_hosts_state_whatever_that_does() {
 
 #[test]
 fn only_what_is_new_is_told() {
-    let (mut host, mut teller) = (Playground::new(3, 1), UpdateTracker::new(Extent::Run));
-    let first = teller.news(&host).unwrap();
+    let (mut host, mut tracker) = (Playground::new(3, 1), UpdateTracker::new(Extent::Run));
+    let first = tracker.news(&host).unwrap();
     assert!(Archive::parse(first.run.as_ref().unwrap()).is_ok() && first.lines.is_empty());
-    assert_eq!(teller.news(&host), None);
+    assert_eq!(tracker.news(&host), None);
     host.apply(Input::Console("kill n1".to_string())).unwrap();
-    let next = teller.news(&host).unwrap();
+    let next = tracker.news(&host).unwrap();
     assert_eq!((next.run, next.lines.as_str()), (None, "at 0ms 0 kill n1\n"));
     host.apply(Input::Restart { nodes: 3, seed: 1 }).unwrap();
-    assert!(teller.news(&host).unwrap().run.is_some());
+    assert!(tracker.news(&host).unwrap().run.is_some());
 }
