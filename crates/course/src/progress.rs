@@ -145,9 +145,11 @@ impl Progress {
 
     /// Parses the output of [`Progress::to_text`]; `None` if it is damaged, too long or of another version.
     pub fn parse(text: &str) -> Option<Self> {
-        let kept: ProgressFile =
-            serde_json::from_str(text.get(..MAX_BYTES).map_or(text, |_| "")).ok()?;
-        let ProgressFile { kvorum_progress, lessons, challenges, watched, worked } = kept;
+        if text.len() > MAX_BYTES {
+            return None;
+        }
+        let ProgressFile { kvorum_progress, lessons, challenges, watched, worked } =
+            serde_json::from_str(text).ok()?;
         (kvorum_progress == VERSION).then_some(Self { lessons, challenges, watched, worked })
     }
 }
@@ -156,7 +158,7 @@ impl Progress {
 mod tests {
     use kvorum_determinism::time::Duration;
 
-    use super::{BestResult, Progress};
+    use super::{BestResult, MAX_BYTES, Progress};
     use crate::Slug;
 
     fn best(actions: usize, secs: u64, without_hints: bool) -> BestResult {
@@ -180,6 +182,19 @@ mod tests {
         assert_eq!(Progress::parse(&text.replace(":1,", ":2,")), None);
         assert_eq!(Progress::parse(&text.replace("a-b", "A b")), None);
         assert_eq!(Progress::parse(&" ".repeat(300_000)), None);
+    }
+
+    #[test]
+    fn a_long_text_is_refused_even_if_the_limit_falls_inside_a_character() {
+        let parse = |field: &str, letters: usize| {
+            let start = format!(r#"{{"{field}":"{}","#, "é".repeat(letters));
+            Progress::parse(&Progress::default().to_text().replacen('{', &start, 1))
+        };
+        // An unknown field is ignored. The length of its name shifts the two-byte letters by one byte.
+        for field in ["a", "ab"] {
+            assert_eq!(parse(field, 10), Some(Progress::default()), "{field}");
+            assert_eq!(parse(field, MAX_BYTES), None, "{field}");
+        }
     }
 
     #[test]
