@@ -118,7 +118,7 @@ impl Entry {
     }
 
     pub fn is_challenge(&self) -> bool {
-        CHALLENGES.iter().any(|challenge| challenge.id == self.id)
+        self.place_of_challenge().is_some()
     }
 }
 

@@ -89,17 +89,14 @@ impl RuleCounterexample {
     /// Fails if the script is not a valid counterexample. A test parses all built-in ones.
     pub fn archive(&self) -> Result<Archive, CourseError> {
         let script = CounterexampleScript::parse(self.text)?;
-        let broken = script.play(|_| true, None);
-        let end = broken.end.at;
-        let is_switch =
-            |action: &Action| matches!(action, Action::Rule { rule, .. } if *rule == self.rule);
-        let sound = script.play(|action| !is_switch(action), Some(end));
         let (first, second) =
             if self.rule.on_by_default() { ("without", "with") } else { ("with", "without") };
-        let branches = vec![
-            broken.into_branch(format!("{first} {}", self.rule)),
-            sound.into_branch(format!("{second} {}", self.rule)),
-        ];
+        let broken = script.play(format!("{first} {}", self.rule), |_| true, None);
+        let end = broken.played.at;
+        let is_kept =
+            |action: &Action| !matches!(action, Action::Rule { rule, .. } if *rule == self.rule);
+        let branches =
+            vec![broken, script.play(format!("{second} {}", self.rule), is_kept, Some(end))];
         let speed = Speed::passing(end.since(Time::ZERO), PLAYBACK_TIME);
         let behavior = Behavior::NEWEST.named();
         Ok(Archive { behavior, branches, speed, playing: true, ..Archive::default() })
@@ -117,7 +114,7 @@ struct CounterexampleScript {
 
 impl CounterexampleScript {
     fn parse(text: &str) -> Result<Self, CourseError> {
-        let (mut cluster_config, mut actions, mut falls) = (None, Vec::new(), None);
+        let (mut cluster_config, mut actions, mut violated) = (None, Vec::new(), None);
         for (number, command) in parse_script(text).map_err(CourseError::Mistake)? {
             match command {
                 Command::Cluster(new, None) if cluster_config.is_none() => {
@@ -125,16 +122,14 @@ impl CounterexampleScript {
                 }
                 Command::At { at, action, .. } => actions.push((at, action)),
                 Command::Wait(_) => {}
-                Command::Expect(Expect::Violates(property)) => falls = Some(property),
+                Command::Expect(Expect::Violates(property)) => violated = Some(property),
                 _ => {
-                    return Err(CourseError::Misplaced(
-                        number,
-                        "a counterexample can't have this line",
-                    ));
+                    let why = "a counterexample can't have this line";
+                    return Err(CourseError::Misplaced(number, why));
                 }
             }
         }
-        match (cluster_config, falls) {
+        match (cluster_config, violated) {
             (Some(cluster_config), Some(property)) => {
                 Ok(Self { cluster_config, actions, property })
             }
@@ -142,8 +137,14 @@ impl CounterexampleScript {
         }
     }
 
-    /// Plays the actions that `is_wanted` accepts, up to `until`, or else until the property breaks.
-    fn play(&self, is_wanted: impl Fn(&Action) -> bool, until: Option<Time>) -> PlayedBranch {
+    /// Plays the actions that `is_wanted` accepts, up to `until`, or else until the property breaks. The branch is shown
+    /// at its beginning.
+    fn play(
+        &self,
+        name: String,
+        is_wanted: impl Fn(&Action) -> bool,
+        until: Option<Time>,
+    ) -> ArchivedBranch {
         let mut replay = Replay::new(self.cluster_config);
         let goes_on = |run: &Run| until.is_some() || run.violation_of(self.property).is_none();
         for (at, action) in self.actions.iter().filter(|(_, action)| is_wanted(action)) {
@@ -155,21 +156,6 @@ impl CounterexampleScript {
         let end = Instant { events, at: until.unwrap_or(at) };
         let recording =
             Recording { cluster_config: self.cluster_config, actions: replay.into_actions() };
-        PlayedBranch { recording, end }
-    }
-}
-
-/// A branch that was played.
-#[derive(Debug)]
-struct PlayedBranch {
-    recording: Recording,
-    end: Instant,
-}
-
-impl PlayedBranch {
-    /// The branch, shown at its beginning.
-    fn into_branch(self, name: String) -> ArchivedBranch {
-        let Self { recording, end } = self;
         let shown = Instant::default();
         ArchivedBranch {
             name,

@@ -83,8 +83,7 @@ fn normalize_spaced_directive(line: &str) -> Option<(String, usize)> {
         return None;
     }
     let comment = comment.trim();
-    let before = comment.as_ptr().addr().saturating_sub(line.as_ptr().addr());
-    let more = line.get(..before).map_or(0, |text| text.chars().count()).saturating_sub(1);
+    let more = chars_before(comment, line).saturating_sub(1);
     if comment.starts_with(':') {
         return Some((format!("#{comment}"), more));
     }
@@ -127,11 +126,15 @@ pub(super) fn directive(line: &str) -> Result<Option<Directive>, Mistake> {
 
 /// Converts a mistake's column from `part` to `line`. `part` must be a subslice of `line`.
 fn shift_column(mistake: Mistake, line: &str, part: &str) -> Mistake {
-    let before = part.as_ptr().addr().saturating_sub(line.as_ptr().addr()).min(line.len());
     // An empty part may point anywhere, so report it as missing at the end of the line.
-    let before = if part.is_empty() { line.len() } else { before };
-    let columns = line.get(..before).map_or(0, |text| text.chars().count());
+    let columns = if part.is_empty() { line.chars().count() } else { chars_before(part, line) };
     Mistake { column: mistake.column + columns, ..mistake }
+}
+
+/// The number of characters before a subslice of a line.
+fn chars_before(part: &str, line: &str) -> usize {
+    let bytes = part.as_ptr().addr().saturating_sub(line.as_ptr().addr()).min(line.len());
+    line.get(..bytes).map_or(0, |text| text.chars().count())
 }
 
 fn expected(what: &str, found: &str) -> Mistake {
@@ -222,8 +225,8 @@ fn limit(text: &str) -> Result<Directive, Mistake> {
     let number = text.split_whitespace().next().unwrap_or_default();
     let rest = text[number.len()..].trim();
     match number.parse() {
-        Ok(most) if most > 0 && ["", "action", "actions"].contains(&rest) => {
-            Ok(Directive::Limit(most))
+        Ok(max) if max > 0 && ["", "action", "actions"].contains(&rest) => {
+            Ok(Directive::Limit(max))
         }
         _ => Err(expected("a number of actions, such as `6 actions`", text)),
     }

@@ -81,15 +81,12 @@ impl CourseFile {
     pub fn is_meant(text: &str) -> bool {
         // The notes of a saved run begin like captions.
         let is_run = Archive::is_meant(text);
-        let is_meant = |line: &str| match line.trim_start().strip_prefix('#') {
-            Some(rest) => {
-                rest.trim_end() == "challenge"
-                    || !is_run && (rest.starts_with(':') || rest.starts_with("predict "))
-                    || matches!(directive(line), Ok(Some(Directive::Id(_))))
-            }
-            None => false,
-        };
-        text.lines().any(is_meant)
+        text.lines().any(|line| {
+            let Some(rest) = line.trim_start().strip_prefix('#') else { return false };
+            rest.trim_end() == "challenge"
+                || !is_run && (rest.starts_with(':') || rest.starts_with("predict "))
+                || matches!(directive(line), Ok(Some(Directive::Id(_))))
+        })
     }
 
     /// Reads a file.
@@ -134,7 +131,7 @@ pub(crate) fn lines_of_steps(text: &str) -> Result<Vec<Vec<&str>>, CourseError> 
 }
 
 fn lines(text: &str) -> Result<Vec<(usize, Line<'_>)>, CourseError> {
-    let (mut lines, mut asked) = (Vec::new(), 0);
+    let (mut lines, mut condition_count) = (Vec::new(), 0);
     for (number, line) in (1..).zip(text.lines()) {
         let at_line = |mistake| CourseError::Mistake(Mistake { line: number, ..mistake });
         // The first two lines are the title and the summary, even if they begin like a directive.
@@ -143,12 +140,10 @@ fn lines(text: &str) -> Result<Vec<(usize, Line<'_>)>, CourseError> {
         if let Some(directive) = read {
             lines.push((number, Line::Directive(directive)));
         } else if let Some(command) = parse_line(line).map_err(at_line)? {
-            asked += conditions(&command);
-            if asked > MAX_CONDITIONS {
-                return Err(CourseError::Misplaced(
-                    number,
-                    "there are too many conditions before this line",
-                ));
+            condition_count += conditions(&command);
+            if condition_count > MAX_CONDITIONS {
+                let why = "there are too many conditions before this line";
+                return Err(CourseError::Misplaced(number, why));
             }
             lines.push((number, Line::Command(command, line)));
         }
@@ -276,8 +271,9 @@ fn take_into_steps(
             let choices = Some(Vec::new());
             steps.push((number, LessonStep { sentence, choices, ..LessonStep::default() }));
         }
-        (Line::Directive(Directive::Choice(choice)), Some(step)) if step.inputs.is_empty() => {
-            let choices = step.choices.as_mut();
+        (Line::Directive(Directive::Choice(choice)), last) => {
+            let choices =
+                last.filter(|step| step.inputs.is_empty()).and_then(|it| it.choices.as_mut());
             choices.ok_or("a choice must come right below its question")?.push(choice);
         }
         (Line::Directive(Directive::Because(words)), Some(step))
@@ -288,9 +284,6 @@ fn take_into_steps(
         (Line::Directive(Directive::Note(words)), Some(step)) => step.notes.push(words),
         (Line::Directive(Directive::Because(_)), _) => {
             return Err("a question has one `#because`, between its choices and its commands");
-        }
-        (Line::Directive(Directive::Choice(_)), _) => {
-            return Err("a choice must come right below its question");
         }
         (Line::Directive(Directive::Note(_)), None) => {
             return Err("a note must come below the sentence of its step");

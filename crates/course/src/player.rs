@@ -15,6 +15,7 @@ use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::view::JobProgress;
 use kvorum_playground::{Input, Playground, RunId, Speed, Spot};
 use kvorum_script::Command;
+use kvorum_sim::cluster::ClusterConfig;
 
 use crate::caption::{Caption, Outcome, Prediction, Question, StepProblem};
 use crate::file::timed_wait;
@@ -42,7 +43,7 @@ pub struct Player {
     trouble: Option<StepProblem>,
     goes_on_by_itself: bool,
     /// How long the step has been paused.
-    stood: RealTime,
+    paused_for: RealTime,
     /// The branch and its number of actions after the lesson's last input; a change means that the user has acted.
     /// `None` while the playground is still seeking to the position that the lesson asked for.
     left_at: Option<(usize, usize)>,
@@ -57,7 +58,7 @@ pub struct Player {
 impl Player {
     /// Begins a lesson with a new run, and with its first step.
     pub fn begin(lesson: Lesson, playground: &mut Playground) -> Self {
-        let (nodes, seed) = (lesson.cluster_config.nodes, lesson.cluster_config.seed);
+        let ClusterConfig { nodes, seed } = lesson.cluster_config;
         // Neither input can be refused.
         let _ = playground.apply(Input::Restart { nodes, seed });
         let _ = playground.apply(Input::Pause);
@@ -69,7 +70,7 @@ impl Player {
             end: None,
             trouble: None,
             goes_on_by_itself: false,
-            stood: RealTime::ZERO,
+            paused_for: RealTime::ZERO,
             left_at: None,
             forks: false,
             predictions: BTreeMap::new(),
@@ -170,9 +171,9 @@ impl Player {
         self.detect_violation(playground);
         let is_free = waits.is_none() && self.trouble.is_none() && !self.asks();
         if is_free && self.goes_on_by_itself {
-            self.stood += real;
+            self.paused_for += real;
             let letters = u32::try_from(self.step().sentence.chars().count()).unwrap_or(u32::MAX);
-            if self.stood > BASE_READING_TIME + READING_TIME_PER_CHAR * letters {
+            if self.paused_for > BASE_READING_TIME + READING_TIME_PER_CHAR * letters {
                 self.next(playground);
             }
         }
@@ -220,35 +221,36 @@ impl Player {
     /// Goes back to just before the current step, as if it had not begun. The first step begins
     /// again.
     pub fn back(&mut self, playground: &mut Playground) {
-        let is_opening = matches!(playground.progress(), Some(JobProgress::Opening(_)));
-        if is_opening || !self.is_on(playground) {
+        if !self.return_to_start_of_step(playground) {
             return;
         }
-        let Some(spot) = self.spots.pop() else { return };
-        // The branch of that position still exists. What the user did there comes after it.
-        let _ = playground.apply(Input::Return(spot));
-        self.left_at = None;
         if self.spots.is_empty() {
-            self.end = Some(spot);
             self.begin_step(playground);
         } else {
-            (self.done, self.end) = (self.step().inputs.len(), Some(spot));
-            (self.trouble, self.stood) = (None, RealTime::ZERO);
+            self.done = self.step().inputs.len();
+            (self.trouble, self.paused_for) = (None, RealTime::ZERO);
         }
     }
 
     /// Restarts the current step. The user's changes are kept in a branch of their own.
     pub fn resume(&mut self, playground: &mut Playground) {
+        if self.return_to_start_of_step(playground) {
+            (self.forks, self.trouble) = (true, None);
+            self.begin_step(playground);
+        }
+    }
+
+    /// Drops the current step, and returns to where the one before it ended. Returns whether that was possible.
+    fn return_to_start_of_step(&mut self, playground: &mut Playground) -> bool {
         let is_opening = matches!(playground.progress(), Some(JobProgress::Opening(_)));
         if is_opening || !self.is_on(playground) {
-            return;
+            return false;
         }
-        let Some(spot) = self.spots.pop() else { return };
-        // The branch of that position still exists.
+        let Some(spot) = self.spots.pop() else { return false };
+        // The branch of that position still exists. What the user did there comes after it.
         let _ = playground.apply(Input::Return(spot));
-        (self.left_at, self.forks) = (None, true);
-        (self.end, self.trouble) = (Some(spot), None);
-        self.begin_step(playground);
+        (self.left_at, self.end) = (None, Some(spot));
+        true
     }
 
     /// Whether the user has acted since the lesson's last input. If so, the lesson waits until it is resumed or left.
@@ -280,7 +282,7 @@ impl Player {
 
     /// Sets whether it advances automatically once a sentence was shown for a while.
     pub fn go_on_by_itself(&mut self, wanted: bool) {
-        (self.goes_on_by_itself, self.stood) = (wanted, RealTime::ZERO);
+        (self.goes_on_by_itself, self.paused_for) = (wanted, RealTime::ZERO);
     }
 
     /// The current step.
@@ -296,7 +298,7 @@ impl Player {
         let spot = self.end.take().unwrap_or_else(|| playground.spot());
         return_from_past(spot, playground);
         self.spots.push(spot);
-        (self.done, self.trouble, self.stood) = (0, None, RealTime::ZERO);
+        (self.done, self.trouble, self.paused_for) = (0, None, RealTime::ZERO);
         self.broken = broken(playground).len();
         self.go_on(playground);
     }
@@ -359,15 +361,15 @@ impl Player {
     fn decide(&mut self, playground: &Playground) {
         let Some(choices) = &self.step().choices else { return };
         let (Some(asked), Some(end)) = (self.spots.last(), self.end) else { return };
-        let mut run = Playthrough::new(playground.recording(), playground.behavior());
-        run.go_to(asked.position);
+        let mut run =
+            Playthrough::at(playground.recording(), playground.behavior(), asked.position);
         let first = run.next_sentence();
         // For each choice that currently holds, the sentences of the event that made it true.
         let mut made_true: Vec<Option<Range<u64>>> = vec![None; choices.len()];
-        let mut told = first;
+        let mut next_sentence = first;
         let mut look = |run: &mut Playthrough| {
-            let new = told..run.next_sentence();
-            told = new.end;
+            let new = next_sentence..run.next_sentence();
+            next_sentence = new.end;
             for (choice, since) in choices.iter().zip(&mut made_true) {
                 let is_true = run.check(&choice.claim).is_ok();
                 *since = is_true.then(|| since.take().unwrap_or(new.clone()));
@@ -443,6 +445,6 @@ fn return_from_past(to: Spot, playground: &mut Playground) {
 }
 
 /// Whether a seek or the opening of another run is in progress; then no input can be applied.
-fn is_seeking_or_opening(playground: &Playground) -> bool {
+pub(crate) fn is_seeking_or_opening(playground: &Playground) -> bool {
     matches!(playground.progress(), Some(JobProgress::Seeking(_) | JobProgress::Opening(_)))
 }

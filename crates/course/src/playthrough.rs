@@ -6,7 +6,7 @@ use kvorum_playground::history::branch::{BranchHistory, Destination};
 use kvorum_playground::history::playback::Playback;
 use kvorum_playground::view::Sentence;
 use kvorum_raft::Behavior;
-use kvorum_script::recording::{Recording, RunPosition};
+use kvorum_script::recording::{Instant, Recording, RunPosition};
 use kvorum_script::{Answers, Claim, UnmetExpectation};
 use kvorum_sim::check::Metric;
 
@@ -24,9 +24,16 @@ pub(super) struct Playthrough {
 impl Playthrough {
     /// The beginning of a recording.
     pub(super) fn new(recording: &Recording, behavior: Behavior) -> Self {
-        let end = kvorum_script::recording::Instant::default();
-        let (history, playback) = BranchHistory::of(recording.clone(), behavior, end);
+        let (history, playback) =
+            BranchHistory::of(recording.clone(), behavior, Instant::default());
         Self { history, playback, answers: Answers::default() }
+    }
+
+    /// A recording, played up to a position.
+    pub(super) fn at(recording: &Recording, behavior: Behavior, position: RunPosition) -> Self {
+        let mut run = Self::new(recording, behavior);
+        while run.step_to(position) {}
+        run
     }
 
     pub(super) fn position(&self) -> RunPosition {
@@ -68,11 +75,6 @@ impl Playthrough {
             }
         }
         true
-    }
-
-    /// Goes to a position that lies ahead.
-    pub(super) fn go_to(&mut self, position: RunPosition) {
-        while self.step_to(position) {}
     }
 
     /// Checks that a claim holds now.

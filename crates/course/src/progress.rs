@@ -121,12 +121,7 @@ impl Progress {
             own.step = own.step.max(theirs.step);
         }
         for (challenge, theirs) in &other.challenges {
-            let own = self.challenges.or_insert_with(challenge.clone(), || *theirs);
-            let without_hints = own.without_hints || theirs.without_hints;
-            if (theirs.actions, theirs.time) < (own.actions, own.time) {
-                *own = *theirs;
-            }
-            own.without_hints = without_hints;
+            self.improve(challenge, *theirs);
         }
         for (task, theirs) in &other.worked {
             // The same file may be loaded twice.

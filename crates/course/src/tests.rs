@@ -12,6 +12,7 @@ mod talks;
 mod untrusted_files;
 mod waiting;
 
+use kvorum_determinism::digest::Digest;
 use kvorum_determinism::time::{RealTime, Time};
 use kvorum_playground::{Input, Playground, Speed};
 use kvorum_raft::NodeId;
@@ -25,6 +26,32 @@ const HEAD: &str = "# T\n# x\n#id t\n#chapter t\n";
 
 /// The real time of one frame.
 const FRAME: RealTime = RealTime::from_millis(16);
+
+/// A playground that plays in real time.
+pub(crate) fn in_real_time(nodes: u32, seed: u64) -> Playground {
+    let mut playground = Playground::new(nodes, seed);
+    playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
+    playground
+}
+
+pub(crate) fn type_line(playground: &mut Playground, line: &str) {
+    playground.apply(Input::Console(line.to_string())).unwrap();
+}
+
+fn finish_job(playground: &mut Playground) {
+    while playground.progress().is_some() {
+        playground.apply(Input::Advance(FRAME)).unwrap();
+    }
+}
+
+/// Plays so many frames of a lesson.
+fn play_frames(player: &mut Player, playground: &mut Playground, frames: u32) -> Caption {
+    for _ in 0..frames {
+        playground.apply(Input::Advance(FRAME)).unwrap();
+        player.advance(playground, FRAME);
+    }
+    player.caption(playground)
+}
 
 /// Plays the current step to its end, at the current speed. Returns the number of frames.
 fn finish(player: &mut Player, playground: &mut Playground) -> u32 {
@@ -46,33 +73,32 @@ fn lessons() -> &'static [Entry] {
     LESSONS
 }
 
-fn begin(demonstration: &Entry, speed: u32) -> (Player, Playground) {
-    let lesson = Lesson::parse(demonstration.text).unwrap();
+fn begin(text: &str, speed: u32) -> (Player, Playground) {
+    begin_lesson(Lesson::parse(text).unwrap(), speed)
+}
+
+fn begin_lesson(lesson: Lesson, speed: u32) -> (Player, Playground) {
     let mut playground = Playground::new(3, 1);
     playground.apply(Input::Speed(Speed::new(speed))).unwrap();
-    let player = Player::begin(lesson, &mut playground);
-    (player, playground)
+    (Player::begin(lesson, &mut playground), playground)
 }
 
 /// The caption and the state of the cluster.
-fn state(
-    player: &Player,
-    playground: &Playground,
-) -> (Caption, kvorum_determinism::digest::Digest, Time) {
+fn state(player: &Player, playground: &Playground) -> (Caption, Digest, Time) {
     (player.caption(playground), playground.digest(), playground.now())
 }
 
 #[test]
-fn at_any_speed_a_demonstration_ends_in_the_state_of_its_script() {
-    for demonstration in lessons() {
+fn at_any_speed_a_lesson_ends_in_the_state_of_its_script() {
+    for entry in lessons() {
         let mut runner = Runner::default();
-        assert_eq!(runner.run_script(demonstration.text), Ok(()), "{}", demonstration.id);
+        assert_eq!(runner.run_script(entry.text), Ok(()), "{}", entry.id);
         for speed in [50, 1_000, Speed::UNBOUNDED.get()] {
-            let (mut player, mut playground) = begin(demonstration, speed);
+            let (mut player, mut playground) = begin(entry.text, speed);
             loop {
                 finish(&mut player, &mut playground);
                 let caption = player.caption(&playground);
-                assert_eq!(caption.trouble, None, "{}: {}", demonstration.id, caption.sentence);
+                assert_eq!(caption.trouble, None, "{}: {}", entry.id, caption.sentence);
                 assert!(!playground.is_playing(), "it stands still between the steps");
                 if caption.is_last() {
                     break;
@@ -80,7 +106,7 @@ fn at_any_speed_a_demonstration_ends_in_the_state_of_its_script() {
                 player.next(&mut playground);
             }
             let wanted = runner.run().cluster().digest();
-            assert_eq!(playground.digest(), wanted, "{} at {speed}", demonstration.id);
+            assert_eq!(playground.digest(), wanted, "{} at {speed}", entry.id);
         }
     }
 }
@@ -95,9 +121,7 @@ fn a_lesson_names_the_leader_repeats_and_limits_its_waits() {
     runner.run_script(&format!("cluster 3 seed 7\n{story}")).unwrap();
     let lesson = Lesson::parse(&text).unwrap();
     assert_eq!(lesson.steps[0].inputs.len(), 7);
-    let mut playground = Playground::new(3, 1);
-    playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
-    let mut player = Player::begin(lesson, &mut playground);
+    let (mut player, mut playground) = begin_lesson(lesson, 1_000);
     finish(&mut player, &mut playground);
     assert_eq!(player.caption(&playground).trouble, None);
     assert_eq!(playground.digest(), runner.run().cluster().digest());
@@ -105,8 +129,7 @@ fn a_lesson_names_the_leader_repeats_and_limits_its_waits() {
     player.next(&mut playground);
     let began = playground.now();
     while player.caption(&playground).trouble.is_none() {
-        playground.apply(Input::Advance(FRAME)).unwrap();
-        player.advance(&mut playground, FRAME);
+        play_frames(&mut player, &mut playground, 1);
     }
     let late = Some(StepProblem::Late("a leader".to_string()));
     assert_eq!(player.caption(&playground).trouble, late);
@@ -116,8 +139,8 @@ fn a_lesson_names_the_leader_repeats_and_limits_its_waits() {
 
 #[test]
 fn each_step_back_and_forth_again_shows_the_same() {
-    for demonstration in lessons() {
-        let (mut player, mut playground) = begin(demonstration, 1_000);
+    for entry in lessons() {
+        let (mut player, mut playground) = begin(entry.text, 1_000);
         finish(&mut player, &mut playground);
         let mut states = vec![state(&player, &playground)];
         while !player.caption(&playground).is_last() {
@@ -126,16 +149,16 @@ fn each_step_back_and_forth_again_shows_the_same() {
             // One step back, and the same step again.
             let there = state(&player, &playground);
             player.back(&mut playground);
-            assert_eq!(Some(&state(&player, &playground)), states.last(), "{}", demonstration.id);
+            assert_eq!(Some(&state(&player, &playground)), states.last(), "{}", entry.id);
             player.next(&mut playground);
             finish(&mut player, &mut playground);
-            assert_eq!(state(&player, &playground), there, "{}", demonstration.id);
+            assert_eq!(state(&player, &playground), there, "{}", entry.id);
             states.push(there);
         }
         // All the way back, and then forward without watching.
         for wanted in states.iter().rev().skip(1) {
             player.back(&mut playground);
-            assert_eq!(state(&player, &playground), *wanted, "{}", demonstration.id);
+            assert_eq!(state(&player, &playground), *wanted, "{}", entry.id);
         }
         for wanted in &states[1..] {
             player.next(&mut playground);
@@ -146,7 +169,7 @@ fn each_step_back_and_forth_again_shows_the_same() {
                 // The step had nothing to wait for, so the second call began another.
                 player.back(&mut playground);
             }
-            assert_eq!(state(&player, &playground), *wanted, "{}", demonstration.id);
+            assert_eq!(state(&player, &playground), *wanted, "{}", entry.id);
         }
         assert_eq!(playground.view().branches.len(), 1, "repeated actions begin no branch");
     }
@@ -154,7 +177,7 @@ fn each_step_back_and_forth_again_shows_the_same() {
 
 #[test]
 fn going_back_from_the_first_step_begins_it_again() {
-    let (mut player, mut playground) = begin(&LESSONS[1], 1_000);
+    let (mut player, mut playground) = begin(LESSONS[1].text, 1_000);
     finish(&mut player, &mut playground);
     let there = state(&player, &playground);
     player.back(&mut playground);
@@ -168,9 +191,7 @@ fn a_user_who_interferes_is_told_at_once_and_can_return_or_leave() {
         "{HEAD}cluster 3 seed 1\n#: one\nwait leader\n#: two\nkill n1\nwait agree\n\
          #: three\nset color blue\n#: four\nheal\n"
     );
-    let mut playground = Playground::new(3, 1);
-    playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
-    let mut player = Player::begin(Lesson::parse(&lesson).unwrap(), &mut playground);
+    let (mut player, mut playground) = begin(&lesson, 1_000);
     finish(&mut player, &mut playground);
     player.next(&mut playground);
     finish(&mut player, &mut playground);
@@ -213,15 +234,15 @@ fn a_user_who_interferes_is_told_at_once_and_can_return_or_leave() {
 
 #[test]
 fn a_step_that_is_skipped_to_is_the_one_that_is_reached_by_all_before() {
-    for demonstration in lessons() {
-        let (mut walked, mut playground) = begin(demonstration, 1_000);
+    for entry in lessons() {
+        let (mut walked, mut playground) = begin(entry.text, 1_000);
         for number in 1.. {
-            let (mut skipped, mut other) = begin(demonstration, 50);
+            let (mut skipped, mut other) = begin(entry.text, 50);
             skipped.skip_to(number, &mut other);
             finish(&mut walked, &mut playground);
             finish(&mut skipped, &mut other);
             let there = state(&walked, &playground);
-            assert_eq!(state(&skipped, &other), there, "{}, step {number}", demonstration.id);
+            assert_eq!(state(&skipped, &other), there, "{}, step {number}", entry.id);
             if there.0.is_last() {
                 skipped.skip_to(99, &mut other);
                 assert_eq!(state(&skipped, &other), there, "there are no more");
@@ -234,7 +255,7 @@ fn a_step_that_is_skipped_to_is_the_one_that_is_reached_by_all_before() {
 
 #[test]
 fn a_look_at_the_past_or_another_speed_disturbs_nothing() {
-    let (mut player, mut playground) = begin(&LESSONS[1], 1_000);
+    let (mut player, mut playground) = begin(LESSONS[1].text, 1_000);
     finish(&mut player, &mut playground);
     for doing in [
         Input::Seek(Time::from_micros(1_000)),
@@ -253,9 +274,7 @@ fn a_look_at_the_past_or_another_speed_disturbs_nothing() {
 
 /// Finishes the playground's running job, and lets the lesson react.
 fn settle(player: &mut Player, playground: &mut Playground) {
-    while playground.progress().is_some() {
-        playground.apply(Input::Advance(FRAME)).unwrap();
-    }
+    finish_job(playground);
     player.advance(playground, FRAME);
 }
 
@@ -263,14 +282,8 @@ fn settle(player: &mut Player, playground: &mut Playground) {
 fn a_late_condition_is_reported_and_may_be_given_up() {
     let lesson =
         format!("{HEAD}cluster 3 seed 1\n#: one\nkill n1\nkill n2\nwait leader\n#: two\nheal\n");
-    let mut playground = Playground::new(3, 1);
-    playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
-    let mut player = Player::begin(Lesson::parse(&lesson).unwrap(), &mut playground);
-    for _ in 0..400 {
-        playground.apply(Input::Advance(FRAME)).unwrap();
-        player.advance(&mut playground, FRAME);
-    }
-    let trouble = player.caption(&playground).trouble;
+    let (mut player, mut playground) = begin(&lesson, 1_000);
+    let trouble = play_frames(&mut player, &mut playground, 400).trouble;
     assert_eq!(trouble, Some(StepProblem::Late("a leader".to_string())));
     player.next(&mut playground);
     assert_eq!(player.caption(&playground).sentence, "two");
@@ -283,38 +296,28 @@ fn a_property_that_breaks_is_told_and_the_lesson_goes_on_when_it_is_asked_to() {
          timeout n1\nwait until n1 leads\ntimeout n3\nwait until commit at least 1 on n4\n\
          #: two\nkill n1\nwait until n1 is down\n"
     );
-    let mut playground = Playground::new(3, 1);
-    playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
-    let mut player = Player::begin(Lesson::parse(&lesson).unwrap(), &mut playground);
-    let plays = |player: &mut Player, playground: &mut Playground| {
-        for _ in 0..100 {
-            playground.apply(Input::Advance(FRAME)).unwrap();
-            player.advance(playground, FRAME);
-        }
-        player.caption(playground)
-    };
-    let caption = plays(&mut player, &mut playground);
+    let (mut player, mut playground) = begin(&lesson, 1_000);
+    let caption = play_frames(&mut player, &mut playground, 100);
     let how = "election-safety: n1 and n3 have both led term 1".to_string();
     assert_eq!((caption.trouble, caption.is_waiting), (Some(StepProblem::Broken(how)), true));
     assert!(!playground.is_playing());
     player.next(&mut playground);
-    let caption = plays(&mut player, &mut playground);
+    let caption = play_frames(&mut player, &mut playground, 100);
     assert_eq!((caption.trouble, caption.is_waiting, caption.number), (None, false, 1));
     // A pause does not report earlier violations again.
     player.next(&mut playground);
-    let caption = plays(&mut player, &mut playground);
+    let caption = play_frames(&mut player, &mut playground, 100);
     assert_eq!((caption.trouble, caption.number), (None, 2));
 }
 
 #[test]
 fn it_advances_automatically_after_a_sentence_was_shown() {
-    let (mut player, mut playground) = begin(&LESSONS[0], 1_000);
+    let (mut player, mut playground) = begin(LESSONS[0].text, 1_000);
     player.go_on_by_itself(true);
     for _ in 0..20_000 {
         // Only a question waits for the user.
         player.answer(Some(0), &mut playground);
-        playground.apply(Input::Advance(FRAME)).unwrap();
-        player.advance(&mut playground, FRAME);
+        play_frames(&mut player, &mut playground, 1);
     }
     let caption = player.caption(&playground);
     assert!(caption.is_last() && !caption.is_waiting, "{caption:?}");
@@ -371,7 +374,7 @@ fn a_script_that_is_no_lesson_is_refused_with_its_line_and_column() {
 }
 
 #[test]
-fn a_sentence_may_span_lines_and_every_demonstration_is_well_formed() {
+fn a_sentence_may_span_lines_and_every_lesson_is_well_formed() {
     let lesson = Lesson::parse(&format!("{HEAD}cluster 3\n#: a b\n#: c\nheal\n#: d\n")).unwrap();
     let sentences: Vec<&str> = lesson.steps.iter().map(|step| step.sentence.as_str()).collect();
     assert_eq!(sentences, ["a b c", "d"]);
@@ -380,15 +383,15 @@ fn a_sentence_may_span_lines_and_every_demonstration_is_well_formed() {
             assert!((20..=146).contains(&sentence.chars().count()), "{sentence}");
         }
     }
-    for demonstration in lessons() {
-        let lesson = Lesson::parse(demonstration.text).unwrap();
-        assert!(!demonstration.title().is_empty() && demonstration.about().ends_with('.'));
-        assert_eq!(lesson.heading.id.as_str(), demonstration.id);
+    for entry in lessons() {
+        let lesson = Lesson::parse(entry.text).unwrap();
+        assert!(!entry.title().is_empty() && entry.about().ends_with('.'));
+        assert_eq!(lesson.heading.id.as_str(), entry.id);
         let questions = lesson.steps.iter().filter(|step| step.choices.is_some()).count();
-        assert!((2..=4).contains(&questions), "{}", demonstration.id);
-        assert!((4..=9).contains(&(lesson.steps.len() - questions)), "{}", demonstration.id);
-        assert!((1..=3).contains(&lesson.heading.after.len()), "{}", demonstration.id);
-        assert!(lesson.steps.iter().any(|step| !step.notes.is_empty()), "{}", demonstration.id);
+        assert!((2..=4).contains(&questions), "{}", entry.id);
+        assert!((4..=9).contains(&(lesson.steps.len() - questions)), "{}", entry.id);
+        assert!((1..=3).contains(&lesson.heading.after.len()), "{}", entry.id);
+        assert!(lesson.steps.iter().any(|step| !step.notes.is_empty()), "{}", entry.id);
         for step in &lesson.steps {
             // Two lines of the caption bar on a laptop, four on a phone.
             let letters = step.sentence.chars().count();
@@ -400,7 +403,7 @@ fn a_sentence_may_span_lines_and_every_demonstration_is_well_formed() {
 }
 
 #[test]
-fn a_demonstration_begun_during_an_opening_is_not_replaced_by_it() {
+fn a_lesson_begun_during_an_opening_is_not_replaced_by_it() {
     let mut long = Playground::new(5, 3);
     long.apply(Input::Speed(Speed::UNBOUNDED)).unwrap();
     for _ in 0..12 {
@@ -413,9 +416,6 @@ fn a_demonstration_begun_during_an_opening_is_not_replaced_by_it() {
     let mut player = Player::begin(Lesson::parse(LESSONS[0].text).unwrap(), &mut playground);
     let cluster_config = playground.recording().cluster_config;
     assert_ne!(cluster_config, long.recording().cluster_config);
-    for _ in 0..50 {
-        playground.apply(Input::Advance(FRAME)).unwrap();
-        player.advance(&mut playground, FRAME);
-    }
+    play_frames(&mut player, &mut playground, 50);
     assert_eq!(playground.recording().cluster_config, cluster_config, "it stays");
 }

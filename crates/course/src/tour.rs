@@ -130,43 +130,38 @@ impl Tour {
     pub fn look(&mut self, view: &View) {
         let leader = view.summary.leader;
         self.leader = self.leader.or(leader);
-        self.is_done |= match self.act {
-            0 => leader.is_some(),
-            1 => view.request_traces.iter().any(|request| {
-                let answer = request.answer.as_ref();
-                request.id > self.request
-                    && request.is_write()
-                    && answer.is_some_and(|answer| answer.kind == AnswerKind::Success)
-            }),
+        let (is_begun, is_done) = match self.act {
+            0 => (false, leader.is_some()),
+            1 => {
+                let new =
+                    view.request_traces.iter().filter(|it| it.id > self.request && it.is_write());
+                let mut answers = new.map(|write| write.answer.as_ref());
+                let is_pending = answers.clone().any(|answer| answer.is_none());
+                (is_pending, answers.any(|it| it.is_some_and(|it| it.kind == AnswerKind::Success)))
+            }
             2 => {
                 let is_down =
                     |id| view.nodes.iter().any(|node| node.id == id && node.status == Status::Down);
                 self.is_killed |= self.leader.is_some_and(is_down);
-                self.is_killed && leader.is_some() && leader != self.leader
+                (self.is_killed, self.is_killed && leader.is_some() && leader != self.leader)
             }
             _ => {
                 self.is_cut |= !view.cuts.is_empty();
-                self.is_cut && view.cuts.is_empty() && leader.is_some()
+                (!view.cuts.is_empty(), self.is_cut && view.cuts.is_empty() && leader.is_some())
             }
         };
-        self.is_begun = match self.act {
-            0 => false,
-            1 => view.request_traces.iter().any(|request| {
-                request.id > self.request && request.is_write() && request.answer.is_none()
-            }),
-            2 => self.is_killed,
-            _ => !view.cuts.is_empty(),
-        };
+        self.is_begun = is_begun;
+        self.is_done |= is_done;
     }
 }
 
 #[cfg(test)]
 mod tests {
     use kvorum_determinism::time::RealTime;
-    use kvorum_playground::view::Speed;
     use kvorum_playground::{Input, Playground};
 
     use super::{ACTS, Tour};
+    use crate::tests::{in_real_time, type_line};
 
     /// Plays 20 seconds of cluster time, and updates the tour as it goes.
     fn plays(playground: &mut Playground, tour: &mut Tour) -> bool {
@@ -178,14 +173,9 @@ mod tests {
         tour.is_done()
     }
 
-    fn types(playground: &mut Playground, line: &str) {
-        playground.apply(Input::Console(line.to_string())).unwrap();
-    }
-
     #[test]
     fn each_act_is_done_by_what_it_asks_for_and_by_nothing_else() {
-        let mut playground = Playground::new(5, 42);
-        playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
+        let mut playground = in_real_time(5, 42);
         let mut tour = Tour::begin(&playground.view());
         assert!(!tour.is_done(), "nobody leads at the beginning");
         // The third act kills the leader, which is not known in advance.
@@ -198,10 +188,10 @@ mod tests {
             }
             if number == 3 {
                 let leader = playground.view().summary.leader.unwrap();
-                types(&mut playground, &format!("kill {leader}"));
+                type_line(&mut playground, &format!("kill {leader}"));
             } else {
                 for line in lines {
-                    types(&mut playground, line);
+                    type_line(&mut playground, line);
                     plays(&mut playground, &mut tour);
                 }
             }
@@ -213,18 +203,17 @@ mod tests {
 
     #[test]
     fn a_write_before_the_act_and_a_failed_one_are_not_taken_for_it() {
-        let mut playground = Playground::new(3, 1);
-        playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
+        let mut playground = in_real_time(3, 1);
         let mut tour = Tour::begin(&playground.view());
-        types(&mut playground, "set color green");
+        type_line(&mut playground, "set color green");
         assert!(plays(&mut playground, &mut tour));
         let mut tour = tour.next(&playground.view()).unwrap();
         assert!(!plays(&mut playground, &mut tour), "that was before");
-        types(&mut playground, "get nothing");
+        type_line(&mut playground, "get nothing");
         assert!(!plays(&mut playground, &mut tour), "there is no such key");
-        types(&mut playground, "get color");
+        type_line(&mut playground, "get color");
         assert!(!plays(&mut playground, &mut tour), "a read writes nothing");
-        types(&mut playground, "set color blue");
+        type_line(&mut playground, "set color blue");
         assert!(plays(&mut playground, &mut tour));
     }
 }

@@ -2,7 +2,6 @@
 
 use std::rc::Rc;
 
-use kvorum_playground::view::JobProgress;
 use kvorum_playground::{Input, Playground, RunId};
 use kvorum_script::recording::{Recording, RunPosition};
 
@@ -11,6 +10,7 @@ use crate::challenge::preparation::Preparation;
 use crate::challenge::{Challenge, Start, play};
 use crate::file::CourseError;
 use crate::homework::Answer;
+use crate::player::is_seeking_or_opening;
 
 /// The maximum number of events graded in one call. The goals of an untrusted file can make each event slow.
 const EVENTS_PER_BATCH: u32 = 100;
@@ -100,20 +100,16 @@ impl Attempt {
 
     /// Grades the next batch of events.
     pub fn look_on(&mut self, playground: &Playground) -> GradingStatus {
-        let is_away = matches!(
-            playground.progress(),
-            Some(JobProgress::Seeking(_) | JobProgress::Opening(_))
-        );
-        if is_away || !self.is_on(playground) {
+        if is_seeking_or_opening(playground) || !self.is_on(playground) {
             return GradingStatus::AtAll;
         }
         let here = playground.spot().position;
         let has_arrived = self.grader.follow(playground.recording(), here, EVENTS_PER_BATCH);
-        let looked = if has_arrived { GradingStatus::AtAll } else { GradingStatus::Further };
+        let status = if has_arrived { GradingStatus::AtAll } else { GradingStatus::Further };
         if self.solution.is_some() || self.was_shown {
-            return looked;
+            return status;
         }
-        let Some(solved) = self.grader.grade().solved else { return looked };
+        let Some(solved) = self.grader.grade().solved else { return status };
         let mut recording = playground.recording().clone();
         recording.actions.truncate(solved.position.done);
         self.solution = Some((solved, recording));
@@ -143,9 +139,7 @@ impl Attempt {
     /// The answer to hand in, once it is solved.
     pub fn answer(&self) -> Option<Answer> {
         let (solved, recording) = self.solution.as_ref()?;
-        let mut answer = Answer::new(&self.challenge, recording, *solved, self.hints);
-        answer.run.behavior = self.start.behavior.named();
-        Some(Answer { watched: self.has_watched, ..answer })
+        Some(self.completed(Answer::new(&self.challenge, recording, *solved, self.hints)))
     }
 
     /// The run so far as an answer, if the visitor has done something and not solved the challenge.
@@ -158,9 +152,13 @@ impl Attempt {
         }
         let mut recording = playground.recording().clone();
         recording.actions.truncate(end.done);
-        let mut answer = Answer::unsolved(&self.challenge, &recording, end, self.hints);
+        Some(self.completed(Answer::unsolved(&self.challenge, &recording, end, self.hints)))
+    }
+
+    /// Adds the facts about an answer that only the attempt knows.
+    fn completed(&self, mut answer: Answer) -> Answer {
         answer.run.behavior = self.start.behavior.named();
-        Some(Answer { watched: self.has_watched, ..answer })
+        Answer { watched: self.has_watched, ..answer }
     }
 
     /// Remembers that the solution was shown at an earlier attempt.

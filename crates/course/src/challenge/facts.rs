@@ -4,7 +4,6 @@ use kvorum_playground::Playground;
 use kvorum_playground::view::{RoleView, Status, View};
 use kvorum_raft::store::Word;
 use kvorum_script::Claim;
-use kvorum_script::recording::RunPosition;
 use kvorum_sim::check::Metric;
 use kvorum_sim::counts::counted;
 
@@ -30,17 +29,8 @@ pub fn facts(playground: &Playground, start: Option<&DraftStart>) -> Option<Vec<
     if now.instant.events > MAX_EVENTS {
         return None;
     }
-    let at = |position: RunPosition| {
-        let mut run = Playthrough::new(playground.recording(), playground.behavior());
-        run.go_to(position);
-        run
-    };
-    let mut here = at(now);
-    let mut before = start.map(|beginning| {
-        let mut run = Playthrough::new(&beginning.start.recording, beginning.start.behavior);
-        run.go_to(beginning.start.position);
-        run
-    });
+    let mut here = Playthrough::at(playground.recording(), playground.behavior(), now);
+    let mut before = start.map(|draft| draft.start.replay());
     let mut facts = Vec::new();
     let states = candidates(&playground.view()).into_iter();
     let counts = Metric::TABLE.iter().filter_map(|(_, counted)| count(*counted, &here));
@@ -49,8 +39,7 @@ pub fn facts(playground: &Playground, start: Option<&DraftStart>) -> Option<Vec<
         let Ok(claim) = Claim::parse(&claim) else { continue };
         let is_wanted = when != GoalTiming::Never;
         if here.check(&claim).is_ok() == is_wanted {
-            let was_so = |run: &mut Playthrough| run.check(&claim).is_ok() == is_wanted;
-            let is_new = before.as_mut().is_some_and(|run| !was_so(run));
+            let is_new = before.as_mut().is_some_and(|run| run.check(&claim).is_ok() != is_wanted);
             facts.push(Fact { told, when, claim, is_new });
         }
     }
@@ -66,13 +55,12 @@ fn candidates(view: &View) -> Vec<(String, String)> {
         Some(leader) => add(format!("{leader} is the leader"), format!("leader {leader}")),
         None => add("Nobody leads".to_string(), "no leader".to_string()),
     }
-    for answer in ["ok", "none", "not-found", "mismatch"] {
-        let told = match answer {
-            "ok" => "The last request succeeded",
-            "none" => "The last request was not answered in time",
-            "not-found" => "The last request did not find its key",
-            _ => "The last request found another value",
-        };
+    for (answer, told) in [
+        ("ok", "The last request succeeded"),
+        ("none", "The last request was not answered in time"),
+        ("not-found", "The last request did not find its key"),
+        ("mismatch", "The last request found another value"),
+    ] {
         add(told.to_string(), format!("answer {answer}"));
     }
     for node in &view.nodes {

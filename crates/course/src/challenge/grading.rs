@@ -99,9 +99,7 @@ impl std::error::Error for GradingError {}
 impl Grader {
     /// A grader at the start of a challenge.
     pub fn new(challenge: Rc<Challenge>, start: &Start) -> Self {
-        let mut run = Playthrough::new(&start.recording, start.behavior);
-        run.go_to(start.position);
-        Self::at(challenge, run)
+        Self::at(challenge, start.replay())
     }
 
     /// A grader for a run that was already played up to the start.
@@ -167,8 +165,8 @@ impl Grader {
         }
         let position = self.run.position();
         let (actions, time) = self.spent(position);
-        let is_within = self.challenge.limit.is_none_or(|most| actions <= most)
-            && self.challenge.within.is_none_or(|most| time <= most);
+        let is_within = self.challenge.limit.is_none_or(|max| actions <= max)
+            && self.challenge.within.is_none_or(|max| time <= max);
         if is_solved && is_within {
             self.solved =
                 Some(SolutionPoint { position, actions, time, digest: self.run.digest() });
@@ -256,12 +254,10 @@ impl Grading {
     ) -> Result<Self, GradingError> {
         let mut playground = Playground::with_behavior(1, 1, behavior);
         let start = challenge.play_set_up(&mut playground).map_err(GradingError::Unplayable)?;
-        let done = start.recording.actions.len();
-        let is_begun = recording.cluster_config == start.recording.cluster_config
-            && recording.actions.get(..done) == Some(&start.recording.actions[..])
-            && end >= start.position;
-        let own = recording.actions.get(done..).filter(|_| is_begun);
-        let own = own.ok_or(GradingError::OtherStart)?;
+        if !start.is_start_of(recording) || end < start.position {
+            return Err(GradingError::OtherStart);
+        }
+        let own = &recording.actions[start.recording.actions.len()..];
         if own.first().is_some_and(|first| first.when < start.position.instant) {
             return Err(GradingError::OtherStart);
         }

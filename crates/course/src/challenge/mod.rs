@@ -23,7 +23,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::directives::Directive;
 use crate::file::{CourseError, CourseFile};
-use crate::{Heading, Slug};
+use crate::playthrough::Playthrough;
+use crate::{Entry, Grade, Heading, Slug};
 
 /// The maximum number of events of a set-up: less than a second of work.
 pub(super) const MAX_SET_UP_EVENTS: u64 = 150_000;
@@ -113,6 +114,16 @@ impl Start {
     fn of(recording: Recording, playground: &Playground) -> Self {
         Self { recording, behavior: playground.behavior(), position: playground.spot().position }
     }
+
+    /// Whether a run has the same cluster, and begins with the same actions.
+    fn is_start_of(&self, run: &Recording) -> bool {
+        run.cluster_config == self.recording.cluster_config
+            && run.actions.starts_with(&self.recording.actions)
+    }
+
+    fn replay(&self) -> Playthrough {
+        Playthrough::at(&self.recording, self.behavior, self.position)
+    }
 }
 
 impl Challenge {
@@ -155,34 +166,36 @@ impl Challenge {
         Digest::of(lines.collect::<Vec<_>>().join("\n").as_bytes())
     }
 
+    /// Whether it is one of the course. A teacher's own challenge is not, even if it reuses such an id.
+    pub(crate) fn is_built_in(&self) -> bool {
+        Entry::named(self.id().as_str()).is_some_and(|entry| entry.text == self.text)
+    }
+
+    /// The texts of the goals that a run does not meet.
+    pub(crate) fn missed_goals(&self, grade: &Grade) -> Vec<String> {
+        let goals = self.goals.iter().zip(&grade.goals);
+        goals.filter(|(_, is_met)| !**is_met).map(|(goal, _)| goal.told.clone()).collect()
+    }
+
     /// Applies a directive.
     ///
     /// Fails if a challenge can't have the directive, or can have it only once.
     pub(super) fn take(&mut self, directive: Directive) -> Result<(), &'static str> {
-        let is_new = match directive {
+        let mut is_repeated = false;
+        match directive {
             Directive::Sentence(words) => {
                 let gap = if self.task.is_empty() { "" } else { " " };
                 self.task += &format!("{gap}{words}");
-                true
             }
-            Directive::Note(words) => {
-                self.notes.push(words);
-                true
-            }
-            Directive::Goal(goal) => {
-                self.goals.push(goal);
-                true
-            }
-            Directive::Hint(words) => {
-                self.hints.push(words);
-                true
-            }
-            Directive::Permission(permission) => self.permission.replace(permission).is_none(),
-            Directive::Limit(most) => self.limit.replace(most).is_none(),
-            Directive::Within(most) => self.within.replace(most).is_none(),
+            Directive::Note(words) => self.notes.push(words),
+            Directive::Goal(goal) => self.goals.push(goal),
+            Directive::Hint(words) => self.hints.push(words),
+            Directive::Permission(new) => is_repeated = self.permission.replace(new).is_some(),
+            Directive::Limit(max) => is_repeated = self.limit.replace(max).is_some(),
+            Directive::Within(max) => is_repeated = self.within.replace(max).is_some(),
             _ => return Err("a challenge can't have this line here"),
-        };
-        if is_new { Ok(()) } else { Err("this line can appear only once") }
+        }
+        if is_repeated { Err("this line can appear only once") } else { Ok(()) }
     }
 
     /// Replaces the playground's run with the set-up, keeping its behavior, and pauses where the visitor begins.
@@ -197,8 +210,7 @@ impl Challenge {
     /// Begins a new run and the set-up in it.
     fn begin_set_up(&self, playground: &mut Playground) -> Result<ScriptPlayback, CourseError> {
         playground.start_new_cluster(self.cluster_config, Some(playground.behavior()));
-        let paused = playground.apply(Input::Pause);
-        paused.map_err(|problem| CourseError::SetUp(problem.to_string()))?;
+        apply(playground, Input::Pause)?;
         ScriptPlayback::begin(&self.set_up, playground)
     }
 
@@ -214,19 +226,18 @@ impl Challenge {
 #[derive(Debug)]
 pub(super) struct ScriptPlayback {
     /// The event count at which the script is aborted.
-    most: u64,
+    max_events: u64,
 }
 
 impl ScriptPlayback {
     /// Starts the script, and runs the lines that take no cluster time.
     fn begin(script: &Script, playground: &mut Playground) -> Result<Self, CourseError> {
-        let most = playground.instant().events + MAX_SET_UP_EVENTS;
+        let max_events = playground.instant().events + MAX_SET_UP_EVENTS;
         if !script.is_empty() {
             let _ = playground.apply(Input::Speed(Speed::UNBOUNDED));
-            let begun = playground.apply(Input::Console(script.text().to_string()));
-            begun.map_err(|problem| CourseError::SetUp(problem.to_string()))?;
+            apply(playground, Input::Console(script.text().to_string()))?;
         }
-        Ok(Self { most })
+        Ok(Self { max_events })
     }
 
     /// Plays the next batch of events. Returns whether the script has ended, which pauses the playground.
@@ -236,18 +247,21 @@ impl ScriptPlayback {
         if playground.script_progress().is_none() {
             return Ok(true);
         }
-        let failed = |problem: kvorum_playground::Problem| CourseError::SetUp(problem.to_string());
         // A broken property pauses the run, but the script has to continue.
         if !playground.is_playing() {
-            playground.apply(Input::Play).map_err(failed)?;
+            apply(playground, Input::Play)?;
         }
-        playground.apply(Input::Advance(RealTime::from_micros(1))).map_err(failed)?;
-        if playground.instant().events > self.most {
+        apply(playground, Input::Advance(RealTime::from_micros(1)))?;
+        if playground.instant().events > self.max_events {
             let _ = playground.apply(Input::GiveUp);
             return Err(CourseError::SetUp("it takes too long".to_string()));
         }
         Ok(playground.script_progress().is_none())
     }
+}
+
+fn apply(playground: &mut Playground, input: Input) -> Result<(), CourseError> {
+    playground.apply(input).map_err(|problem| CourseError::SetUp(problem.to_string()))
 }
 
 /// Plays a script at the highest speed to its end, and pauses there.

@@ -19,7 +19,7 @@ const EVENTS_PER_BATCH: u32 = 500;
 pub struct Preparation {
     challenge: Rc<Challenge>,
     playground: Playground,
-    way: Phase,
+    phase: Phase,
 }
 
 #[derive(Debug)]
@@ -38,8 +38,8 @@ impl Preparation {
 
     fn with_behavior(challenge: Rc<Challenge>, behavior: Behavior) -> Result<Self, CourseError> {
         let mut playground = Playground::with_behavior(1, 1, behavior).in_small_pieces();
-        let way = Phase::SetUp(challenge.begin_set_up(&mut playground)?);
-        Ok(Self { challenge, playground, way })
+        let phase = Phase::SetUp(challenge.begin_set_up(&mut playground)?);
+        Ok(Self { challenge, playground, phase })
     }
 
     pub fn challenge(&self) -> &Rc<Challenge> {
@@ -48,24 +48,24 @@ impl Preparation {
 
     /// Whether the visitor can begin.
     pub fn is_ready(&self) -> bool {
-        matches!(self.way, Phase::Ready(..))
+        matches!(self.phase, Phase::Ready(..))
     }
 
     /// Plays the next batch of events. Returns whether the visitor can begin.
     pub fn go_on(&mut self) -> Result<bool, CourseError> {
-        match &mut self.way {
+        match &mut self.phase {
             Phase::SetUp(set_up) => {
                 if set_up.go_on(&mut self.playground)? {
                     let start = self.challenge.end_set_up(&mut self.playground);
                     let run = Playthrough::new(&start.recording, start.behavior);
-                    self.way = Phase::Grader(start, run);
+                    self.phase = Phase::Grader(start, run);
                 }
             }
             Phase::Grader(start, run) => {
                 let has_more = (0..EVENTS_PER_BATCH).all(|_| run.step_to(start.position));
                 if !has_more {
                     let grader = Grader::at(Rc::clone(&self.challenge), run.clone());
-                    self.way = Phase::Ready(start.clone(), grader);
+                    self.phase = Phase::Ready(start.clone(), grader);
                 }
             }
             Phase::Ready(..) => {}
@@ -85,11 +85,8 @@ impl Preparation {
             self = Self::with_behavior(self.challenge, playground.behavior())?;
         }
         while !self.go_on()? {}
-        let Phase::Ready(start, grader) = self.way else { return Ok(None) };
-        let (run, begun) = (playground.recording(), &start.recording);
-        let is_begun = run.cluster_config == begun.cluster_config
-            && run.actions.get(..begun.actions.len()) == Some(begun.actions.as_slice());
-        if !is_begun {
+        let Phase::Ready(start, grader) = self.phase else { return Ok(None) };
+        if !start.is_start_of(playground.recording()) {
             return Ok(None);
         }
         // This input can't be refused.
@@ -104,7 +101,7 @@ impl Preparation {
     /// On failure, the playground keeps its run.
     pub fn finish(mut self, playground: &mut Playground) -> Result<Attempt, CourseError> {
         loop {
-            if let Phase::Ready(start, grader) = self.way {
+            if let Phase::Ready(start, grader) = self.phase {
                 playground.take_over(self.playground);
                 return Ok(Attempt::new(self.challenge, playground.run_id(), start, grader));
             }

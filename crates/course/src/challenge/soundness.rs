@@ -69,9 +69,7 @@ pub fn check_challenge(challenge: &Rc<Challenge>) -> Result<SolutionPoint, Sound
     }
     let (grade, _, _) = try_solution(challenge).map_err(SoundnessError::Unplayable)?;
     grade.solved.ok_or_else(|| {
-        let goals = challenge.goals.iter().zip(&grade.goals);
-        let missed = goals.filter(|(_, is_met)| !**is_met).map(|(goal, _)| goal.told.clone());
-        let missed: Vec<String> = missed.collect();
+        let missed = challenge.missed_goals(&grade);
         match missed.is_empty() {
             true => SoundnessError::OverLimits(grade.actions, grade.time),
             false => SoundnessError::Unsolved(missed),

@@ -73,7 +73,7 @@ impl Exercise {
         Slug::new(self.id).expect("the id of a stage")
     }
 
-    /// `Exercise 3: Elect a leader`.
+    /// `Stage 3: Elect a leader`.
     pub fn heading(&self) -> String {
         format!("Stage {}: {}", self.number, self.title)
     }

@@ -106,24 +106,24 @@ impl ExerciseProgram {
         }
         let (mut passed, mut clearest) = (0, None::<FailedTrial>);
         for seed in 0..trials {
-            let Some(lost) = self.play_trial(seed, self.stage.scenario.play, &|| goes_on(seed))
+            let Some(trial) = self.play_trial(seed, self.stage.scenario.play, &|| goes_on(seed))
             else {
                 passed += 1;
                 continue;
             };
-            if lost.halt == Some(Halt::Stopped) {
+            if trial.halt == Some(Halt::Stopped) {
                 return Verdict::too_slow();
             }
             // Errors and floods take long, and the next trial would only repeat them.
-            let is_last = lost.rank().0 == 0;
-            clearest = clearest.filter(|known| known.rank() <= lost.rank()).or(Some(lost));
+            let is_last = trial.rank().0 == 0;
+            clearest = clearest.filter(|known| known.rank() <= trial.rank()).or(Some(trial));
             if is_last {
                 break;
             }
         }
         let shrinks = shrinks && self.stage.scenario.shrinks;
-        let failed = clearest.map(|lost| {
-            shrinks.then(|| self.shrunk(&lost)).flatten().unwrap_or_else(|| lost.to_failure())
+        let failed = clearest.map(|trial| {
+            shrinks.then(|| self.shrunk(&trial)).flatten().unwrap_or_else(|| trial.to_failure())
         });
         Verdict { storms: passed, failed }
     }
@@ -139,20 +139,17 @@ impl ExerciseProgram {
         let mut trial = TrialRunner::new(ClusterConfig { nodes, seed }, &self.source, goes_on);
         let halt = play(&mut trial).err();
         let TrialRunner { replay, wrong_answer, .. } = trial;
-        (halt.is_some() || replay.run().wrong_step().is_some()).then_some(FailedTrial {
-            halt,
-            wrong_answer,
-            replay,
-        })
+        let has_failed = halt.is_some() || replay.run().wrong_step().is_some();
+        has_failed.then_some(FailedTrial { halt, wrong_answer, replay })
     }
 
     /// A smaller trial that breaks the same property. Shrinking can stray into faults that belong to a later exercise,
     /// so the result counts only if this exercise's solution survives it.
-    fn shrunk(&self, lost: &FailedTrial) -> Option<ExerciseFailure> {
-        let (_, violation) = lost.replay.run().violation()?;
+    fn shrunk(&self, trial: &FailedTrial) -> Option<ExerciseFailure> {
+        let (_, violation) = trial.replay.run().violation()?;
         let effort =
             if violation.property == Property::Program { Effort(0) } else { SHRINK_EFFORT };
-        let small = shrink(&lost.recording(), violation.property, effort, |_| {})?;
+        let small = shrink(&trial.recording(), violation.property, effort, |_| {})?;
         let mut solved = Replay::new(small.recording.cluster_config);
         let source = Source::new(self.stage.solution());
         solved.act(Time::ZERO, &Action::Program { nodes: Vec::new(), source });
@@ -163,7 +160,13 @@ impl ExerciseProgram {
         solved.pass(small.shown.at, |_| true);
         let is_fair = solved.run().violation().is_none() && solved.run().wrong_step().is_none();
         let (violation, step) = (Some(small.violation), small.wrong_step.as_ref());
-        is_fair.then(|| lost.failure_at(violation, step, small.recording, small.shown))
+        is_fair.then(|| trial.failure_at(violation, step, small.recording, small.shown))
+    }
+
+    /// Parses the output of [`Display`](fmt::Display).
+    pub fn parse(text: &str) -> Option<Self> {
+        let (id, program) = text.split_once('\n')?;
+        Some(Self { stage: Exercise::named(id)?, source: Source::new(program) })
     }
 }
 
@@ -171,14 +174,6 @@ impl ExerciseProgram {
 impl fmt::Display for ExerciseProgram {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}\n{}", self.stage.id, self.source.text())
-    }
-}
-
-impl ExerciseProgram {
-    /// Parses the output of [`Display`](fmt::Display).
-    pub fn parse(text: &str) -> Option<Self> {
-        let (id, program) = text.split_once('\n')?;
-        Some(Self { stage: Exercise::named(id)?, source: Source::new(program) })
     }
 }
 

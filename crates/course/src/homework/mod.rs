@@ -236,8 +236,6 @@ impl Answer {
         end: RunPosition,
         hints: usize,
     ) -> Self {
-        let is_known =
-            Entry::named(challenge.id().as_str()).is_some_and(|entry| entry.text == challenge.text);
         let run =
             Bookmark { done: Some(end.done), ..Bookmark::new(recording.clone(), end.instant) };
         Self {
@@ -248,7 +246,7 @@ impl Answer {
             watched: false,
             minutes: None,
             run,
-            own: (!is_known).then(|| challenge.text.clone()),
+            own: (!challenge.is_built_in()).then(|| challenge.text.clone()),
         }
     }
 

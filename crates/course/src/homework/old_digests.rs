@@ -3,7 +3,6 @@
 
 use kvorum_determinism::digest::Digest;
 
-use crate::catalog::Entry;
 use crate::challenge::Challenge;
 
 /// The challenges whose words have changed since version 0.2.0, each with the digest of its text in that version.
@@ -25,14 +24,13 @@ const OLD_DIGESTS: [(&str, u64); 12] = [
 /// Whether an earlier wording of this built-in challenge had this digest. False for a teacher's own challenge, even if
 /// it reuses a built-in id.
 pub(super) fn had_digest(challenge: &Challenge, digest: Digest) -> bool {
-    let id = challenge.id().as_str();
-    OLD_DIGESTS.contains(&(id, digest.0))
-        && Entry::named(id).is_some_and(|entry| entry.text == challenge.text)
+    OLD_DIGESTS.contains(&(challenge.id().as_str(), digest.0)) && challenge.is_built_in()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::Entry;
 
     #[test]
     fn only_a_challenge_of_the_course_has_earlier_words() {

@@ -8,7 +8,7 @@ use kvorum_determinism::time::{Duration, RealTime};
 use kvorum_playground::Speed;
 use kvorum_playground::formats::{Archive, Bookmark};
 use kvorum_raft::NodeId;
-use kvorum_script::recording::{Instant, Recording, TimedAction};
+use kvorum_script::recording::{Instant, Recording};
 use kvorum_script::{Failure, Runner};
 use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::Status;
@@ -192,15 +192,8 @@ fn serve(runner: &mut Runner) -> Result<(String, Service), Failure> {
 
 /// The whole run, shown at the instant at which the experiment began.
 fn archive(runner: &Runner, began: Instant) -> Archive {
-    let timed = |done: &kvorum_script::PerformedAction| TimedAction {
-        when: Instant { events: done.events, at: done.at },
-        action: done.action.clone(),
-    };
-    let cluster_config = runner.run().cluster().cluster_config();
-    let recording =
-        Recording { cluster_config, actions: runner.done().iter().map(timed).collect() };
     let end = instant(runner.run());
-    let mut archive = Archive::from(Bookmark::new(recording, end));
+    let mut archive = Archive::from(Bookmark::new(Recording::of(runner), end));
     archive.branches.iter_mut().for_each(|branch| branch.shown = began);
     let lasts = end.at.since(began.at).max(Duration::from_millis(300));
     Archive { speed: Speed::passing(lasts, PLAYBACK_TIME), playing: true, ..archive }

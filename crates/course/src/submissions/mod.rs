@@ -202,21 +202,25 @@ impl Submissions {
             return self.skip(name, "it is too large for a class's answers");
         }
         match archive::open(bytes) {
-            None => {}
+            None => self.add_plain(name, bytes),
             Some(_) if depth == MAX_ARCHIVE_DEPTH => {
-                return self.skip(name, "too many archives inside archives");
+                self.skip(name, "too many archives inside archives")
             }
-            Some(Err(why)) => return self.skip(name, why),
+            Some(Err(why)) => self.skip(name, why),
             Some(Ok(ArchiveContents::Files(files))) => {
-                return files.iter().for_each(|(inner, bytes)| {
-                    self.add_at(&format!("{name}/{inner}"), bytes, depth + 1);
-                });
+                for (inner, bytes) in files {
+                    self.add_at(&format!("{name}/{inner}"), &bytes, depth + 1);
+                }
             }
-            Some(Ok(ArchiveContents::Letter(text))) => return self.add_text(name, &text, true),
+            Some(Ok(ArchiveContents::Letter(text))) => self.add_text(name, &text, true),
             Some(Ok(ArchiveContents::Sheets(sheets))) => {
-                return sheets.iter().for_each(|rows| self.add_table(name, rows));
+                sheets.iter().for_each(|rows| self.add_table(name, rows));
             }
         }
+    }
+
+    /// Adds a file that is no archive.
+    fn add_plain(&mut self, name: &str, bytes: &[u8]) {
         let (text, encoding) = decode(bytes);
         if is_binary(&text) {
             return self.skip(name, NO_TEXT);
@@ -230,11 +234,10 @@ impl Submissions {
                 self.delimiter = Some(delimiter);
                 self.add_table(name, &rows);
             }
-            None => self.add_text(
-                name,
-                &email::with_decoded_parts(&text),
-                is_email_or_markup(name, &text),
-            ),
+            None => {
+                let is_letter = is_email_or_markup(name, &text);
+                self.add_text(name, &email::with_decoded_parts(&text), is_letter);
+            }
         }
     }
 
@@ -253,7 +256,8 @@ impl Submissions {
             };
             return self.push(name.to_string(), String::new(), Err(why));
         }
-        let is_one = text.lines().filter(|line| !line.trim().is_empty()).count() == 1;
+        let lines = text.lines().filter(|line| !line.trim().is_empty()).count();
+        let is_alone = lines == 1 || (is_letter && links.len() == 1);
         let (mut line, mut counted) = (1, 0);
         let mut found: Vec<(usize, &LinkMatch<'_>)> = Vec::new();
         for link in &links {
@@ -264,11 +268,7 @@ impl Submissions {
         for near in found.chunk_by(|(one, _), (other, _)| is_letter || one == other) {
             for (place, answer) in distinct(near.iter().map(|(_, link)| link.text)) {
                 let (line, link) = near[place];
-                let from = if is_one || (is_letter && links.len() == 1) {
-                    name.to_string()
-                } else {
-                    format!("{name}:{line}")
-                };
+                let from = if is_alone { name.to_string() } else { format!("{name}:{line}") };
                 self.push(from, beside(&text[..link.at]), answer);
             }
         }

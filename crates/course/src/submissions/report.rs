@@ -84,7 +84,15 @@ pub struct ClassGrader {
 #[derive(Debug)]
 pub struct AnswerGrading {
     row: GradeRow,
-    work: Option<(Answer, Rc<Challenge>, Grading)>,
+    /// `None` once the row is complete.
+    replay: Option<AnswerReplay>,
+}
+
+#[derive(Debug)]
+struct AnswerReplay {
+    answer: Answer,
+    challenge: Rc<Challenge>,
+    grading: Grading,
     /// Another student's answer with the same run. Only the replay shows whether that means anything.
     same_run: Option<String>,
 }
@@ -198,7 +206,7 @@ impl ClassGrader {
             Ok(answer) => answer.clone(),
             Err(why) => {
                 row.why = if handed.is_upload() { UPLOAD.to_string() } else { why.to_string() };
-                return AnswerGrading::done(row);
+                return AnswerGrading { row, replay: None };
             }
         };
         if !is_named && !answer.name.is_empty() {
@@ -211,33 +219,30 @@ impl ClassGrader {
         row.challenge = answer.challenge.to_string();
         (row.hints, row.watched) = (Some(answer.hints), answer.watched);
         row.minutes = answer.minutes;
-        if answer.stage().is_some() {
-            if let Err(why) = self.grade_program(&answer, &student, &mut row) {
-                row.why = why.to_string();
-            }
-            return AnswerGrading::done(row);
-        }
-        let same_run = self.earlier(Work::Run(answer.run.to_fragment()), &row, &student);
-        let known = self.own.iter().find(|own| *own.id() == answer.challenge);
-        let challenge = match known {
-            Some(own) => answer.check_text(own).map(|()| Rc::clone(own)),
-            None if self.is_assigned => Err(BadHomework::NotAssigned),
-            None => answer.challenge(),
+        let replay = match answer.stage() {
+            Some(_) => self.grade_program(&answer, &student, &mut row).map(|()| None),
+            None => self.begin_replay(answer, &student, &mut row).map(Some),
         };
-        let begun = challenge.and_then(|challenge| {
-            row.par = Some(challenge.par);
-            let grading = answer.grading(&challenge)?;
-            Ok((challenge, grading))
-        });
-        match begun {
-            Ok((challenge, grading)) => {
-                AnswerGrading { row, work: Some((answer, challenge, grading)), same_run }
-            }
-            Err(why) => {
-                row.why = why.to_string();
-                AnswerGrading::done(row)
-            }
-        }
+        let replay = replay.inspect_err(|why| row.why = why.to_string()).unwrap_or_default();
+        AnswerGrading { row, replay }
+    }
+
+    /// Begins to grade the answer to a challenge.
+    fn begin_replay(
+        &mut self,
+        answer: Answer,
+        student: &Identity,
+        row: &mut GradeRow,
+    ) -> Result<AnswerReplay, BadHomework> {
+        let same_run = self.earlier(Work::Run(answer.run.to_fragment()), row, student);
+        let challenge = match self.own.iter().find(|own| *own.id() == answer.challenge) {
+            Some(own) => answer.check_text(own).map(|()| Rc::clone(own))?,
+            None if self.is_assigned => return Err(BadHomework::NotAssigned),
+            None => answer.challenge()?,
+        };
+        row.par = Some(challenge.par);
+        let grading = answer.grading(&challenge)?;
+        Ok(AnswerReplay { answer, challenge, grading, same_run })
     }
 
     /// A row for each task of the assignment that a student in `rows` has not handed in.
@@ -271,31 +276,21 @@ impl ClassGrader {
 }
 
 impl AnswerGrading {
-    fn done(row: GradeRow) -> Self {
-        Self { row, work: None, same_run: None }
-    }
-
     /// Grades at most `work` more events. Returns the row once it is known.
     pub fn go_on(&mut self, work: u32) -> Option<GradeRow> {
-        let graded = match &mut self.work {
-            None => return Some(self.row.clone()),
-            Some((answer, _, grading)) => match grading.go_on(work) {
-                Ok(None) => return None,
-                Ok(Some(grade)) => answer.confirm(grade),
-                Err(why) => Err(BadHomework::Ungradable(why)),
-            },
-        };
-        match (graded, &self.work) {
-            (Ok(grade), Some((_, challenge, grading))) => {
-                self.row.take(&grade, challenge);
-                if let Some(first) = self.same_run.take().filter(|_| grading.is_distinctive()) {
-                    self.row.same_as = first;
+        if let Some(AnswerReplay { answer, challenge, grading, same_run }) = &mut self.replay {
+            let graded = grading.go_on(work).transpose()?.map_err(BadHomework::Ungradable);
+            match graded.and_then(|grade| answer.confirm(grade)) {
+                Ok(grade) => {
+                    self.row.take(&grade, challenge);
+                    if let Some(first) = same_run.take().filter(|_| grading.is_distinctive()) {
+                        self.row.same_as = first;
+                    }
                 }
+                Err(why) => self.row.why = why.to_string(),
             }
-            (Err(why), _) => self.row.why = why.to_string(),
-            (Ok(_), None) => {}
+            self.replay = None;
         }
-        self.work = None;
         Some(self.row.clone())
     }
 
@@ -330,9 +325,7 @@ impl GradeRow {
             }
             None => {
                 self.actions = Some(grade.actions);
-                let goals = challenge.goals.iter().zip(&grade.goals);
-                let missed = goals.filter(|(_, is_met)| !**is_met).map(|(goal, _)| &*goal.told);
-                let missed: Vec<&str> = missed.collect();
+                let missed = challenge.missed_goals(grade);
                 self.why = match missed.is_empty() {
                     true => "over the limits of the challenge".to_string(),
                     false => format!("not reached: {}", missed.join("; ")),

@@ -144,8 +144,7 @@ impl Recorder {
     /// The first episode has no action.
     fn episodes(&self, playground: &Playground, end: RunPosition) -> Vec<Episode> {
         let recording = playground.recording();
-        let mut run = Playthrough::new(recording, playground.behavior());
-        run.go_to(self.start);
+        let mut run = Playthrough::at(recording, playground.behavior(), self.start);
         let (mut done, mut told) = (run.position().done, run.next_sentence());
         let mut episodes = Vec::new();
         let mut episode = Episode { at: self.start.instant.at, ..Episode::default() };

@@ -225,12 +225,6 @@ fn hurdle(
     let example =
         examples.into_iter().min_by_key(|place| length(&rows[*place]).unwrap_or(usize::MAX));
     let failed = failed.len();
-    (failed + missing + helped > 0).then_some(HardTask {
-        task,
-        failed,
-        missing,
-        helped,
-        mistake,
-        example,
-    })
+    let is_hard = failed + missing + helped > 0;
+    is_hard.then_some(HardTask { task, failed, missing, helped, mistake, example })
 }

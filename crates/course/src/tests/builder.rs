@@ -1,16 +1,12 @@
 //! A teacher's own challenge: its file matches the draft, and only a sound one is given out.
 
-use kvorum_playground::{Input, Permission, Playground, Speed};
+use kvorum_playground::{Input, Permission, Playground};
 
-use super::FRAME;
+use super::{FRAME, in_real_time, type_line};
 use crate::{
     Assignment, Challenge, Commands, Draft, DraftError, DraftGoal, DraftStart, Fact, GoalTiming,
     Part, SoundnessError, facts, grade,
 };
-
-fn types(playground: &mut Playground, line: &str) {
-    playground.apply(Input::Console(line.to_string())).unwrap();
-}
 
 fn plays(playground: &mut Playground, frames: u32) {
     playground.apply(Input::Play).unwrap();
@@ -22,13 +18,12 @@ fn plays(playground: &mut Playground, frames: u32) {
 
 /// A run with a leader and a write.
 fn begun(seed: u64) -> Playground {
-    let mut playground = Playground::new(3, seed);
-    playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
-    types(&mut playground, "timeout n1");
+    let mut playground = in_real_time(3, seed);
+    type_line(&mut playground, "timeout n1");
     plays(&mut playground, 60);
-    types(&mut playground, "set color \"deep blue\"");
-    types(&mut playground, "add n4 learner");
-    types(&mut playground, "kill n3");
+    type_line(&mut playground, "set color \"deep blue\"");
+    type_line(&mut playground, "add n4 learner");
+    type_line(&mut playground, "kill n3");
     plays(&mut playground, 60);
     playground
 }
@@ -37,7 +32,7 @@ fn begun(seed: u64) -> Playground {
 fn draft() -> (Draft, Playground) {
     let mut playground = begun(7);
     let beginning = DraftStart::here(&playground);
-    types(&mut playground, "transfer n2");
+    type_line(&mut playground, "transfer n2");
     plays(&mut playground, 30);
     let draft = Draft {
         title: "Another  leader".to_string(),
@@ -129,9 +124,9 @@ fn what_is_unsound_or_unfinished_is_refused_with_its_reason() {
 /// Another start: n1 has just died, and all others run.
 fn types_into(draft: &mut Draft, line: &str) {
     let mut playground = begun(7);
-    types(&mut playground, "restart n3");
+    type_line(&mut playground, "restart n3");
     plays(&mut playground, 60);
-    types(&mut playground, line);
+    type_line(&mut playground, line);
     draft.start = Some(DraftStart::here(&playground));
 }
 
@@ -142,9 +137,9 @@ fn a_start_is_reached_again_wherever_a_run_is_stopped() {
         for _ in 0..seed {
             playground.apply(Input::Step).unwrap();
         }
-        types(&mut playground, "heal");
-        types(&mut playground, "set a b");
-        types(&mut playground, "pause n2");
+        type_line(&mut playground, "heal");
+        type_line(&mut playground, "set a b");
+        type_line(&mut playground, "pause n2");
         plays(&mut playground, 7);
         let start = DraftStart::here(&playground);
         let digest = start.digest;

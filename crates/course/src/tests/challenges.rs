@@ -6,7 +6,7 @@ use kvorum_determinism::time::Time;
 use kvorum_playground::{Input, Playground, Speed};
 use kvorum_script::recording::RunPosition;
 
-use super::{FRAME, HEAD};
+use super::{FRAME, HEAD, finish_job, in_real_time, type_line};
 use crate::{
     Attempt, CHALLENGES, Challenge, CourseError, GradingError, Solutions, check_challenge, grade,
     try_solution,
@@ -19,8 +19,11 @@ fn challenges() -> impl Iterator<Item = (&'static str, Rc<Challenge>)> {
     })
 }
 
-fn position(playground: &Playground) -> RunPosition {
-    playground.spot().position
+fn play_frames(attempt: &mut Attempt, playground: &mut Playground, frames: u32) {
+    for _ in 0..frames {
+        playground.apply(Input::Advance(FRAME)).unwrap();
+        attempt.look(playground);
+    }
 }
 
 #[test]
@@ -75,17 +78,13 @@ fn small() -> Rc<Challenge> {
 
 /// Types the lines after the start, and lets time pass after each.
 fn played(challenge: &Rc<Challenge>, lines: &[&str]) -> (Attempt, Playground) {
-    let mut playground = Playground::new(5, 5);
-    playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
+    let mut playground = in_real_time(5, 5);
     let mut attempt = Attempt::begin(Rc::clone(challenge), &mut playground).unwrap();
     assert_eq!(playground.speed(), Speed::new(1_000));
     for line in lines {
-        playground.apply(Input::Console((*line).to_string())).unwrap();
+        type_line(&mut playground, line);
         playground.apply(Input::Play).unwrap();
-        for _ in 0..100 {
-            playground.apply(Input::Advance(FRAME)).unwrap();
-            attempt.look(&playground);
-        }
+        play_frames(&mut attempt, &mut playground, 100);
     }
     (attempt, playground)
 }
@@ -107,9 +106,7 @@ fn an_attempt_says_which_goals_are_met_and_what_was_spent() {
     assert_eq!(answer.grade(&challenge).unwrap().solved, Some(solved));
     let mut watching = Playground::new(5, 9);
     watching.apply(Input::Open(Box::new(answer.to_watch().into()))).unwrap();
-    while watching.progress().is_some() {
-        watching.apply(Input::Advance(FRAME)).unwrap();
-    }
+    finish_job(&mut watching);
     assert_eq!(Some(watching.digest()), answer.run.digest, "it opens where it was solved");
 
     // After undo the goal is not met, but the challenge stays solved.
@@ -166,7 +163,7 @@ fn what_breaks_a_goal_or_a_limit_is_not_passed() {
     for lines in [&["kill n1"][..], &["transfer n3", "transfer n1", "transfer n3", "transfer n2"]] {
         let (mut attempt, playground) = played(&challenge, lines);
         assert_eq!(attempt.view().solved, None, "{lines:?}");
-        let graded = grade(&challenge, playground.recording(), position(&playground)).unwrap();
+        let graded = grade(&challenge, playground.recording(), playground.spot().position).unwrap();
         assert_eq!(graded.solved, None, "{lines:?}");
     }
 }
@@ -176,24 +173,16 @@ fn a_solution_that_is_shown_is_not_the_visitors() {
     let challenge = small();
     let (mut attempt, mut playground) = played(&challenge, &["transfer n3"]);
     attempt.show_solution(&mut playground).unwrap();
-    for _ in 0..1_000 {
-        playground.apply(Input::Advance(FRAME)).unwrap();
-        attempt.look(&playground);
-    }
+    play_frames(&mut attempt, &mut playground, 1_000);
     let view = attempt.view();
     assert!(view.grade.solved.is_some() && view.solved.is_none() && view.was_shown);
     attempt.begin_again(&mut playground);
-    while playground.progress().is_some() {
-        playground.apply(Input::Advance(FRAME)).unwrap();
-    }
+    finish_job(&mut playground);
     attempt.look(&playground);
     assert_eq!(attempt.view().grade.actions, 0);
-    playground.apply(Input::Console("transfer n2".to_string())).unwrap();
+    type_line(&mut playground, "transfer n2");
     playground.apply(Input::Play).unwrap();
-    for _ in 0..200 {
-        playground.apply(Input::Advance(FRAME)).unwrap();
-        attempt.look(&playground);
-    }
+    play_frames(&mut attempt, &mut playground, 200);
     assert!(attempt.view().solved.is_some());
     assert!(attempt.answer().unwrap().watched, "begun again or not");
     // Starting over allows a better solution.

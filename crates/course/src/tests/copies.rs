@@ -6,6 +6,7 @@ use kvorum_determinism::time::RealTime;
 use kvorum_playground::{Input, Playground, Speed};
 
 use super::submissions::{collected, graded, link, of_text};
+use super::type_line;
 use crate::{Answer, Attempt, CHALLENGES, Challenge, ClassGrader, Entry, Submissions};
 
 /// The way in which a student lets time pass before an action.
@@ -38,14 +39,14 @@ fn attempt(waits: &[&[Wait]]) -> String {
                     (0..count).for_each(|_| playground.apply(Input::Step).unwrap())
                 }
                 Wait::Line(line) => {
-                    playground.apply(Input::Console(line.to_string())).unwrap();
+                    type_line(&mut playground, line);
                     while playground.script_progress().is_some() {
                         playground.apply(Input::Advance(RealTime::from_micros(16_667))).unwrap();
                     }
                 }
             }
         }
-        playground.apply(Input::Console(action.to_string())).unwrap();
+        type_line(&mut playground, action);
     }
     format!("#{}", attempt.unsolved_answer(&playground).unwrap().to_fragment())
 }

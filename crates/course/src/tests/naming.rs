@@ -42,7 +42,7 @@ fn whoever_a_sentence_names_does_it_within_its_step() {
     let mut wrong = String::new();
     for entry in lessons() {
         let lesson = Lesson::parse(entry.text).unwrap();
-        let (mut player, mut playground) = begin(entry, 1_000);
+        let (mut player, mut playground) = begin(entry.text, 1_000);
         let mut first = 0;
         for step in &lesson.steps {
             finish(&mut player, &mut playground);

@@ -1,29 +1,21 @@
 //! Questions: nobody sees the answer before choosing, and the engine decides.
 
-use kvorum_playground::{Input, Playground, Speed};
+use kvorum_playground::{Input, Playground};
 
-use super::{FRAME, HEAD, finish, lessons};
+use super::{FRAME, HEAD, begin, begin_lesson, finish, lessons};
 use crate::{Lesson, Player, Prediction};
 
-fn begin(lesson: Lesson) -> (Player, Playground) {
-    let mut playground = Playground::new(3, 1);
-    playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
-    let player = Player::begin(lesson, &mut playground);
-    (player, playground)
-}
-
-fn lesson() -> Lesson {
-    let text = format!(
+fn lesson() -> String {
+    format!(
         "{HEAD}cluster 3 seed 1\n#: One.\ntimeout n1\nwait until n1 leads\n\
          #predict Who leads next?\n#choice n1 :: n1 leads\n#choice n2 :: n2 leads\n#choice nobody :: no leader\n\
          kill n1\ntimeout n2\nwait leader\n#: Two.\nrestart n1\n"
-    );
-    Lesson::parse(&text).unwrap()
+    )
 }
 
 #[test]
 fn time_stands_still_until_a_question_is_answered() {
-    let (mut player, mut playground) = begin(lesson());
+    let (mut player, mut playground) = begin(&lesson(), 1_000);
     finish(&mut player, &mut playground);
     player.next(&mut playground);
     let asked = player.caption(&playground);
@@ -48,7 +40,7 @@ fn prediction(player: &Player, playground: &Playground) -> Prediction {
 #[test]
 fn the_engine_decides_and_names_the_event_that_decided() {
     for chosen in [Some(0), Some(1), None] {
-        let (mut player, mut playground) = begin(lesson());
+        let (mut player, mut playground) = begin(&lesson(), 1_000);
         finish(&mut player, &mut playground);
         player.next(&mut playground);
         player.answer(chosen, &mut playground);
@@ -73,7 +65,7 @@ fn the_engine_decides_and_names_the_event_that_decided() {
 
 /// Plays a lesson to its end, and says for each question which choices come true.
 fn outcomes(lesson: &Lesson) -> Vec<(String, Vec<String>)> {
-    let (mut player, mut playground) = begin(lesson.clone());
+    let (mut player, mut playground) = begin_lesson(lesson.clone(), 1_000);
     let mut outcomes = Vec::new();
     loop {
         finish(&mut player, &mut playground);

@@ -7,7 +7,6 @@
 
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::{RealTime, Time};
-use kvorum_playground::history::operation_history::Operations;
 use kvorum_playground::view::{JobProgress, Speed, Spot};
 use kvorum_playground::{Archive, Bookmark, DiffBase, Input, Landmark, Playground, Problem};
 use kvorum_script::{Command as Line, Condition, Question, Wait, parse_line};
@@ -252,11 +251,7 @@ impl RandomUser {
         let branches = self.playground.view().branches.len();
         match self.draw(24) {
             0 => Input::Seek(Time::from_micros(self.draw(end + end / 4))),
-            1 => *self
-                .rng
-                .pick(&[Input::SeekEnd, Input::Seek(Time::ZERO)].map(Box::new))
-                .unwrap()
-                .clone(),
+            1 => self.rng.pick(&[Input::SeekEnd, Input::Seek(Time::ZERO)]).unwrap().clone(),
             2 => Input::Step,
             3 => Input::Fork,
             4 => Input::StepBack,
@@ -352,8 +347,7 @@ impl RandomUser {
         assert_eq!(view.branches.iter().filter(|branch| branch.current).count(), 1);
         assert!(view.clock.now <= view.clock.end, "{:?}", view.clock);
         let _ = (playground.motion(), playground.spacetime(), playground.verdicts());
-        let Operations { since, .. } = playground.operations();
-        assert!(since <= playground.now());
+        assert!(playground.operations().since <= playground.now());
         let _ =
             (playground.charts(), playground.pin(), playground.differences(None, DiffBase::Pin));
         let _ = (playground.other_view(), playground.other_motion(), playground.parting());

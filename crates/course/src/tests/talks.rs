@@ -26,19 +26,20 @@ fn idle(playground: &mut Playground, millis: u64) {
     }
 }
 
-fn type_line(playground: &mut Playground, line: &str) {
-    playground.apply(Input::Console(line.to_string())).unwrap();
-}
-
-/// An election, a write, the leader's death, a partition, its end, and a new node.
-fn lecture(seed: u64) -> (Talk, Playground) {
+/// Records these lines, with three seconds before and after each.
+fn record(seed: u64, lines: &[&str]) -> (Talk, Playground) {
     let (recorder, mut playground) = begin_recording(seed);
-    for line in ["set city Oslo", "kill leader", "partition leader", "heal", "add n6"] {
+    for line in lines {
         idle(&mut playground, 3_000);
         type_line(&mut playground, line);
     }
     idle(&mut playground, 3_000);
     (recorder.finish(&playground).unwrap(), playground)
+}
+
+/// An election, a write, the leader's death, a partition, its end, and a new node.
+fn lecture(seed: u64) -> (Talk, Playground) {
+    record(seed, &["set city Oslo", "kill leader", "partition leader", "heal", "add n6"])
 }
 
 #[test]
@@ -76,9 +77,7 @@ fn a_talk_repeats_the_recorded_run_forward_and_back() {
             let _ = recorded.apply(Input::Console(rng.pick(&LINES).unwrap().to_string()));
         }
         let talk = recorder.finish(&recorded).unwrap();
-        let mut playground = Playground::new(3, 1);
-        playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
-        let mut player = Player::begin(talk.to_lesson().unwrap(), &mut playground);
+        let (mut player, mut playground) = begin_lesson(talk.to_lesson().unwrap(), 1_000);
         for number in 1..=talk.steps.len() {
             finish(&mut player, &mut playground);
             let end = state(&player, &playground);
@@ -87,9 +86,7 @@ fn a_talk_repeats_the_recorded_run_forward_and_back() {
             if number < talk.steps.len() {
                 finish(&mut player, &mut playground);
                 player.back(&mut playground);
-                while playground.progress().is_some() {
-                    playground.apply(Input::Advance(FRAME)).unwrap();
-                }
+                finish_job(&mut playground);
                 assert_eq!(state(&player, &playground), end, "{talk}");
                 player.next(&mut playground);
             }
@@ -254,13 +251,7 @@ fn stored_talks_and_links_of_version_1_open() {
 #[test]
 fn captions_tell_what_a_change_of_the_network_or_the_members_leads_to() {
     let captions = |lines: &[&str]| {
-        let (recorder, mut playground) = begin_recording(1);
-        for line in lines {
-            idle(&mut playground, 3_000);
-            type_line(&mut playground, line);
-        }
-        idle(&mut playground, 3_000);
-        let talk = recorder.finish(&playground).unwrap();
+        let (talk, _) = record(1, lines);
         let captions: Vec<_> = talk.steps.iter().map(|step| step.caption.clone()).collect();
         let played = Rehearsal::of(&talk.to_lesson().unwrap()).whole().unwrap();
         assert_eq!(played.into_iter().map(|step| step.summary).collect::<Vec<_>>(), captions);

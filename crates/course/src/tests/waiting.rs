@@ -11,7 +11,7 @@ const MAX_WAIT: RealTime = RealTime::from_secs(15);
 fn at_the_automatic_speed_no_step_of_a_lesson_keeps_anybody_waiting() {
     let mut waits = Vec::new();
     for entry in lessons() {
-        let (mut player, mut playground) = begin(entry, 1_000);
+        let (mut player, mut playground) = begin(entry.text, 1_000);
         playground.apply(Input::Speed(Speed::Automatic)).unwrap();
         loop {
             let wait = FRAME * finish(&mut player, &mut playground);
