@@ -12,7 +12,7 @@ use kvorum_sim::cluster::{
     Status as Process,
 };
 
-use super::flight::{Body, Flight, HELD};
+use super::flight::{Body, Flight, HELD, MAX_FLIGHTS};
 use super::judges::{EventStamp, Judges};
 use super::member::{Member, StoreContents};
 use super::requests::{Request, Requests};
@@ -20,9 +20,6 @@ use super::trace::{Fate, Mail, Role, Status, System, SystemInfo, TraceEvent, Tra
 
 /// The delay that releases a message that was held for inspection.
 pub const RELEASE_DELAY: Duration = Duration::from_micros(1);
-
-/// Limits the messages in flight, since a trace may never report that a message arrived or was lost.
-const MAX_FLIGHTS: usize = 5_000;
 
 /// The known state of an observed cluster at one instant.
 #[derive(Clone, Debug, Default)]
@@ -193,11 +190,8 @@ impl Cluster {
 
     /// The names of the properties that the observed events violate.
     pub fn broken(&self) -> Vec<&'static str> {
-        let verdicts = self.verdicts().into_iter();
-        verdicts
-            .filter(|verdict| verdict.broken.is_some())
-            .map(|verdict| verdict.property)
-            .collect()
+        let broken = self.verdicts().into_iter().filter(|verdict| verdict.broken.is_some());
+        broken.map(|verdict| verdict.property).collect()
     }
 
     /// Why the clients' history is not known to be linearizable, if its judge gave up.
@@ -207,27 +201,21 @@ impl Cluster {
 
     /// A short description of each member: `n1 leads`.
     pub fn words(&self) -> Vec<String> {
-        let words = |(node, it): (&NodeId, &Member)| {
-            let role = match (it.status, it.role) {
-                (Process::Down, _) => "is down",
-                (Process::Paused, _) => "is paused",
-                (_, Some(Role::Leader)) => "leads",
-                (_, Some(Role::Follower)) => "follows",
-                (_, Some(Role::Candidate | Role::PreCandidate)) => "is a candidate",
-                (_, None) => self.without_role(it),
-            };
-            format!("{node} {role}")
-        };
-        self.members.iter().map(words).collect()
+        self.members.iter().map(|(node, it)| format!("{node} {}", self.describe(it))).collect()
     }
 
-    /// Describes a running member whose role is unknown.
-    pub(super) fn without_role(&self, member: &Member) -> &'static str {
-        match self.system() {
+    /// The status or the role of a member, as the words after its name.
+    pub(super) fn describe(&self, member: &Member) -> &'static str {
+        match (member.status, member.role) {
+            (Process::Down, _) => "is down",
+            (Process::Paused, _) => "is paused",
+            (_, Some(Role::Leader)) => "leads",
+            (_, Some(Role::Follower)) => "follows",
+            (_, Some(Role::Candidate | Role::PreCandidate)) => "is a candidate",
             _ if member.is_silent() => "does not answer",
-            System::Program if self.has_roles => "has shown no role yet",
-            System::Program => "runs",
-            _ => "has not reported yet",
+            _ if self.system() != System::Program => "has not reported yet",
+            _ if self.has_roles => "has shown no role yet",
+            _ => "runs",
         }
     }
 
@@ -255,33 +243,33 @@ impl Cluster {
         let (writes, has_more) = self.requests.visible_writes.retell(pending, self.now);
         let has_old_data = self.about.has_old_data || has_more;
         let about = SystemInfo { has_old_data, ..self.about.clone() };
-        let mut told = vec![TraceEventKind::Begun(about), members];
+        let mut events = vec![TraceEventKind::Begun(about), members];
         for (node, it) in &self.members {
             let store = it.store.as_ref().clone();
             let (entries, len, digest) = (store.entries, store.len, store.digest);
             // The next messages of a program show its state again.
             if self.system() != System::Program {
-                told.push(TraceEventKind::Status(Status {
+                events.push(TraceEventKind::Status(Status {
                     node: node.0,
                     term: it.term,
                     leader: it.leader.map(|leader| leader.0),
                     commit_index: it.commit_index,
                     last_applied: it.last_applied,
                 }));
-                told.push(TraceEventKind::Stored { node: node.0, entries, len, digest });
+                events.push(TraceEventKind::Stored { node: node.0, entries, len, digest });
             }
-            told.extend(it.health.as_deref().cloned().map(TraceEventKind::Health));
+            events.extend(it.health.as_deref().cloned().map(TraceEventKind::Health));
             let action = match it.status {
                 Process::Running => continue,
                 Process::Paused => Action::Pause(*node),
                 Process::Down => Action::Kill(*node),
             };
-            told.push(TraceEventKind::Done { action: action.to_string() });
+            events.push(TraceEventKind::Done { action: action.to_string() });
         }
         let cuts = self.cuts.iter().map(|(from, to)| Action::Cut { from: *from, to: *to });
-        told.extend(cuts.map(|action| TraceEventKind::Done { action: action.to_string() }));
-        told.extend(writes);
-        told
+        events.extend(cuts.map(|action| TraceEventKind::Done { action: action.to_string() }));
+        events.extend(writes);
+        events
     }
 
     /// The facts that the last event produced.
@@ -366,8 +354,7 @@ impl Cluster {
         let (from, to) = (NodeId(*from), NodeId(*to));
         self.judges.sent(self.when(), from, to, message);
         self.deduce_from_sent(from, to, message);
-        let flight = Flight::of(mail, self.now);
-        self.take_off(flight);
+        self.take_off(Flight::of(mail, self.now));
     }
 
     fn duplicated(&mut self, id: u64, copy: u64, arrives_at: Time) {
@@ -384,28 +371,17 @@ impl Cluster {
 
     fn over(&mut self, id: u64, fate: Fate) {
         let Some(flight) = self.flights.remove(&id) else { return };
-        let ends = (flight.from, flight.to);
-        if let (Body::Raft(message), (MessageEnd::Node(from), MessageEnd::Node(to))) =
-            (&flight.body, ends)
-            && fate != Fate::Unknown
-        {
-            let loss = match fate {
-                Fate::Arrived | Fate::Unknown => None,
-                Fate::Dropped => Some(Loss::Dropped),
-                Fate::Cut => Some(Loss::Cut),
-                Fate::Unreachable => Some(Loss::Unreachable),
+        if let Some((from, to, message)) = flight.between_nodes() {
+            let lost = |loss| {
+                let (from, to) = (Endpoint::Node(from), Endpoint::Node(to));
+                FactKind::Lost { kind: mail_kind(&flight), from, to, loss }
             };
-            match loss {
-                None => self.deduce_from_arrived(from, to, message),
-                Some(loss) => {
-                    let kind = mail_kind(&flight);
-                    self.tell(FactKind::Lost {
-                        kind,
-                        from: end(flight.from),
-                        to: end(flight.to),
-                        loss,
-                    });
-                }
+            match fate {
+                Fate::Arrived => self.deduce_from_arrived(from, to, message),
+                Fate::Dropped => self.tell(lost(Loss::Dropped)),
+                Fate::Cut => self.tell(lost(Loss::Cut)),
+                Fate::Unreachable => self.tell(lost(Loss::Unreachable)),
+                Fate::Unknown => {}
             }
         }
         self.ended = Some((flight, fate));

@@ -122,10 +122,10 @@ impl Cluster {
 
     /// Handles a granted or refused vote or pre-vote.
     fn answers_candidate(&mut self, node: NodeId, candidate: NodeId, message: &RaftMessage) {
-        let Some(stands_with) = self.members.get(&candidate).map(|it| it.stands_with) else {
+        let Some(&Member { stands_with, term: asked_for, .. }) = self.members.get(&candidate)
+        else {
             return;
         };
-        let asked_for = self.members.get(&candidate).map_or(0, |it| it.term);
         let Some(member) = self.members.get_mut(&node) else { return };
         let last = position(stands_with);
         let own = member.log.last_term().map(|term| (term, member.log.last()));
@@ -145,32 +145,26 @@ impl Cluster {
             }
         });
         let term = Term(message.term);
-        match (is_pre, refused) {
-            (true, _) if message.term == 0 => {}
+        let note = match (is_pre, refused) {
+            (true, _) if message.term == 0 => return,
+            // The reason for the refusal is unknown.
+            (_, Some(None)) => return,
+            (true, refused) => {
+                Note::AnsweredPreVote { candidate, term, refused: refused.flatten() }
+            }
+            (false, Some(Some(why))) => Note::RefusedVote { candidate, term, why },
             // The answer to a duplicate request.
-            (false, None) if member.voted_for == Some(candidate) => {}
+            (false, None) if member.voted_for == Some(candidate) => return,
             (false, None) => {
                 member.voted_for = Some(candidate);
                 member.role = Some(Role::Follower);
-                let newer = None;
-                self.note(
-                    node,
-                    match is_compared {
-                        true => Note::Voted { candidate, term, last, newer },
-                        false => Note::GaveVote { candidate, term },
-                    },
-                );
+                match is_compared {
+                    true => Note::Voted { candidate, term, last, newer: None },
+                    false => Note::GaveVote { candidate, term },
+                }
             }
-            (true, None) => {
-                self.note(node, Note::AnsweredPreVote { candidate, term, refused: None })
-            }
-            (true, Some(Some(why))) => {
-                self.note(node, Note::AnsweredPreVote { candidate, term, refused: Some(why) });
-            }
-            (false, Some(Some(why))) => self.note(node, Note::RefusedVote { candidate, term, why }),
-            // The reason for the refusal is unknown.
-            (_, Some(None)) => {}
-        }
+        };
+        self.note(node, note);
     }
 
     /// Marks the node as leader, after it sent a message that only leaders send.
@@ -250,15 +244,14 @@ impl Cluster {
     /// Marks the node as a follower, after it answered a leader.
     fn follows(&mut self, node: NodeId, leader: NodeId) {
         let Some(member) = self.members.get_mut(&node) else { return };
-        if member.role == Some(Role::Candidate) {
-            let (term, why) = (Term(member.term), StepDown::LeaderExists(leader));
-            member.role = Some(Role::Follower);
-            self.note(node, Note::SteppedDown { led: false, term, why });
-        } else if !member.is_leader() {
+        let (was_candidate, term) = (member.role == Some(Role::Candidate), Term(member.term));
+        member.leader = Some(leader);
+        if !member.is_leader() {
             member.role = Some(Role::Follower);
         }
-        if let Some(member) = self.members.get_mut(&node) {
-            member.leader = Some(leader);
+        if was_candidate {
+            let why = StepDown::LeaderExists(leader);
+            self.note(node, Note::SteppedDown { led: false, term, why });
         }
     }
 

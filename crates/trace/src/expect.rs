@@ -26,9 +26,9 @@ impl Cluster {
             Condition::Leader if self.leader().is_some() => Ok(()),
             Condition::Leader => Err(self.nobody_leads()),
             Condition::Idle if self.requests.pending.is_empty() => Ok(()),
-            Condition::Idle => Err(UnmetExpectation("a request has no answer yet".to_string())),
+            Condition::Idle => unmet("a request has no answer yet"),
             Condition::Agree => self.agree(&[]),
-            Condition::Commit { .. } => Err(UnmetExpectation("that is not known".to_string())),
+            Condition::Commit { .. } => unmet("that is not known"),
         }
     }
 
@@ -36,15 +36,15 @@ impl Cluster {
         match expect {
             Expect::Leader(node) => match self.leader() {
                 Some(leader) if leader == *node => Ok(()),
-                Some(leader) => Err(UnmetExpectation(format!("{leader} leads, not {node}"))),
+                Some(leader) => unmet(format!("{leader} leads, not {node}")),
                 None => Err(self.nobody_leads()),
             },
             Expect::NotLeader(node) if self.leader() == Some(*node) => {
-                Err(UnmetExpectation(format!("{node} leads")))
+                unmet(format!("{node} leads"))
             }
             Expect::NotLeader(_) => Ok(()),
             Expect::NoLeader => match self.leader() {
-                Some(leader) => Err(UnmetExpectation(format!("{leader} leads"))),
+                Some(leader) => unmet(format!("{leader} leads")),
                 None => Ok(()),
             },
             Expect::Standing { node, standing } => self.check_standing(*node, *standing),
@@ -54,11 +54,8 @@ impl Cluster {
                 let words = |value: Option<&str>| {
                     value.map_or("nothing".to_string(), |it| format!("`{it}`"))
                 };
-                same(
-                    &format!("{key} on {node}"),
-                    words(value.as_ref().map(|it| it.as_str())),
-                    words(held),
-                )
+                let expected = words(value.as_ref().map(|it| it.as_str()));
+                same(&format!("{key} on {node}"), expected, words(held))
             }),
             Expect::Members { voters, .. } => same("the members", join(voters), join(&self.voters)),
             Expect::Learners { learners, .. } => {
@@ -85,7 +82,7 @@ impl Cluster {
             | Expect::Lease { .. }
             | Expect::Memory { .. }
             | Expect::Snapshot { .. }
-            | Expect::Count { .. } => Err(UnmetExpectation("that is not known".to_string())),
+            | Expect::Count { .. } => unmet("that is not known"),
         }
     }
 
@@ -107,18 +104,15 @@ impl Cluster {
         if is_so {
             return Ok(());
         }
-        let held = match (status, role) {
-            (None, _) if self.is_removed(node) => "was removed",
-            (None, _) => return Err(UnmetExpectation(format!("there is no node {node}"))),
-            (Some(Status::Down), _) => "is down",
-            (Some(Status::Paused), _) => "is paused",
-            (_, Some(Role::Leader)) => "leads",
-            (_, Some(Role::Follower)) => "follows",
-            (_, Some(Role::PreCandidate)) => "asks for pre-votes",
-            (_, Some(Role::Candidate)) => "is a candidate",
-            (_, None) => member.map_or("", |member| self.without_role(member)),
+        let held = match member {
+            None if self.is_removed(node) => "was removed",
+            None => return unmet(format!("there is no node {node}")),
+            Some(Member { status: Status::Running, role: Some(Role::PreCandidate), .. }) => {
+                "asks for pre-votes"
+            }
+            Some(member) => self.describe(member),
         };
-        Err(UnmetExpectation(format!("{node} {held}")))
+        unmet(format!("{node} {held}"))
     }
 
     fn each(
@@ -130,10 +124,8 @@ impl Cluster {
         match scope {
             Scope::All => running.try_for_each(|(node, it)| check(*node, it)),
             Scope::Node(node) => match self.members.get(&node) {
-                None => Err(UnmetExpectation(format!("there is no node {node}"))),
-                Some(it) if it.status == Status::Down => {
-                    Err(UnmetExpectation(format!("{node} is down")))
-                }
+                None => unmet(format!("there is no node {node}")),
+                Some(it) if it.status == Status::Down => unmet(format!("{node} is down")),
                 Some(it) => check(node, it),
             },
         }
@@ -148,17 +140,14 @@ impl Cluster {
         let asked = self.members.iter().filter(|(node, _)| is_asked(node));
         let running: Vec<_> = asked.filter(|(_, it)| it.status == Status::Running).collect();
         if let Some((node, _)) = running.iter().find(|(_, it)| it.store.digest.is_empty()) {
-            return Err(UnmetExpectation(format!("{node} has not reported its store yet")));
+            return unmet(format!("{node} has not reported its store yet"));
         }
         let digests: Vec<_> = running.iter().map(|(_, it)| it.store.digest.as_str()).collect();
         if digests.windows(2).all(|pair| pair[0] == pair[1]) {
             return Ok(());
         }
         let words = running.iter().map(|(node, it)| format!("{node} has {}", it.store.digest));
-        Err(UnmetExpectation(format!(
-            "the stores differ: {}",
-            words.collect::<Vec<_>>().join(", ")
-        )))
+        unmet(format!("the stores differ: {}", words.collect::<Vec<_>>().join(", ")))
     }
 
     fn nobody_leads(&self) -> UnmetExpectation {
@@ -168,6 +157,10 @@ impl Cluster {
         };
         UnmetExpectation(words.to_string())
     }
+}
+
+fn unmet(actual: impl Into<String>) -> Result<(), UnmetExpectation> {
+    Err(UnmetExpectation(actual.into()))
 }
 
 fn broke(violation: &TraceViolation) -> UnmetExpectation {

@@ -10,6 +10,9 @@ use super::trace::Mail;
 /// How long a message is held while the user reads its card.
 pub const HELD: Duration = Duration::from_secs(60);
 
+/// Limits the messages in flight, since a trace may never report that a message arrived or was lost.
+pub(super) const MAX_FLIGHTS: usize = 5_000;
+
 /// A message on its way.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Flight {
@@ -32,16 +35,26 @@ pub(super) enum Body {
 }
 
 impl Flight {
+    pub(super) fn new(
+        id: u64,
+        (from, to): (MessageEnd, MessageEnd),
+        (sent_at, arrives_at): (Time, Time),
+        body: Body,
+    ) -> Self {
+        Self { id, from, to, sent_at, arrives_at, is_held: false, body }
+    }
+
     /// A message between nodes that was sent at this time.
     pub(super) fn of(mail: &Mail, sent_at: Time) -> Self {
-        Self {
-            id: mail.id,
-            from: MessageEnd::Node(NodeId(mail.from)),
-            to: MessageEnd::Node(NodeId(mail.to)),
-            sent_at,
-            arrives_at: mail.arrives_at,
-            is_held: false,
-            body: Body::Raft(mail.message.clone()),
+        let ends = (MessageEnd::Node(NodeId(mail.from)), MessageEnd::Node(NodeId(mail.to)));
+        Self::new(mail.id, ends, (sent_at, mail.arrives_at), Body::Raft(mail.message.clone()))
+    }
+
+    /// The sender, the receiver and the content of a message between nodes.
+    pub(super) fn between_nodes(&self) -> Option<(NodeId, NodeId, &RaftMessage)> {
+        match (self.from, self.to, &self.body) {
+            (MessageEnd::Node(from), MessageEnd::Node(to), Body::Raft(it)) => Some((from, to, it)),
+            _ => None,
         }
     }
 

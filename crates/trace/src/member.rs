@@ -9,6 +9,7 @@ use kvorum_sim::cluster::Status;
 
 use super::message::Entry;
 use super::trace::{Health, Role};
+use crate::bounded::keep_last;
 
 /// How many entries of a log are kept.
 const MAX_ENTRIES: usize = 256;
@@ -119,7 +120,7 @@ impl Member {
 
     /// Clears the persistent state, which the member has lost.
     pub(super) fn forgets(&mut self) {
-        self.log.forget();
+        self.log = Log::default();
         (self.term, self.voted_for, self.commit_index) = (0, None, 0);
         (self.last_applied, self.snapshot) = (0, 0);
     }
@@ -162,10 +163,10 @@ impl Log {
         self.entries.values()
     }
 
-    /// Up to `most` of the last entries, without gaps.
-    pub(super) fn tail(&self, most: usize) -> impl Iterator<Item = &Arc<Entry>> {
+    /// Up to `max` of the last entries, without gaps.
+    pub(super) fn tail(&self, max: usize) -> impl Iterator<Item = &Arc<Entry>> {
         let last = self.entries.keys().next_back().copied().unwrap_or(0);
-        let indexes = (0..=last).rev().take(most).take_while(|it| self.entries.contains_key(it));
+        let indexes = (0..=last).rev().take(max).take_while(|it| self.entries.contains_key(it));
         self.entries.range(indexes.last().unwrap_or(last)..).map(|(_, entry)| entry)
     }
 
@@ -197,9 +198,7 @@ impl Log {
             None => None,
         };
         self.entries.insert(entry.index, Arc::clone(entry));
-        if self.entries.len() > MAX_ENTRIES {
-            self.entries.pop_first();
-        }
+        keep_last(&mut self.entries, MAX_ENTRIES);
         self.last = self.last.max(entry.index);
         gone
     }
@@ -208,9 +207,5 @@ impl Log {
     pub(super) fn cut_from(&mut self, index: u64) -> u64 {
         self.entries.split_off(&index);
         std::mem::replace(&mut self.last, index.saturating_sub(1))
-    }
-
-    pub(super) fn forget(&mut self) {
-        *self = Self::default();
     }
 }

@@ -21,13 +21,13 @@ pub struct RaftMessage {
     pub entries: Vec<Entry>,
     #[serde(skip_serializing_if = "is_zero")]
     pub commit: u64,
-    #[serde(skip_serializing_if = "is_false")]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub reject: bool,
     /// In a refused append, the last entry of the follower.
     #[serde(skip_serializing_if = "is_zero")]
     pub reject_hint: u64,
     /// Whether the leader asked the candidate to start this election.
-    #[serde(skip_serializing_if = "is_false")]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub transfer: bool,
     /// The type that a program has given it.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -77,10 +77,6 @@ pub(super) const IN_ETCD: &str = "in etcd";
 
 fn is_zero(number: &u64) -> bool {
     *number == 0
-}
-
-fn is_false(flag: &bool) -> bool {
-    !*flag
 }
 
 /// The kinds of messages, by etcd's names without their `Msg`.

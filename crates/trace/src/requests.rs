@@ -17,8 +17,14 @@ use super::visible_writes::{VisibleWrites, Write};
 /// How many ended requests are kept.
 const MAX_ENDED: usize = 8;
 
-/// The base of the ids of clients' messages: a request has this plus twice its number, and its answer one more.
-pub(super) const CLIENT_MESSAGE_BASE: u64 = 1 << 48;
+/// The id of the message with a client's request. It is far above those of the messages between nodes.
+pub(super) fn request_flight(request: u64) -> u64 {
+    (1 << 48) + 2 * request
+}
+
+pub(super) fn answer_flight(request: u64) -> u64 {
+    request_flight(request) + 1
+}
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Requests {
@@ -57,15 +63,9 @@ impl Cluster {
     pub(super) fn asked(&mut self, number: u64, line: &str, to: NodeId, arrives_at: Time) {
         let Some(Action::Request { client, operation, .. }) = action_of(line) else { return };
         let id = RequestId(number);
-        let flight = Flight {
-            id: CLIENT_MESSAGE_BASE + 2 * number,
-            from: client.into(),
-            to: MessageEnd::Node(to),
-            sent_at: self.now,
-            arrives_at,
-            is_held: false,
-            body: Body::Request(operation.to_string()),
-        };
+        let ends = (client.into(), MessageEnd::Node(to));
+        let body = Body::Request(operation.to_string());
+        let flight = Flight::new(request_flight(number), ends, (self.now, arrives_at), body);
         self.flights.insert(flight.id, flight);
         if self.sees_all_clients() {
             self.requests.calls.push(CallEvent::Began { id, client, operation: operation.clone() });
@@ -83,25 +83,19 @@ impl Cluster {
 
     /// Records a node's reply, which implies that the request has arrived.
     pub(super) fn replied(&mut self, number: u64, arrives_at: Time) {
-        self.take_flight(CLIENT_MESSAGE_BASE + 2 * number);
+        self.take_flight(request_flight(number));
         let Some(request) = self.requests.pending.get(&number) else { return };
         let (by, client) = (request.to, request.trace.client);
-        let flight = Flight {
-            id: CLIENT_MESSAGE_BASE + 2 * number + 1,
-            from: MessageEnd::Node(by),
-            to: client.into(),
-            sent_at: self.now,
-            arrives_at,
-            is_held: false,
-            body: Body::Answer(request.trace.operation.to_string()),
-        };
+        let ends = (MessageEnd::Node(by), client.into());
+        let body = Body::Answer(request.trace.operation.to_string());
+        let flight = Flight::new(answer_flight(number), ends, (self.now, arrives_at), body);
         self.flights.insert(flight.id, flight);
         self.hop(number, Hop::Answered { by });
     }
 
     pub(super) fn answered(&mut self, number: u64, answer: &Answer) {
-        self.take_flight(CLIENT_MESSAGE_BASE + 2 * number);
-        self.take_flight(CLIENT_MESSAGE_BASE + 2 * number + 1);
+        self.take_flight(request_flight(number));
+        self.take_flight(answer_flight(number));
         if !answer.has_come() {
             self.hop(number, Hop::GaveUp);
         }
@@ -143,17 +137,13 @@ impl Cluster {
 
     /// Marks the requests up to the leader's commit index as committed.
     pub(super) fn mark_committed(&mut self, leader: NodeId, commit_index: u64) {
-        let is_new = |request: &Request| {
+        let commit = |request: &mut Request| {
             let position = request.position.filter(|it| it.index.get() <= commit_index)?;
-            (!request.is_committed).then_some((request.trace.id.0, position))
+            let was_committed = std::mem::replace(&mut request.is_committed, true);
+            (!was_committed).then_some((request.trace.id.0, position))
         };
-        let committed: Vec<_> = self.requests.pending.values().filter_map(is_new).collect();
+        let committed: Vec<_> = self.requests.pending.values_mut().filter_map(commit).collect();
         for (number, position) in committed {
-            self.requests
-                .pending
-                .get_mut(&number)
-                .into_iter()
-                .for_each(|it| it.is_committed = true);
             self.hop(number, Hop::Committed { by: leader, position });
         }
     }

@@ -45,13 +45,8 @@ pub fn with_trace(file: String, recording: &Recording, behavior: Behavior, end: 
 /// The trace that [`with_trace`] has appended to a file.
 pub fn embedded_trace(file: &str) -> Option<String> {
     let (_, section) = file.split_once(TRACE_SECTION.trim_end())?;
-    Some(
-        section
-            .lines()
-            .filter_map(|line| line.strip_prefix(COMMENT))
-            .flat_map(|it| [it, "\n"])
-            .collect(),
-    )
+    let lines = section.lines().filter_map(|line| line.strip_prefix(COMMENT));
+    Some(lines.flat_map(|it| [it, "\n"]).collect())
 }
 
 /// A reply names its request. If it says yes, it is about the term of its request, whatever term it has.
@@ -102,11 +97,8 @@ pub fn trace(
         text: String::new(),
     };
     let engine = format!("{title} in simulated time");
-    tracer.record(TraceEventKind::Begun(SystemInfo {
-        engine,
-        system: System::Program,
-        ..SystemInfo::default()
-    }));
+    let about = SystemInfo { engine, system: System::Program, ..SystemInfo::default() };
+    tracer.record(TraceEventKind::Begun(about));
     let voters: Vec<u32> = (1..=recording.cluster_config.nodes).collect();
     tracer.record(TraceEventKind::Members { voters: voters.clone(), learners: Vec::new() });
     voters.into_iter().for_each(|node| tracer.record(TraceEventKind::Started { node }));
@@ -172,10 +164,9 @@ impl Tracer {
         for call in self.run.cluster().calls().to_vec() {
             self.call(call, &new);
         }
-        facts
-            .into_iter()
-            .filter_map(|fact| trace_event(fact.what))
-            .for_each(|what| self.record(what));
+        for what in facts.into_iter().filter_map(|fact| trace_event(fact.what)) {
+            self.record(what);
+        }
         new.into_values().for_each(|flight| self.sent(flight));
         // Record violations explicitly: the simulation's judges also see the nodes' memories, so the messages alone may
         // not show them.
@@ -206,10 +197,8 @@ impl Tracer {
                 self.record(TraceEventKind::Asked { request: id.0, action, to, arrives_at });
             }
             CallEvent::Ended { id, answer, .. } => {
-                self.record(TraceEventKind::Answered {
-                    request: id.0,
-                    answer: observed_answer(&answer),
-                });
+                let answer = observed_answer(&answer);
+                self.record(TraceEventKind::Answered { request: id.0, answer });
             }
         }
     }
@@ -220,13 +209,8 @@ impl Tracer {
             (Body::Program(message), Endpoint::Node(NodeId(from)), Endpoint::Node(NodeId(to))) => {
                 let body = (self.body)(message).unwrap_or_default();
                 let message = self.interpreter.understand(from, to, &body);
-                self.record(TraceEventKind::Sent(Mail {
-                    id: flight.id.0,
-                    from,
-                    to,
-                    arrives_at,
-                    message,
-                }));
+                let mail = Mail { id: flight.id.0, from, to, arrives_at, message };
+                self.record(TraceEventKind::Sent(mail));
                 self.flights.insert(flight.id);
             }
             (Body::Answer(answer), ..) if !answer.is_redirect() && flight.lost.is_none() => {
@@ -274,10 +258,8 @@ fn trace_event(what: FactKind) -> Option<TraceEventKind> {
         Fault::Cut(from, to) => Action::Cut { from, to },
         Fault::Mended(from, to) => Action::Mend { from, to },
         Fault::Stopped { node, .. } => {
-            return Some(TraceEventKind::Ended {
-                node: node.0,
-                said: "its disk has refused a write".into(),
-            });
+            let said = "its disk has refused a write".into();
+            return Some(TraceEventKind::Ended { node: node.0, said });
         }
         _ => return None,
     };

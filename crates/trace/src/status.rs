@@ -7,7 +7,7 @@ use kvorum_raft::{NodeId, Note, StepDown, Term};
 use kvorum_sim::cluster::{RaftChange, RoleKind};
 
 use super::cluster::Cluster;
-use super::member::Member;
+use super::member::{Log, Member};
 use super::trace::{Health, Role, Status};
 
 /// The maximum age of a member's status answer.
@@ -68,7 +68,7 @@ impl Cluster {
         member.role = status.leader.map(|_| if leads { Role::Leader } else { Role::Follower });
         (member.term, member.leader) = (status.term, status.leader.map(NodeId));
         (member.commit_index, member.last_applied) = (status.commit_index, status.last_applied);
-        member.log.forget();
+        member.log = Log::default();
         member.log.reaches(status.commit_index);
         let term = Term(status.term);
         match (led, leads) {

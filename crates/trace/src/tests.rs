@@ -23,7 +23,7 @@ fn whole(text: &str) -> Observation {
     observation
 }
 
-fn told(observation: &Observation) -> Vec<String> {
+fn sentences(observation: &Observation) -> Vec<String> {
     observation.lines(0).map(|line| line.sentence().text).collect()
 }
 
@@ -35,7 +35,7 @@ fn state(observation: &Observation) -> View {
 #[test]
 fn a_real_election_is_told_in_the_usual_sentences() {
     let observation = whole(KILLED);
-    let told = told(&observation).join("\n");
+    let log = sentences(&observation).join("\n");
     for words in [
         "is killed; everything that was not on its disk is lost.",
         "becomes leader of term 3 with 2 votes of 3 (§5.2).",
@@ -43,7 +43,7 @@ fn a_real_election_is_told_in_the_usual_sentences() {
         "is committed: it is on 2 of 3 disks",
         "Saved: `color = green`.",
     ] {
-        assert!(told.contains(words), "{words}\n{told}");
+        assert!(log.contains(words), "{words}\n{log}");
     }
     let view = observation.view();
     assert_eq!(view.summary.term, 3);
@@ -94,11 +94,6 @@ fn at(millis: u64, what: TraceEventKind) -> TraceEvent {
     TraceEvent { at: Time::from_micros(millis * 1_000), what }
 }
 
-fn begun() -> Vec<TraceEvent> {
-    let members = TraceEventKind::Members { voters: vec![1, 2, 3], learners: Vec::new() };
-    vec![at(0, TraceEventKind::Begun(SystemInfo::default())), at(0, members)]
-}
-
 #[test]
 fn a_recording_offers_no_action() {
     let recording = Observation::of_events(trace::read(KILLED).unwrap()).unwrap();
@@ -110,10 +105,17 @@ fn a_recording_offers_no_action() {
     assert_eq!(refusal.to_string(), "this is a recording, so you can't change it");
 }
 
-fn broken(events: Vec<TraceEvent>) -> Vec<&'static str> {
+/// A file with these events in a cluster of three nodes.
+fn observed(events: Vec<TraceEvent>) -> Observation {
+    let members = TraceEventKind::Members { voters: vec![1, 2, 3], learners: Vec::new() };
+    let begun = vec![at(0, TraceEventKind::Begun(SystemInfo::default())), at(0, members)];
     let mut observation = Observation::new(Source::File);
-    observation.hear([begun(), events].concat());
-    let broken = observation.verdicts().into_iter().filter(|verdict| verdict.broken.is_some());
+    observation.hear([begun, events].concat());
+    observation
+}
+
+fn broken(events: Vec<TraceEvent>) -> Vec<&'static str> {
+    let broken = observed(events).verdicts().into_iter().filter(|verdict| verdict.broken.is_some());
     broken.map(|verdict| verdict.property).collect()
 }
 
@@ -186,8 +188,7 @@ fn a_leader_that_lacks_thousands_of_committed_entries_is_found() {
 #[test]
 fn what_contradicts_each_other_is_told_and_found() {
     let lines = "1 2 App 1 0/0 1:a 0; 1 2 App 1 1/1 - 1; 3 2 App 2 0/0 2:b 0";
-    let mut observation = Observation::new(Source::File);
-    observation.hear([begun(), sent(lines)].concat());
+    let mut observation = observed(sent(lines));
     let [found] = &observation.contradictions()[..] else { panic!("one property") };
     let titles: Vec<_> = found.facts.iter().map(|fact| fact.title.as_str()).collect();
     assert_eq!(titles, ["Entry 1 of term 1 is committed: a", "Entry 1 of n3 has term 2: b"]);
@@ -211,16 +212,8 @@ fn each_judge_rejects_what_breaks_its_property() {
         assert!(broken(whole).contains(property), "{property}: {lines}");
     }
     let status = |millis, term, commit_index| {
-        at(
-            millis,
-            TraceEventKind::Status(Status {
-                node: 1,
-                term,
-                leader: None,
-                commit_index,
-                last_applied: 0,
-            }),
-        )
+        let status = Status { node: 1, term, leader: None, commit_index, last_applied: 0 };
+        at(millis, TraceEventKind::Status(status))
     };
     assert_eq!(broken(vec![status(1, 4, 7), status(2, 4, 8)]), Vec::<&str>::new());
     assert_eq!(broken(vec![status(1, 4, 7), status(2, 3, 7)]), ["monotonic"]);
@@ -253,8 +246,8 @@ fn what_a_real_cluster_cannot_do_is_refused_with_a_reason() {
         assert!(check_command(&command).is_err(), "{line}");
     }
     let mut observation = whole(KILLED);
-    let order = observation.apply(Input::Act(Action::Kill(NodeId(1)))).unwrap();
-    assert_eq!(order, Some(HubCommand::Do(vec!["kill n1".to_string()])));
+    let command = observation.apply(Input::Act(Action::Kill(NodeId(1)))).unwrap();
+    assert_eq!(command, Some(HubCommand::Do(vec!["kill n1".to_string()])));
     assert!(observation.apply(Input::Act(Action::Timeout(NodeId(1)))).is_err());
     assert!(observation.apply(Input::Undo).is_err());
     observation.apply(Input::Seek(Time::ZERO)).unwrap();
@@ -307,8 +300,8 @@ fn a_leader_that_says_it_leads_no_more_is_none() {
         Status { node: leader.0, term, leader: None, commit_index, last_applied: commit_index };
     observation.hear(vec![at(1_000_000, TraceEventKind::Status(status))]);
     assert_eq!(observation.view().summary.leader, None);
-    let told = told(&observation);
-    assert!(told.last().unwrap().contains("has not heard from a majority"), "{told:?}");
+    let log = sentences(&observation);
+    assert!(log.last().unwrap().contains("has not heard from a majority"), "{log:?}");
 }
 
 /// Made by hand after the description of the format in etcd's raft library (`state_trace.go`): one node asks another for
@@ -330,8 +323,8 @@ fn a_trace_of_etcds_raft_library_opens() {
     observation.apply(Input::SeekEnd).unwrap();
     let view = observation.view();
     assert_eq!((view.summary.leader, view.summary.term, view.nodes.len()), (Some(NodeId(1)), 1, 2));
-    let told = told(&observation).join("\n");
-    assert!(told.contains("n2 votes for n1 in term 1"), "{told}");
+    let log = sentences(&observation).join("\n");
+    assert!(log.contains("n2 votes for n1 in term 1"), "{log}");
     assert_eq!(observation.messages(10).1, 1, "the append was not received yet");
 }
 
@@ -408,11 +401,7 @@ fn a_twin_has_the_members_of_the_real_cluster_in_their_states() {
 /// Etcd 3.4 asks for no pre-votes, and an observer that joins late knows nothing of the logs.
 #[test]
 fn reasons_are_told_where_they_were_seen() {
-    let story = |lines: &str| {
-        let mut observation = Observation::new(Source::File);
-        observation.hear([begun(), sent(lines)].concat());
-        told(&observation).join("\n")
-    };
+    let story = |lines: &str| sentences(&observed(sent(lines))).join("\n");
     let plain = story("1 2 Vote 2; 2 1 VoteResp 2");
     assert!(plain.contains("n1's election timer ran out after"), "{plain}");
     assert!(plain.contains("n2 votes for n1 in term 2 (§5.2)."), "{plain}");

@@ -9,6 +9,7 @@ use kvorum_sim::cluster::{FactKind, RaftChange, Status};
 
 use super::faults::Faults;
 use super::{Arrival, Event, logged, note_detail, unseen};
+use crate::bounded::keep_last;
 use crate::clue::Clue;
 use crate::leadership::Leadership;
 use crate::member::Member;
@@ -81,9 +82,7 @@ impl Elections {
                 Update { id, member, notes, event, others: self, faults, leadership }.finish();
             if let Some((term, _, why)) = notes.vote.as_ref().filter(|vote| vote.1 == id) {
                 notes.candidacies.insert(*term, why.clone());
-                if notes.candidacies.len() > MAX_CANDIDACIES {
-                    notes.candidacies.pop_first();
-                }
+                keep_last(&mut notes.candidacies, MAX_CANDIDACIES);
             }
             self.nodes.insert(id, notes);
         }
@@ -219,10 +218,8 @@ impl Update<'_> {
             Some(Role::Leader) => self.leads(),
             Some(Role::Follower) => self.follows(),
             Some(Role::PreCandidate) => {
-                self.takes(
-                    Role::PreCandidate,
-                    event.add_state(id, "asks for pre-votes", self.silence()),
-                );
+                let why = event.add_state(id, "asks for pre-votes", self.silence());
+                self.takes(Role::PreCandidate, why);
             }
             Some(Role::Candidate) | None => {
                 self.notes.role = self.notes.role.take().filter(|_| member.role.is_some())
@@ -242,7 +239,7 @@ impl Update<'_> {
         heard.map(|(_, from, why)| (*from, why.clone()))
     }
 
-    /// The causes from `teller`, or else the election that began the term, if only one was seen.
+    /// The cause from `term_source`, or else the election that began the term, if only one was seen.
     fn how_it_learned(&self, term: u64) -> Vec<CauseRef> {
         if let Some((_, why)) = self.term_source(term) {
             return vec![why];
@@ -263,11 +260,8 @@ impl Update<'_> {
             (Some(known), _) if known == term => return,
             (None, _) if term == 0 => {
                 let words = format!("{node} appears in the trace; no term of it was seen yet.");
-                event.add_as(
-                    CauseKind::Beginning,
-                    CausalDetail::Observed { node: Some(node), words },
-                    [],
-                )
+                let detail = CausalDetail::Observed { node: Some(node), words };
+                event.add_as(CauseKind::Beginning, detail, [])
             }
             // The term went backward: the node has lost its state.
             (Some(known), _) if known > term => {
@@ -362,15 +356,11 @@ impl Update<'_> {
                     | FactKind::Shifted(_, RaftChange::Became { .. })
             )
         };
-        match self.member.term {
-            0 => self.event.add_fact_or_state(self.id, is_it, role, causes),
-            term => self.event.add_fact_or_state(
-                self.id,
-                is_it,
-                &format!("{role} in term {term}"),
-                causes,
-            ),
-        }
+        let state = match self.member.term {
+            0 => role.to_string(),
+            term => format!("{role} in term {term}"),
+        };
+        self.event.add_fact_or_state(self.id, is_it, &state, causes)
     }
 
     /// The faults and the lines of logs that show why the node did not hear its leader.
@@ -437,12 +427,8 @@ impl Update<'_> {
                     | FactKind::Shifted(_, RaftChange::Voted { .. })
             )
         };
-        let why = self.event.add_fact_or_state(
-            id,
-            is_it,
-            &format!("has voted for {candidate} in term {term}"),
-            causes,
-        );
+        let state = format!("has voted for {candidate} in term {term}");
+        let why = self.event.add_fact_or_state(id, is_it, &state, causes);
         self.notes.vote = Some((term, candidate, why));
     }
 

@@ -13,6 +13,7 @@ use kvorum_sim::cluster::{Action, FactKind, Operation, RaftChange};
 use super::election::Elections;
 use super::requests::Requests;
 use super::{Arrival, Event, note_detail, unseen};
+use crate::bounded::keep_last;
 use crate::cluster::action_of;
 use crate::member::Member;
 use crate::message::{Entry, Kind};
@@ -258,9 +259,7 @@ fn covering(all: &BTreeMap<u64, CauseRef>, index: u64) -> Option<CauseRef> {
 
 fn keep<T>(all: &mut BTreeMap<u64, T>, index: u64, note: T) {
     all.insert(index, note);
-    if all.len() > MAX_NOTES {
-        all.pop_first();
-    }
+    keep_last(all, MAX_NOTES);
 }
 
 fn forget_after<T>(all: &mut BTreeMap<u64, T>, index: u64) {

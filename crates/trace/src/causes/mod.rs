@@ -19,7 +19,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use kvorum_playground::jobs::causality::graph::{CausalDetail, CausalEvent, CauseRef, number};
-use kvorum_playground::view::{CauseKind, MessageEnd};
+use kvorum_playground::view::CauseKind;
 use kvorum_raft::{NodeId, Note};
 use kvorum_script::Question;
 use kvorum_script::recording::RunPosition;
@@ -31,13 +31,11 @@ use self::faults::Faults;
 use self::log::Entries;
 use self::requests::Requests;
 use super::cluster::Cluster;
-use super::flight::{Body, Flight};
+use super::flight::{Flight, MAX_FLIGHTS};
 use super::leadership::Leadership;
 use super::message::{Kind, RaftMessage};
 use super::trace::{Fate, Mail, System, TraceEvent, TraceEventKind};
-
-/// Limits the messages in flight whose causes are kept, since a trace need not report arrivals.
-const MAX_FLIGHTS: usize = 5_000;
+use crate::bounded::keep_last;
 
 /// The causes of the cluster's known state at one instant.
 #[derive(Clone, Debug, Default)]
@@ -99,9 +97,7 @@ impl Causes {
             }
             _ => {}
         }
-        if self.flights.len() > MAX_FLIGHTS {
-            self.flights.pop_first();
-        }
+        keep_last(&mut self.flights, MAX_FLIGHTS);
     }
 
     fn sent(&mut self, event: &Event<'_>, mail: &Mail) {
@@ -127,11 +123,7 @@ impl Causes {
         flight: &'a Flight,
         fate: Fate,
     ) -> Option<Arrival<'a>> {
-        let (Body::Raft(message), MessageEnd::Node(from), MessageEnd::Node(to)) =
-            (&flight.body, flight.from, flight.to)
-        else {
-            return None;
-        };
+        let (from, to, message) = flight.between_nodes()?;
         let carried = self.flights.remove(&flight.id)?;
         if fate == Fate::Dropped && message.kind.is_leaders() {
             self.faults.dropped(event, from, to);
@@ -184,9 +176,7 @@ impl Causes {
             Question::Key(_, key) => {
                 let stored = member.store.entries.iter().find(|(stored, _)| stored == key);
                 match stored.map(|(_, value)| self.entries.execution(id, key, value)) {
-                    Some(found) => {
-                        (found, format!("a recent entry that has written {key} on {id}"))
-                    }
+                    Some(why) => (why, format!("a recent entry that has written {key} on {id}")),
                     None => (None, format!("the key {key} in the store of {id}")),
                 }
             }

@@ -17,6 +17,7 @@ use super::election::Elections;
 use super::faults::Faults;
 use super::log::Entries;
 use super::{Arrival, Event, unseen};
+use crate::bounded::keep_last;
 use crate::flight::Flight;
 use crate::message::Kind;
 
@@ -75,9 +76,7 @@ impl Requests {
                     let (operation, to, sent) = (operation.clone(), *to, tell(Vec::new()));
                     self.pending
                         .insert(*id, Request { operation, to, sent, entry: None, replied: None });
-                    if self.pending.len() > MAX_PENDING {
-                        self.pending.pop_first();
-                    }
+                    keep_last(&mut self.pending, MAX_PENDING);
                 }
                 FactKind::Request { id, hop: Hop::Answered { by }, .. } => {
                     let replied = self.pending.get(id).map(|request| {

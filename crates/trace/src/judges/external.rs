@@ -39,15 +39,7 @@ impl Judges {
         let property = verdict_on(name).property;
         if self.violations.iter().all(|known| known.property != property) {
             let sentence = format!("{name}: {}", sentence.trim_end_matches('.'));
-            let (evidence, facts, wiped) = (None, Vec::new(), None);
-            self.violations.push(TraceViolation {
-                when,
-                property,
-                evidence,
-                sentence,
-                facts,
-                wiped,
-            });
+            self.violations.push(TraceViolation::new(when, property, sentence));
         }
     }
 }

@@ -10,6 +10,7 @@ use kvorum_raft::{Index, NodeId, Term};
 use kvorum_sim::check::{Evidence, Property, Violation};
 
 use super::{ConflictingFact, EventStamp};
+use crate::bounded::keep_last;
 use crate::message::{Entry, Kind, RaftMessage};
 
 /// How many of the latest indexes are remembered. An entry of a later term at an older index is still detected.
@@ -71,12 +72,8 @@ impl Logs {
         }
         let committed = if message.kind == Kind::Snap { message.index } else { message.commit };
         found.extend(self.commits(Commit { leader, index: committed, when }, led));
-        while self.entries.len() > MAX_INDEXES {
-            self.entries.pop_first();
-        }
-        while self.commits.len() > MAX_INDEXES {
-            self.commits.pop_first();
-        }
+        keep_last(&mut self.entries, MAX_INDEXES);
+        keep_last(&mut self.commits, MAX_INDEXES);
         found
     }
 

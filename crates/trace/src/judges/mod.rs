@@ -22,6 +22,7 @@ use self::logs::Logs;
 use super::cluster::Cluster;
 use super::message::{Kind, RaftMessage};
 use super::trace::System;
+use crate::bounded::keep_last;
 
 /// The judges' state.
 #[derive(Clone, Debug, Default)]
@@ -39,7 +40,7 @@ pub(super) struct Judges {
     /// The first node whose disk was wiped.
     pub(super) wiped: Option<NodeId>,
     /// The last term and commit index that each process has reported since it started.
-    told: BTreeMap<NodeId, (u64, u64, EventStamp)>,
+    last_reports: BTreeMap<NodeId, (u64, u64, EventStamp)>,
     pub(super) linearizability: Linearizability,
     /// The write of each key that was answered last.
     written: BTreeMap<Key, ConflictingFact>,
@@ -73,7 +74,18 @@ pub(super) struct TraceViolation {
     wiped: Option<NodeId>,
 }
 
+impl EventStamp {
+    pub(super) fn position(self) -> RunPosition {
+        RunPosition { instant: Instant { events: self.taken as u64, at: self.at }, done: 0 }
+    }
+}
+
 impl TraceViolation {
+    /// A violation without evidence.
+    fn new(when: EventStamp, property: &'static str, sentence: String) -> Self {
+        Self { when, property, evidence: None, sentence, facts: Vec::new(), wiped: None }
+    }
+
     /// Describes the violation, without a period.
     pub(super) fn words(&self) -> String {
         let excuse = |node| {
@@ -138,7 +150,7 @@ const MAX_REMEMBERED: usize = 1_000;
 impl Judges {
     /// Forgets the last report of a process that started or ended: it may resume from the older state on its disk.
     pub(super) fn restarts(&mut self, node: NodeId) {
-        self.told.remove(&node);
+        self.last_reports.remove(&node);
     }
 
     /// Forgets the votes of a node whose disk was wiped, since the node can't remember them either.
@@ -149,7 +161,8 @@ impl Judges {
 
     /// Judges the status that a process reports. It is polled with one request at a time, so its answers are in order.
     pub(super) fn status(&mut self, when: EventStamp, node: NodeId, term: u64, commit: u64) {
-        let Some((old_term, old_commit, before)) = self.told.insert(node, (term, commit, when))
+        let Some((old_term, old_commit, before)) =
+            self.last_reports.insert(node, (term, commit, when))
         else {
             return;
         };
@@ -161,13 +174,13 @@ impl Judges {
         } else {
             return;
         };
-        let told = |when, term, commit| ConflictingFact {
+        let report = |when, term, commit| ConflictingFact {
             when,
             node: Some(node),
             title: format!("{node} is in term {term}, with {commit} entries committed"),
             text: "The node itself reports this.".to_string(),
         };
-        let facts = vec![told(before, old_term, old_commit), told(when, term, commit)];
+        let facts = vec![report(before, old_term, old_commit), report(when, term, commit)];
         self.keep(when, Violation { property: Property::Monotonic, evidence }, facts);
     }
 
@@ -204,9 +217,7 @@ impl Judges {
         let is_new = !self.votes.contains_key(&(term, node));
         self.coverage.votes += u64::from(is_new && candidate != node);
         let (first, before) = *self.votes.entry((term, node)).or_insert((candidate, when));
-        if self.votes.len() > MAX_REMEMBERED {
-            self.votes.pop_first();
-        }
+        keep_last(&mut self.votes, MAX_REMEMBERED);
         if first == candidate {
             return;
         }
@@ -229,9 +240,7 @@ impl Judges {
     fn leads(&mut self, when: EventStamp, node: NodeId, term: u64) {
         self.coverage.elections += u64::from(!self.leaders.contains_key(&term));
         let (first, before) = *self.leaders.entry(term).or_insert((node, when));
-        if self.leaders.len() > MAX_REMEMBERED {
-            self.leaders.pop_first();
-        }
+        keep_last(&mut self.leaders, MAX_REMEMBERED);
         if first == node {
             return;
         }
@@ -295,15 +304,9 @@ impl Judges {
             None => {
                 // The votes of a wiped node are forgotten, and so is its last report.
                 let is_own = matches!(violation.property, Property::OneVote | Property::Monotonic);
-                let (sentence, wiped) = (violation.to_string(), self.wiped.filter(|_| !is_own));
-                self.violations.push(TraceViolation {
-                    when,
-                    property,
-                    evidence,
-                    sentence,
-                    facts,
-                    wiped,
-                });
+                let wiped = self.wiped.filter(|_| !is_own);
+                let new = TraceViolation::new(when, property, violation.to_string());
+                self.violations.push(TraceViolation { evidence, facts, wiped, ..new });
             }
         }
     }
@@ -362,9 +365,7 @@ impl ConflictingFact {
 }
 
 fn cause(when: EventStamp, node: Option<NodeId>, text: String, kind: CauseKind) -> CauseView {
-    let events = when.taken as u64;
-    let position = RunPosition { instant: Instant { events, at: when.at }, done: 0 };
-    let spot = Spot { position, ..Spot::default() };
+    let (events, spot) = (when.taken as u64, Spot { position: when.position(), ..Spot::default() });
     CauseView { at: when.at, events, spot, node, text, kind, causes: Vec::new() }
 }
 

@@ -12,7 +12,7 @@ impl Judges {
         if report.after_gap {
             self.restarts(node);
         }
-        let (term, commit, _) = self.told.get(&node).copied().unwrap_or_default();
+        let (term, commit, _) = self.last_reports.get(&node).copied().unwrap_or_default();
         self.status(when, node, report.term.unwrap_or(term), report.commit_index.unwrap_or(commit));
         let Some(term) = report.term.filter(|term| *term > 0) else { return };
         if report.role == Some(Role::Leader) {

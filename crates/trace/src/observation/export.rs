@@ -11,12 +11,11 @@ use kvorum_playground::jobs::export::{Replay, StepResult};
 use kvorum_playground::jobs::film::FrameSource;
 use kvorum_playground::view::{Frame, Motion};
 use kvorum_playground::{Export, Exportable, Film, Format, StoryboardJob};
-use kvorum_sim::cluster;
-use kvorum_sim::cluster::Fact;
+use kvorum_sim::cluster::{Fact, FactKind};
 
 use super::{Moment, Observation};
 use crate::flight::Flight;
-use crate::requests::CLIENT_MESSAGE_BASE;
+use crate::requests::{answer_flight, request_flight};
 use crate::trace::{Fate, TraceEvent, TraceEventKind};
 
 /// A stretch of a trace that is played again.
@@ -110,7 +109,7 @@ impl FrameSource for TraceReplay {
 impl Moment {
     /// The message that has arrived with the last event. If a client gives up, nothing was seen to arrive.
     fn received(&self) -> Option<&Flight> {
-        let gives_up = |fact: &Fact| matches!(&fact.what, cluster::FactKind::Answered { answer, .. } if !answer.has_come());
+        let gives_up = |fact: &Fact| matches!(&fact.what, FactKind::Answered { answer, .. } if !answer.has_come());
         let (flight, fate) = self.cluster.ended()?;
         (*fate == Fate::Arrived && !self.cluster.facts().iter().any(gives_up)).then_some(flight)
     }
@@ -120,8 +119,8 @@ impl Moment {
         let id = match &event.what {
             TraceEventKind::Sent(mail) => mail.id,
             TraceEventKind::Duplicated { copy, .. } => *copy,
-            TraceEventKind::Asked { request, .. } => CLIENT_MESSAGE_BASE + 2 * request,
-            TraceEventKind::Replied { request, .. } => CLIENT_MESSAGE_BASE + 2 * request + 1,
+            TraceEventKind::Asked { request, .. } => request_flight(*request),
+            TraceEventKind::Replied { request, .. } => answer_flight(*request),
             _ => return None,
         };
         self.cluster.flights.get(&id)
@@ -129,10 +128,6 @@ impl Moment {
 }
 
 fn mail(flight: &Flight) -> ExportedMessage {
-    ExportedMessage {
-        id: flight.id,
-        kind: flight.detail().title().into(),
-        from: flight.from,
-        to: flight.to,
-    }
+    let Flight { id, from, to, .. } = *flight;
+    ExportedMessage { id, kind: flight.detail().title().into(), from, to }
 }

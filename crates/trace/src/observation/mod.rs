@@ -24,7 +24,7 @@ use kvorum_playground::view::{
     ConsoleLine, ContraryFact, Explanation, Landmark, Motion, Speed, TimeScale,
 };
 use kvorum_playground::{Input, Permission, ViewSource};
-use kvorum_script::recording::{Instant, RunPosition};
+use kvorum_script::recording::RunPosition;
 use kvorum_sim::cluster::{Action, Fact};
 
 use super::causes::Causes;
@@ -128,8 +128,7 @@ impl Moment {
     }
 
     fn position(&self) -> RunPosition {
-        let instant = Instant { events: self.taken() as u64, at: self.cluster.now() };
-        RunPosition { instant, done: 0 }
+        self.cluster.when().position()
     }
 
     /// The moving parts at an instant before the next event.
@@ -350,21 +349,8 @@ impl Observation {
             Input::Next(landmark) => self.go_to_landmark(landmark, true)?,
             Input::Previous(landmark) => self.go_to_landmark(landmark, false)?,
             Input::GiveUp | Input::Permit(None) | Input::Compare(None) | Input::Pin(false) => {}
-            Input::Undo => {
-                return Err("actions on a real cluster can't be undone".to_string());
-            }
             Input::Why(question) => drop(self.explain(question)),
-            Input::Bisect(_) => {
-                return Err(
-                    "this needs a replay of the run, which a real cluster can't do".to_string()
-                );
-            }
-            _ => {
-                return Err(
-                    "this only works in a simulated cluster, and this page shows a real one"
-                        .to_string(),
-                );
-            }
+            input => return Err(why_unsupported(&input).to_string()),
         }
         Ok(None)
     }
@@ -463,14 +449,20 @@ impl Observation {
     fn go_to_landmark(&mut self, landmark: Landmark, is_next: bool) -> Result<(), String> {
         let here = self.shown().position().instant;
         let includes = |kind| landmark.includes(kind);
-        let found = if is_next {
-            self.index.next(includes, here)
-        } else {
-            self.index.previous(includes, here)
+        let (found, side) = match is_next {
+            true => (self.index.next(includes, here), "after"),
+            false => (self.index.previous(includes, here), "before"),
         };
-        let side = if is_next { "after" } else { "before" };
         let found = found.ok_or_else(|| format!("there was no {landmark} {side} this instant"))?;
         self.go_to_event(usize::try_from(found.events).unwrap_or(usize::MAX));
         Ok(())
+    }
+}
+
+fn why_unsupported(input: &Input) -> &'static str {
+    match input {
+        Input::Undo => "actions on a real cluster can't be undone",
+        Input::Bisect(_) => "this needs a replay of the run, which a real cluster can't do",
+        _ => "this only works in a simulated cluster, and this page shows a real one",
     }
 }

@@ -1,4 +1,4 @@
-//! Answers to *Why?*, from the causes that were noted with each event (`observed/causes`).
+//! Answers to *Why?*, from the causes that were noted with each event (`causes/`).
 
 use std::rc::Rc;
 
@@ -51,14 +51,10 @@ impl Observation {
                 vec![unseen("the causes of this violation, which its writer has found".to_string())]
             }
         };
-        let detail = CausalDetail::Observed {
-            node: None,
-            words: format!("A property is broken. {}.", broken_by.text),
-        };
-        Some((
-            broken_by.at,
-            CausalEvent::last(broken_by.spot.position, detail, CauseKind::Broken, causes),
-        ))
+        let words = format!("A property is broken. {}.", broken_by.text);
+        let detail = CausalDetail::Observed { node: None, words };
+        let why = CausalEvent::last(broken_by.spot.position, detail, CauseKind::Broken, causes);
+        Some((broken_by.at, why))
     }
 
     /// The events that have established one of the facts of a contradiction.
@@ -75,10 +71,8 @@ impl Observation {
             // The causes already state the fact.
             return causes;
         }
-        let detail = CausalDetail::Observed {
-            node: made_by.node,
-            words: format!("{title}. {}", made_by.text),
-        };
+        let words = format!("{title}. {}", made_by.text);
+        let detail = CausalDetail::Observed { node: made_by.node, words };
         vec![CausalEvent::last(made_by.spot.position, detail, CauseKind::Server, causes)]
     }
 

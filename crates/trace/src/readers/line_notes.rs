@@ -1,4 +1,4 @@
-//! Counts the lines that were left out or corrected, so that none is without a word.
+//! Counts the lines that were left out or corrected, so that the notes of an import can mention them.
 
 use std::collections::BTreeMap;
 

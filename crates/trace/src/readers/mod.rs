@@ -19,7 +19,7 @@ use std::fmt;
 use self::copies::Original;
 use self::formats::Format;
 use self::merge::{MergedTrace, TraceMerger};
-use self::statement::{ParsedLogs, Statement};
+use self::statement::{ParsedLogs, SourceLine, Statement};
 use super::trace::{MAX_TRACE_BYTES, TraceError, TraceEvent, TraceEventKind};
 use super::{Cluster, Dialect};
 
@@ -181,19 +181,19 @@ fn import_originals(
     // A reader would take the objects of such an array for one.
     let is_array =
         |text: &str| text.starts_with("[{") && (text.contains("},{") || text.contains("}, {"));
-    for file in files {
-        if let Some(first) = lines::lines(0, file.text).next().filter(|it| is_array(it.text)) {
-            let why = ONE_OBJECT_A_LINE.to_string();
-            return Err(ImportError::Line { file: file.name.into(), line: first.line, why });
-        }
+    let error_at = |place: SourceLine<'_>, why| ImportError::Line {
+        file: files[place.file].name.into(),
+        line: place.line,
+        why,
+    };
+    let mut firsts =
+        files.iter().enumerate().filter_map(|(file, it)| lines::lines(file, it.text).next());
+    if let Some(first) = firsts.find(|it| is_array(it.text)) {
+        return Err(error_at(first, ONE_OBJECT_A_LINE.to_string()));
     }
     let mut book = format.read(files);
     if let Some((place, why)) = book.mistake {
-        return Err(ImportError::Line {
-            file: files[place.file].name.into(),
-            line: place.line,
-            why,
-        });
+        return Err(error_at(place, why));
     }
     let (understood, lines) = (book.counts(), unknown_lines(&book, files));
     let lacks_fractions = lacks_fractions(&book);
@@ -210,11 +210,8 @@ fn import_originals(
         None => default_run(&stories),
     };
     let titles = (1..).zip(&stories).map(|(run, story)| (run, story.title.clone()));
-    let omissions = Omissions {
-        lines,
-        lacks_fractions,
-        runs: titles.filter(|(run, _)| *run != chosen + 1).collect(),
-    };
+    let others = titles.filter(|(run, _)| *run != chosen + 1).collect();
+    let omissions = Omissions { lines, lacks_fractions, runs: others };
     let MergedTrace { title, mut events, nodes, notes: of_story, .. } = stories.swap_remove(chosen);
     if let Some(TraceEventKind::Begun(about)) =
         events.first_mut().map(|it| &mut it.what).filter(|_| runs > 1)
@@ -241,26 +238,19 @@ fn lacks_fractions(book: &ParsedLogs<'_>) -> bool {
     samples.map(|it| if is_whole(it) { 1 } else { -1 }).sum::<i64>() > 0
 }
 
-fn unknown_lines(book: &ParsedLogs<'_>, files: &[LogFile<'_>]) -> Vec<String> {
-    let of_file = |(file, log): (usize, &LogFile<'_>)| {
+fn unknown_lines<'a>(book: &ParsedLogs<'_>, files: &[LogFile<'a>]) -> Vec<String> {
+    const LEVELS: [&str; 6] = ["warn", "WARN", " W | ", "error", "ERR", " E | "];
+    let of_file = |(file, log): (usize, &LogFile<'a>)| {
         let unknown = lines::lines(file, log.text).filter(|place| !book.is_understood(*place));
-        let rank = |text: &str| {
-            !["warn", "WARN", " W | ", "error", "ERR", " E | "]
-                .iter()
-                .any(|level| text.contains(level))
-        };
-        let mut ranked: Vec<_> =
-            unknown.take(MAX_SEARCHED_LINES).map(|place| (rank(place.text), place)).collect();
-        ranked.sort_by_key(|(rank, _)| *rank);
-        ranked.truncate(MAX_QUOTED_LINES);
-        ranked
-            .into_iter()
-            .map(|(rank, place)| (rank, lines::quoted(place, files)))
-            .collect::<Vec<_>>()
+        unknown.take(MAX_SEARCHED_LINES)
     };
-    let mut all: Vec<_> = files.iter().enumerate().flat_map(of_file).collect();
-    all.sort_by_key(|(rank, _)| *rank);
-    all.into_iter().take(MAX_QUOTED_LINES).map(|(_, line)| line).collect()
+    let (warnings, others): (Vec<_>, Vec<_>) = files
+        .iter()
+        .enumerate()
+        .flat_map(of_file)
+        .partition(|place| LEVELS.iter().any(|level| place.text.contains(level)));
+    let chosen = warnings.into_iter().chain(others).take(MAX_QUOTED_LINES);
+    chosen.map(|place| lines::quoted(place, files)).collect()
 }
 
 /// Merges files that were chosen together, in the order of their names; `None` if they are no logs. One whose name ends with

@@ -180,7 +180,7 @@ pub(super) struct Run<'a> {
 }
 
 /// All statements parsed from the files.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct ParsedLogs<'a> {
     pub(super) names: Vec<String>,
     /// The first one has the lines that no title precedes in their file.
@@ -198,15 +198,8 @@ pub(super) struct ParsedLogs<'a> {
 
 impl<'a> ParsedLogs<'a> {
     pub(super) fn new(newest_first: Vec<bool>) -> Self {
-        Self {
-            names: Vec::new(),
-            runs: vec![Run::default()],
-            understood: vec![Vec::new(); newest_first.len()],
-            newest_first,
-            notes: Vec::new(),
-            line_notes: LineNotes::default(),
-            mistake: None,
-        }
+        let understood = vec![Vec::new(); newest_first.len()];
+        Self { runs: vec![Run::default()], understood, newest_first, ..Self::default() }
     }
 
     pub(super) fn files(&self) -> usize {

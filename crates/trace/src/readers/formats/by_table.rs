@@ -126,14 +126,10 @@ impl<'a> Reader<'a, '_> {
         let candidates = self.writers.take(stamp, name);
         name.or(match (meaning, candidates.last) {
             (Meaning::Adds | Meaning::Removes, Some((last, _))) => Some(last),
-            (
-                Meaning::Symptom(_)
-                | Meaning::Stop
-                | Meaning::Mentions
-                | Meaning::Adds
-                | Meaning::Removes,
-                _,
-            ) => Some(candidates.of_section),
+            (Meaning::Adds | Meaning::Removes, None)
+            | (Meaning::Symptom(_) | Meaning::Stop | Meaning::Mentions, _) => {
+                Some(candidates.of_section)
+            }
             (_, last) => last.and_then(|(last, is_alone)| is_alone.then_some(last)),
         })
     }
@@ -145,11 +141,8 @@ impl<'a> Reader<'a, '_> {
         let digits =
             found.get(Placeholder::Term).filter(|it| ends_file && found.words.ends_with(it));
         let is_shorter = |digits: &str| {
-            let node = self
-                .book
-                .names
-                .iter()
-                .position(|it| Some(it.as_str()) == found.get(Placeholder::Node))?;
+            let name = found.get(Placeholder::Node)?;
+            let node = self.book.names.iter().position(|it| it == name)?;
             let last = *self.terms.get(&(node as Name))?;
             let terms = [last, last + 1].map(|term| term.to_string());
             Some(digits.len() < terms[0].len() && terms.iter().any(|term| term.starts_with(digits)))

@@ -354,10 +354,8 @@ impl Reader<'_, '_> {
         } else if enters == Some(Role::Leader) {
             let (term, since) = self.asked_for.remove(&node).unwrap_or_default();
             let is_near = |(since, at)| (since..since + MAX_ELECTION_MICROS).contains(&at);
-            becomes(
-                Role::Leader,
-                Some(if since.zip(record.at).is_none_or(is_near) { term } else { 0 }),
-            )
+            let term = if since.zip(record.at).is_none_or(is_near) { term } else { 0 };
+            becomes(Role::Leader, Some(term))
         } else if record.starts("election won") {
             self.asked_for.insert(node, (term?, record.at));
             return None;

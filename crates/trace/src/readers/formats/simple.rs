@@ -166,10 +166,8 @@ impl<'a> Reader<'a, '_> {
         if let Some(answer) = line.get("answer") {
             let waited = client.waits.take().ok_or("this client has no request that waits")?;
             let (request, node, operation) = waited;
-            return Ok((
-                node,
-                vec![Fact::Answered { request, answer: parse_answer(&operation, answer)? }],
-            ));
+            let answer = parse_answer(&operation, answer)?;
+            return Ok((node, vec![Fact::Answered { request, answer }]));
         }
         let name = |key| line.get(key).and_then(word);
         let (Some(request), Some(node)) = (name("request"), name("node")) else {

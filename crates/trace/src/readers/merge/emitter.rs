@@ -216,10 +216,8 @@ impl<'a> EventEmitter<'a> {
         if !known.is_down {
             *known =
                 NodeState { is_down: true, has_state: known.has_state, ..NodeState::default() };
-            self.tell(TraceEventKind::Ended {
-                node: self.roster.number(name),
-                said: said.to_string(),
-            });
+            let node = self.roster.number(name);
+            self.tell(TraceEventKind::Ended { node, said: said.to_string() });
         }
     }
 
@@ -268,10 +266,8 @@ impl<'a> EventEmitter<'a> {
             && !self.leaders.contains(&(term, leader))
             && self.known(leader).term <= term
         {
-            let line = format!(
-                "{} names it as the leader of term {term}",
-                NodeId(self.roster.number(speaker))
-            );
+            let witness = NodeId(self.roster.number(speaker));
+            let line = format!("{witness} names it as the leader of term {term}");
             self.tell(TraceEventKind::Printed { node: self.roster.number(leader), line });
             // This report is not the leader's own, so it is not compared with those before and after it.
             self.known(leader).after_gap = true;

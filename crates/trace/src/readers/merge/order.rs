@@ -86,10 +86,9 @@ pub(super) fn merge(
 fn links(stream: &[Statement<'_>], follows: bool, keys: &mut BTreeMap<Key, usize>) -> Vec<Link> {
     let mut last_term = None;
     let link = |it: &Statement<'_>| {
-        let is_new_term = it
-            .fact
-            .term()
-            .is_some_and(|term| last_term.replace(term).is_some_and(|last| last < term));
+        let term = it.fact.term();
+        let is_new_term =
+            term.is_some_and(|term| last_term.replace(term).is_some_and(|last| last < term));
         link(it, follows, is_new_term, keys)
     };
     let mut links: Vec<_> = stream.iter().map(link).collect();

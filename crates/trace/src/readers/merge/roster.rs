@@ -131,11 +131,9 @@ fn mentions(steps: &[Step<'_>]) -> BTreeMap<Name, Mentions> {
         let named = if fact.is_remark() { Vec::new() } else { fact.names() };
         for name in named.into_iter().chain([speaker]) {
             let node = nodes.entry(name).or_insert(Mentions {
-                file: None,
                 comes_late: leader.is_some(),
                 is_new: adds && leader == Some(speaker),
-                takes_part: false,
-                is_removed: false,
+                ..Mentions::default()
             });
             node.takes_part |= name == speaker || !matches!(fact, Fact::Member(..));
             node.is_removed |=
