@@ -91,9 +91,9 @@ impl Progress {
     }
 
     /// Records that a program with this many changed lines has passed an exercise.
-    pub fn built(&mut self, stage: &Slug, lines: usize, hints: usize) {
+    pub fn built(&mut self, exercise: &Slug, lines: usize, hints: usize) {
         self.improve(
-            stage,
+            exercise,
             BestResult { actions: lines, time: Duration::ZERO, without_hints: hints == 0 },
         );
     }
@@ -134,8 +134,8 @@ impl Progress {
     /// Serializes the progress for the browser's storage or a file.
     pub fn to_text(&self) -> String {
         let Self { lessons, challenges, watched, worked } = self.clone();
-        let kept = ProgressFile { kvorum_progress: VERSION, lessons, challenges, watched, worked };
-        serde_json::to_string(&kept).unwrap_or_default()
+        let file = ProgressFile { kvorum_progress: VERSION, lessons, challenges, watched, worked };
+        serde_json::to_string(&file).unwrap_or_default()
     }
 
     /// Parses the output of [`Progress::to_text`]; `None` if it is damaged, too long or of another version.

@@ -172,8 +172,8 @@ impl Cluster {
 
     /// The keys of the member that has applied most.
     pub fn keys(&self) -> Vec<&str> {
-        let most = self.members.values().max_by_key(|it| (it.last_applied, it.is_leader()));
-        let entries = most.into_iter().flat_map(|it| &it.store.entries);
+        let newest = self.members.values().max_by_key(|it| (it.last_applied, it.is_leader()));
+        let entries = newest.into_iter().flat_map(|it| &it.store.entries);
         entries.map(|(key, _)| key.as_str()).collect()
     }
 
@@ -286,17 +286,17 @@ impl Cluster {
         self.ended.as_ref()
     }
 
-    pub(super) fn tell(&mut self, what: FactKind) {
+    pub(super) fn add_fact(&mut self, what: FactKind) {
         self.facts.push(Fact { at: self.now, what });
     }
 
     pub(super) fn note(&mut self, node: NodeId, note: Note) {
-        self.tell(FactKind::Server(node, note));
+        self.add_fact(FactKind::Server(node, note));
     }
 
     /// Reports a change in a node whose reason was not observed.
     pub(super) fn shift(&mut self, node: NodeId, shift: RaftChange) {
-        self.tell(FactKind::Shifted(node, shift));
+        self.add_fact(FactKind::Shifted(node, shift));
     }
 
     /// Whether the voters are known, and with them the size of a majority. Logs may name only some members.
@@ -321,7 +321,7 @@ impl Cluster {
             self.members.remove(&node);
             match self.system().is_endpoints() {
                 true => self.remark(node, "it is no longer a member."),
-                false => self.tell(FactKind::SwitchedOff(node)),
+                false => self.add_fact(FactKind::SwitchedOff(node)),
             }
         }
         for node in voters.iter().chain(&learners) {
@@ -345,7 +345,7 @@ impl Cluster {
             _ => false,
         };
         if handling != MessageAction::Drop && !is_looked_at {
-            self.tell(FactKind::Handled { kind, from, to, handling });
+            self.add_fact(FactKind::Handled { kind, from, to, handling });
         }
     }
 
@@ -378,9 +378,9 @@ impl Cluster {
             };
             match fate {
                 Fate::Arrived => self.deduce_from_arrived(from, to, message),
-                Fate::Dropped => self.tell(lost(Loss::Dropped)),
-                Fate::Cut => self.tell(lost(Loss::Cut)),
-                Fate::Unreachable => self.tell(lost(Loss::Unreachable)),
+                Fate::Dropped => self.add_fact(lost(Loss::Dropped)),
+                Fate::Cut => self.add_fact(lost(Loss::Cut)),
+                Fate::Unreachable => self.add_fact(lost(Loss::Unreachable)),
                 Fate::Unknown => {}
             }
         }

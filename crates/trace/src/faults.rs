@@ -20,7 +20,7 @@ impl Cluster {
         let is_new = !self.members.contains_key(&node);
         self.members.entry(node).or_insert_with(|| Member::new(self.now)).begins(self.now);
         if is_new && !self.voters.is_empty() {
-            self.tell(FactKind::Started(node));
+            self.add_fact(FactKind::Started(node));
         }
     }
 
@@ -30,7 +30,7 @@ impl Cluster {
         member.ends();
         member.last_words = Some(Arc::clone(&said));
         self.judges.restarts(node);
-        self.tell(FactKind::Fault(Fault::Ended { node, said }));
+        self.add_fact(FactKind::Fault(Fault::Ended { node, said }));
     }
 
     /// Records a line that a process printed, or its violation of the protocol.
@@ -41,13 +41,13 @@ impl Cluster {
         }
         let symptom = (self.system() == System::Logs).then(|| Symptom::parse(line)).flatten();
         let is_problem = is_problem || symptom.is_some_and(|it| !it.kind.is_consequence());
-        self.tell(FactKind::Printed { node, words, is_problem });
+        self.add_fact(FactKind::Printed { node, words, is_problem });
     }
 
     /// Reports a remark about a node among the faults. The sentence follows the node's name and a colon.
     pub(super) fn remark(&mut self, node: NodeId, sentence: &str) {
         let words = excerpt(&sentence, MAX_LINE_CHARS).into();
-        self.tell(FactKind::Printed { node, words, is_problem: true });
+        self.add_fact(FactKind::Printed { node, words, is_problem: true });
     }
 
     /// Applies an action that was performed on the real cluster.
@@ -82,7 +82,7 @@ impl Cluster {
             }
             _ => return,
         };
-        self.tell(FactKind::Fault(fault));
+        self.add_fact(FactKind::Fault(fault));
     }
 
     fn done_to_process(&mut self, node: NodeId, action: &Action) -> Option<Fault> {

@@ -181,14 +181,14 @@ impl Cluster {
         let errors = health.errors.iter().map(|error| error.as_str().into());
         ProcessView {
             parts: Parts::of(|part| {
-                let is_told = match part {
+                let is_known = match part {
                     Part::Term | Part::Vote => has_term,
                     // Many logs name no index.
                     Part::Log => system != System::Logs || member.log.last() > 0,
                     Part::Commit => system != System::Logs || member.commit_index > 0,
                     _ => true,
                 };
-                all.has(part) && is_told
+                all.has(part) && is_known
             }),
             has_wire: !system.is_endpoints(),
             reports: system.is_etcd() || system.is_endpoints(),
@@ -204,15 +204,15 @@ impl Cluster {
         self.parts().has(Part::Store).then_some(())?;
         let running = || self.members.iter().filter(|(_, it)| it.status == Status::Running);
         let leader = self.leader();
-        let (_, most) =
+        let (_, newest) =
             running().max_by_key(|(node, it)| (it.last_applied, Some(**node) == leader))?;
-        let lagging = running().filter(|(_, it)| it.last_applied < most.last_applied);
+        let lagging = running().filter(|(_, it)| it.last_applied < newest.last_applied);
         Some(CommittedData {
             lagging: lagging.map(|(node, _)| *node).collect(),
             // A store is read a moment after its index, so a difference may be due to timing.
             differing: Vec::new(),
-            entries: most.store.entries.as_slice().into(),
-            len: most.store.len,
+            entries: newest.store.entries.as_slice().into(),
+            len: newest.store.len,
         })
     }
 

@@ -115,7 +115,7 @@ impl Cluster {
         request.trace.answer = Some((self.now, answer.clone()));
         self.requests.ended.push_front(request.trace);
         self.requests.ended.truncate(MAX_ENDED);
-        self.tell(FactKind::Answered { id, client, operation, answer });
+        self.add_fact(FactKind::Answered { id, client, operation, answer });
     }
 
     /// Whether linearizability can be checked. A cluster that Kvorum did not start has older data and other clients.
@@ -154,7 +154,7 @@ impl Cluster {
         let trace = &mut request.trace;
         trace.hops.push((now, hop));
         let (id, client, operation) = (trace.id, trace.client, trace.operation.clone());
-        self.tell(FactKind::Request { id, client, operation, hop });
+        self.add_fact(FactKind::Request { id, client, operation, hop });
     }
 }
 

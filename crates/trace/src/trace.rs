@@ -190,9 +190,9 @@ pub enum TraceAnswer {
 }
 
 impl From<&TraceAnswer> for Answer {
-    fn from(told: &TraceAnswer) -> Self {
+    fn from(answer: &TraceAnswer) -> Self {
         let value = |text: &Option<String>| text.clone().and_then(|text| Value::new(text).ok());
-        match told {
+        match answer {
             TraceAnswer::Written => Self::Outcome(Outcome::Written),
             TraceAnswer::Deleted => Self::Outcome(Outcome::Deleted),
             TraceAnswer::NotFound => Self::Outcome(Outcome::NotFound),

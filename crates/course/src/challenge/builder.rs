@@ -186,8 +186,8 @@ struct DraftFile {
 impl Draft {
     /// Serializes the draft for the browser's storage.
     pub fn to_text(&self) -> String {
-        let kept = DraftFile { kvorum_draft: VERSION, draft: self.clone() };
-        serde_json::to_string(&kept).unwrap_or_default()
+        let file = DraftFile { kvorum_draft: VERSION, draft: self.clone() };
+        serde_json::to_string(&file).unwrap_or_default()
     }
 
     /// Parses the output of [`Draft::to_text`]; `None` if it is damaged or of another version.

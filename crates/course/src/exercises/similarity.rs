@@ -34,15 +34,15 @@ impl CodeFingerprint {
     }
 
     /// Whether two students would hardly write this program independently.
-    pub(crate) fn is_distinctive(stage: &Exercise, program: &str) -> bool {
+    pub(crate) fn is_distinctive(exercise: &Exercise, program: &str) -> bool {
         let own = skeleton(program);
-        let differs = |other: &str, least: usize| {
+        let differs = |other: &str, min: usize| {
             let theirs = skeleton(other);
             Self::of(other) != Self::of(program)
-                && (own.len().abs_diff(theirs.len()) >= least || distance(&own, &theirs) >= least)
+                && (own.len().abs_diff(theirs.len()) >= min || distance(&own, &theirs) >= min)
         };
-        differs(&stage.start(), MIN_TOKENS_FROM_STARTER)
-            && differs(&stage.solution(), MIN_TOKENS_FROM_SOLUTION)
+        differs(&exercise.start(), MIN_TOKENS_FROM_STARTER)
+            && differs(&exercise.solution(), MIN_TOKENS_FROM_SOLUTION)
     }
 }
 

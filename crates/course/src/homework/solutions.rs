@@ -80,8 +80,8 @@ impl Solutions {
 
     /// Serializes the solutions for storage.
     pub fn to_text(&self) -> String {
-        let kept = SolutionsFile { kvorum_solutions: VERSION, solutions: self.0.clone() };
-        serde_json::to_string(&kept).unwrap_or_default()
+        let file = SolutionsFile { kvorum_solutions: VERSION, solutions: self.0.clone() };
+        serde_json::to_string(&file).unwrap_or_default()
     }
 
     /// Parses the output of [`Solutions::to_text`]; `None` if it is damaged or of another version.

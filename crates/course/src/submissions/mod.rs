@@ -308,10 +308,10 @@ impl Submissions {
         let columns = Columns::new(&unlinked(&heads));
         let persons = rows[head.map_or(first.unwrap_or(0), |head| head + 1)..].iter();
         for (line, cells) in persons.filter(|(_, cells)| cells.iter().any(has_text)) {
-            let mut kept = vec![String::new(); self.columns.len()];
+            let mut row_cells = vec![String::new(); self.columns.len()];
             for (cell, place) in cells.iter().zip(&places) {
                 if let Some(place) = place {
-                    kept[*place] = cell.trim().to_string();
+                    row_cells[*place] = cell.trim().to_string();
                 }
             }
             let beside = columns.label(&unlinked(cells));
@@ -336,7 +336,7 @@ impl Submissions {
                 answers.push(Err(why));
             }
             for answer in answers {
-                let (from, beside, cells) = (from.clone(), beside.clone(), kept.clone());
+                let (from, beside, cells) = (from.clone(), beside.clone(), row_cells.clone());
                 self.answers.push(Submission { from, beside, cells, answer });
             }
         }

@@ -72,7 +72,7 @@ pub struct ClassGrader {
     /// Whether only the assignment's tasks are accepted.
     is_assigned: bool,
     /// The exercises of the assignment.
-    stages: Vec<&'static Exercise>,
+    exercises: Vec<&'static Exercise>,
     /// Cached verdicts, keyed by the text of each `ExerciseProgram`.
     verdicts: BTreeMap<String, Verdict>,
     /// The meanings of the answers' cells.
@@ -105,24 +105,24 @@ impl ClassGrader {
 
     /// Accepts only answers to the tasks of an assignment.
     pub fn of(assignment: &Assignment) -> Result<Self, BadHomework> {
-        let (mut own, mut stages) = (Vec::new(), Vec::new());
+        let (mut own, mut exercises) = (Vec::new(), Vec::new());
         for part in &assignment.parts {
-            if let Some(stage) = part.stage() {
-                stages.push(stage);
+            if let Some(exercise) = part.stage() {
+                exercises.push(exercise);
             } else if let CourseFile::Challenge(challenge) = part.file()? {
                 own.push(challenge);
             }
         }
-        Ok(Self { own, stages, is_assigned: true, ..Self::default() })
+        Ok(Self { own, exercises, is_assigned: true, ..Self::default() })
     }
 
     /// Learns who handed in each answer. Call this before the first answer is graded.
     pub fn identify(&mut self, class: &Submissions) {
         self.columns = Columns::new(&class.columns);
-        for handed in &class.answers {
-            if let Ok(answer) = &handed.answer {
-                let listed = self.columns.identity(&handed.from, &handed.cells).name;
-                self.originals.record_signature(answer, &handed.from, &listed);
+        for submission in &class.answers {
+            if let Ok(answer) = &submission.answer {
+                let listed = self.columns.identity(&submission.from, &submission.cells).name;
+                self.originals.record_signature(answer, &submission.from, &listed);
             }
         }
     }
@@ -131,7 +131,8 @@ impl ClassGrader {
     /// be slow on purpose: run them in parallel with a time limit, and pass the results to [`ClassGrader::learn`].
     pub fn trials(&self, answers: &[Submission]) -> Vec<ExerciseProgram> {
         let mut seen = BTreeSet::new();
-        let trials = answers.iter().filter_map(|handed| handed.answer.as_ref().ok()?.trial());
+        let trials =
+            answers.iter().filter_map(|submission| submission.answer.as_ref().ok()?.trial());
         let is_due = |trial: &ExerciseProgram| {
             let text = trial.to_string();
             self.takes(trial.stage) && !self.verdicts.contains_key(&text) && seen.insert(text)
@@ -143,8 +144,8 @@ impl ClassGrader {
         self.verdicts.insert(trial.to_string(), verdict);
     }
 
-    fn takes(&self, stage: &Exercise) -> bool {
-        !self.is_assigned || self.stages.contains(&stage)
+    fn takes(&self, exercise: &Exercise) -> bool {
+        !self.is_assigned || self.exercises.contains(&exercise)
     }
 
     /// Grades the answer to an exercise. Runs the trials now if the program has no verdict yet.
@@ -155,28 +156,30 @@ impl ClassGrader {
         row: &mut GradeRow,
     ) -> Result<(), BadHomework> {
         let trial = answer.trial().ok_or(BadHomework::Damaged)?;
-        let (stage, program) = (trial.stage, trial.source.text());
-        if !self.takes(stage) {
+        let (exercise, program) = (trial.stage, trial.source.text());
+        if !self.takes(exercise) {
             return Err(BadHomework::NotAssigned);
         }
         let verdict = self.verdicts.entry(trial.to_string());
         let Verdict { storms, failed } =
             verdict.or_insert_with(|| trial.play(TRIALS_PER_EXERCISE, &|_| true));
-        (row.stage, row.storms) = (Some(stage.number), Some(*storms));
-        (row.passed, row.lines) = (failed.is_none(), Some(stage.lines_changed(program)));
+        (row.stage, row.storms) = (Some(exercise.number), Some(*storms));
+        (row.passed, row.lines) = (failed.is_none(), Some(exercise.lines_changed(program)));
         if let Some(failed) = failed {
             (row.why, row.mistake) = (failed.to_string(), failed.mistake.clone());
             // A missing answer or leader breaks no property, so only this note explains the failure.
             let note = format!("Not passed: {failed}.").replace('`', "\"");
-            let introduction = Introduction::new(&stage.heading(), &note);
+            let introduction = Introduction::new(&exercise.heading(), &note);
             row.storm = failed.storm().map(|storm| Bookmark { introduction, ..storm });
         }
-        if stage.is_example(program) {
+        if exercise.is_example(program) {
             row.same_as = "the example raft.js".to_string();
         } else {
-            let work = Work::Program(stage.number, CodeFingerprint::of(program));
+            let work = Work::Program(exercise.number, CodeFingerprint::of(program));
             let first = self.earlier(work, row, student);
-            if let Some(first) = first.filter(|_| CodeFingerprint::is_distinctive(stage, program)) {
+            if let Some(first) =
+                first.filter(|_| CodeFingerprint::is_distinctive(exercise, program))
+            {
                 row.same_as = first;
             }
         }
@@ -189,23 +192,23 @@ impl ClassGrader {
     }
 
     /// Begins to grade an answer.
-    pub fn begin(&mut self, handed: &Submission) -> AnswerGrading {
+    pub fn begin(&mut self, submission: &Submission) -> AnswerGrading {
         let mut row = GradeRow {
-            from: handed.from.clone(),
-            name: handed.beside.clone(),
-            cells: handed.cells.clone(),
-            listed: handed.listed(),
+            from: submission.from.clone(),
+            name: submission.beside.clone(),
+            cells: submission.cells.clone(),
+            listed: submission.listed(),
             ..GradeRow::default()
         };
-        let mut student = self.columns.identity(&handed.from, &handed.cells);
+        let mut student = self.columns.identity(&submission.from, &submission.cells);
         let is_named = !student.name.is_empty();
         if is_named {
             row.name.clone_from(&student.name);
         }
-        let answer = match &handed.answer {
+        let answer = match &submission.answer {
             Ok(answer) => answer.clone(),
             Err(why) => {
-                row.why = if handed.is_upload() { UPLOAD.to_string() } else { why.to_string() };
+                row.why = if submission.is_upload() { UPLOAD.to_string() } else { why.to_string() };
                 return AnswerGrading { row, replay: None };
             }
         };
@@ -259,7 +262,7 @@ impl ClassGrader {
             // The file of a platform is kept, because only its name has the student's id.
             let from = Account::of(&row.from, !row.cells.is_empty()).map(|_| row.from.clone());
             let challenges = self.own.iter().map(|challenge| challenge.id().as_str());
-            let ids = challenges.chain(self.stages.iter().map(|stage| stage.id));
+            let ids = challenges.chain(self.exercises.iter().map(|exercise| exercise.id));
             missing.extend(ids.filter(|id| own().all(|row| row.challenge != *id)).map(|id| {
                 GradeRow {
                     from: from.clone().unwrap_or_default(),

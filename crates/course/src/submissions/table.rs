@@ -28,8 +28,8 @@ pub(super) fn read(name: &str, text: &str) -> Option<(Rows, char)> {
 /// Detects the delimiter. Also returns the number of lines to skip, for a leading `sep=` line.
 fn delimiter(text: &str) -> (char, u64) {
     // Excel's way to declare the delimiter.
-    if let Some(told) = text.strip_prefix("sep=").and_then(|rest| rest.chars().next()) {
-        return (told, 1);
+    if let Some(declared) = text.strip_prefix("sep=").and_then(|rest| rest.chars().next()) {
+        return (declared, 1);
     }
     let fit = |delimiter: &char| {
         let widths = rows(text, *delimiter, 0).take(ROWS_TO_TRY).map(|(_, cells)| cells.len());
@@ -65,8 +65,8 @@ pub(super) fn head(above: &[(u64, Vec<String>)], linked: &[bool]) -> Option<usiz
     let names_links = |cells: &[String]| {
         cells.iter().zip(linked).any(|(cell, linked)| *linked && !cell.trim().is_empty())
     };
-    let least = linked.len().min(2);
-    let heads = || (0..above.len()).filter(|row| filled(&above[*row].1) >= least);
+    let min_filled = linked.len().min(2);
+    let heads = || (0..above.len()).filter(|row| filled(&above[*row].1) >= min_filled);
     heads().find(|row| names_links(&above[*row].1)).or_else(|| heads().next())
 }
 

@@ -145,7 +145,7 @@ impl Recorder {
     fn episodes(&self, playground: &Playground, end: RunPosition) -> Vec<Episode> {
         let recording = playground.recording();
         let mut run = Playthrough::at(recording, playground.behavior(), self.start);
-        let (mut done, mut told) = (run.position().done, run.next_sentence());
+        let (mut done, mut next_sentence) = (run.position().done, run.next_sentence());
         let mut episodes = Vec::new();
         let mut episode = Episode { at: self.start.instant.at, ..Episode::default() };
         while run.step_to(end) {
@@ -156,8 +156,8 @@ impl Recorder {
                 }
                 episode.actions.push(action.clone());
             }
-            run.lines(told).for_each(|line| episode.hear(line));
-            (done, told) = (run.position().done, run.next_sentence());
+            run.lines(next_sentence).for_each(|line| episode.hear(line));
+            (done, next_sentence) = (run.position().done, run.next_sentence());
         }
         episodes.push(episode);
         episodes
@@ -195,8 +195,8 @@ impl Episode {
     fn caption(&self) -> String {
         let news: Vec<_> = self.news.iter().filter(|it| !it.sentence.detail).cloned().collect();
         // Some actions, such as a slower network, have no sentence.
-        let is_told = news.first().is_some_and(|first| first.sentence.at == self.at);
-        let action = self.actions.first().filter(|_| !is_told);
+        let has_sentence = news.first().is_some_and(|first| first.sentence.at == self.at);
+        let action = self.actions.first().filter(|_| !has_sentence);
         let action = action.map(|action| format!("`{}`. ", action.label())).unwrap_or_default();
         format!("{action}{}", summary(&news)).trim_end().to_string()
     }

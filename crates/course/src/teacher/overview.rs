@@ -132,8 +132,8 @@ impl Overview {
     ) -> Self {
         let tasks = assignment.map_or_else(|| handed_in(rows), assigned);
         let students: Vec<Student> = roster.iter().map(|own| student(own, rows, &tasks)).collect();
-        let hurdle = |task| hurdle(task, &students, rows, assignment.is_some());
-        let mut hurdles: Vec<HardTask> = (0..tasks.len()).filter_map(hurdle).collect();
+        let hard_task = |task| hard_task(task, &students, rows, assignment.is_some());
+        let mut hurdles: Vec<HardTask> = (0..tasks.len()).filter_map(hard_task).collect();
         hurdles.sort_by_key(|it| Reverse((it.failed, it.missing, it.helped)));
         Self { tasks, students, hurdles }
     }
@@ -146,7 +146,7 @@ impl Overview {
 
 fn assigned(assignment: &Assignment) -> Vec<Task> {
     let task = |part: &Part| match (part.stage(), part.file()) {
-        (Some(stage), _) => Some(Task { id: stage.id.to_string(), title: stage.heading() }),
+        (Some(it), _) => Some(Task { id: it.id.to_string(), title: it.heading() }),
         (_, Ok(CourseFile::Challenge(it))) => {
             Some(Task { id: it.id().to_string(), title: it.heading.title.clone() })
         }
@@ -193,7 +193,7 @@ fn student((identity, own): &RosterEntry, rows: &[GradeRow], tasks: &[Task]) -> 
     }
 }
 
-fn hurdle(
+fn hard_task(
     task: usize,
     students: &[Student],
     rows: &[GradeRow],
@@ -216,10 +216,11 @@ fn hurdle(
     }
     // On a tie, prefer a failed trial: it teaches more than a program that can't run.
     let has_storm = |places: &[usize]| places.iter().any(|place| rows[*place].storm.is_some());
-    let most = mistakes.into_iter().max_by_key(|(_, places)| (places.len(), has_storm(places)));
-    let mistake = most.as_ref().map(|(why, places)| (why.to_string(), places.len()));
+    let commonest =
+        mistakes.into_iter().max_by_key(|(_, places)| (places.len(), has_storm(places)));
+    let mistake = commonest.as_ref().map(|(why, places)| (why.to_string(), places.len()));
     let passed = || with(&[Mark::Passed, Mark::WithHints, Mark::AfterSolution]);
-    let examples = most.map_or_else(passed, |(_, places)| places);
+    let examples = commonest.map_or_else(passed, |(_, places)| places);
     let length =
         |row: &GradeRow| row.actions.or(row.storm.as_ref().map(|it| it.recording.actions.len()));
     let example =

@@ -143,12 +143,12 @@ impl RandomUser {
         Self { rng, lines, playground, kept: Vec::new(), spots: Vec::new(), lesson: None }
     }
 
-    fn draw(&mut self, most: u64) -> u64 {
-        self.rng.range(0..=most)
+    fn draw(&mut self, max: u64) -> u64 {
+        self.rng.range(0..=max)
     }
 
-    fn place(&mut self, most: usize) -> usize {
-        usize::try_from(self.draw(most as u64)).unwrap()
+    fn place(&mut self, max: usize) -> usize {
+        usize::try_from(self.draw(max as u64)).unwrap()
     }
 
     fn line(&mut self) -> &'static str {
@@ -176,8 +176,8 @@ impl RandomUser {
         match self.draw(25) {
             0..=5 => self.lets_time_pass(),
             6 => {
-                let demonstration = self.rng.pick(super::lessons()).unwrap();
-                let lesson = Lesson::parse(demonstration.text).unwrap();
+                let entry = self.rng.pick(super::lessons()).unwrap();
+                let lesson = Lesson::parse(entry.text).unwrap();
                 let before = self.playground.run_id();
                 self.lesson = Some(Player::begin(lesson, &mut self.playground));
                 assert!(self.playground.run_id() > before);

@@ -125,13 +125,13 @@ impl Elections {
     ) -> Option<CauseRef> {
         let note = event.notes(node).find(|note| matches!(note, Note::AnsweredPreVote { .. }))?;
         let asked = self.nodes.get(&candidate).and_then(|notes| notes.role_as(Role::PreCandidate));
-        Some(event.tell(note_detail(node, note), asked))
+        Some(event.add(note_detail(node, note), asked))
     }
 
     /// The request to start an election that a leader sends with this event.
     pub(super) fn handover(&self, event: &Event<'_>, node: NodeId) -> Option<CauseRef> {
         let note = event.notes(node).find(|note| matches!(note, Note::AskedToStand { .. }))?;
-        Some(event.tell(note_detail(node, note), self.role(node)))
+        Some(event.add(note_detail(node, note), self.role(node)))
     }
 }
 
@@ -169,7 +169,7 @@ impl Notes {
         }
         let counted = event.notes(*to).find(|note| matches!(note, Note::CountedVote { .. }));
         let grant = match (message.kind, counted) {
-            (_, Some(note)) => Some(event.tell(note_detail(*to, note), carried.main.clone())),
+            (_, Some(note)) => Some(event.add(note_detail(*to, note), carried.main.clone())),
             (Kind::PreVoteResp, _)
                 if !message.reject && self.role() == Some(Role::PreCandidate) =>
             {
@@ -273,7 +273,7 @@ impl Update<'_> {
                 event.add_state(node, &format!("is in term {term}"), [cause])
             }
             (_, Some((from, why))) => {
-                event.tell(CausalDetail::TookTerm { node, term: Term(term), from }, [why])
+                event.add(CausalDetail::TookTerm { node, term: Term(term), from }, [why])
             }
             _ => event.add_state(node, &format!("is in term {term}"), self.how_it_learned(term)),
         };
@@ -294,7 +294,7 @@ impl Update<'_> {
             (_, Note::SteppedDown { term, .. }) => self.how_it_learned(term.0),
             _ => Vec::new(),
         };
-        let why = self.event.tell(note_detail(id, note), causes);
+        let why = self.event.add(note_detail(id, note), causes);
         if self.notes.term() != Some(term) {
             self.notes.term = Some((term, why.clone()));
         }

@@ -34,17 +34,17 @@ impl Faults {
             let FactKind::Fault(fault) = &fact.what else { continue };
             let is_program = event.cluster.system() == System::Program;
             let detail = if is_program { CausalDetail::General } else { CausalDetail::Told };
-            let tell = |cause: Option<CauseRef>| event.tell(detail(fact.what.clone()), cause);
+            let add = |cause: Option<CauseRef>| event.add(detail(fact.what.clone()), cause);
             match (fault, fact.what.node()) {
                 (Fault::Resumed(_), _) => {}
                 (Fault::Restarted { .. } | Fault::Relaunched { .. }, Some(node)) => {
-                    self.restarts.insert(node, tell(self.stop(node)));
+                    self.restarts.insert(node, add(self.stop(node)));
                 }
                 (_, Some(node)) => {
-                    self.stops.insert(node, tell(None));
+                    self.stops.insert(node, add(None));
                 }
                 (_, None) => {
-                    let (why, cuts) = (tell(None), &event.cluster.cuts);
+                    let (why, cuts) = (add(None), &event.cluster.cuts);
                     self.cuts.retain(|link, _| cuts.contains(link));
                     for link in cuts {
                         self.cuts.entry(*link).or_insert_with(|| why.clone());
@@ -58,7 +58,7 @@ impl Faults {
     pub(super) fn dropped(&mut self, event: &Event<'_>, from: NodeId, to: NodeId) {
         let mut facts = event.cluster.facts().iter();
         if let Some(lost) = facts.find(|fact| matches!(fact.what, FactKind::Lost { .. })) {
-            self.drops.insert((from, to), event.tell(CausalDetail::Told(lost.what.clone()), []));
+            self.drops.insert((from, to), event.add(CausalDetail::Told(lost.what.clone()), []));
         }
     }
 

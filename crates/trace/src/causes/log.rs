@@ -140,7 +140,7 @@ impl Entries {
         let all = followers.entry(from).or_default();
         if covering(all, last.get()).is_none() {
             let why =
-                event.tell(CausalDetail::Acknowledged { by, from, last }, carried.main.clone());
+                event.add(CausalDetail::Acknowledged { by, from, last }, carried.main.clone());
             keep(all, last.get(), why);
         }
     }
@@ -161,7 +161,7 @@ impl Entries {
             let note = match sent.filter(|(_, sent)| sent.term == entry.term) {
                 Some((from, sent)) => {
                     let detail = note_detail(node, &Note::Appended { from, first, last });
-                    EntryNote { why: event.tell(detail, [sent.why.clone()]), ..sent.clone() }
+                    EntryNote { why: event.add(detail, [sent.why.clone()]), ..sent.clone() }
                 }
                 None => unexplained(event, node, entry),
             };
@@ -233,7 +233,7 @@ fn proposed(
         None => (None, command_in(entry)),
     };
     let cause = cause.unwrap_or_else(|| unseen(format!("the request that led to entry {index}")));
-    (index, EntryNote { term, command, why: event.tell(note_detail(leader, note), [cause]) })
+    (index, EntryNote { term, command, why: event.add(note_detail(leader, note), [cause]) })
 }
 
 /// The note for an entry whose arrival at the node was not observed.

@@ -208,7 +208,7 @@ impl Causes {
 
 impl Event<'_> {
     /// Adds an event to the graph.
-    fn tell(&self, detail: CausalDetail, causes: impl IntoIterator<Item = CauseRef>) -> CauseRef {
+    fn add(&self, detail: CausalDetail, causes: impl IntoIterator<Item = CauseRef>) -> CauseRef {
         let kind = detail.kind(false, false);
         self.add_as(kind, detail, causes)
     }
@@ -237,7 +237,7 @@ impl Event<'_> {
             }
             _ => format!("{node} {state}."),
         };
-        self.tell(CausalDetail::Observed { node: Some(node), words }, causes)
+        self.add(CausalDetail::Observed { node: Some(node), words }, causes)
     }
 
     /// Adds a fact about a node, worded as in the event log if the log has it, else as `state`.
@@ -250,7 +250,7 @@ impl Event<'_> {
     ) -> CauseRef {
         let mut facts = self.cluster.facts().iter().map(|fact| &fact.what);
         match facts.find(|what| what.node() == Some(node) && is_it(what)) {
-            Some(what) => self.tell(CausalDetail::Told(what.clone()), causes),
+            Some(what) => self.add(CausalDetail::Told(what.clone()), causes),
             None => self.add_state(node, state, causes),
         }
     }

@@ -57,8 +57,8 @@ impl Requests {
         faults: &Faults,
     ) {
         for fact in event.cluster.facts() {
-            let tell =
-                |causes: Vec<CauseRef>| event.tell(CausalDetail::Told(fact.what.clone()), causes);
+            let add =
+                |causes: Vec<CauseRef>| event.add(CausalDetail::Told(fact.what.clone()), causes);
             let causes = |request: &Request, node: NodeId| {
                 let mut causes = request.in_log(event, node, entries);
                 let (reached, senders) = self.path_to(request, node);
@@ -73,7 +73,7 @@ impl Requests {
             };
             match &fact.what {
                 FactKind::Request { id, operation, hop: Hop::Sent { to, .. }, .. } => {
-                    let (operation, to, sent) = (operation.clone(), *to, tell(Vec::new()));
+                    let (operation, to, sent) = (operation.clone(), *to, add(Vec::new()));
                     self.pending
                         .insert(*id, Request { operation, to, sent, entry: None, replied: None });
                     keep_last(&mut self.pending, MAX_PENDING);
@@ -90,7 +90,7 @@ impl Requests {
                         Some(replied) => vec![replied.clone()],
                         None => causes(request, request.to),
                     });
-                    self.answered = Some(tell(causes.unwrap_or_default()));
+                    self.answered = Some(add(causes.unwrap_or_default()));
                     self.pending.remove(id);
                 }
                 _ => {}
@@ -119,7 +119,7 @@ impl Requests {
             title if title == Kind::Other.name() => format!("{to} gets a message from {from}."),
             title => format!("{to} gets `{title}` from {from}."),
         };
-        let why = event.tell(CausalDetail::Observed { node: Some(*to), words }, []);
+        let why = event.add(CausalDetail::Observed { node: Some(*to), words }, []);
         let earlier =
             carried.trail.iter().skip((carried.trail.len() + 1).saturating_sub(MAX_TRAIL_LEN));
         self.trails.insert(*to, earlier.cloned().chain([(*from, why)]).collect());

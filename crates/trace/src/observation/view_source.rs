@@ -184,11 +184,11 @@ impl ViewSource for Observation {
         flying.or_else(|| self.just_ended(id))
     }
 
-    fn messages(&self, most: usize) -> (Vec<MessageDetail>, usize) {
+    fn messages(&self, max: usize) -> (Vec<MessageDetail>, usize) {
         let mut all: Vec<_> = self.shown().cluster.messages().collect();
         let count = all.len();
         all.sort_by_key(|message| (message.sent_at, message.id));
-        all.truncate(most);
+        all.truncate(max);
         (all, count)
     }
 }

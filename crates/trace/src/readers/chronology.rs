@@ -7,8 +7,8 @@ use super::statement::ParsedLogs;
 use super::timestamp::{self, Precision};
 
 /// Gives each time without a day or a year those of the next line that has them, or else of the last one.
-pub(super) fn complete_dates(book: &mut ParsedLogs<'_>) {
-    for run in &mut book.runs {
+pub(super) fn complete_dates(logs: &mut ParsedLogs<'_>) {
+    for run in &mut logs.runs {
         let times = run.statements.iter().filter_map(|it| it.at);
         let Some(mut model) = times.max_by_key(|at| Precision::of(*at)) else { continue };
         let (best, mut dated) = (Precision::of(model), Vec::new());
@@ -22,15 +22,15 @@ pub(super) fn complete_dates(book: &mut ParsedLogs<'_>) {
                 None => {}
             }
         }
-        dated.into_iter().rev().for_each(|place| book.line_notes.add(Treatment::Dated, place));
+        dated.into_iter().rev().for_each(|place| logs.line_notes.add(Treatment::Dated, place));
     }
 }
 
 /// For each file, whether its newest line comes first: the lines of its nodes go back more often than forward. If
 /// `trusts_terms`, terms decide between lines with the same time.
-pub(super) fn newest_first(book: &ParsedLogs<'_>, trusts_terms: bool) -> Vec<bool> {
-    let mut balances = vec![0_i64; book.files()];
-    for run in &book.runs {
+pub(super) fn newest_first(logs: &ParsedLogs<'_>, trusts_terms: bool) -> Vec<bool> {
+    let mut balances = vec![0_i64; logs.files()];
+    for run in &logs.runs {
         let mut lasts = BTreeMap::new();
         for statement in &run.statements {
             let (file, at) = (statement.place.file, statement.at);

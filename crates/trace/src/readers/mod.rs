@@ -191,28 +191,28 @@ fn import_originals(
     if let Some(first) = firsts.find(|it| is_array(it.text)) {
         return Err(error_at(first, ONE_OBJECT_A_LINE.to_string()));
     }
-    let mut book = format.read(files);
-    if let Some((place, why)) = book.mistake {
+    let mut logs = format.read(files);
+    if let Some((place, why)) = logs.mistake {
         return Err(error_at(place, why));
     }
-    let (understood, lines) = (book.counts(), unknown_lines(&book, files));
-    let lacks_fractions = lacks_fractions(&book);
-    let teller =
-        TraceMerger { format: &format, files, names: &book.names, dialect: &options.dialect };
-    let stories = book.runs.into_iter().flat_map(|run| teller.tell(run, &mut book.line_notes));
-    let mut stories: Vec<_> = stories.collect();
-    let (runs, mut notes) = (stories.len(), book.notes);
+    let (understood, lines) = (logs.counts(), unknown_lines(&logs, files));
+    let lacks_fractions = lacks_fractions(&logs);
+    let merger =
+        TraceMerger { format: &format, files, names: &logs.names, dialect: &options.dialect };
+    let traces = logs.runs.into_iter().flat_map(|run| merger.merge(run, &mut logs.line_notes));
+    let mut traces: Vec<_> = traces.collect();
+    let (runs, mut notes) = (traces.len(), logs.notes);
     let chosen = match options.run {
         _ if runs == 0 => return Err(ImportError::Unknown),
         Some(run) if (1..=runs).contains(&run) => run - 1,
         Some(_) => return Err(ImportError::NoSuchRun(runs)),
         None if runs == 1 => 0,
-        None => default_run(&stories),
+        None => default_run(&traces),
     };
-    let titles = (1..).zip(&stories).map(|(run, story)| (run, story.title.clone()));
+    let titles = (1..).zip(&traces).map(|(run, trace)| (run, trace.title.clone()));
     let others = titles.filter(|(run, _)| *run != chosen + 1).collect();
     let omissions = Omissions { lines, lacks_fractions, runs: others };
-    let MergedTrace { title, mut events, nodes, notes: of_story, .. } = stories.swap_remove(chosen);
+    let MergedTrace { title, mut events, nodes, notes: own_notes, .. } = traces.swap_remove(chosen);
     if let Some(TraceEventKind::Begun(about)) =
         events.first_mut().map(|it| &mut it.what).filter(|_| runs > 1)
     {
@@ -220,16 +220,16 @@ fn import_originals(
         about.engine += &format!(", run {run} of {runs}");
         notes.push(format!("There are {runs} runs. This is run {run}, from {title}"));
     }
-    notes.extend(of_story);
-    notes.extend(book.line_notes.sentences(files));
+    notes.extend(own_notes);
+    notes.extend(logs.line_notes.sentences(files));
     Ok((Import { events, format: format.names().0, nodes, understood, notes }, omissions))
 }
 
 /// Whether most times are written in whole seconds.
-fn lacks_fractions(book: &ParsedLogs<'_>) -> bool {
+fn lacks_fractions(logs: &ParsedLogs<'_>) -> bool {
     /// To read every line's time again would take long.
     const SAMPLES: usize = 1_000;
-    let timed = || book.runs.iter().flat_map(|run| &run.statements).filter(|it| it.at.is_some());
+    let timed = || logs.runs.iter().flat_map(|run| &run.statements).filter(|it| it.at.is_some());
     let is_whole = |it: &Statement<'_>| {
         it.at.is_some_and(|at| at.is_multiple_of(timestamp::SECOND))
             && !timestamp::has_fraction(it.place.text)
@@ -238,10 +238,10 @@ fn lacks_fractions(book: &ParsedLogs<'_>) -> bool {
     samples.map(|it| if is_whole(it) { 1 } else { -1 }).sum::<i64>() > 0
 }
 
-fn unknown_lines<'a>(book: &ParsedLogs<'_>, files: &[LogFile<'a>]) -> Vec<String> {
+fn unknown_lines<'a>(logs: &ParsedLogs<'_>, files: &[LogFile<'a>]) -> Vec<String> {
     const LEVELS: [&str; 6] = ["warn", "WARN", " W | ", "error", "ERR", " E | "];
     let of_file = |(file, log): (usize, &LogFile<'a>)| {
-        let unknown = lines::lines(file, log.text).filter(|place| !book.is_understood(*place));
+        let unknown = lines::lines(file, log.text).filter(|place| !logs.is_understood(*place));
         unknown.take(MAX_SEARCHED_LINES)
     };
     let (warnings, others): (Vec<_>, Vec<_>) = files
@@ -271,14 +271,14 @@ pub fn import_dropped(files: &[LogFile<'_>]) -> Option<Result<Import, String>> {
     }
 }
 
-fn default_run(stories: &[MergedTrace]) -> usize {
-    let is_broken = |story: &MergedTrace| {
+fn default_run(traces: &[MergedTrace]) -> usize {
+    let is_broken = |trace: &MergedTrace| {
         let mut cluster = Cluster::default();
-        story.events.iter().for_each(|event| cluster.apply(event));
+        trace.events.iter().for_each(|event| cluster.apply(event));
         !cluster.broken().is_empty()
     };
-    let failed = || stories.iter().position(|story| story.has_failed);
-    stories.iter().position(is_broken).or_else(failed).unwrap_or(stories.len() - 1)
+    let failed = || traces.iter().position(|trace| trace.has_failed);
+    traces.iter().position(is_broken).or_else(failed).unwrap_or(traces.len() - 1)
 }
 
 /// Whether a file looks like a trace, or like a log of which one can be made.

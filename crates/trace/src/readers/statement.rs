@@ -51,7 +51,7 @@ pub(super) enum Fact {
     },
     /// The node receives a message. With `is_proof`, it counts as sent even if the sender does not log it.
     Receives {
-        letter: Box<PeerMessage>,
+        packet: Box<PeerMessage>,
         is_proof: bool,
     },
     /// A node has reached at least this membership status. Nodes replay old changes when they start.
@@ -115,7 +115,7 @@ impl Fact {
     }
 
     pub(super) fn receives(peer: Name, message: RaftMessage, is_proof: bool) -> Self {
-        Self::Receives { letter: Box::new(PeerMessage { peer, message }), is_proof }
+        Self::Receives { packet: Box::new(PeerMessage { peer, message }), is_proof }
     }
 
     /// The term that the speaker claims to lead, if any; 0 if the term is unknown.
@@ -151,7 +151,7 @@ impl Fact {
     pub(super) fn names(&self) -> Vec<Name> {
         match self {
             Self::State(report) => report.vote.into_iter().chain(report.leader).collect(),
-            Self::Sends(letter, _) | Self::Receives { letter, .. } => vec![letter.peer],
+            Self::Sends(packet, _) | Self::Receives { packet, .. } => vec![packet.peer],
             Self::Writes { to: name, .. } | Self::Member(name, _) | Self::Mentions(name) => {
                 vec![*name]
             }
@@ -244,7 +244,7 @@ impl<'a> ParsedLogs<'a> {
     }
 
     /// Records the facts that a node states in a line.
-    pub(super) fn say(
+    pub(super) fn add_facts(
         &mut self,
         (place, at): (SourceLine<'a>, Option<u64>),
         speaker: Name,

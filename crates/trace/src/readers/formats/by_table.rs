@@ -45,10 +45,10 @@ pub(super) fn read<'a>(
     table: &Patterns,
     is_etcd: bool,
     files: &[LogFile<'a>],
-    book: &mut ParsedLogs<'a>,
+    logs: &mut ParsedLogs<'a>,
 ) {
     let mut reader = Reader {
-        book,
+        logs,
         is_etcd,
         writers: if is_etcd { Writers::with_headings(files) } else { Writers::default() },
         roles: BTreeMap::new(),
@@ -57,7 +57,7 @@ pub(super) fn read<'a>(
     };
     let (mut line, mut file, names_nodes) = (Line::default(), 0, table.names_nodes());
     let cut_first: Vec<_> = files.iter().map(|file| lines::cut_first(file.text)).collect();
-    for place in reader.book.lines(files) {
+    for place in reader.logs.lines(files) {
         // Lines may be missing between two files.
         if std::mem::replace(&mut file, place.file) != place.file {
             reader.roles.clear();
@@ -71,18 +71,18 @@ pub(super) fn read<'a>(
                 || is_json && !found.words.contains('"')
                 || reader.has_cut_term(&found, place, files[file].text));
         match meaning {
-            _ if is_cut => reader.book.leave_out(Treatment::Cut, place),
+            _ if is_cut => reader.logs.leave_out(Treatment::Cut, place),
             Meaning::Run => {
-                reader.book.begin_run(place);
+                reader.logs.begin_run(place);
                 reader.roles.clear();
             }
-            Meaning::Failed => reader.book.run_at(place).has_failed = true,
+            Meaning::Failed => reader.logs.run_at(place).has_failed = true,
             _ => {
                 let source = || origin(&line.text).unwrap_or(stem(files[file].name));
                 let name = found.get(Placeholder::Node).or((!names_nodes).then(source));
                 let stamp = (place, table.time(&line));
                 let Some(speaker) = reader.speaker(stamp, name, meaning) else {
-                    reader.book.leave_out(Treatment::NoWriter, place);
+                    reader.logs.leave_out(Treatment::NoWriter, place);
                     continue;
                 };
                 let printed = reader.printed(speaker, meaning, &found, is_json);
@@ -91,11 +91,11 @@ pub(super) fn read<'a>(
                 // The line comes before its consequences, but a process starts before it prints.
                 let first = if meaning == Meaning::Start { facts.len() } else { 0 };
                 facts.splice(first..first, printed);
-                reader.book.say(stamp, speaker, facts);
+                reader.logs.add_facts(stamp, speaker, facts);
             }
         }
     }
-    reader.writers.resolve(reader.book);
+    reader.writers.resolve(reader.logs);
 }
 
 fn is_somebody(name: &&str) -> bool {
@@ -103,7 +103,7 @@ fn is_somebody(name: &&str) -> bool {
 }
 
 struct Reader<'a, 'b> {
-    book: &'b mut ParsedLogs<'a>,
+    logs: &'b mut ParsedLogs<'a>,
     is_etcd: bool,
     writers: Writers<'a>,
     /// The last role that each node has named, with its term; 0 if that is unknown.
@@ -122,7 +122,7 @@ impl<'a> Reader<'a, '_> {
         name: Option<&str>,
         meaning: Meaning,
     ) -> Option<Name> {
-        let name = name.map(|name| self.book.name(name));
+        let name = name.map(|name| self.logs.name(name));
         let candidates = self.writers.take(stamp, name);
         name.or(match (meaning, candidates.last) {
             (Meaning::Adds | Meaning::Removes, Some((last, _))) => Some(last),
@@ -142,7 +142,7 @@ impl<'a> Reader<'a, '_> {
             found.get(Placeholder::Term).filter(|it| ends_file && found.words.ends_with(it));
         let is_shorter = |digits: &str| {
             let name = found.get(Placeholder::Node)?;
-            let node = self.book.names.iter().position(|it| it == name)?;
+            let node = self.logs.names.iter().position(|it| it == name)?;
             let last = *self.terms.get(&(node as Name))?;
             let terms = [last, last + 1].map(|term| term.to_string());
             Some(digits.len() < terms[0].len() && terms.iter().any(|term| term.starts_with(digits)))
@@ -178,7 +178,7 @@ impl<'a> Reader<'a, '_> {
     }
 
     fn mentioned(&mut self, found: &PatternMatch<'_>) -> Option<Name> {
-        self.book.mentioned(found.get(Placeholder::Peer).filter(is_somebody)?)
+        self.logs.mentioned(found.get(Placeholder::Peer).filter(is_somebody)?)
     }
 
     /// A candidate asks all voters at once, so they are known at its next line of another kind.
@@ -197,7 +197,7 @@ impl<'a> Reader<'a, '_> {
     }
 
     fn name(&mut self, found: &PatternMatch<'_>, hole: Placeholder) -> Option<Name> {
-        found.get(hole).filter(is_somebody).map(|name| self.book.name(name))
+        found.get(hole).filter(is_somebody).map(|name| self.logs.name(name))
     }
 
     /// The term in which a node has this role, according to its lines.
@@ -330,10 +330,10 @@ impl<'a> Reader<'a, '_> {
     fn configuration(&mut self, words: &str) -> Vec<Fact> {
         let lists = [(" voters=(", MemberStatus::Voter), (" learners=(", MemberStatus::Learner)];
         let mut facts = Vec::new();
-        for (key, standing) in lists {
+        for (key, status) in lists {
             let list = words.split_once(key).and_then(|(_, rest)| rest.split(')').next());
             let ids = list.unwrap_or_default().split(' ').filter_map(|id| id.parse::<u64>().ok());
-            facts.extend(ids.map(|id| Fact::Member(self.book.name(&format!("{id:x}")), standing)));
+            facts.extend(ids.map(|id| Fact::Member(self.logs.name(&format!("{id:x}")), status)));
         }
         facts.extend((!facts.is_empty()).then_some(Fact::ListsVoters));
         facts
@@ -344,7 +344,7 @@ impl<'a> Reader<'a, '_> {
         let list = words.split_once(" [peers: [").and_then(|(_, rest)| rest.split_once(']'));
         let ids = list.unwrap_or_default().0.split(',').filter(|id| !id.is_empty());
         let mut facts: Vec<_> =
-            ids.map(|id| Fact::Member(self.book.name(id), MemberStatus::Listed)).collect();
+            ids.map(|id| Fact::Member(self.logs.name(id), MemberStatus::Listed)).collect();
         facts.extend((!facts.is_empty()).then_some(Fact::ListsVoters));
         facts
     }

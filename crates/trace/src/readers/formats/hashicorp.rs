@@ -196,12 +196,12 @@ pub(super) fn is_line(place: SourceLine<'_>) -> bool {
     Record::of(place).is_some_and(|it| it.at.is_some() && is_known(&it))
 }
 
-pub(super) fn read<'a>(files: &[LogFile<'a>], book: &mut ParsedLogs<'a>) {
-    let records: Vec<_> = book.lines(files).filter_map(Record::of).collect();
+pub(super) fn read<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
+    let records: Vec<_> = logs.lines(files).filter_map(Record::of).collect();
     let mut products = records.iter().filter_map(|it| it.product);
     let first = products.next();
     let Some(mut product) = first.filter(|first| products.any(|it| it != *first)) else {
-        return read_cluster(records, files, book);
+        return read_cluster(records, files, logs);
     };
     // A line that shows no product belongs to that of the line before it.
     let mut clusters: BTreeMap<u8, Vec<Record<'a>>> = BTreeMap::new();
@@ -210,23 +210,23 @@ pub(super) fn read<'a>(files: &[LogFile<'a>], book: &mut ParsedLogs<'a>) {
         clusters.entry(product).or_default().push(record);
     }
     for (product, records) in clusters {
-        book.runs.push(Run { product: Some(PRODUCTS[usize::from(product)].0), ..Run::default() });
-        read_cluster(records, files, book);
+        logs.runs.push(Run { product: Some(PRODUCTS[usize::from(product)].0), ..Run::default() });
+        read_cluster(records, files, logs);
     }
 }
 
-fn read_cluster<'a>(records: Vec<Record<'a>>, files: &[LogFile<'a>], book: &mut ParsedLogs<'a>) {
-    let (identities, sources) = Identities::find(&records, files, &mut book.notes);
+fn read_cluster<'a>(records: Vec<Record<'a>>, files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
+    let (identities, sources) = Identities::find(&records, files, &mut logs.notes);
     let has_pre_vote =
         records.iter().any(|it| it.text.contains("pre-vote") && !it.starts(NO_PRE_VOTE_LINE));
     let (without_pre_vote, asked_for) = (BTreeSet::new(), BTreeMap::new());
     let with_role = BTreeSet::new();
     let mut reader =
-        Reader { book, identities, has_pre_vote, without_pre_vote, asked_for, with_role };
+        Reader { logs, identities, has_pre_vote, without_pre_vote, asked_for, with_role };
     for (record, source) in draining(records).zip(sources) {
         let record = &record;
         let Some(speaker) = reader.writer(record, source) else {
-            reader.book.leave_out(Treatment::NoWriter, record.place);
+            reader.logs.leave_out(Treatment::NoWriter, record.place);
             continue;
         };
         let symptom = reader.symptom(record);
@@ -240,12 +240,12 @@ fn read_cluster<'a>(records: Vec<Record<'a>>, files: &[LogFile<'a>], book: &mut 
         facts.extend(reader.first_role(speaker, record));
         let others = reader.identities.take_others(source);
         facts.extend(others.iter().filter_map(|name| reader.mentioned(name)).map(Fact::Mentions));
-        reader.book.say((record.place, record.at), speaker, facts);
+        reader.logs.add_facts((record.place, record.at), speaker, facts);
     }
 }
 
 struct Reader<'a, 'b> {
-    book: &'b mut ParsedLogs<'a>,
+    logs: &'b mut ParsedLogs<'a>,
     identities: Identities,
     /// From version 1.7 on, a "candidate" first asks whether it could win, and stays in its term.
     has_pre_vote: bool,
@@ -259,11 +259,11 @@ struct Reader<'a, 'b> {
 
 impl Reader<'_, '_> {
     fn writer(&mut self, record: &Record<'_>, source: Source) -> Option<Name> {
-        Some(self.book.name(self.identities.writer(record, source)?))
+        Some(self.logs.name(self.identities.writer(record, source)?))
     }
 
     fn node(&mut self, name: &str) -> Option<Name> {
-        Some(self.book.name(self.identities.node(name)?))
+        Some(self.logs.name(self.identities.node(name)?))
     }
 
     fn peer(&mut self, record: &Record<'_>, keys: &[&str]) -> Option<Name> {
@@ -272,11 +272,11 @@ impl Reader<'_, '_> {
 
     fn members(&mut self, record: &Record<'_>) -> Vec<(Name, MemberStatus)> {
         let all = servers(&record.text);
-        all.filter_map(|server| Some((self.node(server.id)?, server.standing))).collect()
+        all.filter_map(|server| Some((self.node(server.id)?, server.status))).collect()
     }
 
     fn mentioned(&mut self, name: &str) -> Option<Name> {
-        self.book.mentioned(self.identities.node(name)?)
+        self.logs.mentioned(self.identities.node(name)?)
     }
 
     /// An excerpt may begin long after the election. The node then names itself as the leader, by a line that only a
@@ -306,7 +306,7 @@ impl Reader<'_, '_> {
     }
 
     fn facts(&mut self, node: Name, record: &Record<'_>) -> Vec<Fact> {
-        let member = |(name, standing)| Fact::Member(name, standing);
+        let member = |(name, status)| Fact::Member(name, status);
         // Members whose lines can't be told apart are missing from a list.
         let lists_all = |members: &[(Name, MemberStatus)]| {
             (!members.is_empty() && members.len() == servers(&record.text).count())

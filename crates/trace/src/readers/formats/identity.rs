@@ -33,7 +33,7 @@ const PEERS: [&str; 10] = [
 pub(super) struct Server<'a> {
     pub(super) id: &'a str,
     address: &'a str,
-    pub(super) standing: MemberStatus,
+    pub(super) status: MemberStatus,
 }
 
 /// The members in a text: `{Suffrage:Voter ID:id Address:address}` in a configuration, `{Voter id address}` elsewhere.
@@ -41,14 +41,14 @@ pub(super) fn servers(text: &str) -> impl Iterator<Item = Server<'_>> {
     text.split('{').skip(1).filter_map(|rest| {
         let mut words = rest.split_once('}')?.0.split(' ');
         let (suffrage, id, address) = (words.next()?, words.next()?, words.next()?);
-        let standing = match suffrage {
+        let status = match suffrage {
             "Suffrage:Voter" => MemberStatus::Voter,
             "Suffrage:Nonvoter" | "Suffrage:Staging" => MemberStatus::Learner,
             "Voter" | "Nonvoter" | "Staging" => MemberStatus::Listed,
             _ => return None,
         };
         let (id, address) = (id.trim_start_matches("ID:"), address.trim_start_matches("Address:"));
-        Some(Server { id, address, standing })
+        Some(Server { id, address, status })
     })
 }
 
@@ -159,7 +159,7 @@ impl Identities {
                 all.push(Clues { label, ..Clues::default() });
             }
             let name = |name| self.node(name).map(str::to_string);
-            let listed = servers(&record.text).filter(|it| it.standing == MemberStatus::Listed);
+            let listed = servers(&record.text).filter(|it| it.status == MemberStatus::Listed);
             let others = PEERS.iter().filter_map(|key| record.after(key));
             all[*source].own.extend(own_name(record).and_then(name));
             all[*source].others.extend(others.chain(listed.map(|it| it.id)).filter_map(name));

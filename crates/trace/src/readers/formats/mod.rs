@@ -55,38 +55,38 @@ impl Format {
 
     /// Reads the files, and reads them again if one turns out to have its newest line first.
     pub(super) fn read<'a>(&self, files: &[LogFile<'a>]) -> ParsedLogs<'a> {
-        let book = self.read_in_order(files, vec![false; files.len()]);
+        let logs = self.read_in_order(files, vec![false; files.len()]);
         if self.system() != System::Logs {
-            return book;
+            return logs;
         }
-        let newest_first = chronology::newest_first(&book, self.is_server());
+        let newest_first = chronology::newest_first(&logs, self.is_server());
         if !newest_first.contains(&true) {
-            return book;
+            return logs;
         }
-        drop(book);
-        let mut book = self.read_in_order(files, newest_first.clone());
+        drop(logs);
+        let mut logs = self.read_in_order(files, newest_first.clone());
         for (file, _) in files.iter().zip(newest_first).filter(|(_, is_reversed)| *is_reversed) {
             let name = if file.name.is_empty() { "The file" } else { file.name };
-            book.notes.push(format!("{name} has its newest line first: it was read from its end."));
+            logs.notes.push(format!("{name} has its newest line first: it was read from its end."));
         }
-        book
+        logs
     }
 
     fn read_in_order<'a>(&self, files: &[LogFile<'a>], newest_first: Vec<bool>) -> ParsedLogs<'a> {
-        let mut book = ParsedLogs::new(newest_first);
+        let mut logs = ParsedLogs::new(newest_first);
         match self {
-            Self::Simple => simple::read(files, &mut book),
-            Self::RaftTrace => raft_trace::read(files, &mut book),
-            Self::Hashicorp => hashicorp::read(files, &mut book),
-            Self::Etcd(table) => by_table::read(table, true, files, &mut book),
+            Self::Simple => simple::read(files, &mut logs),
+            Self::RaftTrace => raft_trace::read(files, &mut logs),
+            Self::Hashicorp => hashicorp::read(files, &mut logs),
+            Self::Etcd(table) => by_table::read(table, true, files, &mut logs),
             Self::Course(table) | Self::Table(table) => {
-                by_table::read(table, false, files, &mut book)
+                by_table::read(table, false, files, &mut logs)
             }
         }
         if self.is_server() {
-            chronology::complete_dates(&mut book);
+            chronology::complete_dates(&mut logs);
         }
-        book
+        logs
     }
 
     /// Names for the files and for the software that wrote them, for use in a sentence.

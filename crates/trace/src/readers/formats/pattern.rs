@@ -65,8 +65,8 @@ pub(super) struct Pattern {
 pub(super) struct Line {
     pub(super) text: String,
     /// `text` in lowercase.
-    small: String,
-    /// For each pair of letters, whether `small` may contain it.
+    lower: String,
+    /// For each pair of letters, whether `lower` may contain it.
     pairs: Vec<bool>,
 }
 
@@ -103,11 +103,11 @@ const fn pair(first: u8, second: u8) -> usize {
 impl Line {
     pub(super) fn set(&mut self, text: &str) {
         tidy(text, &mut self.text);
-        self.small.clone_from(&self.text);
-        self.small.make_ascii_lowercase();
+        self.lower.clone_from(&self.text);
+        self.lower.make_ascii_lowercase();
         self.pairs.clear();
         self.pairs.extend_from_slice(&[false; PAIRS]);
-        let (pairs, mut rest) = (self.pairs.as_mut_slice(), self.small.as_bytes());
+        let (pairs, mut rest) = (self.pairs.as_mut_slice(), self.lower.as_bytes());
         while let [first, tail @ ..] = rest
             && let [second, ..] = tail
         {
@@ -132,7 +132,7 @@ impl Pattern {
     pub(super) fn parse(text: &str) -> Result<Self, String> {
         let mut line = Line::default();
         line.set(text);
-        let parts = line.small.split("{*}").map(str::trim).filter(|part| !part.is_empty());
+        let parts = line.lower.split("{*}").map(str::trim).filter(|part| !part.is_empty());
         let parts = parts.map(pieces).collect::<Result<Vec<_>, _>>()?;
         let words = parts.iter().flatten().filter_map(|piece| match piece {
             Piece::Words(words) => Some(words),
@@ -216,18 +216,18 @@ fn find_part<'a>(
         [Piece::Words(words), rest @ ..] => (None, words, rest),
         _ => return None,
     };
-    let small = line.small.as_bytes();
-    line.small.get(from..)?.match_indices(words.as_str()).find_map(|(at, _)| {
+    let lower = line.lower.as_bytes();
+    line.lower.get(from..)?.match_indices(words.as_str()).find_map(|(at, _)| {
         let at = from + at;
         let start = match hole {
             Some(hole) => {
-                let before = small[from..at].iter().rev().take(MAX_VALUE_LEN);
+                let before = lower[from..at].iter().rev().take(MAX_VALUE_LEN);
                 let start = at - before.take_while(|it| hole.takes(**it)).count();
                 found.values[hole as usize] = Some(line.text.get(start..at)?);
                 Some(start).filter(|start| *start < at)?
             }
             // Don't match the end of a longer word.
-            None if at > 0 && small[at - 1..=at].iter().all(u8::is_ascii_alphanumeric) => {
+            None if at > 0 && lower[at - 1..=at].iter().all(u8::is_ascii_alphanumeric) => {
                 return None;
             }
             None => at,
@@ -243,17 +243,17 @@ fn follow<'a>(
     mut at: usize,
     found: &mut PatternMatch<'a>,
 ) -> Option<usize> {
-    let small = line.small.as_bytes();
+    let lower = line.lower.as_bytes();
     for (number, piece) in pieces.iter().enumerate() {
         let next = match pieces.get(number + 1) {
             Some(Piece::Words(words)) => Some(words.as_bytes()),
             _ => None,
         };
         at = match piece {
-            Piece::Words(words) if small[at..].starts_with(words.as_bytes()) => at + words.len(),
+            Piece::Words(words) if lower[at..].starts_with(words.as_bytes()) => at + words.len(),
             Piece::Words(_) => return None,
             Piece::Hole(hole) => {
-                let (start, end) = value(*hole, small, at, next)?;
+                let (start, end) = value(*hole, lower, at, next)?;
                 found.values[*hole as usize] = Some(line.text.get(start..end)?);
                 end
             }

@@ -69,17 +69,21 @@ pub(super) fn is_line(line: &str) -> bool {
         && ["\"event\"", "\"nid\"", "\"role\""].iter().all(|name| line.contains(name))
 }
 
-pub(super) fn read<'a>(files: &[LogFile<'a>], book: &mut ParsedLogs<'a>) {
-    let mut reader = Reader { book, voters: BTreeMap::new(), terms: BTreeMap::new() };
-    for place in reader.book.lines(files).filter(|place| is_line(place.text)) {
+pub(super) fn read<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
+    let mut reader = Reader { logs, voters: BTreeMap::new(), terms: BTreeMap::new() };
+    for place in reader.logs.lines(files).filter(|place| is_line(place.text)) {
         match serde_json::from_str(&place.text[place.text.find('{').unwrap_or_default()..]) {
             Ok(Line { ts, event: Some(event) }) => {
-                let node = reader.book.name(&event.nid);
+                let node = reader.logs.name(&event.nid);
                 let facts = reader.facts(node, &event);
-                reader.book.say((place, ts.as_ref().and_then(timestamp::of_json)), node, facts);
+                reader.logs.add_facts(
+                    (place, ts.as_ref().and_then(timestamp::of_json)),
+                    node,
+                    facts,
+                );
             }
             Err(error) if !lines::is_last(place, files) => {
-                return reader.book.refuse(place, error.to_string());
+                return reader.logs.refuse(place, error.to_string());
             }
             _ => {}
         }
@@ -87,7 +91,7 @@ pub(super) fn read<'a>(files: &[LogFile<'a>], book: &mut ParsedLogs<'a>) {
 }
 
 struct Reader<'a, 'b> {
-    book: &'b mut ParsedLogs<'a>,
+    logs: &'b mut ParsedLogs<'a>,
     /// The voters in each node's last line.
     voters: BTreeMap<Name, Vec<Name>>,
     /// The index and term of each candidate's last entry, by election term. The key without a name holds the winner's.
@@ -116,7 +120,7 @@ impl Reader<'_, '_> {
         facts.push(Fact::state(Report {
             role: Some(role),
             term: Some(*term),
-            vote: (!matches!(vote.as_str(), "" | "0")).then(|| self.book.name(vote)),
+            vote: (!matches!(vote.as_str(), "" | "0")).then(|| self.logs.name(vote)),
             commit_index: Some(*commit),
             // Later, messages tell which entries it appends.
             last_index: (event.name == "InitState").then_some(event.log),
@@ -128,9 +132,9 @@ impl Reader<'_, '_> {
             let message = self.message(node, mail);
             // Put the message before the state, since it shows more: which entries were appended, and why the node
             // votes.
-            facts.insert(facts.len() - 1, Fact::sends(self.book.name(&mail.to), message));
+            facts.insert(facts.len() - 1, Fact::sends(self.logs.name(&mail.to), message));
         } else {
-            let from = self.book.name(&mail.from);
+            let from = self.logs.name(&mail.from);
             facts.push(Fact::receives(from, self.message(from, mail), false));
         }
         facts
@@ -138,13 +142,13 @@ impl Reader<'_, '_> {
 
     /// The voters that have come and gone since the node's last line.
     fn changes(&mut self, node: Name, event: &Event) -> Vec<Fact> {
-        let now: Vec<_> = event.conf.iter().flatten().map(|id| self.book.name(id)).collect();
+        let now: Vec<_> = event.conf.iter().flatten().map(|id| self.logs.name(id)).collect();
         let before = self.voters.insert(node, now.clone()).unwrap_or_default();
         let come =
             now.iter().filter(|it| !before.contains(it)).map(|it| (*it, MemberStatus::Voter));
         let gone =
             before.iter().filter(|it| !now.contains(it)).map(|it| (*it, MemberStatus::Removed));
-        come.chain(gone).map(|(name, standing)| Fact::Member(name, standing)).collect()
+        come.chain(gone).map(|(name, status)| Fact::Member(name, status)).collect()
     }
 
     fn message(&mut self, from: Name, mail: &Message) -> RaftMessage {

@@ -54,9 +54,9 @@ pub(super) fn is_line(place: SourceLine<'_>) -> bool {
         || (has(&["node"]) && (has(STATE) || has(&["term", "currentterm", "request"])))
 }
 
-pub(super) fn read<'a>(files: &[LogFile<'a>], book: &mut ParsedLogs<'a>) {
-    let mut reader = Reader { book, clients: BTreeMap::new(), requests: 0 };
-    for place in reader.book.lines(files) {
+pub(super) fn read<'a>(files: &[LogFile<'a>], logs: &mut ParsedLogs<'a>) {
+    let mut reader = Reader { logs, clients: BTreeMap::new(), requests: 0 };
+    for place in reader.logs.lines(files) {
         let why = match object(place.text) {
             None => continue,
             Some(Ok(line)) => match reader.take(place, &line) {
@@ -66,12 +66,12 @@ pub(super) fn read<'a>(files: &[LogFile<'a>], book: &mut ParsedLogs<'a>) {
             Some(Err(error)) if error.is_eof() && lines::is_last(place, files) => continue,
             Some(Err(error)) => format!("it is not valid JSON, in column {}", error.column()),
         };
-        return reader.book.refuse(place, why);
+        return reader.logs.refuse(place, why);
     }
 }
 
 struct Reader<'a, 'b> {
-    book: &'b mut ParsedLogs<'a>,
+    logs: &'b mut ParsedLogs<'a>,
     clients: BTreeMap<String, Client>,
     requests: u64,
 }
@@ -95,18 +95,18 @@ impl<'a> Reader<'a, '_> {
             (Some(client), _, None, _) => self.client(client, line)?,
             (_, _, Some(from), Some(to)) if is_client(&from) || is_client(&to) => return Ok(()),
             (_, _, Some(from), Some(to)) => {
-                let (from, to) = (self.book.name(&from), self.book.name(&to));
+                let (from, to) = (self.logs.name(&from), self.logs.name(&to));
                 let whole = || Value::Object(line.clone()).to_string();
                 let body = line.get("body").map_or_else(whole, Value::to_string);
                 let is_lost = line.get("lost") == Some(&Value::Bool(true));
                 let fate = if is_lost { Fate::Dropped } else { Fate::Arrived };
                 (from, vec![Fact::Writes { to, body, fate }])
             }
-            (_, Some(node), ..) => (self.book.name(&node), self.state(line)?),
+            (_, Some(node), ..) => (self.logs.name(&node), self.state(line)?),
             _ if line.contains_key("body") => return Err("a message needs `from` and `to`".into()),
             _ => return Ok(()),
         };
-        self.book.say((place, at), speaker, facts);
+        self.logs.add_facts((place, at), speaker, facts);
         Ok(())
     }
 
@@ -123,7 +123,7 @@ impl<'a> Reader<'a, '_> {
         };
         let mut name = |names: &[&str]| {
             let name = field(line, names).and_then(word);
-            name.filter(|it| !it.is_empty() && it != "-1").map(|it| self.book.name(&it))
+            name.filter(|it| !it.is_empty() && it != "-1").map(|it| self.logs.name(&it))
         };
         let mut report = Report {
             term: number(&["term", "currentterm"], "term")?,
@@ -177,7 +177,7 @@ impl<'a> Reader<'a, '_> {
         let Some(Action::Request { operation, .. }) = action_of(&action) else {
             return Err(NO_REQUEST.to_string());
         };
-        let node = self.book.name(&node);
+        let node = self.logs.name(&node);
         self.requests += 1;
         client.waits = Some((self.requests, node, operation));
         Ok((node, vec![Fact::Asked { request: self.requests, action }]))

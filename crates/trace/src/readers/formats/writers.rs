@@ -90,9 +90,9 @@ impl<'a> Writers<'a> {
     }
 
     /// Gives the statements of sections their writers, and leaves out those that have none.
-    pub(super) fn resolve(&self, book: &mut ParsedLogs<'a>) {
+    pub(super) fn resolve(&self, logs: &mut ParsedLogs<'a>) {
         let mut left_out = Vec::new();
-        for run in &mut book.runs {
+        for run in &mut logs.runs {
             run.statements.retain_mut(|statement| {
                 let Some(section) = statement.speaker.checked_sub(FIRST_SECTION) else {
                     return true;
@@ -108,7 +108,7 @@ impl<'a> Writers<'a> {
                 writer.is_some()
             });
         }
-        left_out.into_iter().for_each(|place| book.leave_out(Treatment::NoWriter, place));
+        left_out.into_iter().for_each(|place| logs.leave_out(Treatment::NoWriter, place));
     }
 }
 

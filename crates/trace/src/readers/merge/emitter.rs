@@ -59,13 +59,13 @@ pub(super) struct EventEmitter<'a> {
 }
 
 impl<'a> EventEmitter<'a> {
-    pub(super) fn new(roster: Roster, teller: &TraceMerger<'a>) -> Self {
+    pub(super) fn new(roster: Roster, merger: &TraceMerger<'a>) -> Self {
         Self {
             roster,
-            system: teller.format.system(),
-            is_exact: teller.format.is_exact(),
-            files: teller.files,
-            interpreter: Interpreter::new(teller.dialect.clone()),
+            system: merger.format.system(),
+            is_exact: merger.format.is_exact(),
+            files: merger.files,
+            interpreter: Interpreter::new(merger.dialect.clone()),
             events: Vec::new(),
             now: 0,
             nodes: BTreeMap::new(),
@@ -105,12 +105,12 @@ impl<'a> EventEmitter<'a> {
         while let Some(ending) = self.endings.first_entry().filter(|it| it.key().0 <= time) {
             let ((at, id), fate) = ending.remove_entry();
             self.now = at.max(self.now);
-            self.tell(TraceEventKind::Over { id, fate });
+            self.emit(TraceEventKind::Over { id, fate });
         }
         self.now = time;
     }
 
-    fn tell(&mut self, what: TraceEventKind) {
+    fn emit(&mut self, what: TraceEventKind) {
         self.events.push(TraceEvent { at: Time::from_micros(self.now), what });
     }
 
@@ -130,9 +130,9 @@ impl<'a> EventEmitter<'a> {
                 self.reports(speaker, report);
                 self.infer_leaders(speaker, report);
             }
-            Fact::Sends(letter, _) if !self.admit_message(speaker, letter, is_paired) => {}
-            Fact::Sends(letter, fate) => {
-                let (to, message) = (self.roster.number(letter.peer), letter.message.clone());
+            Fact::Sends(packet, _) if !self.admit_message(speaker, packet, is_paired) => {}
+            Fact::Sends(packet, fate) => {
+                let (to, message) = (self.roster.number(packet.peer), packet.message.clone());
                 let mail = Mail { id, from: node, to, arrives_at, message };
                 self.sends(mail, Some(*fate).filter(|_| !is_paired));
             }
@@ -143,23 +143,23 @@ impl<'a> EventEmitter<'a> {
                 self.sends(Mail { id, from: node, to, arrives_at, message }, Some(*fate));
             }
             Fact::Receives { .. } if is_paired => {
-                self.tell(TraceEventKind::Over { id, fate: Fate::Arrived })
+                self.emit(TraceEventKind::Over { id, fate: Fate::Arrived })
             }
-            Fact::Receives { letter, is_proof: true } => {
-                let (from, message) = (self.roster.number(letter.peer), letter.message.clone());
+            Fact::Receives { packet, is_proof: true } => {
+                let (from, message) = (self.roster.number(packet.peer), packet.message.clone());
                 let arrives_at = Time::from_micros(self.now);
                 self.sends(Mail { id, from, to: node, arrives_at, message }, Some(Fate::Arrived));
                 self.pass(self.now);
             }
             fact @ (Fact::Member(..) | Fact::Members(_)) => {
-                self.roster.take(fact).into_iter().for_each(|members| self.tell(members));
+                self.roster.take(fact).into_iter().for_each(|members| self.emit(members));
             }
             Fact::Asked { request, action } => {
                 let (request, action) = (*request, action.clone());
-                self.tell(TraceEventKind::Asked { request, action, to: node, arrives_at });
+                self.emit(TraceEventKind::Asked { request, action, to: node, arrives_at });
             }
             Fact::Answered { request, answer } => {
-                self.tell(TraceEventKind::Answered { request: *request, answer: answer.clone() });
+                self.emit(TraceEventKind::Answered { request: *request, answer: answer.clone() });
             }
             Fact::Prints(words) => self.prints(speaker, words, step.statement.place),
             Fact::Symptom(line) => self.prints_symptom(speaker, line, step.statement.place),
@@ -169,13 +169,13 @@ impl<'a> EventEmitter<'a> {
 
     fn sends(&mut self, mail: Mail, fate: Option<Fate>) {
         self.endings.extend(fate.map(|fate| ((mail.arrives_at.as_micros(), mail.id), fate)));
-        self.tell(TraceEventKind::Sent(mail));
+        self.emit(TraceEventKind::Sent(mail));
     }
 
     /// Whether a message belongs in the trace. A logged message must not let the deduction infer more than its line
     /// says.
-    fn admit_message(&mut self, speaker: Name, letter: &PeerMessage, is_paired: bool) -> bool {
-        let RaftMessage { kind, term, reject, .. } = letter.message;
+    fn admit_message(&mut self, speaker: Name, packet: &PeerMessage, is_paired: bool) -> bool {
+        let RaftMessage { kind, term, reject, .. } = packet.message;
         // A message would bring a removed node back onto the stage.
         if self.roster.is_removed(speaker) {
             return false;
@@ -204,7 +204,7 @@ impl<'a> EventEmitter<'a> {
         if self.known(name).has_state {
             self.ends(name, "no line says when, but it starts again now");
             if is_empty {
-                self.tell(TraceEventKind::Done { action: Action::Wipe(NodeId(node)).to_string() });
+                self.emit(TraceEventKind::Done { action: Action::Wipe(NodeId(node)).to_string() });
             }
         }
         self.known(name).is_down |= is_empty && !self.roster.is_member(name);
@@ -217,7 +217,7 @@ impl<'a> EventEmitter<'a> {
             *known =
                 NodeState { is_down: true, has_state: known.has_state, ..NodeState::default() };
             let node = self.roster.number(name);
-            self.tell(TraceEventKind::Ended { node, said: said.to_string() });
+            self.emit(TraceEventKind::Ended { node, said: said.to_string() });
         }
     }
 
@@ -226,7 +226,7 @@ impl<'a> EventEmitter<'a> {
         let known = self.known(name);
         known.has_state = true;
         if std::mem::take(&mut known.is_down) && !self.roster.is_removed(name) {
-            self.tell(TraceEventKind::Started { node: self.roster.number(name) });
+            self.emit(TraceEventKind::Started { node: self.roster.number(name) });
         }
     }
 
@@ -246,7 +246,7 @@ impl<'a> EventEmitter<'a> {
         known.role = report.role.or(known.role.filter(|_| term == known.term));
         known.term = term;
         if std::mem::replace(&mut known.report, report) != report {
-            self.tell(TraceEventKind::Reported(report));
+            self.emit(TraceEventKind::Reported(report));
         }
     }
 
@@ -268,7 +268,7 @@ impl<'a> EventEmitter<'a> {
         {
             let witness = NodeId(self.roster.number(speaker));
             let line = format!("{witness} names it as the leader of term {term}");
-            self.tell(TraceEventKind::Printed { node: self.roster.number(leader), line });
+            self.emit(TraceEventKind::Printed { node: self.roster.number(leader), line });
             // This report is not the leader's own, so it is not compared with those before and after it.
             self.known(leader).after_gap = true;
             let role = Some(Role::Leader);
@@ -281,7 +281,7 @@ impl<'a> EventEmitter<'a> {
         let known = self.known(name);
         if known.printed != words {
             words.clone_into(&mut known.printed);
-            self.tell_line(name, words, place);
+            self.emit_line(name, words, place);
         }
     }
 
@@ -305,15 +305,15 @@ impl<'a> EventEmitter<'a> {
         }
         known.symptoms.insert(symptom, now);
         known.printed.clone_from(&line.words);
-        self.tell_line(name, &format!("{symptom}: {}", line.words), place);
+        self.emit_line(name, &format!("{symptom}: {}", line.words), place);
     }
 
-    fn tell_line(&mut self, name: Name, words: &str, place: SourceLine<'_>) {
+    fn emit_line(&mut self, name: Name, words: &str, place: SourceLine<'_>) {
         let file = self.files[place.file].name;
         let file = lines::shown(file.rsplit(['/', '\\']).next().unwrap_or(file));
         let comma = if file.is_empty() { "" } else { ", " };
         let line = [words, " (", &file, comma, "line ", &place.line.to_string(), ")"].concat();
-        self.tell(TraceEventKind::Printed { node: self.roster.number(name), line });
+        self.emit(TraceEventKind::Printed { node: self.roster.number(name), line });
     }
 }
 

@@ -92,9 +92,9 @@ pub(super) fn take_back_unsent_votes(steps: &mut [Step<'_>]) {
 fn vote(speaker: Name, fact: &Fact) -> Option<(u64, Name)> {
     match fact {
         Fact::State(report) => report.term.zip(report.vote),
-        Fact::Sends(letter, _) => match letter.message.kind {
-            Kind::Vote => Some((letter.message.term, speaker)),
-            Kind::VoteResp if !letter.message.reject => Some((letter.message.term, letter.peer)),
+        Fact::Sends(packet, _) => match packet.message.kind {
+            Kind::Vote => Some((packet.message.term, speaker)),
+            Kind::VoteResp if !packet.message.reject => Some((packet.message.term, packet.peer)),
             _ => None,
         },
         _ => None,

@@ -48,7 +48,7 @@ pub(super) struct TraceMerger<'a> {
 
 impl TraceMerger<'_> {
     /// Returns a trace for each cluster in a run.
-    pub(super) fn tell<'a>(&self, run: Run<'a>, notes: &mut LineNotes<'a>) -> Vec<MergedTrace> {
+    pub(super) fn merge<'a>(&self, run: Run<'a>, notes: &mut LineNotes<'a>) -> Vec<MergedTrace> {
         let streams = streams::streams(run.statements, self.format, notes);
         let clusters = match self.format.is_server() {
             true => clusters::by_members(streams).into_iter().map(clusters::at_restores).collect(),
@@ -56,40 +56,40 @@ impl TraceMerger<'_> {
         };
         let words = run.title.map(|title| lines::shown(title.text));
         let words = words.or(run.product.map(|product| format!("the cluster of {product}")));
-        let mut stories = Vec::new();
+        let mut traces = Vec::new();
         for (restores, streams) in clusters.into_iter().flat_map(|it| it.into_iter().enumerate()) {
             let words =
                 if restores > 0 { Some("restored from a snapshot") } else { words.as_deref() };
             let words = words.map(|words| format!(": {words}")).unwrap_or_default();
-            for (first, story) in self.stories(streams) {
+            for (first, trace) in self.split(streams) {
                 let place = run.title.unwrap_or(first);
                 let title =
                     format!("{}, line {}{words}", self.files[place.file].title(), place.line);
-                stories.push(MergedTrace { title, has_failed: run.has_failed, ..story });
+                traces.push(MergedTrace { title, has_failed: run.has_failed, ..trace });
             }
         }
-        stories
+        traces
     }
 
     /// Returns one trace, plus another for each time that the nodes start over with empty disks; each with its first line.
-    fn stories<'a>(&self, streams: Vec<Vec<Statement<'a>>>) -> Vec<(SourceLine<'a>, MergedTrace)> {
+    fn split<'a>(&self, streams: Vec<Vec<Statement<'a>>>) -> Vec<(SourceLine<'a>, MergedTrace)> {
         let system = self.format.system();
         let (steps, offsets) = order::merge(streams, system == System::Logs);
         let ends = false_alarms::beginnings(&steps).into_iter().chain([steps.len()]);
-        let (mut stories, mut start, mut rest) = (Vec::new(), 0, draining(steps));
+        let (mut traces, mut start, mut rest) = (Vec::new(), 0, draining(steps));
         for end in ends {
             let mut steps: Vec<_> = rest.by_ref().take(end - start).collect();
             let Some(first) = steps.first().map(|step| step.statement.place) else { break };
             if system != System::Program {
                 false_alarms::take_back_unsent_votes(&mut steps);
             }
-            stories.push((first, self.story(steps, start, &offsets)));
+            traces.push((first, self.build(steps, start, &offsets)));
             start = end;
         }
-        stories
+        traces
     }
 
-    fn story(&self, steps: Vec<Step<'_>>, first: usize, offsets: &[(Name, u64)]) -> MergedTrace {
+    fn build(&self, steps: Vec<Step<'_>>, first: usize, offsets: &[(Name, u64)]) -> MergedTrace {
         let (roster, system) =
             (Roster::of(&steps, self.names, self.format.is_server()), self.format.system());
         let nodes = roster.names(self.names);

@@ -118,7 +118,7 @@ fn link(
     let (link, key): (fn(usize) -> Link, _) = match (&statement.fact, statement.fact.leads()) {
         (_, Some(term)) => (Link::Gives, Key::Leads(node, term)),
         (Fact::Sends(it, _), _) => (Link::Gives, message(node, it.peer, &it.message)),
-        (Fact::Receives { letter: it, .. }, _) => {
+        (Fact::Receives { packet: it, .. }, _) => {
             (Link::Takes, message(it.peer, node, &it.message))
         }
         (Fact::State(report), _) if follows => match (report.leader, report.term) {

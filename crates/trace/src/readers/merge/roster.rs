@@ -74,7 +74,7 @@ impl Roster {
     }
 
     pub(super) fn is_member(&self, name: Name) -> bool {
-        self.members.get(&name).is_some_and(|standing| *standing != MemberStatus::Removed)
+        self.members.get(&name).is_some_and(|status| *status != MemberStatus::Removed)
     }
 
     pub(super) fn is_removed(&self, name: Name) -> bool {
@@ -83,21 +83,19 @@ impl Roster {
 
     /// Applies a membership fact. Returns the members if they have changed.
     pub(super) fn take(&mut self, fact: &Fact) -> Option<TraceEventKind> {
-        let is_known =
-            |name, standing| self.members.get(name).is_some_and(|known| known >= standing);
-        if !self.is_complete
-            || matches!(fact, Fact::Member(name, standing) if is_known(name, standing))
+        let is_known = |name, status| self.members.get(name).is_some_and(|known| known >= status);
+        if !self.is_complete || matches!(fact, Fact::Member(name, status) if is_known(name, status))
         {
             return None;
         }
         let before = self.members();
         match fact {
-            Fact::Member(name, standing) if !self.is_listed && self.numbers.contains_key(name) => {
-                let known = self.members.entry(*name).or_insert(*standing);
-                *known = (*known).max(*standing);
+            Fact::Member(name, status) if !self.is_listed && self.numbers.contains_key(name) => {
+                let known = self.members.entry(*name).or_insert(*status);
+                *known = (*known).max(*status);
             }
             Fact::Members(all) if !all.is_empty() => {
-                self.members.values_mut().for_each(|standing| *standing = MemberStatus::Removed);
+                self.members.values_mut().for_each(|status| *status = MemberStatus::Removed);
                 self.members.extend(all.iter().copied());
                 self.is_listed = true;
             }
@@ -107,8 +105,8 @@ impl Roster {
     }
 
     pub(super) fn members(&self) -> TraceEventKind {
-        let with = |standings: &[MemberStatus]| {
-            let found = self.members.iter().filter(|(_, it)| standings.contains(it));
+        let with = |statuses: &[MemberStatus]| {
+            let found = self.members.iter().filter(|(_, it)| statuses.contains(it));
             let numbers: BTreeSet<_> = found.map(|(name, _)| self.number(*name)).collect();
             numbers.into_iter().collect()
         };
@@ -123,8 +121,8 @@ fn mentions(steps: &[Step<'_>]) -> BTreeMap<Name, Mentions> {
     for Step { statement, .. } in steps {
         let (speaker, fact) = (statement.speaker, &statement.fact);
         let adds = match fact {
-            Fact::Member(_, standing) => {
-                matches!(standing, MemberStatus::Learner | MemberStatus::Voter)
+            Fact::Member(_, status) => {
+                matches!(status, MemberStatus::Learner | MemberStatus::Voter)
             }
             fact => matches!(fact, Fact::Members(_)),
         };
@@ -163,9 +161,9 @@ fn numbers(nodes: &BTreeMap<Name, Mentions>, names: &[String]) -> BTreeMap<Name,
         let number = number.parse().ok().filter(|it| (1..=MAX_NODES as u32).contains(it));
         Some((*name, number?))
     };
-    let kept: BTreeMap<Name, u32> = nodes.keys().filter_map(own).collect();
-    if kept.values().collect::<BTreeSet<_>>().len() == nodes.len() {
-        return kept;
+    let own_numbers: BTreeMap<Name, u32> = nodes.keys().filter_map(own).collect();
+    if own_numbers.values().collect::<BTreeSet<_>>().len() == nodes.len() {
+        return own_numbers;
     }
     let place = |(name, it): (&Name, &Mentions)| {
         (it.file.unwrap_or(usize::MAX), text(*name).len(), text(*name), *name)
