@@ -11,11 +11,11 @@ use kvorum_determinism::rng::{Chance, Rng};
 use kvorum_determinism::time::Duration;
 use kvorum_raft::{Change, NodeId, Rule};
 use kvorum_sim::cluster::{
-    Action, ClockChange, Cluster, Consistency, FaultKind, LinkChange, Operation, Rate, Server,
-    Timing, Workload, YOU,
+    Action, ClockChange, Cluster, Consistency, FaultKind, LinkChange, Operation, Rate, Timing,
+    Workload, YOU,
 };
 
-use super::{Search, node_ids, scenarios};
+use super::{Search, node_ids, others, scenarios};
 
 /// The random stream of aimed runs.
 const STREAM: u64 = 7;
@@ -27,7 +27,7 @@ pub(super) struct Aim {
     rule: Rule,
     strike: Strike,
     /// The size of the cluster. Small clusters fail sooner, and are faster to simulate.
-    nodes: u32,
+    pub(super) nodes: u32,
     /// A leader is attacked at most this long after its election.
     within: Duration,
 }
@@ -51,65 +51,20 @@ enum Strike {
 
 /// The rules whose absence random faults take long to expose.
 const AIMS: [Aim; 7] = [
-    Aim {
-        rule: Rule::CurrentTermCommit,
-        strike: Strike::Part,
-        nodes: 3,
-        within: Duration::from_millis(64),
-    },
-    Aim {
-        rule: Rule::CommitBeforeChange,
-        strike: Strike::Change,
-        nodes: 4,
-        within: Duration::from_millis(16),
-    },
-    Aim {
-        rule: Rule::VoteOnDisk,
-        strike: Strike::Reboot,
-        nodes: 3,
-        within: Duration::from_millis(16),
-    },
-    Aim {
-        rule: Rule::LeaderStickiness,
-        strike: Strike::Rush,
-        nodes: 3,
-        within: Duration::from_millis(256),
-    },
-    Aim {
-        rule: Rule::LeaseDrift,
-        strike: Strike::Drift,
-        nodes: 3,
-        within: Duration::from_millis(256),
-    },
-    Aim {
-        rule: Rule::PreVote,
-        strike: Strike::Deafen,
-        nodes: 3,
-        within: Duration::from_millis(300),
-    },
-    Aim {
-        rule: Rule::ReadConfirmation,
-        strike: Strike::Part,
-        nodes: 3,
-        within: Duration::from_secs(1),
-    },
+    Aim::new(Rule::CurrentTermCommit, Strike::Part, 3, Duration::from_millis(64)),
+    Aim::new(Rule::CommitBeforeChange, Strike::Change, 4, Duration::from_millis(16)),
+    Aim::new(Rule::VoteOnDisk, Strike::Reboot, 3, Duration::from_millis(16)),
+    Aim::new(Rule::LeaderStickiness, Strike::Rush, 3, Duration::from_millis(256)),
+    Aim::new(Rule::LeaseDrift, Strike::Drift, 3, Duration::from_millis(256)),
+    Aim::new(Rule::PreVote, Strike::Deafen, 3, Duration::from_millis(300)),
+    Aim::new(Rule::ReadConfirmation, Strike::Part, 3, Duration::from_secs(1)),
 ];
 
-impl Strike {
-    const fn kinds(self) -> &'static [FaultKind] {
-        use FaultKind::{Clock, Cut, Fsync, Kill, Leader, Membership, Partition, Timeout};
-        match self {
-            Self::Part => &[Leader, Partition],
-            Self::Change => &[Leader, Partition, Membership],
-            Self::Reboot => &[Leader, Partition, Kill, Fsync],
-            Self::Rush => &[Leader, Partition, Kill, Timeout],
-            Self::Drift => &[Leader, Partition, Clock],
-            Self::Deafen => &[Leader, Kill, Cut, Clock],
-        }
-    }
-}
-
 impl Aim {
+    const fn new(rule: Rule, strike: Strike, nodes: u32, within: Duration) -> Self {
+        Self { rule, strike, nodes, within }
+    }
+
     /// The aim for a seed's run, and its random stream. About half of the runs get none, so that the search still finds
     /// what random faults find.
     pub(super) fn draw(search: &Search, seed: u64) -> Option<(Self, Rng)> {
@@ -124,13 +79,17 @@ impl Aim {
         (rng.range(0..=1) == 0).then_some((aim, rng))
     }
 
-    pub(super) fn nodes(&self) -> u32 {
-        self.nodes
-    }
-
     /// The kinds of faults that it consists of.
     pub(super) fn kinds(&self) -> &'static [FaultKind] {
-        self.strike.kinds()
+        use FaultKind::{Clock, Cut, Fsync, Kill, Leader, Membership, Partition, Timeout};
+        match self.strike {
+            Strike::Part => &[Leader, Partition],
+            Strike::Change => &[Leader, Partition, Membership],
+            Strike::Reboot => &[Leader, Partition, Kill, Fsync],
+            Strike::Rush => &[Leader, Partition, Kill, Timeout],
+            Strike::Drift => &[Leader, Partition, Clock],
+            Strike::Deafen => &[Leader, Kill, Cut, Clock],
+        }
     }
 
     /// The initial actions for this aim, in addition to those of every run.
@@ -192,15 +151,14 @@ impl Aim {
         if self.strike == Strike::Deafen {
             return self.within;
         }
-        let most = self.within.as_micros() >> rng.range(0..=4);
-        Duration::from_micros(rng.range(0..=most))
+        let max = self.within.as_micros() >> rng.range(0..=4);
+        Duration::from_micros(rng.range(0..=max))
     }
 
     /// Attacks the leader, and restores the nodes hit by the previous attack.
     pub(super) fn strike(&self, cluster: &Cluster, rng: &mut Rng) -> Vec<Action> {
         let Some(leader) = cluster.leader() else { return recovery(cluster) };
-        let others: Vec<NodeId> =
-            cluster.servers().map(Server::id).filter(|id| *id != leader).collect();
+        let others = others(&node_ids(cluster), leader);
         if self.strike == Strike::Deafen {
             return deafen(cluster, rng);
         }
@@ -211,7 +169,7 @@ impl Aim {
         }
         actions.push(Action::Partition(vec![group]));
         match self.strike {
-            Strike::Part => {}
+            Strike::Part | Strike::Deafen => {}
             Strike::Change => {
                 let operation = rng.pick(&others).map(|it| Operation::Change(Change::Remove(*it)));
                 let request =
@@ -227,7 +185,6 @@ impl Aim {
                 actions.push(clock(leader, 900_000));
                 actions.extend(others.iter().map(|it| clock(*it, 1_100_000)));
             }
-            Strike::Deafen => {}
         }
         actions
     }

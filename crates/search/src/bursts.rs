@@ -7,12 +7,10 @@
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Duration;
 use kvorum_raft::NodeId;
-use kvorum_raft::store::{ClientId, Command, Key, Value};
-use kvorum_sim::cluster::{
-    Action, Cluster, Consistency, FaultKind, FaultMix, Operation, Server, Status,
-};
+use kvorum_raft::store::ClientId;
+use kvorum_sim::cluster::{Action, Cluster, FaultKind, FaultMix, Server, Status};
 
-use super::{Finding, Search, Trial, node_ids, scenarios};
+use super::{Outcome, Search, Trial, node_ids, others, requests, scenarios};
 
 /// The random stream of bursts.
 const STREAM: u64 = 9;
@@ -33,81 +31,74 @@ const FAVORITE: NodeId = NodeId(1);
 
 /// Whether this seed's trial is a burst. That requires all nodes to run a program that has state, but no term.
 pub(super) fn is_due(cluster: &Cluster, seed: u64) -> bool {
-    let has_no_terms = |server: &Server| match server.memory() {
-        Some(memory) => {
-            !memory.visible_fields().is_empty()
-                && server.shown().is_some_and(|it| it.current_term.is_none())
-        }
-        None => false,
+    let has_no_terms = |server: &Server| {
+        server.memory().is_some_and(|memory| !memory.visible_fields().is_empty())
+            && server.shown().is_some_and(|it| it.current_term.is_none())
     };
     (seed < BURST_ONLY_SEEDS || seed.is_multiple_of(4)) && cluster.servers().all(has_no_terms)
 }
 
 impl Search {
     /// Plays a burst, and then reads its key.
-    pub(super) fn burst(&self, trial: &mut Trial, seed: u64) -> Option<Finding> {
+    pub(super) fn burst(&self, trial: &mut Trial, seed: u64) -> Outcome {
         let mut rng = Rng::new(seed, STREAM);
-        let is_outage = rng.range(0..=3) == 0 && self.faults.contains(&FaultKind::Kill);
-        let found = match is_outage {
-            true => self.outage(trial, &mut rng),
-            false => self.scatter(trial, 4 + seed.min(MAX_STEPS - 4), &mut rng),
-        };
-        found.or_else(|| self.read_back(trial, 1))
-    }
-
-    /// A node dies for good while it serves a write. The others are a majority, and must make progress.
-    fn outage(&self, trial: &mut Trial, rng: &mut Rng) -> Option<Finding> {
-        trial.attempt(request(1, FAVORITE, true)?);
-        let found = self.pass(&mut trial.run, Duration::from_millis(rng.range(10..=100)), false);
-        trial.attempt(Action::Kill(FAVORITE));
-        found
+        if rng.range(0..=3) == 0 && self.faults.contains(&FaultKind::Kill) {
+            outage(trial, &mut rng)?;
+        } else {
+            self.scatter(trial, 4 + seed.min(MAX_STEPS - 4), &mut rng)?;
+        }
+        trial.read_back(1)
     }
 
     /// Clients ask any node while faults come and go. Then the faults end.
-    fn scatter(&self, trial: &mut Trial, longest: u64, rng: &mut Rng) -> Option<Finding> {
+    fn scatter(&self, trial: &mut Trial, max_steps: u64, rng: &mut Rng) -> Outcome {
         let allowed = FAULTS.into_iter().filter(|kind| self.faults.contains(kind));
         let first = allowed.clone().next();
         let kinds = allowed.filter(|kind| Some(*kind) == first || rng.range(0..=1) == 0).collect();
         let mix = FaultMix { kinds, hunts: false };
-        let nodes = node_ids(trial.run.cluster());
+        let nodes = node_ids(trial.cluster());
         if self.faults.contains(&FaultKind::Cut) && rng.range(0..=1) == 0 {
             // One node's messages reach only one other node.
-            let (from, reached) = (*rng.pick(&[FAVORITE, *nodes.last()?])?, *rng.pick(&nodes)?);
-            let others: Vec<_> = nodes.iter().copied().filter(|to| *to != reached).collect();
-            trial.attempt_all(scenarios::mute(from, &others));
+            let from = pick(&[FAVORITE, nodes[nodes.len() - 1]], rng);
+            let reached = pick(&nodes, rng);
+            trial.attempt_all(scenarios::mute(from, &others(&nodes, reached)));
         }
-        for number in 1..=rng.range(2..=longest) {
+        for number in 1..=rng.range(2..=max_steps) {
             let actions = if !mix.kinds.is_empty() && rng.range(0..=2) == 0 {
-                mix.draw(trial.run.cluster(), rng).unwrap_or_default()
+                mix.draw(trial.cluster(), rng).unwrap_or_default()
             } else {
-                Vec::from_iter(request(number, *rng.pick(&nodes)?, rng.range(0..=2) == 0))
+                Vec::from_iter(request(number, pick(&nodes, rng), rng.range(0..=2) == 0))
             };
             trial.attempt_all(actions);
             // Within a round trip, after a request, or after a timeout.
-            let span = *rng.pick(&[20, 150, 150, 600])?;
-            let pause = Duration::from_millis(rng.range(1..=span));
-            if let Some(found) = self.pass(&mut trial.run, pause, false) {
-                return Some(found);
-            }
+            let span = pick(&[20, 150, 150, 600], rng);
+            trial.pass(Duration::from_millis(rng.range(1..=span)), false)?;
         }
         if !mix.kinds.is_empty() {
             trial.attempt(Action::Heal);
         }
         trial.revive(Status::Paused);
         trial.revive(Status::Down);
-        None
+        Ok(())
     }
+}
+
+/// A node dies for good while it serves a write. The others are a majority, and must make progress.
+fn outage(trial: &mut Trial, rng: &mut Rng) -> Outcome {
+    trial.attempt_all(Vec::from_iter(request(1, FAVORITE, true)));
+    let outcome = trial.pass(Duration::from_millis(rng.range(10..=100)), false);
+    trial.attempt(Action::Kill(FAVORITE));
+    outcome
+}
+
+/// A random item of a list that is not empty.
+fn pick<T: Copy>(items: &[T], rng: &mut Rng) -> T {
+    *rng.pick(items).unwrap_or(&items[0])
 }
 
 /// A request from a new client. Each write has a unique value.
 fn request(number: u64, via: NodeId, writes: bool) -> Option<Action> {
-    let key = Key::new("k1").ok()?;
-    let operation = match writes {
-        true => {
-            Operation::Write(Command::Set { key, value: Value::new(format!("v{number}")).ok()? })
-        }
-        false => Operation::Read { key, consistency: Consistency::Linearizable },
-    };
+    let operation = if writes { requests::set(1, number) } else { requests::read(1) }?;
     let client = ClientId::named(u32::try_from(number).ok()?)?;
     Some(Action::Request { client, operation, via: Some(via) })
 }

@@ -19,6 +19,7 @@ mod judgments;
 pub mod lab;
 mod programs;
 mod replay;
+mod requests;
 pub mod scenarios;
 mod setup;
 mod shrink;
@@ -165,129 +166,29 @@ impl Search {
         setup: &Setup,
         aim: Option<(Aim, Rng)>,
         rng: &mut Rng,
-    ) -> Option<Finding> {
+    ) -> Outcome {
         let seed = trial.recording.cluster_config.seed;
         let mut later = LaterFaults::new(self, seed);
-        let has_programs = trial.run.cluster().has_programs();
-        let finding = has_programs.then(|| self.contest(trial, seed)).flatten().or_else(|| {
-            trial.attempt_all(setup.beginning(trial.run.cluster(), trial.background, rng));
-            match aim {
-                Some((aim, mut aimed)) => self.strikes(trial, &aim, &mut aimed),
-                None => self.random_faults(trial, setup, &mut later, rng),
-            }
-        });
-        finding.or_else(|| self.quiet(trial, setup, &later, rng))
-    }
-
-    fn random_faults(
-        &self,
-        trial: &mut Trial,
-        setup: &Setup,
-        later: &mut LaterFaults,
-        rng: &mut Rng,
-    ) -> Option<Finding> {
-        let end = trial.run.cluster().now() + FAULT_PERIOD;
-        while trial.run.cluster().now() < end {
-            let pace = if rng.range(0..=4) == 0 { Duration::from_secs(1) } else { setup.pace };
-            let pause = Duration::from_micros(rng.range(1_000..=pace.as_micros()));
-            if let Some(found) = self.pass(&mut trial.run, pause, setup.mix.hunts) {
-                return Some(found);
-            }
-            trial.attempt_all(setup.mix.draw(trial.run.cluster(), rng).unwrap_or_default());
-            if let Some(action) = later.draw(trial.run.cluster()) {
-                trial.attempt(action);
-            }
+        if trial.cluster().has_programs() {
+            self.contest(trial, seed)?;
         }
-        None
-    }
-
-    /// Attacks each new leader in turn.
-    fn strikes(&self, trial: &mut Trial, aim: &Aim, rng: &mut Rng) -> Option<Finding> {
-        trial.attempt_all(aim.beginning(trial.run.cluster(), rng));
-        let (lasts, patience) = aim.spans();
-        let end = trial.run.cluster().now() + lasts;
-        while trial.run.cluster().now() < end {
-            let before = trial.run.cluster().leader();
-            if let Some(found) = self.pass(&mut trial.run, patience, true) {
-                return Some(found);
-            }
-            let is_new = trial.run.cluster().leader().is_some_and(|it| Some(it) != before);
-            if is_new && let Some(found) = self.pass(&mut trial.run, aim.pause(rng), false) {
-                return Some(found);
-            }
-            let cluster = trial.run.cluster();
-            let actions = if is_new { aim.strike(cluster, rng) } else { aim::recovery(cluster) };
-            trial.attempt_all(actions);
+        trial.attempt_all(setup.beginning(trial.cluster(), trial.background, rng));
+        match aim {
+            Some((aim, mut aimed)) => trial.attack_leaders(&aim, &mut aimed)?,
+            None => trial.random_faults(setup, &mut later, rng)?,
         }
-        None
-    }
-
-    /// Repairs everything except a fault that a cluster must tolerate forever, and waits until all nodes agree.
-    fn quiet(
-        &self,
-        trial: &mut Trial,
-        setup: &Setup,
-        later: &LaterFaults,
-        rng: &mut Rng,
-    ) -> Option<Finding> {
-        let keys = trial.run.cluster().workload().map_or(1, |workload| workload.keys);
-        if trial.run.cluster().has_programs() {
+        let keys = trial.cluster().workload().map_or(1, |workload| workload.keys);
+        if trial.cluster().has_programs() {
             self.cut_power(trial, rng);
         }
-        let deaf = setup.repair(trial, later, rng);
+        let deaf = setup.repair(trial, &later, rng);
         // A node that was paused or busy while its disk failed notices that only now, and stops.
-        if let Some(found) = self.pass(&mut trial.run, LAST_STOPS, false) {
-            return Some(found);
-        }
+        trial.pass(LAST_STOPS, false)?;
         trial.revive(Status::Down);
-        if trial.run.cluster().has_programs() {
-            return self.read_back(trial, keys);
+        match trial.cluster().has_programs() {
+            true => trial.read_back(keys),
+            false => trial.await_agreement(deaf),
         }
-        let is_about_progress = self.wanted.is_none_or(|wanted| wanted == Property::Liveness);
-        let quiet = if is_about_progress { QUIET } else { SETTLING };
-        let rest = Duration::from_micros(quiet.as_micros() - LAST_STOPS.as_micros());
-        if let Some(found) = self.pass(&mut trial.run, rest, false) {
-            return Some(found);
-        }
-        if self.wanted.is_some() {
-            return None;
-        }
-        // A node that is far behind may take longer, as long as it makes progress.
-        while !agrees(trial.run.cluster(), deaf) {
-            let before = min_applied(trial.run.cluster(), deaf);
-            if let Some(found) = self.pass(&mut trial.run, QUIET, false) {
-                return Some(found);
-            }
-            if min_applied(trial.run.cluster(), deaf) <= before {
-                return Some(Finding::Stuck);
-            }
-        }
-        None
-    }
-
-    /// Lets time pass; with `hunts` only until there is a new leader.
-    fn pass(&self, run: &mut Run, span: Duration, hunts: bool) -> Option<Finding> {
-        let until = run.cluster().now() + span;
-        let before = run.cluster().leader();
-        while step_to_time(run, until) {
-            if run.violation().is_some()
-                && let Some(found) = self.found(run)
-            {
-                return Some(found);
-            }
-            if hunts && run.cluster().leader().is_some_and(|leader| Some(leader) != before) {
-                return None;
-            }
-        }
-        None
-    }
-
-    fn found(&self, run: &Run) -> Option<Finding> {
-        let broken = match self.wanted {
-            Some(property) => run.violation_of(property),
-            None => run.violation(),
-        };
-        broken.map(|(at, violation)| Finding::Broken(*at, *violation))
     }
 }
 
@@ -322,22 +223,26 @@ pub fn play_trial(
     for rule in &search.switched {
         trial.attempt(Action::Rule { rule: *rule, on: !rule.on_by_default() });
     }
-    let finding = match bursts::is_due(trial.run.cluster(), seed) {
+    let outcome = match bursts::is_due(trial.cluster(), seed) {
         true => search.burst(&mut trial, seed),
         false => search.long_trial(&mut trial, &setup, aim, &mut rng),
     };
-    let finding = finding.or_else(|| {
+    let outcome = outcome.and_then(|()| {
         trial.run.audit();
-        search.found(&trial.run)
+        trial.check()
     });
-    (trial.report(finding), trial.recording, trial.run)
+    (trial.report(outcome.err()), trial.recording, trial.run)
 }
+
+/// A part of a trial ends early with its finding.
+type Outcome = Result<(), Finding>;
 
 /// A run in simulated time, and its actions.
 #[derive(Clone)]
 struct Trial {
     run: Run,
     recording: Recording,
+    wanted: Option<Property>,
     background: Background,
 }
 
@@ -347,15 +252,91 @@ impl Trial {
         wanted: Option<Property>,
         background: Background,
     ) -> Self {
-        Self {
-            run: Run::about(cluster_config, wanted),
-            recording: Recording { cluster_config, actions: Vec::new() },
-            background,
+        let recording = Recording { cluster_config, actions: Vec::new() };
+        Self { run: Run::about(cluster_config, wanted), recording, wanted, background }
+    }
+
+    fn cluster(&self) -> &Cluster {
+        self.run.cluster()
+    }
+
+    /// Fails if the wanted property is broken.
+    fn check(&self) -> Outcome {
+        let broken = match self.wanted {
+            Some(property) => self.run.violation_of(property),
+            None => self.run.violation(),
+        };
+        broken.map_or(Ok(()), |(at, violation)| Err(Finding::Broken(*at, *violation)))
+    }
+
+    /// Lets time pass; with `hunts` only until there is a new leader.
+    fn pass(&mut self, span: Duration, hunts: bool) -> Outcome {
+        let (until, before) = (self.cluster().now() + span, self.cluster().leader());
+        while step_to_time(&mut self.run, until) {
+            if self.run.violation().is_some() {
+                self.check()?;
+            }
+            if hunts && self.has_leader_other_than(before) {
+                break;
+            }
         }
+        Ok(())
+    }
+
+    fn has_leader_other_than(&self, before: Option<NodeId>) -> bool {
+        self.cluster().leader().is_some_and(|leader| Some(leader) != before)
+    }
+
+    fn random_faults(&mut self, setup: &Setup, later: &mut LaterFaults, rng: &mut Rng) -> Outcome {
+        let end = self.cluster().now() + FAULT_PERIOD;
+        while self.cluster().now() < end {
+            let pace = if rng.range(0..=4) == 0 { Duration::from_secs(1) } else { setup.pace };
+            let pause = Duration::from_micros(rng.range(1_000..=pace.as_micros()));
+            self.pass(pause, setup.mix.hunts)?;
+            self.attempt_all(setup.mix.draw(self.cluster(), rng).unwrap_or_default());
+            if let Some(action) = later.draw(self.cluster()) {
+                self.attempt(action);
+            }
+        }
+        Ok(())
+    }
+
+    /// Attacks each new leader in turn.
+    fn attack_leaders(&mut self, aim: &Aim, rng: &mut Rng) -> Outcome {
+        self.attempt_all(aim.beginning(self.cluster(), rng));
+        let (lasts, timeout) = aim.spans();
+        let end = self.cluster().now() + lasts;
+        while self.cluster().now() < end {
+            let before = self.cluster().leader();
+            self.pass(timeout, true)?;
+            if self.has_leader_other_than(before) {
+                self.pass(aim.pause(rng), false)?;
+                self.attempt_all(aim.strike(self.cluster(), rng));
+            } else {
+                self.attempt_all(aim::recovery(self.cluster()));
+            }
+        }
+        Ok(())
+    }
+
+    /// Plays the rest of the quiet period, after which all nodes but the deaf one must agree.
+    fn await_agreement(&mut self, deaf: Option<NodeId>) -> Outcome {
+        let is_about_progress = self.wanted.is_none_or(|wanted| wanted == Property::Liveness);
+        let quiet = if is_about_progress { QUIET } else { SETTLING };
+        self.pass(Duration::from_micros(quiet.as_micros() - LAST_STOPS.as_micros()), false)?;
+        // A node that is far behind may take longer, as long as it makes progress.
+        while self.wanted.is_none() && !agrees(self.cluster(), deaf) {
+            let before = min_applied(self.cluster(), deaf);
+            self.pass(QUIET, false)?;
+            if min_applied(self.cluster(), deaf) <= before {
+                return Err(Finding::Stuck);
+            }
+        }
+        Ok(())
     }
 
     fn report(&self, finding: Option<Finding>) -> Report {
-        let cluster = self.run.cluster();
+        let cluster = self.cluster();
         let (seed, lasted) = (cluster.cluster_config().seed, cluster.now().since(Time::ZERO));
         let (events, digest) = (cluster.events(), cluster.digest());
         Report { seed, events, lasted, digest, finding, wrong_step: self.run.wrong_step() }
@@ -368,7 +349,7 @@ impl Trial {
             Action::Pause(_) if !self.background.pauses => return,
             _ => {}
         }
-        let cluster = self.run.cluster();
+        let cluster = self.cluster();
         let Some(action) = programs::fitted(action, cluster) else { return };
         let when = Instant { events: cluster.events(), at: cluster.now() };
         if self.run.apply(&action).is_ok() {
@@ -382,13 +363,17 @@ impl Trial {
 
     /// Revives the nodes that have this status.
     fn revive(&mut self, status: Status) {
-        let servers = self.run.cluster().servers().filter(|server| server.status() == status);
+        let servers = self.cluster().servers().filter(|server| server.status() == status);
         self.attempt_all(servers.filter_map(|it| scenarios::revive(it.id(), status)).collect());
     }
 }
 
 fn node_ids(cluster: &Cluster) -> Vec<NodeId> {
     cluster.servers().map(Server::id).collect()
+}
+
+fn others(nodes: &[NodeId], except: NodeId) -> Vec<NodeId> {
+    nodes.iter().copied().filter(|node| *node != except).collect()
 }
 
 /// Whether there is a leader and all voters have the same store.

@@ -4,15 +4,13 @@
 use kvorum_determinism::rng::{Chance, Rng};
 use kvorum_determinism::time::Duration;
 use kvorum_raft::NodeId;
-use kvorum_raft::store::Key;
-use kvorum_script::recording::replay::step_to_time;
+use kvorum_script::recording::replay::{has_event_by, step_to_time};
 use kvorum_sim::check::has_connected_leader;
 use kvorum_sim::cluster::{
-    Action, CLIENT_TIMEOUT, Cluster, Consistency, FaultKind, LinkChange, Operation, ServerEvent,
-    YOU,
+    Action, CLIENT_TIMEOUT, Cluster, Consistency, FaultKind, LinkChange, ServerEvent, YOU,
 };
 
-use super::{Finding, QUIET, Search, Trial, scenarios};
+use super::{Outcome, QUIET, Search, Trial, requests, scenarios};
 
 /// The random stream of the opening.
 const STREAM: u64 = 8;
@@ -60,10 +58,10 @@ pub(super) fn only_elects(cluster: &Cluster) -> bool {
 impl Search {
     /// Opens half of the trials with a contested election: two nodes time out together. Either each voter crashes right
     /// after its vote, or most messages arrive twice. Voting bugs then show within a few events.
-    pub(super) fn contest(&self, trial: &mut Trial, seed: u64) -> Option<Finding> {
+    pub(super) fn contest(&self, trial: &mut Trial, seed: u64) -> Outcome {
         let mut rng = Rng::new(seed, STREAM);
         if rng.range(0..=1) == 0 || !self.faults.contains(&FaultKind::Timeout) {
-            return None;
+            return Ok(());
         }
         let crashes = rng.range(0..=1) == 0 && self.faults.contains(&FaultKind::Kill);
         if !crashes && trial.background.duplicate {
@@ -72,13 +70,11 @@ impl Search {
         }
         trial.attempt(Action::Timeout(NodeId(1)));
         trial.attempt(Action::Timeout(NodeId(2)));
-        let end = trial.run.cluster().now() + OPENING;
-        while trial.run.cluster_mut().next_time().is_some_and(|next| next <= end) {
+        let end = trial.cluster().now() + OPENING;
+        while has_event_by(&mut trial.run, end) {
             trial.run.step();
-            if let Some(found) = self.found(&trial.run) {
-                return Some(found);
-            }
-            let voter = trial.run.cluster().server_events().iter().find_map(|event| match event {
+            trial.check()?;
+            let voter = trial.cluster().server_events().iter().find_map(|event| match event {
                 ServerEvent::Voted { by, candidate, .. } if by != candidate => Some(*by),
                 _ => None,
             });
@@ -86,51 +82,49 @@ impl Search {
                 trial.attempt_all(scenarios::reboot(&[voter]));
             }
         }
-        None
+        Ok(())
     }
 
     /// Ends half of the trials with a power failure of all nodes, so that acknowledged writes survive only on disk.
     pub(super) fn cut_power(&self, trial: &mut Trial, rng: &mut Rng) {
         if rng.range(0..=1) == 0 && self.faults.contains(&FaultKind::Kill) {
-            let nodes: Vec<_> =
-                (1..=trial.run.cluster().cluster_config().nodes).map(NodeId).collect();
+            let nodes: Vec<_> = (1..=trial.cluster().cluster_config().nodes).map(NodeId).collect();
             trial.attempt_all(scenarios::power_failure(&nodes));
         }
     }
+}
 
+impl Trial {
     /// Waits until the repaired cluster has a leader, or the judge of liveness has missed one.
-    fn await_leader(&self, trial: &mut Trial) -> Option<Finding> {
-        let end = trial.run.cluster().now() + QUIET;
-        while !has_connected_leader(trial.run.cluster()) && step_to_time(&mut trial.run, end) {
-            if let Some(found) = self.found(&trial.run) {
-                return Some(found);
-            }
+    fn await_leader(&mut self) -> Outcome {
+        let end = self.cluster().now() + QUIET;
+        while !has_connected_leader(self.cluster()) && step_to_time(&mut self.run, end) {
+            self.check()?;
         }
-        None
+        Ok(())
     }
 
     /// Reads the workload's keys from the repaired cluster. The judges then see a lost write, or that no answer comes.
-    pub(super) fn read_back(&self, trial: &mut Trial, keys: u32) -> Option<Finding> {
-        if only_elects(trial.run.cluster()) {
-            return self.await_leader(trial);
+    pub(super) fn read_back(&mut self, keys: u32) -> Outcome {
+        if only_elects(self.cluster()) {
+            return self.await_leader();
         }
-        for key in (1..=keys).filter_map(|number| Key::new(format!("k{number}")).ok()) {
-            let operation = Operation::Read { key, consistency: Consistency::Linearizable };
+        for operation in (1..=keys.into()).filter_map(requests::read) {
             let read = Action::Request { client: YOU, operation, via: None };
             for _ in 0..MAX_READ_ATTEMPTS {
-                let gives_up = trial.run.cluster().now() + CLIENT_TIMEOUT;
-                trial.attempt(read.clone());
-                while trial.run.cluster().request_traces().any(|request| request.client == YOU) {
-                    trial.run.step()?;
-                    if let Some(found) = self.found(&trial.run) {
-                        return Some(found);
+                let gives_up = self.cluster().now() + CLIENT_TIMEOUT;
+                self.attempt(read.clone());
+                while self.cluster().request_traces().any(|request| request.client == YOU) {
+                    if self.run.step().is_none() {
+                        return Ok(());
                     }
+                    self.check()?;
                 }
-                if trial.run.cluster().now() < gives_up {
+                if self.cluster().now() < gives_up {
                     break;
                 }
             }
         }
-        None
+        Ok(())
     }
 }

@@ -71,7 +71,7 @@ impl Setup {
 
     /// The same setup for aimed faults.
     pub(super) fn aimed(mut self, aim: &Aim) -> Self {
-        self.nodes = aim.nodes();
+        self.nodes = aim.nodes;
         self.mix.kinds.extend(aim.kinds());
         self
     }
@@ -88,8 +88,8 @@ impl Setup {
         let latency_min = Duration::from_micros(rng.range(100..=slowest / 4));
         let latency_max = latency_min + Duration::from_micros(rng.range(0..=slowest));
         let latency = self.steady.map_or((latency_min, latency_max), |steady| (steady, steady));
-        let percent = |most: u64, is_allowed: bool, rng: &mut Rng| {
-            let ppm = rng.range(0..=2) * rng.range(0..=most * 5_000) * u64::from(is_allowed);
+        let percent = |max: u64, is_allowed: bool, rng: &mut Rng| {
+            let ppm = rng.range(0..=2) * rng.range(0..=max * 5_000) * u64::from(is_allowed);
             u32::try_from(ppm).ok().and_then(Chance::from_ppm)
         };
         let change = LinkChange {
@@ -150,7 +150,7 @@ impl Setup {
             Action::Clients(None),
             Action::Network(LinkChange { latency: Some(latency), loss: never, duplicate: never }),
         ];
-        let servers: Vec<&Server> = trial.run.cluster().servers().collect();
+        let servers: Vec<&Server> = trial.cluster().servers().collect();
         for server in &servers {
             let node = server.id();
             actions.push(Action::Disk { node, fsync: millis(1) });
@@ -163,13 +163,12 @@ impl Setup {
         let deaf = rng.pick(&servers).map(|server| server.id());
         let settled = !self.mix.kinds.contains(&FaultKind::Membership) && !later.changes_members();
         let deaf = deaf.filter(|deaf| {
-            rng.range(0..=2) == 0 && settled && can_do_without(trial.run.cluster(), *deaf)
+            rng.range(0..=2) == 0 && settled && can_do_without(trial.cluster(), *deaf)
         });
         // Without pre-vote, which Figure 2 lacks, a deaf node deposes every leader.
-        let deaf =
-            deaf.filter(|_| !trial.run.cluster().has_programs() && trial.background.deaf_node);
+        let deaf = deaf.filter(|_| !trial.cluster().has_programs() && trial.background.deaf_node);
         if let Some(deaf) = deaf {
-            actions.extend(scenarios::deafen(deaf, &node_ids(trial.run.cluster())));
+            actions.extend(scenarios::deafen(deaf, &node_ids(trial.cluster())));
         }
         trial.attempt_all(actions);
         deaf

@@ -155,16 +155,6 @@ struct FailingCase {
     run: Run,
 }
 
-impl FailingCase {
-    /// The played case, if it breaks the property.
-    fn of(replay: Replay, property: Property) -> Option<Self> {
-        let (_, violation) = *replay.run().violation_of(property)?;
-        let shown = replay.instant();
-        let Replay { run, actions } = replay;
-        Some(Self { actions, shown, violation, run })
-    }
-}
-
 /// The value to minimize: nodes, then actions, then the sum of events and characters.
 type Cost = (u32, usize, u64);
 
@@ -210,6 +200,14 @@ impl Case {
 }
 
 impl FailingCase {
+    /// The played case, if it breaks the property.
+    fn of(replay: Replay, property: Property) -> Option<Self> {
+        let (_, violation) = *replay.run().violation_of(property)?;
+        let shown = replay.instant();
+        let Replay { run, actions } = replay;
+        Some(Self { actions, shown, violation, run })
+    }
+
     /// The run exactly as it was recorded, up to where the property breaks.
     fn exactly(recording: &Recording, property: Property) -> Option<Self> {
         let mut replay = Replay::about(recording.cluster_config, property);
@@ -347,12 +345,9 @@ impl Shrinker<'_> {
             };
             let actions: Vec<_> = self.case.actions.iter().filter_map(without).collect();
             let mut seeds = (0..=OTHER_SEEDS).map(|other| seed.wrapping_add(other));
-            let cluster_config = |seed| ClusterConfig { nodes: nodes - 1, seed };
             let is_smaller = seeds.any(|seed| {
-                self.attempt(Case {
-                    cluster_config: cluster_config(seed),
-                    actions: actions.clone(),
-                })
+                let cluster_config = ClusterConfig { nodes: nodes - 1, seed };
+                self.attempt(Case { cluster_config, actions: actions.clone() })
             });
             node = if is_smaller { self.case.cluster_config.nodes } else { node - 1 };
         }

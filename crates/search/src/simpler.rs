@@ -5,6 +5,8 @@ use kvorum_determinism::time::Duration;
 use kvorum_raft::{Change, NodeId};
 use kvorum_sim::cluster::{Action, LinkChange, Operation, Timing, Workload};
 
+use crate::others;
+
 /// Simpler forms of an action, the simplest first.
 pub(super) fn simpler(action: &Action) -> Vec<Action> {
     match action {
@@ -26,20 +28,15 @@ pub(super) fn simpler(action: &Action) -> Vec<Action> {
             named.filter_map(|node| fewer(groups, node)).map(Action::Partition).collect()
         }
         Action::Members(nodes) => {
-            let without = |left: &NodeId| -> Vec<NodeId> {
-                nodes.iter().copied().filter(|node| node != left).collect()
-            };
-            let fewer = nodes.iter().map(without);
+            let fewer = nodes.iter().map(|node| others(nodes, *node));
             fewer.filter(|nodes| !nodes.is_empty()).map(Action::Members).collect()
         }
-        Action::Disk { node, fsync } => rounder(*fsync, 10_000)
-            .map(|fsync| Action::Disk { node: *node, fsync })
-            .into_iter()
-            .collect(),
-        Action::Cpu { node, takes } => rounder(*takes, 1_000)
-            .map(|takes| Action::Cpu { node: *node, takes })
-            .into_iter()
-            .collect(),
+        &Action::Disk { node, fsync } => {
+            Vec::from_iter(rounder(fsync, 10_000).map(|fsync| Action::Disk { node, fsync }))
+        }
+        &Action::Cpu { node, takes } => {
+            Vec::from_iter(rounder(takes, 1_000).map(|takes| Action::Cpu { node, takes }))
+        }
         _ => Vec::new(),
     }
 }
@@ -52,52 +49,42 @@ pub(super) fn without(action: &Action, gone: NodeId) -> Option<Action> {
         std::cmp::Ordering::Greater => Some(NodeId(node.0 - 1)),
     };
     let names = |nodes: &[NodeId]| nodes.iter().filter_map(name).collect::<Vec<_>>();
-    Some(match action {
-        Action::Add(node) => Action::Add(name(node)?),
-        Action::Learn(node) => Action::Learn(name(node)?),
-        Action::Members(nodes) => Action::Members(names(nodes)),
-        Action::Remove(node) => Action::Remove(name(node)?),
-        Action::Demote(node) => Action::Demote(name(node)?),
-        Action::Kill(node) => Action::Kill(name(node)?),
-        Action::KillTorn(node) => Action::KillTorn(name(node)?),
-        Action::Wipe(node) => Action::Wipe(name(node)?),
-        Action::Restart(node) => Action::Restart(name(node)?),
-        Action::Pause(node) => Action::Pause(name(node)?),
-        Action::Resume(node) => Action::Resume(name(node)?),
+    let mut action = action.clone();
+    match &mut action {
+        Action::Add(node)
+        | Action::Learn(node)
+        | Action::Remove(node)
+        | Action::Demote(node)
+        | Action::Kill(node)
+        | Action::KillTorn(node)
+        | Action::Wipe(node)
+        | Action::Restart(node)
+        | Action::Pause(node)
+        | Action::Resume(node)
+        | Action::Disk { node, .. }
+        | Action::SetDisk { node, .. }
+        | Action::Clock { node, .. }
+        | Action::Cpu { node, .. }
+        | Action::Transfer(node)
+        | Action::Snapshot(node)
+        | Action::Timeout(node) => *node = name(node)?,
+        Action::Cut { from, to } | Action::Mend { from, to } | Action::Link { from, to, .. } => {
+            (*from, *to) = (name(from)?, name(to)?);
+        }
+        Action::Members(nodes) => *nodes = names(nodes),
         Action::Partition(groups) => {
-            let groups = groups.iter().map(|group| names(group));
-            Action::Partition(groups.filter(|group| !group.is_empty()).collect())
+            *groups = groups.iter().map(|it| names(it)).filter(|it| !it.is_empty()).collect();
         }
-        Action::Cut { from, to } => Action::Cut { from: name(from)?, to: name(to)? },
-        Action::Mend { from, to } => Action::Mend { from: name(from)?, to: name(to)? },
-        Action::Link { from, to, change } => {
-            Action::Link { from: name(from)?, to: name(to)?, change: *change }
+        Action::Request { operation, via, .. } => {
+            if let Operation::Change(Change::Remove(node) | Change::Demote(node)) = operation {
+                *node = name(node)?;
+            }
+            *via = via.as_ref().and_then(name);
         }
-        Action::Disk { node, fsync } => Action::Disk { node: name(node)?, fsync: *fsync },
-        Action::SetDisk { node, state } => Action::SetDisk { node: name(node)?, state: *state },
-        Action::Clock { node, change } => Action::Clock { node: name(node)?, change: *change },
-        Action::Cpu { node, takes } => Action::Cpu { node: name(node)?, takes: *takes },
-        Action::Transfer(node) => Action::Transfer(name(node)?),
-        Action::Snapshot(node) => Action::Snapshot(name(node)?),
-        Action::Timeout(node) => Action::Timeout(name(node)?),
-        Action::Request { client, operation, via } => Action::Request {
-            client: *client,
-            operation: match operation {
-                Operation::Change(Change::Remove(node)) => {
-                    Operation::Change(Change::Remove(name(node)?))
-                }
-                Operation::Change(Change::Demote(node)) => {
-                    Operation::Change(Change::Demote(name(node)?))
-                }
-                other => other.clone(),
-            },
-            via: via.as_ref().and_then(name),
-        },
         // A smaller cluster sends other messages.
         Action::Mail { .. } => return None,
-        Action::Program { nodes, source } if !nodes.is_empty() => {
-            let nodes = names(nodes);
-            return (!nodes.is_empty()).then(|| Action::Program { nodes, source: source.clone() });
+        Action::Program { nodes, .. } if !nodes.is_empty() => {
+            *nodes = Some(names(nodes)).filter(|nodes| !nodes.is_empty())?;
         }
         Action::Heal
         | Action::Program { .. }
@@ -106,8 +93,9 @@ pub(super) fn without(action: &Action, gone: NodeId) -> Option<Action> {
         | Action::Timing(_)
         | Action::Rule { .. }
         | Action::Clients(_)
-        | Action::Chaos(_) => action.clone(),
-    })
+        | Action::Chaos(_) => {}
+    }
+    Some(action)
 }
 
 fn links(change: LinkChange) -> Vec<LinkChange> {
@@ -118,14 +106,14 @@ fn links(change: LinkChange) -> Vec<LinkChange> {
     if change.duplicate.is_some() {
         simpler.push(LinkChange { duplicate: None, ..change });
     }
-    if let Some((least, most)) = change.latency {
+    if let Some((min, max)) = change.latency {
         simpler.push(LinkChange { latency: None, ..change });
-        for latency in [most, least].into_iter().filter(|_| least != most) {
+        for latency in [max, min].into_iter().filter(|_| min != max) {
             simpler.push(LinkChange { latency: Some((latency, latency)), ..change });
         }
         for unit in [10_000, 1_000] {
             let round = |span| rounder(span, unit).unwrap_or(span);
-            let latency = (round(least), round(most).max(Duration::from_micros(unit)));
+            let latency = (round(min), round(max).max(Duration::from_micros(unit)));
             simpler.push(LinkChange { latency: Some(latency), ..change });
         }
     }
@@ -133,23 +121,20 @@ fn links(change: LinkChange) -> Vec<LinkChange> {
 }
 
 fn timings(timing: Timing) -> Vec<Timing> {
+    let heartbeat = timing.heartbeat.map(|beat| rounder(beat, 10_000).unwrap_or(beat));
     vec![
         Timing { election: None, ..timing },
         Timing { heartbeat: None, ..timing },
         Timing { batch: None, ..timing },
         Timing { session: None, ..timing },
         Timing { drift: None, ..timing },
-        Timing {
-            heartbeat: timing.heartbeat.map(|beat| rounder(beat, 10_000).unwrap_or(beat)),
-            ..timing
-        },
+        Timing { heartbeat, ..timing },
     ]
 }
 
 fn workloads(workload: Workload) -> Vec<Workload> {
-    let millis = Duration::from_millis;
     let all = Chance::from_ppm(1_000_000).unwrap_or(workload.writes);
-    let slower = [millis(200), millis(100), millis(50), millis(20), millis(10)];
+    let slower = [200, 100, 50, 20, 10].map(Duration::from_millis);
     let slower = slower.into_iter().filter(|every| *every > workload.every);
     let fewer = (1..workload.clients.min(4)).map(|clients| Workload { clients, ..workload });
     let mut simpler: Vec<Workload> = fewer.collect();
@@ -169,11 +154,8 @@ fn rounder(span: Duration, unit: u64) -> Option<Duration> {
 }
 
 /// The groups without this node; `None` if none is left.
-fn fewer(groups: &[Vec<NodeId>], left: NodeId) -> Option<Vec<Vec<NodeId>>> {
-    let without = |group: &Vec<NodeId>| -> Vec<NodeId> {
-        group.iter().copied().filter(|node| *node != left).collect()
-    };
-    let groups: Vec<Vec<NodeId>> =
-        groups.iter().map(without).filter(|group| !group.is_empty()).collect();
+fn fewer(groups: &[Vec<NodeId>], gone: NodeId) -> Option<Vec<Vec<NodeId>>> {
+    let groups = groups.iter().map(|group| others(group, gone));
+    let groups: Vec<Vec<NodeId>> = groups.filter(|group| !group.is_empty()).collect();
     (!groups.is_empty()).then_some(groups)
 }

@@ -54,7 +54,7 @@ pub(super) fn wrongly_applied(history: &History, request: u64) -> Option<Explana
     let mut background =
         format!("{} answered {}, but its own log gives {}", step.node(), word(answer), word(right));
     let Some(write) = writes.iter().rfind(|write| write.explains(answer)) else {
-        return Some(Explanation { background: Some(background), causes: Vec::new() });
+        return Some(Explanation::new(Some(background), []));
     };
     let fault = match (write.is_repeated, write.before == write.after) {
         (true, _) => "which repeats an earlier request, had taken effect again",
@@ -82,7 +82,7 @@ pub(super) fn wrongly_applied(history: &History, request: u64) -> Option<Explana
         .take(MAX_APPLYING)
         .chain(store.map(|it| Cause::of(&applying.step.source, it)))
         .map(|it| applying.dated(Cause { part: part.clone(), ..it }));
-    Some(Explanation { background: Some(background), causes: causes.collect() })
+    Some(Explanation::new(Some(background), causes))
 }
 
 /// The last evaluation that has changed something by a command's key. Without one, the first that has used the value of `decision`.

@@ -1,15 +1,16 @@
-//! The causes of a wrong step that lie in an earlier one: an election, a lost vote, an unsaved entry, a restart, or a sent message.
+//! The causes that the slice of a wrong step misses. Most lie in an earlier step: an election, a lost vote, an unsaved entry, a
+//! restart, or a sent message.
 
 use kvorum_raft::Index;
 use kvorum_sim::check::{Evidence, Misstep, Violation};
 use kvorum_sim::cluster::{ProgramStep, RaftFields};
 use kvorum_sim::program::layout::StateField;
-use kvorum_sim::program::{EffectKind, Evaluation, Event, ProgramValue, SiteKind};
+use kvorum_sim::program::{EffectKind, Evaluation, Event, ProgramValue, Site, SiteKind};
 
 use super::history::{History, PastStep};
 use super::slice::Slice;
 use super::topics::{self, MAIN, Topics, name_of};
-use super::{Cause, Explanation};
+use super::{Cause, Explanation, answers};
 
 pub(super) fn explain(history: &History, harm: Option<u32>) -> Option<Explanation> {
     match &history.misstep {
@@ -21,6 +22,10 @@ pub(super) fn explain(history: &History, harm: Option<u32>) -> Option<Explanatio
         | Misstep::Broke(Violation { evidence: Evidence::TwoVotes { .. }, .. }) => {
             unnoted_vote(history).or_else(|| lost_vote(history))
         }
+        Misstep::Broke(Violation { evidence: Evidence::NoOrder { request }, .. }) => {
+            answers::wrongly_applied(history, request.0)
+        }
+        Misstep::StayedInCharge(_) => test_of_role_after(history.wrong(), harm),
         Misstep::Forgot(_) => Some(restored(history.wrong())),
         Misstep::UnrestoredVote { .. } => restart(history.wrong()),
         Misstep::Broke(Violation { evidence: Evidence::Mismatch { .. }, .. }) => sender(history),
@@ -36,15 +41,12 @@ fn unsaved_copy(history: &History, index: Index) -> Option<Explanation> {
     };
     let mut unsaved = history.own().take_while(|past| !saves(past));
     let appending = unsaved.find(|it| has_entry(&it.step.after) && !has_entry(&it.step.before))?;
-    // A program of the first stages saves nothing at all.
+    // A program of the first exercises saves nothing at all.
     history.own().find(saves)?;
     let (node, at) = (appending.step.node(), appending.at);
-    Some(Explanation {
-        background: Some(format!("{node} appended entry {index} at {at}, and has not saved it")),
-        causes: Vec::from_iter(
-            appending.last_change_of(&name_of(&appending.step, StateField::Log)?),
-        ),
-    })
+    let background = format!("{node} appended entry {index} at {at}, and has not saved it");
+    let cause = appending.last_change_of(&name_of(&appending.step, StateField::Log)?);
+    Some(Explanation::new(Some(background), cause))
 }
 
 /// The beginning of an election that has kept the votes of an earlier one.
@@ -75,12 +77,8 @@ fn unreset_tally(history: &History, harm: Option<u32>) -> Option<Explanation> {
     let function = &raise.or_else(|| changes().next())?.site.functions;
     let last = changes().rfind(|it| it.site.functions == *function)?;
     let (node, at) = (step.node(), campaign.at);
-    Some(Explanation {
-        background: Some(format!(
-            "{node} began this election at {at}, and left `{tally}` as it was"
-        )),
-        causes: vec![campaign.dated(Cause::of(&step.source, last))],
-    })
+    let background = format!("{node} began this election at {at}, and left `{tally}` as it was");
+    Some(Explanation::new(Some(background), [campaign.dated(Cause::of(&step.source, last))]))
 }
 
 /// The beginning of an election in which the candidate has not noted its own vote.
@@ -97,10 +95,9 @@ fn unnoted_vote(history: &History) -> Option<Explanation> {
         Some(vote) => format!("without noting its own in `{vote}`"),
         None => "which counts as a vote for itself".to_owned(),
     };
-    Some(Explanation {
-        background: Some(format!("{candidate} asked for votes at {}, {omission}", first.at)),
-        causes: Vec::from_iter(first.last_change_of(&name_of(step, StateField::Term)?)),
-    })
+    let background = format!("{candidate} asked for votes at {}, {omission}", first.at);
+    let cause = first.last_change_of(&name_of(step, StateField::Term)?);
+    Some(Explanation::new(Some(background), cause))
 }
 
 /// A number that the leader has counted for a commit, and that was high enough before any follower had answered.
@@ -134,15 +131,13 @@ fn unearned_confirmation(history: &History, harm: Option<u32>) -> Option<Explana
     // The best line resets the number. Without one, a line that resets another number of that peer shows where it belongs.
     let evaluations = election.evaluations();
     let setting = |name: &str| {
-        let mut changes = evaluations.iter().filter(|it| it.site.kind != SiteKind::Condition);
-        changes.rfind(|it| it.site.mutates.iter().chain(&it.site.keys).any(|own| own == name))
+        evaluations.iter().rfind(|it| it.site.kind != SiteKind::Condition && sets(&it.site, name))
     };
-    let others = then.iter().map(|(path, _)| name_in(path).to_owned());
-    let mut names = [name_in(path).to_owned()].into_iter().chain(others);
-    let setter = names.find_map(|name| setting(&name));
+    let mut paths = [path].into_iter().chain(then.iter().map(|(path, _)| path));
+    let setter = paths.find_map(|path| setting(name_in(path)));
     let setter = setter.or_else(|| setting(&name_of(step, StateField::Role)?));
     let cause = setter.map(|it| election.dated(Cause::of(&step.source, it)));
-    Some(Explanation { background: Some(background), causes: Vec::from_iter(cause) })
+    Some(Explanation::new(Some(background), cause))
 }
 
 /// The last name in a path that is neither that of a node nor a position.
@@ -200,27 +195,36 @@ fn lost_vote(history: &History) -> Option<Explanation> {
     };
     let name = name_of(step, StateField::Vote)?;
     let evaluations = loss.evaluations();
-    let change = evaluations.iter().rfind(|it| {
-        it.site.mutates.iter().chain(&it.site.keys).any(|own| *own == name)
-            && !it.site.fields.iter().any(|own| own == "save")
-    });
+    let change = evaluations.iter().rfind(|it| sets(&it.site, &name) && !topics::saves(&it.site));
     let line = change.map(|it| it.site.first_line);
     let causes =
         change.map(|it| Cause::of(&step.source, it)).into_iter().chain(loss.causes(line, &topics));
-    Some(Explanation {
-        background: Some(format!("{} {how} its first vote at {}", step.node(), loss.at)),
-        causes: causes.map(|it| loss.dated(it)).collect(),
-    })
+    let background = format!("{} {how} its first vote at {}", step.node(), loss.at);
+    Some(Explanation::new(Some(background), causes.map(|it| loss.dated(it))))
+}
+
+/// Whether a site changes a field, or makes a new value for it.
+fn sets(site: &Site, field: &str) -> bool {
+    site.mutates.iter().chain(&site.keys).any(|name| name == field)
+}
+
+fn reads_disk(evaluation: &Evaluation) -> bool {
+    evaluation.site.fields.iter().any(|name| name == "saved")
+}
+
+/// The first condition on the node's role after a line. A slice ends at its line, but a change that is missing would follow it.
+fn test_of_role_after(past: &PastStep, line: Option<u32>) -> Option<Explanation> {
+    let (role, evaluations) = (name_of(&past.step, StateField::Role)?, past.evaluations());
+    let mut after = evaluations.iter().skip_while(|it| Some(it.site.first_line) != line);
+    let test =
+        after.find(|it| it.site.kind == SiteKind::Condition && it.site.fields.contains(&role))?;
+    Some(Explanation::new(None, [Cause::of(&past.step.source, test)]))
 }
 
 /// The lines of a start that have read the disk, the last first. The missing one belongs beside them.
 fn restored(past: &PastStep) -> Explanation {
-    let evaluations = past.evaluations();
-    let reads = evaluations.iter().rev().filter(|it| it.site.fields.iter().any(|it| it == "saved"));
-    Explanation {
-        background: None,
-        causes: reads.map(|it| Cause::of(&past.step.source, it)).collect(),
-    }
+    let reads = past.evaluations().into_iter().rev().filter(reads_disk);
+    Explanation::new(None, reads.map(|it| Cause::of(&past.step.source, &it)))
 }
 
 /// The lines that would read the disk if the node restarted after this step.
@@ -231,17 +235,13 @@ fn restart(past: &PastStep) -> Option<Explanation> {
         _ => None,
     });
     let evaluations = source.evaluations(None, context, &Event::Start { saved: Some(saved?) });
-    let own = evaluations
-        .iter()
-        .filter(|it| it.parent.is_none() || it.site.fields.iter().any(|own| own == "saved"));
+    let own = evaluations.iter().filter(|it| it.parent.is_none() || reads_disk(it));
     let at_restart = |it| {
         let cause = Cause::of(source, it);
-        Cause {
-            part: format!("at a restart, {}", cause.part.replace("ran before", "runs")),
-            ..cause
-        }
+        let part = format!("at a restart, {}", cause.part.replace("ran before", "runs"));
+        Cause { part, ..cause }
     };
-    Some(Explanation { background: None, causes: own.map(at_restart).collect() })
+    Some(Explanation::new(None, own.map(at_restart)))
 }
 
 /// The lines that made the message whose entries a follower has taken without a forbidden step.
@@ -255,5 +255,5 @@ fn sender(history: &History) -> Option<Explanation> {
         })?;
     let topics = Topics::new(&past.step).field(StateField::Log, MAIN);
     let made = past.causes(Some(line), &topics).into_iter().take(1).map(|it| past.dated(it));
-    Some(Explanation { background: None, causes: made.collect() })
+    Some(Explanation::new(None, made))
 }

@@ -5,12 +5,11 @@ use kvorum_script::recording::Recording;
 use kvorum_script::recording::replay::step_to_instant;
 use kvorum_sim::check::{Misstep, Run, WrongStep};
 use kvorum_sim::cluster::{Action, ProgramStep, Server};
-use kvorum_sim::program::layout::StateField;
-use kvorum_sim::program::{Evaluation, ProgramValue, SiteKind};
+use kvorum_sim::program::{Evaluation, ProgramValue, Source};
 
+use super::Cause;
 use super::slice::Slice;
-use super::topics::{Topics, name_of};
-use super::{Cause, Explanation};
+use super::topics::Topics;
 
 pub(super) struct History {
     /// The steps of all nodes. The last is the wrong one.
@@ -28,8 +27,9 @@ pub(super) struct PastStep {
 impl History {
     /// `None` if the recording does not lead to this wrong step, or has processes or a module, whose expressions can't be listed.
     pub(super) fn replay(recording: &Recording, events: u64, wrong: &WrongStep) -> Option<Self> {
-        let is_process = |action: &Action| matches!(action, Action::Program { source, .. } if !source.can_be_copied() || source.module().is_some());
-        if recording.actions.iter().any(|timed| is_process(&timed.action)) {
+        let is_opaque = |source: &Source| !source.can_be_copied() || source.module().is_some();
+        let mut actions = recording.actions.iter().map(|timed| &timed.action);
+        if actions.any(|it| matches!(it, Action::Program { source, .. } if is_opaque(source))) {
             return None;
         }
         let (mut run, mut steps) = (Run::about(recording.cluster_config, None), Vec::new());
@@ -95,15 +95,6 @@ impl PastStep {
         let change = evaluations.iter().rfind(|it| is_among(&it.site.mutates));
         let change = change.or_else(|| evaluations.iter().find(|it| is_among(&it.site.keys)))?;
         Some(self.dated(Cause::of(&self.step.source, change)))
-    }
-
-    /// The first condition on the node's role after a line. A slice ends at its line, but a change that is missing would follow it.
-    pub(super) fn test_of_role_after(&self, line: Option<u32>) -> Option<Explanation> {
-        let (role, evaluations) = (name_of(&self.step, StateField::Role)?, self.evaluations());
-        let mut after = evaluations.iter().skip_while(|it| Some(it.site.first_line) != line);
-        let test = after
-            .find(|it| it.site.kind == SiteKind::Condition && it.site.fields.contains(&role))?;
-        Some(Explanation { background: None, causes: vec![Cause::of(&self.step.source, test)] })
     }
 
     /// A cause in this step, for the explanation of a later one.

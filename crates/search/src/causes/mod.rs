@@ -38,6 +38,10 @@ pub struct Explanation {
 }
 
 impl Explanation {
+    fn new(background: Option<String>, causes: impl IntoIterator<Item = Cause>) -> Self {
+        Self { background, causes: causes.into_iter().collect() }
+    }
+
     /// The lines of a step's call stack that a report shows before the causes: the harm, and as many callers as the causes leave room for.
     pub fn shown_stack<'s>(&self, step: &'s WrongStep) -> Vec<&'s (u32, String)> {
         let is_cause = |line: u32| self.causes.iter().any(|cause| cause.line == line);
@@ -58,14 +62,6 @@ pub struct Cause {
 }
 
 impl Cause {
-    fn new(source: &Source, (line, last_line): (u32, u32), part: String) -> Self {
-        let last_line = last_line.min(line + MAX_QUOTED_LINES - 1);
-        let lines =
-            (1..).zip(source.text().lines()).filter(|it| (line..=last_line).contains(&it.0));
-        let text = lines.map(|(_, text)| text.trim()).collect::<Vec<_>>().join(" ");
-        Self { line, last_line, text, part }
-    }
-
     fn of(source: &Source, evaluation: &Evaluation) -> Self {
         let site = &evaluation.site;
         let part = match (site.kind, &evaluation.value, site.mutates.first()) {
@@ -82,7 +78,12 @@ impl Cause {
             (SiteKind::Value, ..) => "this made the value".to_owned(),
             _ => "this ran before".to_owned(),
         };
-        Self::new(source, (site.first_line, site.last_line), part)
+        let line = site.first_line;
+        let last_line = site.last_line.min(line + MAX_QUOTED_LINES - 1);
+        let lines =
+            (1..).zip(source.text().lines()).filter(|it| (line..=last_line).contains(&it.0));
+        let text = lines.map(|(_, text)| text.trim()).collect::<Vec<_>>().join(" ");
+        Self { line, last_line, text, part }
     }
 }
 
@@ -93,14 +94,8 @@ pub fn explain(recording: &Recording, events: u64, wrong: &WrongStep) -> Explana
         return Explanation::default();
     };
     let harm = wrong.lines.first().map(|(line, _)| *line);
-    let earlier = match history.misstep {
-        Misstep::Broke(Violation { evidence: Evidence::NoOrder { request }, .. }) => {
-            answers::wrongly_applied(&history, request.0)
-        }
-        Misstep::StayedInCharge(_) => history.wrong().test_of_role_after(harm),
-        _ => earlier::explain(&history, harm),
-    };
-    let Explanation { background, causes: earlier } = earlier.unwrap_or_default();
+    let Explanation { background, causes: earlier } =
+        earlier::explain(&history, harm).unwrap_or_default();
     // If an answer contradicts the node's own log, it does not matter how that log was committed.
     let is_misapplied = background.is_some()
         && matches!(

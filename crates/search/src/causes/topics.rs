@@ -78,7 +78,7 @@ pub(super) fn of(history: &History) -> Topics<'_> {
         }
         Misstep::UnsavedVote { .. } => new.focus(Focus::MissingSave).changing(Vote),
         Misstep::UnsavedEntry(_) => new.focus(Focus::MissingSave).changing(Log),
-        Misstep::OlderLog(_) => new.numbers(MAIN).field(Log, SIDE),
+        Misstep::OlderLog(_) | Misstep::Mismatch(_) => new.numbers(MAIN).field(Log, SIDE),
         Misstep::NoMajority { miscounted, .. } => {
             let new = new.with("peers", MAIN).flags(MAIN).field(Role, SIDE).changing(Role);
             match miscounted {
@@ -87,7 +87,6 @@ pub(super) fn of(history: &History) -> Topics<'_> {
                 _ => new.focus(Focus::Tally),
             }
         }
-        Misstep::Mismatch(_) => new.numbers(MAIN).field(Log, SIDE),
         Misstep::NotTaken(_)
         | Misstep::Removed(_)
         | Misstep::KeptAfterConflict(_)
@@ -124,7 +123,7 @@ pub(super) fn name_of(step: &ProgramStep, field: StateField) -> Option<String> {
     step.layout().name_of(field).map(|name| last_part(&name))
 }
 
-fn saves(site: &Site) -> bool {
+pub(super) fn saves(site: &Site) -> bool {
     site.fields.iter().any(|it| it == "save")
 }
 
@@ -245,7 +244,7 @@ impl<'s> Topics<'s> {
         let is_topical = self.worth(site) > 0;
         let reads = [&site.variables, &site.fields].iter().any(|names| !names.is_empty());
         match self.focus {
-            // A constant stands where a rule should be, as in a gap that is not filled yet.
+            // The condition is a constant instead of a rule, as in a gap that is not filled yet.
             _ if is_condition && !reads && site.texts.is_empty() => AT_GAP,
             _ if is_true && site.is_idle => 2 * AT_GAP,
             Some(Focus::MissingSave) if !is_condition && (changes || saves(site)) => AT_GAP,

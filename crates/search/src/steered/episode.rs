@@ -59,17 +59,15 @@ pub(super) struct Episode {
 
 impl Episode {
     pub(super) fn new(subject: &Subject, cluster_config: ClusterConfig) -> Self {
-        let trial = Trial::new(cluster_config, subject.search.wanted, subject.background);
-        let histories = trial.run.cluster().servers().map(|_| History::default()).collect();
-        let (moves, held) = (Vec::new(), Vec::new());
-        let mut episode = Self { trial, moves, histories, held, requests: 0, finding: None };
-        episode.trial.attempt(subject.program());
+        let mut trial = Trial::new(cluster_config, subject.search.wanted, subject.background);
+        let histories = trial.cluster().servers().map(|_| History::default()).collect();
+        trial.attempt(subject.program());
         if subject.background.delay {
             let latency = Some((LATENCY, LATENCY));
-            episode.trial.attempt(Action::Network(LinkChange { latency, ..LinkChange::default() }));
+            trial.attempt(Action::Network(LinkChange { latency, ..LinkChange::default() }));
         }
-        episode.finding = subject.search.found(episode.run());
-        episode
+        let finding = trial.check().err();
+        Self { trial, moves: Vec::new(), histories, held: Vec::new(), requests: 0, finding }
     }
 
     pub(super) fn run(&self) -> &Run {
@@ -150,13 +148,7 @@ impl Episode {
         player.play(&next);
         let mut features = player.features;
         self.moves.push(next);
-        let (run, held) = (self.run(), self.held());
-        features.extend(features::of_cluster(
-            run.cluster(),
-            &self.histories,
-            &held,
-            run.has_wrong_step(),
-        ));
+        features.extend(features::of_cluster(self.run(), &self.histories, &self.held()));
         features.sort_unstable();
         features.dedup();
         features
@@ -242,7 +234,7 @@ impl MovePlayer<'_> {
             Move::Wait(span) => self.pass(self.cluster().now() + *span),
             Move::ReadBack => {
                 self.act(Action::Heal)?;
-                self.episode.finding = self.subject.search.read_back(&mut self.episode.trial, KEYS);
+                self.episode.finding = self.episode.trial.read_back(KEYS).err();
                 None
             }
         }
@@ -252,8 +244,9 @@ impl MovePlayer<'_> {
         self.episode.run().cluster()
     }
 
-    fn allows(&self, kind: FaultKind) -> bool {
-        self.subject.search.faults.contains(&kind)
+    /// The id of the last message that was sent.
+    fn last_sent(&self) -> MessageId {
+        MessageId(self.cluster().network().sent())
     }
 
     /// Separates a node and its peers from all others, unless that is how the links are.
@@ -265,7 +258,7 @@ impl MovePlayer<'_> {
             all.iter().all(|to| self.cluster().network().is_cut(*from, *to) == is_apart(to))
         });
         match group == all {
-            _ if is_right || !self.allows(FaultKind::Partition) => Some(()),
+            _ if is_right || !self.subject.allows(FaultKind::Partition) => Some(()),
             true => self.act(Action::Heal),
             false => self.act(Action::Partition(vec![group])),
         }
@@ -275,9 +268,9 @@ impl MovePlayer<'_> {
         let number = self.episode.requests % u64::from(ClientId::MOST_NAMED);
         self.episode.requests += 1;
         let client = ClientId::named(u32::try_from(number).ok()? + 1)?;
-        let sent = self.cluster().network().sent();
+        let sent = self.last_sent();
         self.act(Action::Request { client, operation: operation.clone(), via: Some(via) })?;
-        self.hold_after(MessageId(sent))
+        self.hold_after(sent)
     }
 
     /// Makes a node send what its timer is for, and lets the others answer.
@@ -292,7 +285,7 @@ impl MovePlayer<'_> {
     fn hurry(&mut self, node: NodeId) -> Option<bool> {
         let memory =
             |player: &Self| player.cluster().server(node).and_then(Server::memory).cloned();
-        for earlier in 0..if self.allows(FaultKind::Timeout) { MAX_TIMEOUTS } else { 0 } {
+        for earlier in 0..if self.subject.allows(FaultKind::Timeout) { MAX_TIMEOUTS } else { 0 } {
             let before = memory(self);
             self.act(Action::Timeout(node))?;
             if self.pass_until_sent(node, self.cluster().now())? {
@@ -308,7 +301,7 @@ impl MovePlayer<'_> {
 
     /// Waits until a node sends. Its rivals are paused meanwhile, so that they don't time out first.
     fn await_timer(&mut self, node: NodeId, rivals: &[NodeId]) -> Option<()> {
-        let rivals = if self.allows(FaultKind::Pause) { rivals } else { &[] };
+        let rivals = if self.subject.allows(FaultKind::Pause) { rivals } else { &[] };
         self.act_all(rivals.iter().copied().map(Action::Pause).collect())?;
         let waited = self.pass_until_sent(node, self.cluster().now() + MAX_TIMER_WAIT);
         // The node's request must be waiting when the rivals' own timers run out.
@@ -337,13 +330,11 @@ impl MovePlayer<'_> {
 
     /// Handles events until the nodes stop sending.
     fn settle(&mut self) -> Option<()> {
-        let (mut sent, mut until) =
-            (self.cluster().network().sent(), self.cluster().now() + self.hop());
+        let (mut sent, mut until) = (self.last_sent(), self.cluster().now() + self.hop());
         while has_event_by(&mut self.episode.trial.run, until) {
             self.step()?;
-            if sent < self.cluster().network().sent() {
-                (sent, until) =
-                    (self.cluster().network().sent(), self.cluster().now() + self.hop());
+            if sent < self.last_sent() {
+                (sent, until) = (self.last_sent(), self.cluster().now() + self.hop());
             }
         }
         Some(())
@@ -373,13 +364,13 @@ impl MovePlayer<'_> {
     }
 
     fn step(&mut self) -> Option<()> {
-        let sent = self.cluster().network().sent();
+        let sent = self.last_sent();
         self.episode.trial.run.step()?;
         let has_new_leader = self.observe()?;
         let is_over = self.cluster().events() >= self.last_event
             || self.ends_with_usurper && self.episode.has_usurper();
-        if sent < self.cluster().network().sent() {
-            self.hold_after(MessageId(sent))?;
+        if sent < self.last_sent() {
+            self.hold_after(sent)?;
         }
         (!(is_over || has_new_leader && self.ends_with_leader)).then_some(())
     }
@@ -398,7 +389,7 @@ impl MovePlayer<'_> {
         ids.into_iter().try_for_each(|mut id| {
             if duplicates {
                 self.handle(id, MessageAction::Duplicate)?;
-                id = MessageId(self.cluster().network().sent());
+                id = self.last_sent();
             }
             self.episode.held.push(id);
             self.handle(id, MessageAction::Delay(HOLD))
@@ -422,7 +413,7 @@ impl MovePlayer<'_> {
     fn observe(&mut self) -> Option<bool> {
         let Episode { trial, histories, finding, .. } = &mut *self.episode;
         let mut has_new_leader = false;
-        for step in trial.run.cluster().program_steps() {
+        for step in trial.cluster().program_steps() {
             if let Some(leader) = features::confirmed_to(step) {
                 histories.get_mut(place(leader))?.confirm(&step.after);
             }
@@ -431,7 +422,7 @@ impl MovePlayer<'_> {
             history.note(step);
             has_new_leader |= step.after.is_leader() && !step.before.is_leader();
         }
-        *finding = self.subject.search.found(&trial.run);
+        *finding = trial.check().err();
         finding.is_none().then_some(has_new_leader)
     }
 }

@@ -7,6 +7,7 @@ use std::cmp::Ordering;
 
 use kvorum_determinism::digest::{Digest, Digester};
 use kvorum_raft::{Entry, MessageKind, NodeId, Term, count};
+use kvorum_sim::check::Run;
 use kvorum_sim::cluster::{Body, Cluster, Endpoint, Flight, ProgramStep, RaftFields, RoleKind};
 use kvorum_sim::program::layout::MessageField;
 use kvorum_sim::program::{Event, LineCount};
@@ -171,8 +172,13 @@ pub(super) fn of_step(step: &ProgramStep, history: &History) -> Option<Feature> 
         MessageKind::AppendEntries => {
             let first = number(MessageField::PrevLogIndex).unwrap_or_default();
             let last = first + messages.entries(message).map_or(0, <[_]>::len) as u64;
-            let said = number(MessageField::LeaderCommit).unwrap_or_default();
-            [order(first, length), order(last, length), order(said, last), order(said, commit)]
+            let leader_commit = number(MessageField::LeaderCommit).unwrap_or_default();
+            [
+                order(first, length),
+                order(last, length),
+                order(leader_commit, last),
+                order(leader_commit, commit),
+            ]
         }
         MessageKind::RequestVote => {
             let own = before.log.last().map_or(0, |entry| entry.term.0);
@@ -195,12 +201,8 @@ pub(super) fn of_step(step: &ProgramStep, history: &History) -> Option<Feature> 
 }
 
 /// The features of a cluster between two moves. `histories` has one for each node, and `held` the messages that are held back.
-pub(super) fn of_cluster(
-    cluster: &Cluster,
-    histories: &[History],
-    held: &[&Flight],
-    has_wrong_step: bool,
-) -> Vec<Feature> {
+pub(super) fn of_cluster(run: &Run, histories: &[History], held: &[&Flight]) -> Vec<Feature> {
+    let cluster = run.cluster();
     let all = nodes(cluster);
     let mut features = vec![of_logs(&all)];
     for ((id, node), history) in all.iter().zip(histories) {
@@ -222,7 +224,7 @@ pub(super) fn of_cluster(
             let now = [role(node), own.min(1), is_electable];
             features.push(Feature::new(Family::Loser, [now, lost].as_flattened()));
         }
-        if has_wrong_step {
+        if run.has_wrong_step() {
             let lacks = lacks_committed(node, &all).into();
             features.push(Feature::new(Family::Suspect, &[&now[..], &[lacks]].concat()));
         }

@@ -49,7 +49,7 @@ mod tactics;
 
 use kvorum_determinism::rng::Rng;
 use kvorum_script::recording::Recording;
-use kvorum_sim::cluster::{Action, ClusterConfig};
+use kvorum_sim::cluster::{Action, ClusterConfig, FaultKind};
 use kvorum_sim::program::layout::StateField;
 use kvorum_sim::program::{LineCount, Source};
 
@@ -104,6 +104,10 @@ struct Subject {
 }
 
 impl Subject {
+    fn allows(&self, kind: FaultKind) -> bool {
+        self.search.faults.contains(&kind)
+    }
+
     fn program(&self) -> Action {
         Action::Program { nodes: Vec::new(), source: self.source.clone() }
     }

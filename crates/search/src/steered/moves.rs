@@ -5,13 +5,12 @@
 use kvorum_determinism::rng::Rng;
 use kvorum_determinism::time::Duration;
 use kvorum_raft::NodeId;
-use kvorum_raft::store::{Command, Key, Value};
-use kvorum_sim::cluster::{Consistency, Endpoint, FaultKind, Operation, RaftFields};
+use kvorum_sim::cluster::{Endpoint, FaultKind, Operation, RaftFields};
 
 use super::Subject;
 use super::episode::Episode;
 use super::features::{held_for, is_electable, nodes, tempting, usurpers, would_vote};
-use crate::{Background, node_ids};
+use crate::{Background, node_ids, requests};
 
 /// The number of keys. Few keys make answers depend on each other.
 pub(super) const KEYS: u32 = 2;
@@ -78,30 +77,21 @@ impl Move {
 
     /// The same move with less in it.
     pub(super) fn simpler(&self) -> Vec<Self> {
-        let changed = |change: fn(&mut Self)| {
-            let mut simpler = self.clone();
-            change(&mut simpler);
-            simpler
-        };
-        let mut simpler = vec![
-            changed(|it| {
-                if let Self::Elect { hold, .. } | Self::Serve { hold, .. } = it {
-                    *hold = None;
-                }
-            }),
-            changed(|it| {
-                if let Self::Serve { requests, .. } = it {
-                    requests.truncate(requests.len() / 2);
-                }
-            }),
-            changed(|it| {
-                if let Self::Serve { heartbeats, .. } = it {
-                    *heartbeats = heartbeats.saturating_sub(1);
-                }
-            }),
-        ];
-        simpler.retain(|simpler| simpler != self);
-        simpler
+        let [mut without_hold, mut fewer_requests, mut fewer_heartbeats] =
+            std::array::from_fn(|_| self.clone());
+        if let Self::Elect { hold, .. } | Self::Serve { hold, .. } = &mut without_hold {
+            *hold = None;
+        }
+        if let Self::Serve { requests, .. } = &mut fewer_requests {
+            requests.truncate(requests.len() / 2);
+        }
+        if let Self::Serve { heartbeats, .. } = &mut fewer_heartbeats {
+            *heartbeats = heartbeats.saturating_sub(1);
+        }
+        [without_hold, fewer_requests, fewer_heartbeats]
+            .into_iter()
+            .filter(|it| it != self)
+            .collect()
     }
 }
 
@@ -141,7 +131,7 @@ impl MoveDrawer<'_> {
             return self.serve(leader);
         }
         match self.rng.range(0..=99) {
-            0..12 if self.allows(FaultKind::Kill) => self.reboot(),
+            0..12 if self.subject.allows(FaultKind::Kill) => self.reboot(),
             12..14 => Some(Move::Wait(Duration::from_millis(self.rng.range(20..=600)))),
             14..16 => Some(Move::ReadBack),
             _ => {
@@ -191,7 +181,7 @@ impl MoveDrawer<'_> {
             let willing = self.nodes_that(|_, voter| would_vote(voter, own));
             voters.sort_by_key(|voter| !willing.contains(voter));
         } else {
-            count = self.count(0, voters.len());
+            count = self.rng.range(0..=voters.len() as u64) as usize;
         }
         voters.truncate(count);
         let hold = self.hold(candidate, &voters);
@@ -230,17 +220,15 @@ impl MoveDrawer<'_> {
 
     /// A request whose value, if it writes one, no other request has.
     fn request(&mut self, number: u64) -> Option<Operation> {
-        let key = Key::new(format!("k{}", self.rng.range(1..=KEYS.into()))).ok()?;
-        let value = |number: u64| Value::new(format!("v{number}")).ok();
-        Some(match self.rng.range(0..=9) {
-            0..3 => Operation::Read { key, consistency: Consistency::Linearizable },
-            3 if self.allows(FaultKind::Ask) => Operation::Write(Command::Delete { key }),
-            4 if self.allows(FaultKind::Ask) => {
-                let old = value(number.saturating_sub(self.rng.range(1..=3)))?;
-                Operation::Write(Command::Cas { key, old, new: value(number)? })
+        let key = self.rng.range(1..=KEYS.into());
+        match self.rng.range(0..=9) {
+            0..3 => requests::read(key),
+            3 if self.subject.allows(FaultKind::Ask) => requests::delete(key),
+            4 if self.subject.allows(FaultKind::Ask) => {
+                requests::cas(key, number.saturating_sub(self.rng.range(1..=3)), number)
             }
-            _ => Operation::Write(Command::Set { key, value: value(number)? }),
-        })
+            _ => requests::set(key, number),
+        }
     }
 
     fn reboot(&mut self) -> Option<Move> {
@@ -273,15 +261,7 @@ impl MoveDrawer<'_> {
         self.all.iter().filter(|(id, node)| fits(*id, node)).map(|(id, _)| *id).collect()
     }
 
-    fn count(&mut self, min: usize, max: usize) -> usize {
-        usize::try_from(self.rng.range(min as u64..=max as u64)).unwrap_or(min)
-    }
-
     fn happens(&mut self, percent: u64) -> bool {
         self.rng.range(0..=99) < percent
-    }
-
-    fn allows(&self, kind: FaultKind) -> bool {
-        self.subject.search.faults.contains(&kind)
     }
 }

@@ -33,12 +33,9 @@ impl Shortener<'_> {
         let subject = self.subject;
         let mut before = self.best.beginning(subject);
         while let [next, later @ ..] = &self.best.moves().to_vec()[before.moves().len()..] {
-            let is_replaced = replacements(next).into_iter().any(|instead| {
-                self.attempt(
-                    &before,
-                    &instead.into_iter().chain(later.to_vec()).collect::<Vec<_>>(),
-                )
-            });
+            let is_replaced = replacements(next)
+                .into_iter()
+                .any(|instead| self.attempt(&before, &[instead.as_slice(), later].concat()));
             if !is_replaced {
                 before = before.resumed(subject).continued(subject, std::slice::from_ref(next));
             }

@@ -5,13 +5,16 @@
 
 use kvorum_determinism::rng::Rng;
 use kvorum_raft::NodeId;
-use kvorum_raft::store::{Command, Key, Value};
-use kvorum_sim::cluster::{Consistency, FaultKind, Operation};
+use kvorum_sim::cluster::{FaultKind, Operation};
 
 use super::Subject;
 use super::episode::Episode;
 use super::features::{is_electable, nodes};
 use super::moves::{Hold, Move, Senders, shuffle};
+use crate::requests::{cas, delete, read, set};
+
+/// The key of all requests of a tactic, which random moves use too.
+const KEY: u64 = 1;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Tactic {
@@ -200,10 +203,11 @@ impl MoveWriter<'_> {
         let followers = if self.rng.range(0..=1) == 0 { &voters[..] } else { &[] };
         self.write(*leader, followers, 1, self.hold(Senders::Clients, true));
         // Two plain writes that overlap may take effect in either order. A comparison that succeeds comes second.
-        match cas(self.requests, self.requests + 1).filter(|_| self.allows(FaultKind::Ask)) {
+        let comparison = cas(KEY, self.requests, self.requests + 1);
+        match comparison.filter(|_| self.subject.allows(FaultKind::Ask)) {
             Some(cas) => {
                 let heartbeats = u64::from(!followers.is_empty());
-                self.serve(*leader, followers, vec![Operation::Write(cas)], heartbeats, None);
+                self.serve(*leader, followers, vec![cas], heartbeats, None);
             }
             None => self.write(*leader, followers, 1, None),
         }
@@ -224,11 +228,11 @@ impl MoveWriter<'_> {
         self.serve(leader, &followers, Vec::new(), 1, None);
         self.write(leader, &followers, 1, None);
         let written = self.requests;
-        let delete = key().map(|key| Command::Delete { key });
-        let commands = [cas(written, written + 1), cas(written, written + 2), delete];
-        if self.allows(FaultKind::Ask) {
+        let commands =
+            [cas(KEY, written, written + 1), cas(KEY, written, written + 2), delete(KEY)];
+        if self.subject.allows(FaultKind::Ask) {
             for command in commands.into_iter().flatten() {
-                self.serve(leader, &followers, vec![Operation::Write(command)], 0, None);
+                self.serve(leader, &followers, vec![command], 0, None);
                 self.read(leader, &followers);
             }
         }
@@ -241,15 +245,12 @@ impl MoveWriter<'_> {
 
     /// Gives a node writes of one key, with values that no other request has.
     fn write(&mut self, node: NodeId, followers: &[NodeId], count: u64, hold: Option<Hold>) {
-        let set =
-            |number| Some(Operation::Write(Command::Set { key: key()?, value: value(number)? }));
-        let requests = (self.requests + 1..=self.requests + count).filter_map(set).collect();
+        let requests = (1..=count).filter_map(|it| set(KEY, self.requests + it)).collect();
         self.serve(node, followers, requests, u64::from(!followers.is_empty()), hold);
     }
 
     fn read(&mut self, node: NodeId, followers: &[NodeId]) {
-        let read = key().map(|key| Operation::Read { key, consistency: Consistency::Linearizable });
-        self.serve(node, followers, Vec::from_iter(read), 1, None);
+        self.serve(node, followers, Vec::from_iter(read(KEY)), 1, None);
     }
 
     fn serve(
@@ -271,13 +272,9 @@ impl MoveWriter<'_> {
     }
 
     fn reboot(&mut self, nodes: &[NodeId]) {
-        if self.allows(FaultKind::Kill) {
+        if self.subject.allows(FaultKind::Kill) {
             self.moves.push(Move::Reboot(nodes.to_vec()));
         }
-    }
-
-    fn allows(&self, kind: FaultKind) -> bool {
-        self.subject.search.faults.contains(&kind)
     }
 
     /// Holds duplicates of their messages. If the network makes none, it holds the messages themselves.
@@ -291,19 +288,4 @@ impl MoveWriter<'_> {
         (allowed.delay && (allowed.duplicate || !duplicates))
             .then_some(Hold { senders, duplicates })
     }
-}
-
-/// The value that the request of this number writes.
-fn value(number: u64) -> Option<Value> {
-    Value::new(format!("v{number}")).ok()
-}
-
-/// A compare-and-set from the value of one request to that of another.
-fn cas(old: u64, new: u64) -> Option<Command> {
-    Some(Command::Cas { key: key()?, old: value(old)?, new: value(new)? })
-}
-
-/// The key of all requests of a tactic, which random moves use too.
-fn key() -> Option<Key> {
-    Key::new("k1").ok()
 }
