@@ -23,8 +23,8 @@ struct Recorder {
 
 /// Registers the function and the setter that an instrumented program calls. They do nothing before [`begin`].
 pub(crate) fn register(engine: &mut Engine) -> JsResult<()> {
-    let begin = NativeFunction::from_fn_ptr(|_, given, engine| {
-        let id = given.get_or_undefined(0).to_u32(engine)? as usize;
+    let begin = NativeFunction::from_fn_ptr(|_, args, engine| {
+        let id = args.get_or_undefined(0).to_u32(engine)? as usize;
         if let Some(recorder) = recorder(engine)
             && let Some(site) = recorder.sites.get(id).cloned()
         {
@@ -34,12 +34,12 @@ pub(crate) fn register(engine: &mut Engine) -> JsResult<()> {
         }
         Ok(JsValue::undefined())
     });
-    let end = NativeFunction::from_fn_ptr(|_, given, engine| {
+    let end = NativeFunction::from_fn_ptr(|_, args, engine| {
         if let Some(recorder) = recorder(engine)
             && let Some(index) = recorder.open.pop()
         {
             let evaluation = &mut recorder.evaluations[index];
-            evaluation.value = in_words(given.get_or_undefined(0), evaluation.site.kind);
+            evaluation.value = in_words(args.get_or_undefined(0), evaluation.site.kind);
         }
         Ok(JsValue::undefined())
     });

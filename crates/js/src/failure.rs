@@ -4,7 +4,7 @@ use boa_engine::error::{EngineError, RuntimeLimitError};
 use boa_engine::{Context as Engine, JsError};
 use kvorum_sim::program::Failure;
 
-use crate::analysis::Probe;
+use crate::analysis::{Place, Probe, index};
 use crate::memory::ValueError;
 use crate::node;
 use crate::sandbox::{MAX_CALL_DEPTH, MAX_LOOP_ITERATIONS};
@@ -33,33 +33,26 @@ impl Limit {
             _ => engine.get_data().copied().unwrap_or(Self::Long),
         })
     }
-}
 
-pub(crate) fn limit(limit: Limit) -> Failure {
-    at(None, limit_words(limit))
-}
-
-fn limit_words(limit: Limit) -> String {
-    let rounds = thousands(MAX_LOOP_ITERATIONS);
-    match limit {
-        Limit::Rounds => {
-            format!("the loops of a function have gone around {rounds} times in one step")
-        }
-        Limit::Depth => {
-            format!(
+    pub(crate) fn failure(self, place: Option<Place>) -> Failure {
+        let why = match self {
+            Self::Rounds => {
+                let (thousands, rest) = (MAX_LOOP_ITERATIONS / 1_000, MAX_LOOP_ITERATIONS % 1_000);
+                &format!(
+                    "the loops of a function have gone around {thousands},{rest:03} times in one step"
+                )
+            }
+            Self::Depth => &format!(
                 "functions have called each other {MAX_CALL_DEPTH} levels deep: the recursion has no end"
-            )
-        }
-        Limit::Text => "a text grows without end, or is larger than 5 MB".to_owned(),
-        Limit::Long => "this step has no end, or does far too much".to_owned(),
+            ),
+            Self::Text => "a text grows without end, or is larger than 5 MB",
+            Self::Long => "this step has no end, or does far too much",
+        };
+        at(place, why)
     }
 }
 
-fn thousands(number: u64) -> String {
-    format!("{},{:03}", number / 1_000, number % 1_000)
-}
-
-pub(crate) fn at(place: Option<(u32, u32)>, why: impl Into<std::sync::Arc<str>>) -> Failure {
+pub(crate) fn at(place: Option<Place>, why: impl Into<std::sync::Arc<str>>) -> Failure {
     Failure { place, why: why.into() }
 }
 
@@ -74,13 +67,13 @@ pub(crate) fn unready(error: &JsError) -> Failure {
 }
 
 /// The memory is not plain data. Points to where the program assigns the offending field.
-pub(crate) fn memory(refused: &ValueError, text: &str) -> Failure {
-    let place = refused.field().and_then(|field| assignment(text, field));
-    at(place, refused.sentence("this"))
+pub(crate) fn memory(error: &ValueError, text: &str) -> Failure {
+    let place = error.field().and_then(|field| assignment(text, field));
+    at(place, error.sentence("this"))
 }
 
 /// The position of a field's first assignment: `this.name =` or `name:`.
-fn assignment(text: &str, field: &str) -> Option<(u32, u32)> {
+fn assignment(text: &str, field: &str) -> Option<Place> {
     let is_word = |letter: char| letter.is_alphanumeric() || "_$".contains(letter);
     let place = text.match_indices(field).find(|(start, _)| {
         let after = &text[start + field.len()..];
@@ -94,7 +87,7 @@ fn assignment(text: &str, field: &str) -> Option<(u32, u32)> {
 }
 
 /// The line and column of a byte offset, counted from 1.
-pub(crate) fn position(text: &str, start: usize) -> (u32, u32) {
+pub(crate) fn position(text: &str, start: usize) -> Place {
     let before = &text[..start];
     let line = before.matches('\n').count();
     let column = before.rsplit('\n').next().unwrap_or_default().chars().count();
@@ -106,17 +99,15 @@ pub(crate) fn position(text: &str, start: usize) -> (u32, u32) {
 pub(crate) fn explain(
     error: &JsError,
     text: &str,
-    mark: Option<&Probe>,
+    probe: Option<&Probe>,
     engine: &mut Engine,
 ) -> Failure {
-    let place = match mark {
-        Some(mark) => Some(mark.place),
-        None => place(error).or_else(|| node::place(engine)),
-    };
+    let place =
+        probe.map(|it| it.place).or_else(|| place(error)).or_else(|| node::places(engine).next());
     if let Some(limit) = Limit::of(error, engine) {
         // The engine reports no position for a call of the setter that measures strings.
-        let place = place.filter(|_| limit != Limit::Text || mark.is_some());
-        return at(place, limit_words(limit));
+        let place = place.filter(|_| limit != Limit::Text || probe.is_some());
+        return limit.failure(place);
     }
     if let Some(native) = error.as_native() {
         let message = native.message();
@@ -126,8 +117,8 @@ pub(crate) fn explain(
         if let Some(value) = message.strip_prefix("Cannot destructure '") {
             return at(place, destructured(text, place, value.trim_end_matches("' value")));
         }
-        let about = match mark {
-            Some(mark) => Surroundings { before: mark.object.clone(), after: String::new() },
+        let about = match probe {
+            Some(probe) => Surroundings { before: probe.object.clone(), after: String::new() },
             None => around(text, place),
         };
         return at(place, words(message, &about));
@@ -139,23 +130,17 @@ pub(crate) fn explain(
 fn thrown(error: &JsError, engine: &mut Engine) -> String {
     if let Ok(native) = error.try_native(engine) {
         let message = native.message().trim();
-        return if message.is_empty() {
-            "an error was thrown".to_owned()
-        } else {
-            message.to_owned()
-        };
+        return if message.is_empty() { "an error was thrown" } else { message }.to_owned();
     }
     match error.as_opaque() {
-        Some(text) if text.is_string() => {
-            text.as_string().map(|text| text.to_std_string_lossy()).unwrap_or_default()
-        }
+        Some(value) if let Some(text) = value.as_string() => text.to_std_string_lossy(),
         Some(value) if !value.is_object() => format!("{} was thrown", value.display()),
         _ => "an object was thrown: throw new Error(\"…\") says more".to_owned(),
     }
 }
 
 /// The innermost position of an error in the program's source. Boa exposes it only in the formatted error.
-fn place(error: &JsError) -> Option<(u32, u32)> {
+fn place(error: &JsError) -> Option<Place> {
     let text = error.to_string();
     let own = text.lines().filter(|line| line.starts_with("    at "));
     own.filter_map(|line| line.split_once(" (unknown at :")).find_map(|(_, place)| {
@@ -165,9 +150,8 @@ fn place(error: &JsError) -> Option<(u32, u32)> {
 }
 
 /// The first use of `name` at or after a position.
-fn named(text: &str, (line, column): (u32, u32), name: &str) -> (u32, u32) {
-    let before = usize::try_from(line).unwrap_or(1).saturating_sub(1);
-    let begin: usize = text.split_inclusive('\n').take(before).map(str::len).sum();
+fn named(text: &str, (line, column): Place, name: &str) -> Place {
+    let begin: usize = text.split_inclusive('\n').take(index(line)).map(str::len).sum();
     let is_word = |letter: char| letter.is_alphanumeric() || "_$.".contains(letter);
     let found = text[begin..].match_indices(name).map(|(at, _)| begin + at).find(|at| {
         !text[..*at].ends_with(is_word)
@@ -183,9 +167,8 @@ struct Surroundings {
     after: String,
 }
 
-fn around(text: &str, place: Option<(u32, u32)>) -> Surroundings {
+fn around(text: &str, place: Option<Place>) -> Surroundings {
     let (line, column) = place.unwrap_or((1, 1));
-    let index = |from_one: u32| usize::try_from(from_one).unwrap_or(1).saturating_sub(1);
     let line: Vec<char> = text.lines().nth(index(line)).unwrap_or_default().chars().collect();
     let (before, after) = line.split_at(index(column).min(line.len()));
     let before: String = before.iter().collect();
@@ -217,8 +200,8 @@ fn last_chain(code: &str) -> &str {
 
 /// The message for a pattern that gets `undefined` or `null`. The engine's position may be that of a call, whose function has the
 /// pattern as a parameter, so only a declaration without a call tells which expression has that value.
-fn destructured(text: &str, place: Option<(u32, u32)>, value: &str) -> String {
-    let line = place.and_then(|(line, _)| text.lines().nth((line as usize).checked_sub(1)?));
+fn destructured(text: &str, place: Option<Place>, value: &str) -> String {
+    let line = place.and_then(|(line, _)| text.lines().nth(index(line)));
     let declaration = ["const {", "const [", "let {", "let ["]
         .iter()
         .find_map(|start| line?.split_once(start)?.1.split(';').next()?.rsplit_once(" = "));
@@ -240,13 +223,9 @@ fn words(message: &str, around: &Surroundings) -> String {
         return format!("`{}` is not a function", around.before);
     }
     if message.starts_with("cannot convert 'null' or") {
-        let assigned = around.after.rsplit_once('.').map(|(object, _)| object.to_owned());
-        let object = if around.before.is_empty() {
-            assigned.unwrap_or_default()
-        } else {
-            around.before.clone()
-        };
-        return match &*object {
+        let assigned = around.after.rsplit_once('.').map_or("", |(object, _)| object);
+        let object = if around.before.is_empty() { assigned } else { &around.before };
+        return match object {
             "" => "something here is undefined or null".to_owned(),
             "this" => {
                 "`this` is undefined here: write the inner function as (x) => …, which keeps it"

@@ -32,6 +32,7 @@ use kvorum_sim::program::{
     StepTrace,
 };
 
+use crate::machine::Step;
 use crate::program::Program;
 
 /// The engine for programs in JavaScript.
@@ -50,7 +51,7 @@ thread_local! {
 
 impl Engine for JavaScript {
     fn check(&self, source: &Source) -> Result<(), Failure> {
-        with(source, |program| program.check())
+        with(source, Program::check)
     }
 
     fn step(
@@ -60,7 +61,7 @@ impl Engine for JavaScript {
         context: &Context,
         event: &Event,
     ) -> StepOutput {
-        with(source, |program| program.step(memory, context, event))
+        with(source, |program| program.step(&Step { memory, context, event }))
     }
 
     fn follow(
@@ -70,7 +71,7 @@ impl Engine for JavaScript {
         context: &Context,
         event: &Event,
     ) -> StepTrace {
-        with(source, |program| program.follow(memory, context, event))
+        with(source, |program| program.follow(&Step { memory, context, event }))
     }
 
     fn evaluations(
@@ -80,7 +81,7 @@ impl Engine for JavaScript {
         context: &Context,
         event: &Event,
     ) -> Vec<Evaluation> {
-        with(source, |program| program.evaluations(memory, context, event))
+        with(source, |program| program.evaluations(&Step { memory, context, event }))
     }
 
     fn begin_counting(&self, source: &Source) {
@@ -96,7 +97,7 @@ impl Engine for JavaScript {
 fn with<T>(source: &Source, work: impl FnOnce(&mut Program) -> T) -> T {
     PROGRAMS.with(|programs| {
         let mut programs = programs.borrow_mut();
-        let mut program = match programs.iter().position(|program| program.is_of(source)) {
+        let mut program = match programs.iter().position(|program| program.source == *source) {
             Some(place) => programs.remove(place),
             None => Program::new(source.clone()),
         };

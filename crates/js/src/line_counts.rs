@@ -22,16 +22,17 @@ pub(crate) struct LineCounter {
 impl LineCounter {
     /// `None` if the program does not start with probes.
     pub(crate) fn new(outline: &Outline, budget: Budget) -> Option<Self> {
-        let InstrumentedSource { text, marks } = analysis::trace_branches(&outline.text)?;
-        let counts = marks.iter().map(|mark| LineCount { line: mark.place.0, count: 0 }).collect();
+        let InstrumentedSource { text, probes } = analysis::trace_branches(&outline.text)?;
+        let counts =
+            probes.iter().map(|probe| LineCount { line: probe.place.0, count: 0 }).collect();
         let mut counter = Self { text, counts, top_level: Vec::new(), machine: None, budget };
         counter.machine = Some(counter.start(outline)?);
         Some(counter)
     }
 
     fn start(&mut self, outline: &Outline) -> Option<Machine> {
-        // A machine without marks applies the limits of an ordinary step.
-        let source = InstrumentedSource { text: self.text.clone(), marks: Vec::new() };
+        // A machine without a list of probes applies the limits of an ordinary step.
+        let source = InstrumentedSource { text: self.text.clone(), probes: Vec::new() };
         let mut machine = Machine::new(outline, Some(source), self.budget).ok()?;
         self.top_level = machine.take_passed_probes();
         Some(machine)

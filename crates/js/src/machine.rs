@@ -3,14 +3,14 @@
 use std::rc::Rc;
 
 use boa_engine::property::PropertyDescriptor;
-use boa_engine::{Context as Engine, JsObject, JsResult, JsValue, js_string};
+use boa_engine::{Context as Engine, JsObject, JsResult, JsValue, Source, js_string};
 use kvorum_sim::program::{
     Context, Effect, Evaluation, Event, Failure, ProgramValue, Site, StepOutput, StepTrace,
 };
 
 use crate::analysis::{InstrumentedSource, Outline, Probe};
 use crate::failure::{self, Limit};
-use crate::memory::{self, CachedMemory, Prototypes, write};
+use crate::memory::{CachedMemory, Prototypes, SizeLimit, read_value, write};
 use crate::node::{self, StepState};
 use crate::sandbox::{self, freeze};
 use crate::{evaluations, step_trace};
@@ -41,19 +41,20 @@ pub(crate) struct Budget {
 pub(crate) struct Machine {
     engine: Engine,
     text: Rc<str>,
-    keeps_lists: bool,
+    caches_lists: bool,
     /// The source positions of the probes in an instrumented program.
-    marks: Rc<[Probe]>,
+    probes: Rc<[Probe]>,
     /// The engine's own message for the last error.
-    problem: String,
+    pub(crate) problem: String,
     /// The `node` object that is passed to the handlers.
     node: JsValue,
-    kinds: Rc<Prototypes>,
-    first: ProgramValue,
+    prototypes: Rc<Prototypes>,
+    /// A node's memory before its first step.
+    pub(crate) first_memory: ProgramValue,
     /// The memories that recent steps have left, the newest last.
-    kept: Vec<CachedMemory>,
+    memories: Vec<CachedMemory>,
     /// The maximum number of instructions per step.
-    most: usize,
+    max_instructions: usize,
     /// The limit that has interrupted the engine, if any.
     stopped: Option<Limit>,
 }
@@ -72,7 +73,9 @@ impl Machine {
             sandbox::register_probe(&mut engine).map_err(unready)?;
             evaluations::register(&mut engine).map_err(unready)?;
         }
-        let object = sandbox::run(&mut engine, traced.as_ref().map_or(text, |traced| &traced.text))
+        let source = Source::from_bytes(traced.as_ref().map_or(text, |traced| &traced.text));
+        let object = engine
+            .eval(source)
             .map_err(|error| failure::explain(&error, text, None, &mut engine))?;
         let object = object.as_object().ok_or_else(failure::no_object)?;
         let program = match outline.is_class {
@@ -80,44 +83,41 @@ impl Machine {
             false => Some(separate(&object, &mut engine).map_err(unready)?),
         };
         let program = program.ok_or_else(failure::no_object)?;
-        let kinds = Rc::new(Prototypes::new(&engine, program.clone()));
+        let prototypes = Rc::new(Prototypes::new(&engine, program.clone()));
         let constants = sandbox::constants(&mut engine, outline).map_err(unready)?;
         let outside = [program.into(), constants, engine.global_object().into()];
         freeze(outside, &mut engine).map_err(unready)?;
-        engine.insert_data(Rc::clone(&kinds));
+        engine.insert_data(Rc::clone(&prototypes));
         let object = match outline.is_class {
             true => object
                 .construct(&[], None, &mut engine)
                 .map_err(|error| failure::explain(&error, text, None, &mut engine))?,
             false => object,
         };
-        let first = memory::read(&object, &kinds, &mut engine)
-            .map_err(|refused| failure::memory(&refused, text))?;
-        if let Some(name) = HANDLERS.iter().find(|name| first.get(name).is_some()) {
-            return Err(failure::at(
-                None,
-                format!("`{name}` must be a function: {name}(node) {{ … }}"),
-            ));
+        let (read, _) = read_value(&object.into(), &prototypes, SizeLimit::Memory, &mut engine);
+        let first_memory = read.map_err(|error| failure::memory(&error, text))?;
+        if let Some(name) = HANDLERS.iter().find(|name| first_memory.get(name).is_some()) {
+            let why = format!("`{name}` must be a function: {name}(node) {{ … }}");
+            return Err(failure::at(None, why));
         }
 
-        let marks: Rc<[Probe]> = traced.map(|traced| traced.marks).unwrap_or_default().into();
-        engine.insert_data(Rc::clone(&marks));
+        let probes: Rc<[Probe]> = traced.map(|traced| traced.probes).unwrap_or_default().into();
+        engine.insert_data(Rc::clone(&probes));
 
         let used = budget.machine - engine.instructions_remaining();
-        let Some(most) = budget.step.checked_sub(used) else {
-            return Err(failure::limit(Limit::Long));
-        };
+        let max_instructions =
+            budget.step.checked_sub(used).ok_or_else(|| Limit::Long.failure(None))?;
         Ok(Self {
             engine,
             text: Rc::clone(&outline.text),
-            keeps_lists: outline.keeps_lists,
-            marks,
+            caches_lists: outline.caches_lists,
+            probes,
             problem: String::new(),
             node,
-            kinds,
-            first,
-            kept: Vec::new(),
-            most,
+            prototypes,
+            first_memory,
+            memories: Vec::new(),
+            max_instructions,
             stopped: None,
         })
     }
@@ -132,18 +132,9 @@ impl Machine {
         self.stopped.filter(|limit| *limit != Limit::Depth)
     }
 
-    pub(crate) fn problem(&self) -> &str {
-        &self.problem
-    }
-
-    /// A node's memory before its first step.
-    pub(crate) fn first_memory(&self) -> ProgramValue {
-        self.first.clone()
-    }
-
     /// Takes the effects of the last step, even if it failed.
     pub(crate) fn take_effects(&mut self) -> Vec<Effect> {
-        self.engine.remove_data::<StepState>().map(|now| now.effects).unwrap_or_default()
+        self.engine.remove_data::<StepState>().map(|state| state.effects).unwrap_or_default()
     }
 
     /// Takes the numbers of the probes that an instrumented program has passed since the last call.
@@ -161,36 +152,37 @@ impl Machine {
         step: &Step,
         begin: fn(&JsObject, &mut Engine),
     ) -> Result<StepOutput, Failure> {
-        let before = step.memory.unwrap_or(&self.first).clone();
-        let (name, given) = self.call(step).map_err(|error| self.explain(&error))?;
-        let handler = self.handler(name)?;
-        let Some(handler) = handler else {
+        let before = step.memory.unwrap_or(&self.first_memory).clone();
+        let (name, args) = self.call(step).map_err(|error| self.explain(&error))?;
+        let handler = self.prototypes.program.get(js_string!(name), &mut self.engine);
+        let Some(handler) = handler.map_err(|error| self.explain(&error))?.as_callable() else {
             return Ok(StepOutput { memory: before, effects: Vec::new(), failed: None });
         };
-        let mut kept = self.memory(before).map_err(|error| self.explain(&error))?;
-        begin(&kept.object, &mut self.engine);
+        let mut cached = self.memory(before).map_err(|error| self.explain(&error))?;
+        begin(&cached.object, &mut self.engine);
 
-        kept.lend_lists(&mut self.engine);
+        cached.lend_lists(&mut self.engine);
         let left = self.engine.instructions_remaining();
-        let result = handler.call(&kept.object.clone().into(), &given, &mut self.engine);
+        let result = handler.call(&cached.object.clone().into(), &args, &mut self.engine);
         let result = result.map_err(|error| self.explain(&error));
         // Where an overlong step stops depends on the machine's remaining budget. So only an instrumented machine,
         // which is always fresh, reports the position.
-        if self.marks.is_empty() && left - self.engine.instructions_remaining() >= self.most {
+        let used = left - self.engine.instructions_remaining();
+        if self.probes.is_empty() && used >= self.max_instructions {
             self.stopped = Some(Limit::Long);
-            return Err(failure::limit(Limit::Long));
+            return Err(Limit::Long.failure(None));
         }
         result?;
 
-        let is_whole = kept
-            .read(&self.kinds, self.keeps_lists, &mut self.engine)
-            .map_err(|refused| failure::memory(&refused, &self.text))?;
-        let memory = kept.plain.clone();
-        if is_whole {
-            if self.kept.len() == MAX_CACHED_MEMORIES {
-                self.kept.remove(0);
+        let is_reusable = cached
+            .read(&self.prototypes, self.caches_lists, &mut self.engine)
+            .map_err(|error| failure::memory(&error, &self.text))?;
+        let memory = cached.plain.clone();
+        if is_reusable {
+            if self.memories.len() == MAX_CACHED_MEMORIES {
+                self.memories.remove(0);
             }
-            self.kept.push(kept);
+            self.memories.push(cached);
         }
         Ok(StepOutput { memory, effects: self.take_effects(), failed: None })
     }
@@ -211,45 +203,38 @@ impl Machine {
     /// The name and the arguments of the handler for an event.
     fn call(&mut self, step: &Step) -> JsResult<(&'static str, Vec<JsValue>)> {
         let engine = &mut self.engine;
-        let mut now =
-            StepState::new(step.context, engine.instructions_remaining().saturating_sub(self.most));
-        let mut given = vec![self.node.clone()];
+        let end = engine.instructions_remaining().saturating_sub(self.max_instructions);
+        let mut state = StepState::new(step.context, end);
+        let mut args = vec![self.node.clone()];
         let name = match step.event {
             Event::Start { saved } => {
-                now.saved = Some(write(saved.as_ref().unwrap_or(&ProgramValue::Null), engine)?);
+                state.saved = Some(write(saved.as_ref().unwrap_or(&ProgramValue::Null), engine)?);
                 "start"
             }
             Event::Timer { name } => {
-                given.push(js_string!(&**name).into());
+                args.push(js_string!(&**name).into());
                 "timer"
             }
             Event::Receive { from, message } => {
-                given.push(js_string!(from.to_string()).into());
-                given.push(write(message, engine)?);
+                args.push(js_string!(from.to_string()).into());
+                args.push(write(message, engine)?);
                 "receive"
             }
             Event::Request { id, wanted } => {
-                given.push(node::number(*id));
-                given.push(write(&node::operation(wanted), engine)?);
+                args.push(node::number(*id));
+                args.push(write(&node::operation(wanted), engine)?);
                 "request"
             }
         };
-        engine.insert_data(now);
-        Ok((name, given))
-    }
-
-    /// The program's function of this name, if it has one.
-    fn handler(&mut self, name: &str) -> Result<Option<JsObject>, Failure> {
-        let handler = self.kinds.program.get(js_string!(name), &mut self.engine);
-        let handler = handler.map_err(|error| self.explain(&error))?;
-        Ok(handler.as_callable())
+        engine.insert_data(state);
+        Ok((name, args))
     }
 
     /// The memory as an object: the cached one from the previous step, or a new one.
     fn memory(&mut self, plain: ProgramValue) -> JsResult<CachedMemory> {
-        match self.kept.iter().rposition(|kept| kept.is_of(&plain)) {
-            Some(place) => Ok(self.kept.remove(place)),
-            None => CachedMemory::new(plain, &self.kinds, &mut self.engine),
+        match self.memories.iter().rposition(|cached| cached.is_of(&plain)) {
+            Some(place) => Ok(self.memories.remove(place)),
+            None => CachedMemory::new(plain, &self.prototypes, &mut self.engine),
         }
     }
 
@@ -259,8 +244,8 @@ impl Machine {
             Some(native) => native.message().to_owned(),
             None => error.to_string().lines().next().unwrap_or_default().to_owned(),
         };
-        let mark = sandbox::last_probe(&self.engine).and_then(|note| self.marks.get(note));
-        failure::explain(error, &self.text, mark, &mut self.engine)
+        let probe = sandbox::last_probe(&self.engine).and_then(|note| self.probes.get(note));
+        failure::explain(error, &self.text, probe, &mut self.engine)
     }
 }
 
@@ -268,11 +253,9 @@ impl Machine {
 fn separate(object: &JsObject, engine: &mut Engine) -> JsResult<JsObject> {
     let program = JsObject::with_object_proto(engine.intrinsics());
     for key in object.own_property_keys(engine)? {
-        let Some(property) = object.borrow().properties().get(&key) else { continue };
-        let is_function = property.value().is_none_or(JsValue::is_callable);
-        if !is_function {
-            continue;
-        }
+        let is_function = |it: &PropertyDescriptor| it.value().is_none_or(JsValue::is_callable);
+        let property = object.borrow().properties().get(&key);
+        let Some(property) = property.filter(is_function) else { continue };
         let hidden = PropertyDescriptor::builder().enumerable(false).configurable(false);
         let own = match (property.value(), property.get()) {
             (Some(function), _) => hidden.value(function.clone()).writable(false),

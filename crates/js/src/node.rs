@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use boa_engine::object::JsObject;
 use boa_engine::object::builtins::JsArray;
 use boa_engine::vm::SourcePath;
 use boa_engine::{
@@ -51,28 +50,24 @@ pub(crate) struct StepState {
 
 impl StepState {
     pub(crate) fn new(context: &Context, end: usize) -> Self {
-        let Context { id, peers, now, seed } = context;
-        let rng = Rng::new(*seed, 0);
-        let (effects, work) = (Vec::new(), 0);
-        let peers = peers.clone();
         Self {
-            id: *id,
-            peers,
-            time: *now,
-            rng,
+            id: context.id,
+            peers: context.peers.clone(),
+            time: context.now,
+            rng: Rng::new(context.seed, 0),
             peer_names: None,
             end,
             saved: None,
-            effects,
-            work,
+            effects: Vec::new(),
+            work: 0,
             rewritten: BTreeSet::new(),
         }
     }
 }
 
 /// A client's operation, as a program gets it.
-pub(crate) fn operation(wanted: &ClientOp) -> ProgramValue {
-    match wanted {
+pub(crate) fn operation(request: &ClientOp) -> ProgramValue {
+    match request {
         ClientOp::Read(key) => ProgramValue::record([
             ("type", ProgramValue::text("get")),
             ("key", ProgramValue::text(key.as_str())),
@@ -82,7 +77,6 @@ pub(crate) fn operation(wanted: &ClientOp) -> ProgramValue {
 }
 
 /// Converts an integer. Values above 2^53 don't occur.
-#[expect(clippy::cast_precision_loss, reason = "as JavaScript does it")]
 pub(crate) fn number(whole: u64) -> JsValue {
     i32::try_from(whole).map_or_else(|_| JsValue::new(whole as f64), JsValue::new)
 }
@@ -90,75 +84,63 @@ pub(crate) fn number(whole: u64) -> JsValue {
 type Native = fn(&JsValue, &[JsValue], &mut Engine) -> JsResult<JsValue>;
 
 /// The functions from which `sandbox/prelude.js` builds `node`.
-pub(crate) const FUNCTIONS: [(&str, Native); 13] = [
-    ("id", |_, _, engine| {
-        let id = now(engine)?.id;
-        Ok(js_string!(id.to_string()).into())
-    }),
+const FUNCTIONS: [(&str, Native); 13] = [
+    ("id", |_, _, engine| Ok(js_string!(state(engine)?.id.to_string()).into())),
     ("peers", peers),
-    ("now", |_, _, engine| Ok(number(now(engine)?.time.as_millis()))),
+    ("now", |_, _, engine| Ok(number(state(engine)?.time.as_millis()))),
     ("saved", |_, _, engine| {
-        let saved = now(engine)?.saved.clone();
+        let saved = state(engine)?.saved.clone();
         saved.ok_or_else(|| {
-            wrong("`node.saved` is there in `start` alone: keep what you need of it in `this`")
+            type_error("`node.saved` is there in `start` alone: keep what you need of it in `this`")
         })
     }),
     ("random", |_, _, engine| {
         /// Each multiple of 2^-53 below 1 is equally likely.
         const STEPS: u64 = 1 << 53;
-        let drawn = now(engine)?.rng.range(0..=STEPS - 1);
-        #[expect(clippy::cast_precision_loss, reason = "they have 53 bits")]
-        let fraction = drawn as f64 / STEPS as f64;
-        Ok(JsValue::new(fraction))
+        Ok(JsValue::new(state(engine)?.rng.range(0..=STEPS - 1) as f64 / STEPS as f64))
     }),
     ("send", send),
-    ("save", |_, given, engine| {
-        let data = plain(given, 0, "data", SizeLimit::Memory, engine)?;
+    ("save", |_, args, engine| {
+        let data = plain(args, 0, "data", SizeLimit::Memory, engine)?;
         record_effect(EffectKind::Save(data), engine)
     }),
     ("setTimer", set_timer),
-    ("stopTimer", |_, given, engine| {
-        let name = timer_name(given)?;
+    ("stopTimer", |_, args, engine| {
+        let name = timer_name(args)?;
         record_effect(EffectKind::StopTimer { name }, engine)
     }),
     ("reply", reply),
     ("redirect", redirect),
     ("log", log),
-    ("copy", |_, given, engine| {
-        let data = plain(given, 0, "value", SizeLimit::Memory, engine)?;
+    ("copy", |_, args, engine| {
+        let data = plain(args, 0, "value", SizeLimit::Memory, engine)?;
         write(&data, engine)
     }),
 ];
 
-/// An object that holds all of `FUNCTIONS`.
-pub(crate) fn functions(engine: &mut Engine) -> JsResult<JsObject> {
-    let object = JsObject::with_object_proto(engine.intrinsics());
-    for (name, native) in FUNCTIONS {
-        let function = NativeFunction::from_fn_ptr(native).to_js_function(engine.realm());
-        object.create_data_property_or_throw(js_string!(name), function, engine)?;
-    }
-    Ok(object)
+pub(crate) fn functions() -> impl Iterator<Item = (&'static str, NativeFunction)> {
+    FUNCTIONS.into_iter().map(|(name, native)| (name, NativeFunction::from_fn_ptr(native)))
 }
 
 fn peers(_: &JsValue, _: &[JsValue], engine: &mut Engine) -> JsResult<JsValue> {
-    let step = now(engine)?;
+    let step = state(engine)?;
     if let Some(names) = &step.peer_names {
         return Ok(names.clone());
     }
     let names: Vec<_> = step.peers.iter().map(|peer| js_string!(peer.to_string()).into()).collect();
     let names = JsArray::from_iter(names, engine).into();
-    Ok(now(engine)?.peer_names.insert(names).clone())
+    Ok(state(engine)?.peer_names.insert(names).clone())
 }
 
-fn send(_: &JsValue, given: &[JsValue], engine: &mut Engine) -> JsResult<JsValue> {
-    let to = node_id(given.get_or_undefined(0), engine)?;
-    let message = plain(given, 1, "msg", SizeLimit::Message, engine)?;
+fn send(_: &JsValue, args: &[JsValue], engine: &mut Engine) -> JsResult<JsValue> {
+    let to = node_id(args.get_or_undefined(0), engine)?;
+    let message = plain(args, 1, "msg", SizeLimit::Message, engine)?;
     record_effect(EffectKind::Send { to, message }, engine)
 }
 
-fn set_timer(_: &JsValue, given: &[JsValue], engine: &mut Engine) -> JsResult<JsValue> {
-    let name = timer_name(given)?;
-    let after = given.get_or_undefined(1);
+fn set_timer(_: &JsValue, args: &[JsValue], engine: &mut Engine) -> JsResult<JsValue> {
+    let name = timer_name(args)?;
+    let after = args.get_or_undefined(1);
     let millis = after.as_number().filter(|millis| millis.is_finite() && *millis >= 0.0);
     let Some(millis) = millis else {
         let hint = match after.as_number() {
@@ -167,51 +149,51 @@ fn set_timer(_: &JsValue, given: &[JsValue], engine: &mut Engine) -> JsResult<Js
             Some(_) => "endless: leave it out instead",
             None => "no number",
         };
-        return Err(wrong(format!("the time of the timer \"{name}\" is {hint}")));
+        return Err(type_error(format!("the time of the timer \"{name}\" is {hint}")));
     };
-    #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "checked above")]
     let after = Duration::from_micros((millis.min(MAX_TIMER_MS) * 1_000.0).round() as u64);
     record_effect(EffectKind::SetTimer { name, after }, engine)
 }
 
-fn reply(_: &JsValue, given: &[JsValue], engine: &mut Engine) -> JsResult<JsValue> {
-    let id = request(given)?;
-    if given.len() < 2 {
+fn reply(_: &JsValue, args: &[JsValue], engine: &mut Engine) -> JsResult<JsValue> {
+    let id = request_id(args)?;
+    if args.len() < 2 {
         let why = "`node.reply(id, before)` needs the value that the key had before, or null";
-        return Err(wrong(why));
+        return Err(type_error(why));
     }
-    let before = match given.get_or_undefined(1) {
+    let before = match args.get_or_undefined(1) {
         none if none.is_null_or_undefined() => None,
         value if value.is_string() || value.is_number() => {
-            let text = text_of(&value.to_string(engine)?).map_err(wrong)?;
-            Some(Value::new(text).map_err(|error| wrong(error.to_string()))?)
+            let text = text_of(&value.to_string(engine)?).map_err(type_error)?;
+            Some(Value::new(text).map_err(|error| type_error(error.to_string()))?)
         }
         other => {
-            let kind = other.type_of();
-            return Err(wrong(format!("a client is answered with a text or null, not a {kind}")));
+            let why =
+                format!("a client is answered with a text or null, not a {}", other.type_of());
+            return Err(type_error(why));
         }
     };
     record_effect(EffectKind::Reply { id, before }, engine)
 }
 
-fn redirect(_: &JsValue, given: &[JsValue], engine: &mut Engine) -> JsResult<JsValue> {
-    let id = request(given)?;
-    let to = given.get_or_undefined(1);
+fn redirect(_: &JsValue, args: &[JsValue], engine: &mut Engine) -> JsResult<JsValue> {
+    let id = request_id(args)?;
+    let to = args.get_or_undefined(1);
     let to = if to.is_null_or_undefined() { None } else { Some(node_id(to, engine)?) };
     record_effect(EffectKind::Redirect { id, to }, engine)
 }
 
-fn log(_: &JsValue, given: &[JsValue], engine: &mut Engine) -> JsResult<JsValue> {
-    let mut words = Vec::with_capacity(given.len());
-    for value in given {
-        let kinds = kinds(engine)?;
-        let (read, bytes) = read_value(value, &kinds, SizeLimit::Message, engine);
+fn log(_: &JsValue, args: &[JsValue], engine: &mut Engine) -> JsResult<JsValue> {
+    let mut words = Vec::with_capacity(args.len());
+    for value in args {
+        let prototypes = prototypes(engine)?;
+        let (read, bytes) = read_value(value, &prototypes, SizeLimit::Message, engine);
         spend(bytes, engine)?;
         words.push(match read {
             _ if value.is_undefined() => "undefined".to_owned(),
             Ok(ProgramValue::Text(text)) => text.to_string(),
             Ok(plain) => plain.to_string(),
-            Err(refused) => refused.kind().to_owned(),
+            Err(error) => error.kind().to_owned(),
         });
     }
     let mut sentence = words.join(" ");
@@ -224,92 +206,96 @@ fn log(_: &JsValue, given: &[JsValue], engine: &mut Engine) -> JsResult<JsValue>
 
 /// Records an effect with its source line.
 fn record_effect(does: EffectKind, engine: &mut Engine) -> JsResult<JsValue> {
-    let line = place(engine).map_or(1, |(line, _)| line);
+    let line = places(engine).next().map_or(1, |(line, _)| line);
     let left = engine.instructions_remaining();
-    let now = now(engine)?;
-    if left <= now.end {
+    let state = state(engine)?;
+    if left <= state.end {
         return Err(Limit::Long.raise(engine));
     }
-    if now.effects.len() == MAX_EFFECTS {
+    if state.effects.len() == MAX_EFFECTS {
         let why = format!("one step asks for more than {MAX_EFFECTS} things of its node");
         return Err(JsNativeError::range().with_message(why).into());
     }
-    now.effects.push(Effect { line, does });
+    state.effects.push(Effect { line, does });
     step_trace::record_effect_lines(engine);
     Ok(JsValue::undefined())
 }
 
-/// The current position in the innermost stack frame that belongs to the program's source.
-pub(crate) fn place(engine: &Engine) -> Option<(u32, u32)> {
-    engine.stack_trace().find_map(|frame| {
+/// The current position in each stack frame that belongs to the program's source, innermost first.
+pub(crate) fn places(engine: &Engine) -> impl Iterator<Item = (u32, u32)> {
+    engine.stack_trace().filter_map(|frame| {
         let place = frame.position();
         let position = place.position.filter(|_| place.path == SourcePath::None)?;
         Some((position.line_number(), position.column_number()))
     })
 }
 
-pub(crate) fn now(engine: &mut Engine) -> JsResult<&mut StepState> {
-    let now = engine.host_defined_mut().get_mut::<StepState>();
-    now.ok_or_else(|| wrong("this can't be used before the node starts"))
+fn state(engine: &mut Engine) -> JsResult<&mut StepState> {
+    let state = engine.host_defined_mut().get_mut::<StepState>();
+    state.ok_or_else(|| type_error("this can't be used before the node starts"))
 }
 
-fn kinds(engine: &Engine) -> JsResult<Rc<Prototypes>> {
-    engine.get_data::<Rc<Prototypes>>().cloned().ok_or_else(|| wrong("the program is not ready"))
+fn prototypes(engine: &Engine) -> JsResult<Rc<Prototypes>> {
+    let prototypes = engine.get_data::<Rc<Prototypes>>().cloned();
+    prototypes.ok_or_else(|| type_error("the program is not ready"))
 }
 
 fn plain(
-    given: &[JsValue],
+    args: &[JsValue],
     place: usize,
     name: &'static str,
-    largest: SizeLimit,
+    limit: SizeLimit,
     engine: &mut Engine,
 ) -> JsResult<ProgramValue> {
-    let kinds = kinds(engine)?;
-    let (read, bytes) = read_value(given.get_or_undefined(place), &kinds, largest, engine);
-    let plain = read.map_err(|refused| wrong(refused.sentence(name)))?;
-    spend(bytes, engine).map_err(|_| wrong("one step sends, saves or copies more than 20 MB"))?;
+    let prototypes = prototypes(engine)?;
+    let (read, bytes) = read_value(args.get_or_undefined(place), &prototypes, limit, engine);
+    let plain = read.map_err(|error| type_error(error.sentence(name)))?;
+    spend(bytes, engine)
+        .map_err(|_| type_error("one step sends, saves or copies more than 20 MB"))?;
     Ok(plain)
 }
 
-fn timer_name(given: &[JsValue]) -> JsResult<Arc<str>> {
-    let name = given.get_or_undefined(0).as_string();
-    let name = name
-        .ok_or_else(|| wrong("a timer's name comes first, and is a text such as \"election\""))?;
+fn timer_name(args: &[JsValue]) -> JsResult<Arc<str>> {
+    let name = args.get_or_undefined(0).as_string();
+    let name = name.ok_or_else(|| {
+        type_error("a timer's name comes first, and is a text such as \"election\"")
+    })?;
     if name.len() > MAX_TEXT_CHARS {
-        return Err(wrong(format!("the name of a timer has more than {MAX_TEXT_CHARS} letters")));
+        let why = format!("the name of a timer has more than {MAX_TEXT_CHARS} letters");
+        return Err(type_error(why));
     }
-    text_of(&name).map_err(wrong)
+    text_of(&name).map_err(type_error)
 }
 
-fn request(given: &[JsValue]) -> JsResult<u64> {
-    let id = given.get_or_undefined(0).as_number().map(ProgramValue::Number);
+fn request_id(args: &[JsValue]) -> JsResult<u64> {
+    let id = args.get_or_undefined(0).as_number().map(ProgramValue::Number);
     let id = id.and_then(|id| id.as_whole());
-    id.ok_or_else(|| wrong("the first argument must be the `id` of a request"))
+    id.ok_or_else(|| type_error("the first argument must be the `id` of a request"))
 }
 
 /// A node of the cluster by its name.
 fn node_id(value: &JsValue, engine: &mut Engine) -> JsResult<NodeId> {
     let name = value.as_string().map(|name| name.to_std_string_lossy());
-    let now = now(engine)?;
+    let state = state(engine)?;
     let digits = name.as_deref().and_then(|name| name.strip_prefix('n'));
     let number = digits.filter(|it| !it.starts_with(['0', '+'])).and_then(|it| it.parse().ok());
-    let mut all = std::iter::once(&now.id).chain(&now.peers);
+    let mut all = std::iter::once(&state.id).chain(&state.peers);
     if let Some(id) = all.find(|id| number == Some(id.0)) {
         return Ok(*id);
     }
-    let peers: Vec<String> = now.peers.iter().map(ToString::to_string).collect();
+    let peers: Vec<String> = state.peers.iter().map(ToString::to_string).collect();
     let peers = peers.join(", ");
     Err(match name {
-        Some(name) => wrong(format!("there is no node \"{name}\": the others are {peers}")),
+        Some(name) => type_error(format!("there is no node \"{name}\": the others are {peers}")),
         None => {
             let kind = value.display().to_string();
             let kind = if value.is_object() { value.type_of().to_owned() } else { kind };
-            wrong(format!("a node is a text such as \"n2\", not {kind}"))
+            type_error(format!("a node is a text such as \"n2\", not {kind}"))
         }
     })
 }
 
 /// A `TypeError` with this message.
-fn wrong(why: impl Into<std::borrow::Cow<'static, str>>) -> JsError {
+fn type_error(why: impl Into<std::borrow::Cow<'static, str>>) -> JsError {
     JsNativeError::typ().with_message(why).into()
 }

@@ -3,8 +3,7 @@
 use std::mem;
 
 use kvorum_sim::program::{
-    Context, EffectKind, Evaluation, Event, Failure, LineCount, ProgramValue, Source, StepOutput,
-    StepTrace,
+    EffectKind, Evaluation, Failure, LineCount, Source, StepOutput, StepTrace,
 };
 
 use crate::analysis::{self, InstrumentedSource, Outline, mark_sites, restore, trace};
@@ -45,17 +44,17 @@ const ENDLESS_STEP_BUDGET: Budget = Budget {
 const MAX_LOG_LINES: usize = 100;
 
 pub(crate) struct Program {
-    source: Source,
+    pub(crate) source: Source,
     outline: Result<Outline, Failure>,
     machine: Option<Machine>,
-    counting: Counting,
+    counter: Counter,
+    is_counting: bool,
 }
 
-/// The state of counting a program's lines.
-enum Counting {
+/// The counter of a program's lines, which is made on first use.
+enum Counter {
     NotYet,
-    On(Box<LineCounter>),
-    Off(Box<LineCounter>),
+    Ready(Box<LineCounter>),
     /// The program does not run with probes as it does without them.
     Impossible,
 }
@@ -63,11 +62,7 @@ enum Counting {
 impl Program {
     pub(crate) fn new(source: Source) -> Self {
         let outline = analysis::read(source.text());
-        Self { source, outline, machine: None, counting: Counting::NotYet }
-    }
-
-    pub(crate) fn is_of(&self, source: &Source) -> bool {
-        self.source == *source
+        Self { source, outline, machine: None, counter: Counter::NotYet, is_counting: false }
     }
 
     pub(crate) fn check(&mut self) -> Result<(), Failure> {
@@ -75,86 +70,63 @@ impl Program {
         self.outline.as_ref().ok().and_then(|outline| outline.flaw.clone()).map_or(Ok(()), Err)
     }
 
-    pub(crate) fn step(
-        &mut self,
-        memory: Option<&ProgramValue>,
-        context: &Context,
-        event: &Event,
-    ) -> StepOutput {
-        let step = Step { memory, context, event };
-        if matches!(self.counting, Counting::On(_)) {
-            return self.step_and_count(&step);
+    pub(crate) fn step(&mut self, step: &Step) -> StepOutput {
+        if self.is_counting {
+            return self.step_and_count(step);
         }
-        let failure = match self.ready().and_then(|machine| machine.run(&step)) {
-            Ok(stepped) => return stepped,
+        let failure = match self.ready().and_then(|machine| machine.run(step)) {
+            Ok(output) => return output,
             Err(failure) => failure,
         };
         // An endless step is endless on every machine, and too expensive to repeat.
         match self.machine.take_if(|machine| machine.endless().is_some()) {
-            Some(machine) => self.failed(&step, failure, machine),
-            None => self.step_anew(&step),
+            Some(machine) => self.failed(step, failure, machine),
+            None => self.step_anew(step),
         }
     }
 
     pub(crate) fn begin_counting(&mut self) {
-        let counter = match (mem::replace(&mut self.counting, Counting::Impossible), &self.outline)
-        {
-            (Counting::On(counter) | Counting::Off(counter), _) => Some(counter),
-            (Counting::NotYet, Ok(outline)) => {
-                LineCounter::new(outline, REUSED_BUDGET).map(Box::new)
-            }
-            _ => None,
-        };
-        self.counting = counter.map_or(Counting::Impossible, Counting::On);
+        if let (Counter::NotYet, Ok(outline)) = (&self.counter, &self.outline) {
+            let counter = LineCounter::new(outline, REUSED_BUDGET).map(Box::new);
+            self.counter = counter.map_or(Counter::Impossible, Counter::Ready);
+        }
+        self.is_counting = matches!(self.counter, Counter::Ready(_));
     }
 
     pub(crate) fn end_counting(&mut self) -> Vec<LineCount> {
-        let Counting::On(counter) = &mut self.counting else { return Vec::new() };
-        let counts = counter.take();
-        if let Counting::On(counter) = mem::replace(&mut self.counting, Counting::Impossible) {
-            self.counting = Counting::Off(counter);
+        match (mem::take(&mut self.is_counting), &mut self.counter) {
+            (true, Counter::Ready(counter)) => counter.take(),
+            _ => Vec::new(),
         }
-        counts
     }
 
     fn step_and_count(&mut self, step: &Step) -> StepOutput {
-        let counted = |program: &mut Self| match (&mut program.counting, &program.outline) {
-            (Counting::On(counter), Ok(outline)) => counter.step(outline, step),
+        let counted = |program: &mut Self| match (&mut program.counter, &program.outline) {
+            (Counter::Ready(counter), Ok(outline)) => counter.step(outline, step),
             _ => None,
         };
         counted(self).unwrap_or_else(|| {
             let output = self.step_anew(step);
             // A step that failed only because of the cache succeeds on the counter's fresh machine.
             if output.failed.is_none() && counted(self).is_none() {
-                self.counting = Counting::Impossible;
+                (self.counter, self.is_counting) = (Counter::Impossible, false);
             }
             output
         })
     }
 
     /// Repeats a step with instrumentation and returns its trace, which is empty if that fails.
-    pub(crate) fn follow(
-        &self,
-        memory: Option<&ProgramValue>,
-        context: &Context,
-        event: &Event,
-    ) -> StepTrace {
-        let machine = self.traced(TRACING_BUDGET);
-        machine.and_then(|mut it| it.follow(&Step { memory, context, event })).unwrap_or_default()
+    pub(crate) fn follow(&self, step: &Step) -> StepTrace {
+        self.traced(TRACING_BUDGET).and_then(|mut it| it.follow(step)).unwrap_or_default()
     }
 
     /// Repeats a step, and lists its evaluations. The list is empty if the program can't be instrumented.
-    pub(crate) fn evaluations(
-        &self,
-        memory: Option<&ProgramValue>,
-        context: &Context,
-        event: &Event,
-    ) -> Vec<Evaluation> {
+    pub(crate) fn evaluations(&self, step: &Step) -> Vec<Evaluation> {
         let listed = |outline: &Outline| {
             let (text, sites) = mark_sites(&outline.text)?;
-            let source = InstrumentedSource { text, marks: Vec::new() };
+            let source = InstrumentedSource { text, probes: Vec::new() };
             let mut machine = Machine::new(outline, Some(source), TRACING_BUDGET).ok()?;
-            Some(machine.evaluations(&Step { memory, context, event }, sites))
+            Some(machine.evaluations(step, sites))
         };
         self.outline.as_ref().ok().and_then(listed).unwrap_or_default()
     }
@@ -176,12 +148,12 @@ impl Program {
             }
         };
         match machine.run(step) {
-            Ok(stepped) => {
+            Ok(output) => {
                 if let Ok(outline) = &mut self.outline {
-                    outline.keeps_lists = false;
+                    outline.caches_lists = false;
                 }
                 self.machine = None;
-                stepped
+                output
             }
             Err(failure) => self.failed(step, failure, machine),
         }
@@ -198,7 +170,7 @@ impl Program {
         let mut effects = machine.take_effects();
         effects.retain(|effect| matches!(effect.does, EffectKind::Log(_)));
         effects.truncate(MAX_LOG_LINES);
-        let memory = step.memory.cloned().unwrap_or_else(|| machine.first_memory());
+        let memory = step.memory.cloned().unwrap_or(machine.first_memory);
         StepOutput { memory, effects, failed: Some(failure) }
     }
 
@@ -221,7 +193,7 @@ impl Program {
         if is_slow {
             return Some(Failure { place: placed.place, ..failure.clone() });
         }
-        (machine.problem() == failed.problem()).then_some(placed)
+        (machine.problem == failed.problem).then_some(placed)
     }
 
     fn machine(&self, budget: Budget) -> Result<Machine, Failure> {

@@ -7,9 +7,10 @@ use std::collections::BTreeMap;
 
 use boa_engine::builtins::map::ordered_map::OrderedMap;
 use boa_engine::builtins::set::ordered_set::OrderedSet;
-use boa_engine::vm::SourcePath;
 use boa_engine::{Context as Engine, JsObject, JsValue};
 use kvorum_sim::program::StepTrace;
+
+use crate::node;
 
 /// How deep fields are traced, and the most fields of an object inside the memory. A larger one holds data, such as a store.
 const MAX_DEPTH: usize = 3;
@@ -24,28 +25,28 @@ pub(crate) struct StepTracer {
     /// The memory at the last probe.
     seen: Fields,
     /// The call stack at the last probe, as line numbers.
-    at: Vec<u32>,
-    way: StepTrace,
+    stack: Vec<u32>,
+    trace: StepTrace,
 }
 
 /// Starts tracing a step with this memory.
 pub(crate) fn begin(memory: &JsObject, engine: &mut Engine) {
     let seen = fields_of(memory);
-    let (at, way) = (Vec::new(), StepTrace::default());
-    engine.insert_data(StepTracer { memory: memory.clone(), seen, at, way });
+    let (stack, trace) = (Vec::new(), StepTrace::default());
+    engine.insert_data(StepTracer { memory: memory.clone(), seen, stack, trace });
 }
 
 /// Called by the probe in this line.
 pub(crate) fn pass(line: u32, engine: &mut Engine) {
-    let Some(mut walk) = engine.remove_data::<StepTracer>() else { return };
+    let Some(mut tracer) = engine.remove_data::<StepTracer>() else { return };
     let mut lines = lines(engine);
     match lines.first_mut() {
         Some(first) => *first = line,
         None => lines.push(line),
     }
-    walk.record_changes();
-    walk.at = lines;
-    engine.insert_data(*walk);
+    tracer.record_changes();
+    tracer.stack = lines;
+    engine.insert_data(*tracer);
 }
 
 /// Records the call stack of an effect.
@@ -54,16 +55,16 @@ pub(crate) fn record_effect_lines(engine: &mut Engine) {
         return;
     }
     let lines = lines(engine);
-    if let Some(walk) = engine.host_defined_mut().get_mut::<StepTracer>() {
-        walk.way.effects.push(lines);
+    if let Some(tracer) = engine.host_defined_mut().get_mut::<StepTracer>() {
+        tracer.trace.effects.push(lines);
     }
 }
 
 /// Ends tracing, and returns the trace.
 pub(crate) fn end(engine: &mut Engine) -> Option<StepTrace> {
-    let mut walk = engine.remove_data::<StepTracer>()?;
-    walk.record_changes();
-    Some(walk.way)
+    let mut tracer = engine.remove_data::<StepTracer>()?;
+    tracer.record_changes();
+    Some(tracer.trace)
 }
 
 impl StepTracer {
@@ -85,8 +86,8 @@ impl StepTracer {
             }
         }
         for name in changed {
-            self.way.changes.retain(|(known, _)| **known != *name);
-            self.way.changes.push((name.into(), self.at.clone()));
+            self.trace.changes.retain(|(known, _)| **known != *name);
+            self.trace.changes.push((name.into(), self.stack.clone()));
         }
     }
 }
@@ -134,11 +135,7 @@ fn fields_of(memory: &JsObject) -> Fields {
 
 /// The program's call stack as line numbers, innermost first.
 fn lines(engine: &Engine) -> Vec<u32> {
-    let own = engine.stack_trace().filter_map(|frame| {
-        let place = frame.position();
-        place.position.filter(|_| place.path == SourcePath::None).map(|place| place.line_number())
-    });
-    let mut lines: Vec<u32> = own.collect();
+    let mut lines: Vec<u32> = node::places(engine).map(|(line, _)| line).collect();
     lines.dedup();
     lines
 }

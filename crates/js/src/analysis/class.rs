@@ -7,43 +7,35 @@ use std::ops::ControlFlow;
 
 use boa_engine::ast::expression::Identifier;
 use boa_engine::ast::function::{ClassDeclaration, ClassElement, ClassElementName};
-use boa_engine::ast::property::{MethodDefinitionKind, PropertyName};
+use boa_engine::ast::property::PropertyName;
 use boa_engine::ast::visitor::{VisitWith, Visitor};
 use boa_engine::ast::{Declaration, Script, Spanned, StatementListItem};
 use kvorum_sim::program::Failure;
 
-use super::forbidden::ASYNC;
-use super::place;
-use crate::failure::at;
+use super::forbidden::{ASYNC, is_async};
+use super::{CheckResult, at_span, refuse};
 
 const MEMBERS: &str = "a program's class has only a constructor, fields and methods with plain names: no `extends`, `static` or `#`";
 const NAME: &str =
     "Kvorum makes an object of the class for each node: leave out its name outside of the class";
 
 pub(super) fn check(class: &ClassDeclaration, script: &Script) -> Result<(), Failure> {
-    let refuse = |why: &str| Err(at(Some(place(class.name().span().start())), why));
+    let unsupported = || Err(at_span(class.name().span(), MEMBERS));
     if class.super_ref().is_some() {
-        return refuse(MEMBERS);
+        return unsupported();
     }
     for element in class.elements() {
         let name = match element {
             ClassElement::FieldDefinition(field) => field.name(),
-            ClassElement::MethodDefinition(method) if !method.is_static() => {
-                if matches!(
-                    method.kind(),
-                    MethodDefinitionKind::Async | MethodDefinitionKind::AsyncGenerator
-                ) {
-                    return Err(at(Some(place(method.body().span().start())), ASYNC));
-                }
-                let ClassElementName::PropertyName(name) = method.name() else {
-                    return refuse(MEMBERS);
-                };
-                name
-            }
-            _ => return refuse(MEMBERS),
+            ClassElement::MethodDefinition(method) if !method.is_static() => match method.name() {
+                _ if is_async(method.kind()) => return Err(at_span(method.body().span(), ASYNC)),
+                ClassElementName::PropertyName(name) => name,
+                _ => return unsupported(),
+            },
+            _ => return unsupported(),
         };
         if matches!(name, PropertyName::Computed(_)) {
-            return refuse(MEMBERS);
+            return unsupported();
         }
     }
     script.visit_with(&mut NameUses(class.name())).break_value().map_or(Ok(()), Err)
@@ -55,13 +47,13 @@ struct NameUses(Identifier);
 impl<'ast> Visitor<'ast> for NameUses {
     type BreakTy = Failure;
 
-    fn visit_class_declaration(&mut self, _: &'ast ClassDeclaration) -> ControlFlow<Failure> {
+    fn visit_class_declaration(&mut self, _: &'ast ClassDeclaration) -> CheckResult {
         ControlFlow::Continue(())
     }
 
-    fn visit_identifier(&mut self, node: &'ast Identifier) -> ControlFlow<Failure> {
+    fn visit_identifier(&mut self, node: &'ast Identifier) -> CheckResult {
         match node.sym() == self.0.sym() {
-            true => ControlFlow::Break(at(Some(place(node.span().start())), NAME)),
+            true => refuse(node.span(), NAME),
             false => ControlFlow::Continue(()),
         }
     }

@@ -17,8 +17,8 @@ use boa_engine::ast::expression::operator::binary::{ArithmeticOp, BinaryOp};
 use boa_engine::ast::visitor::{VisitWith, Visitor};
 use kvorum_sim::program::Failure;
 
-use super::Place;
-use super::probes::{index, insert, start};
+use super::probes::{insert, start};
+use super::{Place, index};
 
 /// The name of the setter, and the text that calls it.
 pub(crate) const JOINED: &str = "$joined";

@@ -18,10 +18,7 @@ use boa_engine::ast::visitor::{VisitWith, Visitor};
 use boa_engine::ast::{Script, Span, Spanned};
 use kvorum_sim::program::Failure;
 
-use super::{Place, class, place};
-use crate::failure::at;
-
-type CheckResult = ControlFlow<Failure>;
+use super::{CheckResult, Place, class, place, refuse};
 
 pub(super) const ASYNC: &str =
     "a step can't wait: leave out `async`, and go on when a message or a timer comes";
@@ -47,8 +44,8 @@ impl Rules {
     }
 }
 
-fn refuse(span: Span, why: &str) -> CheckResult {
-    ControlFlow::Break(at(Some(place(span.start())), why))
+pub(super) fn is_async(kind: MethodDefinitionKind) -> bool {
+    matches!(kind, MethodDefinitionKind::Async | MethodDefinitionKind::AsyncGenerator)
 }
 
 impl<'ast> Visitor<'ast> for Rules {
@@ -60,10 +57,8 @@ impl<'ast> Visitor<'ast> for Rules {
     }
 
     fn visit_reg_exp_literal(&mut self, node: &'ast RegExpLiteral) -> CheckResult {
-        refuse(
-            node.span(),
-            "regular expressions may have no end: use `includes`, `indexOf` or `split`",
-        )
+        let why = "regular expressions may have no end: use `includes`, `indexOf` or `split`";
+        refuse(node.span(), why)
     }
 
     fn visit_literal(&mut self, node: &'ast Literal) -> CheckResult {
@@ -134,8 +129,7 @@ impl<'ast> Visitor<'ast> for Rules {
         &mut self,
         node: &'ast ObjectMethodDefinition,
     ) -> CheckResult {
-        if matches!(node.kind(), MethodDefinitionKind::Async | MethodDefinitionKind::AsyncGenerator)
-        {
+        if is_async(node.kind()) {
             return refuse(node.body().span(), ASYNC);
         }
         node.visit_with(self)

@@ -17,20 +17,13 @@ use std::ops::ControlFlow;
 use std::rc::Rc;
 
 use boa_engine::Source;
-use boa_engine::ast::declaration::{
-    Binding, Declaration, LexicalDeclaration, Variable, VariableList,
-};
-use boa_engine::ast::expression::Expression;
-use boa_engine::ast::operations::bound_names;
 use boa_engine::ast::scope::Scope;
-use boa_engine::ast::statement::Statement;
-use boa_engine::ast::{Position, Script, Spanned, StatementListItem};
+use boa_engine::ast::{Position, Script, Span};
 use boa_engine::interner::{Interner, ToInternedString};
 use boa_engine::parser::{Error, Parser};
 use kvorum_sim::program::Failure;
 
-use self::forbidden::{CLASS, Rules};
-use self::top_level::TopLevelChecker;
+use self::forbidden::Rules;
 use crate::failure::at;
 
 pub(crate) use self::concatenation::{JOINED, restore};
@@ -51,14 +44,17 @@ pub(crate) struct Outline {
     pub(crate) constants: Vec<String>,
     /// Whether the long lists of a memory may be frozen between two steps. Only a program that catches errors could
     /// notice.
-    pub(crate) keeps_lists: bool,
+    pub(crate) caches_lists: bool,
     /// A mistake that keeps a new program from starting. Recorded runs with it still play.
     pub(crate) flaw: Option<Failure>,
     /// Where its functions begin.
     functions: Vec<Place>,
 }
 
-type Place = (u32, u32);
+/// A line and a column, counted from 1.
+pub(crate) type Place = (u32, u32);
+
+type CheckResult = ControlFlow<Failure>;
 
 impl Outline {
     /// Whether a position is missing or only points to the start of a function.
@@ -81,7 +77,7 @@ pub(crate) fn read(text: &str) -> Result<Outline, Failure> {
     if let ControlFlow::Break(failure) = rules.check(&script) {
         return Err(failure);
     }
-    let constants = outside(&script, &interner)?;
+    let constants = top_level::check(&script, &interner)?;
     let measured = concatenation::measured(text, &script);
     // The engine's positions are not always right. Use the instrumented source only if it parses to the same program.
     let written = script.to_interned_string(&interner);
@@ -100,7 +96,7 @@ pub(crate) fn read(text: &str) -> Result<Outline, Failure> {
         text: class.map_or_else(|| text.into(), |name| format!("{text}\n;{name}").into()),
         constants,
         flaw: redeclarations::declared_twice(&script, &interner),
-        keeps_lists: !rules.catches,
+        caches_lists: !rules.catches,
         functions: rules.functions,
     })
 }
@@ -111,87 +107,19 @@ fn parse(text: &str, interner: &mut Interner) -> Result<Script, Error> {
     parser.parse_script(&Scope::new_global(), interner)
 }
 
-/// Checks the top-level statements. Returns the names of the constants.
-fn outside(script: &Script, interner: &Interner) -> Result<Vec<String>, Failure> {
-    let mut outside = TopLevelChecker::new(interner);
-    let (mut constants, mut objects) = (Vec::new(), 0);
-    let class = class::of(script);
-    class.map_or(Ok(()), |class| class::check(class, script))?;
-    for item in script.statements().statements() {
-        let checked = match item {
-            StatementListItem::Declaration(declaration) => match &**declaration {
-                Declaration::Lexical(declaration @ LexicalDeclaration::Const(_)) => {
-                    let names = bound_names(declaration);
-                    constants.extend(
-                        names.iter().map(|name| interner.resolve_expect(*name).to_string()),
-                    );
-                    outside.check_constants(declaration)
-                }
-                Declaration::FunctionDeclaration(_)
-                | Declaration::GeneratorDeclaration(_)
-                | Declaration::ClassDeclaration(_) => {
-                    continue;
-                }
-                Declaration::Lexical(other) => {
-                    return Err(variable(other.variable_list(), interner));
-                }
-                _ => return Err(at(None, OUTSIDE)),
-            },
-            StatementListItem::Statement(statement) => match &**statement {
-                Statement::Empty => continue,
-                Statement::Expression(Expression::Literal(_)) => continue,
-                Statement::Expression(expression) => {
-                    let inner = without_parentheses(expression);
-                    if !matches!(inner, Expression::ObjectLiteral(_)) {
-                        return Err(at(Some(place(expression.span().start())), OUTSIDE));
-                    }
-                    objects += 1;
-                    outside.check_program(inner)
-                }
-                Statement::Var(variables) => return Err(variable(&variables.0, interner)),
-                _ => return Err(at(None, OUTSIDE)),
-            },
-        };
-        if let ControlFlow::Break(failure) = checked {
-            return Err(failure);
-        }
-    }
-    if let Some(class) = class {
-        let beside = at(Some(place(class.name().span().start())), CLASS);
-        return if objects == 0 { Ok(constants) } else { Err(beside) };
-    }
-    match objects {
-        0 => Err(crate::failure::no_object()),
-        1 => Ok(constants),
-        _ => Err(at(None, "a program has one object in parentheses, and this text has several")),
-    }
-}
-
-/// A variable outside of the object would be shared by all nodes, and survive their crashes.
-fn variable(variables: &VariableList, interner: &Interner) -> Failure {
-    let first = variables.as_ref().first();
-    let (name, place) = match first.map(Variable::binding) {
-        Some(Binding::Identifier(name)) => {
-            (interner.resolve_expect(name.sym()).to_string(), Some(place(name.span().start())))
-        }
-        _ => ("name".to_owned(), None),
-    };
-    let why = format!(
-        "`{name}` would change for all nodes at once: use `const`, or a field of the object, `this.{name}`"
-    );
-    at(place, why)
-}
-
-const OUTSIDE: &str =
-    "outside of the object in parentheses, ({ … }), there can only be constants and functions";
-
-fn without_parentheses(expression: &Expression) -> &Expression {
-    match expression {
-        Expression::Parenthesized(inner) => without_parentheses(inner.expression()),
-        other => other,
-    }
-}
-
 fn place(position: Position) -> Place {
     (position.line_number(), position.column_number())
+}
+
+/// Converts a line or column, which counts from 1, to an index.
+pub(crate) fn index(from_one: u32) -> usize {
+    (from_one as usize).saturating_sub(1)
+}
+
+fn at_span(span: Span, why: &str) -> Failure {
+    at(Some(place(span.start())), why)
+}
+
+fn refuse(span: Span, why: &str) -> CheckResult {
+    ControlFlow::Break(at_span(span, why))
 }

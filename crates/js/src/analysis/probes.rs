@@ -19,7 +19,7 @@ use boa_engine::ast::statement::{
 use boa_engine::ast::visitor::{VisitWith, Visitor};
 use boa_engine::interner::Interner;
 
-use super::{Place, parse, place};
+use super::{Place, index, parse, place};
 
 /// The name of the probe function, chosen so that no program uses it by accident.
 pub(crate) const NOTE: &str = "$at";
@@ -27,7 +27,7 @@ pub(crate) const NOTE: &str = "$at";
 /// An instrumented source, and the position of each of its probes.
 pub(crate) struct InstrumentedSource {
     pub(crate) text: String,
-    pub(crate) marks: Vec<Probe>,
+    pub(crate) probes: Vec<Probe>,
 }
 
 #[derive(Clone, Debug)]
@@ -51,10 +51,10 @@ fn instrument(text: &str, probes_branches: bool) -> Option<InstrumentedSource> {
     let script = parse(text, &mut Interner::default()).ok()?;
     let lines = text.split('\n').map(|line| line.chars().collect()).collect();
     let mut tracer =
-        Tracer { lines, marks: Vec::new(), added: Vec::new(), statement: None, probes_branches };
+        Tracer { lines, probes: Vec::new(), added: Vec::new(), statement: None, probes_branches };
     // This visitor never breaks.
     let _ = script.visit_with(&mut tracer);
-    Some(InstrumentedSource { text: insert(text, tracer.added), marks: tracer.marks })
+    Some(InstrumentedSource { text: insert(text, tracer.added), probes: tracer.probes })
 }
 
 /// Inserts snippets at their positions.
@@ -77,7 +77,7 @@ pub(super) fn insert(text: &str, mut added: Vec<(Place, String)>) -> String {
 
 struct Tracer {
     lines: Vec<Vec<char>>,
-    marks: Vec<Probe>,
+    probes: Vec<Probe>,
     /// The snippets to insert, with their positions.
     added: Vec<(Place, String)>,
     /// The start of the current statement, which already has a probe.
@@ -92,30 +92,29 @@ impl Tracer {
         if self.statement == Some(begin) {
             return;
         }
-        let mark = self.mark(begin, object);
-        self.added.push((begin, format!("({NOTE}({mark}), ")));
+        let probe = self.probe(begin, object);
+        self.added.push((begin, format!("({NOTE}({probe}), ")));
         self.added.push((end, ")".to_owned()));
     }
 
-    fn mark(&mut self, place: Place, object: &Expression) -> usize {
+    fn probe(&mut self, place: Place, object: &Expression) -> usize {
         let object = self.text(start(object), self.end(object));
-        self.marks.push(Probe { place, object });
-        self.marks.len() - 1
+        self.probes.push(Probe { place, object });
+        self.probes.len() - 1
     }
 
     /// Where an expression ends. The engine's spans leave out the last bracket of `list[0]`.
     fn end(&self, expression: &Expression) -> Place {
-        match expression {
+        let field = match expression {
             Expression::Binary(binary) => return self.end(binary.rhs()),
             Expression::Unary(unary) => return self.end(unary.target()),
             Expression::Conditional(conditional) => return self.end(conditional.if_false()),
-            _ => {}
-        }
-        let (line, column) = place(expression.span().end());
-        let Expression::PropertyAccess(PropertyAccess::Simple(access)) = expression else {
-            return (line, column);
+            Expression::PropertyAccess(PropertyAccess::Simple(access)) => Some(access.field()),
+            _ => None,
         };
-        let PropertyAccessField::Expr(field) = access.field() else { return (line, column) };
+        let Some(PropertyAccessField::Expr(field)) = field else {
+            return place(expression.span().end());
+        };
         let (line, column) = self.end(field);
         let bracket = self.lines.get(index(line)).and_then(|line| {
             (column..)
@@ -131,11 +130,6 @@ impl Tracer {
         let part = line.and_then(|line| line.get(index(begin.1)..index(end.1)));
         part.unwrap_or_default().iter().collect()
     }
-}
-
-/// Converts a line or column, which counts from 1, to an index.
-pub(super) fn index(from_one: u32) -> usize {
-    usize::try_from(from_one).unwrap_or(usize::MAX).saturating_sub(1)
 }
 
 /// Where an expression begins. The engine's spans of calls begin with their parenthesis.
@@ -168,8 +162,8 @@ impl<'ast> Visitor<'ast> for Tracer {
                 Expression::Call(call) => object(call),
                 other => other,
             };
-            let mark = self.mark(begin, object);
-            self.added.push((begin, format!("{NOTE}({mark}), ")));
+            let probe = self.probe(begin, object);
+            self.added.push((begin, format!("{NOTE}({probe}), ")));
             self.statement = Some(begin);
         }
         node.visit_with(self)
@@ -192,8 +186,8 @@ impl<'ast> Visitor<'ast> for Tracer {
             AssignTarget::Access(PropertyAccess::Simple(access)) => access.target(),
             _ => node.rhs(),
         };
-        let mark = self.mark(start(target), target);
-        self.added.push((begin, format!("{NOTE}({mark}, ")));
+        let probe = self.probe(start(target), target);
+        self.added.push((begin, format!("{NOTE}({probe}, ")));
         let next = node.visit_with(self);
         self.added.push((end, ")".to_owned()));
         next
@@ -203,20 +197,20 @@ impl<'ast> Visitor<'ast> for Tracer {
     fn visit_if(&mut self, node: &'ast If) -> Next {
         let first = self.added.len();
         self.visit_expression(node.cond())?;
-        let marks = self.marks.len();
+        let probes = self.probes.len();
         self.visit_statement(node.body())?;
-        if self.probes_branches && self.marks.len() == marks {
+        if self.probes_branches && self.probes.len() == probes {
             let (begin, end) = (start(node.cond()), self.end(node.cond()));
-            let mark = self.mark(begin, node.cond());
+            let probe = self.probe(begin, node.cond());
             self.added.insert(first, (begin, "(".to_owned()));
-            self.added.push((end, format!(") && {NOTE}({mark}, true)")));
+            self.added.push((end, format!(") && {NOTE}({probe}, true)")));
         }
         node.else_node().map_or(Next::Continue(()), |other| self.visit_statement(other))
     }
 
     /// `new a.b()` is not a call of `a.b`.
     fn visit_new(&mut self, node: &'ast New) -> Next {
-        node.arguments().iter().try_for_each(|given| self.visit_expression(given))
+        node.arguments().iter().try_for_each(|arg| self.visit_expression(arg))
     }
 
     fn visit_variable(&mut self, node: &'ast Variable) -> Next {

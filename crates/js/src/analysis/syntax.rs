@@ -1,11 +1,13 @@
 //! Explains syntax errors, and recognizes the most common mistakes behind them.
 
+use std::mem;
+
 use boa_engine::interner::Interner;
 use boa_engine::parser::Error;
 use boa_engine::parser::lexer::error::Error as LexError;
 use kvorum_sim::program::Failure;
 
-use super::{Place, parse, place};
+use super::{Place, index, parse, place};
 use crate::failure::{at, position};
 
 /// The maximum nesting depth of brackets: the parser recurses for each level.
@@ -50,8 +52,8 @@ pub(super) fn explain(text: &str, error: &Error) -> Failure {
 /// The closing `)` or `]` of the innermost bracket that is open at a position.
 fn unclosed(text: &str, (line, column): Place) -> Option<&'static str> {
     let mut lines = text.split_inclusive('\n');
-    let mut before: String = lines.by_ref().take(line.saturating_sub(1) as usize).collect();
-    before.extend(lines.next()?.chars().take(column.saturating_sub(1) as usize));
+    let mut before: String = lines.by_ref().take(index(line)).collect();
+    before.extend(lines.next()?.chars().take(index(column)));
     match brackets(&before).last()? {
         ('(', _) => Some("`)`"),
         ('[', _) => Some("`]`"),
@@ -94,20 +96,13 @@ fn brackets(text: &str) -> Vec<(char, usize)> {
     while let Some((start, letter)) = rest.next() {
         match letter {
             '(' | '[' | '{' => open.push((letter, start)),
-            ')' | ']' | '}' => {
-                open.pop();
-            }
+            ')' | ']' | '}' => _ = open.pop(),
             '/' if rest.next_if(|(_, next)| *next == '/').is_some() => {
                 while rest.next_if(|(_, next)| *next != '\n').is_some() {}
             }
             '/' if rest.next_if(|(_, next)| *next == '*').is_some() => {
                 let mut last = ' ';
-                for (_, next) in rest.by_ref() {
-                    if (last, next) == ('*', '/') {
-                        break;
-                    }
-                    last = next;
-                }
+                rest.find(|(_, next)| (mem::replace(&mut last, *next), *next) == ('*', '/'));
             }
             '"' | '\'' | '`' => {
                 while let Some((_, next)) = rest.next() {

@@ -3,47 +3,93 @@
 
 use std::ops::ControlFlow;
 
-use boa_engine::ast::declaration::LexicalDeclaration;
+use boa_engine::ast::declaration::{
+    Binding, Declaration, LexicalDeclaration, Variable, VariableList,
+};
 use boa_engine::ast::expression::access::{PropertyAccess, PropertyAccessField};
 use boa_engine::ast::expression::literal::ObjectMethodDefinition;
 use boa_engine::ast::expression::{Call, Expression, New, Optional, TaggedTemplate};
 use boa_engine::ast::function::{ArrowFunction, FunctionExpression, GeneratorExpression};
-use boa_engine::ast::operations::{ContainsSymbol, contains};
+use boa_engine::ast::operations::{ContainsSymbol, bound_names, contains};
 use boa_engine::ast::property::{MethodDefinitionKind, PropertyName};
 use boa_engine::ast::visitor::{VisitWith, Visitor};
-use boa_engine::ast::{Span, Spanned};
+use boa_engine::ast::{Script, Spanned, Statement, StatementListItem};
 use boa_engine::interner::Interner;
 use kvorum_sim::program::Failure;
 
-use super::place;
-use crate::failure::at;
+use super::forbidden::CLASS;
+use super::{CheckResult, at_span, class, place, refuse};
+use crate::failure::{at, no_object};
 
-type CheckResult = ControlFlow<Failure>;
+const OUTSIDE: &str =
+    "outside of the object in parentheses, ({ … }), there can only be constants and functions";
 
 const RUNS: &str = "nothing of a program runs before its node starts: call this in `start`, or write the result here";
 
+/// Checks the top-level statements. Returns the names of the constants.
+pub(super) fn check(script: &Script, interner: &Interner) -> Result<Vec<String>, Failure> {
+    let (mut constants, mut objects) = (Vec::new(), 0);
+    let class = class::of(script);
+    class.map_or(Ok(()), |class| class::check(class, script))?;
+    for item in script.statements().statements() {
+        let checked = match item {
+            StatementListItem::Declaration(declaration) => match &**declaration {
+                Declaration::Lexical(declaration @ LexicalDeclaration::Const(_)) => {
+                    let names = bound_names(declaration).into_iter();
+                    constants.extend(names.map(|name| interner.resolve_expect(name).to_string()));
+                    declaration.visit_with(&mut TopLevelChecker { interner, in_program: false })
+                }
+                Declaration::FunctionDeclaration(_)
+                | Declaration::GeneratorDeclaration(_)
+                | Declaration::ClassDeclaration(_) => continue,
+                Declaration::Lexical(it) => return Err(variable(it.variable_list(), interner)),
+                _ => return Err(at(None, OUTSIDE)),
+            },
+            StatementListItem::Statement(statement) => match &**statement {
+                Statement::Empty | Statement::Expression(Expression::Literal(_)) => continue,
+                Statement::Expression(expression) => {
+                    let object @ Expression::ObjectLiteral(_) = expression.flatten() else {
+                        return Err(at_span(expression.span(), OUTSIDE));
+                    };
+                    objects += 1;
+                    object.visit_with(&mut TopLevelChecker { interner, in_program: true })
+                }
+                Statement::Var(variables) => return Err(variable(&variables.0, interner)),
+                _ => return Err(at(None, OUTSIDE)),
+            },
+        };
+        checked.break_value().map_or(Ok(()), Err)?;
+    }
+    match (class, objects) {
+        (Some(_), 0) | (None, 1) => Ok(constants),
+        (Some(class), _) => Err(at_span(class.name().span(), CLASS)),
+        (None, 0) => Err(no_object()),
+        _ => Err(at(None, "a program has one object in parentheses, and this text has several")),
+    }
+}
+
+/// A variable outside of the object would be shared by all nodes, and survive their crashes.
+fn variable(variables: &VariableList, interner: &Interner) -> Failure {
+    let (name, place) = match variables.as_ref().first().map(Variable::binding) {
+        Some(Binding::Identifier(name)) => {
+            (interner.resolve_expect(name.sym()).to_string(), Some(place(name.span().start())))
+        }
+        _ => ("name".to_owned(), None),
+    };
+    let why = format!(
+        "`{name}` would change for all nodes at once: use `const`, or a field of the object, `this.{name}`"
+    );
+    at(place, why)
+}
+
 /// Visits all code that is outside of functions.
-pub(super) struct TopLevelChecker<'a> {
+struct TopLevelChecker<'a> {
     interner: &'a Interner,
     /// Whether the visitor is inside the program's object, whose functions nothing calls yet.
     in_program: bool,
 }
 
-impl<'a> TopLevelChecker<'a> {
-    pub(super) fn new(interner: &'a Interner) -> Self {
-        Self { interner, in_program: false }
-    }
-
-    pub(super) fn check_constants(&mut self, constants: &LexicalDeclaration) -> CheckResult {
-        self.in_program = false;
-        constants.visit_with(self)
-    }
-
-    pub(super) fn check_program(&mut self, object: &Expression) -> CheckResult {
-        self.in_program = true;
-        object.visit_with(self)
-    }
-
+impl TopLevelChecker<'_> {
     /// Whether `function` is a built-in that can't call back into the program.
     fn is_harmless(&self, function: &Expression) -> bool {
         let name = |sym| self.interner.resolve_expect(sym).to_string();
@@ -66,10 +112,6 @@ impl<'a> TopLevelChecker<'a> {
             _ => false,
         }
     }
-}
-
-fn refuse(span: Span, why: &str) -> CheckResult {
-    ControlFlow::Break(at(Some(place(span.start())), why))
 }
 
 impl<'ast> Visitor<'ast> for TopLevelChecker<'_> {
@@ -104,21 +146,18 @@ impl<'ast> Visitor<'ast> for TopLevelChecker<'_> {
     }
 
     fn visit_property_name(&mut self, node: &'ast PropertyName) -> CheckResult {
-        match node {
+        let name = match node {
             PropertyName::Computed(name) => {
-                refuse(name.span(), "write the name of the field itself")
+                return refuse(name.span(), "write the name of the field itself");
             }
-            PropertyName::Literal(name) => {
-                let text = self.interner.resolve_expect(name.sym()).to_string();
-                // JavaScript would call these implicitly.
-                if ["toJSON", "toString", "valueOf"].contains(&&*text) {
-                    return refuse(
-                        name.span(),
-                        "this name has a meaning in JavaScript: take another one",
-                    );
-                }
-                ControlFlow::Continue(())
+            PropertyName::Literal(name) => name,
+        };
+        match &*self.interner.resolve_expect(name.sym()).to_string() {
+            // JavaScript would call these implicitly.
+            "toJSON" | "toString" | "valueOf" => {
+                refuse(name.span(), "this name has a meaning in JavaScript: take another one")
             }
+            _ => ControlFlow::Continue(()),
         }
     }
 
@@ -133,7 +172,7 @@ impl<'ast> Visitor<'ast> for TopLevelChecker<'_> {
         if !self.is_harmless(node.constructor()) {
             return refuse(node.span(), RUNS);
         }
-        node.arguments().iter().try_for_each(|given| self.visit_expression(given))
+        node.arguments().iter().try_for_each(|arg| self.visit_expression(arg))
     }
 
     fn visit_optional(&mut self, node: &'ast Optional) -> CheckResult {

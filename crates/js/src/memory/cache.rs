@@ -33,10 +33,10 @@ impl CachedMemory {
     /// Makes the object of a memory.
     pub(crate) fn new(
         plain: ProgramValue,
-        kinds: &Prototypes,
+        prototypes: &Prototypes,
         engine: &mut Engine,
     ) -> JsResult<Self> {
-        let object = write_fields(&plain, kinds.program.clone(), engine)?;
+        let object = write_fields(&plain, prototypes.program.clone(), engine)?;
         Ok(Self { object, plain, lists: Lists::default() })
     }
 
@@ -56,13 +56,13 @@ impl CachedMemory {
     /// Reads the memory after a step. Returns whether the object can be reused for the next step.
     pub(crate) fn read(
         &mut self,
-        kinds: &Prototypes,
-        keeps_lists: bool,
+        prototypes: &Prototypes,
+        caches_lists: bool,
         engine: &mut Engine,
     ) -> Result<bool, ValueError> {
         self.lists = engine.remove_data::<Lists>().map(|lists| *lists).unwrap_or_default();
-        self.lists.begin(keeps_lists);
-        let mut reader = Reader::new(kinds, SizeLimit::Memory, engine);
+        self.lists.begin(caches_lists);
+        let mut reader = Reader::new(prototypes, SizeLimit::Memory, engine);
         reader.lists = Some(&mut self.lists);
         self.plain = reader.value(&self.object.clone().into(), Some(&self.plain))?;
         Ok(reader.was_plain())
@@ -74,7 +74,7 @@ impl CachedMemory {
 pub(super) struct Lists {
     last: Vec<List>,
     read: Vec<List>,
-    keeps: bool,
+    caches: bool,
     last_maps: Vec<Map>,
     read_maps: Vec<Map>,
 }
@@ -96,7 +96,7 @@ impl Map {
     fn same(&self, object: &JsObject, map: &OrderedMap<JsValue>, engine: &Engine) -> usize {
         let has_only_grown = engine
             .get_data::<StepState>()
-            .is_some_and(|now| !now.rewritten.contains(&address(object)));
+            .is_some_and(|state| !state.rewritten.contains(&address(object)));
         if has_only_grown && !self.has_objects && self.object.as_ref() == Some(object) {
             return self.entries.len();
         }
@@ -160,12 +160,12 @@ impl Lists {
     /// The length from which a list counts as long. Below it, freezing costs more than it saves.
     const LONG: usize = 32;
 
-    fn begin(&mut self, keeps: bool) {
+    fn begin(&mut self, caches: bool) {
         self.last = mem::take(&mut self.read);
         self.last.reverse();
         self.last_maps = mem::take(&mut self.read_maps);
         self.last_maps.reverse();
-        self.keeps = keeps;
+        self.caches = caches;
     }
 
     /// Reserves the slot of the next long list, and returns it with that list's previous state. A list comes before the
@@ -175,12 +175,12 @@ impl Lists {
         (self.read.len() - 1, self.last.pop().unwrap_or_default())
     }
 
-    pub(super) fn keeps(&self, items: &[JsValue]) -> bool {
-        self.keeps && Self::is_worth_keeping(items)
+    pub(super) fn caches(&self, items: &[JsValue]) -> bool {
+        self.caches && Self::is_worth_caching(items)
     }
 
     /// True for long lists, and for Raft logs of any length, whose entries hardly ever change.
-    pub(super) fn is_worth_keeping(items: &[JsValue]) -> bool {
+    pub(super) fn is_worth_caching(items: &[JsValue]) -> bool {
         let is_entry =
             |item: JsObject| item.borrow().properties().contains_key(&js_string!("term").into());
         Self::is_long(items.len())

@@ -1,7 +1,5 @@
 //! The error for a value that is not plain data.
 
-use std::fmt::Write as _;
-
 use super::SizeLimit;
 
 /// How many segments of a path are shown. The path into a cycle is as long as the depth limit.
@@ -12,7 +10,7 @@ const MAX_PATH_SEGMENTS: usize = 6;
 pub(crate) struct ValueError {
     why: ValueErrorKind,
     /// The path to the value, innermost first: `.op`, `[3]`, `.log`.
-    way: Vec<String>,
+    path: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,36 +28,34 @@ pub(crate) enum ValueErrorKind {
 impl ValueError {
     /// The name of the outermost field of the path.
     pub(crate) fn field(&self) -> Option<&str> {
-        self.way.last().and_then(|part| part.strip_prefix('.'))
+        self.path.last().and_then(|part| part.strip_prefix('.'))
     }
 
     /// Adds an enclosing segment to the path.
     pub(super) fn within(mut self, part: String) -> Self {
-        self.way.push(part);
+        self.path.push(part);
         self
     }
 
     /// The kind of value, such as `a function`.
     pub(crate) fn kind(&self) -> &'static str {
         match self.why {
-            ValueErrorKind::Is(kind) if self.way.is_empty() => kind,
+            ValueErrorKind::Is(kind) if self.path.is_empty() => kind,
             _ => "an object",
         }
     }
 
     /// ```this.log[3].check` is a function``, with what to write instead. `root` is the name of the whole.
     pub(crate) fn sentence(&self, root: &str) -> String {
-        let mut way: String =
-            self.way.iter().rev().take(MAX_PATH_SEGMENTS).map(String::as_str).collect();
-        if self.way.len() > MAX_PATH_SEGMENTS {
-            way.push('…');
+        let mut path: String =
+            self.path.iter().rev().take(MAX_PATH_SEGMENTS).map(String::as_str).collect();
+        if self.path.len() > MAX_PATH_SEGMENTS {
+            path.push('…');
         }
-        let mut sentence = format!("`{root}{way}` ");
         let end = match self.why {
-            ValueErrorKind::Is(kind) => {
-                let rest = "texts, numbers, lists, objects, Map and Set can be kept and sent";
-                return format!("{sentence}is {kind}: {rest}");
-            }
+            ValueErrorKind::Is(kind) => &format!(
+                "is {kind}: texts, numbers, lists, objects, Map and Set can be kept and sent"
+            ),
             ValueErrorKind::Undefined => {
                 "is undefined: check the names that it came from, or write null"
             }
@@ -71,19 +67,16 @@ impl ValueError {
             ValueErrorKind::HalfLetter => {
                 "has half of a letter in it: letters such as 😀 count as two"
             }
-            ValueErrorKind::Large(largest) => {
-                let millions = largest.bytes() / 1_000_000;
-                // Writing to a `String` can't fail.
-                let _ = write!(sentence, "is larger than {millions} MB");
-                return sentence;
+            ValueErrorKind::Large(limit) => {
+                &format!("is larger than {} MB", limit.bytes() / 1_000_000)
             }
         };
-        sentence + end
+        format!("`{root}{path}` {end}")
     }
 }
 
 impl From<ValueErrorKind> for ValueError {
     fn from(why: ValueErrorKind) -> Self {
-        Self { why, way: Vec::new() }
+        Self { why, path: Vec::new() }
     }
 }

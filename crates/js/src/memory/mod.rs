@@ -59,25 +59,16 @@ impl SizeLimit {
     }
 }
 
-/// Reads the first memory of a node.
-pub(crate) fn read(
-    object: &JsObject,
-    kinds: &Prototypes,
-    engine: &mut Engine,
-) -> Result<ProgramValue, ValueError> {
-    read_value(&object.clone().into(), kinds, SizeLimit::Memory, engine).0
-}
-
 /// Reads a value without changing it. Also returns its size, as far as it was read.
 pub(crate) fn read_value(
     value: &JsValue,
-    kinds: &Prototypes,
-    largest: SizeLimit,
+    prototypes: &Prototypes,
+    limit: SizeLimit,
     engine: &mut Engine,
 ) -> (Result<ProgramValue, ValueError>, usize) {
-    let mut reader = Reader::new(kinds, largest, engine);
+    let mut reader = Reader::new(prototypes, limit, engine);
     let read = reader.value(value, None);
-    (read, reader.size.min(largest.bytes()))
+    (read, reader.size.min(limit.bytes()))
 }
 
 /// Converts a JavaScript string to UTF-8. Fails if it contains an unpaired surrogate.

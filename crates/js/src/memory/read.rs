@@ -22,33 +22,38 @@ const OBJECT_BYTES: usize = 64;
 type ReadResult<T = ProgramValue> = Result<T, ValueError>;
 
 type Field = (Arc<str>, ProgramValue);
+type Entry = (ProgramValue, ProgramValue);
 
 /// Reads one value recursively. Parts that equal the previous value share its allocations.
 pub(super) struct Reader<'a> {
     pub(super) engine: &'a mut Engine,
-    kinds: &'a Prototypes,
-    largest: SizeLimit,
+    prototypes: &'a Prototypes,
+    limit: SizeLimit,
     pub(super) depth: usize,
     /// About as many bytes as JSON would take.
     pub(super) size: usize,
     /// The cached lists from the previous read; `None` unless the value is a memory that will be cached.
     pub(super) lists: Option<&'a mut Lists>,
     /// The addresses of the objects seen so far, to detect shared references.
-    met: Vec<usize>,
+    addresses: Vec<usize>,
     /// Whether some object would behave differently if the value were rebuilt from plain data.
     is_special: bool,
 }
 
 impl<'a> Reader<'a> {
-    pub(super) fn new(kinds: &'a Prototypes, largest: SizeLimit, engine: &'a mut Engine) -> Self {
-        let (met, is_special) = (Vec::new(), false);
-        Self { engine, kinds, largest, depth: 0, size: 0, lists: None, met, is_special }
+    pub(super) fn new(
+        prototypes: &'a Prototypes,
+        limit: SizeLimit,
+        engine: &'a mut Engine,
+    ) -> Self {
+        let (addresses, is_special) = (Vec::new(), false);
+        Self { engine, prototypes, limit, depth: 0, size: 0, lists: None, addresses, is_special }
     }
 
     /// Whether the value behaves exactly like one that is rebuilt from the data that was read.
     pub(super) fn was_plain(mut self) -> bool {
-        self.met.sort_unstable();
-        !self.is_special && self.met.windows(2).all(|pair| pair[0] != pair[1])
+        self.addresses.sort_unstable();
+        !self.is_special && self.addresses.windows(2).all(|pair| pair[0] != pair[1])
     }
 
     pub(super) fn value(&mut self, value: &JsValue, before: Option<&ProgramValue>) -> ReadResult {
@@ -82,35 +87,35 @@ impl<'a> Reader<'a> {
 
     pub(super) fn count(&mut self, bytes: usize) -> ReadResult<()> {
         self.size += bytes;
-        if self.size > self.largest.bytes() {
-            return Err(ValueErrorKind::Large(self.largest).into());
+        if self.size > self.limit.bytes() {
+            return Err(ValueErrorKind::Large(self.limit).into());
         }
         Ok(())
     }
 
     fn object(&mut self, object: &JsObject, before: Option<&ProgramValue>) -> ReadResult {
         if self.lists.is_some() {
-            self.meet(object);
+            self.note_address(object);
         }
         let parent = object.prototype();
         let is =
             |kind: &JsObject| parent.as_ref().is_some_and(|parent| JsObject::equals(parent, kind));
-        if object.is_array() && is(&self.kinds.list) {
+        if object.is_array() && is(&self.prototypes.list) {
             return self.list(object, before);
         }
-        if object.is_ordinary() && (is(&self.kinds.object) || is(&self.kinds.program)) {
+        if object.is_ordinary() && (is(&self.prototypes.object) || is(&self.prototypes.program)) {
             return self.record(object, before);
         }
         if object.is_ordinary() && parent.is_none() {
             self.is_special = true;
             return self.record(object, before);
         }
-        if is(&self.kinds.map)
+        if is(&self.prototypes.map)
             && let Some(map) = object.downcast_ref::<OrderedMap<JsValue>>()
         {
             return self.map(object, &map, before);
         }
-        if is(&self.kinds.set)
+        if is(&self.prototypes.set)
             && let Some(set) = object.downcast_ref::<OrderedSet>()
         {
             return self.set(&set, before);
@@ -120,17 +125,15 @@ impl<'a> Reader<'a> {
     }
 
     /// Records an object's address, to detect shared references.
-    fn meet(&mut self, object: &JsObject) {
+    fn note_address(&mut self, object: &JsObject) {
         // A frozen object is a constant of the program, or was an element of a cached list.
         self.is_special |= !object.is_extensible(self.engine).unwrap_or_default();
-        self.met.push(address(object));
+        self.addresses.push(address(object));
     }
 
     fn record(&mut self, object: &JsObject, before: Option<&ProgramValue>) -> ReadResult {
-        let old = match before {
-            Some(ProgramValue::Record(fields)) => &**fields,
-            _ => &[],
-        };
+        let before =
+            if let Some(ProgramValue::Record(fields)) = before { Some(fields) } else { None };
         let has_indexes = object.borrow().properties().index_property_keys().next().is_some();
         let keys = match has_indexes {
             true => object.own_property_keys(self.engine).unwrap_or_default(),
@@ -147,15 +150,15 @@ impl<'a> Reader<'a> {
                 }
             };
             let within =
-                |refused: ValueError| refused.within(format!(".{}", name.to_std_string_lossy()));
+                |error: ValueError| error.within(format!(".{}", name.to_std_string_lossy()));
             let Some(value) = property.as_ref().and_then(|property| property.value()) else {
                 return Err(within(ValueErrorKind::Is("calculated by a function").into()));
             };
             if value.is_undefined() {
-                self.forget(object, key);
+                self.delete_undefined(object, key);
                 continue;
             }
-            let old = old.get(fields.len());
+            let old = before.and_then(|before| before.get(fields.len()));
             self.count(name.len() + 4)?;
             let shared = share(&name, old.map(|(name, _)| name))?;
             let old = old.filter(|(name, _)| Arc::ptr_eq(name, &shared));
@@ -163,19 +166,12 @@ impl<'a> Reader<'a> {
             fields.push((shared, value));
         }
         let same =
-            |(old, new): (&Field, &Field)| Arc::ptr_eq(&old.0, &new.0) && is_same(&old.1, &new.1);
-        Ok(ProgramValue::Record(match before {
-            Some(ProgramValue::Record(old))
-                if old.len() == fields.len() && old.iter().zip(&fields).all(same) =>
-            {
-                Arc::clone(old)
-            }
-            _ => fields.into(),
-        }))
+            |old: &Field, new: &Field| Arc::ptr_eq(&old.0, &new.0) && is_same(&old.1, &new.1);
+        Ok(ProgramValue::Record(share_all(fields, before, same)))
     }
 
     /// Deletes an `undefined` field, as JSON does. Reading a missing field gives the same value.
-    fn forget(&mut self, object: &JsObject, key: PropertyKey) {
+    fn delete_undefined(&mut self, object: &JsObject, key: PropertyKey) {
         if self.lists.is_some() && object.delete_property_or_throw(key, self.engine).is_err() {
             self.is_special = true;
         }
@@ -185,6 +181,11 @@ impl<'a> Reader<'a> {
         let borrowed = list.borrow();
         let properties = borrowed.properties();
         let length = length(properties);
+        let check_shape = |items: usize| match borrowed.shape().keys().len() > 1 {
+            true => Err(ValueErrorKind::HasFields),
+            false if items != length => Err(ValueErrorKind::Gap),
+            false => Ok(()),
+        };
         let numbers =
             |numbers: &mut dyn Iterator<Item = f64>| numbers.map(ProgramValue::Number).collect();
         let items: Vec<ProgramValue> = match properties.index_property_values() {
@@ -196,24 +197,13 @@ impl<'a> Reader<'a> {
                 numbers(&mut items.as_slice().iter().map(plain))
             }
             IndexPropertyValues::DenseElement(items) => {
-                let items = items.as_slice();
-                if borrowed.shape().keys().len() > 1 {
-                    return Err(ValueErrorKind::HasFields.into());
-                }
-                if length != items.len() {
-                    return Err(ValueErrorKind::Gap.into());
-                }
-                return self.elements(items, before);
+                check_shape(items.as_slice().len())?;
+                return self.elements(items.as_slice(), before);
             }
             // A frozen list, or one with gaps.
             _ => return self.slow_list(list, length, before),
         };
-        if borrowed.shape().keys().len() > 1 {
-            return Err(ValueErrorKind::HasFields.into());
-        }
-        if length != items.len() {
-            return Err(ValueErrorKind::Gap.into());
-        }
+        check_shape(items.len())?;
         self.count(4 * items.len())?;
         Ok(shared_list(items, before))
     }
@@ -242,10 +232,10 @@ impl<'a> Reader<'a> {
     }
 
     fn elements(&mut self, items: &[JsValue], before: Option<&ProgramValue>) -> ReadResult {
-        if self.lists.as_ref().is_some_and(|lists| lists.keeps(items)) {
+        if self.lists.as_ref().is_some_and(|lists| lists.caches(items)) {
             return self.long_list(items);
         }
-        if self.lists.is_none() && before.is_none() && Lists::is_worth_keeping(items) {
+        if self.lists.is_none() && before.is_none() && Lists::is_worth_caching(items) {
             return self.lent_list(items);
         }
         let old = before.and_then(ProgramValue::as_list).unwrap_or_default();
@@ -262,7 +252,7 @@ impl<'a> Reader<'a> {
         item: &JsValue,
         old: Option<&ProgramValue>,
     ) -> ReadResult {
-        self.value(item, old).map_err(|refused| refused.within(format!("[{place}]")))
+        self.value(item, old).map_err(|error| error.within(format!("[{place}]")))
     }
 
     fn map(
@@ -274,57 +264,39 @@ impl<'a> Reader<'a> {
         if self.lists.is_some() && Lists::is_long(map.len()) {
             return self.long_map(object, map);
         }
-        let old = match before {
-            Some(ProgramValue::Map(entries)) => &**entries,
-            _ => &[],
-        };
+        let before =
+            if let Some(ProgramValue::Map(entries)) = before { Some(entries) } else { None };
         let mut entries = Vec::with_capacity(map.len());
         for (key, value) in map.iter() {
-            let old = old.get(entries.len());
-            entries.push(self.entry(key, value, old)?);
+            entries.push(self.entry(key, value, before.and_then(|it| it.get(entries.len())))?);
         }
-        let same = |(old, new): (&(ProgramValue, ProgramValue), &(ProgramValue, ProgramValue))| {
-            is_same(&old.0, &new.0) && is_same(&old.1, &new.1)
-        };
-        Ok(ProgramValue::Map(match before {
-            Some(ProgramValue::Map(old))
-                if old.len() == entries.len() && old.iter().zip(&entries).all(same) =>
-            {
-                Arc::clone(old)
-            }
-            _ => entries.into(),
-        }))
+        let same = |old: &Entry, new: &Entry| is_same(&old.0, &new.0) && is_same(&old.1, &new.1);
+        Ok(ProgramValue::Map(share_all(entries, before, same)))
     }
 
     pub(super) fn entry(
         &mut self,
         key: &JsValue,
         value: &JsValue,
-        old: Option<&(ProgramValue, ProgramValue)>,
-    ) -> ReadResult<(ProgramValue, ProgramValue)> {
+        old: Option<&Entry>,
+    ) -> ReadResult<Entry> {
         let name = || match key.as_string() {
             Some(name) => format!(".get({:?})", name.to_std_string_lossy()),
             None => ".get(…)".to_owned(),
         };
-        let within = |refused: ValueError| refused.within(name());
+        let within = |error: ValueError| error.within(name());
         let plain = self.value(key, old.map(|(key, _)| key)).map_err(within)?;
         let value = self.value(value, old.map(|(_, value)| value)).map_err(within)?;
         Ok((plain, value))
     }
 
     fn set(&mut self, set: &OrderedSet, before: Option<&ProgramValue>) -> ReadResult {
-        let old = match before {
-            Some(ProgramValue::Set(items)) => &**items,
-            _ => &[],
-        };
+        let before = if let Some(ProgramValue::Set(items)) = before { Some(items) } else { None };
         let mut items = Vec::with_capacity(set.len());
         for item in set.iter() {
-            items.push(self.value(item, old.get(items.len()))?);
+            items.push(self.value(item, before.and_then(|it| it.get(items.len())))?);
         }
-        Ok(ProgramValue::Set(match before {
-            Some(ProgramValue::Set(old)) if are_same(old, &items) => Arc::clone(old),
-            _ => items.into(),
-        }))
+        Ok(ProgramValue::Set(share_all(items, before, is_same)))
     }
 }
 
@@ -367,16 +339,20 @@ fn share(text: &JsString, before: Option<&Arc<str>>) -> ReadResult<Arc<str>> {
 }
 
 fn shared_list(items: Vec<ProgramValue>, before: Option<&ProgramValue>) -> ProgramValue {
-    match before {
-        Some(ProgramValue::List(old)) if are_same(old, &items) => {
-            ProgramValue::List(Arc::clone(old))
-        }
-        _ => ProgramValue::List(items.into()),
-    }
+    let before = if let Some(ProgramValue::List(items)) = before { Some(items) } else { None };
+    ProgramValue::List(share_all(items, before, is_same))
 }
 
-fn are_same(old: &[ProgramValue], new: &[ProgramValue]) -> bool {
-    old.len() == new.len() && old.iter().zip(new).all(|(old, new)| is_same(old, new))
+/// Reuses the allocation of `before` if it has the same items.
+fn share_all<T>(
+    items: Vec<T>,
+    before: Option<&Arc<[T]>>,
+    same: impl Fn(&T, &T) -> bool,
+) -> Arc<[T]> {
+    let is_unchanged = |old: &&Arc<[T]>| {
+        old.len() == items.len() && old.iter().zip(&items).all(|(old, new)| same(old, new))
+    };
+    before.filter(is_unchanged).cloned().unwrap_or_else(|| items.into())
 }
 
 /// Shallow equality. That is enough, because equal parts already share their allocations.

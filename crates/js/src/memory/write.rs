@@ -2,7 +2,6 @@
 
 use boa_engine::builtins::object::OrdinaryObject;
 use boa_engine::object::builtins::{JsArray, JsMap, JsSet};
-use boa_engine::property::PropertyKey;
 use boa_engine::{Context as Engine, JsObject, JsResult, JsValue, js_string};
 use kvorum_sim::program::ProgramValue;
 
@@ -43,11 +42,7 @@ pub(super) fn write_fields(
     if let ProgramValue::Record(fields) = record {
         for (name, value) in fields.iter() {
             let value = write(value, engine)?;
-            object.create_data_property_or_throw(
-                PropertyKey::from(js_string!(&**name)),
-                value,
-                engine,
-            )?;
+            object.create_data_property_or_throw(js_string!(&**name), value, engine)?;
         }
     }
     Ok(object)
@@ -55,7 +50,6 @@ pub(super) fn write_fields(
 
 /// Uses the engine's integer representation where possible, which is faster.
 fn write_number(number: f64) -> JsValue {
-    #[expect(clippy::cast_possible_truncation, reason = "compared below")]
     let whole = number as i32;
     if f64::from(whole).to_bits() == number.to_bits() {
         JsValue::new(whole)

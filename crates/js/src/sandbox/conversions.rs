@@ -18,7 +18,7 @@ use super::costs::{length, length_property, spend};
 /// A call of a built-in. Most calls need no conversion, and so no copy.
 pub(super) struct Call<'a> {
     pub(super) this: Cow<'a, JsValue>,
-    pub(super) given: Cow<'a, [JsValue]>,
+    pub(super) args: Cow<'a, [JsValue]>,
 }
 
 pub(super) type Conversion = fn(&mut Call<'_>, &mut Engine) -> JsResult<()>;
@@ -37,10 +37,10 @@ impl Call<'_> {
     }
 
     fn convert(&mut self, place: usize, convert: Converter, engine: &mut Engine) -> JsResult<()> {
-        if let Some(object) = self.given.get(place).and_then(JsValue::as_object)
+        if let Some(object) = self.args.get(place).and_then(JsValue::as_object)
             && let Some(converted) = convert(&object, engine)?
         {
-            self.given.to_mut()[place] = converted;
+            self.args.to_mut()[place] = converted;
         }
         Ok(())
     }
@@ -55,12 +55,12 @@ pub(super) fn text<const PLACE: usize>(call: &mut Call<'_>, engine: &mut Engine)
 }
 
 pub(super) fn texts(call: &mut Call<'_>, engine: &mut Engine) -> JsResult<()> {
-    (0..call.given.len()).try_for_each(|place| call.convert(place, to_text, engine))
+    (0..call.args.len()).try_for_each(|place| call.convert(place, to_text, engine))
 }
 
 /// The arguments of `String.raw` after its template.
 pub(super) fn substitutions(call: &mut Call<'_>, engine: &mut Engine) -> JsResult<()> {
-    (1..call.given.len()).try_for_each(|place| call.convert(place, to_text, engine))
+    (1..call.args.len()).try_for_each(|place| call.convert(place, to_text, engine))
 }
 
 pub(super) fn count(call: &mut Call<'_>, engine: &mut Engine) -> JsResult<()> {
@@ -94,7 +94,7 @@ pub(super) fn spread_lists(call: &mut Call<'_>, engine: &mut Engine) -> JsResult
         if is_converted { to_list(object, engine) } else { Ok(None) }
     };
     call.convert_this(to_spread_list, engine)?;
-    (0..call.given.len()).try_for_each(|place| call.convert(place, to_spread_list, engine))
+    (0..call.args.len()).try_for_each(|place| call.convert(place, to_spread_list, engine))
 }
 
 /// The first argument of `String.raw`, whose field `raw` is a list.
@@ -161,14 +161,13 @@ fn charging(
     convert: fn(JsValue, &mut Engine) -> JsResult<JsValue>,
     engine: &mut Engine,
 ) -> Option<JsValue> {
-    let call =
-        move |this: &JsValue, given: &[JsValue], function: &JsObject, engine: &mut Engine| {
-            let result = convert(function.call(this, given, engine)?, engine)?;
-            if result.is_string() || result.as_object().is_some_and(|object| object.is_array()) {
-                spend(length(&result), engine)?;
-            }
-            Ok(result)
-        };
+    let call = move |this: &JsValue, args: &[JsValue], function: &JsObject, engine: &mut Engine| {
+        let result = convert(function.call(this, args, engine)?, engine)?;
+        if result.is_string() || result.as_object().is_some_and(|object| object.is_array()) {
+            spend(length(&result), engine)?;
+        }
+        Ok(result)
+    };
     function.is_callable().then(|| {
         let native = NativeFunction::from_copy_closure_with_captures(call, function.clone());
         native.to_js_function(engine.realm()).into()

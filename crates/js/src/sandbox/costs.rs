@@ -26,21 +26,21 @@ pub(super) type Cost = fn(&JsValue, &[JsValue]) -> usize;
 /// Charges work to the current step, and fails if the step exceeds its limit.
 pub(crate) fn spend(work: usize, engine: &mut Engine) -> JsResult<()> {
     // There is no current step while the top-level code runs.
-    let before = engine.get_data::<StepState>().map_or(0, |now| now.work);
+    let before = engine.get_data::<StepState>().map_or(0, |state| state.work);
     let work = before.saturating_add(CALL_COST).saturating_add(work);
     if work > MAX_WORK {
         let why = "the lists or texts are too long for one step";
         return Err(JsNativeError::range().with_message(why).into());
     }
-    if let Some(now) = engine.host_defined_mut().get_mut::<StepState>() {
-        now.work = work;
+    if let Some(state) = engine.host_defined_mut().get_mut::<StepState>() {
+        state.work = work;
     }
     Ok(())
 }
 
 /// The total length of `this` and the arguments.
-pub(super) fn all(this: &JsValue, given: &[JsValue]) -> usize {
-    given.iter().map(length).fold(length(this), usize::saturating_add)
+pub(super) fn all(this: &JsValue, args: &[JsValue]) -> usize {
+    args.iter().map(length).fold(length(this), usize::saturating_add)
 }
 
 /// An iterator makes an object for each element.
@@ -49,13 +49,13 @@ pub(super) fn iterated(this: &JsValue, _: &[JsValue]) -> usize {
 }
 
 /// The length of one argument.
-pub(super) fn argument<const PLACE: usize>(_: &JsValue, given: &[JsValue]) -> usize {
-    length(given.get_or_undefined(PLACE))
+pub(super) fn argument<const PLACE: usize>(_: &JsValue, args: &[JsValue]) -> usize {
+    length(args.get_or_undefined(PLACE))
 }
 
 /// The cost of `join`: the list's strings plus the separators.
-pub(super) fn joined(this: &JsValue, given: &[JsValue]) -> usize {
-    let between = length(given.get_or_undefined(0)).max(1);
+pub(super) fn joined(this: &JsValue, args: &[JsValue]) -> usize {
+    let between = length(args.get_or_undefined(0)).max(1);
     let mut letters = length(this).saturating_mul(between);
     if let Some(list) = this.as_object()
         && let IndexPropertyValues::DenseElement(items) =
@@ -68,28 +68,28 @@ pub(super) fn joined(this: &JsValue, given: &[JsValue]) -> usize {
 }
 
 /// The engine counts each repetition as a loop iteration, and would misreport too many as an endless loop.
-pub(super) fn repeated(this: &JsValue, given: &[JsValue]) -> usize {
-    let times = whole(given.get_or_undefined(0));
+pub(super) fn repeated(this: &JsValue, args: &[JsValue]) -> usize {
+    let times = whole(args.get_or_undefined(0));
     let is_a_loop = times as u64 > super::MAX_LOOP_ITERATIONS;
     if is_a_loop { usize::MAX } else { length(this).saturating_mul(times) }
 }
 
-pub(super) fn padded(_: &JsValue, given: &[JsValue]) -> usize {
-    whole(given.get_or_undefined(0))
+pub(super) fn padded(_: &JsValue, args: &[JsValue]) -> usize {
+    whole(args.get_or_undefined(0))
 }
 
-pub(super) fn replaced(this: &JsValue, given: &[JsValue]) -> usize {
-    all(this, given).saturating_add(inserted_context(this, given))
+pub(super) fn replaced(this: &JsValue, args: &[JsValue]) -> usize {
+    all(this, args).saturating_add(inserted_context(this, args))
 }
 
-pub(super) fn replaced_all(this: &JsValue, given: &[JsValue]) -> usize {
-    let each = length(given.get_or_undefined(1)).saturating_add(inserted_context(this, given));
+pub(super) fn replaced_all(this: &JsValue, args: &[JsValue]) -> usize {
+    let each = length(args.get_or_undefined(1)).saturating_add(inserted_context(this, args));
     (length(this) + 1).saturating_mul(each.saturating_add(1))
 }
 
 /// The most that one replacement inserts through its patterns for the text before and after the match.
-fn inserted_context(this: &JsValue, given: &[JsValue]) -> usize {
-    let Some(replacement) = given.get_or_undefined(1).as_string() else { return 0 };
+fn inserted_context(this: &JsValue, args: &[JsValue]) -> usize {
+    let Some(replacement) = args.get_or_undefined(1).as_string() else { return 0 };
     let is_pattern = |pair: &(u16, u16)| {
         matches!((u8::try_from(pair.0), u8::try_from(pair.1)), (Ok(b'$'), Ok(b'`' | b'\'')))
     };
@@ -98,11 +98,11 @@ fn inserted_context(this: &JsValue, given: &[JsValue]) -> usize {
 }
 
 /// The cost of `String.raw`: the template's strings plus the substitutions.
-pub(super) fn raw(_: &JsValue, given: &[JsValue]) -> usize {
-    let template = given.get_or_undefined(0).as_object();
+pub(super) fn raw(_: &JsValue, args: &[JsValue]) -> usize {
+    let template = args.get_or_undefined(0).as_object();
     let raw = template.and_then(|template| property(&template, &js_string!("raw").into()));
     let strings = raw.and_then(|raw| raw.value().map(|raw| joined(raw, &[])));
-    strings.unwrap_or_default().saturating_add(all(&JsValue::undefined(), given))
+    strings.unwrap_or_default().saturating_add(all(&JsValue::undefined(), args))
 }
 
 pub(super) fn flattened(this: &JsValue, _: &[JsValue]) -> usize {
@@ -110,13 +110,13 @@ pub(super) fn flattened(this: &JsValue, _: &[JsValue]) -> usize {
 }
 
 /// The cost of `JSON.stringify`: the value, and the list of the fields to keep.
-pub(super) fn stringified(_: &JsValue, given: &[JsValue]) -> usize {
-    parts(given.get_or_undefined(0)).saturating_add(length(given.get_or_undefined(1)))
+pub(super) fn stringified(_: &JsValue, args: &[JsValue]) -> usize {
+    parts(args.get_or_undefined(0)).saturating_add(length(args.get_or_undefined(1)))
 }
 
 /// The cost of `JSON.parse`; `usize::MAX` if the text is nested too deeply.
-pub(super) fn parsed(_: &JsValue, given: &[JsValue]) -> usize {
-    let Some(text) = given.get_or_undefined(0).as_string() else { return 0 };
+pub(super) fn parsed(_: &JsValue, args: &[JsValue]) -> usize {
+    let Some(text) = args.get_or_undefined(0).as_string() else { return 0 };
     let (mut depth, mut deepest) = (0_usize, 0);
     for letter in text.iter() {
         match u8::try_from(letter) {
@@ -131,12 +131,12 @@ pub(super) fn parsed(_: &JsValue, given: &[JsValue]) -> usize {
 
 /// The deep size of a value, counting shared parts each time; `usize::MAX` if it is nested too deeply.
 fn parts(value: &JsValue) -> usize {
-    fn add(value: &JsValue, depth: usize, found: &mut usize) {
-        *found =
-            found.saturating_add(ELEMENT_COST + if value.is_string() { length(value) } else { 0 });
+    fn add(value: &JsValue, depth: usize, size: &mut usize) {
+        *size =
+            size.saturating_add(ELEMENT_COST + if value.is_string() { length(value) } else { 0 });
         let Some(object) = value.as_object() else { return };
-        if depth > MAX_JSON_DEPTH || *found > MAX_WORK {
-            *found = usize::MAX;
+        if depth > MAX_JSON_DEPTH || *size > MAX_WORK {
+            *size = usize::MAX;
             return;
         }
         let borrowed = object.borrow();
@@ -145,18 +145,18 @@ fn parts(value: &JsValue) -> usize {
         let mut holes = if object.is_array() { length(value) } else { 0 };
         for property in properties.index_property_values() {
             holes = holes.saturating_sub(ELEMENT_COST);
-            property.value().into_iter().for_each(|value| add(value, depth + 1, found));
+            property.value().into_iter().for_each(|value| add(value, depth + 1, size));
         }
-        *found = found.saturating_add(holes);
+        *size = size.saturating_add(holes);
         for key in borrowed.shape().keys() {
             let property = properties.get(&key);
             let value = property.as_ref().and_then(|property| property.value());
-            value.into_iter().for_each(|value| add(value, depth + 1, found));
+            value.into_iter().for_each(|value| add(value, depth + 1, size));
         }
     }
-    let mut found = 0;
-    add(value, 0, &mut found);
-    found
+    let mut size = 0;
+    add(value, 0, &mut size);
+    size
 }
 
 /// The cost of a string or list by its length. A calculated length counts as 0; `conversions.rs` replaces it where a
@@ -180,11 +180,6 @@ fn property(object: &JsObject, key: &PropertyKey) -> Option<PropertyDescriptor> 
     own(object).or_else(|| parents().find_map(|parent| own(&parent)))
 }
 
-#[expect(
-    clippy::cast_possible_truncation,
-    clippy::cast_sign_loss,
-    reason = "what is too large stays large"
-)]
 fn whole(value: &JsValue) -> usize {
     let number = value.as_number().or_else(|| value.as_string().map(|text| text.to_number()));
     // Capped, so that arithmetic also works with the 32 bits of WebAssembly.

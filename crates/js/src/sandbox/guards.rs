@@ -18,7 +18,6 @@ use boa_engine::{
 
 use super::conversions::{self as convert, Call, Conversion};
 use super::costs::{self, Cost, ELEMENT_COST, spend};
-use super::replace;
 use crate::analysis::JOINED;
 use crate::failure::Limit;
 use crate::memory::{SizeLimit, address};
@@ -111,8 +110,8 @@ fn guard_methods(
 
 /// Adds the setter that measures each concatenated string (`analysis/concatenation.rs`).
 pub(super) fn measure_joins(engine: &mut Engine) -> JsResult<()> {
-    let measure = NativeFunction::from_fn_ptr(|_, given, engine| {
-        if let Some(text) = given.get_or_undefined(0).as_string()
+    let measure = NativeFunction::from_fn_ptr(|_, args, engine| {
+        if let Some(text) = args.get_or_undefined(0).as_string()
             && (text.len() > SizeLimit::Memory.bytes()
                 || spend(text.len() / ELEMENT_COST, engine).is_err())
         {
@@ -128,14 +127,14 @@ pub(super) fn measure_joins(engine: &mut Engine) -> JsResult<()> {
 fn guard(object: &JsObject, key: PropertyKey, guard: Guard, engine: &mut Engine) -> JsResult<()> {
     let Some(original) = object.get(key.clone(), engine)?.as_callable() else { return Ok(()) };
     let guarded =
-        move |this: &JsValue, given: &[JsValue], original: &JsObject, engine: &mut Engine| {
+        move |this: &JsValue, args: &[JsValue], original: &JsObject, engine: &mut Engine| {
             let Guard::Work(conversions, cost) = guard else {
-                return change(original, this, given, engine);
+                return change(original, this, args, engine);
             };
-            let mut call = Call { this: Cow::Borrowed(this), given: Cow::Borrowed(given) };
+            let mut call = Call { this: Cow::Borrowed(this), args: Cow::Borrowed(args) };
             conversions.iter().try_for_each(|convert| convert(&mut call, engine))?;
-            spend(cost(&call.this, &call.given), engine)?;
-            original.call(&call.this, &call.given, engine)
+            spend(cost(&call.this, &call.args), engine)?;
+            original.call(&call.this, &call.args, engine)
         };
     let length = original.get(js_string!("length"), engine)?.to_u32(engine)?;
     let native = NativeFunction::from_copy_closure_with_captures(guarded, original);
@@ -143,27 +142,28 @@ fn guard(object: &JsObject, key: PropertyKey, guard: Guard, engine: &mut Engine)
         .name(js_string!(&*name(&key)))
         .length(length as usize)
         .build();
-    replace(object, key, function.into(), engine)
+    let method = PropertyDescriptor::builder().writable(true).enumerable(false).configurable(true);
+    object.define_property_or_throw(key, method.value(function), engine).map(drop)
 }
 
 /// Changes a map or a set, and records a map that has not simply grown.
 fn change(
     original: &JsObject,
     this: &JsValue,
-    given: &[JsValue],
+    args: &[JsValue],
     engine: &mut Engine,
 ) -> JsResult<JsValue> {
-    let Some(object) = this.as_object() else { return original.call(this, given, engine) };
+    let Some(object) = this.as_object() else { return original.call(this, args, engine) };
     if !object.is_extensible(engine)? {
         return Err(JsNativeError::typ().with_message("a constant can't be changed").into());
     }
     let size = || object.downcast_ref::<OrderedMap<JsValue>>().map(|map| map.len());
     let before = size();
-    let result = original.call(this, given, engine);
+    let result = original.call(this, args, engine);
     if size() <= before
-        && let Some(now) = engine.host_defined_mut().get_mut::<StepState>()
+        && let Some(state) = engine.host_defined_mut().get_mut::<StepState>()
     {
-        now.rewritten.insert(address(&object));
+        state.rewritten.insert(address(&object));
     }
     result
 }

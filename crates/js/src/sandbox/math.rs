@@ -1,8 +1,6 @@
 //! Deterministic replacements for the functions of `Math` whose last digit can differ between platforms.
 
-use boa_engine::{
-    Context as Engine, JsArgs, JsObject, JsResult, JsValue, NativeFunction, js_string,
-};
+use boa_engine::{JsArgs, JsValue, NativeFunction};
 
 type UnaryFn = fn(f64) -> f64;
 type BinaryFn = fn(f64, f64) -> f64;
@@ -31,25 +29,20 @@ const UNARY: [(&str, UnaryFn); 18] = [
 const BINARY: [(&str, BinaryFn); 3] =
     [("atan2", libm::atan2), ("hypot", libm::hypot), ("pow", power)];
 
-/// An object that holds all the replacements.
-pub(super) fn functions(engine: &mut Engine) -> JsResult<JsObject> {
-    let object = JsObject::with_object_proto(engine.intrinsics());
-    for (name, function) in UNARY {
-        let native = NativeFunction::from_copy_closure(move |_, given, engine| {
-            Ok(JsValue::new(function(given.get_or_undefined(0).to_number(engine)?)))
+pub(super) fn functions() -> impl Iterator<Item = (&'static str, NativeFunction)> {
+    let unary = UNARY.into_iter().map(|(name, function)| {
+        let native = NativeFunction::from_copy_closure(move |_, args, engine| {
+            Ok(JsValue::new(function(args.get_or_undefined(0).to_number(engine)?)))
         });
-        let native = native.to_js_function(engine.realm());
-        object.create_data_property_or_throw(js_string!(name), native, engine)?;
-    }
-    for (name, function) in BINARY {
-        let native = NativeFunction::from_copy_closure(move |_, given, engine| {
-            let one = given.get_or_undefined(0).to_number(engine)?;
-            Ok(JsValue::new(function(one, given.get_or_undefined(1).to_number(engine)?)))
+        (name, native)
+    });
+    unary.chain(BINARY.into_iter().map(|(name, function)| {
+        let native = NativeFunction::from_copy_closure(move |_, args, engine| {
+            let one = args.get_or_undefined(0).to_number(engine)?;
+            Ok(JsValue::new(function(one, args.get_or_undefined(1).to_number(engine)?)))
         });
-        let native = native.to_js_function(engine.realm());
-        object.create_data_property_or_throw(js_string!(name), native, engine)?;
-    }
-    Ok(object)
+        (name, native)
+    }))
 }
 
 /// Follows JavaScript, where 1 to the power of infinity is NaN.

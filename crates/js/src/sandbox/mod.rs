@@ -15,7 +15,6 @@ use std::rc::Rc;
 use boa_engine::context::HostHooks;
 use boa_engine::context::time::FixedClock;
 use boa_engine::module::IdleModuleLoader;
-use boa_engine::property::{PropertyDescriptor, PropertyKey};
 use boa_engine::realm::Realm;
 use boa_engine::{
     Context as Engine, JsArgs, JsNativeError, JsObject, JsResult, JsString, JsValue,
@@ -49,8 +48,8 @@ pub(crate) fn new(instructions: usize, rounds: u64) -> JsResult<(Engine, JsValue
     limits.set_recursion_limit(MAX_CALL_DEPTH);
 
     guards::install_guards(&mut engine)?;
-    let math = math::functions(&mut engine)?;
-    let node = node::functions(&mut engine)?;
+    let math = object_of(math::functions(), &mut engine)?;
+    let node = object_of(node::functions(), &mut engine)?;
     let prelude = Source::from_bytes(include_str!("prelude.js"));
     let prelude = engine.eval(prelude.with_path(Path::new("prelude.js")))?;
     let prelude = prelude.as_callable().ok_or_else(JsNativeError::typ)?;
@@ -62,21 +61,33 @@ pub(crate) fn new(instructions: usize, rounds: u64) -> JsResult<(Engine, JsValue
     Ok((engine, node))
 }
 
+fn object_of(
+    functions: impl Iterator<Item = (&'static str, NativeFunction)>,
+    engine: &mut Engine,
+) -> JsResult<JsObject> {
+    let object = JsObject::with_object_proto(engine.intrinsics());
+    for (name, native) in functions {
+        let function = native.to_js_function(engine.realm());
+        object.create_data_property_or_throw(js_string!(name), function, engine)?;
+    }
+    Ok(object)
+}
+
 /// The probes that an instrumented program has passed, in their order.
 struct PassedProbes(Vec<usize>);
 
 /// Registers the probe function. It returns its second argument, which is evaluated before the probe.
 pub(crate) fn register_probe(engine: &mut Engine) -> JsResult<()> {
-    let note = NativeFunction::from_fn_ptr(|_, given, engine| {
-        let note = given.get_or_undefined(0).to_u32(engine)? as usize;
+    let note = NativeFunction::from_fn_ptr(|_, args, engine| {
+        let note = args.get_or_undefined(0).to_u32(engine)? as usize;
         if let Some(passed) = engine.host_defined_mut().get_mut::<PassedProbes>() {
             passed.0.push(note);
         }
-        let mark = engine.get_data::<Rc<[Probe]>>().and_then(|marks| marks.get(note));
-        if let Some((line, _)) = mark.map(|mark| mark.place) {
+        let probe = engine.get_data::<Rc<[Probe]>>().and_then(|probes| probes.get(note));
+        if let Some((line, _)) = probe.map(|probe| probe.place) {
             step_trace::pass(line, engine);
         }
-        Ok(given.get_or_undefined(1).clone())
+        Ok(args.get_or_undefined(1).clone())
     });
     engine.insert_data(PassedProbes(Vec::new()));
     engine.register_global_callable(js_string!(NOTE), 2, note)
@@ -89,11 +100,6 @@ pub(crate) fn last_probe(engine: &Engine) -> Option<usize> {
 pub(crate) fn take_passed_probes(engine: &mut Engine) -> Vec<usize> {
     let passed = engine.host_defined_mut().get_mut::<PassedProbes>();
     passed.map(|passed| std::mem::take(&mut passed.0)).unwrap_or_default()
-}
-
-/// Evaluates a program's source. Returns the value of its last expression.
-pub(crate) fn run(engine: &mut Engine, text: &str) -> JsResult<JsValue> {
-    engine.eval(Source::from_bytes(text))
 }
 
 /// The values of a program's constants, as a list.
@@ -117,19 +123,4 @@ impl HostHooks for NoEval {
         let why = "a text can't be run as a program";
         Err(JsNativeError::eval().with_message(why).into())
     }
-}
-
-/// Replaces a method of an object.
-fn replace(
-    object: &JsObject,
-    name: PropertyKey,
-    function: JsObject,
-    engine: &mut Engine,
-) -> JsResult<()> {
-    let property = PropertyDescriptor::builder()
-        .value(function)
-        .writable(true)
-        .enumerable(false)
-        .configurable(true);
-    object.define_property_or_throw(name, property, engine).map(|_| ())
 }
