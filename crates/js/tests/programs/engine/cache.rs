@@ -51,10 +51,10 @@ impl Net {
         let (id, now) = (NodeId(node as u32 + 1), Time::from_micros(self.now));
         let context = Context { id, peers: ids, now, seed: self.rng.range(0..=u64::MAX - 1) };
         let before = self.memories[node].clone();
-        let stepped = JavaScript.step(&self.source, before.as_ref(), &context, &event);
-        assert_eq!(stepped.failed, None, "{event:?}");
-        self.memories[node] = Some(stepped.memory.clone());
-        for effect in &stepped.effects {
+        let output = JavaScript.step(&self.source, before.as_ref(), &context, &event);
+        assert_eq!(output.failed, None, "{event:?}");
+        self.memories[node] = Some(output.memory.clone());
+        for effect in &output.effects {
             match &effect.does {
                 EffectKind::Send { to, message } => {
                     let event = Event::Receive { from: context.id, message: message.clone() };
@@ -80,7 +80,7 @@ impl Net {
             let leader = self.memories.iter().rposition(leads).unwrap_or(node);
             self.events.push_back((leader, Event::Request { id: self.now, wanted }));
         }
-        (context, event, before, stepped)
+        (context, event, before, output)
     }
 }
 
@@ -89,10 +89,10 @@ fn kept_objects_and_new_ones_give_the_same() {
     for seed in 0..4 {
         let mut net = Net::new(seed);
         for _ in 0..1_200 {
-            let (context, event, before, stepped) = net.step();
+            let (context, event, before, output) = net.step();
             let before = before.as_ref().map(copied);
             let anew = JavaScript.step(&net.source, before.as_ref(), &context, &event);
-            assert_eq!(anew, stepped, "{event:?}");
+            assert_eq!(anew, output, "{event:?}");
         }
         let longest =
             net.memories.iter().flatten().filter_map(|memory| memory.get("log")?.as_list());
@@ -106,8 +106,8 @@ fn a_thread_that_has_run_nothing_gives_the_same() {
     let steps: Vec<_> = (0..300).map(|_| net.step()).collect();
     let source = net.source.clone();
     let again = thread::spawn(move || {
-        let step = |(context, event, before, stepped): &(_, _, Option<ProgramValue>, _)| {
-            JavaScript.step(&source, before.as_ref(), context, event) == *stepped
+        let step = |(context, event, before, output): &(_, _, Option<ProgramValue>, _)| {
+            JavaScript.step(&source, before.as_ref(), context, event) == *output
         };
         steps.iter().rev().all(step)
     });

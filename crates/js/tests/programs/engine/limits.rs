@@ -38,9 +38,9 @@ const BODIES: [&str; 28] = [
 
 #[test]
 fn a_step_ends_whatever_the_program_does() {
-    let mut told = String::new();
+    let mut outcome = String::new();
     for body in BODIES {
-        told += &format!(
+        outcome += &format!(
             "{body}\n    {}",
             play(&format!("({{\n  start(node) {{\n    {body};\n  }}\n}})"), &[START])
         );
@@ -102,7 +102,7 @@ fn a_step_ends_whatever_the_program_does() {
             3:15 the lists or texts are too long for one step
         Array(1e4).fill("x".repeat(1e4)).join("")
             3:42 the lists or texts are too long for one step
-    "#]].assert_eq(&told);
+    "#]].assert_eq(&outcome);
 }
 
 #[test]
@@ -136,8 +136,11 @@ fn a_text_can_not_grow_without_end() {
         "const f = (t, n) => n ? f((t) + t, n - 1) : 0; f(s, 25)",
         "while (true) s += 'some more'",
     ] {
-        let told = start(body);
-        assert!(told.starts_with("4:") && told.contains("a text grows without"), "{body}: {told}");
+        let outcome = start(body);
+        assert!(
+            outcome.starts_with("4:") && outcome.contains("a text grows without"),
+            "{body}: {outcome}"
+        );
     }
 }
 
@@ -147,14 +150,14 @@ fn measuring_texts_changes_neither_results_nor_places() {
         typeof `a`, 0 || s + s, (n += n, n), new Set([1]).size + n, [s][0] + s, s?.at(0) + s, ((x) => x + x)(2)]";
     let expected = r#"{ a: [4, 0, 3, 1, "x2", "string", "xx", 4, 5, "xx", "xx", 4] }"#;
     assert_eq!(start(sums).trim(), expected);
-    let told = start(&format!("{sums};\r\nfor (let i = 0; i < 25; i++) s += s"));
-    assert!(told.contains("a text grows"), "these sums are measured: {told}");
+    let outcome = start(&format!("{sums};\r\nfor (let i = 0; i < 25; i++) s += s"));
+    assert!(outcome.contains("a text grows"), "these sums are measured: {outcome}");
     assert_eq!(start("s = s + s; this.a.b.c()"), start("s = s - s; this.a.b.c()"));
 }
 
 #[test]
 fn large_data_is_refused() {
-    let told = [
+    let outcome = [
         "node.send('n2', s.padEnd(1e7))",
         "s = s.padEnd(9e5); for (let i = 0; i < 100; i++) node.send('n2', s)",
         "let a = [1]; while (true) a = a.concat(a)",
@@ -166,7 +169,7 @@ fn large_data_is_refused() {
         4:43 the lists or texts are too long for one step
         4:14 the lists or texts are too long for one step
     "#]]
-    .assert_eq(&told.map(start).concat());
+    .assert_eq(&outcome.map(start).concat());
 }
 
 /// The machine has fewer instructions left the second time.
@@ -214,8 +217,11 @@ const COUNTED_CALLS: [&str; 22] = [
 ];
 
 fn assert_too_long(body: &str) {
-    let told = start(body);
-    assert!(told.starts_with("4:") && told.contains("too long for one step"), "{body}: {told}");
+    let outcome = start(body);
+    assert!(
+        outcome.starts_with("4:") && outcome.contains("too long for one step"),
+        "{body}: {outcome}"
+    );
 }
 
 #[test]
@@ -248,7 +254,7 @@ fn a_text_is_guarded_in_every_form() {
 /// Otherwise a value could be small for the guard, and large for the built-in.
 #[test]
 fn a_length_is_calculated_once() {
-    let told = [
+    let outcome = [
         "s.padEnd({ valueOf: next })",
         "Array.from({ get length() { return next() } }, () => 0)",
         "[].join.call({ length: { valueOf: next } })",
@@ -261,7 +267,7 @@ fn a_length_is_calculated_once() {
         { a: "," }
         5:22 a list with a calculated `length` can't be changed
     "#]]
-    .assert_eq(&told.concat());
+    .assert_eq(&outcome.concat());
 }
 
 #[test]

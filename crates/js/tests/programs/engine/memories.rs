@@ -86,9 +86,9 @@ fn what_is_no_plain_data_is_refused_with_its_field() {
         "\"😀\"[0]",
         "Object(1)",
     ];
-    let mut told = String::new();
+    let mut outcome = String::new();
     for value in values {
-        told += &play(
+        outcome += &play(
             &format!("({{\n  start(node) {{\n    this.log = {{ last: {value} }};\n  }}\n}})"),
             &[START],
         );
@@ -109,5 +109,5 @@ fn what_is_no_plain_data_is_refused_with_its_field() {
         3:10 `this.log.last.get("a")[0]` is a function: texts, numbers, lists, objects, Map and Set can be kept and sent
         3:10 `this.log.last` has half of a letter in it: letters such as 😀 count as two
         3:10 `this.log.last` is no plain data: texts, numbers, lists, objects, Map and Set can be kept and sent
-    "#]].assert_eq(&told);
+    "#]].assert_eq(&outcome);
 }

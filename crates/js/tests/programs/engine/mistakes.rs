@@ -8,11 +8,11 @@ use super::{START, describe_failure, play, set};
 
 /// The mistakes that are found before a program runs.
 fn check(texts: &[&str]) -> String {
-    let told = texts.iter().map(|text| match JavaScript.check(&Source::new(*text)) {
+    let outcome = texts.iter().map(|text| match JavaScript.check(&Source::new(*text)) {
         Ok(()) => "fine\n".to_owned(),
         Err(failure) => describe_failure(&failure) + "\n",
     });
-    told.collect()
+    outcome.collect()
 }
 
 #[test]
@@ -141,12 +141,12 @@ fn nothing_outside_of_the_memory_changes() {
         "new Function(\"return 1\")",
         "(() => 1).constructor(\"return 1\")",
     ];
-    let mut told = String::new();
+    let mut outcome = String::new();
     for change in changes {
         let text = format!(
             "const LIMITS = {{ low: 1, all: [] }}, NAMES = new Set([\"a\"]);\nfunction help() {{ }}\n({{ start(node) {{ {change} }} }})"
         );
-        told += &play(&text, &[START]);
+        outcome += &play(&text, &[START]);
     }
     expect![[r#"
         3:18 `limit` is not declared: write `let limit`, or `this.limit` for what the node remembers
@@ -165,16 +165,16 @@ fn nothing_outside_of_the_memory_changes() {
         3:31 `low` can't be changed: it belongs to the program, and a node remembers what is in `this`
         3:22 `Function` is not declared
         3:39 a text can't be run as a program
-    "#]].assert_eq(&told);
+    "#]].assert_eq(&outcome);
 }
 
 /// The outcome of running each body in `start`.
 fn run(bodies: &[&str]) -> String {
-    let told = bodies.iter().map(|body| {
+    let outcome = bodies.iter().map(|body| {
         let text = format!("function help() {{\n  this.term = 1;\n}}\n({{\n  start(node) {{\n    {body};\n  }}\n}})");
         format!("{body}\n    {}", play(&text, &[START]))
     });
-    told.collect()
+    outcome.collect()
 }
 
 #[test]
@@ -334,6 +334,6 @@ fn a_failed_step_leaves_what_was_there_and_what_was_logged() {
         8:11 oh
     "#]]
     .assert_eq(&play(text, &[START, set("x", "1")]));
-    let stepped = super::first(text, &set("x", "1"));
-    assert_eq!(stepped.memory.to_string(), "{ term: 1 }");
+    let output = super::first(text, &set("x", "1"));
+    assert_eq!(output.memory.to_string(), "{ term: 1 }");
 }

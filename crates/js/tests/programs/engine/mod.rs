@@ -43,18 +43,18 @@ fn first(text: &str, event: &Event) -> StepOutput {
 /// Runs a node through these events, and describes its effects and final memory. Stops at the first failure.
 fn play(text: &str, events: &[Event]) -> String {
     let source = Source::new(text);
-    let (mut told, mut memory) = (String::new(), None);
+    let (mut outcome, mut memory) = (String::new(), None);
     for event in events {
-        let stepped = JavaScript.step(&source, memory.as_ref(), &context(), event);
-        for effect in &stepped.effects {
-            writeln!(told, "{}: {}", effect.line, done(&effect.does)).unwrap();
+        let output = JavaScript.step(&source, memory.as_ref(), &context(), event);
+        for effect in &output.effects {
+            writeln!(outcome, "{}: {}", effect.line, done(&effect.does)).unwrap();
         }
-        memory = Some(stepped.memory);
-        if let Some(failure) = stepped.failed {
-            return told + &describe_failure(&failure) + "\n";
+        memory = Some(output.memory);
+        if let Some(failure) = output.failed {
+            return outcome + &describe_failure(&failure) + "\n";
         }
     }
-    told + &memory.unwrap_or_default().to_string() + "\n"
+    outcome + &memory.unwrap_or_default().to_string() + "\n"
 }
 
 fn done(does: &EffectKind) -> String {

@@ -1,19 +1,15 @@
 //! A report leads from the line that did the harm to the line that has the mistake.
 
-use kvorum_js::JavaScript;
-use kvorum_search::{Background, Explanation, Search, SteeredSearch, explain};
+use kvorum_search::{Explanation, explain};
 use kvorum_sim::check::WrongStep;
-use kvorum_sim::program::{Source, install};
 
 use super::mistakes::RAFT;
+use super::searched;
 use super::styles::{edited, raft};
 
 /// The wrong step that the steered search finds in a program, and its explanation.
 fn explained(program: &str) -> (WrongStep, Explanation) {
-    install(&JavaScript);
-    let source = Source::new(program);
-    let mut search = SteeredSearch::new(Search::for_programs(), Background::ALL, source, 0);
-    search.run_while(|progress| progress.events < 60_000);
+    let search = searched(program, 0, 60_000);
     let run = search.finding().expect("a finding");
     let step = run.report.wrong_step.clone().expect("a wrong step");
     let explanation = explain(&run.recording, run.report.events, &step);

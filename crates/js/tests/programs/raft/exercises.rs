@@ -1,46 +1,50 @@
 //! The exercises of *Build it*: starter code fails, solutions pass, and the mistakes of `content/programs/stages/mistakes.json`
 //! are named.
 //!
-//! `TRIALS_PER_EXERCISE=10000 cargo test --test programs exercises::solutions` runs more trials.
+//! `STORMS=10000 cargo test --test programs exercises::solutions` runs more trials.
 
 use kvorum_course::{
     EXERCISES, Exercise, ExerciseFailure, ExerciseProgram, TRIALS_PER_EXERCISE, Verdict,
 };
 use kvorum_determinism::time::RealTime;
-use kvorum_js::JavaScript;
 use kvorum_playground::{Input, Playground, Program};
-use kvorum_sim::program::{Source, install};
 use serde_json::Value;
 
 use crate::raft::mistakes::RAFT;
 use crate::raft::styles::edited;
+use crate::raft::{source, storm_count};
+
+const STORE: &str = include_str!("../../../../../content/programs/store.js");
 
 /// The first few trials are enough to expose a failing program, and keep these tests short.
 const FEW: u64 = 24;
 
 fn trial(stage: &'static Exercise, program: &str) -> ExerciseProgram {
-    install(&JavaScript);
-    ExerciseProgram { stage, source: Source::new(program) }
+    ExerciseProgram { stage, source: source(program) }
 }
 
 fn play(stage: &'static Exercise, program: &str, storms: u64) -> Verdict {
     trial(stage, program).play(storms, &|_| true)
 }
 
-/// The failed trial, as the page opens it.
-fn opened(failed: &ExerciseFailure) -> Playground {
-    let mut playground = Playground::new(1, 0);
-    playground.apply(Input::Open(Box::new(failed.storm().unwrap().into()))).unwrap();
+/// Applies an input, and finishes the job that it starts.
+fn finish(playground: &mut Playground, input: Input) {
+    playground.apply(input).unwrap();
     while playground.progress().is_some() {
         playground.apply(Input::Advance(RealTime::ZERO)).unwrap();
     }
+}
+
+/// The failed trial, as the page opens it.
+fn opened(failed: &ExerciseFailure) -> Playground {
+    let mut playground = Playground::new(1, 0);
+    finish(&mut playground, Input::Open(Box::new(failed.storm().unwrap().into())));
     playground
 }
 
 #[test]
 fn solutions_pass_all_storms() {
-    let storms =
-        std::env::var("STORMS").map_or(TRIALS_PER_EXERCISE, |storms| storms.parse().unwrap());
+    let storms = storm_count(TRIALS_PER_EXERCISE);
     for stage in &EXERCISES {
         let verdict = play(stage, &stage.solution(), storms);
         assert_eq!(verdict, Verdict { storms, failed: None }, "{}", stage.id);
@@ -52,10 +56,7 @@ fn other_correct_programs_pass_too() {
     for stage in &EXERCISES[2..] {
         assert_eq!(play(stage, RAFT, FEW).failed, None, "{}", stage.id);
     }
-    assert_eq!(
-        play(&EXERCISES[0], include_str!("../../../../../content/programs/store.js"), FEW).failed,
-        None
-    );
+    assert_eq!(play(&EXERCISES[0], STORE, FEW).failed, None);
 }
 
 #[test]
@@ -83,7 +84,7 @@ fn gaps_fail_and_so_do_programs_that_do_nothing_or_have_no_second_node() {
         assert_eq!(play(stage, "({})", 2).storms, 0, "{}", stage.id);
     }
     for stage in &EXERCISES[1..] {
-        let alone = play(stage, include_str!("../../../../../content/programs/store.js"), 4);
+        let alone = play(stage, STORE, 4);
         assert!(alone.failed.is_some(), "{}", stage.id);
     }
 }
@@ -160,11 +161,8 @@ fn a_shrunk_storm_stays_within_its_stage() {
     assert!(failed.storm().unwrap().recording.to_string().contains("kill n1"));
     let mut playground = opened(&failed);
     assert!(playground.wrong_step().is_some());
-    let source = Source::new(stage.solution());
-    playground.apply(Input::Program(Program { nodes: Vec::new(), source })).unwrap();
-    while playground.progress().is_some() {
-        playground.apply(Input::Advance(RealTime::ZERO)).unwrap();
-    }
+    let source = source(&stage.solution());
+    finish(&mut playground, Input::Program(Program { nodes: Vec::new(), source }));
     assert_eq!(playground.wrong_step(), None);
 }
 
@@ -189,24 +187,13 @@ fn the_solution_of_the_backup_loses_a_write_in_a_partition() {
 
 #[test]
 fn an_endless_or_slow_program_ends_its_trial() {
-    let endless = play(
-        &EXERCISES[0],
-        "({\n  request() {\n    while (true) {}\n  },\n})",
-        TRIALS_PER_EXERCISE,
-    );
-    assert!(endless.failed.unwrap().to_string().starts_with("line 3: n1 can't go on"));
+    let failure = |program| play(&EXERCISES[0], program, TRIALS_PER_EXERCISE).failed.unwrap();
+    let endless = failure("({\n  request() {\n    while (true) {}\n  },\n})");
+    assert!(endless.to_string().starts_with("line 3: n1 can't go on"));
     let busy = "({ start(node) { node.setTimer('t', 0.2) }, timer(node) { this.start(node) } })";
-    assert!(
-        play(&EXERCISES[0], busy, TRIALS_PER_EXERCISE).failed.unwrap().why.contains("far more")
-    );
+    assert!(failure(busy).why.contains("far more"));
     let slow = trial(&EXERCISES[0], &EXERCISES[0].solution())
         .play(TRIALS_PER_EXERCISE, &|storms| storms < 3);
     assert_eq!(slow, Verdict::not_played("the program is too slow to be graded"));
-    assert!(
-        play(&EXERCISES[0], "({ oops", TRIALS_PER_EXERCISE)
-            .failed
-            .unwrap()
-            .why
-            .contains("can't run")
-    );
+    assert!(failure("({ oops").why.contains("can't run"));
 }

@@ -1,11 +1,9 @@
 //! Correct ways to fill the gaps of the stages that differ from the solutions. Each must pass.
 
 use kvorum_course::{EXERCISES, ExerciseProgram};
-use kvorum_js::JavaScript;
-use kvorum_sim::program::{Source, install};
 
-use super::play_with;
 use super::styles::edited;
+use super::{play_with, source, storm_count};
 
 const GO_BACK: &str = "Math.min(next - 1, msg.lastIndex + 1)";
 const OWN_TERM: &str = "if (this.termAt(index) !== this.currentTerm) continue;";
@@ -108,10 +106,8 @@ const FILLINGS: &[Filling] = &[
 
 /// `STORMS=200 cargo test --test programs fillings` plays all storms of the stages.
 fn failure(number: usize, program: &str) -> Option<String> {
-    install(&JavaScript);
-    let storms = std::env::var("STORMS").map_or(16, |storms| storms.parse().unwrap());
-    let program = ExerciseProgram { stage: &EXERCISES[number - 1], source: Source::new(program) };
-    program.play(storms, &|_| true).failed.map(|failed| failed.to_string())
+    let program = ExerciseProgram { stage: &EXERCISES[number - 1], source: source(program) };
+    program.play(storm_count(16), &|_| true).failed.map(|failed| failed.to_string())
 }
 
 #[test]
@@ -139,15 +135,7 @@ fn answers_that_began_with_the_first_edition_keep_their_verdicts_and_their_lines
     assert_eq!([EXERCISES[5].lines_changed(repair), EXERCISES[6].lines_changed(commit)], [5, 4]);
     assert!(failure(6, repair).unwrap().contains("but keeps entry"));
     assert!(failure(7, commit).unwrap().contains("but it does not commit it"));
-    assert_eq!(
-        failure(
-            6,
-            &edited(
-                repair,
-                &[("this.log[index - 1] = entries[i]; continue;", "this.log.length = index - 1;")]
-            )
-        ),
-        None
-    );
+    let cut = ("this.log[index - 1] = entries[i]; continue;", "this.log.length = index - 1;");
+    assert_eq!(failure(6, &edited(repair, &[cut])), None);
     assert_eq!(failure(7, &edited(commit, &[("(node, count) &&", "(node, count + 1) &&")])), None);
 }

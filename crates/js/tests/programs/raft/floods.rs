@@ -18,7 +18,7 @@ fn a_flood_ends_its_node_with_a_sentence() {
         ("node.setTimer('t', 10); this.text += this.text", ""),
         ("node.setTimer('t', 1); this[this.n++] = ''.padEnd(2e5)", ""),
     ];
-    let mut told = String::new();
+    let mut outcome = String::new();
     for (timer, receive) in programs {
         let program = format!(
             "({{ n: 0, text: 'x', start(node) {{ node.setTimer('t', 0) }},\ntimer(node) {{ {timer} }},\nreceive(node) {{ {receive} }} }})"
@@ -26,7 +26,7 @@ fn a_flood_ends_its_node_with_a_sentence() {
         let script = format!("cluster 3 seed 1\nprogram {}\nwait 400ms", Word(&program));
         let run = play(&script).unwrap();
         let failure = run.cluster().servers().find_map(|server| server.failure());
-        told += &format!("{}\n", failure.unwrap());
+        outcome += &format!("{}\n", failure.unwrap());
     }
     expect![[r#"
         line 2: timers have run out more than 1000 times in 100ms: set them to a longer time
@@ -34,7 +34,7 @@ fn a_flood_ends_its_node_with_a_sentence() {
         line 3: more than 1200 messages in 100ms: look for messages that cause each other without end
         line 2: a text grows without end, or is larger than 5 MB
         `this.24` is larger than 5 MB
-    "#]].assert_eq(&told);
+    "#]].assert_eq(&outcome);
 }
 
 #[test]

@@ -24,7 +24,7 @@ use kvorum_raft::NodeId;
 use kvorum_raft::store::Word;
 use kvorum_script::examples::Example;
 use kvorum_script::{Runner, Verbosity};
-use kvorum_search::{Effort, Finding, Report, Search, shrink};
+use kvorum_search::{Background, Effort, Finding, Report, Search, SteeredSearch, shrink};
 use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::Action;
 use kvorum_sim::program::{Source, install};
@@ -37,9 +37,28 @@ fn storm(program: &str, seed: u64) -> Report {
 }
 
 fn storm_on(nodes: Vec<NodeId>, program: &str, seed: u64) -> Report {
+    Search::for_programs()
+        .record_after(seed, &[Action::Program { nodes, source: source(program) }])
+        .0
+}
+
+/// A program's source, with the engine that runs it installed.
+fn source(program: &str) -> Source {
     install(&JavaScript);
-    let program = Action::Program { nodes, source: Source::new(program) };
-    Search::for_programs().record_after(seed, &[program]).0
+    Source::new(program)
+}
+
+/// The number of trials that `STORMS` asks for, or else the default.
+fn storm_count(default: u64) -> u64 {
+    std::env::var("STORMS").map_or(default, |count| count.parse().unwrap())
+}
+
+/// A steered search that has played about this many events.
+fn searched(program: &str, seed: u64, events: u64) -> SteeredSearch {
+    let mut search =
+        SteeredSearch::new(Search::for_programs(), Background::ALL, source(program), seed);
+    search.run_while(|progress| progress.events < events);
+    search
 }
 
 fn play(script: &str) -> Result<Run, String> {
@@ -86,19 +105,18 @@ fn without_one_line_two_nodes_lead_the_same_term() {
     let run = play_with(&RAFT.replace(rule, ""), script).unwrap();
     assert!(run.violation_of(Property::ElectionSafety).is_some());
     let step = run.wrong_step().unwrap();
-    let told = format!("{step}\n{}\n{:?}", step.handled, &step.knew[..3]);
+    let report = format!("{step}\n{}\n{:?}", step.handled, &step.knew[..3]);
     expect_test::expect![[r#"
         n2 votes for n1 in term 1, but has already voted for n2 (paper 5.2, Figure 2)
         RequestVote from n1 { term: 1, lastLogIndex: 0, lastLogTerm: 0 }
         [("currentTerm", "1"), ("votedFor", "\"n2\""), ("log", "[]")]"#]]
-    .assert_eq(&told);
+    .assert_eq(&report);
 }
 
 #[test]
 fn a_vote_that_is_not_on_disk_shrinks_to_a_short_script() {
-    install(&JavaScript);
     let mistake = mistake("a vote leaves before");
-    let first = [Action::Program { nodes: Vec::new(), source: Source::new(&*mistake.program) }];
+    let first = [Action::Program { nodes: Vec::new(), source: source(&mistake.program) }];
     let (_, recording) = Search::for_programs().record_after(mistake.seed, &first);
     let small = shrink(&recording, Property::OneVote, Effort::FOR_PROGRAMS, |_| ()).unwrap();
     assert!(small.after.actions <= 12, "{:?}", small.after);
@@ -127,7 +145,7 @@ fn clients_get_past_a_leader_without_a_majority() {
 fn scripts_check_the_terms_votes_and_logs_of_programs() {
     let script = "timeout n1\nwait leader\nset color blue\nwait commit 1 on all
         expect term 1\nexpect vote n1 on all\nexpect log 1 on n2\nexpect n2 follows";
-    for (wrong, told) in [
+    for (wrong, expected) in [
         ("term 2 on n1", "the term of n1: 1, not 2"),
         ("no vote on n2", "n2 has voted for n1"),
         ("log 1 1 on n3", "log: 1, not 1 1"),
@@ -135,7 +153,7 @@ fn scripts_check_the_terms_votes_and_logs_of_programs() {
         ("n1 follows", "n1 leads"),
     ] {
         let failure = play_with(RAFT, &format!("{script}\nexpect {wrong}")).unwrap_err();
-        assert!(failure.contains(told), "{failure}");
+        assert!(failure.contains(expected), "{failure}");
     }
     let failure = play_with("({})", "expect no vote on n1").unwrap_err();
     assert!(failure.contains("has no field `votedFor`"), "{failure}");
@@ -146,7 +164,7 @@ fn scripts_name_examples_and_check_the_memory_of_programs() {
     let script = "cluster 3\nprogram example raft\ntimeout n1\nwait until memory leader n1 on all
         expect memory currentTerm 1 on n2\nexpect memory log [] on n2\nexpect memory missing null on n2";
     play(script).unwrap();
-    for (wrong, told) in [
+    for (wrong, expected) in [
         (
             &*format!("{script}\nexpect memory state leader on all"),
             "state on n2: `follower`, not `leader`",
@@ -156,7 +174,7 @@ fn scripts_name_examples_and_check_the_memory_of_programs() {
         ("program example paxso", "did you mean `program example paxos`?"),
     ] {
         let failure = play(wrong).unwrap_err();
-        assert!(failure.contains(told), "{failure}");
+        assert!(failure.contains(expected), "{failure}");
     }
 }
 

@@ -1,15 +1,13 @@
 //! Programs are judged by what they do, whatever they call their fields and messages.
 
-use kvorum_js::JavaScript;
 use kvorum_script::examples::Example;
 use kvorum_sim::check::{Property, WrongStep};
-use kvorum_sim::program::{Source, install};
 
 use super::mistakes::Mistake;
 use super::styles::{
     self, OWN_NAMES, PAPER_NAMES, TICKS_AND_NUMBERS, as_class, edited, raft, renamed,
 };
-use super::{play_with, storm};
+use super::{play_with, source, storm, storm_count};
 
 /// Elections, a leader whose entries are replaced, and restarts.
 const STORY: &str = "timeout n1\nwait leader\nset a 1\npartition n1\nset b 1 via n1 &\nwait 600ms
@@ -22,8 +20,7 @@ fn first_line(step: &WrongStep) -> u32 {
 
 /// What the fields of a program are taken for.
 fn fields(program: &str) -> String {
-    install(&JavaScript);
-    Source::new(program).layout().to_string()
+    source(program).layout().to_string()
 }
 
 const NONE: &str = "Kvorum found none of Raft's fields; `raftFields` can name them.";
@@ -92,7 +89,7 @@ fn no_correct_style_is_accused() {
 /// `STORMS=300 cargo test --test programs names::storms` runs more seeds.
 #[test]
 fn storms_accuse_no_correct_style() {
-    let storms = std::env::var("STORMS").map_or(1, |storms| storms.parse().unwrap());
+    let storms = storm_count(1);
     for (first, (name, program)) in (0..).zip(styles::all()) {
         for seed in first..first + storms {
             let report = storm(&program, seed);

@@ -13,15 +13,14 @@ use kvorum_script::examples::Example;
 use kvorum_search::{Replay, Search};
 use kvorum_sim::check::{Property, Run};
 use kvorum_sim::cluster::{Action, Status};
-use kvorum_sim::program::{ProgramValue, Source, install};
+use kvorum_sim::program::ProgramValue;
 
-use crate::raft::play;
+use crate::raft::{play, source, storm_count};
 
 const OTHERS: [&str; 4] = ["primary-backup", "quorum", "paxos", "two-phase-commit"];
 
 fn program(name: &str) -> Program {
-    install(&kvorum_js::JavaScript);
-    Program { nodes: Vec::new(), source: Source::new(Example::program(name).unwrap()) }
+    Program { nodes: Vec::new(), source: source(&Example::program(name).unwrap()) }
 }
 
 #[test]
@@ -47,7 +46,7 @@ fn each_is_a_store_that_survives_a_crash_of_all_nodes() {
 
 #[test]
 fn no_storm_gets_a_wrong_answer_from_those_that_wait() {
-    let storms = std::env::var("STORMS").map_or(104, |number| number.parse().unwrap());
+    let storms = storm_count(104);
     let search = Search { wanted: Some(Property::Linearizability), ..Search::for_programs() };
     for name in ["quorum", "paxos", "two-phase-commit"] {
         let first = [program(name).into_action()];
@@ -139,13 +138,13 @@ fn field(run: &Run, node: u32, name: &str) -> Option<ProgramValue> {
 fn the_search_finds_two_primaries_after_a_partition() {
     for found in finds("primary-backup", 4) {
         assert!(faults(&found).iter().any(|fault| fault.starts_with("partition")));
-        let most = Cell::new(0);
+        let max_leaders = Cell::new(0);
         replay(&found, "primary-backup", |run| {
             let leads =
                 |node: &u32| field(run, *node, "state") == Some(ProgramValue::text("leader"));
-            most.set(most.get().max((1..=3).filter(leads).count()));
+            max_leaders.set(max_leaders.get().max((1..=3).filter(leads).count()));
         });
-        assert!(most.get() >= 2, "{}", found.recording);
+        assert!(max_leaders.get() >= 2, "{}", found.recording);
     }
 }
 

@@ -1,23 +1,12 @@
 //! The steered search finds mistakes that need a long history, and names the line that did the harm.
 
-use kvorum_js::JavaScript;
-use kvorum_search::{Background, Effort, FaultChoice, Finding, Search, SteeredSearch, shrink};
+use kvorum_search::{Effort, FaultChoice, Finding, Search, SteeredSearch, shrink};
 use kvorum_sim::check::{Judgment, Property, WrongStep, judgment_of};
 use kvorum_sim::cluster::{Action, FaultKind};
-use kvorum_sim::program::{Source, install};
 
 use super::mistakes::RAFT;
-use super::play;
-use super::styles::{OWN_NAMES, PAPER_NAMES, edited};
-use crate::mutation::subjects::RAFTS;
-
-fn searched(program: &str, seed: u64, events: u64) -> SteeredSearch {
-    install(&JavaScript);
-    let source = Source::new(program);
-    let mut search = SteeredSearch::new(Search::for_programs(), Background::ALL, source, seed);
-    search.run_while(|progress| progress.events < events);
-    search
-}
+use super::styles::{OWN_NAMES, PAPER_NAMES, edited, raft};
+use super::{play, searched, source};
 
 /// The wrong step of the finding, which must also be that of its script.
 fn replayed_step(search: &SteeredSearch, effort: Effort) -> WrongStep {
@@ -61,19 +50,18 @@ fn figure_8_breaks_a_property_and_shrinks() {
 
 #[test]
 fn a_forbidden_step_that_seldom_does_harm_leads_to_a_lost_entry() {
-    for (raft, edit, said) in [
+    for (name, edit, said) in [
         ("handler-table", ("m.after + 1 + i]", "m.after + 2 + i]"), "removes entry"),
         ("pure-helpers", (">= ledger.length;", ">= ledger.length - 1;"), "less up-to-date"),
     ] {
-        let (_, program) = RAFTS.iter().find(|(name, _)| *name == raft).unwrap();
-        let step = replayed_step(&searched(&edited(program, &[edit]), 0, 20_000), Effort(0));
-        assert!(step.what.contains(said), "{raft}: {step}");
+        let step = replayed_step(&searched(&edited(raft(name), &[edit]), 0, 20_000), Effort(0));
+        assert!(step.what.contains(said), "{name}: {step}");
     }
 }
 
 #[test]
 fn mistakes_that_need_halves_a_comparison_or_an_idle_leader_are_found() {
-    let (_, program) = RAFTS.iter().find(|(name, _)| *name == "pure-helpers").unwrap();
+    let program = raft("pure-helpers");
     for edit in [
         ("ayes.length * 2 <= peers", "ayes.length * 2 < peers"),
         ("op.type === \"cas\"", "op.type !== \"cas\""),
@@ -120,10 +108,9 @@ fn a_search_is_the_same_wherever_it_is_stopped() {
 
 #[test]
 fn only_the_faults_that_are_allowed_are_used() {
-    install(&JavaScript);
     let choice: FaultChoice = "no-kill,no-tear,no-timeout,no-duplicate".parse().unwrap();
     let (faults, background) = choice.for_trials(&FaultKind::ALL).unwrap();
-    let program = Source::new(edited(OWN_NAMES, &[(" && p.entries[n - 1].t === p.term", "")]));
+    let program = source(&edited(OWN_NAMES, &[(" && p.entries[n - 1].t === p.term", "")]));
     let mut search =
         SteeredSearch::new(Search { faults, ..Search::default() }, background, program, 0);
     search.run_while(|progress| progress.events < 40_000);
