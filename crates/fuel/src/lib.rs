@@ -151,7 +151,7 @@ fn memory(reader: MemorySectionReader<'_>, max_pages: Option<u64>) -> Result<Mem
     for memory in reader {
         let mut memory = RoundtripReencoder.memory_type(memory?)?;
         memory.maximum = max_pages.or(memory.maximum);
-        if memory.maximum.is_some_and(|most| memory.minimum > most) || !memories.is_empty() {
+        if memory.maximum.is_some_and(|max| memory.minimum > max) || !memories.is_empty() {
             return Err("it needs too much memory".into());
         }
         memories.memory(memory);

@@ -56,10 +56,8 @@ impl Cache {
         });
         let mut running = nearest.or_else(|| {
             let first = inputs.first().map_or(next, |(line, _)| line);
-            Some(Running {
-                machine: Machine::new(loaded, InputLine::read(first).seed?)?,
-                last: None,
-            })
+            let machine = Machine::new(loaded, InputLine::read(first).seed?)?;
+            Some(Running { machine, last: None })
         })?;
         let repeated = inputs.get(running.machine.steps..)?;
         for (line, digest) in repeated {

@@ -6,8 +6,8 @@ use kvorum_sim::program::{ClientOp, ProgramValue};
 use crate::json::number;
 
 /// The words of a request, which are a command's words before its `#`.
-pub(crate) fn words(wanted: &ClientOp) -> String {
-    let (verb, texts) = match wanted {
+pub(crate) fn words(operation: &ClientOp) -> String {
+    let (verb, texts) = match operation {
         ClientOp::Read(key) => ("get", vec![key.as_str()]),
         ClientOp::Write(Command::Set { key, value }) => ("set", vec![key.as_str(), value.as_str()]),
         ClientOp::Write(Command::Delete { key }) => ("delete", vec![key.as_str()]),

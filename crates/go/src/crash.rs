@@ -30,11 +30,8 @@ pub(crate) fn explain(manifest: &Manifest, outputs: &Outputs, trap: Trap) -> Fai
         };
         return failure(trap.line, why);
     };
-    let mut lines = goroutines(manifest, outputs.crash.iter().map(String::as_str))
-        .into_iter()
-        .next()
-        .map(|goroutine| goroutine.lines)
-        .unwrap_or_default();
+    let all = goroutines(manifest, outputs.crash.iter().map(String::as_str));
+    let mut lines = all.into_iter().next().map(|first| first.lines).unwrap_or_default();
     lines.dedup();
     let why = match first.as_str() {
         text if text.contains("out of memory") => {

@@ -1,7 +1,7 @@
 //! Runs a node's program in Go, such as the Raft of a student's lab, in simulated time.
 //!
 //! `kvorum-lab` compiles the program and our harness into a WebAssembly [`Module`]. This crate is the module's host, for
-//! the terminal and for the page: it is the program's clock and chance (`wasi.rs`), writes each event as a line of input
+//! the terminal and for the page: it is the program's clock and chance (`wasi`), writes each event as a line of input
 //! (`input.rs`), and reads what the harness reports (`records.rs`). Only the engine that executes WebAssembly differs
 //! ([`Compiled`]).
 //!

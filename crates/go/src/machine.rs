@@ -47,12 +47,8 @@ impl Machine {
         let environment = manifest.environment.as_slice().into();
         let system =
             System::new(loaded.imports.clone(), environment, seed, manifest.is_for_maelstrom);
-        Some(Self {
-            module: loaded.digest,
-            instance: loaded.compiled.instantiate()?,
-            system,
-            steps: 0,
-        })
+        let instance = loaded.compiled.instantiate()?;
+        Some(Self { module: loaded.digest, instance, system, steps: 0 })
     }
 
     pub(crate) fn step(&mut self, line: &str, keeps_outputs: bool) -> Result<(), Trap> {
@@ -105,11 +101,9 @@ impl Checkpoint {
         for (place, piece) in self.pieces.iter().enumerate() {
             instance.write(place * PIECE_BYTES, piece)?;
         }
-        loaded
-            .globals
-            .iter()
-            .zip(&self.globals)
-            .for_each(|(name, it)| instance.set_global(name, *it));
+        for (name, value) in loaded.globals.iter().zip(&self.globals) {
+            instance.set_global(name, *value);
+        }
         Some(Machine {
             module: self.module,
             instance,

@@ -34,10 +34,8 @@ pub(crate) fn input(context: &Context, event: &Event) -> Option<String> {
             let mut all: Vec<NodeId> = context.peers.iter().copied().chain([context.id]).collect();
             all.sort_unstable();
             let all: Vec<String> = all.iter().map(NodeId::to_string).collect();
-            (
-                "c0".to_owned(),
-                json!({ "type": "init", "msg_id": 1, "node_id": own, "node_ids": all }),
-            )
+            let init = json!({ "type": "init", "msg_id": 1, "node_id": own, "node_ids": all });
+            ("c0".to_owned(), init)
         }
         Event::Request { id, wanted } => (format!("c{id}{:02}", context.id.0), request(wanted)?),
         Event::Receive { message, .. } => {
@@ -49,8 +47,8 @@ pub(crate) fn input(context: &Context, event: &Event) -> Option<String> {
 }
 
 /// `None` for a request that Maelstrom does not have.
-fn request(wanted: &ClientOp) -> Option<Json> {
-    Some(match wanted {
+fn request(operation: &ClientOp) -> Option<Json> {
+    Some(match operation {
         ClientOp::Read(key) => json!({ "type": "read", "msg_id": 1, "key": typed(key.as_str()) }),
         ClientOp::Write(Command::Set { key, value }) => {
             let (key, value) = (typed(key.as_str()), typed(value.as_str()));

@@ -110,8 +110,8 @@ impl<'a> StepReader<'a> {
                 let message = fields.with_hidden(List([wire.clone()].into()));
                 self.act(line, EffectKind::Send { to: node(to)?, message });
             }
-            ("answer", [id, found @ ..]) => {
-                let before = found.first().and_then(|it| Value::new(unescaped(it.as_str()?)).ok());
+            ("answer", [id, value @ ..]) => {
+                let before = value.first().and_then(|it| Value::new(unescaped(it.as_str()?)).ok());
                 self.act(line, EffectKind::Reply { id: id.as_whole()?, before });
             }
             ("redirect", [id, to]) => {
@@ -252,13 +252,11 @@ impl<'a> StepReader<'a> {
         }
         self.hidden.set(DEADLINE, deadline.map_or(Null, number));
         let (name, now) = (TIMER.into(), self.context.now);
-        self.act(
-            0,
-            match deadline {
-                Some(at) => EffectKind::SetTimer { name, after: Time::from_micros(at).since(now) },
-                None => EffectKind::StopTimer { name },
-            },
-        );
+        let effect = match deadline {
+            Some(at) => EffectKind::SetTimer { name, after: Time::from_micros(at).since(now) },
+            None => EffectKind::StopTimer { name },
+        };
+        self.act(0, effect);
     }
 }
 

@@ -59,7 +59,7 @@ pub(crate) fn keep_compiled(key: &str, mut bytes: Vec<u8>) {
 }
 
 /// Writes a whole file or none, and deletes the oldest of its folder.
-fn write(file: &Path, bytes: &[u8], most: usize) -> io::Result<()> {
+fn write(file: &Path, bytes: &[u8], max_files: usize) -> io::Result<()> {
     let folder = file.parent().unwrap_or(file);
     let mut unfinished = tempfile::NamedTempFile::new_in(folder)?;
     unfinished.write_all(bytes)?;
@@ -67,6 +67,6 @@ fn write(file: &Path, bytes: &[u8], most: usize) -> io::Result<()> {
     let mut all: Vec<_> = fs::read_dir(folder)?.flatten().collect();
     all.sort_by_cached_key(|entry| Reverse(entry.metadata().and_then(|it| it.modified()).ok()));
     // Another process may have deleted one already.
-    all.iter().skip(most).for_each(|old| drop(fs::remove_file(old.path())));
+    all.iter().skip(max_files).for_each(|old| drop(fs::remove_file(old.path())));
     Ok(())
 }

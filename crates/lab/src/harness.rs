@@ -122,15 +122,14 @@ impl Lab {
     pub(crate) fn own_go_mod(&self) -> Option<GoFile> {
         let go_mod = self.go_mod.as_ref()?;
         let module = directive(go_mod, "module")?;
-        let is_foreign = |path: &String| {
+        let is_foreign = |path: String| {
             !path.starts_with(&self.prefix)
                 && path.split('/').next().is_some_and(|it| it.contains('.'))
         };
         // The version decides what the variables of loops mean.
         let version = directive(go_mod, "go").unwrap_or("1.16");
         let text = format!("module {module}\ngo {version}\n");
-        let imports = self.all_files().into_iter().flat_map(|file| file.imports());
-        (!imports.into_iter().any(|it| is_foreign(&it)))
-            .then(|| GoFile { path: go_mod.path.clone(), text })
+        let mut imports = self.all_files().into_iter().flat_map(|file| file.imports());
+        (!imports.any(is_foreign)).then(|| GoFile { path: go_mod.path.clone(), text })
     }
 }

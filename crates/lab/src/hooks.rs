@@ -1,7 +1,7 @@
 //! Adds calls of the harness (`harness/host/hooks.go`) to a file of Go. Every statement stays on its line.
 //!
 //! Go's own parser would have to be compiled first, which doubles the time of a first build. Finding statements takes much less
-//! than parsing: only the braces of blocks must be told from those of literals and types.
+//! than parsing: only the braces of blocks must be distinguished from those of literals and types.
 
 use crate::tokens::{Token, tokens};
 

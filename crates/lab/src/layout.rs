@@ -126,8 +126,9 @@ impl Lab {
         let mut level = vec![folder.with_context(|| format!("{shown} can't be read"))?];
         let mut programs = Vec::new();
         for _ in 0..=MAX_DEPTH {
-            let found = level.iter().filter_map(|package| Self::in_package(package));
-            let (others, mut labs): (Vec<_>, Vec<_>) = found.partition(|lab| lab.is_for_maelstrom);
+            let candidates = level.iter().filter_map(|package| Self::in_package(package));
+            let (others, mut labs): (Vec<_>, Vec<_>) =
+                candidates.partition(|lab| lab.is_for_maelstrom);
             // People keep earlier attempts beside the real folder.
             let is_usual = |lab: &Self| matches!(name_of(&lab.package).as_str(), "raft" | "raft1");
             if labs.iter().any(is_usual) {
@@ -153,12 +154,13 @@ impl Lab {
         Self::only(programs)
     }
 
-    fn only(mut found: Vec<Self>) -> Result<Self> {
-        if found.len() > 1 {
-            let all: Vec<_> = found.iter().map(|lab| lab.package.display().to_string()).collect();
+    fn only(mut candidates: Vec<Self>) -> Result<Self> {
+        if candidates.len() > 1 {
+            let all: Vec<_> =
+                candidates.iter().map(|lab| lab.package.display().to_string()).collect();
             bail!("There are several programs. Name one of these folders: {}", all.join(", "));
         }
-        let lab = found.remove(0);
+        let lab = candidates.remove(0);
         let lines: usize = lab.files.iter().map(|file| file.text.lines().count()).sum();
         ensure!(
             lines <= MAX_LINES,

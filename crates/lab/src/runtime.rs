@@ -86,11 +86,8 @@ fn link(module: &wasmtime::Module) -> wasmtime::Result<InstancePre<Host>> {
                 let low = |it: &Val| {
                     it.i32().map_or_else(|| it.i64().unwrap_or(0) as u32, i32::cast_unsigned)
                 };
-                results.fill(Val::I32(call(
-                    caller,
-                    index,
-                    &values.iter().map(low).collect::<Vec<_>>(),
-                )?));
+                let args: Vec<u32> = values.iter().map(low).collect();
+                results.fill(Val::I32(call(caller, index, &args)?));
                 Ok(())
             }),
         }?;

@@ -34,11 +34,8 @@ impl Survey {
         if program.part == Part::LinKv {
             return Self { program, missing: None, fields: Vec::new() };
         }
-        let mut calm = CalmRun::play(ModuleRef {
-            part: Part::Log,
-            numbering: Numbering::default(),
-            ..program
-        });
+        let until_log = ModuleRef { part: Part::Log, numbering: Numbering::default(), ..program };
+        let mut calm = CalmRun::play(until_log);
         let (mut numbering, log) = (calm.numbering(), &calm.run);
         let nodes = || log.cluster().servers();
         let has_entries = nodes().filter_map(Server::shown).any(|it| !it.log.is_empty());

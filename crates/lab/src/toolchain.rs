@@ -1,50 +1,38 @@
 //! The user's Go.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
-use anyhow::{Result, bail};
+use anyhow::{Result, ensure};
 
 /// `//go:wasmexport` came with Go 1.24.
 const MIN_MINOR_VERSION: u32 = 24;
 
 const ADVICE: &str = "Install it from https://go.dev/dl, and put `go` on the PATH.";
 
-pub(crate) struct Toolchain(PathBuf);
-
-impl Toolchain {
-    /// Fails with a sentence if Go is missing or too old.
-    pub(crate) fn find() -> Result<Self> {
-        let toolchain = Self("go".into());
-        let output = toolchain.command(&std::env::temp_dir()).args(["env", "GOVERSION"]).output();
-        let Ok(output) = output else {
-            bail!(
-                "Kvorum needs Go 1.{MIN_MINOR_VERSION} or later for this folder, but finds none. {ADVICE}"
-            );
-        };
-        let version = String::from_utf8_lossy(&output.stdout);
+/// Fails with a sentence if Go is missing or too old.
+pub(crate) fn check() -> Result<()> {
+    let output = command(&std::env::temp_dir()).args(["env", "GOVERSION"]).output();
+    let printed = output.as_ref().map(|output| String::from_utf8_lossy(&output.stdout));
+    let version = match printed.as_deref().map(str::trim) {
+        Err(_) => "none",
         // Before 1.16, Go does not know the variable.
-        let version = Some(version.trim()).filter(|it| !it.is_empty()).unwrap_or("an older one");
-        if minor_version(version) < Some(MIN_MINOR_VERSION) {
-            bail!(
-                "Kvorum needs Go 1.{MIN_MINOR_VERSION} or later for this folder, but finds {version}. {ADVICE}"
-            );
-        }
-        Ok(toolchain)
-    }
+        Ok("") => "an older one",
+        Ok(version) => version,
+    };
+    ensure!(
+        minor_version(version) >= Some(MIN_MINOR_VERSION),
+        "Kvorum needs Go 1.{MIN_MINOR_VERSION} or later for this folder, but finds {version}. {ADVICE}"
+    );
+    Ok(())
+}
 
-    /// A command that builds for WebAssembly, whatever the user's settings say.
-    pub(crate) fn command(&self, folder: &Path) -> Command {
-        let mut command = Command::new(&self.0);
-        let settings = [
-            ("GOOS", "wasip1"),
-            ("GOARCH", "wasm"),
-            ("CGO_ENABLED", "0"),
-            ("GOFLAGS", "-trimpath"),
-        ];
-        command.current_dir(folder).envs(settings);
-        command
-    }
+/// A command that builds for WebAssembly, whatever the user's settings say.
+pub(crate) fn command(folder: &Path) -> Command {
+    let mut command = Command::new("go");
+    command.current_dir(folder).env("GOOS", "wasip1").env("GOARCH", "wasm");
+    command.env("CGO_ENABLED", "0").env("GOFLAGS", "-trimpath");
+    command
 }
 
 /// 24 for `go1.24.3`, `go1.24rc1` and `devel go1.24-0123abc`.

@@ -23,7 +23,7 @@ pub(crate) enum Output {
 #[derive(Clone, Default)]
 pub(crate) struct Outputs {
     has_stdout_messages: bool,
-    is_kept: bool,
+    keeps_outputs: bool,
     pub(crate) all: Vec<Output>,
     /// The lines from Go's `panic:` or `fatal error:` on.
     pub(crate) crash: Vec<String>,
@@ -41,9 +41,9 @@ impl Outputs {
         Self { has_stdout_messages, ..Self::default() }
     }
 
-    pub(super) fn begin(&mut self, is_kept: bool) {
+    pub(super) fn begin(&mut self, keeps_outputs: bool) {
         let pending = std::mem::take(&mut self.pending);
-        *self = Self { is_kept, pending, ..Self::new(self.has_stdout_messages) };
+        *self = Self { keeps_outputs, pending, ..Self::new(self.has_stdout_messages) };
     }
 
     /// `None` if the step must end.
@@ -69,7 +69,7 @@ impl Outputs {
             if is_message {
                 self.has_sent = true;
                 self.keep(Output::Message(line, text));
-            } else if self.is_kept {
+            } else if self.keeps_outputs {
                 self.print(line, String::from_utf8_lossy(&text).trim_end().to_owned());
             }
         }
@@ -82,15 +82,10 @@ impl Outputs {
             self.crash.extend((self.crash.len() < MAX_CRASH_LINES).then_some(text));
         } else if !text.is_empty() && !text.starts_with("runtime: ") {
             self.prints += 1;
-            match self.prints {
-                ..=MAX_PRINTS => self.keep(Output::Print(line, text)),
-                count if count == MAX_PRINTS + 1 => {
-                    self.keep(Output::Print(
-                        line,
-                        "(further prints of this step are left out)".into(),
-                    ));
-                }
-                _ => {}
+            if self.prints <= MAX_PRINTS {
+                self.keep(Output::Print(line, text));
+            } else if self.prints == MAX_PRINTS + 1 {
+                self.keep(Output::Print(line, "(further prints of this step are left out)".into()));
             }
         }
     }
@@ -102,6 +97,6 @@ impl Outputs {
     }
 
     fn keep(&mut self, output: Output) {
-        self.all.extend(self.is_kept.then_some(output));
+        self.all.extend(self.keeps_outputs.then_some(output));
     }
 }
