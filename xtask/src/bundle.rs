@@ -103,8 +103,7 @@ mod tests {
         let program = BoundModule { script: "start()".to_owned(), wasm: b"\0asm".to_vec() };
         let (page, files) = bundle(&crate::repository().unwrap(), &program).unwrap();
         assert!(!page.lines().any(is_for_trunk), "{page}");
-        let named = page.split("\"./").skip(1).filter_map(|rest| rest.split('"').next());
-        let named: Vec<_> = named.collect();
+        let named: Vec<_> = crate::content::linked_files(&page).collect();
         for name in &named {
             assert!(files.contains_key(*name), "{name} is missing");
         }

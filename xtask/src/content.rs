@@ -27,3 +27,25 @@ pub(crate) fn replace_once(text: &str, from: &str, to: &str) -> Result<String> {
     ensure!(text.matches(from).count() == 1, "The file must contain exactly one {from}.");
     Ok(text.replace(from, to))
 }
+
+/// Adds elements at the end of a page's head.
+pub(crate) fn add_to_head(page: &str, elements: &str) -> Result<String> {
+    replace_once(page, "</head>", &format!("{elements}</head>"))
+}
+
+/// The names of the files beside a page that some of its HTML links.
+pub(crate) fn linked_files(html: &str) -> impl Iterator<Item = &str> {
+    html.split("\"./").skip(1).filter_map(|rest| rest.split('"').next())
+}
+
+pub(crate) fn media_type(name: &str) -> &'static str {
+    match name.rsplit('.').next() {
+        Some("css") => "text/css",
+        Some("js") => "text/javascript",
+        Some("png") => "image/png",
+        Some("svg") => "image/svg+xml",
+        Some("wasm") => "application/wasm",
+        Some("webmanifest") => "application/manifest+json",
+        _ => "application/octet-stream",
+    }
+}

@@ -34,10 +34,10 @@ impl PrefixedOutput {
     }
 
     /// Runs a command to its end.
-    pub(crate) fn run(&self, command: &mut Command, which: Verbosity) -> Result<()> {
+    pub(crate) fn run(&self, command: &mut Command, verbosity: Verbosity) -> Result<()> {
         let mut last = VecDeque::new();
         let mut reported = 0;
-        if which == Verbosity::Progress {
+        if verbosity == Verbosity::Progress {
             // Only cargo's progress bar knows the total.
             command
                 .env("CARGO_TERM_PROGRESS_WHEN", "always")
@@ -52,7 +52,7 @@ impl PrefixedOutput {
             }
             // A terminal would show only the text after the last carriage return.
             let line = line.rsplit('\r').next().unwrap_or_default().trim_start_matches("\x1b[K");
-            if which == Verbosity::All {
+            if verbosity == Verbosity::All {
                 self.say(line);
             }
             if last.len() == TAIL_LINES {
@@ -60,7 +60,7 @@ impl PrefixedOutput {
             }
             last.push_back(line.to_owned());
         });
-        if result.is_err() && which == Verbosity::Progress {
+        if result.is_err() && verbosity == Verbosity::Progress {
             last.iter().for_each(|line| self.say(line));
         }
         result

@@ -69,7 +69,7 @@ pub(crate) fn page(toolbox: &Toolbox, packages: &[&str], target: &str) -> Result
     let is_contained =
         |library: &&Library| contained.contains(&(library.name.clone(), library.version.clone()));
     for library in libraries.iter().filter(is_contained).chain(&of_editor) {
-        for licence in taken(&library.licence).with_context(|| library.name.clone())? {
+        for licence in choose(&library.licence).with_context(|| library.name.clone())? {
             let text = library.text(licence)?;
             texts.entry((licence.name, text)).or_default().insert(library);
         }
@@ -80,7 +80,7 @@ pub(crate) fn page(toolbox: &Toolbox, packages: &[&str], target: &str) -> Result
     } else {
         ""
     };
-    Ok(written(&own, c, &texts))
+    Ok(to_html(&own, c, &texts))
 }
 
 /// The names and versions of all packages that are linked into these, without build and dev dependencies.
@@ -109,15 +109,15 @@ fn contained(
 }
 
 /// Chooses the preferred licenses that satisfy an SPDX expression.
-fn taken(offered: &str) -> Result<Vec<LicenseId>> {
+fn choose(offered: &str) -> Result<Vec<LicenseId>> {
     let expression = Expression::parse_mode(offered, ParseMode::LAX)
         .with_context(|| format!("`{offered}` is not a valid SPDX license expression."))?;
     let preferred: Vec<_> =
         PREFERRED.iter().map(|name| Licensee::parse(name)).collect::<Result<_, _>>()?;
-    let taken = expression
+    let chosen = expression
         .minimized_requirements(&preferred)
         .with_context(|| format!("`{offered}` includes no license that Kvorum accepts."))?;
-    Ok(taken.into_iter().filter_map(|requirement| requirement.license.id()).collect())
+    Ok(chosen.into_iter().filter_map(|requirement| requirement.license.id()).collect())
 }
 
 impl Library {
@@ -154,7 +154,7 @@ impl Library {
     /// The license text that the library ships, or else the standard text with the library's authors filled in.
     fn text(&self, licence: LicenseId) -> Result<String> {
         let family = licence.name.split('-').next().unwrap_or_default().to_uppercase();
-        let (mut its, mut only) = (None, None);
+        let (mut specific, mut general) = (None, None);
         for entry in fs::read_dir(&self.folder)? {
             let entry = entry?;
             let name = entry.file_name().to_string_lossy().to_uppercase();
@@ -162,12 +162,12 @@ impl Library {
                 continue;
             }
             match name.split('.').next() {
-                _ if name.contains(&format!("-{family}")) => its = Some(entry.path()),
-                Some("LICENSE" | "LICENCE") => only = Some(entry.path()),
+                _ if name.contains(&format!("-{family}")) => specific = Some(entry.path()),
+                Some("LICENSE" | "LICENCE") => general = Some(entry.path()),
                 _ => {}
             }
         }
-        if let Some(file) = its.or(only) {
+        if let Some(file) = specific.or(general) {
             let text = fs::read_to_string(&file)
                 .with_context(|| format!("{} can't be read.", file.display()))?;
             return Ok(text.replace("\r\n", "\n").trim().to_owned());
@@ -183,7 +183,7 @@ impl Library {
     }
 }
 
-fn written(
+fn to_html(
     own: &str,
     c_library: &str,
     texts: &BTreeMap<(&str, String), BTreeSet<&Library>>,
@@ -229,15 +229,14 @@ mod tests {
     #[test]
     fn of_a_choice_the_shortest_is_taken_and_never_less_than_is_asked() {
         let names = |offered| {
-            let taken = taken(offered).unwrap();
-            taken.iter().map(|licence| licence.name).collect::<Vec<_>>()
+            choose(offered).unwrap().iter().map(|licence| licence.name).collect::<Vec<_>>()
         };
         assert_eq!(names("Apache-2.0/MIT"), ["MIT"]);
         assert_eq!(names("Apache-2.0 OR BSL-1.0"), ["BSL-1.0"]);
         assert_eq!(names("(MIT OR Apache-2.0) AND Unicode-3.0"), ["MIT", "Unicode-3.0"]);
-        let refused = taken("GPL-3.0-only").unwrap_err().to_string();
+        let refused = choose("GPL-3.0-only").unwrap_err().to_string();
         assert!(refused.contains("GPL-3.0-only"), "{refused}");
-        assert!(taken("whatever").is_err());
+        assert!(choose("whatever").is_err());
     }
 
     #[test]

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 
-use crate::content::{fingerprint, replace_once};
+use crate::content::{fingerprint, linked_files, replace_once};
 use crate::tools::{Toolbox, run as run_command};
 
 /// Minifies the styles and scripts that the page links, and updates the links to their new fingerprints.
@@ -38,13 +38,12 @@ fn without_comments(page: &str) -> String {
 
 /// The fingerprinted styles and scripts that the page links, each as stem, file name and extension.
 fn texts(page: &str) -> Vec<(&str, &str, &str)> {
-    let names = page.split("\"./").skip(1).filter_map(|rest| rest.split('"').next());
     let text = |name| {
         let (stem, rest) = str::split_once(name, '-')?;
         let (_, kind) = rest.rsplit_once('.')?;
         matches!(kind, "css" | "js").then_some((stem, name, kind))
     };
-    names.filter_map(text).collect()
+    linked_files(page).filter_map(text).collect()
 }
 
 #[cfg(test)]

@@ -22,7 +22,7 @@ use std::{env, fs};
 use anyhow::{Context, Result, ensure};
 
 use self::licences::FILE;
-use crate::content::{Minification, replace_once};
+use crate::content::{Minification, add_to_head, replace_once};
 use crate::split;
 use crate::tools::{Toolbox, WASM_TARGET, esbuild, git, wasm_opt};
 
@@ -50,7 +50,7 @@ pub(crate) fn run() -> Result<()> {
     let mut page = fs::read_to_string(&file).context("Trunk wrote no index.html.")?;
     let folder = file.parent().context("index.html has no parent folder.")?;
     if !is_release {
-        page = code::announced(&page)?;
+        page = code::announce(&page)?;
         code::deliver_later()?;
     } else {
         page = release(&crate::repository()?, folder, &page, Minification::Yes)?;
@@ -75,20 +75,20 @@ pub(crate) fn release(
     root: &Path,
     folder: &Path,
     page: &str,
-    shrinks: Minification,
+    minification: Minification,
 ) -> Result<String> {
-    let tools = match shrinks {
+    let tools = match minification {
         Minification::Yes => vec![wasm_opt(), esbuild()],
         Minification::No => Vec::new(),
     };
     let toolbox = Toolbox::of(root, tools.iter())?;
     let mut page = replace_once(page, INERT_CSP, ACTIVE_CSP)?;
-    page = split::release(&toolbox, shrinks, folder, &page)?;
+    page = split::release(&toolbox, minification, folder, &page)?;
     page = styles::merge(folder, &page)?;
-    if shrinks == Minification::Yes {
+    if minification == Minification::Yes {
         page = minify::release(&toolbox, folder, &page)?;
     }
-    page = code::added(&toolbox, folder, &page)?;
+    page = code::add_to_release(&toolbox, folder, &page)?;
     page = with_first_picture(root, &page)?;
     let licences =
         licences::page(&toolbox, &["page", "kvorum-js-wasm", "kvorum-go-wasm"], WASM_TARGET)?;
@@ -112,22 +112,20 @@ fn with_first_picture(root: &Path, page: &str) -> Result<String> {
 /// Adds the commit and the link to the licenses, which the page's help shows. They are not compiled in, because the
 /// module would then change with every commit.
 fn with_release_info(page: &str, commit: Option<&str>) -> Result<String> {
-    let commit = commit
-        .map(|commit| format!("<meta name=\"kvorum-commit\" content=\"{commit}\">\n"))
-        .unwrap_or_default();
-    let licences = format!("<link rel=\"license\" href=\"./{FILE}\">\n");
-    replace_once(page, "</head>", &format!("{commit}{licences}</head>"))
+    let tag = |commit| format!("<meta name=\"kvorum-commit\" content=\"{commit}\">\n");
+    let commit = commit.map(tag).unwrap_or_default();
+    add_to_head(page, &format!("{commit}<link rel=\"license\" href=\"./{FILE}\">\n"))
 }
 
 /// Adds the page's public URL, and makes the URL of its preview picture absolute.
 fn with_public_url(page: &str, address: &str) -> Result<String> {
     let is_plain = !address.contains(|c: char| c.is_whitespace() || "\"<>&".contains(c));
-    let is_address = is_plain && ["https://", "http://"].iter().any(|way| address.starts_with(way));
+    let is_address =
+        is_plain && ["https://", "http://"].iter().any(|scheme| address.starts_with(scheme));
     ensure!(is_address, "{ADDRESS} is not the address of a web page: {address}");
     let address = format!("{}/", address.trim_end_matches('/'));
     let page = replace_once(page, PICTURE, &PICTURE.replace("./", &address))?;
-    let own = format!("<meta property=\"og:url\" content=\"{address}\">\n</head>");
-    replace_once(&page, "</head>", &own)
+    add_to_head(&page, &format!("<meta property=\"og:url\" content=\"{address}\">\n"))
 }
 
 /// The commit that is built, with a `+` where files differ from it; `None` without git or its history.

@@ -8,7 +8,7 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use serde_json::json;
 
-use crate::content::{digest, fingerprint, replace_once};
+use crate::content::{add_to_head, digest, fingerprint, replace_once};
 
 const PAGE: &str = "index.html";
 const WORKER: &str = "service-worker.js";
@@ -40,8 +40,7 @@ pub(crate) fn list_files(folder: &Path, page: &str) -> Result<String> {
     let worker =
         replace_once(&worker, RELEASE_PLACEHOLDER, &format!("const RELEASE = {release:#};"))?;
     fs::write(&file, worker)?;
-    let name = format!("<meta name=\"kvorum-build\" content=\"{build}\">\n</head>");
-    replace_once(&page, "</head>", &name)
+    add_to_head(&page, &format!("<meta name=\"kvorum-build\" content=\"{build}\">\n"))
 }
 
 /// Adds a fingerprint to the search worker's name, as Trunk does for its outputs, so that a page loads the worker of
@@ -60,7 +59,7 @@ mod tests {
     const TEMPLATE: &str = include_str!("../../../assets/service-worker.js");
     const HEAD: &str = "<head>\n<link href=\"./searcher.js\">\n</head>";
 
-    /// The page and the worker that `listed` produces from a folder with these styles.
+    /// The page and the worker that `list_files` produces from a folder with these styles.
     fn released(styles: &str) -> (String, String) {
         let of_test = fingerprint(styles.as_bytes());
         let name = format!("kvorum-offline-{}-{of_test}", std::process::id());

@@ -9,7 +9,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
 
-use crate::content::fingerprint;
+use crate::content::{fingerprint, linked_files};
 
 /// The file stems of the styles that only the second part of the module needs.
 const LATER: [&str; 24] = [
@@ -89,8 +89,7 @@ pub(crate) fn merge(folder: &Path, page: &str) -> Result<String> {
 
 /// The file of a style, if a line links one.
 fn linked(line: &str) -> Option<&str> {
-    let (_, address) = line.split_once("rel=\"stylesheet\"")?.1.split_once("href=\"./")?;
-    address.split('"').next()
+    linked_files(line.split_once("rel=\"stylesheet\"")?.1).next()
 }
 
 #[cfg(test)]
@@ -155,8 +154,7 @@ mod tests {
             page += &format!("<link rel=\"stylesheet\" href=\"./{name}.css\">\n");
         }
         let page = merge(&folder, &page).unwrap();
-        let names = page.split("\"./").filter_map(|rest| rest.split('"').next());
-        let later = names.filter(|name| name.starts_with("later-"));
+        let later = linked_files(&page).filter(|name| name.starts_with("later-"));
         let parts: Vec<_> = later.map(|it| fs::read_to_string(folder.join(it)).unwrap()).collect();
         let sizes: Vec<_> = parts.iter().map(String::len).collect();
         assert_eq!(sizes, [MAX_BYTES, MAX_BYTES, MAX_BYTES / 2]);

@@ -78,15 +78,9 @@ impl Archive {
     pub(crate) fn zip(&self, time: OffsetDateTime) -> Result<Vec<u8>> {
         let year = u16::try_from(time.year()).context("The time is before the year 0.")?;
         let (month, day) = (time.month().into(), time.day());
-        let time = DateTime::from_date_and_time(
-            year,
-            month,
-            day,
-            time.hour(),
-            time.minute(),
-            time.second(),
-        )
-        .context("A zip file can only store times from 1980 to 2107.")?;
+        let (hour, minute, second) = time.to_hms();
+        let time = DateTime::from_date_and_time(year, month, day, hour, minute, second)
+            .context("A zip file can only store times from 1980 to 2107.")?;
         let mut writer = ZipWriter::new(Cursor::new(Vec::new()));
         let options = SimpleFileOptions::default()
             .compression_method(CompressionMethod::Deflated)

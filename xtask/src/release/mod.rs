@@ -82,7 +82,7 @@ pub(crate) fn run(root: &Path, options: &Options) -> Result<()> {
     let native = match &options.programs {
         Some(folder) => native(&toolbox, page.below("page"), folder, &target)?,
         None => {
-            let programs = built_program(&toolbox, &target, &packed)?;
+            let programs = build_binary(&toolbox, &target, &packed)?;
             native(&toolbox, Archive::default(), &programs, &target)?
         }
     };
@@ -166,7 +166,7 @@ fn is_windows(target: &str) -> bool {
 }
 
 /// Builds the binary for a target, with this page embedded. Returns its folder.
-fn built_program(toolbox: &Toolbox, target: &str, page: &[u8]) -> Result<PathBuf> {
+fn build_binary(toolbox: &Toolbox, target: &str, page: &[u8]) -> Result<PathBuf> {
     if !has_target(target)? {
         run_command(Command::new("rustup").args(["target", "add", target]))?;
     }

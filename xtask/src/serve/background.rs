@@ -40,18 +40,18 @@ impl Background {
 }
 
 fn build_hub(toolbox: &Toolbox, server: &Server, page: &str) -> Option<Child> {
-    let voice = PrefixedOutput::of("hub");
-    voice.say("building the server that answers `curl`, and then the JavaScript engine");
+    let output = PrefixedOutput::of("hub");
+    output.say("building the server that answers `curl`, and then the JavaScript engine");
     server.set_hub(Hub::Building);
     match start_hub(toolbox) {
         Ok((hub, address)) => {
             server.set_hub(Hub::At(address));
-            voice.say(&format!("ready: curl \"{page}/set?key=myKey&value=myValue\""));
+            output.say(&format!("ready: curl \"{page}/set?key=myKey&value=myValue\""));
             Some(hub)
         }
         Err(error) => {
             server.set_hub(Hub::Failed);
-            voice.say(&format!("{error:#} {TRY_AGAIN}"));
+            output.say(&format!("{error:#} {TRY_AGAIN}"));
             None
         }
     }
@@ -69,20 +69,20 @@ fn start_hub(toolbox: &Toolbox) -> Result<(Child, SocketAddr)> {
 
 /// Returns whether the page has an engine now. A rebuild with nothing to compile prints nothing.
 fn build_engine(toolbox: &Toolbox, server: &Server, had_one: bool) -> bool {
-    let voice = PrefixedOutput::of("engine");
+    let output = PrefixedOutput::of("engine");
     if !had_one {
-        voice.say("building the JavaScript engine for the mode Code");
+        output.say("building the JavaScript engine for the mode Code");
     }
     match code::for_development(toolbox) {
         Ok(files) => {
             server.publish_code(files);
             if !had_one {
-                voice.say("ready");
+                output.say("ready");
             }
             true
         }
         Err(error) => {
-            voice.say(&format!("{error:#} {TRY_AGAIN}"));
+            output.say(&format!("{error:#} {TRY_AGAIN}"));
             false
         }
     }

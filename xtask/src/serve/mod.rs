@@ -12,8 +12,8 @@ mod background;
 mod server;
 mod trunk;
 
+use std::env;
 use std::env::consts::EXE_SUFFIX;
-use std::env::{self};
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -117,7 +117,7 @@ impl<'a> Builder<'a> {
         };
         let (_, program) = self.bound.insert((written, program));
         let (page, files) = bundle(self.toolbox.root(), program)?;
-        server.publish_page(postprocess::with_hub(&code::announced(&page)?)?, files);
+        server.publish_page(postprocess::with_hub(&code::announce(&page)?)?, files);
         Ok(())
     }
 }

@@ -13,7 +13,7 @@ use std::thread;
 use std::time::Duration;
 
 use crate::bundle::Files;
-use crate::content::fingerprint;
+use crate::content::{fingerprint, media_type};
 use crate::postprocess::code;
 
 /// The route that names the current build. The page asks for it, and reloads when the answer changes.
@@ -126,11 +126,8 @@ impl Server {
             return respond(OK, media_type(name), content);
         }
         if name.starts_with(code::PREFIX) {
-            return respond(
-                "404 Not Found",
-                TEXT,
-                b"The JavaScript engine is still being built.\n",
-            );
+            let why = b"The JavaScript engine is still being built.\n";
+            return respond("404 Not Found", TEXT, why);
         }
         if path == JOINED_ROUTE {
             self.site().is_page_joining = false;
@@ -186,18 +183,6 @@ const OK: &str = "200 OK";
 const UNAVAILABLE: &str = "503 Service Unavailable";
 const HTML: &str = "text/html; charset=utf-8";
 const TEXT: &str = "text/plain; charset=utf-8";
-
-fn media_type(name: &str) -> &'static str {
-    match name.rsplit('.').next() {
-        Some("css") => "text/css",
-        Some("js") => "text/javascript",
-        Some("png") => "image/png",
-        Some("svg") => "image/svg+xml",
-        Some("wasm") => "application/wasm",
-        Some("webmanifest") => "application/manifest+json",
-        _ => "application/octet-stream",
-    }
-}
 
 /// The head of an HTTP request.
 struct Request {

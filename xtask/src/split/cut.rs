@@ -5,15 +5,14 @@
 //! a table slot holds a stub that loads it and then forwards the call.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
+use std::io;
 use std::ops::Range;
 
 use anyhow::{Context, Result};
-use wasm_encoder::reencode::{Reencode, RoundtripReencoder};
+use wasm_encoder::reencode::{self, Reencode, RoundtripReencoder};
 use wasm_encoder::{
     CodeSection, ConstExpr, DataSection, ElementSection, Elements, EntityType, ExportKind,
-    ExportSection, Function, FunctionSection, ImportSection, Instruction, Module, TableSection,
-    TableType,
+    ExportSection, Function, FunctionSection, ImportSection, Module, TableSection, TableType,
 };
 use wasmparser::{ExternalKind, FunctionBody, Operator};
 
@@ -43,48 +42,33 @@ pub(crate) struct Parts {
 /// Gives functions their new indices.
 struct Renumberer<'m>(&'m [Option<u32>]);
 
-/// The error for a reference to a function of the other part.
-#[derive(Debug)]
-struct CrossPartReference(u32);
-
-impl fmt::Display for CrossPartReference {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Function {} is in the other part.", self.0)
-    }
-}
-
-impl std::error::Error for CrossPartReference {}
-
 impl Reencode for Renumberer<'_> {
-    type Error = CrossPartReference;
+    type Error = io::Error;
 
-    fn function_index(
-        &mut self,
-        function: u32,
-    ) -> Result<u32, wasm_encoder::reencode::Error<Self::Error>> {
+    fn function_index(&mut self, function: u32) -> Result<u32, reencode::Error<io::Error>> {
+        let error = || io::Error::other(format!("Function {function} is in the other part."));
         let index = self.0.get(function as usize).copied().flatten();
-        index.ok_or(wasm_encoder::reencode::Error::UserError(CrossPartReference(function)))
+        index.ok_or_else(|| reencode::Error::UserError(error()))
     }
 }
 
 /// Splits a module in two.
 ///
 /// Fails if the module is invalid, or not shaped like wasm-bindgen's output.
-pub(crate) fn cut(whole: &[u8], plan: &Plan) -> Result<Parts> {
-    let program = ParsedModule::read(whole)?;
-    let cut = Cut::new(&program, plan)?;
+pub(super) fn cut(whole: &ParsedModule, plan: &Plan) -> Result<Parts> {
+    let cut = Cut::new(whole, plan)?;
     Ok(Parts { first: cut.first()?, later: cut.later()? })
 }
 
 /// Plans a split: everything that is reachable only through functions that match `is_cut` loads later.
-pub(crate) fn plan<'a>(
-    whole: &'a [u8],
+pub(super) fn plan<'a>(
+    whole: &ParsedModule,
     graph: &'a Graph<'a>,
     is_cut: impl Fn(&str) -> bool,
     loads: &'a str,
 ) -> Result<Plan<'a>> {
-    let roots = roots(whole, graph, loads)?;
-    let is_root = |name: &str| roots.contains(name);
+    let roots = whole.roots(&graph.names().collect())?;
+    let is_root = |name: &str| name == loads || roots.contains(name);
     let reached = graph.reach(is_root, |name| !is_root(name) && is_cut(name));
     Ok(Plan {
         later: reached.functions_beyond().collect(),
@@ -92,17 +76,6 @@ pub(crate) fn plan<'a>(
         data: reached.data_beyond(),
         loads,
     })
-}
-
-/// The names of the functions that must be in the first part.
-pub(crate) fn roots<'a>(
-    whole: &'a [u8],
-    graph: &Graph<'a>,
-    loads: &'a str,
-) -> Result<BTreeSet<&'a str>> {
-    let mut roots = ParsedModule::read(whole)?.roots(&graph.names().collect())?;
-    roots.insert(loads);
-    Ok(roots)
 }
 
 struct Cut<'p, 'a> {
@@ -150,7 +123,7 @@ impl<'p, 'a> Cut<'p, 'a> {
             size: u32::try_from(program.tables.first().context("No table.")?.initial)?,
             loads,
         };
-        cut.look_at_calls()?;
+        cut.find_calls_between_parts()?;
         for (place, function) in &cut.table {
             if cut.is_later[*function as usize] {
                 cut.places.insert(*function, *place);
@@ -165,7 +138,7 @@ impl<'p, 'a> Cut<'p, 'a> {
         Ok(cut)
     }
 
-    fn look_at_calls(&mut self) -> Result<()> {
+    fn find_calls_between_parts(&mut self) -> Result<()> {
         for (function, body) in (self.program.imported..).zip(&self.program.bodies) {
             let is_later = self.is_later[function];
             for operator in body.get_operators_reader()? {
@@ -194,19 +167,18 @@ impl<'p, 'a> Cut<'p, 'a> {
     }
 
     /// A stub that calls `function` through the table. If `loads` is given, the stub calls that first.
-    fn forwards(&self, function: u32, loads: Option<u32>) -> Result<Function> {
+    fn stub(&self, function: u32, loads: Option<u32>) -> Result<Function> {
         let type_index = self.type_of(function);
         let parameters = self.program.types[type_index as usize].params().len() as u32;
         let mut body = Function::new([]);
-        loads.into_iter().for_each(|loads| {
-            body.instruction(&Instruction::Call(loads));
-        });
-        (0..parameters).for_each(|local| {
-            body.instruction(&Instruction::LocalGet(local));
-        });
-        body.instruction(&Instruction::I32Const(self.place(function)? as i32));
-        body.instruction(&Instruction::CallIndirect { type_index, table_index: 0 });
-        body.instruction(&Instruction::End);
+        let mut code = body.instructions();
+        if let Some(loads) = loads {
+            code.call(loads);
+        }
+        for local in 0..parameters {
+            code.local_get(local);
+        }
+        code.i32_const(self.place(function)? as i32).call_indirect(0, type_index).end();
         Ok(body)
     }
 
@@ -230,16 +202,12 @@ impl<'p, 'a> Cut<'p, 'a> {
 
     fn first(&self) -> Result<Vec<u8>> {
         let program = self.program;
-        let mut index = 0;
-        let mut next = || {
-            index += 1;
-            Some(index - 1)
-        };
+        let mut indexes = 0..;
         let bodies = self.first_bodies();
         let mut map: Vec<Option<u32>> = vec![None; program.functions.len()];
         let staying = (0..program.imported).chain(bodies.iter().map(|(function, _)| *function));
-        staying.for_each(|function| map[function] = next());
-        self.called.iter().for_each(|function| map[*function as usize] = next());
+        staying.for_each(|function| map[function] = indexes.next());
+        self.called.iter().for_each(|function| map[*function as usize] = indexes.next());
         let loads = map[self.loads as usize];
         // The contents of the table until the second part is there.
         let is_awaited = |function: &u32| {
@@ -247,8 +215,6 @@ impl<'p, 'a> Cut<'p, 'a> {
             self.called.contains(function) || self.plan.border.contains(name)
         };
         let awaited: Vec<u32> = self.places.keys().copied().filter(is_awaited).collect();
-        let loaders: BTreeMap<u32, u32> =
-            awaited.iter().filter_map(|function| Some((*function, next()?))).collect();
 
         let (mut functions, mut code) = (FunctionSection::new(), CodeSection::new());
         for (function, body) in bodies {
@@ -257,19 +223,16 @@ impl<'p, 'a> Cut<'p, 'a> {
         }
         for function in &self.called {
             functions.function(self.type_of(*function));
-            code.function(&self.forwards(*function, None)?);
+            code.function(&self.stub(*function, None)?);
         }
         for function in &awaited {
             functions.function(self.type_of(*function));
-            code.function(&self.forwards(*function, loads)?);
+            code.function(&self.stub(*function, loads)?);
         }
-        let filled = self.table.iter().filter_map(|(place, function)| {
-            let is_later = self.is_later[*function as usize];
-            (!is_later).then(|| Some((*place, map[*function as usize]?))).flatten()
-        });
-        let mut filled: BTreeMap<u32, u32> = filled.collect();
-        for (function, loader) in &loaders {
-            filled.insert(self.place(*function)?, *loader);
+        let staying = self.table.iter().filter(|(_, function)| !self.is_later[**function as usize]);
+        let mut filled = renumbered(staying, &map);
+        for (function, loader) in awaited.iter().zip(indexes) {
+            filled.insert(self.place(*function)?, loader);
         }
 
         let mut module = Module::new();
@@ -296,7 +259,7 @@ impl<'p, 'a> Cut<'p, 'a> {
             let mut table = RoundtripReencoder.table_type(*table)?;
             if number == 0 {
                 table.minimum = self.size.into();
-                table.maximum = table.maximum.map(|most| most.max(self.size.into()));
+                table.maximum = table.maximum.map(|max| max.max(self.size.into()));
             }
             section.table(table);
         }
@@ -319,7 +282,7 @@ impl<'p, 'a> Cut<'p, 'a> {
             let index = map[function].context("A shared function is missing.")?;
             section.export(&number.to_string(), ExportKind::Func, index);
         }
-        for (kind, letter, count) in self.surroundings() {
+        for (kind, letter, count) in self.shared_items() {
             (0..count).for_each(|index| {
                 section.export(&format!("{letter}{index}"), kind, index);
             });
@@ -328,7 +291,7 @@ impl<'p, 'a> Cut<'p, 'a> {
     }
 
     /// The globals, tables and memories that both parts share: each kind with its export prefix and its count.
-    fn surroundings(&self) -> [(ExportKind, char, u32); 3] {
+    fn shared_items(&self) -> [(ExportKind, char, u32); 3] {
         let program = self.program;
         [
             (ExportKind::Global, '$', program.globals.len() as u32),
@@ -377,7 +340,7 @@ impl<'p, 'a> Cut<'p, 'a> {
             imports.import(FIRST, &index.to_string(), entity);
             map[function] = Some(index);
         }
-        self.import_surroundings(&mut imports)?;
+        self.import_shared_items(&mut imports)?;
         let (mut functions, mut code) = (FunctionSection::new(), CodeSection::new());
         let later = (0..program.functions.len()).filter(|function| self.is_later[*function]);
         for (index, function) in (self.shared.len() as u32..).zip(later) {
@@ -389,10 +352,8 @@ impl<'p, 'a> Cut<'p, 'a> {
                 Renumberer(&map).parse_function_body(&mut code, body.clone())?;
             }
         }
-        let places = self.places.iter();
         let filled =
-            places.filter_map(|(function, place)| Some((*place, map[*function as usize]?)));
-        let filled: BTreeMap<u32, u32> = filled.collect();
+            renumbered(self.places.iter().map(|(function, place)| (place, function)), &map);
 
         let mut module = Module::new();
         program.copy(&mut module, 1);
@@ -404,7 +365,7 @@ impl<'p, 'a> Cut<'p, 'a> {
         Ok(module.finish())
     }
 
-    fn import_surroundings(&self, imports: &mut ImportSection) -> Result<()> {
+    fn import_shared_items(&self, imports: &mut ImportSection) -> Result<()> {
         let program = self.program;
         for (index, global) in program.globals.iter().enumerate() {
             let global = RoundtripReencoder.global_type(*global)?;
@@ -421,6 +382,14 @@ impl<'p, 'a> Cut<'p, 'a> {
         }
         Ok(())
     }
+}
+
+/// Slots of the table, with the new indices of their functions.
+fn renumbered<'s>(
+    slots: impl Iterator<Item = (&'s u32, &'s u32)>,
+    map: &[Option<u32>],
+) -> BTreeMap<u32, u32> {
+    slots.filter_map(|(place, function)| Some((*place, map[*function as usize]?))).collect()
 }
 
 /// An element section for the first table, with one segment per run of adjacent slots.

@@ -7,9 +7,11 @@ use std::ops::Range;
 
 use anyhow::{Context, Result, ensure};
 use wasmparser::{
-    CustomSectionReader, DataKind, DataSectionReader, KnownCustom, Linking, LinkingSectionReader,
-    Name, Operator, Parser, Payload, RelocSectionReader, SymbolInfo, TypeRef,
+    CustomSectionReader, DataKind, DataSectionReader, KnownCustom, Linking, Operator, Parser,
+    Payload, RelocSectionReader, SymbolInfo, TypeRef,
 };
+
+use super::module::{function_names, read_all};
 
 /// A piece of data: its addresses in memory.
 type Addresses = Range<u32>;
@@ -136,8 +138,7 @@ impl<'a> Graph<'a> {
         let mut is_reached = vec![false; self.edges.len()];
         let cut: Vec<bool> = self.names.iter().map(|name| is_cut(name)).collect();
         let is_cut = |node: Node| cut.get(node).copied().unwrap_or_default();
-        let mut open: Vec<Node> = Vec::new();
-        open.extend((0..self.names.len()).filter(|node| is_root(self.names[*node])));
+        let mut open = Vec::from_iter((0..self.names.len()).filter(|it| is_root(self.names[*it])));
         while let Some(node) = open.pop() {
             if !is_cut(node) && !std::mem::replace(&mut is_reached[node], true) {
                 open.extend(&self.edges[node]);
@@ -167,7 +168,7 @@ impl<'a> Reachability<'_, 'a> {
         let first = self.graph.names.len();
         let mut beyond: Vec<Addresses> = Vec::new();
         // The end of the reached data so far. The data is sorted by start address.
-        let mut kept = 0;
+        let mut reached_end = 0;
         for (place, addresses) in self.graph.data.iter().enumerate() {
             if self.is_reached[first + place] {
                 while let Some(last) = beyond.last_mut().filter(|last| last.end > addresses.start) {
@@ -177,10 +178,10 @@ impl<'a> Reachability<'_, 'a> {
                     }
                     beyond.pop();
                 }
-                kept = kept.max(addresses.end);
+                reached_end = reached_end.max(addresses.end);
                 continue;
             }
-            let covered = beyond.last().map_or(kept, |last| last.end.max(kept));
+            let covered = beyond.last().map_or(reached_end, |last| last.end.max(reached_end));
             let start = addresses.start.max(covered);
             if start < addresses.end {
                 match beyond.last_mut().filter(|last| last.end == start) {
@@ -232,63 +233,30 @@ impl<'a> Sections<'a> {
     }
 
     fn read_custom(&mut self, custom: &CustomSectionReader<'a>) -> Result<()> {
-        match custom.as_known() {
-            KnownCustom::Name(names) => {
-                for name in names {
-                    let Name::Function(functions) = name? else { continue };
-                    for naming in functions {
-                        let naming = naming?;
-                        self.names.push((naming.index, naming.name));
+        self.names.extend(function_names(custom)?);
+        match (custom.as_known(), custom.name()) {
+            (KnownCustom::Linking(linking), _) => {
+                for section in linking.subsections() {
+                    if let Linking::SymbolTable(symbols) = section? {
+                        self.symbols = read_all(symbols)?;
                     }
                 }
             }
-            KnownCustom::Linking(linking) => self.read_symbols(&linking)?,
-            KnownCustom::Reloc(relocations) => {
-                let into = match custom.name() {
-                    "reloc.CODE" => &mut self.code,
-                    "reloc.DATA" => &mut self.data,
-                    _ => return Ok(()),
-                };
-                read_relocations(&relocations, into)?;
-            }
+            (KnownCustom::Reloc(section), "reloc.CODE") => self.code.extend(references(&section)?),
+            (KnownCustom::Reloc(section), "reloc.DATA") => self.data.extend(references(&section)?),
             _ => {}
-        }
-        Ok(())
-    }
-
-    fn read_symbols(&mut self, linking: &LinkingSectionReader<'a>) -> Result<()> {
-        for section in linking.subsections() {
-            if let Linking::SymbolTable(symbols) = section? {
-                self.symbols = symbols.into_iter().collect::<Result<_, _>>()?;
-            }
         }
         Ok(())
     }
 }
 
-/// Reads the offset and the symbol index of each relocation.
-fn read_relocations(
-    relocations: &RelocSectionReader,
-    into: &mut Vec<(usize, usize)>,
-) -> Result<()> {
-    use wasmparser::RelocationType::{
-        FunctionIndexLeb, MemoryAddrI32, MemoryAddrLeb, MemoryAddrSleb, TableIndexI32,
-        TableIndexSleb,
+/// The offset and the symbol index of each relocation that refers to a function or to data.
+fn references(relocations: &RelocSectionReader) -> Result<Vec<(usize, usize)>> {
+    use wasmparser::RelocationType as Type;
+    let is_reference = |kind| {
+        matches!(kind, Type::FunctionIndexLeb | Type::TableIndexI32 | Type::TableIndexSleb)
+            || matches!(kind, Type::MemoryAddrI32 | Type::MemoryAddrLeb | Type::MemoryAddrSleb)
     };
-    for relocation in relocations.entries() {
-        let relocation = relocation?;
-        let refers = matches!(
-            relocation.ty,
-            FunctionIndexLeb
-                | MemoryAddrI32
-                | MemoryAddrLeb
-                | MemoryAddrSleb
-                | TableIndexI32
-                | TableIndexSleb
-        );
-        if refers {
-            into.push((relocation.offset as usize, relocation.index as usize));
-        }
-    }
-    Ok(())
+    let references = read_all(relocations.entries())?.into_iter().filter(|it| is_reference(it.ty));
+    Ok(references.map(|it| (it.offset as usize, it.index as usize)).collect())
 }

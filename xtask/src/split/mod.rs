@@ -22,8 +22,9 @@ use std::{fs, io, process, thread};
 
 use anyhow::{Context, Result, anyhow};
 
-use crate::content::{Minification, fingerprint, replace_once};
+use crate::content::{Minification, add_to_head, fingerprint, linked_files};
 use crate::split::graph::Graph;
+use crate::split::module::ParsedModule;
 use crate::tools::{Toolbox, WASM_TARGET, run as run_command, wasm_opt};
 
 /// The flags that make a module splittable: keep full symbol names and relocations.
@@ -39,66 +40,66 @@ const LOADER: &str = "page::browser::deferred::load_now";
 /// [`FLAGS`] stays whole.
 pub(crate) fn release(
     toolbox: &Toolbox,
-    shrinks: Minification,
+    minification: Minification,
     folder: &Path,
     page: &str,
 ) -> Result<String> {
-    let name = named(page, "kvorum-wasm")?;
+    let name = linked_file(page, "kvorum-wasm")?;
     let whole = fs::read(folder.join(name)).context("The page has no program.")?;
     fs::remove_file(folder.join(name))?;
     let linked = toolbox.target()?.join(WASM_TARGET).join("web/page.wasm");
     let linked = fs::read(linked).context("The linked program is missing.")?;
     let Some(parts) = parts(&whole, &linked)? else {
-        let whole = written(toolbox, shrinks, folder, "kvorum", &whole)?;
+        let whole = write_module(toolbox, minification, folder, "kvorum", &whole)?;
         return Ok(page.replace(name, &whole));
     };
-    let file = folder.join(named(page, "kvorum-js")?);
+    let file = folder.join(linked_file(page, "kvorum-js")?);
     let (first, script) = imports::numbered(&parts.first, &fs::read_to_string(&file)?)?;
     fs::write(file, script)?;
     let (first, later) = thread::scope(|scope| {
-        let later = scope.spawn(|| written(toolbox, shrinks, folder, "kvorum-later", &parts.later));
-        let first = written(toolbox, shrinks, folder, "kvorum", &first);
+        let later = scope
+            .spawn(|| write_module(toolbox, minification, folder, "kvorum-later", &parts.later));
+        let first = write_module(toolbox, minification, folder, "kvorum", &first);
         (first, later.join().unwrap_or_else(|_| Err(anyhow!("A thread panicked."))))
     });
     let (first, later) = (first?, later?);
     let link = format!(
-        "<link rel=\"alternate\" type=\"application/wasm\" id=\"kvorum-later\" href=\"./{later}\">\n</head>"
+        "<link rel=\"alternate\" type=\"application/wasm\" id=\"kvorum-later\" href=\"./{later}\">\n"
     );
-    replace_once(&page.replace(name, &first), "</head>", &link)
+    add_to_head(&page.replace(name, &first), &link)
 }
 
 /// The file that a link of the page names.
-fn named<'p>(page: &'p str, id: &str) -> Result<&'p str> {
+fn linked_file<'p>(page: &'p str, id: &str) -> Result<&'p str> {
     let link = page.split("<link ").find(|link| link.contains(&format!("id=\"{id}\"")));
-    let (_, rest) = link.and_then(|link| link.split_once("href=\"./")).context("No such link.")?;
-    rest.split('"').next().context("A link has no closing quote.")
+    link.and_then(|link| linked_files(link).next()).context("No such link.")
 }
 
 fn parts(whole: &[u8], linked: &[u8]) -> Result<Option<cut::Parts>> {
     let Some(graph) = Graph::read(linked)? else { return Ok(None) };
-    let plain: BTreeMap<&str, String> =
+    let demangled: BTreeMap<&str, String> =
         graph.names().map(|name| (name, format!("{:#}", rustc_demangle::demangle(name)))).collect();
-    let choice = Choice::read(LATER);
-    for beginning in &choice.later {
-        if !plain.values().any(|name| own(name).starts_with(beginning)) {
+    let list = LaterList::read(LATER);
+    for beginning in &list.later {
+        if !demangled.values().any(|name| from_module_path(name).starts_with(beginning)) {
             // The compiler may have inlined the function into its callers.
             println!("xtask/src/split/later.txt: no function name begins with {beginning}");
         }
     }
-    let is_later = |name: &str| plain.get(name).is_some_and(|name| choice.is_later(name));
-    let loads = plain.iter().find(|(_, plain)| *plain == LOADER);
+    let is_later = |name: &str| demangled.get(name).is_some_and(|name| list.is_later(name));
+    let loads = demangled.iter().find(|(_, demangled)| *demangled == LOADER);
     let loads = *loads.with_context(|| format!("{LOADER} is not in the program."))?.0;
-    let plan = cut::plan(whole, &graph, is_later, loads)?;
-    cut::cut(whole, &plan).map(Some)
+    let module = ParsedModule::read(whole)?;
+    cut::cut(&module, &cut::plan(&module, &graph, is_later, loads)?).map(Some)
 }
 
 /// The name prefixes of the functions that load later, and the exceptions that stay.
-struct Choice<'a> {
+struct LaterList<'a> {
     later: Vec<&'a str>,
     stays: Vec<&'a str>,
 }
 
-impl<'a> Choice<'a> {
+impl<'a> LaterList<'a> {
     fn read(text: &'a str) -> Self {
         let lines = text.lines().filter(|line| !line.starts_with('#') && !line.is_empty());
         let (stays, later): (Vec<_>, Vec<_>) = lines.partition(|line| line.starts_with('!'));
@@ -110,14 +111,14 @@ impl<'a> Choice<'a> {
         // loads later only if the list names its trait.
         let is_derived = name.contains(" as core::") && !name.contains(" as core::fmt");
         let may_be_shared = is_derived || name.contains(" as <[_]>::");
-        let begins = |with: &&str| own(name).starts_with(with);
+        let begins = |with: &&str| from_module_path(name).starts_with(with);
         let is_listed = |with: &&str| begins(with) && (!may_be_shared || with.contains(" as "));
         self.later.iter().any(is_listed) && !self.stays.iter().any(begins)
     }
 }
 
 /// A function's name, stripped to begin with its module path, also for methods and Yew's component wrappers.
-fn own(name: &str) -> &str {
+fn from_module_path(name: &str) -> &str {
     let name = name.trim_start_matches('<');
     name.strip_prefix("yew::virtual_dom::vcomp::PropsWrapper<").unwrap_or(name)
 }
@@ -140,15 +141,15 @@ const OPTIMIZATIONS: [&str; 3] =
     ["-O3", "--low-memory-unused", "--one-caller-inline-max-function-size=20"];
 
 /// Writes a module, and returns the name of its file.
-fn written(
+fn write_module(
     toolbox: &Toolbox,
-    shrinks: Minification,
+    minification: Minification,
     folder: &Path,
     name: &str,
     program: &[u8],
 ) -> Result<String> {
-    let program = match shrinks {
-        Minification::Yes => small(toolbox, name, program)?,
+    let program = match minification {
+        Minification::Yes => optimized(toolbox, name, program)?,
         Minification::No => program.to_owned(),
     };
     let name = format!("{name}-{}.wasm", fingerprint(&program));
@@ -158,29 +159,35 @@ fn written(
 }
 
 /// Optimizes a module with wasm-opt, or takes the result from the cache.
-fn small(toolbox: &Toolbox, name: &str, program: &[u8]) -> Result<Vec<u8>> {
-    let kept = toolbox.target()?.join("small");
-    fs::create_dir_all(&kept)?;
-    let file = kept.join(format!("{}-{}.wasm", fingerprint(program), wasm_opt().version));
+fn optimized(toolbox: &Toolbox, name: &str, program: &[u8]) -> Result<Vec<u8>> {
+    let cache = toolbox.target()?.join("small");
+    fs::create_dir_all(&cache)?;
+    let file = cache.join(format!("{}-{}.wasm", fingerprint(program), wasm_opt().version));
     if !file.exists() {
-        shrink(toolbox, &kept, name, program, &file)?;
+        optimize(toolbox, &cache, name, program, &file)?;
     }
     Ok(fs::read(&file)?)
 }
 
 /// Runs wasm-opt into the cache folder. It takes a minute of one core, and changing a style or serving the page builds
 /// the same module again.
-fn shrink(toolbox: &Toolbox, kept: &Path, name: &str, program: &[u8], into: &Path) -> Result<()> {
+fn optimize(
+    toolbox: &Toolbox,
+    cache: &Path,
+    name: &str,
+    program: &[u8],
+    into: &Path,
+) -> Result<()> {
     /// Each build adds two files.
     const MAX_CACHED_FILES: usize = 8;
-    let mut files = fs::read_dir(kept)?.collect::<io::Result<Vec<_>>>()?;
+    let mut files = fs::read_dir(cache)?.collect::<io::Result<Vec<_>>>()?;
     files.sort_by_cached_key(|file| file.metadata().and_then(|it| it.modified()).ok());
     for old in files.iter().rev().skip(MAX_CACHED_FILES - 2) {
         // Another build may have deleted it already.
         let _ = fs::remove_file(old.path());
     }
     let [from, to] =
-        ["large", "small"].map(|end| kept.join(format!("{name}-{}.{end}", process::id())));
+        ["large", "small"].map(|end| cache.join(format!("{name}-{}.{end}", process::id())));
     fs::write(&from, program)?;
     // wasm-opt uses all cores, and tests with real processes may be running.
     let mut command = toolbox.in_background().command("wasm-opt")?;
@@ -195,12 +202,12 @@ mod tests {
 
     #[test]
     fn what_is_named_comes_later_but_not_what_others_may_share() {
-        let choice = Choice::read("# words\n\na::b::\na::T>::far\n!a::b::near\n");
+        let list = LaterList::read("# words\n\na::b::\na::T>::far\n!a::b::near\n");
         for name in ["a::b::c::far", "<a::b::T>::far", "<a::b::T as core::fmt::Display>::fmt"] {
-            assert!(choice.is_later(name), "{name}");
+            assert!(list.is_later(name), "{name}");
         }
-        assert!(choice.is_later("<a::T>::far::{closure#0}"));
-        assert!(choice.is_later("<yew::virtual_dom::vcomp::PropsWrapper<a::b::T> as M>::mount"));
+        assert!(list.is_later("<a::T>::far::{closure#0}"));
+        assert!(list.is_later("<yew::virtual_dom::vcomp::PropsWrapper<a::b::T> as M>::mount"));
         for name in [
             "a::c",
             "a::b::near",
@@ -208,14 +215,14 @@ mod tests {
             "<a::b::T as <[_]>::to_vec_in::ConvertVec>::to_vec",
             "core::f::<a::b::T>",
         ] {
-            assert!(!choice.is_later(name), "{name}");
+            assert!(!list.is_later(name), "{name}");
         }
     }
 
     #[test]
     fn a_link_of_the_page_is_found_by_its_id() {
         let page = "<link id=\"a\" href=\"./x.js\">\n<link id=\"kvorum-wasm\" href=\"./y.wasm\" as=\"fetch\">";
-        assert_eq!(named(page, "kvorum-wasm").unwrap(), "y.wasm");
-        assert!(named(page, "b").is_err());
+        assert_eq!(linked_file(page, "kvorum-wasm").unwrap(), "y.wasm");
+        assert!(linked_file(page, "b").is_err());
     }
 }

@@ -6,8 +6,8 @@ use std::ops::Range;
 use anyhow::{Result, ensure};
 use wasm_encoder::Module;
 use wasmparser::{
-    DataKind, Element, ElementItems, ElementKind, Export, ExternalKind, FuncType, FunctionBody,
-    KnownCustom, Name, Operator, Parser, Payload, TypeRef,
+    CustomSectionReader, DataKind, Element, ElementItems, ElementKind, Export, ExternalKind,
+    FuncType, FunctionBody, KnownCustom, Name, Operator, Parser, Payload, TypeRef,
 };
 
 /// A parsed module. Indices are those of the unsplit module.
@@ -48,9 +48,7 @@ impl<'a> ParsedModule<'a> {
     fn take(&mut self, payload: Payload<'a>) -> Result<()> {
         match payload {
             Payload::TypeSection(types) => {
-                for function in types.into_iter_err_on_gc_types() {
-                    self.types.push(function?);
-                }
+                self.types = read_all(types.into_iter_err_on_gc_types())?
             }
             Payload::ImportSection(imports) => {
                 for import in imports.into_imports() {
@@ -61,33 +59,13 @@ impl<'a> ParsedModule<'a> {
                 }
                 self.imported = self.functions.len();
             }
-            Payload::FunctionSection(functions) => {
-                for kind in functions {
-                    self.functions.push(kind?);
-                }
-            }
-            Payload::TableSection(tables) => {
-                for table in tables {
-                    self.tables.push(table?.ty);
-                }
-            }
-            Payload::MemorySection(memories) => {
-                for memory in memories {
-                    self.memories.push(memory?);
-                }
-            }
-            Payload::GlobalSection(globals) => {
-                for global in globals {
-                    self.globals.push(global?.ty);
-                }
-            }
-            Payload::ExportSection(exports) => {
-                self.exports = exports.into_iter().collect::<Result<_, _>>()?;
-            }
+            Payload::FunctionSection(functions) => self.functions.extend(read_all(functions)?),
+            Payload::TableSection(it) => self.tables.extend(read_all(it)?.iter().map(|it| it.ty)),
+            Payload::MemorySection(memories) => self.memories = read_all(memories)?,
+            Payload::GlobalSection(it) => self.globals.extend(read_all(it)?.iter().map(|it| it.ty)),
+            Payload::ExportSection(exports) => self.exports = read_all(exports)?,
             Payload::StartSection { func, .. } => self.start = Some(func),
-            Payload::ElementSection(elements) => {
-                self.elements = elements.into_iter().collect::<Result<_, _>>()?;
-            }
+            Payload::ElementSection(elements) => self.elements = read_all(elements)?,
             Payload::CodeSectionEntry(body) => self.bodies.push(body),
             Payload::DataSection(data) => {
                 for segment in data {
@@ -98,17 +76,7 @@ impl<'a> ParsedModule<'a> {
                     self.data.push((constant(offset_expr)?, segment.data));
                 }
             }
-            Payload::CustomSection(custom) => {
-                if let KnownCustom::Name(names) = custom.as_known() {
-                    for name in names {
-                        let Name::Function(functions) = name? else { continue };
-                        for naming in functions {
-                            let naming = naming?;
-                            self.names.insert(naming.index, naming.name);
-                        }
-                    }
-                }
-            }
+            Payload::CustomSection(custom) => self.names.extend(function_names(&custom)?),
             _ => {}
         }
         Ok(())
@@ -164,6 +132,24 @@ impl<'a> ParsedModule<'a> {
             module.section(&wasm_encoder::RawSection { id, data });
         }
     }
+}
+
+pub(super) fn read_all<T>(
+    items: impl IntoIterator<Item = wasmparser::Result<T>>,
+) -> Result<Vec<T>> {
+    Ok(items.into_iter().collect::<Result<_, _>>()?)
+}
+
+/// The index and the name of each function; empty unless this is the section of names.
+pub(super) fn function_names<'a>(custom: &CustomSectionReader<'a>) -> Result<Vec<(u32, &'a str)>> {
+    let KnownCustom::Name(subsections) = custom.as_known() else { return Ok(Vec::new()) };
+    let mut names = Vec::new();
+    for subsection in subsections {
+        if let Name::Function(functions) = subsection? {
+            names.extend(read_all(functions)?.iter().map(|it| (it.index, it.name)));
+        }
+    }
+    Ok(names)
 }
 
 fn constant(expression: &wasmparser::ConstExpr) -> Result<u32> {

@@ -14,7 +14,7 @@ use std::{env, fs, thread};
 use anyhow::{Context, Result};
 
 use crate::bundle::Files;
-use crate::content::{fingerprint, replace_once};
+use crate::content::{add_to_head, fingerprint, media_type};
 use crate::output_prefix::PrefixedOutput;
 use crate::tools::Toolbox;
 
@@ -24,26 +24,15 @@ pub(crate) const PREFIX: &str = "code-";
 struct Part {
     name: &'static str,
     extension: &'static str,
-    media_type: &'static str,
     build: fn(&Toolbox) -> Result<Vec<u8>>,
 }
 
 /// Each module follows its script, in this list and by name: when it arrives, the page assumes that both are there.
 const PARTS: [Part; 4] = [
-    Part { name: "editor", extension: "js", media_type: "text/javascript", build: editor::script },
-    Part {
-        name: "engine",
-        extension: "wasm",
-        media_type: "application/wasm",
-        build: engine::module,
-    },
-    Part { name: "go-glue", extension: "js", media_type: "text/javascript", build: go_glue },
-    Part {
-        name: "go-host",
-        extension: "wasm",
-        media_type: "application/wasm",
-        build: engine::go_host,
-    },
+    Part { name: "editor", extension: "js", build: editor::script },
+    Part { name: "engine", extension: "wasm", build: engine::module },
+    Part { name: "go-glue", extension: "js", build: go_glue },
+    Part { name: "go-host", extension: "wasm", build: engine::go_host },
 ];
 
 fn go_glue(toolbox: &Toolbox) -> Result<Vec<u8>> {
@@ -56,7 +45,7 @@ impl Part {
     }
 
     fn link(&self, file: &str, attributes: &str) -> String {
-        let Self { name, media_type, .. } = self;
+        let (name, media_type) = (self.name, media_type(file));
         format!(
             "<link rel=\"alternate\" type=\"{media_type}\" id=\"kvorum-{name}\" href=\"./{file}\"{attributes}>\n"
         )
@@ -64,7 +53,7 @@ impl Part {
 }
 
 /// Builds them into the folder of a release, and links them in its page.
-pub(super) fn added(toolbox: &Toolbox, folder: &Path, page: &str) -> Result<String> {
+pub(super) fn add_to_release(toolbox: &Toolbox, folder: &Path, page: &str) -> Result<String> {
     let mut links = String::new();
     for part in &PARTS {
         let content = (part.build)(toolbox)?;
@@ -73,13 +62,13 @@ pub(super) fn added(toolbox: &Toolbox, folder: &Path, page: &str) -> Result<Stri
         fs::write(folder.join(&file), content)?;
         links += &part.link(&file, "");
     }
-    replace_once(page, "</head>", &format!("{links}</head>"))
+    add_to_head(page, &links)
 }
 
 /// Links them in a development page, before they are built.
-pub(crate) fn announced(page: &str) -> Result<String> {
+pub(crate) fn announce(page: &str) -> Result<String> {
     let links: String = PARTS.iter().map(|it| it.link(&it.file(""), " data-building")).collect();
-    replace_once(page, "</head>", &format!("{links}</head>"))
+    add_to_head(page, &links)
 }
 
 /// Builds the files that a development page announces.

@@ -43,9 +43,9 @@ fn program() -> Vec<u8> {
     for calls in [Some(1), Some(2), None, None] {
         let mut body = Function::new([]);
         if let Some(function) = calls {
-            body.instruction(&Instruction::Call(function));
+            body.instructions().call(function);
         }
-        body.instruction(&Instruction::End);
+        body.instructions().end();
         code.function(&body);
     }
     module.section(&code);
@@ -67,8 +67,7 @@ fn a_function_goes_with_its_data_and_is_called_through_the_table() {
         data: std::iter::once(100..103).collect(),
         loads: "load",
     };
-    let whole = program();
-    let parts = cut(&whole, &plan).unwrap();
+    let parts = cut(&ParsedModule::read(&program()).unwrap(), &plan).unwrap();
     let (first, later) = (ParsedModule::read(&parts.first).unwrap(), parts.later);
     // Three functions stay, plus a stub that calls through the table and a stub that loads the second part.
     assert_eq!((first.bodies.len(), first.tables[0].initial), (5, 2));
@@ -97,5 +96,5 @@ fn a_function_goes_with_its_data_and_is_called_through_the_table() {
 #[test]
 fn a_program_without_the_function_that_loads_is_refused() {
     let plan = Plan { later: [].into(), border: [].into(), data: Vec::new(), loads: "gone" };
-    assert!(cut(&program(), &plan).is_err());
+    assert!(cut(&ParsedModule::read(&program()).unwrap(), &plan).is_err());
 }
