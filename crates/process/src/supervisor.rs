@@ -16,9 +16,10 @@
 
 use std::io::{self, Write};
 use std::process::{Child, ChildStdin, Command, ExitStatus, Stdio};
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 
+use crate::lock;
 use crate::platform::{self, Signal};
 
 /// How often to ask [`Process::ended`]. Closed pipes are no reliable sign of an exit: a descendant may keep them open.
@@ -59,7 +60,7 @@ impl Guard {
         Ok(Self { pipe, mark })
     }
 
-    fn tell(&mut self, sign: char, group: u32) {
+    fn send(&mut self, sign: char, group: u32) {
         // Even if the guard was killed, dropping a process still kills it.
         let _ = self.pipe.write_all(format!("{sign} {group}\n").as_bytes());
     }
@@ -75,14 +76,14 @@ pub struct Process {
 impl Process {
     /// Starts a command in a new process group.
     pub fn start(command: &mut Command) -> io::Result<Self> {
-        let mut guard = GUARD.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut guard = lock(&GUARD);
         let guard = match &mut *guard {
             Some(guard) => guard,
             none => none.insert(Guard::start()?),
         };
         platform::lead_new_group(command)?;
         let child = command.env(MARK, &guard.mark).spawn()?;
-        guard.tell('+', child.id());
+        guard.send('+', child.id());
         Ok(Self { child, leads_group: true })
     }
 
@@ -98,10 +99,8 @@ impl Process {
 
     /// Pauses or resumes the whole group.
     pub fn pause(&self, is_paused: bool) -> io::Result<()> {
-        platform::signal_group(
-            self.child.id(),
-            if is_paused { Signal::Pause } else { Signal::Resume },
-        )
+        let signal = if is_paused { Signal::Pause } else { Signal::Resume };
+        platform::signal_group(self.child.id(), signal)
     }
 
     /// The exit status, if the process has exited.
@@ -119,9 +118,9 @@ impl Drop for Process {
         let _ = self.child.kill();
         let _ = self.child.wait();
         if self.leads_group
-            && let Some(guard) = &mut *GUARD.lock().unwrap_or_else(PoisonError::into_inner)
+            && let Some(guard) = &mut *lock(&GUARD)
         {
-            guard.tell('-', self.child.id());
+            guard.send('-', self.child.id());
         }
     }
 }

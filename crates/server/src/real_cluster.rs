@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use axum::extract::{Request, State};
 use axum::response::Response;
-use kvorum_hub_protocol::LIMITS;
+use kvorum_hub_protocol::{LIMITS, StoreRequest};
 use kvorum_process::live::{Live, LiveScriptRunner};
 use kvorum_raft::store::ClientId;
 use kvorum_script::{Curl, CurlAnswer};
@@ -29,7 +29,7 @@ const MAX_CHUNK_BYTES: usize = 4 * 1024 * 1024;
 pub(crate) async fn talk(cluster: Arc<dyn Live>, mut connection: Connection) {
     let (to, mut answers) = unbounded_channel();
     let mut news = cluster.journal().listen();
-    let mut read = 0;
+    let mut offset = 0;
     // Send the existing trace at once.
     news.mark_changed();
     loop {
@@ -37,7 +37,7 @@ pub(crate) async fn talk(cluster: Arc<dyn Live>, mut connection: Connection) {
             received = connection.receive() => {
                 let Some(bytes) = received else { return };
                 match kvorum_hub_protocol::read::<FromPage>(&bytes, LIMITS.host_message_bytes) {
-                    Ok(asked) => drop(tokio::spawn(run_page_command(Arc::clone(&cluster), asked, to.clone()))),
+                    Ok(command) => drop(tokio::spawn(run_page_command(Arc::clone(&cluster), command, to.clone()))),
                     Err(why) => return connection.refuse(&why.to_string()).await,
                 }
             }
@@ -48,9 +48,7 @@ pub(crate) async fn talk(cluster: Arc<dyn Live>, mut connection: Connection) {
             }
             _ = news.changed() => {
                 sleep(BATCH_DELAY).await;
-                let (text, until) = cluster.journal().after(read);
-                read = until;
-                for part in parts(&text) {
+                for part in parts(&cluster.journal().read_from(&mut offset)) {
                     if connection.send(&FromObserver::Trace(part.to_string())).await.is_none() {
                         return;
                     }
@@ -67,12 +65,8 @@ fn parts(text: &str) -> impl Iterator<Item = &str> {
         if rest.is_empty() {
             return None;
         }
-        let end = rest
-            .as_bytes()
-            .iter()
-            .take(MAX_CHUNK_BYTES)
-            .rposition(|byte| *byte == b'\n')
-            .unwrap_or(rest.len() - 1);
+        let chunk = &rest.as_bytes()[..rest.len().min(MAX_CHUNK_BYTES)];
+        let end = chunk.iter().rposition(|byte| *byte == b'\n').unwrap_or(rest.len() - 1);
         let (part, after) = rest.split_at(end + 1);
         rest = after;
         Some(part)
@@ -82,10 +76,10 @@ fn parts(text: &str) -> impl Iterator<Item = &str> {
 /// Runs a page's command. The page may have disconnected; ignore send errors.
 async fn run_page_command(
     cluster: Arc<dyn Live>,
-    asked: FromPage,
+    command: FromPage,
     to: UnboundedSender<FromObserver>,
 ) {
-    match asked {
+    match command {
         FromPage::Do(text) => {
             let script = LiveScriptRunner::new(cluster, Arc::new(drop));
             if let Err(error) = script.run(&text).await {
@@ -110,36 +104,38 @@ async fn run_page_command(
 
 /// Answers a terminal's HTTP request in the format of the original store.
 pub(crate) async fn answer(State(cluster): State<Arc<dyn Live>>, request: Request) -> Response {
-    let system = cluster.journal().system();
     terminal::respond(match terminal::read(request).await {
+        Ok(request) => ask(&*cluster, &request).await,
         Err(answer) => answer,
-        Ok(asked) => match asked.path.as_str() {
-            "cluster" => cluster.journal().look(kvorum_hub_protocol::observed_state),
-            "keys" if system != System::Etcd => CurlAnswer {
-                status: 501,
-                ..CurlAnswer::unavailable("the keys of this cluster can't be listed".to_string())
-            },
-            "keys" => {
-                let keys = cluster.journal().look(|it| json!({ "keys": it.keys() }));
-                CurlAnswer { status: 200, body: keys.to_string() }
-            }
-            path => match Curl::from_request(path, &asked.parameters) {
-                Curl { call: Err(answer), .. } => answer,
-                Curl { call: Ok(operation), via } => {
-                    let action = Action::Request { client: ClientId::YOU, operation, via };
-                    match cluster.act(&action).await {
-                        Ok(Some(told)) => CurlAnswer::from_answer(&Answer::from(&told)),
-                        Ok(None) => CurlAnswer::unavailable("there is no answer".to_string()),
-                        // Not 503: a retry would not help.
-                        Err(error)
-                            if error.is::<UnsupportedCommand>() && system != System::Etcd =>
-                        {
-                            CurlAnswer { status: 403, ..CurlAnswer::unavailable(error.to_string()) }
-                        }
-                        Err(error) => CurlAnswer::unavailable(format!("{error:#}")),
-                    }
-                }
-            },
-        },
     })
+}
+
+async fn ask(cluster: &dyn Live, request: &StoreRequest) -> CurlAnswer {
+    let is_etcd = cluster.journal().system() == System::Etcd;
+    let action = match request.path.as_str() {
+        "cluster" => return cluster.journal().look(kvorum_hub_protocol::observed_state),
+        "keys" if is_etcd => {
+            let keys = cluster.journal().look(|it| json!({ "keys": it.keys() }));
+            return CurlAnswer { status: 200, body: keys.to_string() };
+        }
+        "keys" => {
+            let body = "the keys of this cluster can't be listed".to_string();
+            return CurlAnswer { status: 501, body };
+        }
+        path => match Curl::from_request(path, &request.parameters) {
+            Curl { call: Ok(operation), via } => {
+                Action::Request { client: ClientId::YOU, operation, via }
+            }
+            Curl { call: Err(answer), .. } => return answer,
+        },
+    };
+    match cluster.act(&action).await {
+        Ok(Some(answer)) => CurlAnswer::from_answer(&Answer::from(&answer)),
+        Ok(None) => CurlAnswer::unavailable("there is no answer".to_string()),
+        // Not 503: a retry would not help.
+        Err(error) if error.is::<UnsupportedCommand>() && !is_etcd => {
+            CurlAnswer { status: 403, body: error.to_string() }
+        }
+        Err(error) => CurlAnswer::unavailable(format!("{error:#}")),
+    }
 }

@@ -105,10 +105,9 @@ pub(crate) async fn started(
 
 /// Prints the processes' protocol violations and exits to stderr, forever.
 async fn print_problems(journal: Arc<Journal>) {
-    let mut read = 0;
+    let mut offset = 0;
     loop {
-        let (text, until) = journal.after(read);
-        read = until;
+        let text = journal.read_from(&mut offset);
         let lines =
             text.lines().filter(|it| it.contains("\"problem\"") || it.contains("\"ended\""));
         for event in lines.filter_map(|line| trace::read(line).ok()).flatten() {

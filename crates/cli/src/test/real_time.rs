@@ -115,9 +115,7 @@ async fn play(args: &TestArgs, subject: &Subject, plan: &Plan) -> Result<storm::
 
 /// Prints the nodes' lines on stderr that the journal has from `offset` on, and advances `offset`.
 fn print_stderr(journal: &Journal, names: NodeNames, offset: &mut usize, progress: &Progress) {
-    let text;
-    (text, *offset) = journal.after(*offset);
-    for event in storm::events(&text, "printed") {
+    for event in storm::events(&journal.read_from(offset), "printed") {
         if let TraceEventKind::Printed { node, line } = event.what {
             progress.say(format_args!(""));
             eprintln!("{} | {line}", names.name(node));

@@ -1,23 +1,19 @@
 //! A cluster that Kvorum did not start, seen through its API.
 
-use std::fs;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kvorum_process::etcd::{Cluster, Credentials, Endpoints, run_script};
-use kvorum_process::live::Live;
+use kvorum_process::etcd::{Credentials, Endpoints};
+use kvorum_process::live::{Live, run_script};
 use kvorum_trace::{TraceEventKind, trace};
-use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::{options, run};
+use crate::{port, run, start};
 
-/// The members' addresses for clients.
-fn urls(folder: &TempDir) -> Vec<String> {
-    let text = fs::read_to_string(folder.path().join("cluster.json")).expect("the ports");
-    let kept: Value = serde_json::from_str(&text).expect("JSON");
-    let members = kept["members"].as_object().expect("members").values();
-    members.map(|ports| format!("127.0.0.1:{}", ports["client"])).collect()
+/// The three members' addresses for clients.
+fn urls(folder: &TempDir) -> [String; 3] {
+    let port = |node| port(folder.path(), node, "client").expect("a member");
+    ["1", "2", "3"].map(|node| format!("127.0.0.1:{}", port(node)))
 }
 
 pub(crate) async fn on(endpoints: &Arc<Endpoints>, text: &str) -> Result<(), String> {
@@ -42,8 +38,7 @@ async fn answers(endpoints: &Endpoints, node: u32, wanted: bool) {
 
 #[tokio::test]
 async fn a_cluster_is_watched_and_only_written_with_permission() {
-    let folder = TempDir::new().unwrap();
-    let cluster = Cluster::start(options(&folder, 3).await).await.unwrap();
+    let (folder, cluster) = start(3).await;
     run(&cluster, "wait leader\nset city Oslo\nset password hidden\nwait agree").await.unwrap();
     let (urls, none) = (urls(&folder), Credentials::default());
     let reading = Endpoints::connect(&urls, &none, false).await.unwrap();
@@ -80,14 +75,13 @@ async fn a_cluster_is_watched_and_only_written_with_permission() {
 
 #[tokio::test]
 async fn a_read_at_a_dead_or_paused_member_goes_to_another_one() {
-    let folder = TempDir::new().unwrap();
-    let cluster = Cluster::start(options(&folder, 3).await).await.unwrap();
+    let (folder, cluster) = start(3).await;
     run(&cluster, "wait leader\nset city Oslo\nwait until value city Oslo on all").await.unwrap();
     for fault in ["pause", "kill"] {
         let watching =
             Endpoints::connect(&urls(&folder), &Credentials::default(), false).await.unwrap();
         on(&watching, "wait leader").await.unwrap();
-        let leader = watching.journal().look(|it| it.leader()).unwrap();
+        let leader = watching.journal().leader().unwrap();
         // Without polls, the member still counts as the leader, however slow this machine is.
         watching.end().await;
         run(&cluster, &format!("{fault} {leader}")).await.unwrap();

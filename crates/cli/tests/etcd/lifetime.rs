@@ -8,11 +8,11 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use kvorum_process::etcd::{Cluster, EtcdExecutable, Options};
-use serde_json::Value;
+use kvorum_process::live::Live;
 use tempfile::TempDir;
 use tokio::time::{sleep, timeout};
 
-use crate::{options, run};
+use crate::{options, port, run, start};
 
 async fn until(what: &str, holds: impl Fn() -> bool) {
     let waiting = async {
@@ -21,12 +21,6 @@ async fn until(what: &str, holds: impl Fn() -> bool) {
         }
     };
     assert!(timeout(Duration::from_secs(60), waiting).await.is_ok(), "waited in vain for {what}");
-}
-
-/// One of the ports of a member, if the cluster in `data` has that member.
-fn port(data: &Path, node: &str, name: &str) -> Option<u16> {
-    let ports: Value = serde_json::from_slice(&fs::read(data.join("cluster.json")).ok()?).ok()?;
-    ports["members"][node][name].as_u64()?.try_into().ok()
 }
 
 fn is_open(port: u16) -> bool {
@@ -72,8 +66,7 @@ async fn a_kill_reaches_etcd_through_its_wrapper() {
 
 #[tokio::test]
 async fn the_proxy_of_a_refused_or_removed_member_stops_listening() {
-    let folder = TempDir::new().unwrap();
-    let cluster = Cluster::start(options(&folder, 1).await).await.unwrap();
+    let (folder, cluster) = start(1).await;
     run(&cluster, "wait leader\nadd n2 learner\nwait until learners n2").await.unwrap();
     // Etcd allows only one learner. The second has its ports only while etcd is being asked.
     let gate = async {

@@ -9,14 +9,17 @@ mod settings;
 mod speed;
 mod storm;
 
+use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
 use kvorum_determinism::rng::Rng;
 use kvorum_playground::ViewSource;
-use kvorum_process::etcd::{Cluster, EtcdExecutable, Options, Pace, run_script};
+use kvorum_process::etcd::{Cluster, EtcdExecutable, Options, Pace};
+use kvorum_process::live::{Live, run_script};
 use kvorum_trace::{Observation, Source, trace};
+use serde_json::Value;
 use tempfile::TempDir;
 
 async fn options(folder: &TempDir, members: u32) -> Options {
@@ -35,29 +38,43 @@ async fn options(folder: &TempDir, members: u32) -> Options {
     }
 }
 
+/// A new cluster, and its data folder.
+async fn start(members: u32) -> (TempDir, Arc<Cluster>) {
+    let folder = TempDir::new().expect("a folder");
+    let cluster =
+        Cluster::start(options(&folder, members).await).await.expect("a cluster that starts");
+    (folder, cluster)
+}
+
+async fn run(cluster: &Arc<Cluster>, text: &str) -> anyhow::Result<()> {
+    run_script(Arc::clone(cluster), text).await
+}
+
+/// One of the ports of a member, if the cluster in `data` has that member.
+fn port(data: &Path, node: &str, name: &str) -> Option<u16> {
+    let ports: Value = serde_json::from_slice(&fs::read(data.join("cluster.json")).ok()?).ok()?;
+    ports["members"][node][name].as_u64()?.try_into().ok()
+}
+
 /// Runs the common scripts on etcd; `tests/cli/scripts.rs` runs them on a simulated cluster.
 #[tokio::test]
 async fn the_common_scripts_pass() {
     let scripts = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/real");
     let mut files: Vec<_> =
-        std::fs::read_dir(scripts).unwrap().map(|entry| entry.unwrap().path()).collect();
+        fs::read_dir(scripts).unwrap().map(|entry| entry.unwrap().path()).collect();
     files.sort();
     assert!(files.len() > 10);
     for file in files {
-        let folder = TempDir::new().unwrap();
-        let cluster = Cluster::start(options(&folder, 3).await).await.unwrap();
-        let text = std::fs::read_to_string(&file).unwrap();
-        let done = run_script(Arc::clone(&cluster), &text).await;
+        let (_folder, cluster) = start(3).await;
+        let text = fs::read_to_string(&file).unwrap();
+        let done = run(&cluster, &text).await;
         assert!(done.is_ok(), "{}: {:#}", file.display(), done.unwrap_err());
         cluster.end().await;
         // The saved trace also replays without a violation.
-        let mut told = Observation::new(Source::File);
-        told.hear(trace::read(&cluster.trace()).unwrap());
-        assert!(
-            told.verdicts().iter().all(|verdict| verdict.broken.is_none()),
-            "{}",
-            file.display()
-        );
+        let mut observation = Observation::new(Source::File);
+        observation.hear(trace::read(&cluster.journal().trace()).unwrap());
+        let is_sound = observation.verdicts().iter().all(|verdict| verdict.broken.is_none());
+        assert!(is_sound, "{}", file.display());
     }
 }
 
@@ -89,7 +106,7 @@ async fn whatever_happens_to_messages_no_member_gets_out_of_step() {
     run(&cluster, "wait leader\ntransfer n1\nwait until leader n1\nset k0 begun").await.unwrap();
     // A drop needs a message in flight, and a busy machine has fewer. So the rounds continue until there were enough
     // drops.
-    let has_enough_drops = || cluster.trace().matches("\"dropped\"").count() > 10;
+    let has_enough_drops = || cluster.journal().trace().matches("\"dropped\"").count() > 10;
     for round in (0..500).take_while(|round| *round < 100 || !has_enough_drops()) {
         let other = pick(&["n2", "n3"]);
         let link = pick(&["n1 -> ", "<- n1"]);
@@ -115,23 +132,15 @@ async fn whatever_happens_to_messages_no_member_gets_out_of_step() {
     run(&cluster, &reads.join("\n")).await.unwrap();
     run(&cluster, "expect linearizable\nwait agree").await.unwrap();
     cluster.end().await;
-    let text = cluster.trace();
+    let text = cluster.journal().trace();
     let count = |word: &str| text.matches(word).count();
     assert_eq!(
         (count("\"ended\""), count("undecoded")),
         (0, 0),
         "a process has crashed, or was not understood"
     );
-    assert!(
-        count("\"dropped\"") > 10 && count("\"written\"") > 100,
-        "{} {}",
-        count("\"dropped\""),
-        count("\"written\"")
-    );
-}
-
-async fn run(cluster: &Arc<Cluster>, text: &str) -> anyhow::Result<()> {
-    run_script(Arc::clone(cluster), text).await
+    let (dropped, written) = (count("\"dropped\""), count("\"written\""));
+    assert!(dropped > 10 && written > 100, "{dropped} {written}");
 }
 
 /// Restarted members keep their data, and a folder with unrelated files is not touched.
@@ -154,13 +163,13 @@ async fn data_outlives_the_program() {
     }
     run(&cluster, "set city Rome\nexpect answer ok").await.unwrap();
     cluster.end().await;
-    std::fs::write(folder.path().join("cluster.json"), "{}").unwrap();
+    fs::write(folder.path().join("cluster.json"), "{}").unwrap();
     let error = format!("{:#}", again().await.err().expect("the folder is not its own"));
     assert!(error.contains("--new"), "{error}");
     // Unrelated files are never removed.
     let notes = TempDir::new().unwrap();
-    std::fs::write(notes.path().join("notes.txt"), "mine").unwrap();
+    fs::write(notes.path().join("notes.txt"), "mine").unwrap();
     let error = Cluster::start(options(&notes, 3).await).await.err().expect("it has notes");
     assert!(format!("{error:#}").contains("choose another folder"), "{error:#}");
-    assert_eq!(std::fs::read_to_string(notes.path().join("notes.txt")).unwrap(), "mine");
+    assert_eq!(fs::read_to_string(notes.path().join("notes.txt")).unwrap(), "mine");
 }

@@ -3,26 +3,26 @@
 use std::fs;
 use std::process::Command;
 
-use kvorum_process::etcd::Cluster;
+use kvorum_process::live::Live;
 use serde_json::json;
 use tempfile::TempDir;
 
-use crate::{options, run};
+use crate::{run, start};
 
 #[tokio::test]
 async fn a_member_that_missed_a_hundred_writes_gets_a_snapshot() {
-    let folder = TempDir::new().unwrap();
-    let cluster = Cluster::start(options(&folder, 3).await).await.unwrap();
+    let (_folder, cluster) = start(3).await;
     run(&cluster, "wait leader\nset a 1\nwait agree\nkill n3\nwait leader").await.unwrap();
     // Writes in parallel share their waits for the disk.
     let writes: String = (0..20).map(|key| format!("set k{key} 1 &\n")).collect();
-    for round in (0..).take_while(|_| cluster.trace().matches("\"written\"").count() < 120) {
+    let written = || cluster.journal().trace().matches("\"written\"").count();
+    for round in (0..).take_while(|_| written() < 120) {
         assert!(round < 100, "hardly a write succeeds");
         run(&cluster, &format!("{writes}wait idle")).await.unwrap();
     }
     run(&cluster, "restart n3\nwait until value k0 1 on n3\nwait agree").await.unwrap();
     cluster.end().await;
-    assert!(cluster.trace().contains("\"kind\":\"Snap\""));
+    assert!(cluster.journal().trace().contains("\"kind\":\"Snap\""));
 }
 
 #[test]

@@ -1,16 +1,16 @@
 //! Measures the latency that the proxy adds for a client. `cargo xtask bench` reads the printed line; the test has no
 //! time threshold.
 
-use std::fs;
 use std::sync::Arc;
 use std::time::Duration;
 
 use kvorum_process::etcd::{Cluster, Options};
-use serde_json::{Value, json};
+use kvorum_process::live::Live;
+use serde_json::json;
 use tempfile::TempDir;
 use tokio::time::{Instant, sleep};
 
-use crate::{options, run};
+use crate::{options, port, run};
 
 /// How many puts are measured on each cluster.
 const PUTS: usize = 200;
@@ -32,10 +32,8 @@ impl MeasuredCluster {
         run(&cluster, "wait leader\ntransfer n1\nwait until leader n1\nset begun yes")
             .await
             .expect("commands that a real cluster obeys");
-        let kept =
-            fs::read_to_string(folder.path().join("cluster.json")).expect("the hub keeps it");
-        let kept: Value = serde_json::from_str(&kept).expect("JSON");
-        let leader = format!("http://127.0.0.1:{}/v3/kv/put", kept["members"]["1"]["client"]);
+        let port = port(folder.path(), "1", "client").expect("the port of n1");
+        let leader = format!("http://127.0.0.1:{port}/v3/kv/put");
         Self { cluster, _folder: folder, leader, took: Vec::new() }
     }
 
@@ -66,7 +64,7 @@ async fn the_way_through_the_hub_is_measured_beside_the_direct_one() {
         through.put(&client).await;
         direct.put(&client).await;
     }
-    let undecoded = through.cluster.trace().matches("\"undecoded\"").count();
+    let undecoded = through.cluster.journal().trace().matches("\"undecoded\"").count();
     let (hub, none) = (through.median_ms(), direct.median_ms());
     let ratio = (hub / none * 100.0).round() / 100.0;
     println!("{hub:.2} ms through the hub, {none:.2} ms without it");

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use kvorum_process::etcd::{Cluster, Options};
+use kvorum_process::live::Live;
 use kvorum_process::storm;
 use kvorum_process::storm::{LATENCY, Plan, Workload};
 use tempfile::TempDir;

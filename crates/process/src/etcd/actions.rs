@@ -2,9 +2,8 @@
 
 use anyhow::{Context, Result, bail, ensure};
 use kvorum_raft::NodeId;
-use kvorum_sim::cluster::Action;
-use kvorum_trace::check_action;
-use kvorum_trace::trace::TraceAnswer;
+use kvorum_sim::cluster::{Action, MAX_NODES};
+use kvorum_trace::trace::{System, TraceAnswer};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
@@ -17,10 +16,10 @@ const RETRY_DELAY: std::time::Duration = std::time::Duration::from_millis(500);
 impl Cluster {
     /// Performs an action. Returns the answer if it is a client's request.
     pub(super) async fn perform(&self, action: &Action) -> Result<Option<TraceAnswer>> {
-        check_action(action)?;
+        System::Etcd.check_action(action)?;
         match action {
             Action::Request { client, operation, via } => {
-                via.iter().try_for_each(|node| self.check_node(*node))?;
+                via.map(|node| self.known(node)).transpose()?;
                 return Ok(Some(self.request(*client, operation, *via).await));
             }
             Action::Kill(node) => {
@@ -50,10 +49,6 @@ impl Cluster {
         Ok(None)
     }
 
-    fn check_node(&self, node: NodeId) -> Result<()> {
-        self.known(node).map(drop)
-    }
-
     /// The member's number. Fails if there is no such member.
     fn known(&self, node: NodeId) -> Result<u32> {
         self.addresses.of_node(node.0).with_context(|| format!("there is no node {node}"))?;
@@ -62,9 +57,7 @@ impl Cluster {
 
     async fn restart(&self, node: NodeId, action: &Action) -> Result<()> {
         let number = self.known(node)?;
-        if self.processes.runs(number) {
-            bail!("{node} is already running");
-        }
+        ensure!(!self.processes.runs(number), "{node} is already running");
         if !self.processes.has_data(number) {
             // The others rely on its lost data. A member that was added later would even start its own cluster.
             bail!("the disk of {node} is empty: remove {node}, and add a new node in its place");
@@ -86,22 +79,18 @@ impl Cluster {
     async fn add(&self, node: NodeId, is_learner: bool) -> Result<()> {
         let number = node.0;
         if self.addresses.of_node(number).is_some() {
-            let learns = self.journal.look(|cluster| cluster.is_learner(node));
-            if is_learner || !learns {
-                bail!("{node} is already a member");
-            }
+            let is_promotion = !is_learner && self.journal.look(|it| it.is_learner(node));
+            ensure!(is_promotion, "{node} is already a member");
             let id = self.id_of(number).await?;
             self.ask_leader("cluster/member/promote", &json!({ "ID": id.to_string() })).await?;
             return Ok(());
         }
-        if !(1..=kvorum_sim::cluster::MAX_NODES as u32).contains(&number) {
-            bail!("nodes are named n1 to n{}", kvorum_sim::cluster::MAX_NODES);
-        }
+        ensure!((1..=MAX_NODES as u32).contains(&number), "nodes are named n1 to n{MAX_NODES}");
         let ports = self.addresses.add(number)?;
         self.start_proxy(number, ports).await?;
         let url = format!("http://127.0.0.1:{}", ports.gate);
-        let question = json!({ "peerURLs": [url], "isLearner": is_learner });
-        if let Err(error) = self.ask_leader("cluster/member/add", &question).await {
+        let body = json!({ "peerURLs": [url], "isLearner": is_learner });
+        if let Err(error) = self.ask_leader("cluster/member/add", &body).await {
             self.release_ports(number)?;
             return Err(error);
         }
@@ -110,24 +99,22 @@ impl Cluster {
         if self.wait_until_started(number).await {
             return Ok(());
         }
-        let said = self.processes.fatal_error(number);
+        let why = self.processes.fatal_error(number);
         // A member that never runs would only make majorities harder to reach.
-        self.remove(node).await.with_context(|| format!("{node} could not start: {said}"))?;
-        bail!("{node} could not start, and was removed again: {said}")
+        self.remove(node).await.with_context(|| format!("{node} could not start: {why}"))?;
+        bail!("{node} could not start, and was removed again: {why}")
     }
 
     /// Waits until every running member lists the new one. A new member compares its member list with that of the first
     /// peer that answers, and exits if they differ.
     async fn wait_until_known_to_all(&self, new: u32) {
-        let patience = self.options.pace.client_timeout();
-        let until = Instant::now() + patience;
+        let until = Instant::now() + self.options.pace.client_timeout();
         for (node, ports) in self.addresses.all() {
-            let runs = || self.processes.runs(node) && !self.processes.is_paused(node);
-            while node != new && runs() && Instant::now() < until {
-                let question = json!({ "linearizable": false });
+            while node != new && self.processes.is_up(node) && Instant::now() < until {
+                let body = json!({ "linearizable": false });
                 let answer =
-                    self.api.ask(&ports.url(), "cluster/member/list", &question, RETRY_DELAY).await;
-                if answer.is_ok_and(|answer| self.member(&answer, new).is_some()) {
+                    self.api.ask(&ports.url(), "cluster/member/list", &body, RETRY_DELAY).await;
+                if answer.is_ok_and(|answer| self.members(&answer).any(|(it, _)| it == new)) {
                     break;
                 }
                 sleep(RETRY_DELAY / 10).await;
@@ -164,49 +151,45 @@ impl Cluster {
 
     async fn transfer(&self, node: NodeId) -> Result<()> {
         let id = self.id_of(self.known(node)?).await?;
-        let question = json!({ "targetID": id.to_string() });
-        self.ask_leader("maintenance/transfer-leadership", &question).await.map(drop)
+        let body = json!({ "targetID": id.to_string() });
+        self.ask_leader("maintenance/transfer-leadership", &body).await.map(drop)
     }
 
     /// Etcd's own id of a member.
     async fn id_of(&self, node: u32) -> Result<u64> {
         let answer = self.ask_leader("cluster/member/list", &json!({})).await?;
-        let member = self.member(&answer, node);
-        member
-            .map(|member| number(member, "ID"))
-            .with_context(|| format!("n{node} is not a member of the cluster"))
+        let member = self.members(&answer).find(|(it, _)| *it == node);
+        let (_, member) =
+            member.with_context(|| format!("n{node} is not a member of the cluster"))?;
+        Ok(number(member, "ID"))
     }
 
-    /// Finds a node in etcd's member list.
-    fn member<'a>(&self, list: &'a Value, node: u32) -> Option<&'a Value> {
-        let mut members = list.get("members").and_then(Value::as_array).into_iter().flatten();
-        members.find(|member| {
-            let url = member.pointer("/peerURLs/0").and_then(Value::as_str).unwrap_or_default();
-            let port = url.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
-            port.and_then(|port| self.addresses.at_gate(port)) == Some(node)
+    /// Our nodes in etcd's member list, each with its number.
+    pub(super) fn members<'a>(&self, list: &'a Value) -> impl Iterator<Item = (u32, &'a Value)> {
+        list["members"].as_array().into_iter().flatten().filter_map(|member| {
+            let (_, port) = member["peerURLs"][0].as_str()?.rsplit_once(':')?;
+            Some((self.addresses.at_gate(port.parse().ok()?)?, member))
         })
     }
 
     /// Sends a request to the leader, with retries: etcd refuses a membership change until all members are healthy.
-    async fn ask_leader(&self, path: &str, question: &Value) -> Result<Value> {
-        let patience = self.options.pace.client_timeout();
-        let until = Instant::now() + patience * 2;
+    async fn ask_leader(&self, path: &str, body: &Value) -> Result<Value> {
+        let timeout = self.options.pace.client_timeout();
+        let until = Instant::now() + timeout * 2;
         let mut last = ApiError::Unanswered;
         while Instant::now() < until {
-            let leader = self.journal.look(|cluster| cluster.leader());
-            let ports = leader.and_then(|leader| self.addresses.of_node(leader.0));
-            if let Some(ports) = ports {
-                match self.api.ask(&ports.url(), path, question, patience).await {
+            if let Some(ports) = self.journal.leader().and_then(|it| self.addresses.of_node(it.0)) {
+                match self.api.ask(&ports.url(), path, body, timeout).await {
                     Ok(answer) => return Ok(answer),
                     Err(ApiError::Refused { why, .. }) if !is_temporary(&why) => {
                         bail!("etcd refuses: {why}")
                     }
-                    Err(failed) => last = failed,
+                    Err(error) => last = error,
                 }
             }
             sleep(RETRY_DELAY).await;
         }
-        match self.journal.look(|cluster| cluster.leader()) {
+        match self.journal.leader() {
             None => bail!("there is no leader, so this can't be done now"),
             Some(_) => bail!("{last}"),
         }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use axum::body::{Body, to_bytes};
@@ -17,6 +17,7 @@ use serde_json::{Value, json};
 use tokio::time::timeout;
 
 use super::credentials::Credentials;
+use crate::lock;
 
 /// The size limit of a response, in bytes.
 const MAX_RESPONSE_BYTES: usize = 16 * 1024 * 1024;
@@ -79,11 +80,6 @@ pub(super) struct Api {
 }
 
 impl Api {
-    /// A client without TLS or login.
-    pub(super) fn plain() -> anyhow::Result<Self> {
-        Self::new(&Credentials::default())
-    }
-
     /// Fails if the credentials are invalid.
     pub(super) fn new(credentials: &Credentials) -> anyhow::Result<Self> {
         let mut plain = HttpConnector::new();
@@ -99,22 +95,18 @@ impl Api {
         self.login.is_some()
     }
 
-    fn token(&self) -> MutexGuard<'_, Option<String>> {
-        self.token.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Sends a request to the member with this client URL, and logs in if etcd demands it.
     pub(super) async fn ask(
         &self,
         url: &str,
         path: &str,
-        question: &Value,
-        patience: Duration,
+        body: &Value,
+        time_limit: Duration,
     ) -> Result<Value, ApiError> {
         let answer = async {
-            let token = self.token().clone();
+            let token = lock(&self.token).clone();
             let has_token = token.is_some();
-            let answer = self.post(url, path, question, token).await;
+            let answer = self.post(url, path, body, token).await;
             // Log in only on demand: logging in needs a majority, and tokens expire. A new token brings no new permission.
             let wants_login = answer.as_ref().is_err_and(|error| {
                 let is_denied = !has_token && error.says("permission denied");
@@ -126,17 +118,17 @@ impl Api {
             let login = json!({ "name": name, "password": password });
             let given = self.post(url, "auth/authenticate", &login, None).await?;
             let token = given.get("token").and_then(Value::as_str).map(str::to_string);
-            self.token().clone_from(&token);
-            self.post(url, path, question, token).await
+            lock(&self.token).clone_from(&token);
+            self.post(url, path, body, token).await
         };
-        timeout(patience, answer).await.unwrap_or(Err(ApiError::Unanswered))
+        timeout(time_limit, answer).await.unwrap_or(Err(ApiError::Unanswered))
     }
 
     async fn post(
         &self,
         url: &str,
         path: &str,
-        question: &Value,
+        body: &Value,
         token: Option<String>,
     ) -> Result<Value, ApiError> {
         let mut request = Request::post(format!("{url}/v3/{path}"))
@@ -144,13 +136,13 @@ impl Api {
         if let Some(token) = token {
             request = request.header(header::AUTHORIZATION, token);
         }
-        self.send(request.body(Body::from(question.to_string())).map_err(broken)?).await
+        self.send(request.body(Body::from(body.to_string())).map_err(broken)?).await
     }
 
     /// Reads a JSON page that is not part of the API, such as `version`.
-    pub(super) async fn page(&self, url: &str, path: &str, patience: Duration) -> Option<Value> {
+    pub(super) async fn page(&self, url: &str, path: &str, time_limit: Duration) -> Option<Value> {
         let request = Request::get(format!("{url}/{path}")).body(Body::empty()).ok()?;
-        timeout(patience, self.send(request)).await.ok()?.ok()
+        timeout(time_limit, self.send(request)).await.ok()?.ok()
     }
 
     async fn send(&self, request: Request<Body>) -> Result<Value, ApiError> {
@@ -224,7 +216,7 @@ pub(super) fn decoded(value: &Value, name: &str) -> Option<String> {
 
 /// Reads the numeric field `name`. Etcd writes 64-bit numbers as strings, and omits zeros.
 pub(super) fn number(value: &Value, name: &str) -> u64 {
-    let found = value.get(name);
-    let text = found.and_then(Value::as_str).and_then(|text| text.parse().ok());
-    text.or(found.and_then(Value::as_u64)).unwrap_or_default()
+    let field = value.get(name);
+    let text = field.and_then(Value::as_str).and_then(|text| text.parse().ok());
+    text.or(field.and_then(Value::as_u64)).unwrap_or_default()
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
@@ -17,12 +17,14 @@ use tokio::net::TcpListener;
 use tokio::task::{AbortHandle, JoinSet};
 
 use super::api::Api;
+use super::credentials::Credentials;
 use super::executable::EtcdExecutable;
 use super::ports::{Addresses, LOCK, Ports};
-use super::processes::{InitialCluster, Processes};
+use super::processes::Processes;
 use super::proxy::{Http, MemberProxy, http, serve};
 use crate::live::network::Network;
 use crate::live::{Journal, Live, Requests, span};
+use crate::lock;
 
 /// The timing of a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -82,7 +84,7 @@ pub struct Options {
 }
 
 /// Locks the data folder for as long as the returned file is open. Fails if another process holds the lock.
-fn lock(folder: &Path) -> Result<File> {
+fn lock_folder(folder: &Path) -> Result<File> {
     let file = File::create(folder.join(LOCK))
         .with_context(|| format!("{} can't be written.", folder.display()))?;
     let folder = folder.display();
@@ -105,8 +107,7 @@ pub struct Cluster {
     tasks: Mutex<JoinSet<()>>,
     /// The task of each member's proxy.
     proxies: Mutex<BTreeMap<u32, AbortHandle>>,
-    /// The lock on the data folder.
-    lock: Mutex<Option<File>>,
+    folder_lock: Mutex<Option<File>>,
 }
 
 impl Cluster {
@@ -120,33 +121,31 @@ impl Cluster {
             let folder = folder.display();
             format!("{folder} can't keep the cluster's data (choose another folder with `--data`)")
         })?;
-        let lock = lock(&folder)?;
+        let folder_lock = lock_folder(&folder)?;
         if options.is_new {
             Addresses::delete_data(&folder)?;
         }
         let addresses = Arc::new(Addresses::of(&folder, options.members)?);
         let (program, pace) = (options.program.clone(), options.pace);
+        let has_data = |node: &u32| folder.join(format!("n{node}")).exists();
         let journal = Arc::new(Journal::new(SystemInfo {
             engine: format!("etcd {}", program.version),
             heartbeat: span(pace.heartbeat()),
             election_timeout: span(pace.election_timeout()),
             latency: span(options.latency),
             system: System::Etcd,
-            has_old_data: addresses
-                .all()
-                .keys()
-                .any(|node| folder.join(format!("n{node}")).exists()),
+            has_old_data: addresses.all().keys().any(has_data),
             ..SystemInfo::default()
         }));
         let cluster = Arc::new(Self {
             network: Arc::new(Network::new(Arc::clone(&journal), options.latency)),
             processes: Processes::new(program, folder, pace, Arc::clone(&journal)),
-            api: Api::plain()?,
+            api: Api::new(&Credentials::default())?,
             http: http(),
             requests: Requests::new(Arc::clone(&journal), options.latency),
             tasks: Mutex::default(),
             proxies: Mutex::default(),
-            lock: Mutex::new(Some(lock)),
+            folder_lock: Mutex::new(Some(folder_lock)),
             options,
             journal,
             addresses,
@@ -185,20 +184,20 @@ impl Cluster {
                 ports.gate
             )
         })?;
-        let gate = MemberProxy {
+        let proxy = MemberProxy {
             node,
             network: Arc::clone(&self.network),
             addresses: Arc::clone(&self.addresses),
             http: self.http.clone(),
         };
-        let task = self.spawn_task(serve(listener, gate));
-        self.proxies.lock().unwrap_or_else(PoisonError::into_inner).insert(node, task);
+        let task = self.spawn_task(serve(listener, proxy));
+        lock(&self.proxies).insert(node, task);
         Ok(())
     }
 
     /// Stops the proxy of a node that is no member, and forgets its ports.
     pub(super) fn release_ports(&self, node: u32) -> Result<()> {
-        let proxy = self.proxies.lock().unwrap_or_else(PoisonError::into_inner).remove(&node);
+        let proxy = lock(&self.proxies).remove(&node);
         proxy.iter().for_each(AbortHandle::abort);
         self.addresses.remove(node)
     }
@@ -215,29 +214,13 @@ impl Cluster {
         let is_direct = self.options.is_direct;
         let port = |ports: Ports| if is_direct { ports.peer } else { ports.gate };
         let all = all.map(|(node, ports)| format!("n{node}=http://127.0.0.1:{}", port(ports)));
-        let initial_cluster = all.collect::<Vec<_>>().join(",");
+        let members = all.collect::<Vec<_>>().join(",");
         let ports = Ports { gate: port(ports), ..ports };
-        self.processes.start(node, ports, &InitialCluster { initial_cluster, exists: joins })
+        self.processes.start(node, ports, &members, joins)
     }
 
     fn spawn_task(&self, task: impl Future<Output = ()> + Send + 'static) -> AbortHandle {
-        self.tasks.lock().unwrap_or_else(PoisonError::into_inner).spawn(task)
-    }
-
-    /// Stops all processes and background tasks.
-    pub async fn end(&self) {
-        let mut tasks =
-            std::mem::take(&mut *self.tasks.lock().unwrap_or_else(PoisonError::into_inner));
-        tasks.shutdown().await;
-        for node in self.addresses.all().into_keys() {
-            self.processes.kill(node);
-        }
-        self.lock.lock().unwrap_or_else(PoisonError::into_inner).take();
-    }
-
-    /// The trace of what was seen so far.
-    pub fn trace(&self) -> String {
-        self.journal.trace()
+        lock(&self.tasks).spawn(task)
     }
 }
 
@@ -251,6 +234,13 @@ impl Live for Cluster {
     }
 
     fn end(&self) -> BoxFuture<'_, ()> {
-        Box::pin(Self::end(self))
+        Box::pin(async {
+            let mut tasks = std::mem::take(&mut *lock(&self.tasks));
+            tasks.shutdown().await;
+            for node in self.addresses.all().into_keys() {
+                self.processes.kill(node);
+            }
+            lock(&self.folder_lock).take();
+        })
     }
 }

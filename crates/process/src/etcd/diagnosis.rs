@@ -10,14 +10,9 @@ use super::executable::release;
 const HTTP_PORT: &str = "If etcd runs with --listen-client-http-urls, name that address";
 
 /// The cause of a failed request for a member's status. It may read further pages at the same address.
-pub(super) async fn of_status(
-    api: &Api,
-    url: &str,
-    error: &ApiError,
-    patience: Duration,
-) -> String {
+pub(super) async fn of_status(api: &Api, url: &str, error: &ApiError, timeout: Duration) -> String {
     let version = async || {
-        let page = api.page(url, "version", patience).await?;
+        let page = api.page(url, "version", timeout).await?;
         Some(page.get("etcdserver")?.as_str()?.to_string())
     };
     match error {
@@ -38,7 +33,7 @@ pub(super) async fn of_status(
             Some(version) if release(&version) < (3, 4, 0) => {
                 format!("this etcd is {version}. Kvorum needs 3.4 or later")
             }
-            Some(_) if api.page(url, "raft/probing", patience).await.is_some() => {
+            Some(_) if api.page(url, "raft/probing", timeout).await.is_some() => {
                 "this is the member's port for its peers. Name its port for clients, usually 2379".to_string()
             }
             Some(version) => format!(
@@ -112,11 +107,10 @@ mod tests {
         let url = format!("http://{}", listener.local_addr().unwrap());
         tokio::spawn(async move { axum::serve(listener, router).await });
         let reader = Credentials { user: Some("reader:word".into()), ..Credentials::default() };
-        let (api, patience) = (Api::new(&reader).unwrap(), Duration::from_secs(60));
+        let (api, timeout) = (Api::new(&reader).unwrap(), Duration::from_secs(60));
         for _ in 0..3 {
-            let error =
-                api.ask(&url, "maintenance/status", &json!({}), patience).await.unwrap_err();
-            let cause = of_status(&api, &url, &error, patience).await;
+            let error = api.ask(&url, "maintenance/status", &json!({}), timeout).await.unwrap_err();
+            let cause = of_status(&api, &url, &error, timeout).await;
             assert!(cause.starts_with("etcd 3.5.30 ") && cause.contains("role root"), "{cause}");
         }
         assert_eq!(logins.load(Ordering::Relaxed), 1);

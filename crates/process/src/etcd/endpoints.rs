@@ -4,7 +4,7 @@
 //! may be large, and their secrets would end up in recordings.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
@@ -23,6 +23,7 @@ use super::api::{Api, ApiError, number, status};
 use super::credentials::Credentials;
 use super::diagnosis;
 use crate::live::{Journal, Live, Requests, unanswered};
+use crate::lock;
 
 /// How often each endpoint is polled.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -75,10 +76,10 @@ impl Endpoints {
     ) -> Result<Arc<Self>> {
         let urls = urls(addresses, credentials.cacert.is_some())?;
         let api = Api::new(credentials)?;
-        let answers = join_all(urls.iter().map(|url| look(&api, url, false))).await;
+        let answers = join_all(urls.iter().map(|url| poll(&api, url, false))).await;
         let answers: Vec<_> = urls.iter().zip(answers).collect();
         let answered = || answers.iter().filter_map(|(url, it)| Some((url, it.as_ref().ok()?)));
-        let Some((first, (said, Ok(list)))) = answered().find(|(_, it)| it.1.is_ok()) else {
+        let Some((first, (report, Ok(list)))) = answered().find(|(_, it)| it.1.is_ok()) else {
             let why = |(url, answer): &(_, Result<PollResponses, String>)| match answer {
                 Ok((_, Err(error))) if !error.says("for learner") => {
                     format!("\n  {url}: it does not list the members: {error}")
@@ -90,14 +91,14 @@ impl Endpoints {
             };
             bail!("No endpoint can be watched.{}", answers.iter().map(why).collect::<String>());
         };
-        let id = number(&said["header"], "cluster_id");
+        let id = number(&report["header"], "cluster_id");
         if let Some((other, _)) =
             answered().find(|(_, it)| number(&it.0["header"], "cluster_id") != id)
         {
             bail!("{first} and {other} belong to different clusters.");
         }
         let journal = Arc::new(Journal::new(SystemInfo {
-            engine: format!("etcd {}", said["version"].as_str().unwrap_or_default()),
+            engine: format!("etcd {}", report["version"].as_str().unwrap_or_default()),
             system: if may_write { System::WritableEndpoints } else { System::Endpoints },
             ..SystemInfo::default()
         }));
@@ -107,10 +108,10 @@ impl Endpoints {
         let failures = failed.map(|(url, why)| (url.clone(), why.clone())).collect();
         let cluster = Arc::new(Self { api, journal, requests, id, failures, known, watchers });
         let answering = answered().map(|(url, it)| (number(&it.0["header"], "member_id"), *url));
-        cluster.take_members(list, &answering.map(|(id, url)| (id, url.as_str())).collect());
+        cluster.update_members(list, &answering.map(|(id, url)| (id, url.as_str())).collect());
         for (url, answer) in answers {
             let watcher = watch(Arc::downgrade(&cluster), url.clone(), answer.is_ok());
-            cluster.take(url, answer);
+            cluster.update(url, answer);
             lock(&cluster.watchers).spawn(watcher);
         }
         Ok(cluster)
@@ -131,28 +132,29 @@ impl Endpoints {
         known.members.values().map(line).chain(others).collect()
     }
 
-    fn take(&self, url: &str, answers: Result<PollResponses, String>) {
-        let (said, list) = match answers {
-            Ok((said, _)) if number(&said["header"], "cluster_id") != self.id => {
+    fn update(&self, url: &str, answers: Result<PollResponses, String>) {
+        let (report, list) = match answers {
+            Ok((report, _)) if number(&report["header"], "cluster_id") != self.id => {
                 return self.mark_unreachable(url, "another cluster answers at its address");
             }
             Ok(answers) => answers,
             Err(why) => return self.mark_unreachable(url, &why),
         };
         // A member that was cut off may have an old list.
-        let id = number(&said["header"], "member_id");
+        let id = number(&report["header"], "member_id");
         let latest = self.journal.look(|it| it.states().map(|(_, _, term)| term).max());
-        let has_latest = number(&said, "leader") != 0 && Some(number(&said, "raftTerm")) >= latest;
+        let has_latest =
+            number(&report, "leader") != 0 && Some(number(&report, "raftTerm")) >= latest;
         let leads = self.endpoint_of_leader().is_none_or(|leader| leader == url);
         if let Some(list) = list.ok().filter(|_| has_latest && leads) {
-            self.take_members(&list, &BTreeMap::from([(id, url)]));
+            self.update_members(&list, &BTreeMap::from([(id, url)]));
         }
         let mut known = lock(&self.known);
         let Some(node) = known.numbers.get(&id).copied() else { return };
-        let status = status(node, &said, &known.numbers);
+        let status = status(node, &report, &known.numbers);
         let Some(member) = known.members.get_mut(&node) else { return };
         member.endpoint = Some(url.to_string());
-        let errors = said["errors"].as_array().into_iter().flatten().filter_map(Value::as_str);
+        let errors = report["errors"].as_array().into_iter().flatten().filter_map(Value::as_str);
         let errors = errors.map(|error| error.trim().to_string()).collect();
         let (url, name) = (url.to_string(), member.health.name.clone());
         self.set_health(member, Health { node, name, url, problem: None, errors });
@@ -165,8 +167,8 @@ impl Endpoints {
         let is_there = |it: &&mut Member| it.endpoint.as_deref().unwrap_or(&it.health.url) == url;
         for member in lock(&self.known).members.values_mut().filter(is_there) {
             member.status = None;
-            let health = Health { problem: Some(why.to_string()), ..member.health.clone() };
-            self.set_health(member, Health { errors: Vec::new(), ..health });
+            let (problem, errors) = (Some(why.to_string()), Vec::new());
+            self.set_health(member, Health { problem, errors, ..member.health.clone() });
         }
     }
 
@@ -178,7 +180,7 @@ impl Endpoints {
     }
 
     /// Updates the membership from etcd's `list`. `answering` maps member ids to the endpoints that have just answered.
-    fn take_members(&self, list: &Value, answering: &BTreeMap<u64, &str>) {
+    fn update_members(&self, list: &Value, answering: &BTreeMap<u64, &str>) {
         let mut listed: Vec<_> = list["members"].as_array().into_iter().flatten().collect();
         let text = |value: &Value| value.as_str().unwrap_or_default().to_string();
         // `etcd-9` comes before `etcd-10`.
@@ -191,10 +193,7 @@ impl Endpoints {
             numbered.insert(*known.numbers.entry(number(member, "ID")).or_insert(next), member);
         }
         let (learners, voters) = numbered.keys().partition(|it| numbered[*it]["isLearner"] == true);
-        let members = TraceEventKind::Members { voters, learners };
-        if self.journal.look(|cluster| cluster.members()) != members {
-            self.journal.record(members);
-        }
+        self.journal.record_members(voters, learners);
         known.members.retain(|node, _| numbered.contains_key(node));
         for (node, listed) in numbered {
             let member = known.members.entry(node).or_default();
@@ -216,7 +215,7 @@ impl Endpoints {
     }
 
     fn endpoint_of_leader(&self) -> Option<String> {
-        self.endpoint(self.journal.look(|cluster| cluster.leader())?)
+        self.endpoint(self.journal.leader()?)
     }
 
     /// The named member, or else all voters that answer, the leader first.
@@ -289,9 +288,9 @@ impl Endpoints {
                 let id = numbers.into_iter().find(|(_, number)| *number == node.0);
                 let (id, _) = id.with_context(|| format!("there is no node {node}"))?;
                 let url = self.endpoint_of_leader().context("no leader can be reached")?;
-                let question = json!({ "targetID": id.to_string() });
+                let body = json!({ "targetID": id.to_string() });
                 let path = "maintenance/transfer-leadership";
-                match self.api.ask(&url, path, &question, REQUEST_TIMEOUT).await {
+                match self.api.ask(&url, path, &body, REQUEST_TIMEOUT).await {
                     Ok(_) => Ok(None),
                     Err(error) if error.says("permission denied") => {
                         bail!("only a user with the role root may transfer the leadership")
@@ -304,30 +303,26 @@ impl Endpoints {
     }
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 /// Polls one endpoint. Each has its own task, so that a silent one delays no other.
 async fn watch(cluster: Weak<Endpoints>, url: String, mut has_answered: bool) {
     loop {
         sleep(POLL_INTERVAL).await;
         let Some(cluster) = cluster.upgrade() else { return };
-        let answers = look(&cluster.api, &url, has_answered).await;
+        let answers = poll(&cluster.api, &url, has_answered).await;
         has_answered |= answers.is_ok();
-        cluster.take(&url, answers);
+        cluster.update(&url, answers);
     }
 }
 
 /// Polls an endpoint once. The error is the cause, in words.
-async fn look(api: &Api, url: &str, has_answered: bool) -> Result<PollResponses, String> {
-    let said = match api.ask(url, "maintenance/status", &json!({}), REQUEST_TIMEOUT).await {
-        Ok(said) => said,
+async fn poll(api: &Api, url: &str, has_answered: bool) -> Result<PollResponses, String> {
+    let report = match api.ask(url, "maintenance/status", &json!({}), REQUEST_TIMEOUT).await {
+        Ok(report) => report,
         // The port is known to be right, so the member has stopped.
         Err(ApiError::Broken(why)) if has_answered => return Err(why),
         Err(error) => return Err(diagnosis::of_status(api, url, &error, REQUEST_TIMEOUT).await),
     };
-    Ok((said, api.ask(url, "cluster/member/list", &json!({}), REQUEST_TIMEOUT).await))
+    Ok((report, api.ask(url, "cluster/member/list", &json!({}), REQUEST_TIMEOUT).await))
 }
 
 /// Normalizes the addresses to URLs, without duplicates.

@@ -8,7 +8,7 @@ use axum::body::Bytes;
 use kvorum_trace::RaftMessage;
 use prost::Message as _;
 
-use super::raftpb::{APP, Entry, Message};
+use super::raftpb::{APP, Message};
 
 /// The size limit of a frame, in bytes. Etcd itself refuses longer ones.
 const MAX_FRAME_BYTES: u64 = 512 * 1024 * 1024;
@@ -28,8 +28,7 @@ pub struct Frame {
 
 #[derive(Clone, Debug, PartialEq)]
 enum Content {
-    /// A keepalive.
-    Alive,
+    Keepalive,
     Message(Box<Message>),
     /// Bytes that could not be decoded, and everything after them.
     Undecoded,
@@ -40,11 +39,11 @@ enum Content {
 #[derive(Debug)]
 pub struct Frames {
     stream: Stream,
-    waiting: Vec<u8>,
+    buffer: Vec<u8>,
     /// The state of an append stream: the term, and the index of the last entry.
     term: u64,
     index: u64,
-    is_lost: bool,
+    has_failed: bool,
 }
 
 /// A cursor over the buffered bytes.
@@ -54,22 +53,19 @@ struct Reader<'a> {
 }
 
 enum FrameError {
-    /// The frame is incomplete.
-    More,
-    /// The bytes are malformed.
-    Sense,
+    Incomplete,
+    Malformed,
 }
 
 impl<'a> Reader<'a> {
     fn take(&mut self, length: usize) -> Result<&'a [u8], FrameError> {
-        let part =
-            self.bytes.get(self.at..self.at.saturating_add(length)).ok_or(FrameError::More)?;
+        let part = self.bytes[self.at..].get(..length).ok_or(FrameError::Incomplete)?;
         self.at += length;
         Ok(part)
     }
 
     fn number(&mut self) -> Result<u64, FrameError> {
-        let bytes = self.take(8)?.try_into().map_err(|_| FrameError::Sense)?;
+        let bytes = self.take(8)?.try_into().map_err(|_| FrameError::Malformed)?;
         Ok(u64::from_be_bytes(bytes))
     }
 
@@ -77,33 +73,38 @@ impl<'a> Reader<'a> {
     fn part(&mut self) -> Result<&'a [u8], FrameError> {
         let length = self.number()?;
         if length > MAX_FRAME_BYTES {
-            return Err(FrameError::Sense);
+            return Err(FrameError::Malformed);
         }
-        self.take(usize::try_from(length).map_err(|_| FrameError::Sense)?)
+        self.take(usize::try_from(length).map_err(|_| FrameError::Malformed)?)
     }
 }
 
 impl Frames {
     pub fn new(stream: Stream) -> Self {
-        Self { stream, waiting: Vec::new(), term: 0, index: 0, is_lost: false }
+        Self { stream, buffer: Vec::new(), term: 0, index: 0, has_failed: false }
     }
 
     /// Buffers received bytes.
     pub fn add(&mut self, bytes: &[u8]) {
-        self.waiting.extend_from_slice(bytes);
+        self.buffer.extend_from_slice(bytes);
+    }
+
+    /// The buffered bytes after the last returned frame.
+    pub(super) fn rest(self) -> Bytes {
+        self.buffer.into()
     }
 
     fn read(&mut self) -> Result<(Content, usize), FrameError> {
-        let mut reader = Reader { bytes: &self.waiting, at: 0 };
-        let message = match self.stream {
+        let mut reader = Reader { bytes: &self.buffer, at: 0 };
+        let message: Message = match self.stream {
             Stream::Message => decode(reader.part()?)?,
             Stream::Append => match reader.take(1)? {
-                [0] => return Ok((Content::Alive, reader.at)),
+                [0] => return Ok((Content::Keepalive, reader.at)),
                 [1] => {
                     let count = reader.number()?;
                     let mut entries = Vec::new();
                     for _ in 0..count {
-                        entries.push(Entry::decode(reader.part()?).map_err(|_| FrameError::Sense)?);
+                        entries.push(decode(reader.part()?)?);
                     }
                     let (term, index) = (self.term, self.index);
                     let commit = reader.number()?;
@@ -118,7 +119,7 @@ impl Frames {
                     }
                 }
                 [2] => decode(reader.part()?)?,
-                _ => return Err(FrameError::Sense),
+                _ => return Err(FrameError::Malformed),
             },
         };
         let length = reader.at;
@@ -126,8 +127,9 @@ impl Frames {
         if let Some(last) = message.entries.last() {
             self.index = last.index;
         }
-        let is_alive = self.stream == Stream::Message && message.from == 0;
-        let content = if is_alive { Content::Alive } else { Content::Message(Box::new(message)) };
+        let is_keepalive = self.stream == Stream::Message && message.from == 0;
+        let content =
+            if is_keepalive { Content::Keepalive } else { Content::Message(Box::new(message)) };
         Ok((content, length))
     }
 }
@@ -136,26 +138,26 @@ impl Iterator for Frames {
     type Item = Frame;
 
     fn next(&mut self) -> Option<Frame> {
-        if self.waiting.is_empty() {
+        if self.buffer.is_empty() {
             return None;
         }
-        let read = if self.is_lost { Err(FrameError::Sense) } else { self.read() };
+        let read = if self.has_failed { Err(FrameError::Malformed) } else { self.read() };
         let (content, length) = match read {
             Ok(read) => read,
-            Err(FrameError::More) => return None,
-            Err(FrameError::Sense) => {
-                self.is_lost = true;
-                (Content::Undecoded, self.waiting.len())
+            Err(FrameError::Incomplete) => return None,
+            Err(FrameError::Malformed) => {
+                self.has_failed = true;
+                (Content::Undecoded, self.buffer.len())
             }
         };
-        let rest = self.waiting.split_off(length);
-        let bytes = std::mem::replace(&mut self.waiting, rest).into();
+        let rest = self.buffer.split_off(length);
+        let bytes = std::mem::replace(&mut self.buffer, rest).into();
         Some(Frame { bytes, content })
     }
 }
 
-fn decode(bytes: &[u8]) -> Result<Message, FrameError> {
-    Message::decode(bytes).map_err(|_| FrameError::Sense)
+fn decode<M: prost::Message + Default>(bytes: &[u8]) -> Result<M, FrameError> {
+    M::decode(bytes).map_err(|_| FrameError::Malformed)
 }
 
 impl Frame {
@@ -163,13 +165,13 @@ impl Frame {
     pub fn message(&self) -> Option<RaftMessage> {
         match &self.content {
             Content::Message(message) => Some(message.to_observed()),
-            Content::Alive | Content::Undecoded => None,
+            Content::Keepalive | Content::Undecoded => None,
         }
     }
 
     /// Whether this is a keepalive, which does not affect later frames.
-    pub fn is_alive(&self) -> bool {
-        self.content == Content::Alive
+    pub fn is_keepalive(&self) -> bool {
+        self.content == Content::Keepalive
     }
 
     pub fn is_undecoded(&self) -> bool {
@@ -195,13 +197,6 @@ pub(super) fn single(body: &[u8]) -> Option<RaftMessage> {
     Message::decode(body).ok().map(|message| message.to_observed())
 }
 
-impl Frames {
-    /// The buffered bytes after the last returned frame.
-    pub(super) fn rest(self) -> Bytes {
-        self.waiting.into()
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use kvorum_determinism::rng::Rng;
@@ -216,12 +211,12 @@ mod tests {
     /// Feeds the bytes to a decoder in chunks of random length.
     fn frames(stream: Stream, bytes: &[u8], seed: u64) -> Vec<Frame> {
         let (mut rng, mut rest) = (Rng::new(seed, 0), bytes);
-        let (mut cutter, mut frames) = (Frames::new(stream), Vec::new());
+        let (mut decoder, mut frames) = (Frames::new(stream), Vec::new());
         while !rest.is_empty() {
             let length = usize::try_from(rng.range(1..=40)).unwrap().min(rest.len());
             let (piece, after) = rest.split_at(length);
-            cutter.add(piece);
-            frames.extend(cutter.by_ref());
+            decoder.add(piece);
+            frames.extend(decoder.by_ref());
             rest = after;
         }
         frames

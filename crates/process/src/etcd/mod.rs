@@ -24,18 +24,8 @@ mod requests;
 mod settings;
 mod watch;
 
-use kvorum_script::Command;
-use kvorum_trace::trace::System;
-
-pub use crate::live::run_script;
 pub use cluster::{Cluster, Options, Pace};
 pub use credentials::Credentials;
 pub use endpoints::Endpoints;
 pub use executable::EtcdExecutable;
 pub use frames::{Frame, Frames, Stream};
-
-/// Parses a script into commands with their line numbers. Fails at the first line that is invalid or that etcd does not
-/// support.
-pub fn read_script(text: &str) -> anyhow::Result<Vec<(usize, Command)>> {
-    crate::live::read_script(text, System::Etcd)
-}

@@ -5,11 +5,13 @@ use std::fs;
 use std::net::{Ipv4Addr, TcpListener};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use anyhow::{Context, Result, anyhow};
 use serde::{Deserialize, Serialize};
+
+use crate::lock;
 
 /// The ports of a member, all on this machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,7 +41,7 @@ struct PortsFile {
 /// The addresses of all members, kept in a file beside their data.
 pub(super) struct Addresses {
     file: PathBuf,
-    kept: Mutex<PortsFile>,
+    content: Mutex<PortsFile>,
 }
 
 const VERSION: u32 = 1;
@@ -53,19 +55,19 @@ impl Addresses {
     /// holds unrelated files or can't be written.
     pub(super) fn of(folder: &Path, members: u32) -> Result<Self> {
         let file = folder.join(FILE);
-        let is_new = "Use `--new` to start a new cluster.";
-        let kept = match fs::read_to_string(&file) {
+        let advice = "Use `--new` to start a new cluster.";
+        let content = match fs::read_to_string(&file) {
             Ok(text) => serde_json::from_str::<PortsFile>(&text)
                 .ok()
-                .filter(|kept| kept.kvorum_etcd == VERSION && !kept.members.is_empty())
-                .with_context(|| format!("This version can't read {}. {is_new}", file.display()))?,
+                .filter(|content| content.kvorum_etcd == VERSION && !content.members.is_empty())
+                .with_context(|| format!("This version can't read {}. {advice}", file.display()))?,
             Err(_) if has_others(folder) => return Err(not_own(folder)),
             Err(_) => {
                 let ports = (1..=members).map(|node| Ok((node, free_ports()?)));
                 PortsFile { kvorum_etcd: VERSION, members: ports.collect::<Result<_>>()? }
             }
         };
-        let addresses = Self { file, kept: Mutex::new(kept) };
+        let addresses = Self { file, content: Mutex::new(content) };
         addresses.write()?;
         Ok(addresses)
     }
@@ -79,55 +81,47 @@ impl Addresses {
             let (name, path) = (entry.file_name().to_string_lossy().into_owned(), entry.path());
             let number = name.trim_end_matches(".log").trim_end_matches(".json").strip_prefix('n');
             let is_member = number.is_some_and(|number| number.parse::<u32>().is_ok());
-            let gone = match is_member || name == FILE {
+            let removal = match is_member || name == FILE {
                 false => Ok(()),
                 true if path.is_dir() => fs::remove_dir_all(&path),
                 true => fs::remove_file(&path),
             };
-            gone.with_context(|| format!("{} can't be removed.", path.display()))?;
+            removal.with_context(|| format!("{} can't be removed.", path.display()))?;
         }
         Ok(())
     }
 
-    fn lock(&self) -> MutexGuard<'_, PortsFile> {
-        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn write(&self) -> Result<()> {
-        let text = serde_json::to_string(&*self.lock())?;
+        let text = serde_json::to_string(&*lock(&self.content))?;
         fs::write(&self.file, text)
             .with_context(|| format!("{} can't be written.", self.file.display()))
     }
 
     pub(super) fn all(&self) -> BTreeMap<u32, Ports> {
-        self.lock().members.clone()
+        lock(&self.content).members.clone()
     }
 
     pub(super) fn of_node(&self, node: u32) -> Option<Ports> {
-        self.lock().members.get(&node).copied()
-    }
-
-    pub(super) fn peer_port(&self, node: u32) -> Option<u16> {
-        Some(self.of_node(node)?.peer)
+        lock(&self.content).members.get(&node).copied()
     }
 
     /// The member that advertises this port: its proxy's, or its own if the proxy is bypassed.
     pub(super) fn at_gate(&self, port: u16) -> Option<u32> {
-        let kept = self.lock();
-        let mut members = kept.members.iter();
+        let content = lock(&self.content);
+        let mut members = content.members.iter();
         members.find(|(_, ports)| [ports.gate, ports.peer].contains(&port)).map(|(node, _)| *node)
     }
 
     /// Allocates and saves ports for a new member.
     pub(super) fn add(&self, node: u32) -> Result<Ports> {
         let ports = free_ports()?;
-        self.lock().members.insert(node, ports);
+        lock(&self.content).members.insert(node, ports);
         self.write()?;
         Ok(ports)
     }
 
     pub(super) fn remove(&self, node: u32) -> Result<()> {
-        self.lock().members.remove(&node);
+        lock(&self.content).members.remove(&node);
         self.write()
     }
 }

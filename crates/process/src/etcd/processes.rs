@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Mutex, Weak};
 
 use anyhow::{Context, Result, bail};
 use kvorum_trace::TraceEventKind;
@@ -16,8 +16,8 @@ use super::executable::EtcdExecutable;
 use super::ports::Ports;
 use super::settings;
 use crate::live::Journal;
-use crate::platform;
 use crate::supervisor::{EXIT_POLL_INTERVAL, Process};
+use crate::{lock, platform};
 
 struct RunningProcess {
     process: Process,
@@ -36,14 +36,6 @@ pub(super) struct Processes {
     running: Arc<Mutex<Running>>,
 }
 
-/// How a member finds the others when it is started.
-pub(super) struct InitialCluster {
-    /// `n1=http://127.0.0.1:1234,...`, with itself.
-    pub(super) initial_cluster: String,
-    /// Whether the member joins an existing cluster.
-    pub(super) exists: bool,
-}
-
 impl Processes {
     pub(super) fn new(
         program: EtcdExecutable,
@@ -56,26 +48,23 @@ impl Processes {
         Self { program, folder, pace, running }
     }
 
-    fn lock(&self) -> MutexGuard<'_, Running> {
-        lock(&self.running)
-    }
-
-    pub(super) fn start(&self, node: u32, ports: Ports, others: &InitialCluster) -> Result<()> {
+    /// `members` is `n1=http://127.0.0.1:1234,...`, with this one. With `joins`, their cluster exists already.
+    pub(super) fn start(&self, node: u32, ports: Ports, members: &str, joins: bool) -> Result<()> {
         let log = self.log(node);
-        let written =
+        let output =
             File::create(&log).with_context(|| format!("{} can't be written.", log.display()))?;
-        let mut command = self.command(node, ports, others)?;
-        command.stdin(Stdio::null()).stdout(written.try_clone()?).stderr(written);
+        let mut command = self.command(node, ports, members, joins)?;
+        command.stdin(Stdio::null()).stdout(output.try_clone()?).stderr(output);
         let process = Process::start(&mut command)
             .with_context(|| format!("{} can't be started.", self.program.file.display()))?;
-        self.lock().insert(node, RunningProcess { process, is_paused: false, log });
+        lock(&self.running).insert(node, RunningProcess { process, is_paused: false, log });
         Ok(())
     }
 
-    fn command(&self, node: u32, ports: Ports, others: &InitialCluster) -> Result<Command> {
+    fn command(&self, node: u32, ports: Ports, members: &str, joins: bool) -> Result<Command> {
         let url = |port: u16| format!("http://127.0.0.1:{port}");
         let mut command = Command::new(&self.program.file);
-        let state = if others.exists { "existing" } else { "new" };
+        let state = if joins { "existing" } else { "new" };
         let data = self.data(node);
         let data_dir = data.to_str().with_context(|| {
             format!(
@@ -90,7 +79,7 @@ impl Processes {
             "initial-advertise-peer-urls": url(ports.gate),
             "listen-client-urls": url(ports.client),
             "advertise-client-urls": url(ports.client),
-            "initial-cluster": others.initial_cluster,
+            "initial-cluster": members,
             "initial-cluster-state": state,
             "initial-cluster-token": "kvorum",
             "heartbeat-interval": self.pace.heartbeat().as_millis(),
@@ -113,12 +102,12 @@ impl Processes {
 
     /// Kills a member's process and waits for its exit. Returns whether it was running.
     pub(super) fn kill(&self, node: u32) -> bool {
-        self.lock().remove(&node).is_some()
+        lock(&self.running).remove(&node).is_some()
     }
 
     /// Pauses or resumes a process. Fails if it is down or already in that state.
     pub(super) fn pause(&self, node: u32, is_paused: bool) -> Result<()> {
-        let mut running = self.lock();
+        let mut running = lock(&self.running);
         let Some(member) = running.get_mut(&node) else { bail!("n{node} is down") };
         if member.is_paused == is_paused {
             bail!("n{node} is already {}", if is_paused { "paused" } else { "running" });
@@ -129,11 +118,12 @@ impl Processes {
     }
 
     pub(super) fn runs(&self, node: u32) -> bool {
-        self.lock().contains_key(&node)
+        lock(&self.running).contains_key(&node)
     }
 
-    pub(super) fn is_paused(&self, node: u32) -> bool {
-        self.lock().get(&node).is_some_and(|running| running.is_paused)
+    /// Whether the member runs and is not paused.
+    pub(super) fn is_up(&self, node: u32) -> bool {
+        lock(&self.running).get(&node).is_some_and(|running| !running.is_paused)
     }
 
     /// Deletes a member's data.
@@ -180,10 +170,6 @@ async fn record_exits(running: Weak<Mutex<Running>>, journal: Arc<Journal>) {
             journal.record(TraceEventKind::Ended { node, said });
         }
     }
-}
-
-fn lock(running: &Mutex<Running>) -> MutexGuard<'_, Running> {
-    running.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The last fatal error in a log. Etcd writes each line as JSON, with `msg` and `error`.

@@ -21,7 +21,7 @@ use hyper_util::rt::TokioExecutor;
 use kvorum_trace::trace::Fate;
 use tokio::net::TcpListener;
 use tokio::sync::mpsc::error::TrySendError;
-use tokio::sync::mpsc::{Receiver, Sender, channel};
+use tokio::sync::mpsc::{Sender, channel};
 use tokio::time::{Instant, sleep_until};
 
 use super::frames::{Frame, Frames, Stream, single};
@@ -57,25 +57,25 @@ pub(super) struct MemberProxy {
 }
 
 /// Serves until the task is aborted.
-pub(super) async fn serve(listener: TcpListener, gate: MemberProxy) {
-    let router = Router::new().fallback(pass).with_state(gate);
+pub(super) async fn serve(listener: TcpListener, proxy: MemberProxy) {
+    let router = Router::new().fallback(pass).with_state(proxy);
     // `axum::serve` never returns.
     let _ = axum::serve(listener, router).await;
 }
 
-async fn pass(State(gate): State<MemberProxy>, request: Request) -> Response {
-    let Some(caller) = gate.caller(request.headers()) else { return gate.forward(request).await };
-    let (in_, out) = ((caller, gate.node), (gate.node, caller));
+async fn pass(State(proxy): State<MemberProxy>, request: Request) -> Response {
+    let Some(caller) = proxy.caller(request.headers()) else { return proxy.forward(request).await };
+    let (incoming, outgoing) = ((caller, proxy.node), (proxy.node, caller));
     let path = request.uri().path();
     if path.starts_with("/raft/stream/") {
         let stream = if path.contains("/msgapp/") { Stream::Append } else { Stream::Message };
-        return gate.stream(request, out, stream).await;
+        return proxy.stream(request, outgoing, stream).await;
     }
     match path {
-        "/raft" => gate.single(request, in_).await,
-        "/raft/snapshot" => gate.snapshot(request, in_).await,
-        _ if gate.network.is_cut(in_) || gate.network.is_cut(out) => cut(),
-        _ => gate.forward(request).await,
+        "/raft" => proxy.single(request, incoming).await,
+        "/raft/snapshot" => proxy.snapshot(request, incoming).await,
+        _ if proxy.network.is_cut(incoming) || proxy.network.is_cut(outgoing) => cut(),
+        _ => proxy.forward(request).await,
     }
 }
 
@@ -94,7 +94,7 @@ impl MemberProxy {
 
     /// Forwards a request to the member, and returns its response.
     async fn forward(&self, mut request: Request) -> Response {
-        let Some(port) = self.addresses.peer_port(self.node) else { return cut() };
+        let Some(port) = self.addresses.of_node(self.node).map(|it| it.peer) else { return cut() };
         let path = request.uri().path_and_query().map_or("/", |path| path.as_str());
         let Ok(uri) = format!("http://127.0.0.1:{port}{path}").parse::<Uri>() else { return cut() };
         *request.uri_mut() = uri;
@@ -116,17 +116,14 @@ impl MemberProxy {
         if self.network.is_cut(link) {
             return cut();
         }
-        let id = self.network.send(link, message);
-        match self.arrives(id, link).await {
-            Fate::Arrived => {
-                self.network.ends(id, Fate::Arrived);
-                self.forward(Request::from_parts(parts, body.into())).await
-            }
-            fate => {
-                self.network.ends(id, fate);
-                // Report success: a network does not tell the sender about a lost message.
-                if fate == Fate::Dropped { StatusCode::NO_CONTENT.into_response() } else { cut() }
-            }
+        let id = self.network.send(link, message, self.network.latency);
+        let fate = self.wait_for_fate(id, link).await;
+        self.network.finish(id, fate);
+        match fate {
+            Fate::Arrived => self.forward(Request::from_parts(parts, body.into())).await,
+            // Report success: a network does not tell the sender about a lost message.
+            Fate::Dropped => StatusCode::NO_CONTENT.into_response(),
+            _ => cut(),
         }
     }
 
@@ -146,10 +143,10 @@ impl MemberProxy {
         let Some(message) = first.message().filter(|_| !self.network.is_cut(link)) else {
             return cut();
         };
-        let id = self.network.send(link, message);
-        let fate = self.arrives(id, link).await;
+        let id = self.network.send(link, message, self.network.latency);
+        let fate = self.wait_for_fate(id, link).await;
         if fate != Fate::Arrived {
-            self.network.ends(id, fate);
+            self.network.finish(id, fate);
             return cut();
         }
         let rest = frames.rest();
@@ -157,19 +154,19 @@ impl MemberProxy {
         let response =
             self.forward(Request::from_parts(parts, Body::from_stream(head.chain(body)))).await;
         let fate = if response.status().is_success() { Fate::Arrived } else { Fate::Unreachable };
-        self.network.ends(id, fate);
+        self.network.finish(id, fate);
         response
     }
 
     /// Waits until a message is due, dropped or cut off.
-    async fn arrives(&self, id: u64, link: Link) -> Fate {
+    async fn wait_for_fate(&self, id: u64, link: Link) -> Fate {
         let mut changes = self.network.changes();
         loop {
-            let due = match self.network.verdict(id) {
+            let due = match self.network.decision(id, Instant::now()) {
                 _ if self.network.is_cut(link) => return Fate::Cut,
-                DeliveryDecision::Goes => return Fate::Arrived,
+                DeliveryDecision::Deliver => return Fate::Arrived,
                 DeliveryDecision::Dropped => return Fate::Dropped,
-                DeliveryDecision::Waits(due) => due,
+                DeliveryDecision::HoldUntil(due) => due,
             };
             tokio::select! {
                 () = sleep_until(due) => {}
@@ -190,7 +187,7 @@ impl MemberProxy {
         }
         let (parts, body) = response.into_parts();
         let (to, from) = channel(MAX_QUEUED_FRAMES);
-        let carrier = StreamRelay {
+        let relay = StreamRelay {
             network: Arc::clone(&self.network),
             link,
             ids,
@@ -199,8 +196,9 @@ impl MemberProxy {
             to,
             has_gap: false,
         };
-        tokio::spawn(carrier.carry(body.into_data_stream()));
-        Response::from_parts(parts, Body::from_stream(stream_of(from)))
+        tokio::spawn(relay.run(body.into_data_stream()));
+        let relayed = stream::unfold(from, |mut from| async { Some((from.recv().await?, from)) });
+        Response::from_parts(parts, Body::from_stream(relayed))
     }
 }
 
@@ -211,12 +209,6 @@ fn ids(request: &Request) -> (u64, u64) {
         u64::from_str_radix(text, 16).ok()
     };
     (header("x-raft-to").unwrap_or_default(), header("x-server-from").unwrap_or_default())
-}
-
-fn stream_of(
-    from: Receiver<Result<Bytes, Infallible>>,
-) -> impl futures_util::Stream<Item = Result<Bytes, Infallible>> {
-    stream::unfold(from, |mut from| async { Some((from.recv().await?, from)) })
 }
 
 /// Relays the frames of one stream.
@@ -234,16 +226,13 @@ struct StreamRelay {
 }
 
 impl StreamRelay {
-    async fn carry(mut self, mut body: BodyDataStream) {
+    async fn run(mut self, mut body: BodyDataStream) {
         let mut changes = self.network.changes();
         let mut is_open = true;
-        loop {
-            if self.network.is_cut(self.link) || self.to.is_closed() {
-                return self.breaks_off();
-            }
+        while !self.network.is_cut(self.link) && !self.to.is_closed() {
             let due = self.pass_on();
             if !is_open && self.waiting.is_empty() {
-                return self.breaks_off();
+                break;
             }
             tokio::select! {
                 bytes = body.next(), if is_open && self.waiting.len() < MAX_QUEUED_FRAMES => match bytes {
@@ -255,6 +244,10 @@ impl StreamRelay {
                 () = self.to.closed() => {}
             }
         }
+        // The stream closes. Frames in flight are lost; those already forwarded still arrive.
+        for id in self.waiting.iter().filter_map(|(id, _)| *id) {
+            self.network.finish(id, Fate::Cut);
+        }
     }
 
     fn take(&mut self, bytes: &[u8]) {
@@ -263,11 +256,12 @@ impl StreamRelay {
             if frame.is_undecoded() {
                 self.network.undecoded(self.link);
             }
-            if frame.is_alive() && self.to.try_send(Ok(frame.bytes.clone())).is_ok() {
+            if frame.is_keepalive() && self.to.try_send(Ok(frame.bytes.clone())).is_ok() {
                 // Keepalives overtake delayed messages, so that the connection does not time out.
                 continue;
             }
-            let id = frame.message().map(|message| self.network.send(self.link, message));
+            let id =
+                frame.message().map(|it| self.network.send(self.link, it, self.network.latency));
             self.waiting.push_back((id, frame));
         }
     }
@@ -275,11 +269,12 @@ impl StreamRelay {
     /// Forwards the frames that are due, in order. Returns when to check again.
     fn pass_on(&mut self) -> Option<Instant> {
         while let Some((id, frame)) = self.waiting.front() {
-            let verdict = id.map_or(DeliveryDecision::Goes, |id| self.network.verdict(id));
-            match verdict {
-                DeliveryDecision::Waits(due) => return Some(due),
+            let decision = id
+                .map_or(DeliveryDecision::Deliver, |id| self.network.decision(id, Instant::now()));
+            match decision {
+                DeliveryDecision::HoldUntil(due) => return Some(due),
                 DeliveryDecision::Dropped => self.has_gap = true,
-                DeliveryDecision::Goes => {
+                DeliveryDecision::Deliver => {
                     let has_gap = self.has_gap && id.is_some();
                     let bytes = if has_gap {
                         frame.whole(self.ids.0, self.ids.1)
@@ -289,7 +284,7 @@ impl StreamRelay {
                     match self.to.try_reserve() {
                         Ok(place) => {
                             // Record the arrival first, so that it precedes any reply in the trace.
-                            id.iter().for_each(|id| self.network.ends(*id, Fate::Arrived));
+                            id.iter().for_each(|id| self.network.finish(*id, Fate::Arrived));
                             place.send(Ok(bytes));
                             self.has_gap &= !has_gap;
                         }
@@ -299,19 +294,12 @@ impl StreamRelay {
                 }
             }
             if let Some((Some(id), _)) = self.waiting.pop_front()
-                && verdict == DeliveryDecision::Dropped
+                && decision == DeliveryDecision::Dropped
             {
-                self.network.ends(id, Fate::Dropped);
+                self.network.finish(id, Fate::Dropped);
             }
         }
         None
-    }
-
-    /// Closes the stream. Frames in flight are lost; those already forwarded still arrive.
-    fn breaks_off(self) {
-        for id in self.waiting.iter().filter_map(|(id, _)| *id) {
-            self.network.ends(id, Fate::Cut);
-        }
     }
 }
 
@@ -324,12 +312,6 @@ mod tests {
 
     use super::*;
     use crate::live::Journal;
-
-    async fn listener() -> (TcpListener, u16) {
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
-        let port = listener.local_addr().unwrap().port();
-        (listener, port)
-    }
 
     /// A fake member answers with a recorded stream, which a peer requests through the proxy.
     #[tokio::test]
@@ -349,7 +331,8 @@ mod tests {
         tokio::spawn(async move { axum::serve(member, router).await });
         let journal = Arc::new(Journal::new(SystemInfo::default()));
         let network = Arc::new(Network::new(Arc::clone(&journal), Duration::from_millis(5)));
-        let (at, port) = listener().await;
+        let at = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
+        let port = at.local_addr().unwrap().port();
         tokio::spawn(serve(at, MemberProxy { node: 1, network, addresses, http: http() }));
         let request = Request::get(format!("http://127.0.0.1:{port}/raft/stream/msgapp/2"))
             .header("X-PeerURLs", format!("http://127.0.0.1:{}", ports[&2].gate))
@@ -357,16 +340,12 @@ mod tests {
             .unwrap();
         let mut body =
             Body::new(http().request(request).await.unwrap().into_body()).into_data_stream();
-        let mut came = Vec::new();
+        let mut received = Vec::new();
         while let Some(Ok(bytes)) = body.next().await {
-            came.extend_from_slice(&bytes);
+            received.extend_from_slice(&bytes);
         }
-        assert!(
-            BYTES.starts_with(&came) && came.len() + 64 > BYTES.len(),
-            "{} of {}",
-            came.len(),
-            BYTES.len()
-        );
+        let (count, all) = (received.len(), BYTES.len());
+        assert!(BYTES.starts_with(&received) && count + 64 > all, "{count} of {all}");
         let seen = journal.trace();
         assert!(seen.contains("set color blue") && !seen.contains("undecoded"), "{seen}");
     }

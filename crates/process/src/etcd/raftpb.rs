@@ -230,6 +230,6 @@ fn command(data: &[u8]) -> String {
         true => "the cluster's version",
         false => "a member's name",
     });
-    let other = others.into_iter().find_map(|(is_so, words)| is_so.then_some(words));
+    let other = others.into_iter().find_map(|(is_present, words)| is_present.then_some(words));
     v2.or(other).unwrap_or("a command").to_string()
 }

@@ -24,8 +24,8 @@ impl Cluster {
         let to = via.map_or_else(|| self.default_target(), |node| node.0);
         let answer = async {
             let Some(ports) = self.addresses.of_node(to) else { return unanswered(operation) };
-            let patience = self.options.pace.client_timeout();
-            let answer = self.api.operate((to, &ports.url()), operation, patience).await;
+            let timeout = self.options.pace.client_timeout();
+            let answer = self.api.operate((to, &ports.url()), operation, timeout).await;
             answer.unwrap_or_else(|error| {
                 if error.is_refused_without_effect() {
                     return TraceAnswer::Failed(error.to_string());
@@ -43,10 +43,9 @@ impl Cluster {
 
     /// The default target of a request: the leader, or any running member.
     fn default_target(&self) -> u32 {
-        let leader = self.journal.look(|cluster| cluster.leader()).map(|node| node.0);
-        let is_up = |node: &u32| self.processes.runs(*node) && !self.processes.is_paused(*node);
-        let any = || self.addresses.all().into_keys().find(is_up);
-        leader.filter(is_up).or_else(any).unwrap_or(1)
+        let leader = self.journal.leader().map(|node| node.0);
+        let mut nodes = leader.into_iter().chain(self.addresses.all().into_keys());
+        nodes.find(|node| self.processes.is_up(*node)).unwrap_or(1)
     }
 }
 
@@ -56,14 +55,14 @@ impl Api {
         &self,
         (node, url): (u32, &str),
         operation: &Operation,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<TraceAnswer, ApiError> {
-        let (path, question) = api_request(operation).ok_or(ApiError::Unanswered)?;
-        match self.ask(url, path, &question, patience).await {
+        let (path, body) = api_request(operation).ok_or(ApiError::Unanswered)?;
+        match self.ask(url, path, &body, timeout).await {
             Ok(answer) => Ok(parse_response(operation, &answer)),
             // A learner serves only stale reads.
             Err(error) if error.says("for learner") => Ok(TraceAnswer::NoVote { node }),
-            Err(failed) => Err(failed),
+            Err(error) => Err(error),
         }
     }
 }
@@ -93,7 +92,7 @@ fn api_request(operation: &Operation) -> Option<(&'static str, Value)> {
 }
 
 fn parse_response(operation: &Operation, answer: &Value) -> TraceAnswer {
-    let found = |answer: &Value| {
+    let value = |answer: &Value| {
         answer.get("kvs")?.get(0).map(|kv| decoded(kv, "value").unwrap_or_default())
     };
     match operation {
@@ -101,13 +100,11 @@ fn parse_response(operation: &Operation, answer: &Value) -> TraceAnswer {
             TraceAnswer::NotFound
         }
         Operation::Write(Command::Delete { .. }) => TraceAnswer::Deleted,
-        Operation::Write(Command::Cas { .. })
-            if answer.get("succeeded") != Some(&Value::Bool(true)) =>
-        {
+        Operation::Write(Command::Cas { .. }) if answer["succeeded"] != true => {
             let range = answer.pointer("/responses/0/response_range");
-            TraceAnswer::Mismatch(range.and_then(found))
+            TraceAnswer::Mismatch(range.and_then(value))
         }
-        Operation::Read { .. } => TraceAnswer::Value(found(answer)),
+        Operation::Read { .. } => TraceAnswer::Value(value(answer)),
         _ => TraceAnswer::Written,
     }
 }

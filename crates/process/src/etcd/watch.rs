@@ -35,36 +35,35 @@ struct RecordedState {
 impl Cluster {
     /// Polls until the task is aborted.
     pub(super) async fn watch(self: Arc<Self>) {
-        let mut told = RecordedState::default();
+        let mut recorded = RecordedState::default();
         loop {
             for (node, ports) in self.addresses.all() {
-                if self.processes.runs(node) && !self.processes.is_paused(node) {
-                    self.look_at(node, ports, &mut told).await;
+                if self.processes.is_up(node) {
+                    self.poll(node, ports, &mut recorded).await;
                 } else {
-                    told.statuses.remove(&node);
-                    told.stores.remove(&node);
+                    recorded.statuses.remove(&node);
+                    recorded.stores.remove(&node);
                 }
             }
             sleep(POLL_INTERVAL).await;
         }
     }
 
-    async fn look_at(&self, node: u32, ports: Ports, told: &mut RecordedState) {
-        let ask = |path, question| async move {
-            self.api.ask(&ports.url(), path, &question, POLL_TIMEOUT).await
-        };
+    async fn poll(&self, node: u32, ports: Ports, recorded: &mut RecordedState) {
+        let ask =
+            |path, body| async move { self.api.ask(&ports.url(), path, &body, POLL_TIMEOUT).await };
         let Ok(answer) = ask("maintenance/status", json!({})).await else { return };
         let leader = number(&answer, "leader");
-        let is_strange = leader != 0 && !told.ids.contains_key(&leader);
+        let is_unknown = leader != 0 && !recorded.ids.contains_key(&leader);
         // The list is read locally, because a linearizable read fails without a majority.
-        let leads = self.journal.look(|cluster| cluster.leader()) == Some(NodeId(node));
-        if (is_strange || leads)
+        let leads = self.journal.leader() == Some(NodeId(node));
+        if (is_unknown || leads)
             && let Ok(members) = ask("cluster/member/list", json!({ "linearizable": false })).await
         {
-            self.take_members(&members, told);
+            self.update_members(&members, recorded);
         }
-        let status = status(node, &answer, &told.ids);
-        let before = told.statuses.insert(node, status.clone());
+        let status = status(node, &answer, &recorded.ids);
+        let before = recorded.statuses.insert(node, status.clone());
         if before.as_ref() == Some(&status) {
             return;
         }
@@ -72,9 +71,9 @@ impl Cluster {
         self.journal.record(TraceEventKind::Status(status));
         if has_applied
             && let Some(stored) = self.store_of(node, ports).await
-            && told.stores.get(&node) != Some(&stored)
+            && recorded.stores.get(&node) != Some(&stored)
         {
-            told.stores.insert(node, stored.clone());
+            recorded.stores.insert(node, stored.clone());
             self.journal.record(stored);
         }
     }
@@ -87,7 +86,7 @@ impl Cluster {
         let answer = self.api.ask(&ports.url(), "kv/range", &all, POLL_TIMEOUT).await.ok()?;
         // Learners refuse this request.
         let hash = self.api.ask(&ports.url(), "maintenance/hash", &json!({}), POLL_TIMEOUT).await;
-        let pairs = answer.get("kvs").and_then(Value::as_array).into_iter().flatten();
+        let pairs = answer["kvs"].as_array().into_iter().flatten();
         let pair =
             |kv: &Value| Some((decoded(kv, "key")?, decoded(kv, "value").unwrap_or_default()));
         let entries: Vec<_> = pairs.filter_map(pair).collect();
@@ -98,21 +97,14 @@ impl Cluster {
         Some(TraceEventKind::Stored { node, entries, len, digest })
     }
 
-    fn take_members(&self, answer: &Value, told: &mut RecordedState) {
+    fn update_members(&self, answer: &Value, recorded: &mut RecordedState) {
         let (mut voters, mut learners) = (Vec::new(), Vec::new());
-        for member in answer.get("members").and_then(Value::as_array).into_iter().flatten() {
-            let url = member.pointer("/peerURLs/0").and_then(Value::as_str).unwrap_or_default();
-            let port = url.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
-            let Some(node) = port.and_then(|port| self.addresses.at_gate(port)) else { continue };
-            told.ids.insert(number(member, "ID"), node);
-            let is_learner = member.get("isLearner") == Some(&Value::Bool(true));
-            if is_learner { learners.push(node) } else { voters.push(node) }
+        for (node, member) in self.members(answer) {
+            recorded.ids.insert(number(member, "ID"), node);
+            if member["isLearner"] == true { learners.push(node) } else { voters.push(node) }
         }
         voters.sort_unstable();
         learners.sort_unstable();
-        let members = TraceEventKind::Members { voters, learners };
-        if self.journal.look(|cluster| cluster.members()) != members {
-            self.journal.record(members);
-        }
+        self.journal.record_members(voters, learners);
     }
 }

@@ -1,8 +1,9 @@
 //! Everything that was observed of the cluster since it started: written as a trace, and sent to all listeners.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
 
 use kvorum_determinism::time::{Duration, Time};
+use kvorum_raft::NodeId;
 use kvorum_sim::cluster::Action;
 use kvorum_trace::trace::{System, SystemInfo};
 use kvorum_trace::{TraceEvent, TraceEventKind, trace};
@@ -10,6 +11,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::problems::Problems;
+use crate::lock;
 
 /// The size limit of the trace that is kept for pages that connect later, in bytes.
 const MAX_TRACE_BYTES: usize = 48 * 1024 * 1024;
@@ -18,9 +20,9 @@ const MAX_TRACE_BYTES: usize = 48 * 1024 * 1024;
 pub struct Journal {
     system: System,
     began: Instant,
-    written: Mutex<TraceBuffer>,
-    /// Grows with every event.
-    version: watch::Sender<u64>,
+    buffer: Mutex<TraceBuffer>,
+    /// Signals each new event.
+    changes: watch::Sender<()>,
 }
 
 #[derive(Default)]
@@ -35,15 +37,14 @@ struct TraceBuffer {
 
 impl Journal {
     /// Starts a trace, with now as time zero.
-    pub(crate) fn new(about: SystemInfo) -> Self {
-        let (version, _) = watch::channel(0);
+    pub(crate) fn new(info: SystemInfo) -> Self {
         let journal = Self {
-            system: about.system,
+            system: info.system,
             began: Instant::now(),
-            written: Mutex::default(),
-            version,
+            buffer: Mutex::default(),
+            changes: watch::Sender::new(()),
         };
-        journal.record(TraceEventKind::Begun(SystemInfo { began_ms: now_ms(), ..about }));
+        journal.record(TraceEventKind::Begun(SystemInfo { began_ms: now_ms(), ..info }));
         journal
     }
 
@@ -54,11 +55,7 @@ impl Journal {
 
     /// The trace of what was seen so far.
     pub fn trace(&self) -> String {
-        self.after(0).0
-    }
-
-    fn lock(&self) -> MutexGuard<'_, TraceBuffer> {
-        self.written.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.buffer).text.clone()
     }
 
     /// The time of the trace at an instant.
@@ -68,17 +65,11 @@ impl Journal {
 
     /// Records an event at the current time.
     pub fn record(&self, what: TraceEventKind) {
-        {
-            let mut written = self.lock();
-            // Under the lock, so that times never go back.
-            let event = TraceEvent { at: self.time_of(Instant::now()), what };
-            written.cluster.apply(&event);
-            written.text.push_str(&trace::write(&event));
-            if written.text.len() > MAX_TRACE_BYTES {
-                written.forget_half();
-            }
-        }
-        self.version.send_modify(|version| *version += 1);
+        let mut buffer = lock(&self.buffer);
+        // Under the lock, so that times never go back.
+        buffer.push(&TraceEvent { at: self.time_of(Instant::now()), what });
+        drop(buffer);
+        self.changes.send_replace(());
     }
 
     /// Records that an action was performed.
@@ -86,33 +77,49 @@ impl Journal {
         self.record(TraceEventKind::Done { action: action.to_string() });
     }
 
+    /// Records the members, unless they are unchanged.
+    pub(crate) fn record_members(&self, voters: Vec<u32>, learners: Vec<u32>) {
+        let members = TraceEventKind::Members { voters, learners };
+        if self.look(|cluster| cluster.members()) != members {
+            self.record(members);
+        }
+    }
+
     /// Counts a problem of a node, whether or not the trace gets an event for it.
     pub(crate) fn count_problem(&self, node: u32, sentence: &str) {
-        self.lock().problems.add(node, sentence);
+        lock(&self.buffer).problems.add(node, sentence);
     }
 
     /// Each kind of problem once, with its nodes and its count.
     pub(crate) fn problems(&self) -> Vec<String> {
-        self.lock().problems.lines()
+        lock(&self.buffer).problems.lines()
     }
 
     /// Calls `look` with the cluster's observed state.
     pub fn look<T>(&self, look: impl FnOnce(&kvorum_trace::Cluster) -> T) -> T {
-        look(&self.lock().cluster)
+        look(&lock(&self.buffer).cluster)
     }
 
-    /// The trace from offset `bytes` on, and the offset of its end. A reader whose offset was discarded gets all that
-    /// is kept.
-    pub fn after(&self, bytes: usize) -> (String, usize) {
-        let written = self.lock();
-        let from = bytes.saturating_sub(written.forgotten);
-        let text = written.text.get(from..).unwrap_or_default().to_string();
-        (text, written.forgotten + written.text.len())
+    pub fn leader(&self) -> Option<NodeId> {
+        self.look(|cluster| cluster.leader())
+    }
+
+    /// The trace from `offset` on; moves `offset` to its end. A reader whose offset was discarded gets all that is kept.
+    pub fn read_from(&self, offset: &mut usize) -> String {
+        let buffer = lock(&self.buffer);
+        let from = offset.saturating_sub(buffer.forgotten);
+        *offset = buffer.end();
+        buffer.text.get(from..).unwrap_or_default().to_string()
+    }
+
+    /// The offset of the trace's end, in bytes.
+    pub(crate) fn end(&self) -> usize {
+        lock(&self.buffer).end()
     }
 
     /// Subscribes to notifications of new events.
-    pub fn listen(&self) -> watch::Receiver<u64> {
-        self.version.subscribe()
+    pub fn listen(&self) -> watch::Receiver<()> {
+        self.changes.subscribe()
     }
 }
 
@@ -132,6 +139,18 @@ fn now_ms() -> u64 {
 }
 
 impl TraceBuffer {
+    fn push(&mut self, event: &TraceEvent) {
+        self.cluster.apply(event);
+        self.text.push_str(&trace::write(event));
+        if self.text.len() > MAX_TRACE_BYTES {
+            self.forget_half();
+        }
+    }
+
+    fn end(&self) -> usize {
+        self.forgotten + self.text.len()
+    }
+
     /// Replaces the older half of the trace with events that summarize the cluster's state at the cut.
     fn forget_half(&mut self) {
         let middle = self.text.len() / 2;
@@ -149,12 +168,11 @@ impl TraceBuffer {
         for event in self.text.lines().filter_map(|line| trace::read(line).ok()).flatten() {
             cluster.apply(&event);
         }
-        let retold = cluster.retell().into_iter();
+        let summary = cluster.retell().into_iter();
         let lines =
-            retold.map(|what| trace::write(&TraceEvent { at: at.unwrap_or_default(), what }));
+            summary.map(|what| trace::write(&TraceEvent { at: at.unwrap_or_default(), what }));
         let head: String = lines.collect();
-        let before = self.forgotten + self.text.len();
-        self.forgotten = before.saturating_sub(head.len());
+        self.forgotten = self.end().saturating_sub(head.len());
         self.text = head + &rest;
     }
 }
@@ -167,7 +185,7 @@ mod tests {
 
     #[test]
     fn what_is_forgotten_is_retold_as_it_was_then() {
-        let mut written = TraceBuffer::default();
+        let mut buffer = TraceBuffer::default();
         let statuses = (1..=8).map(|term| {
             TraceEventKind::Status(Status {
                 node: 1,
@@ -181,13 +199,11 @@ mod tests {
         for what in
             [TraceEventKind::Begun(SystemInfo::default()), members].into_iter().chain(statuses)
         {
-            let event = TraceEvent { at: Time::ZERO, what };
-            written.cluster.apply(&event);
-            written.text.push_str(&trace::write(&event));
+            buffer.push(&TraceEvent { at: Time::ZERO, what });
         }
-        written.forget_half();
-        let told = trace::read(&written.text).expect("the trace can be read");
-        let terms: Vec<u64> = told
+        buffer.forget_half();
+        let events = trace::read(&buffer.text).expect("the trace can be read");
+        let terms: Vec<u64> = events
             .iter()
             .filter_map(|event| match &event.what {
                 TraceEventKind::Status(status) => Some(status.term),

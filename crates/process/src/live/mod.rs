@@ -1,7 +1,7 @@
 //! The common parts of real clusters, of [etcd](crate::etcd) and of [any program](crate::nodes).
 //!
-//! Such a cluster implements [`Live`]: it records events in its [`Journal`], and performs actions. Pages, terminals
-//! (`pages.rs`) and scripts (`script.rs`) need nothing else. If its messages pass through this process, a
+//! Such a cluster implements [`Live`]: it records events in its [`Journal`], and performs actions. The server
+//! and scripts (`script.rs`) need nothing else. If its messages pass through this process, a
 //! [`Network`](network::Network) delays and drops them.
 
 mod journal;

@@ -1,7 +1,7 @@
 //! The network between real nodes: cut links, latency, and faults on single messages in flight.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
@@ -13,17 +13,18 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::journal::Journal;
+use crate::lock;
 
 /// A directed link: the numbers of sender and receiver.
 pub(crate) type Link = (u32, u32);
 
 pub(crate) struct Network {
     journal: Arc<Journal>,
-    /// The delay added to each message.
-    latency: Duration,
+    /// The mean delay added to each message.
+    pub(crate) latency: Duration,
     state: Mutex<State>,
     /// Wakes the tasks that hold messages when a link or a message's schedule changes.
-    changes: watch::Sender<u64>,
+    changes: watch::Sender<()>,
 }
 
 #[derive(Default)]
@@ -42,33 +43,19 @@ struct Flight {
 /// The decision about the message at the head of a stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DeliveryDecision {
-    Goes,
+    Deliver,
     /// Hold it until this instant.
-    Waits(Instant),
+    HoldUntil(Instant),
     Dropped,
 }
 
 impl Network {
     pub(crate) fn new(journal: Arc<Journal>, latency: Duration) -> Self {
-        let (changes, _) = watch::channel(0);
-        Self { journal, latency, state: Mutex::default(), changes }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        Self { journal, latency, state: Mutex::default(), changes: watch::Sender::new(()) }
     }
 
     /// Records that a message was sent, and returns its id.
-    pub(crate) fn send(&self, link: Link, message: RaftMessage) -> u64 {
-        self.send_with_latency(link, message, self.latency)
-    }
-
-    pub(crate) fn send_with_latency(
-        &self,
-        link: Link,
-        message: RaftMessage,
-        latency: Duration,
-    ) -> u64 {
+    pub(crate) fn send(&self, link: Link, message: RaftMessage, latency: Duration) -> u64 {
         let (id, due) = self.launch(latency);
         let ((from, to), arrives_at) = (link, self.journal.time_of(due));
         self.journal.record(TraceEventKind::Sent(Mail { id, from, to, arrives_at, message }));
@@ -78,37 +65,30 @@ impl Network {
     /// Sends a copy of a message that is in flight. Returns the copy's number.
     pub(crate) fn copy(&self, id: u64) -> u64 {
         let (copy, due) = self.launch(self.latency);
-        self.journal.record(TraceEventKind::Duplicated {
-            id,
-            copy,
-            arrives_at: self.journal.time_of(due),
-        });
+        let arrives_at = self.journal.time_of(due);
+        self.journal.record(TraceEventKind::Duplicated { id, copy, arrives_at });
         copy
     }
 
     fn launch(&self, latency: Duration) -> (u64, Instant) {
-        let (due, mut state) = (Instant::now() + latency, self.lock());
+        let (due, mut state) = (Instant::now() + latency, lock(&self.state));
         state.sent += 1;
         let id = state.sent;
         state.flights.insert(id, Flight { due, is_dropped: false });
         (id, due)
     }
 
-    pub(crate) fn verdict(&self, id: u64) -> DeliveryDecision {
-        self.verdict_at(id, Instant::now())
-    }
-
-    pub(crate) fn verdict_at(&self, id: u64, now: Instant) -> DeliveryDecision {
-        match self.lock().flights.get(&id) {
+    pub(crate) fn decision(&self, id: u64, now: Instant) -> DeliveryDecision {
+        match lock(&self.state).flights.get(&id) {
             Some(flight) if flight.is_dropped => DeliveryDecision::Dropped,
-            Some(flight) if flight.due > now => DeliveryDecision::Waits(flight.due),
-            Some(_) | None => DeliveryDecision::Goes,
+            Some(flight) if flight.due > now => DeliveryDecision::HoldUntil(flight.due),
+            Some(_) | None => DeliveryDecision::Deliver,
         }
     }
 
     /// Records a message's fate, and removes it from those in flight.
-    pub(crate) fn ends(&self, id: u64, fate: Fate) {
-        if self.lock().flights.remove(&id).is_some() {
+    pub(crate) fn finish(&self, id: u64, fate: Fate) {
+        if lock(&self.state).flights.remove(&id).is_some() {
             self.journal.record(TraceEventKind::Over { id, fate });
         }
     }
@@ -118,7 +98,7 @@ impl Network {
     }
 
     pub(crate) fn is_cut(&self, link: Link) -> bool {
-        self.lock().cuts.contains(&link)
+        lock(&self.state).cuts.contains(&link)
     }
 
     /// Partitions the cluster, heals it, or cuts or restores one link. Fails for an unknown node, or a partition with
@@ -140,8 +120,8 @@ impl Network {
         }
         self.journal.record_action(action);
         let cuts = self.journal.look(|it| it.cuts().map(|(from, to)| (from.0, to.0)).collect());
-        self.lock().cuts = cuts;
-        self.change();
+        lock(&self.state).cuts = cuts;
+        self.changes.send_replace(());
         Ok(())
     }
 
@@ -161,13 +141,13 @@ impl Network {
         }
         self.journal
             .record_action(&Action::Mail { which: MessageRef::Numbered(MessageId(id)), handling });
-        self.change();
+        self.changes.send_replace(());
         Ok(id)
     }
 
     /// Returns whether the message is still in flight.
     fn reschedule(&self, id: u64, handling: MessageAction) -> bool {
-        let mut state = self.lock();
+        let mut state = lock(&self.state);
         let Some(flight) = state.flights.get_mut(&id) else { return false };
         match handling {
             MessageAction::Drop => flight.is_dropped = true,
@@ -180,11 +160,7 @@ impl Network {
         true
     }
 
-    fn change(&self) {
-        self.changes.send_modify(|changes| *changes += 1);
-    }
-
-    pub(crate) fn changes(&self) -> watch::Receiver<u64> {
+    pub(crate) fn changes(&self) -> watch::Receiver<()> {
         self.changes.subscribe()
     }
 }

@@ -57,12 +57,8 @@ impl Requests {
     ) -> u64 {
         let request = self.count.fetch_add(1, Ordering::Relaxed) + 1;
         let action = Action::Request { client, operation: operation.clone(), via }.to_string();
-        self.journal.record(TraceEventKind::Asked {
-            request,
-            action,
-            to,
-            arrives_at: self.arrival(),
-        });
+        let arrives_at = self.arrival();
+        self.journal.record(TraceEventKind::Asked { request, action, to, arrives_at });
         request
     }
 

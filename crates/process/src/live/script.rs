@@ -2,7 +2,7 @@
 //!
 //! The scripts of `tests/real` pass here and on a simulated cluster.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
@@ -16,6 +16,7 @@ use kvorum_trace::trace::System;
 use tokio::time::{Instant, timeout_at};
 
 use super::{Journal, Live};
+use crate::lock;
 
 /// How long an expectation may take to be met: observations lag behind the real cluster.
 const EXPECT_TIMEOUT: Duration = Duration::from_secs(15);
@@ -125,9 +126,7 @@ impl LiveScriptRunner {
             | Step::NewCluster(..)
             | Step::PassTo { .. }
             | Step::Why(_)
-            | Step::Help => {
-                return Ok(());
-            }
+            | Step::Help => return Ok(()),
         }
         lock(&self.late_refusal).take().map_or(Ok(()), |refusal| Err(anyhow!(refusal)))
     }
@@ -153,10 +152,9 @@ impl LiveScriptRunner {
 
     async fn act(&self, action: &Action) -> Result<()> {
         lock(&self.answers).did(action);
-        let told = self.cluster.act(action).await?;
-        match (told, action) {
-            (Some(told), Action::Request { client, .. }) => {
-                let answer = Answer::from(&told);
+        match (self.cluster.act(action).await?, action) {
+            (Some(answer), Action::Request { client, .. }) => {
+                let answer = Answer::from(&answer);
                 lock(&self.answers).ended(*client, &answer);
                 (self.print)(answer.to_string());
             }
@@ -181,21 +179,16 @@ impl LiveScriptRunner {
     }
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 /// Prints events as sentences, as `kvorum run` does for a simulated cluster.
+#[derive(Default)]
 struct EventPrinter {
     cluster: kvorum_trace::Cluster,
-    read: usize,
+    offset: usize,
 }
 
 impl EventPrinter {
-    fn tell(&mut self, journal: &Journal) {
-        let (text, read) = journal.after(self.read);
-        self.read = read;
-        for event in trace::read(&text).unwrap_or_default() {
+    fn print_new(&mut self, journal: &Journal) {
+        for event in trace::read(&journal.read_from(&mut self.offset)).unwrap_or_default() {
             self.cluster.apply(&event);
             for fact in self.cluster.facts().iter().filter(|fact| !fact.what.is_detail()) {
                 println!("  {} {}", fact.at, fact.what);
@@ -210,7 +203,7 @@ impl EventPrinter {
 /// is broken, unless the script expects a violation.
 pub async fn run_script(cluster: Arc<impl Live>, text: &str) -> Result<()> {
     let commands = read_script(text, cluster.journal().system())?;
-    let mut story = EventPrinter { cluster: kvorum_trace::Cluster::default(), read: 0 };
+    let mut printer = EventPrinter::default();
     let runner = LiveScriptRunner::new(cluster, Arc::new(|line| println!("  {line}")));
     let expects_violation =
         commands.iter().any(|(_, it)| matches!(it, Command::Expect(Expect::Violates(_))));
@@ -221,7 +214,7 @@ pub async fn run_script(cluster: Arc<impl Live>, text: &str) -> Result<()> {
             if let Step::Line(line) = &step {
                 // The events of a line are printed once it has ended.
                 if Some(script.line()) != first_line {
-                    story.tell(runner.cluster.journal());
+                    printer.print_new(runner.cluster.journal());
                 }
                 println!("  > {line}");
             }
@@ -231,7 +224,7 @@ pub async fn run_script(cluster: Arc<impl Live>, text: &str) -> Result<()> {
     }
     .await;
     if first_line.is_some() {
-        story.tell(runner.cluster.journal());
+        printer.print_new(runner.cluster.journal());
     }
     result.with_context(|| format!("line {}", script.line()))?;
     if expects_violation {

@@ -21,10 +21,10 @@ impl Cluster {
                 return self.request(*client, operation, *via).await.map(Some);
             }
             Action::Partition(_) | Action::Cut { .. } | Action::Mend { .. } | Action::Heal => {
-                return self.post.change_links(action).map(|()| None);
+                return self.router.change_links(action).map(|()| None);
             }
             Action::Mail { which, handling } => {
-                return self.post.handle(*which, *handling).map(|()| None);
+                return self.router.handle(*which, *handling).map(|()| None);
             }
             Action::Kill(node) => {
                 ensure!(self.runs(*node)?, "{node} is already down");
@@ -76,7 +76,7 @@ impl Cluster {
         via: Option<NodeId>,
     ) -> Result<TraceAnswer> {
         let body = protocol::request(operation).context("Maelstrom has no such request")?;
-        let mut told = unanswered(operation);
+        let mut outcome = unanswered(operation);
         for node in self.request_targets(via)? {
             let mut is_unavailable = false;
             let answer = async {
@@ -90,16 +90,16 @@ impl Cluster {
                     unanswered(operation)
                 })
             };
-            told = self.requests.follow(client, operation, via, node, answer).await;
+            outcome = self.requests.follow(client, operation, via, node, answer).await;
             if !is_unavailable {
                 break;
             }
         }
-        Ok(told)
+        Ok(outcome)
     }
 
     fn request_targets(&self, via: Option<NodeId>) -> Result<Vec<u32>> {
-        if let Some(node) = via.or_else(|| self.journal.look(|cluster| cluster.leader())) {
+        if let Some(node) = via.or_else(|| self.journal.leader()) {
             return self.runs(node).map(|_| vec![node.0]);
         }
         let nodes = self.nodes();

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use anyhow::{Result, bail, ensure};
 use futures_util::future::BoxFuture;
 use kvorum_sim::cluster::Action;
 use kvorum_trace::trace::{System, SystemInfo, TraceAnswer};
-use kvorum_trace::{LearnedNames, TraceEventKind, trace};
+use kvorum_trace::{TraceEventKind, trace};
 use serde_json::Value;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
@@ -17,19 +17,20 @@ use tokio::time::{Instant, sleep, timeout};
 use super::names::NODE_COUNT_FLAG;
 use super::node::Node;
 use super::protocol::{self, Reply};
-use super::router::{HoldRule, MessageRouter};
+use super::router::MessageRouter;
 use super::{MAX_PROCESS_NODES, Options};
 use crate::live::{Journal, Live, Requests, span};
+use crate::lock;
 
 /// A cluster of processes that speak Maelstrom's protocol.
 pub struct Cluster {
     pub(super) options: Options,
     pub(super) journal: Arc<Journal>,
-    pub(super) post: Arc<MessageRouter>,
+    pub(crate) router: Arc<MessageRouter>,
     pub(super) requests: Requests,
     /// The nodes that were started and not killed.
     nodes: Mutex<BTreeMap<u32, Node>>,
-    courier: JoinHandle<()>,
+    delivery: JoinHandle<()>,
 }
 
 impl Cluster {
@@ -54,34 +55,34 @@ impl Cluster {
             voters: (1..=count).collect(),
             learners: Vec::new(),
         });
-        let post = Arc::new(MessageRouter::new(Arc::clone(&journal), options.clone()));
+        let router = Arc::new(MessageRouter::new(Arc::clone(&journal), options.clone()));
         let client_latency =
             if options.follows_maelstrom() { Duration::ZERO } else { options.latency };
         let cluster = Self {
             requests: Requests::new(Arc::clone(&journal), client_latency),
             nodes: Mutex::default(),
-            courier: tokio::spawn(Arc::clone(&post).carry()),
+            delivery: tokio::spawn(Arc::clone(&router).deliver_forever()),
             options,
             journal,
-            post,
+            router,
         };
         for node in 1..=count {
             cluster.start_node(node)?;
             cluster.journal.record(TraceEventKind::Started { node });
         }
-        cluster.is_ready().await?;
+        cluster.wait_until_ready().await?;
         Ok(Arc::new(cluster))
     }
 
     pub(super) fn start_node(&self, node: u32) -> Result<()> {
         // Drop the old node first, since that closes its inbox.
         self.nodes().remove(&node);
-        let started = Node::start(node, &self.options, &self.journal, &self.post)?;
+        let started = Node::start(node, &self.options, &self.journal, &self.router)?;
         self.nodes().insert(node, started);
         Ok(())
     }
 
-    async fn is_ready(&self) -> Result<()> {
+    async fn wait_until_ready(&self) -> Result<()> {
         let began = Instant::now();
         loop {
             let count = |is: fn(&Node) -> bool| self.nodes().values().filter(|it| is(it)).count();
@@ -118,7 +119,7 @@ impl Cluster {
     }
 
     pub(super) fn nodes(&self) -> MutexGuard<'_, BTreeMap<u32, Node>> {
-        self.nodes.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.nodes)
     }
 
     pub fn options(&self) -> &Options {
@@ -128,7 +129,7 @@ impl Cluster {
     /// Sends any client request to a node, and returns the body of the answer; `None` if the node is down or times out.
     /// The request is not recorded in the journal.
     pub async fn call(&self, client: u32, node: u32, body: Value) -> Option<Reply> {
-        timeout(self.options.patience, self.post.call(client, node, body)?).await.ok()?.ok()
+        timeout(self.options.patience, self.router.call(client, node, body)?).await.ok()?.ok()
     }
 
     /// Like [`Self::call`]. Under Maelstrom's conventions, an answer with [wrong fields](protocol::check_fields) is a problem
@@ -140,10 +141,10 @@ impl Cluster {
         body: Value,
         result_field: &str,
     ) -> Option<Reply> {
-        let asked = body["type"].as_str().unwrap_or_default().to_owned();
+        let kind = body["type"].as_str().unwrap_or_default().to_owned();
         let reply = self.call(client, node, body).await?;
         if self.options.follows_maelstrom()
-            && let Err(sentence) = protocol::check_fields(&asked, result_field, &reply.body)
+            && let Err(sentence) = protocol::check_fields(&kind, result_field, &reply.body)
         {
             self.report_problem(node, sentence);
             return None;
@@ -165,23 +166,8 @@ impl Cluster {
         }
     }
 
-    /// How many messages nodes and services have sent each other.
-    pub(crate) fn server_messages(&self) -> u64 {
-        self.post.server_messages()
-    }
-
-    /// Sets or removes the rule that delays new messages, and returns the former one.
-    pub(crate) fn replace_hold(&self, hold: Option<HoldRule>) -> Option<HoldRule> {
-        self.post.replace_hold(hold)
-    }
-
-    /// The program's own names for Raft's messages, once they are known.
-    pub(crate) fn learned_names(&self) -> Option<LearnedNames> {
-        self.post.learned_names()
-    }
-
     fn stop(&self) {
-        self.courier.abort();
+        self.delivery.abort();
         self.nodes().clear();
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::process::ExitStatus;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -17,8 +17,8 @@ use super::protocol::{self, Message, Reply, explains_better, shortened};
 use super::router::{Inbox, MessageRouter};
 use super::{NodeNames, Options};
 use crate::live::{Journal, problem_kind};
-use crate::platform;
 use crate::supervisor::{EXIT_POLL_INTERVAL, Process};
+use crate::{lock, platform};
 
 /// The longest line that is read, in bytes.
 const MAX_LINE_BYTES: usize = 4 * 1024 * 1024;
@@ -48,7 +48,7 @@ struct Incarnation {
     /// How many messages a second the node may print.
     message_rate: usize,
     journal: Arc<Journal>,
-    post: Arc<MessageRouter>,
+    router: Arc<MessageRouter>,
     state: Mutex<State>,
 }
 
@@ -61,7 +61,7 @@ struct State {
     /// The kinds of problems that were recorded.
     problems: BTreeSet<String>,
     /// The line on stderr that best explains an exit.
-    last_words: String,
+    exit_reason: String,
 }
 
 impl Node {
@@ -70,7 +70,7 @@ impl Node {
         node: u32,
         options: &Options,
         journal: &Arc<Journal>,
-        post: &Arc<MessageRouter>,
+        router: &Arc<MessageRouter>,
     ) -> Result<Self> {
         let folder = options.folder(node);
         std::fs::create_dir_all(&folder)
@@ -78,25 +78,23 @@ impl Node {
         let (process, pipes) = options.program.start(&folder)?;
         let stdin = ChildStdin::from_std(pipes.stdin)?;
         let output = (ChildStdout::from_std(pipes.stdout)?, ChildStderr::from_std(pipes.stderr)?);
-        let inbox = post.open(node);
-        let init = post.call(0, node, protocol::init(node, options.names()));
+        let inbox = router.open(node);
+        let init = router.call(0, node, protocol::init(node, options.names()));
         let init = init.context("a new inbox takes no message")?;
+        let message_rate =
+            if options.follows_maelstrom() { MAELSTROM_MESSAGE_RATE } else { RATE_LIMIT.0 };
         let life = Arc::new(Incarnation {
             node,
             names: options.names(),
-            message_rate: if options.follows_maelstrom() {
-                MAELSTROM_MESSAGE_RATE
-            } else {
-                RATE_LIMIT.0
-            },
+            message_rate,
             journal: Arc::clone(journal),
-            post: Arc::clone(post),
+            router: Arc::clone(router),
             state: Mutex::new(State { process: Some(process), ..State::default() }),
         });
-        let (of_task, patience) = (Arc::clone(&life), options.init_timeout());
+        let (of_task, time_limit) = (Arc::clone(&life), options.init_timeout());
         let task = tokio::spawn(async move {
             let talk =
-                async { tokio::join!(feed(stdin, inbox), of_task.wait_for_init(init, patience)) };
+                async { tokio::join!(feed(stdin, inbox), of_task.wait_for_init(init, time_limit)) };
             of_task.live(talk, output).await;
         });
         Ok(Self { life, task, is_paused: false })
@@ -104,16 +102,16 @@ impl Node {
 
     /// Whether the process is alive, as far as the journal knows.
     pub(super) fn runs(&self) -> bool {
-        !self.life.lock().has_ended
+        !lock(&self.life.state).has_ended
     }
 
     /// Whether it has answered `init`, and still runs.
     pub(super) fn is_ready(&self) -> bool {
-        self.runs() && self.life.lock().is_ready
+        self.runs() && lock(&self.life.state).is_ready
     }
 
     pub(super) fn pause(&mut self, is_paused: bool) -> Result<()> {
-        self.life.lock().process.iter().try_for_each(|process| process.pause(is_paused))?;
+        lock(&self.life.state).process.iter().try_for_each(|process| process.pause(is_paused))?;
         self.is_paused = is_paused;
         Ok(())
     }
@@ -127,16 +125,12 @@ impl Node {
 impl Drop for Node {
     fn drop(&mut self) {
         self.task.abort();
-        self.life.post.close(self.life.node);
-        self.life.lock().process = None;
+        self.life.router.close(self.life.node);
+        lock(&self.life.state).process = None;
     }
 }
 
 impl Incarnation {
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Drives the process's pipes until it exits on its own, and records the exit.
     async fn live(&self, talk: impl Future, (stdout, stderr): (ChildStdout, ChildStderr)) {
         let mut listening = std::pin::pin!(futures_util::future::maybe_done(async {
@@ -150,24 +144,24 @@ impl Incarnation {
             status = self.ended() => status,
             never = working => never,
         };
-        self.post.close(self.node);
+        self.router.close(self.node);
         // Kill its children, so that the pipes close and the last lines can be read. The timeout covers a child that
         // has left the process group.
-        self.lock().process = None;
+        lock(&self.state).process = None;
         let _ = timeout(Duration::from_secs(1), listening).await;
         let how = match (status.code(), platform::ending_signal(status)) {
             (None, Some(signal)) => format!("by signal {signal}"),
             (code, _) => format!("exit status {}", code.unwrap_or_default()),
         };
-        let words = shortened(&self.lock().last_words, 200);
+        let words = shortened(&lock(&self.state).exit_reason, 200);
         let said = if words.is_empty() { how } else { format!("{how}, after `{words}`") };
-        self.lock().has_ended = true;
+        lock(&self.state).has_ended = true;
         self.journal.record(TraceEventKind::Ended { node: self.node, said });
     }
 
     async fn ended(&self) -> ExitStatus {
         loop {
-            let ended = self.lock().process.as_mut().and_then(Process::ended);
+            let ended = lock(&self.state).process.as_mut().and_then(Process::ended);
             match ended {
                 Some(status) => return status,
                 None => sleep(EXIT_POLL_INTERVAL).await,
@@ -176,21 +170,21 @@ impl Incarnation {
     }
 
     /// Waits for the answer to `init`.
-    async fn wait_for_init(&self, mut init: oneshot::Receiver<Reply>, patience: Duration) {
-        let answer = match timeout(patience, &mut init).await {
+    async fn wait_for_init(&self, mut init: oneshot::Receiver<Reply>, time_limit: Duration) {
+        let answer = match timeout(time_limit, &mut init).await {
             Ok(answer) => answer,
             Err(_) => {
                 self.report_problem(format!(
                     "it has not answered `init`, line 1 of its input, after {} s. It must print `init_ok` as one line, and \
                     flush stdout.",
-                    patience.as_secs_f32()
+                    time_limit.as_secs_f32()
                 ));
                 init.await
             }
         };
         let Ok(Reply { body: answer, .. }) = answer else { return };
         if answer["type"] == "init_ok" {
-            self.lock().is_ready = true;
+            lock(&self.state).is_ready = true;
         } else {
             let answer = shortened(&answer.to_string(), 120);
             self.report_problem(format!(
@@ -207,7 +201,7 @@ impl Incarnation {
                 _ if lines.is_cut => Err(format!("is longer than {} MB.", MAX_LINE_BYTES >> 20)),
                 "" => Ok(()),
                 line => Message::read(line, self.node, self.names)
-                    .and_then(|message| self.post.send(self.node, message)),
+                    .and_then(|message| self.router.send(self.node, message)),
             };
             if let Err(why) = sent {
                 self.report_problem(format!("line {} of its output {why}", lines.number));
@@ -251,16 +245,16 @@ impl Incarnation {
     }
 
     fn remember(&self, line: &str) {
-        let mut state = self.lock();
-        if explains_better(line, &state.last_words) {
-            state.last_words = line.to_string();
+        let mut state = lock(&self.state);
+        if explains_better(line, &state.exit_reason) {
+            state.exit_reason = line.to_string();
         }
     }
 
     /// Counts a problem, and records it if it is the first of its kind.
     fn report_problem(&self, mut sentence: String) {
         self.journal.count_problem(self.node, &sentence);
-        let mut state = self.lock();
+        let mut state = lock(&self.state);
         if state.problems.len() == MAX_PROBLEMS || !state.problems.insert(problem_kind(&sentence)) {
             return;
         }

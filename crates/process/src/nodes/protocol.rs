@@ -146,11 +146,11 @@ pub(crate) fn request_type(operation: &Operation) -> &'static str {
 /// Parses the body of an answer to `operation`. If it does not fit the operation, the error is a sentence about the
 /// node.
 pub fn parse_answer(operation: &Operation, body: &Value) -> Result<TraceAnswer, String> {
-    let asked = request_type(operation);
+    let kind = request_type(operation);
     let answered = body["type"].as_str().unwrap_or_default();
-    if answered.strip_suffix("_ok") == Some(asked) {
+    if answered.strip_suffix("_ok") == Some(kind) {
         return Ok(match &body["value"] {
-            _ if asked != "read" => TraceAnswer::Written,
+            _ if kind != "read" => TraceAnswer::Written,
             Value::Null => TraceAnswer::Value(None),
             Value::String(text) => TraceAnswer::Value(Some(text.clone())),
             other => TraceAnswer::Value(Some(other.to_string())),
@@ -163,10 +163,10 @@ pub fn parse_answer(operation: &Operation, body: &Value) -> Result<TraceAnswer, 
     let Some(code) = error_code(body) else {
         let body = shortened(&body.to_string(), 80);
         return Err(format!(
-            "it answers `{asked}` with `{body}`, instead of `{asked}_ok` or an `error` with a code."
+            "it answers `{kind}` with `{body}`, instead of `{kind}_ok` or an `error` with a code."
         ));
     };
-    Ok(match (asked, code, DEFINITE_ERRORS.iter().find(|(definite, _)| *definite == code)) {
+    Ok(match (kind, code, DEFINITE_ERRORS.iter().find(|(definite, _)| *definite == code)) {
         ("read", NO_SUCH_KEY, _) => TraceAnswer::Value(None),
         ("cas", NO_SUCH_KEY, _) => TraceAnswer::Mismatch(None),
         ("cas", OTHER_VALUE, _) => TraceAnswer::Differed,
@@ -178,12 +178,12 @@ pub fn parse_answer(operation: &Operation, body: &Value) -> Result<TraceAnswer, 
     })
 }
 
-/// Checks the fields of a successful answer to a request of the type `asked` as Maelstrom does: none may be missing or extra.
+/// Checks the fields of a successful answer to a request of the type `kind` as Maelstrom does: none may be missing or extra.
 /// `result_field` belongs to the types that return something. The error is a sentence about the node.
-pub(super) fn check_fields(asked: &str, result_field: &str, body: &Value) -> Result<(), String> {
-    let answered = format!("{asked}_ok");
+pub(super) fn check_fields(kind: &str, result_field: &str, body: &Value) -> Result<(), String> {
+    let answered = format!("{kind}_ok");
     let Some(fields) = body.as_object().filter(|_| body["type"] == answered) else { return Ok(()) };
-    let result = matches!(asked, "echo" | "generate" | "read").then_some(result_field);
+    let result = matches!(kind, "echo" | "generate" | "read").then_some(result_field);
     let is_known = |name| matches!(name, "type" | "in_reply_to" | "msg_id") || Some(name) == result;
     let flaw = if let Some(name) = fields.keys().find(|name| !is_known(name.as_str())) {
         format!("has the extra field `{}`", shortened(name, 40))
@@ -207,10 +207,10 @@ pub fn is_definite_error(body: &Value) -> bool {
     DEFINITE_ERRORS.iter().any(|(code, _)| error_code(body) == Some(*code))
 }
 
-/// Truncates a program's text to `most` characters, and replaces control characters, which a terminal would interpret.
-pub fn shortened(text: &str, most: usize) -> String {
+/// Truncates a program's text to `max_chars` characters, and replaces control characters, which a terminal would interpret.
+pub fn shortened(text: &str, max_chars: usize) -> String {
     let mut letters = text.chars().map(|letter| if letter.is_control() { ' ' } else { letter });
-    let mut short: String = letters.by_ref().take(most).collect();
+    let mut short: String = letters.by_ref().take(max_chars).collect();
     short.extend(letters.next().map(|_| '…'));
     short
 }

@@ -2,7 +2,7 @@
 //! faults; clients and services are always reachable.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use kvorum_determinism::rng::Rng;
@@ -18,6 +18,7 @@ use super::protocol::{self, Address, Message, Reply};
 use super::services::{Service, Services};
 use crate::live::Journal;
 use crate::live::network::{DeliveryDecision, Link, Network};
+use crate::lock;
 
 /// How many bytes may wait for a node that does not read, or is paused. Further messages are lost.
 const MAX_INBOX_BYTES: usize = 32 * 1024 * 1024;
@@ -29,12 +30,12 @@ type QueuedLine = (String, OwnedSemaphorePermit);
 pub(super) type Inbox = mpsc::UnboundedReceiver<QueuedLine>;
 
 /// The message router of one cluster.
-pub(super) struct MessageRouter {
+pub(crate) struct MessageRouter {
     network: Network,
     options: Options,
     state: Mutex<State>,
     /// Wakes the delivery task.
-    posted: Notify,
+    wake: Notify,
 }
 
 struct State {
@@ -42,7 +43,7 @@ struct State {
     services: Services,
     inboxes: BTreeMap<u32, (mpsc::UnboundedSender<QueuedLine>, Arc<Semaphore>)>,
     /// The messages in flight, by their ids in the network.
-    letters: BTreeMap<u64, InFlightMessage>,
+    in_flight: BTreeMap<u64, InFlightMessage>,
     /// When to look at a message in flight again, so that a held message costs nothing while it waits. An id may appear
     /// several times, and after its message has arrived.
     schedule: BTreeSet<(Instant, u64)>,
@@ -88,41 +89,39 @@ impl MessageRouter {
             server_messages: 0,
             rng: Rng::new(0, 0),
             inboxes: BTreeMap::new(),
-            letters: BTreeMap::new(),
+            in_flight: BTreeMap::new(),
             callers: BTreeMap::new(),
             count: 0,
             hold: None,
         };
         let network = Network::new(journal, options.latency);
-        Self { network, options, state: Mutex::new(state), posted: Notify::new() }
+        Self { network, options, state: Mutex::new(state), wake: Notify::new() }
     }
 
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    /// Sets or removes the rule that delays new messages, and returns the former one.
+    pub(crate) fn replace_hold(&self, hold: Option<HoldRule>) -> Option<HoldRule> {
+        std::mem::replace(&mut lock(&self.state).hold, hold)
     }
 
-    pub(super) fn replace_hold(&self, hold: Option<HoldRule>) -> Option<HoldRule> {
-        std::mem::replace(&mut self.lock().hold, hold)
+    /// The program's own names for Raft's messages, once they are known.
+    pub(crate) fn learned_names(&self) -> Option<LearnedNames> {
+        lock(&self.state).interpreter.learned_names().cloned()
     }
 
-    pub(super) fn learned_names(&self) -> Option<LearnedNames> {
-        self.lock().interpreter.learned_names().cloned()
-    }
-
-    pub(super) fn server_messages(&self) -> u64 {
-        self.lock().server_messages
+    pub(crate) fn server_messages(&self) -> u64 {
+        lock(&self.state).server_messages
     }
 
     /// A new inbox for a node.
     pub(super) fn open(&self, node: u32) -> Inbox {
         let (to, inbox) = mpsc::unbounded_channel();
-        self.lock().inboxes.insert(node, (to, Arc::new(Semaphore::new(MAX_INBOX_BYTES))));
+        lock(&self.state).inboxes.insert(node, (to, Arc::new(Semaphore::new(MAX_INBOX_BYTES))));
         inbox
     }
 
     /// Messages to this node are lost from now on.
     pub(super) fn close(&self, node: u32) {
-        self.lock().inboxes.remove(&node);
+        lock(&self.state).inboxes.remove(&node);
     }
 
     /// Sends a client's request to a node without delay. Returns the answer's channel, or `None` if the node is down.
@@ -132,7 +131,7 @@ impl MessageRouter {
         node: u32,
         mut body: Value,
     ) -> Option<oneshot::Receiver<Reply>> {
-        let mut state = self.lock();
+        let mut state = lock(&self.state);
         let id = state.number();
         body.as_object_mut()?.insert("msg_id".to_string(), id.into());
         let line =
@@ -147,7 +146,7 @@ impl MessageRouter {
 
     /// Routes a message that a node has printed. The error has the same form as that of [`Message::read`].
     pub(super) fn send(&self, from: u32, message: Message) -> Result<(), String> {
-        let mut state = self.lock();
+        let mut state = lock(&self.state);
         match message.to {
             Address::Node(to) => self.send_to_node(&mut state, (from, to), &message),
             Address::Client => {
@@ -159,10 +158,8 @@ impl MessageRouter {
                 state.callers.remove(&id).and_then(|it| it.send(Reply { body, written }).ok());
             }
             Address::Service(service) => {
-                self.send_service_message(
-                    &mut state,
-                    ServiceMessage::Request { from, service, message },
-                );
+                let request = ServiceMessage::Request { from, service, message };
+                self.send_service_message(&mut state, request);
             }
         }
         Ok(())
@@ -174,13 +171,13 @@ impl MessageRouter {
         let raft = state.interpreter.understand(from, to, &message.body);
         let latency = self.draw_latency(state);
         let hold = state.hold.as_mut().filter(|hold| (hold.applies)(&raft));
-        let id = self.network.send_with_latency(link, raft, latency);
+        let id = self.network.send(link, raft, latency);
         if let Some(hold) = hold {
             let which = MessageRef::Numbered(MessageId(id));
             hold.held.extend(self.network.handle(which, MessageAction::Delay(hold.span)));
         }
         let line = protocol::line(state.number(), &message.src, &message.dest, &message.written);
-        state.letters.insert(id, InFlightMessage { link, line });
+        state.in_flight.insert(id, InFlightMessage { link, line });
         state.server_messages += 1;
         self.review(state, [id]);
     }
@@ -197,7 +194,7 @@ impl MessageRouter {
         }
         let arrival = (Instant::now() + self.draw_latency(state), state.number());
         state.service_messages.insert(arrival, message);
-        self.posted.notify_one();
+        self.wake.notify_one();
     }
 
     fn deliver_service_message(&self, state: &mut State, message: ServiceMessage) {
@@ -216,14 +213,14 @@ impl MessageRouter {
     fn review(&self, state: &mut State, ids: impl IntoIterator<Item = u64>) {
         let now = Instant::now();
         state.schedule.extend(ids.into_iter().map(|id| (now, id)));
-        self.posted.notify_one();
+        self.wake.notify_one();
     }
 
     /// See [`Network::change_links`].
     pub(super) fn change_links(&self, action: &Action) -> anyhow::Result<()> {
-        let mut state = self.lock();
+        let mut state = lock(&self.state);
         self.network.change_links(action)?;
-        let cut = state.letters.iter().filter(|(_, letter)| self.network.is_cut(letter.link));
+        let cut = state.in_flight.iter().filter(|(_, message)| self.network.is_cut(message.link));
         let cut: Vec<_> = cut.map(|(id, _)| *id).collect();
         self.review(&mut state, cut);
         Ok(())
@@ -231,32 +228,32 @@ impl MessageRouter {
 
     /// Drops, delays, delivers or duplicates a message. Fails if it is not in flight.
     pub(super) fn handle(&self, which: MessageRef, handling: MessageAction) -> anyhow::Result<()> {
-        let mut state = self.lock();
+        let mut state = lock(&self.state);
         let mut id = self.network.handle(which, handling)?;
         if handling == MessageAction::Duplicate
-            && let Some(letter) = state.letters.get(&id).cloned()
+            && let Some(message) = state.in_flight.get(&id).cloned()
         {
             id = self.network.copy(id);
-            state.letters.insert(id, letter);
+            state.in_flight.insert(id, message);
         }
         self.review(&mut state, [id]);
         Ok(())
     }
 
     /// Delivers messages forever. A single task handles all of them, so that they arrive in order.
-    pub(super) async fn carry(self: Arc<Self>) {
+    pub(super) async fn deliver_forever(self: Arc<Self>) {
         loop {
             let next = [self.deliver_due(), self.serve_due()].into_iter().flatten().min();
             tokio::select! {
                 () = sleep_until(next.unwrap_or_else(Instant::now)), if next.is_some() => {}
-                () = self.posted.notified() => {}
+                () = self.wake.notified() => {}
             }
         }
     }
 
     /// Delivers the messages to and from services that are due. Returns when the next one is due.
     fn serve_due(&self) -> Option<Instant> {
-        let state = &mut *self.lock();
+        let state = &mut *lock(&self.state);
         loop {
             let next = state.service_messages.first_entry()?;
             if next.key().0 > Instant::now() {
@@ -269,17 +266,17 @@ impl MessageRouter {
 
     /// Delivers or discards the messages between nodes that are due. Returns when the next one is due.
     fn deliver_due(&self) -> Option<Instant> {
-        let (mut state, now) = (self.lock(), Instant::now());
+        let (mut state, now) = (lock(&self.state), Instant::now());
         // Sorted by id, which is the order of sending.
         let mut over = BTreeMap::new();
         while let Some((at, id)) = state.schedule.first().copied().filter(|(at, _)| *at <= now) {
             state.schedule.remove(&(at, id));
-            let Some(letter) = state.letters.get(&id) else { continue };
-            let fate = match self.network.verdict_at(id, now) {
-                _ if self.network.is_cut(letter.link) => Fate::Cut,
+            let Some(message) = state.in_flight.get(&id) else { continue };
+            let fate = match self.network.decision(id, now) {
+                _ if self.network.is_cut(message.link) => Fate::Cut,
                 DeliveryDecision::Dropped => Fate::Dropped,
-                DeliveryDecision::Goes => Fate::Arrived,
-                DeliveryDecision::Waits(due) => {
+                DeliveryDecision::Deliver => Fate::Arrived,
+                DeliveryDecision::HoldUntil(due) => {
                     state.schedule.insert((due, id));
                     continue;
                 }
@@ -287,11 +284,11 @@ impl MessageRouter {
             over.insert(id, fate);
         }
         for (id, fate) in over {
-            let Some(InFlightMessage { link: (_, to), line }) = state.letters.remove(&id) else {
+            let Some(InFlightMessage { link: (_, to), line }) = state.in_flight.remove(&id) else {
                 continue;
             };
             let is_lost = fate == Fate::Arrived && !state.deliver(to, line);
-            self.network.ends(id, if is_lost { Fate::Unreachable } else { fate });
+            self.network.finish(id, if is_lost { Fate::Unreachable } else { fate });
         }
         state.schedule.first().map(|(at, _)| *at)
     }

@@ -69,11 +69,11 @@ impl Services {
             Service::LwwKv => {
                 // Maelstrom's `lww-kv` does not know this field.
                 request.0.remove("create_if_not_exists");
-                let [from, to, asked] = [(); 3].map(|()| rng.range(0..=1) as usize);
+                let [from, to, answering] = [(); 3].map(|()| rng.range(0..=1) as usize);
                 if let Ok([from, to]) = self.replicas.get_disjoint_mut([from, to]) {
                     to.merge(from);
                 }
-                self.replicas[asked].answer(&request)
+                self.replicas[answering].answer(&request)
             }
         };
         fields.extend(request.0.get("msg_id").map(|id| format!(r#","in_reply_to":{id}"#)));

@@ -93,14 +93,6 @@ impl<'a> Clients<'a> {
         of_rate.unwrap_or(self.storm.beat / RATE)
     }
 
-    /// The property that the workload's own judge checks, if it has one.
-    pub(super) fn property(&self) -> Option<&'static str> {
-        match &self.workload {
-            WorkloadState::Store(_) => None,
-            WorkloadState::Judged(judge) => Some(judge.borrow().property()),
-        }
-    }
-
     /// Sends the workload's setup request, if any, to a node that has just started. The error is a sentence about the node.
     pub(super) async fn greet(&self, node: NodeId) -> Result<(), String> {
         match &self.workload {
@@ -131,8 +123,8 @@ impl<'a> Clients<'a> {
         let (mut waiting, mut next) = (FuturesUnordered::new(), Instant::now());
         loop {
             tokio::select! {
-                Some(asker) = waiting.next() => {
-                    let ClientRoute { client, node } = asker?;
+                Some(route) = waiting.next() => {
+                    let ClientRoute { client, node } = route?;
                     idle.entry(node).or_default().insert(client);
                 }
                 () = sleep_until(next), if !is_over.get() && waiting.len() < concurrency => {
@@ -162,15 +154,15 @@ impl<'a> Clients<'a> {
     }
 
     /// Sends one request. Returns the client, which is idle again.
-    async fn ask(&self, asker: ClientRoute, mut rng: Rng) -> Result<ClientRoute, Failure> {
+    async fn ask(&self, route: ClientRoute, mut rng: Rng) -> Result<ClientRoute, Failure> {
         match &self.workload {
-            WorkloadState::Store(keys) => lin_kv::ask(self, keys, asker, &mut rng).await,
+            WorkloadState::Store(keys) => lin_kv::ask(self, keys, route, &mut rng).await,
             WorkloadState::Judged(judge) => {
                 let request = judge.borrow_mut().request(&mut rng);
-                judge::call(self, judge, asker, request).await?;
+                judge::call(self, judge, route, request).await?;
             }
         }
-        Ok(asker)
+        Ok(route)
     }
 
     pub(super) async fn final_reads(&self) -> Result<(), Failure> {
@@ -220,7 +212,7 @@ impl<'a> Clients<'a> {
 
     pub(super) fn performance(&self) -> Performance {
         Performance {
-            server_messages: self.storm.target.programs.as_ref().map(|it| it.server_messages()),
+            server_messages: self.storm.programs().map(|it| it.router.server_messages()),
             requests: self.storm.counts.borrow().requests(),
             latency: Quantiles::of(self.latencies.borrow().clone()),
             stable_latency: match &self.workload {
@@ -238,7 +230,7 @@ impl<'a> Clients<'a> {
     }
 
     pub(super) async fn must_be_served(&self, when: &str) -> Result<(), Failure> {
-        let what = format!("no {} succeeded {when}", self.storm.plan.workload.main_request());
+        let what = format!("no {} succeeded {when}", self.storm.plan.workload.names().main_request);
         self.with_liveness_timeout(&what, self.wait_until_served()).await
     }
 
@@ -249,9 +241,9 @@ impl<'a> Clients<'a> {
         work: impl Future<Output = T>,
     ) -> Result<T, Failure> {
         let beat = self.storm.beat.max(self.interval() * MIN_ATTEMPTS_PER_BEAT);
-        let patience = beat * self.storm.plan.patience;
-        timeout(patience, work).await.map_err(|_| {
-            let sentence = format!("{what}, though clients tried for {} s", patience.as_secs());
+        let limit = beat * self.storm.plan.patience;
+        timeout(limit, work).await.map_err(|_| {
+            let sentence = format!("{what}, though clients tried for {} s", limit.as_secs());
             Failure {
                 is_timeout: true,
                 ..Failure::new(Property::Liveness.name(), self.storm.now(), sentence)

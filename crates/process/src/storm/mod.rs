@@ -102,7 +102,7 @@ pub async fn play_observed(
     let storm = Storm::new(target, plan.clone());
     let clients = Clients::new(&storm);
     let nemesis = Nemesis::new(&storm, &clients);
-    let (end, mut read, mut polled) = (Cell::new(None), 0, Instant::now());
+    let (end, mut offset, mut polled) = (Cell::new(None), 0, Instant::now());
     let phases = async { end.set(Some(run_phases(&clients, &nemesis).await)) };
     let mut phases = std::pin::pin!(phases);
     loop {
@@ -114,7 +114,7 @@ pub async fn play_observed(
         storm.target.programs.iter().try_for_each(|cluster| cluster.check_names())?;
         let is_stopped = observe(&storm.counts.borrow()).is_break();
         // Ctrl-C also ends a process that is so new that it has not left the terminal's group.
-        let crash = storm.crash(&mut read).filter(|_| !is_stopped);
+        let crash = storm.crash(&mut offset).filter(|_| !is_stopped);
         // Report a crash first: it explains the failures that follow from it.
         let end = crash.map(Err).or(end.take());
         let is_over = end.is_some() || storm.journal().look(|cluster| !cluster.broken().is_empty());
@@ -164,11 +164,11 @@ struct Storm {
 impl Storm {
     fn new(target: Target, plan: Plan) -> Self {
         let journal = target.live.journal();
-        let about = events(&journal.trace(), "begun").find_map(|event| match event.what {
-            TraceEventKind::Begun(about) => Some(about),
+        let info = events(&journal.trace(), "begun").find_map(|event| match event.what {
+            TraceEventKind::Begun(info) => Some(info),
             _ => None,
         });
-        let SystemInfo { election_timeout, latency, began_ms, .. } = about.unwrap_or_default();
+        let SystemInfo { election_timeout, latency, began_ms, .. } = info.unwrap_or_default();
         let beat = Duration::from_micros(election_timeout.max(latency * 10).as_micros());
         let mut nodes: Vec<_> =
             journal.look(|cluster| cluster.servers().map(|(node, _)| node).collect());
@@ -190,17 +190,22 @@ impl Storm {
         self.target.live.journal()
     }
 
+    /// The cluster, if it runs a Maelstrom program.
+    fn programs(&self) -> Option<&nodes::Cluster> {
+        self.target.programs.as_deref()
+    }
+
     fn now(&self) -> Time {
         self.journal().time_of(Instant::now())
     }
 
     fn follows_maelstrom(&self) -> bool {
-        self.target.programs.as_ref().is_some_and(|cluster| cluster.options().follows_maelstrom())
+        self.programs().is_some_and(|cluster| cluster.options().follows_maelstrom())
     }
 
     /// The messages between the nodes so far.
     fn traffic(&self) -> Ref<'_, Traffic> {
-        let learned = self.target.programs.as_ref().and_then(|programs| programs.learned_names());
+        let learned = self.programs().and_then(|programs| programs.router.learned_names());
         self.traffic.borrow_mut().update(self.journal(), learned);
         self.traffic.borrow()
     }
@@ -220,7 +225,7 @@ impl Storm {
     }
 
     fn has_saved_nothing(&self) -> bool {
-        self.target.programs.as_ref().is_some_and(|cluster| {
+        self.programs().is_some_and(|cluster| {
             let folders = self.nodes.iter().map(|node| cluster.options().folder(node.0));
             folders.filter_map(|folder| fs::read_dir(folder).ok()).flatten().next().is_none()
         })
@@ -236,11 +241,9 @@ impl Storm {
         Fault::all().filter(is_owed).collect()
     }
 
-    /// Looks for a process that exited on its own, in the journal from offset `read` on. Advances `read`.
-    fn crash(&self, read: &mut usize) -> Option<Failure> {
-        let text;
-        (text, *read) = self.journal().after(*read);
-        events(&text, "ended").find_map(|event| match event.what {
+    /// Looks for a process that exited on its own, in the journal from `offset` on. Advances `offset`.
+    fn crash(&self, offset: &mut usize) -> Option<Failure> {
+        events(&self.journal().read_from(offset), "ended").find_map(|event| match event.what {
             TraceEventKind::Ended { node, said } => {
                 let sentence = format!("n{node} ended by itself: {said}");
                 Some(Failure::new(Property::Program.name(), event.at, sentence))

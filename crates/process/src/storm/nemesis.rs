@@ -56,7 +56,7 @@ impl<'a> Nemesis<'a> {
         if Instant::now() >= self.until.get() {
             return false;
         }
-        let is_full = self.storm.journal().after(usize::MAX).1 > MAX_RECORDING_BYTES;
+        let is_full = self.storm.journal().end() > MAX_RECORDING_BYTES;
         self.storm.is_recording_full.set(is_full);
         !is_full
     }
@@ -134,12 +134,8 @@ impl<'a> Nemesis<'a> {
 
     /// Awaits `moment`; `None` on timeout.
     pub(super) async fn with_timeout<T>(&self, moment: impl Future<Output = T>) -> Option<T> {
-        timeout_at(
-            (Instant::now() + self.storm.beat * TRIGGER_TIMEOUT_BEATS).min(self.until.get()),
-            moment,
-        )
-        .await
-        .ok()
+        let deadline = Instant::now() + self.storm.beat * TRIGGER_TIMEOUT_BEATS;
+        timeout_at(deadline.min(self.until.get()), moment).await.ok()
     }
 
     pub(super) fn draw(&self, range: RangeInclusive<u64>) -> u64 {
@@ -167,7 +163,7 @@ impl<'a> Nemesis<'a> {
         let leader = watch.find(|mail| {
             let (from, message) = (NodeId(mail.from), mail.message);
             let has_entries = carries_entries(&message);
-            let leads = || self.storm.journal().look(|cluster| cluster.leader()) == Some(from);
+            let leads = || self.storm.journal().leader() == Some(from);
             (has_entries && message.term > after_term && leads()).then_some((from, message.term))
         });
         self.with_timeout(leader).await
@@ -186,7 +182,7 @@ impl<'a> Nemesis<'a> {
         let applies = |it: &RaftMessage| !matches!(it.kind, Kind::PreVote | Kind::PreVoteResp);
         let hold =
             HoldRule { applies, span: span(self.storm.beat) * MAX_HOLD_BEATS, held: Vec::new() };
-        self.storm.target.programs.as_ref()?.replace_hold(Some(hold));
+        self.storm.programs()?.router.replace_hold(Some(hold));
         let done = scenario(&mut MessageWatcher::new(self.storm.journal())).await;
         for id in self.stop_holding() {
             self.handle(id, MessageAction::Deliver).await;
@@ -196,8 +192,7 @@ impl<'a> Nemesis<'a> {
 
     /// Lets new messages pass again, and returns those that were held.
     pub(super) fn stop_holding(&self) -> Vec<u64> {
-        let hold =
-            self.storm.target.programs.as_ref().and_then(|cluster| cluster.replace_hold(None));
+        let hold = self.storm.programs().and_then(|cluster| cluster.router.replace_hold(None));
         let held = hold.map(|hold| hold.held).unwrap_or_default();
         held.iter().for_each(|_| self.count_fault(Fault::Delay));
         held

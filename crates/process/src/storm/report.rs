@@ -93,7 +93,9 @@ impl Report {
         };
         if end.as_ref().is_some_and(has_passed_the_rest) && storm.counts.borrow().requests() > 0 {
             holding.push(Property::Liveness.name());
-            holding.extend(clients.property());
+            // The journal's judges check lin-kv.
+            let workload = storm.plan.workload;
+            holding.extend((workload != Workload::LinKv).then(|| workload.names().property));
             holding.extend(storm.plan.availability.map(|_| AVAILABILITY));
         }
         let is_cut_short = end.is_none();
@@ -103,9 +105,8 @@ impl Report {
         if let Some(Failure { property, sentence, facts, .. }) = &failure {
             let facts = (!facts.is_empty()).then(|| format!(" ({})", facts.join("; ")));
             let sentence = format!("{sentence}{}", facts.unwrap_or_default());
-            storm
-                .journal()
-                .record(TraceEventKind::Violated { property: property.to_string(), sentence });
+            let property = property.to_string();
+            storm.journal().record(TraceEventKind::Violated { property, sentence });
         }
         let mut report = Self {
             recording: storm.journal().trace(),
@@ -151,7 +152,8 @@ impl Report {
         // The sentence of a crash already quotes its exception.
         let has_stalled =
             self.failure.as_ref().is_some_and(|it| it.property != Property::Program.name());
-        if storm.target.programs.is_some() && (has_stalled || self.inconclusive.is_some()) {
+        let is_program = storm.programs().is_some();
+        if is_program && (has_stalled || self.inconclusive.is_some()) {
             notes.extend(exceptions(events(&self.recording, "printed")));
         }
         let follows = |fault| self.is_broken() && self.counts.faults.contains_key(&fault);
@@ -176,7 +178,6 @@ impl Report {
             ),
         ];
         notes.extend(hints.into_iter().filter(|(is_due, _)| *is_due).map(|(_, it)| it.to_string()));
-        let is_program = storm.target.programs.is_some();
         if is_program && storm.plan.workload == Workload::LinKv && storm.nodes.len() > 1 {
             notes.extend(storm.traffic().notes());
         }

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use kvorum_sim::counts::grouped;
-use kvorum_trace::{Kind, LearnedNames, RaftMessage, TraceEventKind};
+use kvorum_trace::{Kind, LearnedNames, RaftMessage};
 
-use super::watch::events;
+use super::watch::sent_since;
 use crate::live::Journal;
 
 /// How many types of unrecognized messages are counted.
@@ -14,8 +14,8 @@ const MAX_TYPES: usize = 10;
 /// A summary of the messages that nodes have sent each other.
 #[derive(Default)]
 pub(super) struct Traffic {
-    /// The offset up to which the journal was read.
-    read: usize,
+    /// How far the journal was read.
+    offset: usize,
     pub(super) has_entries: bool,
     pub(super) has_vote_requests: bool,
     /// The number of unrecognized messages of each type.
@@ -29,12 +29,8 @@ impl Traffic {
         // The election from which the name was learned is not in the journal as one.
         self.has_vote_requests |= learned.as_ref().is_some_and(LearnedNames::has_vote_request);
         self.learned = learned;
-        let text;
-        (text, self.read) = journal.after(self.read);
-        for event in events(&text, "sent") {
-            if let TraceEventKind::Sent(mail) = event.what {
-                self.add(mail.message);
-            }
+        for mail in sent_since(journal, &mut self.offset) {
+            self.add(mail.message);
         }
     }
 

@@ -15,18 +15,26 @@ pub fn events<'a>(text: &'a str, kind: &str) -> impl Iterator<Item = TraceEvent>
     lines.filter_map(|line| trace::read(line).ok()).flatten()
 }
 
+/// The messages between nodes that the journal has from `offset` on. Advances `offset`.
+pub(super) fn sent_since(journal: &Journal, offset: &mut usize) -> Vec<Mail> {
+    let mail = |event: TraceEvent| match event.what {
+        TraceEventKind::Sent(mail) => Some(mail),
+        _ => None,
+    };
+    events(&journal.read_from(offset), "sent").filter_map(mail).collect()
+}
+
 /// Yields the messages that nodes send after its creation.
 pub(super) struct MessageWatcher<'a> {
     journal: &'a Journal,
-    news: watch::Receiver<u64>,
-    read: usize,
+    news: watch::Receiver<()>,
+    offset: usize,
     unseen: VecDeque<Mail>,
 }
 
 impl<'a> MessageWatcher<'a> {
     pub(super) fn new(journal: &'a Journal) -> Self {
-        let (news, (_, read)) = (journal.listen(), journal.after(usize::MAX));
-        Self { journal, news, read, unseen: VecDeque::new() }
+        Self { journal, news: journal.listen(), offset: journal.end(), unseen: VecDeque::new() }
     }
 
     pub(super) async fn next(&mut self) -> Mail {
@@ -36,12 +44,7 @@ impl<'a> MessageWatcher<'a> {
             }
             // The journal outlives the watch, so the channel is open.
             let _ = self.news.changed().await;
-            let text;
-            (text, self.read) = self.journal.after(self.read);
-            self.unseen.extend(events(&text, "sent").filter_map(|event| match event.what {
-                TraceEventKind::Sent(mail) => Some(mail),
-                _ => None,
-            }));
+            self.unseen.extend(sent_since(self.journal, &mut self.offset));
         }
     }
 

@@ -13,7 +13,7 @@ use kvorum_sim::program::{ClientOp, EffectKind};
 use kvorum_trace::trace::TraceAnswer;
 use serde_json::Value as Json;
 
-use crate::nodes::protocol::{parse_answer, request as question};
+use crate::nodes::protocol::{self, parse_answer};
 
 /// The requests of one run.
 #[derive(Default)]
@@ -34,7 +34,7 @@ struct Attempt {
 /// The outcome that an answer reports.
 enum AnswerOutcome {
     /// Executed; holds the key's previous value.
-    Found(Option<Value>),
+    Executed(Option<Value>),
     Refused,
     Unknown,
 }
@@ -45,16 +45,16 @@ impl Clients {
         &mut self,
         to: NodeId,
         request: u64,
-        wanted: &ClientOp,
+        client_op: &ClientOp,
     ) -> Result<Option<(String, Json)>, String> {
-        let operation = match wanted.clone() {
+        let operation = match client_op.clone() {
             ClientOp::Read(key) => Operation::Read { key, consistency: Consistency::Linearizable },
             ClientOp::Write(command) => Operation::Write(command),
         };
-        let mut body = question(&operation).ok_or_else(|| {
+        let mut body = protocol::request(&operation).ok_or_else(|| {
             format!("it can't be asked for `{operation}`: Maelstrom's protocol has no delete.")
         })?;
-        if matches!(wanted, ClientOp::Write(_)) && !self.begun.insert(request) {
+        if matches!(client_op, ClientOp::Write(_)) && !self.begun.insert(request) {
             return Ok(None);
         }
         self.attempts.push(Attempt { request, to, operation, is_answered: false });
@@ -74,7 +74,7 @@ impl Clients {
         let attempt = place.and_then(|place| self.attempts.get_mut(usize::try_from(place).ok()?));
         let attempt = attempt.filter(|attempt| client == format!("c{}", attempt.request));
         let attempt = attempt.ok_or("has no `in_reply_to` with a `msg_id` of this client")?;
-        let said = parse_outcome(&attempt.operation, body)?;
+        let outcome = parse_outcome(&attempt.operation, body)?;
         if attempt.to != at {
             return Ok(Some(relay(attempt.to)));
         }
@@ -82,8 +82,8 @@ impl Clients {
             return Ok(None);
         }
         let id = attempt.request;
-        Ok(match said {
-            AnswerOutcome::Found(before) => Some(EffectKind::Reply { id, before }),
+        Ok(match outcome {
+            AnswerOutcome::Executed(before) => Some(EffectKind::Reply { id, before }),
             AnswerOutcome::Refused => {
                 self.begun.remove(&id);
                 Some(EffectKind::Redirect { id, to: None })
@@ -94,20 +94,20 @@ impl Clients {
 }
 
 fn parse_outcome(operation: &Operation, body: &Json) -> Result<AnswerOutcome, String> {
-    let found = |text: String| match Value::new(text) {
-        Ok(value) => Ok(AnswerOutcome::Found(Some(value))),
+    let executed = |text: String| match Value::new(text) {
+        Ok(value) => Ok(AnswerOutcome::Executed(Some(value))),
         Err(why) => Err(format!("has a value that no client has written ({why})")),
     };
-    let told =
+    let answer =
         parse_answer(operation, body).map_err(|_| format!("is no answer to `{operation}`"))?;
-    match (told, operation) {
+    match (answer, operation) {
         (TraceAnswer::Written, Operation::Write(Command::Cas { old, .. })) => {
-            found(old.to_string())
+            executed(old.to_string())
         }
         (TraceAnswer::Written | TraceAnswer::Value(None) | TraceAnswer::Mismatch(None), _) => {
-            Ok(AnswerOutcome::Found(None))
+            Ok(AnswerOutcome::Executed(None))
         }
-        (TraceAnswer::Value(Some(text)), _) => found(text),
+        (TraceAnswer::Value(Some(text)), _) => executed(text),
         // Simulated clients infer from the previous value whether the CAS succeeded.
         (TraceAnswer::Differed, Operation::Write(Command::Cas { old, .. })) => {
             let value = &body["value"];
@@ -115,7 +115,7 @@ fn parse_outcome(operation: &Operation, body: &Json) -> Result<AnswerOutcome, St
             if value.is_null() || text == old.as_str() {
                 return Err("is error 22 without the other `value` that the key has".into());
             }
-            found(text)
+            executed(text)
         }
         (TraceAnswer::Failed(_), _) => Ok(AnswerOutcome::Refused),
         _ => Ok(AnswerOutcome::Unknown),

@@ -69,17 +69,17 @@ fn read(folder: &Path, prefix: &str, files: &mut Files, room: &mut usize) -> io:
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
         let name = format!("{prefix}{}", entry.file_name().to_string_lossy());
-        let about = entry.metadata()?;
-        let size = usize::try_from(about.len()).unwrap_or(usize::MAX).max(MIN_FILE_BYTES);
+        let metadata = entry.metadata()?;
+        let size = usize::try_from(metadata.len()).unwrap_or(usize::MAX).max(MIN_FILE_BYTES);
         *room = room.checked_sub(size).ok_or_else(|| {
             let (megabytes, count) =
                 (MAX_FOLDER_BYTES / 1_000_000, MAX_FOLDER_BYTES / MIN_FILE_BYTES);
             io::Error::other(format!("it has more than {megabytes} MB, or more than {count} files"))
         })?;
-        if about.is_dir() {
+        if metadata.is_dir() {
             read(&entry.path(), &format!("{name}/"), files, room)?;
             files.push((name, None));
-        } else if about.is_file() {
+        } else if metadata.is_file() {
             files.push((name, Some(fs::read(entry.path())?)));
         }
     }

@@ -26,7 +26,7 @@ mod state;
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use kvorum_determinism::time::Time;
 use kvorum_raft::{Behavior, NodeId};
@@ -40,6 +40,7 @@ use kvorum_trace::{Dialect, Interpreter};
 use self::clients::Clients;
 use self::determinism::DeterminismCheck;
 use self::node::{Node, SharedState, Step};
+use crate::lock;
 use crate::nodes::Program;
 use crate::nodes::protocol::{explains_better, shortened};
 
@@ -65,15 +66,16 @@ struct Cluster {
 /// Why a step has failed, in a sentence that follows the node's name.
 enum StepError {
     Ended(String),
-    Trouble(String),
+    /// Aborts the command.
+    Fatal(String),
 }
 
 impl ProcessEngine {
     /// An engine without processes. Each one starts at its node's first step.
     pub fn new(program: Program, dialect: Dialect) -> Arc<Self> {
-        let (clients, repeats) = (Clients::default(), DeterminismCheck::default());
+        let (clients, determinism) = (Clients::default(), DeterminismCheck::default());
         let shared =
-            SharedState { clients, interpreter: Interpreter::new(dialect.clone()), repeats };
+            SharedState { clients, interpreter: Interpreter::new(dialect.clone()), determinism };
         let cluster = Cluster { nodes: BTreeMap::new(), shared, protocol_error: None };
         Arc::new(Self { program, dialect, cluster: Mutex::new(cluster) })
     }
@@ -90,16 +92,12 @@ impl ProcessEngine {
 
     /// The first protocol error, if there was one. All later steps fail at once.
     pub fn protocol_error(&self) -> Option<String> {
-        self.lock().protocol_error.clone()
+        lock(&self.cluster).protocol_error.clone()
     }
 
     /// Ends the processes. The next run starts new ones.
     pub fn end_processes(&self) {
-        self.lock().nodes.clear();
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Cluster> {
-        self.cluster.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.cluster).nodes.clear();
     }
 }
 
@@ -128,7 +126,7 @@ impl Engine for ProcessEngine {
         context: &Context,
         event: &Event,
     ) -> StepOutput {
-        let cluster = &mut *self.lock();
+        let cluster = &mut *lock(&self.cluster);
         if cluster.protocol_error.is_some() {
             return StepOutput::failed("the command ends");
         }
@@ -147,13 +145,13 @@ impl Engine for ProcessEngine {
         };
         let result = node.and_then(|node| node.handle(&self.program, event, &mut step));
         let Step { memory, mut effects, input, .. } = step;
-        let Err(stop) = result else { return StepOutput { memory, effects, failed: None } };
+        let Err(error) = result else { return StepOutput { memory, effects, failed: None } };
         effects.retain(|effect| matches!(effect.does, EffectKind::Log(_)));
         let printed = effects.iter().filter_map(|effect| match &effect.does {
             EffectKind::Log(words) if !words.trim().is_empty() => Some(excerpt(words)),
             _ => None,
         });
-        let why = cluster.explain(stop, context.id, &input, &printed.collect::<Vec<_>>());
+        let why = cluster.explain(error, context.id, &input, &printed.collect::<Vec<_>>());
         StepOutput { memory: before, effects, ..StepOutput::failed(&why) }
     }
 }
@@ -162,7 +160,7 @@ impl Cluster {
     /// Describes why a step failed, with the process's stderr. Records a protocol error, which aborts the command.
     fn explain(
         &mut self,
-        stop: StepError,
+        error: StepError,
         node: NodeId,
         input: &str,
         printed: &[String],
@@ -170,10 +168,10 @@ impl Cluster {
         let last = printed
             .iter()
             .reduce(|earlier, line| if explains_better(line, earlier) { line } else { earlier });
-        match (stop, last) {
+        match (error, last) {
             (StepError::Ended(why), Some(last)) => format!("{why} after printing `{last}`"),
             (StepError::Ended(why), None) => why,
-            (StepError::Trouble(why), _) => {
+            (StepError::Fatal(why), _) => {
                 let last = &printed[printed.len().saturating_sub(QUOTED_LINES)..];
                 let input = (!input.is_empty()).then(|| format!("\n  input:  {}", excerpt(input)));
                 let last = last.iter().map(|line| format!("\n  stderr: {line}"));

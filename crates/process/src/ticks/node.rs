@@ -33,7 +33,7 @@ const MAX_STDERR_CHARS: usize = 1_000;
 pub(super) struct SharedState {
     pub(super) clients: Clients,
     pub(super) interpreter: Interpreter,
-    pub(super) repeats: DeterminismCheck,
+    pub(super) determinism: DeterminismCheck,
 }
 
 pub(super) struct Node {
@@ -78,7 +78,7 @@ impl Step<'_> {
 
 impl Node {
     pub(super) fn new() -> Result<Self, StepError> {
-        let folder = Folder::new().map_err(|why| StepError::Trouble(format!("{why:#}")))?;
+        let folder = Folder::new().map_err(|why| StepError::Fatal(format!("{why:#}")))?;
         Ok(Self { process: None, folder, is_reusable: false, life: Incarnation::default() })
     }
 
@@ -98,7 +98,7 @@ impl Node {
             },
             Event::Timer { .. } => self.tick(step),
             Event::Request { id: request, wanted } => {
-                match step.shared.clients.ask(id, *request, wanted).map_err(StepError::Trouble)? {
+                match step.shared.clients.ask(id, *request, wanted).map_err(StepError::Fatal)? {
                     Some((client, body)) => self.exchange(&client, &body.to_string(), step),
                     None => Ok(()),
                 }
@@ -107,8 +107,7 @@ impl Node {
                 if let Some((client, body)) = unpack_answer(message) {
                     let relay = |to| EffectKind::Send { to, message: message.clone() };
                     let does = step.shared.clients.answer(id, (client, &body), relay);
-                    step.effects
-                        .extend(does.map_err(StepError::Trouble)?.map(|it| self.effect(it)));
+                    step.effects.extend(does.map_err(StepError::Fatal)?.map(|it| self.effect(it)));
                     return Ok(());
                 }
                 let (src, body) = unpack(*from, message);
@@ -124,10 +123,10 @@ impl Node {
         step: &mut Step<'_>,
     ) -> Result<(), StepError> {
         self.process.take_if(|_| !self.is_reusable);
-        self.folder.restore(saved).map_err(trouble("its folder can't be written"))?;
+        self.folder.restore(saved).map_err(io_error("its folder can't be written"))?;
         if self.process.is_none() {
             let process = ProcessIo::start(program, self.folder.path());
-            self.process = Some(process.map_err(|why| StepError::Trouble(format!("{why:#}")))?);
+            self.process = Some(process.map_err(|why| StepError::Fatal(format!("{why:#}")))?);
         }
         self.life = Incarnation {
             input: saved.map(ProgramValue::digest).unwrap_or_default(),
@@ -137,10 +136,10 @@ impl Node {
         init["msg_id"] = 1.into();
         // 31 bits fit an integer in every language.
         init["seed"] = (step.context.seed >> 33).into();
-        self.exchange(KVORUM, &init.to_string(), step).map_err(|stop| match stop {
+        self.exchange(KVORUM, &init.to_string(), step).map_err(|error| match error {
             // An exit at a start without saved data is not caused by a fault, so it is no finding.
-            StepError::Ended(why) if saved.is_none() => StepError::Trouble(why),
-            stop => stop,
+            StepError::Ended(why) if saved.is_none() => StepError::Fatal(why),
+            error => error,
         })
     }
 
@@ -187,7 +186,7 @@ impl Node {
             format!(r#"{{"id":{number},"src":{src},"dest":"{id}","now":{now},"body":{body}}}"#);
         self.life.input = self.life.input.then(step.input.as_bytes());
         let mut process =
-            self.process.take().ok_or(StepError::Trouble("it has no process.".into()))?;
+            self.process.take().ok_or(StepError::Fatal("it has no process.".into()))?;
         process.send_line(&step.input);
         let result = self.read_step(&mut process, step);
         let printed = process.take_printed();
@@ -203,7 +202,7 @@ impl Node {
         result?;
         self.process = Some(process);
         // It is unknown whether the step saved or sent first. The program gets the benefit of the doubt.
-        let saved = self.folder.change().map_err(trouble("its folder can't be copied"))?;
+        let saved = self.folder.change().map_err(io_error("its folder can't be copied"))?;
         step.effects.splice(..0, saved.map(|files| self.effect(EffectKind::Save(files))));
         Ok(())
     }
@@ -213,29 +212,29 @@ impl Node {
         loop {
             let number = self.life.written + 1;
             let before = |why| format!("before line {number} of its output, {why}");
-            let line = process.line().map_err(|stop| match stop {
+            let line = process.line().map_err(|error| match error {
                 StepError::Ended(why) => StepError::Ended(before(why)),
-                StepError::Trouble(why) => StepError::Trouble(before(why)),
+                StepError::Fatal(why) => StepError::Fatal(before(why)),
             })?;
             self.life.written = number;
             if line.trim().is_empty() {
                 continue;
             }
-            let wrong = |why| StepError::Trouble(format!("line {number} of its output {why}"));
+            let wrong = |why| StepError::Fatal(format!("line {number} of its output {why}"));
             let message = Message::read(&line, step.context.id.0, step.names()).map_err(wrong)?;
             let quoted = |why| wrong(format!("{why}.\n  output: {}", excerpt(&line)));
-            let is_done = self.take(&message, step).map_err(quoted)?;
+            let is_done = self.handle_output(&message, step).map_err(quoted)?;
             lines.push((number, line));
             if is_done {
-                let repeats = &mut step.shared.repeats;
-                return repeats.check(self.life.input, lines).map_err(StepError::Trouble);
+                let determinism = &mut step.shared.determinism;
+                return determinism.check(self.life.input, lines).map_err(StepError::Fatal);
             }
         }
     }
 
     /// Handles an output message, and returns whether it ends the step. The error completes a sentence that begins with
     /// "line 3 of its output".
-    fn take(&mut self, message: &Message, step: &mut Step<'_>) -> Result<bool, String> {
+    fn handle_output(&mut self, message: &Message, step: &mut Step<'_>) -> Result<bool, String> {
         let id = step.context.id;
         let does = match message.to {
             Address::Node(to) => {
@@ -246,7 +245,9 @@ impl Node {
                     message: pack(id, message, &raft, shows_log),
                 })
             }
-            Address::Client if message.dest == KVORUM => return self.take_own(&message.body, step),
+            Address::Client if message.dest == KVORUM => {
+                return self.handle_own_output(&message.body, step);
+            }
             Address::Client => {
                 let relay = |to| EffectKind::Send { to, message: pack_answer(message) };
                 step.shared.clients.answer(id, (&message.dest, &message.body), relay)?
@@ -260,7 +261,7 @@ impl Node {
     }
 
     /// Handles a message to Kvorum, and returns whether it ends the step.
-    fn take_own(&mut self, body: &Value, step: &mut Step<'_>) -> Result<bool, String> {
+    fn handle_own_output(&mut self, body: &Value, step: &mut Step<'_>) -> Result<bool, String> {
         match body["type"].as_str() {
             Some("init_ok") if body["ticks"] == true => {
                 self.life.has_asked_for_ticks = true;
@@ -286,6 +287,6 @@ impl Node {
     }
 }
 
-fn trouble(what: &str) -> impl FnOnce(std::io::Error) -> StepError {
-    move |error| StepError::Trouble(format!("{what}: {error}."))
+fn io_error(what: &str) -> impl FnOnce(std::io::Error) -> StepError {
+    move |error| StepError::Fatal(format!("{what}: {error}."))
 }

@@ -28,7 +28,7 @@ pub fn asks_for_ticks(program: &Program) -> Result<bool> {
             Ok(_) => {}
             // A strict program may reject the additional fields. If it also ends in real time, that is reported there.
             Err(StepError::Ended(_)) => return Ok(false),
-            Err(StepError::Trouble(_)) => bail!(
+            Err(StepError::Fatal(_)) => bail!(
                 "`{program}` does not answer `init`. It must print `init_ok` as one line of JSON, and flush stdout."
             ),
         }

@@ -31,7 +31,7 @@ pub(super) struct ProcessIo {
     printed: Vec<u8>,
     buffer: Vec<u8>,
     began: Instant,
-    patience: Duration,
+    timeout: Duration,
 }
 
 #[expect(clippy::disallowed_methods, reason = "a run never depends on it")]
@@ -52,14 +52,14 @@ impl ProcessIo {
             printed: Vec::new(),
             buffer: vec![0; MAX_STDERR_BYTES],
             began: real_time(),
-            patience: FIRST_STEP_TIMEOUT,
+            timeout: FIRST_STEP_TIMEOUT,
         })
     }
 
     /// Begins a step with this line.
     pub(super) fn send_line(&mut self, line: &str) {
         if self.taken > 0 {
-            self.patience = STEP_TIMEOUT;
+            self.timeout = STEP_TIMEOUT;
         }
         self.output.drain(..take(&mut self.taken));
         self.began = real_time();
@@ -79,9 +79,9 @@ impl ProcessIo {
                 return Ok(String::from_utf8_lossy(line).into_owned());
             }
             if self.output.len() > MAX_STDOUT_BYTES {
-                let most = MAX_STDOUT_BYTES / 1_000_000;
-                return Err(StepError::Trouble(format!(
-                    "it writes more than {most} MB in one step."
+                let megabytes = MAX_STDOUT_BYTES / 1_000_000;
+                return Err(StepError::Fatal(format!(
+                    "it writes more than {megabytes} MB in one step."
                 )));
             }
             self.receive()?;
@@ -119,9 +119,9 @@ impl ProcessIo {
     /// Waits for more output on stdout. Meanwhile it serves the other pipes, so that the process never blocks on them.
     fn receive(&mut self) -> Result<(), StepError> {
         let failed =
-            |error: io::Error| StepError::Trouble(format!("its output can't be read: {error}"));
+            |error: io::Error| StepError::Fatal(format!("its output can't be read: {error}"));
         let mut has_stderr = true;
-        while let Some(left) = self.patience.checked_sub(real_time() - self.began) {
+        while let Some(left) = self.timeout.checked_sub(real_time() - self.began) {
             let has_unsent = !self.unsent.is_empty();
             let Pipes { stdin, stdout, stderr } = &self.pipes;
             let (stderr, stdin) = (has_stderr.then_some(stderr), has_unsent.then_some(stdin));
@@ -139,9 +139,9 @@ impl ProcessIo {
         if self.process.ended().is_some() {
             return Err(self.ended());
         }
-        Err(StepError::Trouble(format!(
+        Err(StepError::Fatal(format!(
             "it has not written `done` within {} s of real time. Look for an endless loop, or for output that is not flushed.",
-            self.patience.as_secs()
+            self.timeout.as_secs()
         )))
     }
 

@@ -1,6 +1,6 @@
 //! The thread that ends a worker when a step takes too long, the memory is used up, or the parent has ended.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use std::{io, process, thread};
 
@@ -12,6 +12,7 @@ use kvorum_sim::program::{
 };
 
 use super::{Breach, Limits, is_orphan};
+use crate::lock;
 
 /// The watchdog counts its checks instead of reading a clock, so the time of a suspended process does not count.
 const CHECKS_PER_SECOND: u32 = 50;
@@ -68,10 +69,6 @@ fn check(Limits { step_seconds: seconds, memory_mb: megabytes }: Limits) -> Opti
     let used = (!slots.is_empty()).then(memory_stats::memory_stats)??;
     let is_exceeded = used.physical_mem as u64 > u64::from(megabytes) * 1_000_000;
     is_exceeded.then_some(Breach::Memory { megabytes })
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// An engine whose calls the watchdog times.

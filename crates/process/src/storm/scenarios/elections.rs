@@ -104,7 +104,7 @@ pub(super) async fn duplicate_split_votes(nemesis: &Nemesis<'_>) -> Option<()> {
 /// process.
 fn can_arrange_elections(nemesis: &Nemesis<'_>, nodes: usize) -> bool {
     let traffic = nemesis.storm.traffic();
-    nemesis.storm.target.programs.is_some()
+    nemesis.storm.programs().is_some()
         && nemesis.storm.nodes.len() >= nodes
         && traffic.has_entries
         && traffic.has_vote_requests

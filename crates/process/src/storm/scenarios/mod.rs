@@ -36,9 +36,9 @@ const RANDOM_SCENARIOS: [Scenario; 8] = [
     (&[Fault::PAUSE], |it| Box::pin(random::pause_some(it))),
     (&[Fault::PARTITION], |it| Box::pin(random::partition(it))),
     (&[Fault::CUT], |it| Box::pin(random::cut_links(it))),
-    (&[Fault::Drop], |it| Box::pin(random::disturb_messages(it, Fault::Drop))),
-    (&[Fault::Delay], |it| Box::pin(random::disturb_messages(it, Fault::Delay))),
-    (&[Fault::Duplicate], |it| Box::pin(random::disturb_messages(it, Fault::Duplicate))),
+    (&[Fault::Drop], |it| Box::pin(random::rest_and_disturb(it, &[Fault::Drop]))),
+    (&[Fault::Delay], |it| Box::pin(random::rest_and_disturb(it, &[Fault::Delay]))),
+    (&[Fault::Duplicate], |it| Box::pin(random::rest_and_disturb(it, &[Fault::Duplicate]))),
     (&[Fault::Wipe], |it| Box::pin(random::wipe_one(it))),
 ];
 

@@ -47,10 +47,6 @@ pub(super) async fn cut_links(nemesis: &Nemesis<'_>) -> Option<()> {
     apply_and_wait(nemesis, cuts).await
 }
 
-pub(super) async fn disturb_messages(nemesis: &Nemesis<'_>, fault: Fault) -> Option<()> {
-    rest_and_disturb(nemesis, &[fault]).await
-}
-
 /// At least one node, and at most a bare majority.
 fn some_nodes(nemesis: &Nemesis<'_>) -> Vec<NodeId> {
     let mut nodes = nemesis.shuffled(None);
@@ -73,7 +69,7 @@ async fn apply_and_wait(
 }
 
 /// Waits, while one of these faults hits every fourth message.
-async fn rest_and_disturb(nemesis: &Nemesis<'_>, faults: &[Fault]) -> Option<()> {
+pub(super) async fn rest_and_disturb(nemesis: &Nemesis<'_>, faults: &[Fault]) -> Option<()> {
     let mut rng = Rng::new(nemesis.draw(0..=u64::MAX), 0);
     let mut watch = MessageWatcher::new(nemesis.storm.journal());
     let disturb = async {

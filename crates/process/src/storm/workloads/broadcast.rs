@@ -8,7 +8,7 @@ use kvorum_determinism::time::Time;
 use serde_json::{Value, json};
 
 use super::Topology;
-use super::judge::{Call, Judge, WrongAnswer, shown};
+use super::judge::{Call, Judge, WrongAnswer, excerpt};
 
 /// The messages are the numbers from 0 on.
 pub(super) struct Broadcast {
@@ -28,14 +28,6 @@ struct Visibility {
 }
 
 impl Judge for Broadcast {
-    fn property(&self) -> &'static str {
-        "broadcast"
-    }
-
-    fn result_field(&self) -> &'static str {
-        "messages"
-    }
-
     fn greeting(&self, names: &[String]) -> Option<Value> {
         Some(json!({ "type": "topology", "topology": self.topology.of(names) }))
     }
@@ -111,7 +103,7 @@ impl Broadcast {
         let mut is_present = vec![false; self.sent.len()];
         for message in messages {
             let invented =
-                || format!("{node} has the message {}, which nobody sent", shown(message));
+                || format!("{node} has the message {}, which nobody sent", excerpt(message));
             is_present[self.sent_message(message).ok_or_else(invented)?] = true;
         }
         Ok(is_present)

@@ -3,19 +3,11 @@
 use kvorum_determinism::rng::Rng;
 use serde_json::{Value, json};
 
-use super::judge::{Call, Judge, WrongAnswer, shown};
+use super::judge::{Call, Judge, WrongAnswer, excerpt};
 
 pub(super) struct Echo;
 
 impl Judge for Echo {
-    fn property(&self) -> &'static str {
-        "echo"
-    }
-
-    fn result_field(&self) -> &'static str {
-        "echo"
-    }
-
     fn request(&mut self, rng: &mut Rng) -> Value {
         json!({ "type": "echo", "echo": format!("hello {}", rng.range(0..=999_999)) })
     }
@@ -25,6 +17,6 @@ impl Judge for Echo {
         if sent == echoed {
             return Ok(());
         }
-        Err(format!("{} echoes {} instead of {sent}", call.node, shown(echoed)).into())
+        Err(format!("{} echoes {} instead of {sent}", call.node, excerpt(echoed)).into())
     }
 }

@@ -16,14 +16,6 @@ pub(super) struct Counter {
 }
 
 impl Judge for Counter {
-    fn property(&self) -> &'static str {
-        "g-counter"
-    }
-
-    fn result_field(&self) -> &'static str {
-        "value"
-    }
-
     fn request(&mut self, rng: &mut Rng) -> Value {
         // As in Maelstrom, two of three requests are reads.
         if rng.range(0..=2) > 0 {

@@ -14,6 +14,7 @@ use kvorum_trace::TraceEventKind;
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
 
+use super::WorkloadNames;
 use crate::nodes::exact;
 use crate::nodes::protocol::{Reply, is_definite_error, shortened};
 use crate::storm::clients::{ClientRoute, Clients, Outcome};
@@ -21,12 +22,6 @@ use crate::storm::{Failure, Storm, Workload};
 
 /// Makes the requests of a workload, and judges their answers.
 pub(in crate::storm) trait Judge {
-    /// The name of the checked property.
-    fn property(&self) -> &'static str;
-
-    /// The field of an answer that contains its result.
-    fn result_field(&self) -> &'static str;
-
     /// The request that each node gets after `init`.
     fn greeting(&self, _names: &[String]) -> Option<Value> {
         None
@@ -80,14 +75,14 @@ impl From<String> for WrongAnswer {
 }
 
 /// A program's JSON, short enough for a sentence.
-pub(super) fn shown(value: &impl fmt::Display) -> String {
+pub(super) fn excerpt(value: &impl fmt::Display) -> String {
     shortened(&value.to_string(), 120)
 }
 
 impl fmt::Display for Call {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (request, answer) =
-            (shown(&self.request), shown(&exact::canonical(&self.answer.written)));
+            (excerpt(&self.request), excerpt(&exact::canonical(&self.answer.written)));
         write!(f, "at {} {} answers {request} with {answer}", self.at, self.node)
     }
 }
@@ -98,10 +93,10 @@ pub(in crate::storm) async fn greet(
     judge: &RefCell<dyn Judge>,
     node: NodeId,
 ) -> Result<(), String> {
-    let Some(cluster) = &storm.target.programs else { return Ok(()) };
+    let Some(cluster) = storm.programs() else { return Ok(()) };
     let names: Vec<_> = storm.nodes.iter().map(|node| storm.target.names().name(node.0)).collect();
     let Some(request) = judge.borrow().greeting(&names) else { return Ok(()) };
-    let result_field = judge.borrow().result_field();
+    let result_field = storm.plan.workload.names().result_field;
     let answer = cluster.call_checked(0, node.0, request.clone(), result_field).await;
     if answer.is_some_and(|answer| is_success(&request, &answer.body)) {
         return Ok(());
@@ -120,10 +115,9 @@ pub(in crate::storm) async fn call(
     ClientRoute { client, node }: ClientRoute,
     request: Value,
 ) -> Result<Option<Call>, Failure> {
-    let (Some(cluster), began) = (&clients.storm.target.programs, Instant::now()) else {
-        return Ok(None);
-    };
-    let (storm, result_field) = (clients.storm, judge.borrow().result_field());
+    let (storm, began) = (clients.storm, Instant::now());
+    let Some(cluster) = storm.programs() else { return Ok(None) };
+    let WorkloadNames { property, result_field, .. } = storm.plan.workload.names();
     let kind = request["type"].as_str().unwrap_or_default();
     let answer = match cluster.call_checked(client, node.0, request.clone(), result_field).await {
         Some(answer) if answer.body["type"] != "error" => answer,
@@ -132,20 +126,15 @@ pub(in crate::storm) async fn call(
             if is_refused {
                 judge.borrow_mut().refused(&request);
             }
-            clients.count(
-                kind,
-                began,
-                if is_refused { Outcome::Refused } else { Outcome::Unknown },
-                false,
-            );
+            let outcome = if is_refused { Outcome::Refused } else { Outcome::Unknown };
+            clients.count(kind, began, outcome, false);
             if !needs_every_answer(storm) {
                 return Ok(None);
             }
             let is_timeout = error.is_none();
-            let answer = error.map_or("nothing that counts".into(), |error| shown(&error.body));
-            let sentence = format!("{node} answers {} with {answer}", shown(&request));
-            let failure = Failure::new(judge.borrow().property(), storm.now(), sentence);
-            return Err(Failure { is_timeout, ..failure });
+            let answer = error.map_or("nothing that counts".into(), |error| excerpt(&error.body));
+            let sentence = format!("{node} answers {} with {answer}", excerpt(&request));
+            return Err(Failure { is_timeout, ..Failure::new(property, storm.now(), sentence) });
         }
     };
     clients.count(kind, began, Outcome::Answered, kind != "read");
@@ -154,10 +143,11 @@ pub(in crate::storm) async fn call(
     let judged = match is_success(&call.request, &call.answer.body) {
         true => judge.borrow_mut().answered(&call),
         false => {
-            Err(format!("{node} answers with the type {}", shown(&call.answer.body["type"])).into())
+            let kind = excerpt(&call.answer.body["type"]);
+            Err(format!("{node} answers with the type {kind}").into())
         }
     };
-    judged.map_err(|flaw| failure(judge, &call, flaw))?;
+    judged.map_err(|flaw| failure(storm, &call, flaw))?;
     Ok(Some(call))
 }
 
@@ -173,22 +163,23 @@ pub(in crate::storm) async fn read_all_nodes(
     clients: &Clients<'_>,
     judge: &RefCell<dyn Judge>,
 ) -> Result<(), Failure> {
-    if clients.storm.plan.workload.is_eventual() {
-        sleep(clients.storm.plan.recovery).await;
+    let storm = clients.storm;
+    if storm.plan.workload.is_eventual() {
+        sleep(storm.plan.recovery).await;
     }
-    let until = Instant::now() + clients.storm.beat * clients.storm.plan.convergence;
-    let readers = (0..clients.storm.nodes.len()).map(async |index| {
-        let asker = clients.route(index);
-        let silence = format!("{} did not answer after all faults were restored", asker.node);
+    let until = Instant::now() + storm.beat * storm.plan.convergence;
+    let readers = (0..storm.nodes.len()).map(async |index| {
+        let route = clients.route(index);
+        let silence = format!("{} did not answer after all faults were restored", route.node);
         loop {
             let is_last = Instant::now() >= until;
-            let answered = final_call(clients, judge, asker);
+            let answered = final_call(clients, judge, route);
             let call = clients.with_liveness_timeout(&silence, answered).await??;
             let converged = judge.borrow().has_converged(&call);
             match converged {
                 Ok(()) => return Ok(()),
                 Err(flaw) if is_last => {
-                    return Err(Failure { is_timeout: true, ..failure(judge, &call, flaw) });
+                    return Err(Failure { is_timeout: true, ..failure(storm, &call, flaw) });
                 }
                 Err(_) => clients.before_retry().await,
             }
@@ -200,23 +191,23 @@ pub(in crate::storm) async fn read_all_nodes(
 async fn final_call(
     clients: &Clients<'_>,
     judge: &RefCell<dyn Judge>,
-    asker: ClientRoute,
+    route: ClientRoute,
 ) -> Result<Call, Failure> {
-    let mut rng = Rng::new(clients.storm.plan.seed, asker.client.into());
+    let mut rng = Rng::new(clients.storm.plan.seed, route.client.into());
     loop {
         clients.wait_for_turn().await;
         let request = judge.borrow_mut().final_request(&mut rng);
-        match call(clients, judge, asker, request).await? {
+        match call(clients, judge, route, request).await? {
             Some(call) => return Ok(call),
             None => clients.before_retry().await,
         }
     }
 }
 
-fn failure(judge: &RefCell<dyn Judge>, call: &Call, flaw: WrongAnswer) -> Failure {
+fn failure(storm: &Storm, call: &Call, flaw: WrongAnswer) -> Failure {
     let WrongAnswer { sentence, earlier } = flaw;
     let facts: Vec<_> = earlier.as_deref().into_iter().chain([call]).map(Call::to_string).collect();
-    Failure { facts, ..Failure::new(judge.borrow().property(), call.at, sentence) }
+    Failure { facts, ..Failure::new(storm.plan.workload.names().property, call.at, sentence) }
 }
 
 fn is_success(request: &Value, answer: &Value) -> bool {

@@ -65,11 +65,8 @@ impl Keys {
     }
 
     fn begin(&mut self, rng: &mut Rng) -> (usize, Request) {
-        if self
-            .used
-            .last()
-            .is_none_or(|it| it.open >= MAX_OPEN_OPERATIONS || it.uses >= MAX_KEY_USES)
-        {
+        let is_full = |key: &KeyState| key.open >= MAX_OPEN_OPERATIONS || key.uses >= MAX_KEY_USES;
+        if self.used.last().is_none_or(is_full) {
             self.used.push(KeyState::default());
         }
         let current = self.used.len() - 1;
@@ -96,13 +93,13 @@ impl Keys {
         (place, request)
     }
 
-    fn end(&mut self, place: usize, request: Request, told: &TraceAnswer) {
+    fn end(&mut self, place: usize, request: Request, answer: &TraceAnswer) {
         let key = &mut self.used[place];
-        if *told != TraceAnswer::Unknown {
+        if *answer != TraceAnswer::Unknown {
             key.open -= 1;
         }
         if let (TraceAnswer::Written, Request::Write { to } | Request::Cas { to, .. }) =
-            (told, request)
+            (answer, request)
         {
             key.value = Some(to);
         }
@@ -125,13 +122,13 @@ impl Keys {
 pub(in crate::storm) async fn ask(
     clients: &Clients<'_>,
     keys: &RefCell<Keys>,
-    asker: ClientRoute,
+    route: ClientRoute,
     rng: &mut Rng,
 ) {
     let (place, request) = keys.borrow_mut().begin(rng);
     let operation = keys.borrow().operation(place, request);
-    if let Some((told, _)) = send(clients, asker, operation).await {
-        keys.borrow_mut().end(place, request, &told);
+    if let Some((answer, _)) = send(clients, route, operation).await {
+        keys.borrow_mut().end(place, request, &answer);
     }
 }
 
@@ -148,9 +145,9 @@ pub(in crate::storm) async fn read_all_keys(
             let read = keys.borrow().operation(*place, Request::Read);
             let answered = async {
                 loop {
-                    let asker = clients.route(reader * nodes + turn % nodes);
+                    let route = clients.route(reader * nodes + turn % nodes);
                     clients.wait_for_turn().await;
-                    if let Some((_, Outcome::Answered)) = send(clients, asker, read.clone()).await {
+                    if let Some((_, Outcome::Answered)) = send(clients, route, read.clone()).await {
                         return;
                     }
                     turn += 1;
@@ -167,21 +164,21 @@ pub(in crate::storm) async fn read_all_keys(
 /// `None` if the request was not sent.
 async fn send(
     clients: &Clients<'_>,
-    asker: ClientRoute,
+    route: ClientRoute,
     operation: Option<Operation>,
 ) -> Option<(TraceAnswer, Outcome)> {
-    let (client, via) = (ClientId::named(asker.client)?, Some(asker.node));
+    let (client, via) = (ClientId::named(route.client)?, Some(route.node));
     let operation = operation?;
     let kind = protocol::request_type(&operation);
     let action = Action::Request { client, operation, via };
     let (live, began) = (Arc::clone(&clients.storm.target.live), Instant::now());
     // In a task, so that the request also ends on the page if the storm ends first.
-    let told = tokio::spawn(async move { live.act(&action).await }).await.ok()?.ok()??;
-    let outcome = match told {
+    let answer = tokio::spawn(async move { live.act(&action).await }).await.ok()?.ok()??;
+    let outcome = match answer {
         TraceAnswer::Unknown | TraceAnswer::Unread => Outcome::Unknown,
         TraceAnswer::Failed(_) | TraceAnswer::NoVote { .. } => Outcome::Refused,
         _ => Outcome::Answered,
     };
-    clients.count(kind, began, outcome, told == TraceAnswer::Written);
-    Some((told, outcome))
+    clients.count(kind, began, outcome, answer == TraceAnswer::Written);
+    Some((answer, outcome))
 }

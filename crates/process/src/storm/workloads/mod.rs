@@ -43,16 +43,25 @@ impl Workload {
         matches!(self, Self::Broadcast | Self::GCounter)
     }
 
-    /// The request whose success shows that the cluster works.
-    pub(super) fn main_request(self) -> &'static str {
-        match self {
-            Self::LinKv => "write",
-            Self::Echo => "echo",
-            Self::UniqueIds => "generate",
-            Self::Broadcast => "broadcast",
-            Self::GCounter => "add",
-        }
+    pub(super) fn names(self) -> WorkloadNames {
+        let (property, main_request, result_field) = match self {
+            Self::LinKv => ("linearizability", "write", "value"),
+            Self::Echo => ("echo", "echo", "echo"),
+            Self::UniqueIds => ("unique-ids", "generate", "id"),
+            Self::Broadcast => ("broadcast", "broadcast", "messages"),
+            Self::GCounter => ("g-counter", "add", "value"),
+        };
+        WorkloadNames { property, main_request, result_field }
     }
+}
+
+pub(super) struct WorkloadNames {
+    /// The property that the workload checks.
+    pub(super) property: &'static str,
+    /// The request whose success shows that the cluster works.
+    pub(super) main_request: &'static str,
+    /// The field of an answer that contains its result.
+    result_field: &'static str,
 }
 
 /// The state of a workload.

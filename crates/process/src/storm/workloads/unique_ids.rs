@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use kvorum_determinism::rng::Rng;
 use serde_json::{Value, json};
 
-use super::judge::{Call, Judge, WrongAnswer, shown};
+use super::judge::{Call, Judge, WrongAnswer, excerpt};
 use crate::nodes::exact;
 
 /// The calls so far, by the text of their ids.
@@ -13,14 +13,6 @@ use crate::nodes::exact;
 pub(super) struct UniqueIds(BTreeMap<String, Call>);
 
 impl Judge for UniqueIds {
-    fn property(&self) -> &'static str {
-        "unique-ids"
-    }
-
-    fn result_field(&self) -> &'static str {
-        "id"
-    }
-
     fn request(&mut self, _: &mut Rng) -> Value {
         json!({ "type": "generate" })
     }
@@ -30,7 +22,7 @@ impl Judge for UniqueIds {
             .remove("id")
             .ok_or_else(|| format!("{} answers without `id`", call.node))?;
         self.0.insert(id.clone(), call.clone()).map_or(Ok(()), |earlier| {
-            let sentence = format!("the id {} is generated twice", shown(&id));
+            let sentence = format!("the id {} is generated twice", excerpt(&id));
             Err(WrongAnswer { sentence, earlier: Some(earlier.into()) })
         })
     }
