@@ -68,9 +68,9 @@ pub(crate) struct BroadcastCursor {
 }
 
 /// Records `now` as sent. Returns whether it had not been sent before.
-fn mark_sent<T: ?Sized>(now: &Arc<T>, told: &mut Option<Arc<T>>) -> bool {
-    let is_known = told.as_ref().is_some_and(|told| Arc::ptr_eq(told, now));
-    *told = Some(Arc::clone(now));
+fn mark_sent<T: ?Sized>(now: &Arc<T>, sent: &mut Option<Arc<T>>) -> bool {
+    let is_known = sent.as_ref().is_some_and(|sent| Arc::ptr_eq(sent, now));
+    *sent = Some(Arc::clone(now));
     !is_known
 }
 
@@ -111,19 +111,19 @@ mod tests {
 
     #[test]
     fn whoever_is_slow_gets_all_actions_and_the_last_position() {
-        let (mut now, mut told) = (Broadcast::default(), BroadcastCursor::default());
-        assert_eq!(told.news(&now), [ToParticipant::Class(ClassView::default())]);
+        let (mut now, mut cursor) = (Broadcast::default(), BroadcastCursor::default());
+        assert_eq!(cursor.news(&now), [ToParticipant::Class(ClassView::default())]);
         now.show(news(Some("run"), "", 1));
         now.show(news(None, "a\n", 2));
         let shows = |news| vec![ToParticipant::Shows(news)];
-        assert_eq!(told.news(&now), shows(news(Some("run"), "a\n", 2)));
-        assert_eq!(told.news(&now), []);
+        assert_eq!(cursor.news(&now), shows(news(Some("run"), "a\n", 2)));
+        assert_eq!(cursor.news(&now), []);
         now.show(news(None, "b\n", 3));
         now.show(news(None, "", 4));
         now.show(news(None, "c\n", 5));
-        assert_eq!(told.news(&now), shows(news(None, "b\nc\n", 5)));
+        assert_eq!(cursor.news(&now), shows(news(None, "b\nc\n", 5)));
         now.show(news(Some("other"), "", 1));
-        assert_eq!(told.news(&now), shows(news(Some("other"), "", 1)));
+        assert_eq!(cursor.news(&now), shows(news(Some("other"), "", 1)));
         let first = BroadcastCursor::default().news(&now).remove(0);
         assert_eq!(first, ToParticipant::Shows(news(Some("other"), "", 1)), "a late comer");
     }

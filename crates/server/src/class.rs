@@ -1,5 +1,5 @@
 //! The state of a class: its participants, their permissions, and the current question.
-#![expect(clippy::disallowed_methods, reason = "participants rest in real time")]
+#![expect(clippy::disallowed_methods, reason = "the pause between requests is in real time")]
 
 use std::time::{Duration, Instant};
 
@@ -10,7 +10,7 @@ use kvorum_hub_protocol::{
 use kvorum_raft::store::ClientId;
 use kvorum_script::CurlAnswer;
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Class {
     /// The addresses of the class for participants.
     addresses: Vec<String>,
@@ -27,7 +27,7 @@ pub(crate) struct Class {
 }
 
 /// A participant, connected or not.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Member {
     id: String,
     name: String,
@@ -41,16 +41,7 @@ struct Member {
 
 impl Class {
     pub(crate) fn new(addresses: Vec<String>) -> Self {
-        Self {
-            addresses,
-            people: Vec::new(),
-            may_ask: RequestPolicy::default(),
-            question: None,
-            last_question: 0,
-            is_over: false,
-            has_host: false,
-            terminals: 0,
-        }
+        Self { addresses, ..Self::default() }
     }
 
     /// Records whether the host's page is connected.
@@ -58,9 +49,13 @@ impl Class {
         self.has_host = has_host;
     }
 
-    /// Adds or reconnects a participant, and returns its client number: `had`, if that is free. Fails if the class is
+    /// Adds or reconnects a participant, and returns its client number: `former_client`, if that is free. Fails if the class is
     /// full.
-    pub(crate) fn join(&mut self, id: &str, had: Option<u32>) -> Result<Option<u32>, &'static str> {
+    pub(crate) fn join(
+        &mut self,
+        id: &str,
+        former_client: Option<u32>,
+    ) -> Result<Option<u32>, &'static str> {
         if let Some(member) = self.people.iter_mut().find(|member| member.id == id) {
             member.connections += 1;
             return Ok(member.client);
@@ -70,19 +65,20 @@ impl Class {
             let gone = self.people.iter().position(|member| member.connections == 0);
             self.people.remove(gone.ok_or("this class is full")?);
         }
-        let is_taken = |number: u32| self.people.iter().any(|it| it.client == Some(number));
         let is_client = |number: &u32| (1..=ClientId::MOST_NAMED).contains(number);
-        let mut free = had.filter(is_client).into_iter().chain(1..=ClientId::MOST_NAMED);
-        let client = free.find(|number| !is_taken(*number));
+        let mut free = former_client.filter(is_client).into_iter().chain(1..=ClientId::MOST_NAMED);
+        let client = free.find(|number| self.is_free(*number));
         self.people.push(Member {
             id: id.to_string(),
-            name: String::new(),
             client,
             connections: 1,
-            asked_at: None,
-            answer: None,
+            ..Member::default()
         });
         Ok(client)
+    }
+
+    fn is_free(&self, client: u32) -> bool {
+        self.people.iter().all(|member| member.client != Some(client))
     }
 
     /// Records that one of a participant's connections has closed.
@@ -118,17 +114,17 @@ impl Class {
             return refuse("only the first hundred participants can send requests");
         };
         let request = request.sent_by(client)?;
-        let rest = Duration::from_secs(match may_ask {
+        let pause = Duration::from_secs(match may_ask {
             RequestPolicy::Freely => 0,
             RequestPolicy::Slowly => RequestPolicy::REST_SECS,
             RequestPolicy::Never => return refuse("the host has switched requests off"),
         });
-        let rested = member.asked_at.map_or(rest, |at| at.elapsed());
-        if rested < rest {
-            let left = (rest - rested).as_secs() + 1;
+        let elapsed = member.asked_at.map_or(pause, |at| at.elapsed());
+        if elapsed < pause {
+            let left = (pause - elapsed).as_secs() + 1;
             return refuse(&format!(
                 "one request every {} seconds: try again in {left} s",
-                rest.as_secs()
+                pause.as_secs()
             ));
         }
         member.asked_at = Some(Instant::now());
@@ -138,10 +134,9 @@ impl Class {
     /// Gives a terminal's request an unassigned client number, so that it is not shown under a participant's name.
     pub(crate) fn of_terminal(&mut self, request: LiveRequest) -> LiveRequest {
         /// The number of terminals that can have a request open at once.
-        const MAX_TERMINALS: u32 = 20;
-        let is_taken = |number: &u32| self.people.iter().any(|it| it.client == Some(*number));
-        let free = (1..=ClientId::MOST_NAMED).rev().filter(|number| !is_taken(number));
-        let free: Vec<u32> = free.take(MAX_TERMINALS as usize).collect();
+        const MAX_TERMINALS: usize = 20;
+        let free = (1..=ClientId::MOST_NAMED).rev().filter(|number| self.is_free(*number));
+        let free: Vec<u32> = free.take(MAX_TERMINALS).collect();
         self.terminals = self.terminals.wrapping_add(1);
         let client = free.get(self.terminals as usize % free.len().max(1)).copied();
         match request {
@@ -154,10 +149,10 @@ impl Class {
 
     /// Records or replaces a participant's answer. Ignored once the answers are revealed.
     pub(crate) fn answer(&mut self, id: &str, question: u32, choice: u8) {
-        let is_put = self.question.as_ref().is_some_and(|(put, is_revealed)| {
+        let is_valid = self.question.as_ref().is_some_and(|(put, is_revealed)| {
             put.number == question && !is_revealed && usize::from(choice) < put.choices.len()
         });
-        if let Some(member) = self.member(id).filter(|_| is_put) {
+        if let Some(member) = self.member(id).filter(|_| is_valid) {
             member.answer = Some(choice);
         }
     }

@@ -1,6 +1,5 @@
 //! A connection to a page: a WebSocket, or HTTP polling where the network blocks WebSockets.
 
-use std::borrow::Cow;
 use std::time::Duration;
 
 use axum::body::Bytes;
@@ -14,7 +13,7 @@ const PING_INTERVAL: Duration = Duration::from_secs(5);
 const SILENCE_TIMEOUT: Duration = Duration::from_secs(20);
 
 pub(crate) struct Connection {
-    line: Transport,
+    transport: Transport,
     pings: Interval,
     /// Time since anything was received.
     silent: Duration,
@@ -26,21 +25,25 @@ pub(crate) enum Transport {
 }
 
 impl Connection {
-    pub(crate) fn new(line: Transport) -> Self {
-        Self { line, pings: interval(PING_INTERVAL), silent: Duration::ZERO }
+    pub(crate) fn new(transport: Transport) -> Self {
+        Self { transport, pings: interval(PING_INTERVAL), silent: Duration::ZERO }
+    }
+
+    pub(crate) fn of_socket(socket: WebSocket) -> Self {
+        Self::new(Transport::Socket(Box::new(socket)))
     }
 
     /// The next message, or `None` if the connection has closed or timed out. Cancel-safe.
     pub(crate) async fn receive(&mut self) -> Option<Bytes> {
         loop {
             let received = tokio::select! {
-                received = self.line.receive() => received?,
+                received = self.transport.receive() => received?,
                 _ = self.pings.tick() => {
                     self.silent += PING_INTERVAL;
                     if self.silent > SILENCE_TIMEOUT {
                         return None;
                     }
-                    self.line.ping().await?;
+                    self.transport.ping().await?;
                     continue;
                 }
             };
@@ -57,20 +60,19 @@ impl Connection {
         message: &T,
     ) -> Option<()> {
         let bytes = kvorum_hub_protocol::write(message);
-        match &mut self.line {
-            Transport::Socket(socket) => in_time(socket, Message::Binary(bytes.into())).await,
+        match &mut self.transport {
+            Transport::Socket(socket) => send_in_time(socket, Message::Binary(bytes.into())).await,
             Transport::Polls(polls) => timeout(SILENCE_TIMEOUT, polls.send(bytes)).await.ok()?,
         }
     }
 
     /// Closes the connection with a reason that the page shows to its user.
     pub(crate) async fn refuse(self, why: &str) {
-        match self.line {
+        match self.transport {
             Transport::Socket(mut socket) => {
-                let reason: Cow<str> = why.to_string().into();
-                let frame = CloseFrame { code: close_code::POLICY, reason: reason.as_ref().into() };
+                let frame = CloseFrame { code: close_code::POLICY, reason: why.into() };
                 // The connection closes even if this fails.
-                let _ = in_time(&mut socket, Message::Close(Some(frame))).await;
+                let _ = send_in_time(&mut socket, Message::Close(Some(frame))).await;
             }
             Transport::Polls(polls) => polls.refuse(why),
         }
@@ -95,12 +97,12 @@ impl Transport {
     /// Sends a ping. Polling needs none: each poll is a keepalive.
     async fn ping(&mut self) -> Option<()> {
         match self {
-            Self::Socket(socket) => in_time(socket, Message::Ping(Bytes::new())).await,
+            Self::Socket(socket) => send_in_time(socket, Message::Ping(Bytes::new())).await,
             Self::Polls(_) => Some(()),
         }
     }
 }
 
-async fn in_time(socket: &mut WebSocket, message: Message) -> Option<()> {
+async fn send_in_time(socket: &mut WebSocket, message: Message) -> Option<()> {
     timeout(SILENCE_TIMEOUT, socket.send(message)).await.ok()?.ok()
 }

@@ -31,7 +31,7 @@ impl Listener for ExplainingListener {
         let (stream, from) = Listener::accept(&mut self.0).await;
         // Otherwise Nagle's algorithm delays small messages by up to 40 ms. A failure is harmless.
         let _ = stream.set_nodelay(true);
-        (Connection { stream, words: Vec::new() }, from)
+        (Connection { stream, pending: Vec::new() }, from)
     }
 
     fn local_addr(&self) -> io::Result<SocketAddr> {
@@ -52,24 +52,24 @@ impl Connected<IncomingStream<'_, ExplainingListener>> for Peer {
 pub(crate) struct Connection {
     stream: TcpStream,
     /// The unwritten rest of a patched response.
-    words: Vec<u8>,
+    pending: Vec<u8>,
 }
 
 impl Connection {
-    fn write_words(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        while !self.words.is_empty() {
-            let written = ready!(Pin::new(&mut self.stream).poll_write(context, &self.words))?;
+    fn write_pending(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        while !self.pending.is_empty() {
+            let written = ready!(Pin::new(&mut self.stream).poll_write(context, &self.pending))?;
             if written == 0 {
                 return Poll::Ready(Err(io::ErrorKind::WriteZero.into()));
             }
-            self.words.drain(..written);
+            self.pending.drain(..written);
         }
         Poll::Ready(Ok(()))
     }
 }
 
 /// Adds the explanation to a refusal with an empty body; `None` for any other response.
-fn with_words(answer: &[u8]) -> Option<Vec<u8>> {
+fn with_explanation(answer: &[u8]) -> Option<Vec<u8>> {
     const NOTHING: &str = "content-length: 0\r\n";
     let (_, words) = REFUSALS.iter().find(|(status, _)| answer.starts_with(status))?;
     let head = std::str::from_utf8(answer).ok()?.strip_suffix("\r\n\r\n")?;
@@ -96,22 +96,22 @@ impl AsyncWrite for Connection {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        ready!(self.write_words(context))?;
-        let Some(words) = with_words(bytes) else {
+        ready!(self.write_pending(context))?;
+        let Some(words) = with_explanation(bytes) else {
             return Pin::new(&mut self.stream).poll_write(context, bytes);
         };
-        self.words = words;
+        self.pending = words;
         // The patched response is written on flush or shutdown.
         Poll::Ready(Ok(bytes.len()))
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        ready!(self.write_words(context))?;
+        ready!(self.write_pending(context))?;
         Pin::new(&mut self.stream).poll_flush(context)
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        ready!(self.write_words(context))?;
+        ready!(self.write_pending(context))?;
         Pin::new(&mut self.stream).poll_shutdown(context)
     }
 }

@@ -18,7 +18,7 @@ pub(crate) async fn talk(live_run: Handle, mut connection: Connection) {
             received = connection.receive() => {
                 let Some(bytes) = received else { break };
                 match kvorum_hub_protocol::read::<FromPage>(&bytes, LIMITS.host_message_bytes) {
-                    Ok(message) => live_run.said(page, message, to.clone()),
+                    Ok(message) => live_run.pass_on(page, message, to.clone()),
                     Err(why) => {
                         connection.refuse(&why.to_string()).await;
                         break;

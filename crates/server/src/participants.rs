@@ -40,8 +40,8 @@ impl RateLimiter {
 /// Serves a participant's connection until either side closes it.
 pub(crate) async fn talk(live_run: Handle, connection: Connection) {
     let (to, answers) = mpsc::channel(MAX_OPEN_REQUESTS);
-    let pace = RateLimiter { since: Instant::now(), count: 0 };
-    let mut participant = Participant { live_run, id: None, pace, to };
+    let rate = RateLimiter { since: Instant::now(), count: 0 };
+    let mut participant = Participant { live_run, id: None, rate, to };
     participant.talk(connection, answers).await;
     if let Some(id) = participant.id {
         participant.live_run.with_class(move |class| class.leave(&id)).await;
@@ -52,14 +52,15 @@ struct Participant {
     live_run: Handle,
     /// `None` until the participant has joined.
     id: Option<ParticipantId>,
-    pace: RateLimiter,
+    rate: RateLimiter,
     /// Messages for this participant alone. The capacity bounds its open requests.
     to: mpsc::Sender<ToParticipant>,
 }
 
 impl Participant {
     async fn talk(&mut self, mut connection: Connection, mut own: mpsc::Receiver<ToParticipant>) {
-        let (mut broadcast, mut told) = (self.live_run.broadcast(), BroadcastCursor::default());
+        let (mut broadcast, mut cursor) =
+            (self.live_run.broadcast.clone(), BroadcastCursor::default());
         broadcast.mark_changed();
         loop {
             tokio::select! {
@@ -80,7 +81,7 @@ impl Participant {
                     if changed.is_err() {
                         return;
                     }
-                    let news = told.news(&broadcast.borrow_and_update());
+                    let news = cursor.news(&broadcast.borrow_and_update());
                     for message in news {
                         let is_over = message == ToParticipant::Ended;
                         if connection.send(&message).await.is_none() || is_over {
@@ -94,7 +95,7 @@ impl Participant {
 
     /// Handles a message. The error is the reason for disconnecting the participant.
     async fn handle_message(&mut self, bytes: &[u8]) -> Result<(), String> {
-        if self.pace.exceeds() {
+        if self.rate.exceeds() {
             return Err(format!("more than {} messages in a second", LIMITS.participant_messages));
         }
         let message = kvorum_hub_protocol::read(bytes, LIMITS.participant_message_bytes);
@@ -104,22 +105,18 @@ impl Participant {
                 if id.len() > MAX_ID_BYTES {
                     return Err("the message is damaged".to_string());
                 }
-                self.join(id, name, client).await
+                self.join(id, name, client).await?;
             }
-            (_, None) => Err("this page is not part of the class".to_string()),
-            (FromParticipant::Ask(request), Some(id)) => {
-                self.ask(id, Ok(request.into()));
-                Ok(())
-            }
+            (_, None) => return Err("this page is not part of the class".to_string()),
+            (FromParticipant::Ask(request), Some(id)) => self.ask(id, Ok(request.into())),
             (FromParticipant::Request(line), Some(id)) => {
                 self.ask(id, ClientRequest::parse(&line).map(LiveRequest::from));
-                Ok(())
             }
             (FromParticipant::Answer { question, choice }, Some(id)) => {
                 self.live_run.with_class(move |class| class.answer(&id, question, choice)).await;
-                Ok(())
             }
         }
+        Ok(())
     }
 
     /// Forwards a request and queues its answer. An invalid request is answered at once.
@@ -141,12 +138,12 @@ impl Participant {
         &mut self,
         id: ParticipantId,
         name: String,
-        had: Option<u32>,
+        former_client: Option<u32>,
     ) -> Result<(), String> {
-        let (is_new, of) = (self.id.is_none(), id.clone());
+        let (is_new, own_id) = (self.id.is_none(), id.clone());
         let joined = self.live_run.with_class(move |class| {
-            let client = is_new.then(|| class.join(&of, had)).transpose();
-            class.rename(&of, &name);
+            let client = is_new.then(|| class.join(&own_id, former_client)).transpose();
+            class.rename(&own_id, &name);
             client
         });
         let client = joined.await.ok_or("there is no class here")??;

@@ -6,12 +6,13 @@
 //! has ended, and gives the reason.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use axum::body::Bytes;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
+use kvorum_process::lock;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::time::timeout;
 
@@ -53,10 +54,6 @@ struct PageEnd {
 /// All polling connections, by the pages' ids.
 #[derive(Clone, Default)]
 pub(crate) struct PollingPages(Arc<Mutex<BTreeMap<String, PageEnd>>>);
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
 
 impl PollingPages {
     /// Answers a poll. The first poll with an id opens a connection and passes it to `begin`.

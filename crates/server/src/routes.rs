@@ -10,7 +10,7 @@ use axum::extract::{DefaultBodyLimit, Path, Query, State};
 use axum::http::StatusCode;
 use axum::middleware::{from_fn_with_state, map_response};
 use axum::response::{IntoResponse, Response};
-use axum::routing::{any, get, post};
+use axum::routing::{MethodRouter, any, get, post};
 use kvorum_hub_protocol::LIMITS;
 use kvorum_process::live::Live;
 use serde::Deserialize;
@@ -72,43 +72,36 @@ pub async fn serve(listener: TcpListener, audience: Audience) -> Result<()> {
         polling: PollingPages::default(),
         connections: Arc::new(Semaphore::new(MAX_CONNECTIONS)),
     };
-    let terminals = terminal::PATHS.into_iter();
-    let router = terminals
-        .fold(Router::new(), |router, path| router.route(path, any(terminal::answer)))
+    let routes = terminal_routes(any(terminal::answer))
         .route("/hub/{whom}", get(connect))
         .route("/hub/{whom}/poll", post(poll))
-        .layer(DefaultBodyLimit::max(LIMITS.host_message_bytes))
-        .with_state(hub)
-        .merge(site)
-        .layer(from_fn_with_state(access, access::check))
-        .layer(map_response(terminal::explain_status));
-    let service = router.into_make_service_with_connect_info::<Peer>();
-    axum::serve(ExplainingListener(listener), service)
-        .await
-        .context("The hub's server stopped with an error.")
+        .layer(DefaultBodyLimit::max(LIMITS.host_message_bytes));
+    run(listener, routes.with_state(hub).merge(site), access).await
 }
 
 /// Serves a page that shows a real cluster, forever.
 pub async fn serve_live(listener: TcpListener, site: Site, cluster: Arc<dyn Live>) -> Result<()> {
-    let terminals = terminal::PATHS.into_iter();
-    let router = terminals
-        .fold(Router::new(), |router, path| router.route(path, any(real_cluster::answer)))
-        .route("/hub/etcd", get(watch))
-        .with_state(cluster)
-        .merge(site.into_router_for(Backend::Etcd))
-        .layer(from_fn_with_state(Access::ThisMachine, access::check))
-        .layer(map_response(terminal::explain_status));
-    let service = router.into_make_service_with_connect_info::<Peer>();
-    axum::serve(ExplainingListener(listener), service)
-        .await
-        .context("The hub's server stopped with an error.")
+    let routes = terminal_routes(any(real_cluster::answer)).route("/hub/etcd", get(watch));
+    let router = routes.with_state(cluster).merge(site.into_router_for(Backend::Etcd));
+    run(listener, router, Access::ThisMachine).await
+}
+
+fn terminal_routes<S: Clone + Send + Sync + 'static>(handler: MethodRouter<S>) -> Router<S> {
+    terminal::PATHS.iter().fold(Router::new(), |router, path| router.route(path, handler.clone()))
+}
+
+async fn run(listener: TcpListener, router: Router, access: Access) -> Result<()> {
+    let service = router
+        .layer(from_fn_with_state(access, access::check))
+        .layer(map_response(terminal::explain_status))
+        .into_make_service_with_connect_info::<Peer>();
+    let server = axum::serve(ExplainingListener(listener), service);
+    server.await.context("The hub's server stopped with an error.")
 }
 
 /// Accepts the WebSocket of a page that shows a real cluster.
 async fn watch(State(cluster): State<Arc<dyn Live>>, upgrade: WebSocketUpgrade) -> Response {
-    upgrade.on_upgrade(|socket| {
-        real_cluster::talk(cluster, Connection::new(Transport::Socket(Box::new(socket))))
-    })
+    upgrade.on_upgrade(|socket| real_cluster::talk(cluster, Connection::of_socket(socket)))
 }
 
 /// The role that a page requests in its URL.
@@ -124,17 +117,15 @@ enum ConnectionRole {
 /// Accepts a page's WebSocket.
 async fn connect(
     State(hub): State<Hub>,
-    Path(whom): Path<ConnectionRole>,
+    Path(role): Path<ConnectionRole>,
     upgrade: WebSocketUpgrade,
 ) -> Response {
-    let most = match whom {
+    let max_bytes = match role {
         ConnectionRole::Page => LIMITS.host_message_bytes,
         ConnectionRole::Class => LIMITS.participant_message_bytes,
     };
-    let upgrade = upgrade.max_message_size(most).max_frame_size(most);
-    upgrade.on_upgrade(move |socket| {
-        hub.talk(whom, Connection::new(Transport::Socket(Box::new(socket))))
-    })
+    let upgrade = upgrade.max_message_size(max_bytes).max_frame_size(max_bytes);
+    upgrade.on_upgrade(move |socket| hub.talk(role, Connection::of_socket(socket)))
 }
 
 /// The parameter of a poll.
@@ -146,7 +137,7 @@ struct Poll {
 /// Answers a poll from a page that has no WebSocket.
 async fn poll(
     State(hub): State<Hub>,
-    Path(whom): Path<ConnectionRole>,
+    Path(role): Path<ConnectionRole>,
     Query(Poll { id }): Query<Poll>,
     body: Bytes,
 ) -> Response {
@@ -154,18 +145,18 @@ async fn poll(
         return StatusCode::BAD_REQUEST.into_response();
     }
     let begin = |polls| {
-        tokio::spawn(hub.clone().talk(whom, Connection::new(Transport::Polls(polls))));
+        tokio::spawn(hub.clone().talk(role, Connection::new(Transport::Polls(polls))));
     };
     hub.polling.answer(id, body, begin).await
 }
 
 impl Hub {
     /// Serves a page's connection until either side closes it.
-    async fn talk(self, whom: ConnectionRole, connection: Connection) {
+    async fn talk(self, role: ConnectionRole, connection: Connection) {
         let Ok(_place) = self.connections.try_acquire() else {
             return connection.refuse("too many pages are connected").await;
         };
-        match whom {
+        match role {
             ConnectionRole::Page => pages::talk(self.live_run.clone(), connection).await,
             ConnectionRole::Class => participants::talk(self.live_run.clone(), connection).await,
         }

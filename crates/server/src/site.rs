@@ -99,29 +99,29 @@ impl Site {
     }
 
     /// A router that serves the files compressed, with the backend's name in `index.html`.
-    pub(crate) fn into_router_for(self, behind: Backend) -> Router {
-        let mut index = self.index.replace(NO_HUB, &NO_HUB.replace("none", behind.name()));
+    pub(crate) fn into_router_for(self, backend: Backend) -> Router {
+        let mut index = self.index.replace(NO_HUB, &NO_HUB.replace("none", backend.name()));
         let mut private = Router::new();
         let modules = self.modules.map(|find| ("modules", modules_router(find)));
         let lab = self.lab.map(|lab| ("lab", lab.into_router()));
         // A module contains its source, which a class must not get.
-        for (name, routes) in modules.into_iter().chain(lab).filter(|_| behind == Backend::Hub) {
+        for (name, routes) in modules.into_iter().chain(lab).filter(|_| backend == Backend::Hub) {
             index = index.replacen("</head>", &format!("<meta name=\"kvorum-{name}\"></head>"), 1);
             private = private.merge(routes);
         }
         let index = get(move || async move { Html(index) });
         let router = self.others.route("/", index.clone()).route("/index.html", index);
-        router.layer(from_fn(say_how_long)).layer(CompressionLayer::new()).merge(private)
+        router.layer(from_fn(set_cache_control)).layer(CompressionLayer::new()).merge(private)
     }
 }
 
 /// Middleware that sets `Cache-Control`.
-async fn say_how_long(request: Request, next: Next) -> Response {
-    let is_for_ever = is_named_by_content(request.uri().path());
+async fn set_cache_control(request: Request, next: Next) -> Response {
+    let is_immutable = is_named_by_content(request.uri().path());
     let mut response = next.run(request).await;
     let is_there = response.status().is_success();
-    let long = if is_for_ever && is_there { "max-age=31536000, immutable" } else { "no-cache" };
-    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static(long));
+    let value = if is_immutable && is_there { "max-age=31536000, immutable" } else { "no-cache" };
+    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static(value));
     response
 }
 
@@ -166,14 +166,15 @@ mod tests {
         }
     }
 
-    /// Fetches a file with `way` as `Accept-Encoding`. Returns the headers and the decoded text.
-    async fn ask(address: SocketAddr, name: &str, way: &str) -> (HeaderMap, String) {
+    /// Fetches a file with `encoding` as `Accept-Encoding`. Returns the headers and the decoded text.
+    async fn ask(address: SocketAddr, name: &str, encoding: &str) -> (HeaderMap, String) {
         let client = reqwest::Client::builder().no_proxy().build().unwrap();
-        let request = client.get(format!("http://{address}/{name}")).header(ACCEPT_ENCODING, way);
+        let request =
+            client.get(format!("http://{address}/{name}")).header(ACCEPT_ENCODING, encoding);
         let answer = request.send().await.unwrap();
         let headers = answer.headers().clone();
         let mut bytes = answer.bytes().await.unwrap().to_vec();
-        if headers.get(CONTENT_ENCODING).is_some_and(|way| way == "gzip") {
+        if headers.get(CONTENT_ENCODING).is_some_and(|encoding| encoding == "gzip") {
             let packed = std::mem::take(&mut bytes);
             GzDecoder::new(&packed[..]).read_to_end(&mut bytes).unwrap();
         }
@@ -199,17 +200,18 @@ mod tests {
             let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
             let address = listener.local_addr().unwrap();
             tokio::spawn(async { axum::serve(listener, router).await });
-            for (name, said, kind, text) in [
+            for (name, caching, kind, text) in [
                 ("", "no-cache", "text/html; charset=utf-8", &*NO_HUB.replace("none", "here")),
                 (files[1].0, "max-age=31536000, immutable", "text/css", files[1].1),
                 ("gone-0123456789abcdef.css", "no-cache", "", ""),
             ] {
-                for way in ["gzip", "identity"] {
-                    let (headers, answer) = ask(address, name, way).await;
-                    assert_eq!(headers[CACHE_CONTROL], said, "{name} of the {from}");
+                for encoding in ["gzip", "identity"] {
+                    let (headers, answer) = ask(address, name, encoding).await;
+                    assert_eq!(headers[CACHE_CONTROL], caching, "{name} of the {from}");
                     assert_eq!(answer, text, "{name} of the {from}");
-                    let told = headers.get(CONTENT_TYPE).map_or("", |kind| kind.to_str().unwrap());
-                    assert_eq!(told, kind, "{name} of the {from}");
+                    let content_type =
+                        headers.get(CONTENT_TYPE).map_or("", |kind| kind.to_str().unwrap());
+                    assert_eq!(content_type, kind, "{name} of the {from}");
                 }
             }
         }

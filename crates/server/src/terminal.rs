@@ -49,15 +49,13 @@ pub(crate) async fn read(request: Request) -> Result<StoreRequest, CurlAnswer> {
     }
     let path = request.uri().path().trim_matches('/').to_string();
     if path == "set" && *request.method() == Method::HEAD {
-        return Err(CurlAnswer {
-            status: 405,
-            body: "HEAD changes nothing: use GET or POST".to_string(),
-        });
+        let body = "HEAD changes nothing: use GET or POST".to_string();
+        return Err(CurlAnswer { status: 405, body });
     }
     let query = request.uri().query().unwrap_or_default().to_string();
     let too_long = || {
-        let most = LIMITS.request_bytes;
-        CurlAnswer { status: 413, body: format!("a request can have at most {most} bytes") }
+        let max = LIMITS.request_bytes;
+        CurlAnswer { status: 413, body: format!("a request can have at most {max} bytes") }
     };
     if query.len() > LIMITS.request_bytes {
         return Err(too_long());

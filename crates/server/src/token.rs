@@ -1,8 +1,6 @@
 //! The host's token. Only a page that knows it can play the run of a class; all other pages are participants, who can
 //! send nothing but `FromParticipant`.
 
-use std::fmt::Write;
-
 use anyhow::{Result, anyhow};
 use subtle::ConstantTimeEq;
 
@@ -17,11 +15,7 @@ impl Token {
         getrandom::fill(&mut bits).map_err(|error| {
             anyhow!("This machine can't provide random numbers for the host's address: {error}")
         })?;
-        let mut digits = String::new();
-        for byte in bits {
-            write!(digits, "{byte:02x}")?;
-        }
-        Ok(Self(digits))
+        Ok(Self(format!("{:032x}", u128::from_be_bytes(bits))))
     }
 
     /// The secret digits. Use them only for the host's URL.

@@ -31,7 +31,7 @@ pub(super) enum Message {
     Join {
         page: oneshot::Sender<PageId>,
     },
-    Said {
+    FromPage {
         page: PageId,
         message: FromPage,
         to: ToPage,
@@ -47,7 +47,8 @@ pub(super) enum Message {
 #[derive(Clone)]
 pub(crate) struct Handle {
     pub(super) messages: Sender<Message>,
-    pub(super) broadcast: watch::Receiver<Broadcast>,
+    /// Clone it to follow the class.
+    pub(crate) broadcast: watch::Receiver<Broadcast>,
 }
 
 impl Handle {
@@ -55,7 +56,7 @@ impl Handle {
     /// timeout.
     pub(crate) async fn ask(&self, request: LiveRequest, by: Option<ParticipantId>) -> CurlAnswer {
         let (answer, answered) = oneshot::channel();
-        self.tell(Message::Ask { request, by, answer });
+        self.send(Message::Ask { request, by, answer });
         let gone = |_| CurlAnswer::unavailable("the cluster is no longer running".to_string());
         match timeout(LIMITS.patience, answered).await {
             Ok(answer) => answer.unwrap_or_else(gone),
@@ -70,17 +71,17 @@ impl Handle {
 
     /// Registers a page's connection. Returns `None` if the thread has ended.
     pub(crate) async fn join(&self) -> Option<PageId> {
-        let (page, drawn) = oneshot::channel();
-        self.tell(Message::Join { page });
-        drawn.await.ok()
+        let (page, id) = oneshot::channel();
+        self.send(Message::Join { page });
+        id.await.ok()
     }
 
-    pub(crate) fn said(&self, page: PageId, message: FromPage, to: ToPage) {
-        self.tell(Message::Said { page, message, to });
+    pub(crate) fn pass_on(&self, page: PageId, message: FromPage, to: ToPage) {
+        self.send(Message::FromPage { page, message, to });
     }
 
     pub(crate) fn left(&self, page: PageId) {
-        self.tell(Message::Left { page });
+        self.send(Message::Left { page });
     }
 
     /// Runs `act` on the class and returns its result; `None` if there is no class.
@@ -90,16 +91,11 @@ impl Handle {
     ) -> Option<T> {
         let (done, result) = oneshot::channel();
         // The caller may have stopped waiting.
-        self.tell(Message::Class(Box::new(move |class| drop(done.send(act(class))))));
+        self.send(Message::Class(Box::new(move |class| drop(done.send(act(class))))));
         result.await.ok()
     }
 
-    /// Subscribes to the class's broadcast.
-    pub(crate) fn broadcast(&self) -> watch::Receiver<Broadcast> {
-        self.broadcast.clone()
-    }
-
-    fn tell(&self, message: Message) {
+    fn send(&self, message: Message) {
         // If the thread has ended, the message's reply channel is dropped, which wakes the caller.
         let _ = self.messages.send(message);
     }

@@ -56,10 +56,10 @@ impl Handle {
     /// Starts the live run's thread, with a new cluster. With a class, only a page that has the token may play the run.
     pub(crate) fn start(class: Option<(Class, Token)>, lab: Option<ServedLab>) -> Result<Self> {
         let (messages, receiver) = channel();
-        let (telling, broadcast) = watch::channel(Broadcast::default());
+        let (sender, broadcast) = watch::channel(Broadcast::default());
         platform::thread_builder()
             .name("live run".to_string())
-            .spawn(move || LiveRun::new(class, lab.map(FollowedLab::new), telling).play(&receiver))
+            .spawn(move || LiveRun::new(class, lab.map(FollowedLab::new), sender).play(&receiver))
             .context("The cluster's thread can't be started.")?;
         Ok(Self { messages, broadcast })
     }
@@ -69,12 +69,12 @@ impl Handle {
 struct PendingRequest {
     answer: oneshot::Sender<CurlAnswer>,
     /// The page that the request was forwarded to, and the request. `None` if the hub's own cluster handles it.
-    passed_on: Option<(PageId, LiveRequest)>,
+    forwarded: Option<(PageId, LiveRequest)>,
 }
 
 impl PendingRequest {
-    fn is_passed_to(&self, page: PageId) -> bool {
-        self.passed_on.as_ref().is_some_and(|(asked, _)| *asked == page)
+    fn is_forwarded_to(&self, page: PageId) -> bool {
+        self.forwarded.as_ref().is_some_and(|(asked, _)| *asked == page)
     }
 }
 
@@ -98,9 +98,9 @@ struct LiveRun {
     /// Whether the class has changed since the host was last updated.
     is_class_new: bool,
     broadcast: watch::Sender<Broadcast>,
-    /// Produces the class's updates while the hub plays. `told_at` is the time of the last update.
-    teller: UpdateTracker,
-    told_at: Instant,
+    /// Produces the class's updates while the hub plays. `broadcast_at` is the time of the last update.
+    tracker: UpdateTracker,
+    broadcast_at: Instant,
     /// Until when the hub's own cluster plays.
     awake_until: Instant,
     /// Where a browser has saved the run, if one has.
@@ -132,8 +132,8 @@ impl LiveRun {
             class,
             is_class_new: true,
             broadcast,
-            teller: UpdateTracker::new(Extent::Branch),
-            told_at: Instant::now(),
+            tracker: UpdateTracker::new(Extent::Branch),
+            broadcast_at: Instant::now(),
             awake_until: Instant::now() + IDLE_TIMEOUT,
             kept_as: None,
             speed: Speed::Automatic,
@@ -155,7 +155,7 @@ impl LiveRun {
                 Err(RecvTimeoutError::Disconnected) => return,
             }
             if last.elapsed() >= TICK {
-                self.pass(std::mem::replace(&mut last, Instant::now()).elapsed());
+                self.advance(std::mem::replace(&mut last, Instant::now()).elapsed());
                 self.update_class();
             }
         }
@@ -189,7 +189,7 @@ impl LiveRun {
                 // The page may have disconnected.
                 let _ = page.send(PageId(self.last_page));
             }
-            Message::Said { page, message, to } => self.handle_page_message(page, message, to),
+            Message::FromPage { page, message, to } => self.handle_page_message(page, message, to),
             Message::Left { page } => {
                 if self.run_of(page).is_some() {
                     self.take_run_back();
@@ -204,7 +204,7 @@ impl LiveRun {
     }
 
     /// Lets real time pass in the hub's own cluster.
-    fn pass(&mut self, real: RealTime) {
+    fn advance(&mut self, real: RealTime) {
         if self.has_open_question() {
             return;
         }
@@ -224,12 +224,12 @@ impl LiveRun {
     /// Broadcasts the progress of the hub's run, and any change of the class.
     fn update_class(&mut self) {
         let Some((class, _)) = &self.class else { return };
-        if self.told_at.elapsed() < BROADCAST_INTERVAL {
+        if self.broadcast_at.elapsed() < BROADCAST_INTERVAL {
             return;
         }
-        self.told_at = Instant::now();
+        self.broadcast_at = Instant::now();
         if let Player::Hub(playground) = &self.player
-            && let Some(news) = self.teller.news(playground)
+            && let Some(news) = self.tracker.news(playground)
         {
             self.broadcast.send_modify(|now| now.show(news));
         }
@@ -239,9 +239,9 @@ impl LiveRun {
             if class.is_over() {
                 self.broadcast.send_modify(Broadcast::end);
             }
-            let knows = |to: &ToPage| to.try_send(FromHub::Class(class.host_view())).is_ok();
+            let is_sent = |to: &ToPage| to.try_send(FromHub::Class(class.host_view())).is_ok();
             // If the host's queue is full, try again next time.
-            self.is_class_new = matches!(&self.player, Player::Page { to, .. } if !knows(to));
+            self.is_class_new = matches!(&self.player, Player::Page { to, .. } if !is_sent(to));
         }
     }
 
@@ -269,8 +269,8 @@ impl LiveRun {
         let ticket = self.last_ticket;
         if let Player::Page { page, to, .. } = &self.player {
             if to.try_send(request.to_host(ticket)).is_ok() {
-                let passed_on = Some((*page, request));
-                self.waiting.insert(ticket, PendingRequest { answer, passed_on });
+                let forwarded = Some((*page, request));
+                self.waiting.insert(ticket, PendingRequest { answer, forwarded });
                 return;
             }
             // The host's queue is closed or full: take the run back.
@@ -295,7 +295,7 @@ impl LiveRun {
             Some(at_once) => drop(answer.send(at_once)),
             None => {
                 (self.is_used, self.left_at) = (true, None);
-                self.waiting.insert(ticket, PendingRequest { answer, passed_on: None });
+                self.waiting.insert(ticket, PendingRequest { answer, forwarded: None });
             }
         }
     }
@@ -309,8 +309,8 @@ impl LiveRun {
     }
 
     /// Removes and returns the request with this ticket, if it was forwarded to `page`.
-    fn take_asked(&mut self, page: PageId, ticket: u64) -> Option<PendingRequest> {
-        self.waiting.get(&ticket)?.is_passed_to(page).then(|| self.waiting.remove(&ticket))?
+    fn take_forwarded(&mut self, page: PageId, ticket: u64) -> Option<PendingRequest> {
+        self.waiting.get(&ticket)?.is_forwarded_to(page).then(|| self.waiting.remove(&ticket))?
     }
 
     /// Handles a page's message. A former host may still answer its open requests; only the current host may change the
@@ -327,36 +327,32 @@ impl LiveRun {
                 }
             }
             FromPage::Answer { ticket, status, body } => {
-                if let Some(waiting) = self.take_asked(page, ticket) {
+                if let Some(waiting) = self.take_forwarded(page, ticket) {
                     let _ = waiting.answer.send(CurlAnswer { status, body });
                 }
             }
             FromPage::Declined { ticket } => {
-                if let Some(waiting) = self.take_asked(page, ticket)
-                    && let Some((_, request)) = waiting.passed_on
+                if let Some(waiting) = self.take_forwarded(page, ticket)
+                    && let Some((_, request)) = waiting.forwarded
                 {
                     self.ask(request, waiting.answer);
                 }
             }
-            FromPage::Shows(news) => self.shows(page, news),
-            FromPage::KeptAs(kept_as) if self.run_of(page).is_some() => self.kept_as = kept_as,
-            FromPage::Look(look)
-                if self.run_of(page).is_some() && look.len() <= LIMITS.look_bytes =>
-            {
-                self.broadcast.send_modify(|now| now.look(look));
-            }
-            FromPage::Class(command) if self.run_of(page).is_some() => {
+            FromPage::Shows(news) => self.handle_update(page, news),
+            _ if self.run_of(page).is_none() => {}
+            FromPage::KeptAs(kept_as) => self.kept_as = kept_as,
+            FromPage::Look(look) if look.len() > LIMITS.look_bytes => {}
+            FromPage::Look(look) => self.broadcast.send_modify(|now| now.look(look)),
+            FromPage::Class(command) => {
                 self.class.iter_mut().for_each(|(class, _)| class.apply_command(command.clone()));
                 self.is_class_new = true;
             }
-            FromPage::KeptAs(_) | FromPage::Look(_) | FromPage::Class(_) => {}
-            FromPage::Leave if self.run_of(page).is_some() => self.take_run_back(),
-            FromPage::Leave => {}
+            FromPage::Leave => self.take_run_back(),
         }
     }
 
     /// Applies an update of the run, if this page is the host.
-    fn shows(&mut self, page: PageId, news: RunUpdate) {
+    fn handle_update(&mut self, page: PageId, news: RunUpdate) {
         let has_class = self.class.is_some();
         let Some(run) = self.run_of(page) else { return };
         if let Err(why) = news.note_in(run) {
@@ -420,13 +416,13 @@ impl LiveRun {
             // Clear the host's view.
             self.broadcast.send_modify(|now| now.look(Vec::new()));
         }
-        self.teller.begin_anew();
+        self.tracker.begin_anew();
         self.awake_until = Instant::now() + IDLE_TIMEOUT;
     }
 
     /// Fails the open requests of a page that has disconnected.
     fn end_requests_to(&mut self, page: PageId) {
-        let lost = self.waiting.iter().filter(|(_, waiting)| waiting.is_passed_to(page));
+        let lost = self.waiting.iter().filter(|(_, waiting)| waiting.is_forwarded_to(page));
         for ticket in lost.map(|(ticket, _)| *ticket).collect::<Vec<_>>() {
             let body = "the page that ran the cluster was closed before it answered: a write may or may not have \
             happened";
