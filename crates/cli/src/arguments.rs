@@ -1,21 +1,19 @@
 //! The CLI's commands, with their `--help` texts.
 
+use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{CommandFactory, Parser, Subcommand};
 use clap_complete::Shell;
-use kvorum_process::nodes::Program;
 use kvorum_process::platform;
-use kvorum_sim::program::module::Part;
 
 use super::isolation::isolate;
-use super::real::{SaveTarget, etcd, nodes};
-use super::serve::{self, run_blocking, with_parent};
+use super::real::nodes;
 use super::{
-    BinaryName, EXIT_ERROR, bench, export, grade, help, import, lab, replay, run, search, storm,
-    swarm, test, watch,
+    BinaryName, CommandResult, bench, exit_code, export, grade, help, import, replay, run, search,
+    serve, swarm, test,
 };
 
 const STATUSES: &str = "Exit status: 0 on success, 1 if a script, run or answer failed its checks, 2 if the command \
@@ -35,11 +33,8 @@ const STATUSES: &str = "Exit status: 0 on success, 1 if a script, run or answer 
 pub(super) struct Kvorum {
     #[command(subcommand)]
     command: Option<Command>,
-    /// The port of the page
-    #[arg(long, default_value_t = 8080)]
-    port: u16,
     #[command(flatten)]
-    options: serve::Options,
+    page: serve::PageArgs,
 }
 
 /// Kvorum without a browser.
@@ -73,11 +68,8 @@ Exit status: 0 if the test passed, 1 if a property broke, 2 if it is inconclusiv
     Open {
         /// A saved run, a trace, a script, a link, or a file that contains a link
         run: String,
-        /// The port of the page
-        #[arg(long, default_value_t = 8080)]
-        port: u16,
         #[command(flatten)]
-        options: serve::Options,
+        page: serve::PageArgs,
     },
     /// Lead a class: students on this network follow your page and use your cluster
     #[command(after_help = "Examples:
@@ -98,25 +90,7 @@ Exit status: 0 if the test passed, 1 if a property broke, 2 if it is inconclusiv
   kvorum etcd --endpoints http://etcd1:2379,http://etcd2:2379,http://etcd3:2379
 
 Etcd itself is the one on the PATH, or the program that the variable ETCD names.")]
-    Etcd {
-        /// The number of nodes in a new cluster
-        #[arg(default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=9))]
-        members: u32,
-        #[command(flatten)]
-        manner: etcd::EtcdArgs,
-        /// The folder for the cluster's data; by default, kvorum/etcd below ~/.local/share
-        #[arg(long, value_name = "FOLDER")]
-        data: Option<PathBuf>,
-        /// The port of the page
-        #[arg(long, default_value_t = 8080)]
-        port: u16,
-        #[command(flatten)]
-        options: serve::Options,
-        #[command(flatten)]
-        storm: storm::StormArgs,
-        #[command(flatten)]
-        existing: etcd::EndpointArgs,
-    },
+    Etcd(serve::EtcdCommand),
     /// Run your own program as a cluster, and show its nodes and their messages on the page
     ///
     /// The program is started once for each node, and speaks Maelstrom's protocol on stdin and stdout. The variable KVORUM_DATA
@@ -130,28 +104,9 @@ Etcd itself is the one on the PATH, or the program that the variable ETCD names.
   kvorum nodes python3 raft.py --storm 60s
   kvorum nodes 6.5840/src --part 3B
   kvorum nodes -- ./my-raft --data here     # all after -- is for the program")]
-    Nodes {
-        /// The program and its arguments, a folder of Go, or a saved Go module
-        #[arg(required = true, value_name = "PROGRAM")]
-        command: Vec<String>,
-        /// For a lab in Go: run it as this part, A, B, C or D; by default the last that is begun
-        #[arg(long, value_parser = lab::read_part)]
-        part: Option<Part>,
-        #[command(flatten)]
-        setup: nodes::ProcessArgs,
-        /// Keep the nodes' folders here, also for the next start; by default they are temporary
-        #[arg(long, value_name = "FOLDER")]
-        data: Option<PathBuf>,
-        /// The port of the page
-        #[arg(long, default_value_t = 8080)]
-        port: u16,
-        #[command(flatten)]
-        options: serve::Options,
-        #[command(flatten)]
-        storm: storm::StormArgs,
-    },
+    Nodes(serve::NodesCommand),
     #[command(flatten)]
-    Judging(HeadlessCommand),
+    Headless(HeadlessCommand),
     /// Print completions for a shell
     #[command(after_help = "Examples:
   kvorum completions bash > ~/.local/share/bash-completion/completions/kvorum
@@ -171,37 +126,7 @@ enum HeadlessCommand {
   kvorum run --on \"python3 raft.py\" story.kvorum
   kvorum run --on \"python3 raft.py\" --simulated story.kvorum
   kvorum run --on \"python3 raft.py\" --storm 60s")]
-    Run {
-        /// The scripts
-        #[arg(required_unless_present = "storm")]
-        files: Vec<PathBuf>,
-        /// A program in JavaScript that the nodes run instead of Raft, in every cluster of the scripts
-        #[arg(long, value_name = "FILE", conflicts_with = "on")]
-        program: Option<PathBuf>,
-        /// Where to run them: `kvorum` for a simulated cluster (the default), `etcd` for real etcd processes, or the command
-        /// of a program that speaks Maelstrom's protocol
-        #[arg(long, value_name = "ENGINE")]
-        on: Option<String>,
-        /// Run the program of `--on` in simulated time; it must ask for ticks
-        #[arg(long, requires = "on", conflicts_with_all = ["nodes", "node_count", "latency", "patience"])]
-        simulated: bool,
-        #[command(flatten)]
-        setup: nodes::ProcessArgs,
-        /// Print one JSON object per script, or for the storm, instead of text
-        #[arg(long)]
-        json: bool,
-        /// Print more details
-        #[arg(long, conflicts_with = "on")]
-        details: bool,
-        /// Print a link to the end of each script's run, even if the script fails
-        #[arg(long, conflicts_with = "on")]
-        link: bool,
-        /// Save the run of a single script, or a storm, in a file that the page can open
-        #[arg(long, value_name = "FILE")]
-        save: Option<PathBuf>,
-        #[command(flatten)]
-        storm: storm::StormArgs,
-    },
+    Run(run::RunArgs),
     /// Replay a saved run, a link or a trace, and check it
     ///
     /// Stops at the instant at which the run was saved. Prints the state of the nodes, the digest and the verdict on each property; for a trace, also the facts that
@@ -231,7 +156,7 @@ enum HeadlessCommand {
         /// `text` or `csv` for the events, `jepsen` for the clients' history, `shiviz` for the messages, `storyboard` for
         /// pictures of the key instants; `stage`, `logs`, `space-time`, `clients`, `charts`, `states` or `branches` for a
         /// picture of that view at the last instant
-        #[arg(value_parser = export::form)]
+        #[arg(value_parser = export::read_format)]
         format: export::ExportFormat,
         /// A link from the page, a file that contains one, a run saved by the page, a script, or a trace
         run: String,
@@ -272,9 +197,9 @@ enum HeadlessCommand {
   kvorum swarm --on \"python3 raft.py\" --shrink --save found.trace")]
     Swarm {
         #[command(flatten)]
-        asked: swarm::SearchArgs,
+        args: swarm::SearchArgs,
         #[command(flatten)]
-        order: swarm::FindingArgs,
+        output: swarm::FindingArgs,
     },
     /// Measure how fast this machine simulates a cluster
     #[command(after_help = "Examples:
@@ -288,7 +213,7 @@ enum HeadlessCommand {
 
 impl Kvorum {
     /// Parses the command line. The flags of `kvorum nodes` and `kvorum test` may follow the program's own arguments.
-    pub(super) fn typed() -> Self {
+    pub(super) fn from_command_line() -> Self {
         let mut words: Vec<_> = std::env::args_os().collect();
         if let Some(name) = words.get(1).filter(|word| *word == "nodes" || *word == "test")
             && let Some(command) = Self::command().find_subcommand(name)
@@ -300,63 +225,22 @@ impl Kvorum {
     }
 
     pub(super) fn carry_out(self, inside: &'static [u8]) -> ExitCode {
-        let Self { command, port, options } = self;
-        match command {
-            None => {
-                run_blocking(with_parent(options.with_parent, serve::own(port, &options, inside)))
-            }
+        match self.command {
+            None => self.page.options.run(serve::own(&self.page, inside)),
             Some(Command::Test(args)) => test::test(&args),
-            Some(Command::Open { run, port, options }) => {
-                let work = serve::saved_run(port, &run, &options, inside);
-                isolate(1, || run_blocking(with_parent(options.with_parent, work)))
-                    .unwrap_or_else(|why| refuse(&why))
+            Some(Command::Open { run, page }) => {
+                exit_code(isolate(1, || page.options.run(serve::saved_run(&run, &page, inside))))
             }
-            Some(Command::Class { listen, options }) => run_blocking(with_parent(
-                options.with_parent,
-                serve::class(listen, &options, inside),
-            )),
-            Some(Command::Etcd { members, manner, data, port, options, storm, existing }) => {
-                let work = async {
-                    if !existing.endpoints.is_empty() {
-                        return serve::endpoints(port, &existing, &options, inside).await;
-                    }
-                    platform::check_processes()?;
-                    let data = data.map_or_else(etcd::usual_data, Ok)?;
-                    let program = etcd::program()?;
-                    let order = etcd::EtcdConfig {
-                        program,
-                        data,
-                        members,
-                        manner: manner.for_storm(&storm),
-                    };
-                    serve::etcd(port, &order, &storm, &options, inside).await
-                };
-                run_blocking(with_parent(options.with_parent, work))
+            Some(Command::Class { listen, options }) => {
+                options.run(serve::class(listen, &options, inside))
             }
-            Some(Command::Nodes { command, part, setup, data, port, options, storm }) => {
-                let work = async {
-                    if let Some(target) = lab::target(&command) {
-                        watch::check_flags(&setup, data.is_some(), &storm)?;
-                        let lab = (target, part, setup.nodes);
-                        return serve::lab(port, lab, &options, inside).await;
-                    }
-                    lab::refuse_part(&command, part)?;
-                    platform::check_processes()?;
-                    let order = (&Program::new(&command)?, &setup, data.as_deref());
-                    serve::nodes(port, order, &storm, &options, inside).await
-                };
-                run_blocking(with_parent(options.with_parent, work))
-            }
+            Some(Command::Etcd(args)) => args.page.options.run(serve::etcd(&args, inside)),
+            Some(Command::Nodes(args)) => args.page.options.run(serve::nodes(&args, inside)),
             Some(Command::Completions { shell }) => {
-                clap_complete::generate(
-                    shell,
-                    &mut Self::command(),
-                    "kvorum",
-                    &mut std::io::stdout(),
-                );
+                clap_complete::generate(shell, &mut Self::command(), "kvorum", &mut io::stdout());
                 ExitCode::SUCCESS
             }
-            Some(Command::Judging(command)) => command.carry_out(BinaryName::Kvorum),
+            Some(Command::Headless(command)) => command.carry_out(BinaryName::Kvorum),
         }
     }
 }
@@ -370,8 +254,8 @@ impl Headless {
 impl HeadlessCommand {
     fn starts_processes(&self) -> bool {
         let engine = match self {
-            Self::Run { on, .. } => on.as_deref(),
-            Self::Swarm { asked, .. } => asked.on.as_deref(),
+            Self::Run(args) => args.on.as_deref(),
+            Self::Swarm { args, .. } => args.on.as_deref(),
             _ => None,
         };
         engine.is_some_and(|engine| engine != "kvorum")
@@ -382,73 +266,36 @@ impl HeadlessCommand {
     fn javascript_threads(&self) -> Option<usize> {
         match self {
             _ if self.starts_processes() => None,
-            Self::Run { .. } | Self::Replay { .. } | Self::Export { .. } | Self::Trace { .. } => {
+            Self::Run(_) | Self::Replay { .. } | Self::Export { .. } | Self::Trace { .. } => {
                 Some(1)
             }
-            Self::Swarm { asked, .. } if asked.program.is_some() => Some(search::threads()),
+            Self::Swarm { args, .. } if args.program.is_some() => Some(search::threads()),
             Self::Swarm { .. } | Self::Import(_) | Self::Grade(_) | Self::Bench { .. } => None,
         }
     }
 
     fn carry_out(self, name: BinaryName) -> ExitCode {
-        let Some(threads) = self.javascript_threads() else { return self.carry_out_here(name) };
-        isolate(threads, || self.carry_out_here(name)).unwrap_or_else(|why| refuse(&why))
+        exit_code(match self.javascript_threads() {
+            Some(threads) => isolate(threads, || exit_code(self.carry_out_here(name))),
+            None => self.carry_out_here(name),
+        })
     }
 
-    fn carry_out_here(self, name: BinaryName) -> ExitCode {
-        if self.starts_processes()
-            && let Err(error) = platform::check_processes()
-        {
-            return refuse(&format!("error: {error}"));
+    fn carry_out_here(self, name: BinaryName) -> CommandResult {
+        if self.starts_processes() {
+            platform::check_processes().map_err(|error| format!("error: {error}"))?;
         }
         match self {
-            Self::Run { simulated: true, storm, .. } if storm.is_given() => {
-                refuse("For storms in simulated time, use: kvorum swarm --on PROGRAM")
-            }
-            Self::Run { files, storm, .. } if storm.is_given() && !files.is_empty() => refuse(
-                "Scripts cannot be used with --storm. Name the program with --on, in quotes if it has arguments: kvorum run --on \"go run .\" --storm 60s",
-            ),
-            Self::Run { files, save: Some(_), .. } if files.len() > 1 => {
-                refuse("--save works with only one script.")
-            }
-            Self::Run { on: Some(_), json: true, storm, .. } if !storm.is_given() => {
-                refuse("--json cannot be used with --on, except for a storm.")
-            }
-            Self::Run { files, on, simulated: true, setup, save, .. } => run::run(
-                &files,
-                &run::RunOptions { on, mapping: setup.mapping, save, ..Default::default() },
-            ),
-            Self::Run { on, setup, save, storm, json, .. } if storm.is_given() => {
-                run_blocking(storm::run(on.as_deref(), &setup, &storm, save.as_deref(), json))
-            }
-            Self::Run { files, on: Some(on), setup, save, .. } if on != "kvorum" => {
-                let save = save.as_deref().map_or(SaveTarget::Nowhere, SaveTarget::File);
-                match on.as_str() {
-                    "etcd" => run_blocking(etcd::run(&setup, &files, save)),
-                    command => run_blocking(nodes::run(command, &setup, &files, save)),
-                }
-            }
-            Self::Run { setup, .. } if setup.is_given() => refuse(
-                "--nodes, --latency, --patience and --mapping are for processes: name them with --on.",
-            ),
-            Self::Run { files, program, json, details, link, save, .. } => run::run(
-                &files,
-                &run::RunOptions { program, json, details, link, save, ..Default::default() },
-            ),
+            Self::Run(args) => run::run(&args),
             Self::Replay { run, end, json } => replay::replay(&run, end, json),
             Self::Export { format, run, end, into } => {
                 export::export(format, &run, end, into.as_deref())
             }
-            Self::Import(order) => import::import(&order),
+            Self::Import(args) => import::import(&args),
             Self::Grade(arguments) => grade::grade(&arguments),
             Self::Trace { file } => run::trace(&file),
-            Self::Swarm { asked, order } => swarm::swarm(&asked, order, name),
-            Self::Bench { json } => bench::bench(json),
+            Self::Swarm { args, output } => swarm::swarm(&args, output, name),
+            Self::Bench { json } => Ok(bench::bench(json)),
         }
     }
-}
-
-fn refuse(why: &str) -> ExitCode {
-    eprintln!("{why}");
-    ExitCode::from(EXIT_ERROR)
 }

@@ -9,6 +9,7 @@ use kvorum_process::platform;
 use kvorum_render::drawing::picture::{Picture, PictureOptions};
 use kvorum_render::drawing::storyboard::storyboard;
 
+use super::CommandResult;
 use super::output::print;
 use super::replay::{OpenedRun, difference, open};
 
@@ -21,7 +22,7 @@ pub(super) enum ExportFormat {
     Picture(Picture),
 }
 
-pub(super) fn form(name: &str) -> Result<ExportFormat, String> {
+pub(super) fn read_format(name: &str) -> Result<ExportFormat, String> {
     let format =
         Format::ALL.into_iter().find(|format| format.name() == name).map(ExportFormat::Text);
     let picture = Picture::ALL.into_iter().find(|picture| picture.name() == name);
@@ -32,35 +33,28 @@ pub(super) fn form(name: &str) -> Result<ExportFormat, String> {
     })
 }
 
-/// Plays the run and prints it, or writes it into a folder. Exits with 2 on failure.
-pub(super) fn export(form: ExportFormat, run: &str, end: bool, into: Option<&Path>) -> ExitCode {
-    let text = open(run, end).and_then(|played| match played {
+/// Plays the run and prints it, or writes it into a folder.
+pub(super) fn export(
+    form: ExportFormat,
+    run: &str,
+    end: bool,
+    into: Option<&Path>,
+) -> CommandResult {
+    let text = match open(run, end)? {
         OpenedRun::Run(playground) => {
-            difference(&playground).into_iter().for_each(|told| eprintln!("{told}"));
-            write(form, &*playground)
+            difference(&playground).iter().for_each(|warning| eprintln!("{warning}"));
+            write(form, &*playground)?
         }
-        OpenedRun::Trace(observation) => write(form, &*observation),
-    });
-    let written = text.and_then(|text| match into {
-        Some(folder) => {
-            let told = |error| {
-                let folder = folder.display();
-                format!("{folder} can't be written to: {error}. Choose another folder for --into.")
-            };
-            save(form, &text, folder).map_err(told)
-        }
-        None => {
-            print(format_args!("{text}"));
-            Ok(())
-        }
-    });
-    match written {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(why) => {
-            eprintln!("{why}");
-            ExitCode::from(2)
-        }
+        OpenedRun::Trace(observation) => write(form, &*observation)?,
+    };
+    match into {
+        Some(folder) => save(form, &text, folder).map_err(|error| {
+            let folder = folder.display();
+            format!("{folder} can't be written to: {error}. Choose another folder for --into.")
+        })?,
+        None => print(format_args!("{text}")),
     }
+    Ok(ExitCode::SUCCESS)
 }
 
 /// Writes an export as one or more files, and prints their names.

@@ -30,18 +30,27 @@ pub(super) fn read(file: &Path) -> Result<String, String> {
     }
 }
 
+/// Reads a text file and parses it. The error names the file.
+pub(super) fn parse<T, E: Display>(
+    file: &Path,
+    parse: impl FnOnce(&str) -> Result<T, E>,
+) -> Result<T, String> {
+    let parsed = read(file).and_then(|text| parse(&text).map_err(|why| why.to_string()));
+    parsed.map_err(|why| format!("{}: {why}", file.display()))
+}
+
 /// The program in a file, for nodes to run instead of Raft. The error names the file and the line.
 pub(super) fn program(file: &Path) -> Result<Source, String> {
-    let failed = |why: &dyn Display| format!("{}: {why}", file.display());
-    let text = read(file).map_err(|why| failed(&why))?;
-    if text.trim().is_empty() {
-        return Err(failed(&"this file is empty"));
-    }
-    let source = Source::new(text);
-    match engine().map(|engine| engine.check(&source)) {
-        Some(Err(failure)) => Err(failed(&failure)),
-        _ => Ok(source),
-    }
+    parse(file, |text| {
+        if text.trim().is_empty() {
+            return Err("this file is empty".to_string());
+        }
+        let source = Source::new(text.to_string());
+        match engine().map(|engine| engine.check(&source)) {
+            Some(Err(failure)) => Err(failure.to_string()),
+            _ => Ok(source),
+        }
+    })
 }
 
 /// Checks the path of `--save` before a test, since a failure after it would lose the recording.

@@ -44,7 +44,7 @@ struct HubEtcdArgs {
     #[arg(long, default_value_t = 3)]
     members: u32,
     #[command(flatten)]
-    manner: etcd::EtcdArgs,
+    settings: etcd::EtcdArgs,
     /// Run these scripts, each on a new cluster, instead of serving a page
     #[arg(long, value_name = "FILE", num_args = 1.., requires = "etcd")]
     run: Vec<PathBuf>,
@@ -54,20 +54,22 @@ struct HubEtcdArgs {
 }
 
 impl Arguments {
-    pub(super) async fn carry_out(self, inside: &'static [u8]) -> Result<ExitCode> {
-        serve::with_parent(self.with_parent, self.work(inside)).await
+    pub(super) fn carry_out(self, inside: &[u8]) -> ExitCode {
+        serve::run_with_parent(self.with_parent, self.work(inside))
     }
 
-    async fn work(&self, inside: &'static [u8]) -> Result<ExitCode> {
+    async fn work(&self, inside: &[u8]) -> Result<ExitCode> {
         if self.etcd.is_some() {
             platform::check_processes()?;
         }
-        let order = self.etcd.as_ref().map(|program| self.of_etcd.order(program.clone()));
-        if let Some(order) = &order
+        let HubEtcdArgs { members, settings, ref data, .. } = self.of_etcd;
+        let config = |program| etcd::EtcdConfig { program, data: data.clone(), members, settings };
+        let config = self.etcd.clone().map(config);
+        if let Some(config) = &config
             && !self.of_etcd.run.is_empty()
         {
             let save = self.of_etcd.save.as_deref().map_or(SaveTarget::Nowhere, SaveTarget::Folder);
-            return etcd::run_scripts(order, &self.of_etcd.run, save).await;
+            return etcd::run_scripts(config, &self.of_etcd.run, save).await;
         }
         let address = self.listen.unwrap_or(match self.class {
             None => (Ipv4Addr::LOCALHOST, 8081).into(),
@@ -75,9 +77,9 @@ impl Arguments {
         });
         let other = SocketAddr::new(address.ip(), serve::other_than(address.port()));
         let listener = serve::listen(address, &format!("--listen {other}")).await?;
-        if let Some(order) = &order {
+        if let Some(config) = &config {
             let site = serve::site(self.of_etcd.page.as_deref(), inside)?;
-            let cluster = etcd::started(order, &listener).await?;
+            let cluster = etcd::started(config, &listener).await?;
             kvorum_server::serve_live(listener, site, cluster).await?;
         } else if let Some(page) = &self.class {
             let site = serve::site(page.as_deref(), inside)?;
@@ -88,16 +90,5 @@ impl Arguments {
             kvorum_server::serve(listener, Audience::Terminals).await?;
         }
         Ok(ExitCode::SUCCESS)
-    }
-}
-
-impl HubEtcdArgs {
-    fn order(&self, program: PathBuf) -> etcd::EtcdConfig {
-        etcd::EtcdConfig {
-            program,
-            data: self.data.clone(),
-            members: self.members,
-            manner: self.manner,
-        }
     }
 }

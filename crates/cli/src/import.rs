@@ -3,7 +3,6 @@
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
 
 use clap::Args;
 use kvorum_sim::counts::{counted, grouped};
@@ -13,9 +12,10 @@ use kvorum_trace::readers::{
 use kvorum_trace::trace::MAX_TRACE_BYTES;
 use kvorum_trace::{Dialect, Observation, readers, trace};
 
+use super::judgments::exit_status;
 use super::output::{print, say};
 use super::replay::Report;
-use super::{EXIT_ERROR, files};
+use super::{CommandResult, files};
 
 /// The most bytes of all files together. An import needs up to ten times as much memory.
 const MAX_BYTES: u64 = 512 << 20;
@@ -47,24 +47,12 @@ pub(super) struct ImportArgs {
 }
 
 /// Saves the trace and prints a summary. The exit status reflects the judges' verdicts.
-pub(super) fn import(order: &ImportArgs) -> ExitCode {
-    match carry_out(order) {
-        Ok(true) => ExitCode::SUCCESS,
-        Ok(false) => ExitCode::FAILURE,
-        Err(why) => {
-            eprintln!("{why}");
-            ExitCode::from(EXIT_ERROR)
-        }
-    }
-}
-
-/// Returns whether no property is broken.
-fn carry_out(order: &ImportArgs) -> Result<bool, String> {
-    let patterns = order.patterns.as_deref().map(|file| parsed(file, Patterns::parse));
-    let dialect = order.mapping.as_deref().map(|file| parsed(file, Dialect::read));
+pub(super) fn import(args: &ImportArgs) -> CommandResult {
+    let patterns = args.patterns.as_deref().map(|file| parsed(file, Patterns::parse));
+    let dialect = args.mapping.as_deref().map(|file| parsed(file, Dialect::read));
     let (patterns, dialect) = (patterns.transpose()?, dialect.transpose()?.unwrap_or_default());
-    let mut inputs = order.files.iter().chain(&order.patterns).chain(&order.mapping);
-    let target = order.save.canonicalize().ok();
+    let mut inputs = args.files.iter().chain(&args.patterns).chain(&args.mapping);
+    let target = args.save.canonicalize().ok();
     if let Some(file) = inputs.find(|file| target.is_some() && file.canonicalize().ok() == target) {
         let file = file.display();
         return Err(format!(
@@ -72,20 +60,20 @@ fn carry_out(order: &ImportArgs) -> Result<bool, String> {
         ));
     }
     check_size(
-        order.files.iter().filter_map(|file| fs::metadata(file).ok()).map(|it| it.len()).sum(),
+        args.files.iter().filter_map(|file| fs::metadata(file).ok()).map(|it| it.len()).sum(),
     )?;
     let read = |file: &PathBuf| Ok((file.display().to_string(), text_of(file)?));
-    let texts = order.files.iter().map(read).collect::<Result<Vec<_>, String>>()?;
+    let texts = args.files.iter().map(read).collect::<Result<Vec<_>, String>>()?;
     // A pipe has no size before it is read.
     check_size(texts.iter().map(|(_, text)| text.len() as u64).sum())?;
     let logs: Vec<_> = texts.iter().map(|(name, text)| LogFile { name, text }).collect();
     let import =
-        readers::import_with_omissions(&logs, &Options { patterns, dialect, run: order.run });
-    let (mut import, omissions) = import.map_err(|why| explain(&why, order, &logs))?;
+        readers::import_with_omissions(&logs, &Options { patterns, dialect, run: args.run });
+    let (mut import, omissions) = import.map_err(|why| explain(&why, args, &logs))?;
     import.notes.extend(omissions.lacks_fractions.then(|| WHOLE_SECONDS.to_string()));
     let summary = summary(&import, &omissions, &logs);
     drop(texts);
-    let (name, bytes) = (order.save.display(), save(&import, &order.save)?);
+    let (name, bytes) = (args.save.display(), save(&import, &args.save)?);
     let saved = match bytes {
         ..=MAX_TRACE_BYTES => format!("Saved {name}: drop it on the page."),
         _ => format!(
@@ -96,14 +84,14 @@ fn carry_out(order: &ImportArgs) -> Result<bool, String> {
     };
     // The JSON has no summary, so its report carries the notes.
     import.notes.extend((bytes > MAX_TRACE_BYTES).then(|| saved.clone()));
-    import.notes.retain(|_| order.json);
+    import.notes.retain(|_| args.json);
     let trace = Observation::of_import(import).map_err(|why| why.to_string())?;
     let report = Report::new(trace.at_end());
-    match order.json {
+    match args.json {
         true => say!("{}", report.to_json()),
         false => print(format_args!("{summary}{saved}\n\n{report}")),
     }
-    Ok(report.is_sound())
+    Ok(exit_status(!report.is_sound(), false))
 }
 
 fn check_size(bytes: u64) -> Result<(), String> {
@@ -136,13 +124,13 @@ fn parsed<T>(file: &Path, parse: fn(&str) -> Result<T, String>) -> Result<T, Str
     parse(&text_of(file)?).map_err(|why| format!("{}: {why}", file.display()))
 }
 
-fn explain(why: &ImportError, order: &ImportArgs, logs: &[LogFile<'_>]) -> String {
-    let own = || logs.iter().find(|log| kvorum_trace::readers::is_trace(log.text));
+fn explain(why: &ImportError, args: &ImportArgs, logs: &[LogFile<'_>]) -> String {
+    let own = || logs.iter().find(|log| readers::is_trace(log.text));
     let document = logs.iter().find(|log| is_json_document(log.text));
     if let Some(log) = document.filter(|_| !matches!(why, ImportError::NoSuchRun(_))) {
         return format!("{}: {ONE_OBJECT_A_LINE}.", log.name);
     }
-    match (why, &order.patterns) {
+    match (why, &args.patterns) {
         (ImportError::Unknown, Some(table)) => {
             format!("No pattern of {} fits a line that a node has written.", table.display())
         }
@@ -171,15 +159,12 @@ fn summary(import: &Import, omissions: &Omissions, logs: &[LogFile<'_>]) -> Stri
     let Omissions { lines, runs, .. } = omissions;
     if !runs.is_empty() {
         text += "The report is about this run alone. --run NUMBER chooses another:\n";
-        text.extend(
-            runs.iter()
-                .take(MAX_LISTED_RUNS)
-                .map(|(run, title)| format!("  run {run}, from {title}\n")),
-        );
-        text.extend(
-            (runs.len() > MAX_LISTED_RUNS)
-                .then(|| format!("  and {} more\n", runs.len() - MAX_LISTED_RUNS)),
-        );
+        for (run, title) in runs.iter().take(MAX_LISTED_RUNS) {
+            text += &format!("  run {run}, from {title}\n");
+        }
+        if runs.len() > MAX_LISTED_RUNS {
+            text += &format!("  and {} more\n", runs.len() - MAX_LISTED_RUNS);
+        }
     }
     if !lines.is_empty() {
         text += "Among the lines that were not used:\n";

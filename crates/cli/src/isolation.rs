@@ -9,14 +9,11 @@ use kvorum_process::interrupt;
 use kvorum_process::supervisor::Process;
 use kvorum_process::worker::{self, Breach, Limits, watchdog};
 
-use super::EXIT_ERROR;
 use super::output::Progress;
+use super::{CommandResult, EXIT_ERROR};
 
 /// Starts a worker and waits for it; in that worker, calls `command`, which may use so many threads.
-pub(super) fn isolate(
-    threads: usize,
-    command: impl FnOnce() -> ExitCode,
-) -> Result<ExitCode, String> {
+pub(super) fn isolate(threads: usize, command: impl FnOnce() -> ExitCode) -> CommandResult {
     let limits = Limits::from_env(threads)?;
     let failed = |why| format!("No process can be started for the simulation: {why}");
     if worker::is_worker() {

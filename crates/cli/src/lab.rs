@@ -1,12 +1,13 @@
 //! Turns a folder of Go, or a saved module, into a program that the nodes can run.
 
 use std::fs;
+use std::io::Read;
 use std::path::Path;
 
-use anyhow::{Context, Error, Result, bail};
+use anyhow::{Context, Error, Result, bail, ensure};
 use kvorum_go::{MAX_MODULE_BYTES, Module};
 use kvorum_lab::{BuiltModule, Lab, Survey};
-use kvorum_sim::program::module::Part;
+use kvorum_sim::program::module::{ModuleRef, Part};
 
 use crate::output::Progress;
 
@@ -47,6 +48,16 @@ pub(crate) fn refuse_part(words: &[String], part: Option<Part>) -> Result<()> {
     }
 }
 
+/// The surveyed program as the part of `--part`, if that is given.
+pub(crate) fn program_of(survey: &Survey, part: Option<Part>) -> Result<ModuleRef> {
+    let program = survey.program;
+    ensure!(
+        part.is_none() || program.part != Part::LinKv,
+        "A program for Maelstrom has no --part."
+    );
+    Ok(ModuleRef { part: part.unwrap_or(program.part), ..program })
+}
+
 impl LoadedLab {
     pub(crate) fn open(target: &Path) -> Result<Self> {
         let progress = Progress::begin();
@@ -66,7 +77,6 @@ impl LoadedLab {
 }
 
 fn read_module(file: &Path) -> Result<Module> {
-    use std::io::Read;
     let mut bytes = Vec::new();
     let read = |it: fs::File| it.take(MAX_MODULE_BYTES as u64 + 1).read_to_end(&mut bytes);
     fs::File::open(file)

@@ -48,6 +48,17 @@ use self::arguments::{Headless, Kvorum};
 /// The exit status of a command that could not be carried out.
 const EXIT_ERROR: u8 = 2;
 
+/// The exit status of a command, or the message that says why it could not be carried out.
+type CommandResult = Result<ExitCode, String>;
+
+/// Prints the message of a command that could not be carried out.
+fn exit_code(result: CommandResult) -> ExitCode {
+    result.unwrap_or_else(|why| {
+        eprintln!("{why}");
+        ExitCode::from(EXIT_ERROR)
+    })
+}
+
 /// The name under which the binary runs. It selects the set of arguments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BinaryName {
@@ -71,7 +82,7 @@ impl BinaryName {
     }
 
     /// The name to print in suggested commands, for those that `kvorum` and `headless` share.
-    const fn typed(self) -> &'static str {
+    const fn command_name(self) -> &'static str {
         match self {
             Self::Headless => "headless",
             Self::Kvorum | Self::Hub => "kvorum",
@@ -83,9 +94,9 @@ impl BinaryName {
 pub fn main(name: BinaryName, inside: &'static [u8]) -> ExitCode {
     install(&WatchedEngine(JavaScript));
     platform::run_main(|| match name {
-        BinaryName::Kvorum => Kvorum::typed().carry_out(inside),
+        BinaryName::Kvorum => Kvorum::from_command_line().carry_out(inside),
         BinaryName::Headless => Headless::parse().carry_out(),
-        BinaryName::Hub => serve::run_blocking(hub::Arguments::parse().carry_out(inside)),
+        BinaryName::Hub => hub::Arguments::parse().carry_out(inside),
     })
 }
 

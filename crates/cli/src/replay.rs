@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::process::ExitCode;
 
 use kvorum_course::{ANSWER_MARK, Answer};
 use kvorum_determinism::time::{RealTime, Time};
@@ -21,7 +20,7 @@ use serde_json::{Value, json};
 
 use super::output::{print, say};
 use super::wrong_step::ExplainedStep;
-use super::{files, judgments, leader_changes, saved_modules};
+use super::{CommandResult, files, judgments, leader_changes, saved_modules};
 
 /// A run or a trace, played up to the requested instant.
 pub(super) enum OpenedRun {
@@ -30,26 +29,21 @@ pub(super) enum OpenedRun {
 }
 
 /// Plays the run or the trace, and prints the result. The exit status reflects the judges' verdicts.
-pub(super) fn replay(run: &str, end: bool, json: bool) -> ExitCode {
-    let (words, object, is_sound) = match open(run, end) {
-        Ok(OpenedRun::Run(playground)) => {
+pub(super) fn replay(run: &str, end: bool, json: bool) -> CommandResult {
+    let (words, object, is_sound) = match open(run, end)? {
+        OpenedRun::Run(playground) => {
             (to_text(&playground), to_json(&playground), is_sound(&*playground))
         }
-        Ok(OpenedRun::Trace(observation)) => {
+        OpenedRun::Trace(observation) => {
             let report = Report::new(*observation);
             (report.to_string(), report.to_json(), report.is_sound())
         }
-        Err(why) => {
-            eprintln!("{why}");
-            return ExitCode::from(2);
-        }
     };
-    if json {
-        say!("{object}");
-    } else {
-        print(format_args!("{words}"));
+    match json {
+        true => say!("{object}"),
+        false => print(format_args!("{words}")),
     }
-    if is_sound { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    Ok(judgments::exit_status(!is_sound, false))
 }
 
 const IS_ANSWER: &str = "this is an answer: grade it with `kvorum grade`";
@@ -109,9 +103,8 @@ fn read(run: &str, text: &str) -> Result<Archive, String> {
     match runner.run_script(text) {
         Ok(()) => {}
         Err(Failure::Mistake(why)) => {
-            return Err(failed(&format!(
-                "this is not a link, a saved run or a valid script: {why}"
-            )));
+            let why = format!("this is not a link, a saved run or a valid script: {why}");
+            return Err(failed(&why));
         }
         Err(why) => eprintln!("{run}: {why}"),
     }
@@ -122,9 +115,10 @@ fn read(run: &str, text: &str) -> Result<Archive, String> {
 /// performed at their recorded times.
 fn play(archive: Archive, end: bool) -> Result<Playground, String> {
     let mut playground = Playground::new(1, 0);
-    let mut inputs =
-        [Input::Open(Box::new(archive))].into_iter().chain(end.then_some(Input::SeekEnd));
-    inputs.try_for_each(|input| complete(&mut playground, input))?;
+    complete(&mut playground, Input::Open(Box::new(archive)))?;
+    if end {
+        complete(&mut playground, Input::SeekEnd)?;
+    }
     Ok(playground)
 }
 
@@ -137,13 +131,11 @@ pub(super) fn explain(archive: Archive, property: Property) -> Result<Vec<Contra
 
 /// Applies an input, and finishes the job that it begins.
 fn complete(playground: &mut Playground, input: Input) -> Result<(), String> {
-    playground.apply(input).map_err(|problem| problem.to_string())?;
-    while playground.progress().is_some() {
-        playground
-            .apply(Input::Advance(RealTime::from_millis(1)))
-            .map_err(|problem| problem.to_string())?;
+    let mut result = playground.apply(input);
+    while result.is_ok() && playground.progress().is_some() {
+        result = playground.apply(Input::Advance(RealTime::from_millis(1)));
     }
-    Ok(())
+    result.map(drop).map_err(|problem| problem.to_string())
 }
 
 fn is_sound(source: &dyn ViewSource) -> bool {
@@ -202,7 +194,7 @@ pub(super) fn difference(playground: &Playground) -> Option<String> {
 fn to_text(playground: &Playground) -> String {
     let view = playground.view();
     let mut text = format!("{}\ndigest {}\n", instant(playground), playground.digest());
-    text.extend(difference(playground).map(|told| format!("{told}\n")));
+    text.extend(difference(playground).map(|warning| format!("{warning}\n")));
     if view.summary.modified != RaftDeviation::No {
         text += &format!("modified: {}\n", view.summary.modified);
     }

@@ -1,10 +1,10 @@
-//! `kvorum run` and `kvorum trace`: scripts, on a simulated cluster.
+//! `kvorum run` and `kvorum trace`. This file plays scripts in simulated time, and leaves real time to `real` and `storm`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
 use std::sync::Arc;
 
+use clap::Args;
 use kvorum_course::{CourseFile, Rehearsal};
 use kvorum_determinism::time::Time;
 use kvorum_playground::{Archive, Bookmark, Playground};
@@ -17,47 +17,84 @@ use serde_json::{Value, json};
 
 use super::files::{program, read};
 use super::output::{bad, good, say};
-use super::real::nodes;
+use super::real::{SaveTarget, etcd, nodes};
+use super::serve::run_blocking;
 use super::wrong_step::ExplainedStep;
-use super::{EXIT_ERROR, judgments};
+use super::{CommandResult, judgments, storm};
 
-/// The options of `kvorum run` for a simulated cluster.
-#[derive(Clone, Debug, Default)]
-pub(super) struct RunOptions {
-    /// A JavaScript program that the nodes run instead of Raft.
-    pub(super) program: Option<PathBuf>,
-    /// Alternatively, the command that starts a node's process. `mapping` is the file with its dialect.
+#[derive(Args)]
+pub(super) struct RunArgs {
+    /// The scripts
+    #[arg(required_unless_present = "storm")]
+    files: Vec<PathBuf>,
+    /// A program in JavaScript that the nodes run instead of Raft, in every cluster of the scripts
+    #[arg(long, value_name = "FILE", conflicts_with = "on")]
+    program: Option<PathBuf>,
+    /// Where to run them: `kvorum` for a simulated cluster (the default), `etcd` for real etcd processes, or the command
+    /// of a program that speaks Maelstrom's protocol
+    #[arg(long, value_name = "ENGINE")]
     pub(super) on: Option<String>,
-    pub(super) mapping: Option<PathBuf>,
-    pub(super) json: bool,
-    pub(super) details: bool,
-    /// Print a link to the end of each run.
-    pub(super) link: bool,
-    /// Save the last script's run in this file.
-    pub(super) save: Option<PathBuf>,
+    /// Run the program of `--on` in simulated time; it must ask for ticks
+    #[arg(long, requires = "on", conflicts_with_all = ["nodes", "node_count", "latency", "patience"])]
+    simulated: bool,
+    #[command(flatten)]
+    setup: nodes::ProcessArgs,
+    /// Print one JSON object per script, or for the storm, instead of text
+    #[arg(long)]
+    json: bool,
+    /// Print more details
+    #[arg(long, conflicts_with = "on")]
+    details: bool,
+    /// Print a link to the end of each script's run, even if the script fails
+    #[arg(long, conflicts_with = "on")]
+    link: bool,
+    /// Save the run of a single script, or a storm, in a file that the page can open
+    #[arg(long, value_name = "FILE")]
+    save: Option<PathBuf>,
+    #[command(flatten)]
+    storm: storm::StormArgs,
 }
 
-/// Executes scripts.
-pub(super) fn run(files: &[PathBuf], order: &RunOptions) -> ExitCode {
-    run_all(files, order).unwrap_or_else(|why| {
-        eprintln!("{why}");
-        ExitCode::from(EXIT_ERROR)
-    })
+pub(super) fn run(args: &RunArgs) -> CommandResult {
+    let RunArgs { files, setup, storm, json, .. } = args;
+    let (on, save) = (args.on.as_deref(), args.save.as_deref());
+    let target = save.map_or(SaveTarget::Nowhere, SaveTarget::File);
+    let refusal = match on {
+        _ if storm.is_given() && args.simulated => {
+            "For storms in simulated time, use: kvorum swarm --on PROGRAM"
+        }
+        _ if storm.is_given() && !files.is_empty() => {
+            "Scripts cannot be used with --storm. Name the program with --on, in quotes if it has arguments: kvorum run --on \"go run .\" --storm 60s"
+        }
+        _ if storm.is_given() => {
+            return Ok(run_blocking(storm::run(on, setup, storm, save, *json)));
+        }
+        _ if save.is_some() && files.len() > 1 => "--save works with only one script.",
+        Some(_) if *json => "--json cannot be used with --on, except for a storm.",
+        _ if args.simulated => return run_simulated(args, on),
+        None | Some("kvorum") if setup.is_given() => {
+            "--nodes, --latency, --patience and --mapping are for processes: name them with --on."
+        }
+        None | Some("kvorum") => return run_simulated(args, None),
+        Some("etcd") => return Ok(run_blocking(etcd::run(setup, files, target))),
+        Some(command) => return Ok(run_blocking(nodes::run(command, setup, files, target))),
+    };
+    Err(refusal.to_string())
 }
 
-fn run_all(files: &[PathBuf], order: &RunOptions) -> Result<ExitCode, String> {
-    let engine = order.on.as_deref().map(|on| process_engine(on, order.mapping.as_deref()));
-    let engine = engine.transpose()?;
+/// Executes the scripts in simulated time. `command` starts a node's process, if the nodes are processes.
+fn run_simulated(args: &RunArgs, command: Option<&str>) -> CommandResult {
+    let engine = command.map(|it| process_engine(it, args.setup.mapping.as_deref())).transpose()?;
     let program = match &engine {
         Some(engine) => Some(engine.source()),
-        None => order.program.as_deref().map(program).transpose()?,
+        None => args.program.as_deref().map(program).transpose()?,
     };
     let (mut failed, mut unread) = (0, 0);
-    for file in files {
-        let telling = if order.details { Verbosity::Details } else { Verbosity::Summary };
+    for file in &args.files {
+        let verbosity = if args.details { Verbosity::Details } else { Verbosity::Summary };
         let mut runner = match &program {
-            Some(program) => Runner::with_program(telling, program.clone()),
-            None => Runner::new(telling),
+            Some(program) => Runner::with_program(verbosity, program.clone()),
+            None => Runner::new(verbosity),
         };
         let text = read(file);
         if engine.is_some() && text.as_deref().is_ok_and(has_program) {
@@ -65,16 +102,17 @@ fn run_all(files: &[PathBuf], order: &RunOptions) -> Result<ExitCode, String> {
             return Err(format!("{file}: The command `program` does not work with `--on`."));
         }
         unread += usize::from(text.is_err());
-        let result = text.and_then(|text| execute(&text, &mut runner, telling, program.is_some()));
-        let troubled = || {
+        let result =
+            text.and_then(|text| execute(&text, &mut runner, verbosity, program.is_some()));
+        let check_protocol = || {
             let why = engine.as_ref().and_then(|engine| engine.protocol_error());
             why.map_or(Ok(()), |why| Err(format!("{}: {why}", file.display())))
         };
-        troubled()?;
+        check_protocol()?;
         let story = runner.take_story();
         failed += usize::from(result.is_err());
-        let link = order.link.then(|| link(&runner));
-        if order.json {
+        let link = args.link.then(|| link(&runner));
+        if args.json {
             say!("{}", report(file, &runner, &story, result.as_ref().err(), link));
         } else {
             say!("{}", file.display());
@@ -93,7 +131,7 @@ fn run_all(files: &[PathBuf], order: &RunOptions) -> Result<ExitCode, String> {
             link.iter().for_each(|link| say!("  {link}"));
             say!("");
         }
-        if let Some(into) = &order.save {
+        if let Some(into) = &args.save {
             let text = match &engine {
                 Some(engine) => ticks::trace(
                     engine,
@@ -103,18 +141,14 @@ fn run_all(files: &[PathBuf], order: &RunOptions) -> Result<ExitCode, String> {
                 ),
                 None => Archive::from(Bookmark::of(&runner)).to_string(),
             };
-            troubled()?;
+            check_protocol()?;
             save(into, &text)?;
         }
     }
-    if !order.json {
-        say!("{} passed, {failed} failed", files.len() - failed);
+    if !args.json {
+        say!("{} passed, {failed} failed", args.files.len() - failed);
     }
-    Ok(match (unread, failed) {
-        (0, 0) => ExitCode::SUCCESS,
-        (0, _) => ExitCode::FAILURE,
-        _ => ExitCode::from(EXIT_ERROR),
-    })
+    Ok(judgments::scripts_status(failed, unread))
 }
 
 /// Executes a script. The page's own code reads a lesson or a challenge, and plays a lesson; the runner then only tells the story.
@@ -122,7 +156,7 @@ fn run_all(files: &[PathBuf], order: &RunOptions) -> Result<ExitCode, String> {
 fn execute(
     text: &str,
     runner: &mut Runner,
-    telling: Verbosity,
+    verbosity: Verbosity,
     has_program: bool,
 ) -> Result<(), String> {
     if has_program || !CourseFile::is_meant(text) {
@@ -137,7 +171,7 @@ fn execute(
     as_script.or_else(|_| {
         let recording = playground.recording();
         let last = recording.actions.last().map_or(Time::ZERO, |timed| timed.when.at);
-        *runner = Runner::new(telling);
+        *runner = Runner::new(verbosity);
         let mut script = String::new();
         // Writing to a string can't fail.
         let _ = recording.write_lines(&mut script, None);
@@ -202,29 +236,18 @@ fn report(
         "judgments": judgments::to_json(&runner.run().judgments()),
         "story": story,
     });
-    if let (Value::Object(fields), Some(link)) = (&mut report, link) {
-        fields.insert("link".to_string(), json!(link));
-    }
+    link.iter().for_each(|link| report["link"] = json!(link));
     report
 }
 
 /// Prints every event of a script.
-pub(super) fn trace(file: &Path) -> ExitCode {
+pub(super) fn trace(file: &Path) -> CommandResult {
     let mut runner = Runner::new(Verbosity::Events);
-    let text = match read(file) {
-        Ok(text) => text,
-        Err(why) => {
-            eprintln!("{}: {why}", file.display());
-            return ExitCode::from(EXIT_ERROR);
-        }
-    };
+    let text = read(file).map_err(|why| format!("{}: {why}", file.display()))?;
     let result = runner.run_script(&text);
     runner.take_story().iter().for_each(|line| say!("{line}"));
-    match result {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(why) => {
-            eprintln!("{}: {why}", file.display());
-            ExitCode::FAILURE
-        }
+    if let Err(why) = &result {
+        eprintln!("{}: {why}", file.display());
     }
+    Ok(judgments::exit_status(result.is_err(), false))
 }

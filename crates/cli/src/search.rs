@@ -97,17 +97,8 @@ impl Plan {
     }
 
     /// Shrinks a finding if `is_wanted`, or else only replays it. `None` if the replay breaks no property.
+    /// When the time is over, returns the smallest run so far.
     pub(super) fn shrink(
-        &self,
-        report: &Report,
-        recording: &Recording,
-        is_wanted: bool,
-    ) -> Result<Option<ShrunkRun>, String> {
-        self.shrink_within(report, recording, is_wanted, None)
-    }
-
-    /// The same, but returns the smallest run so far when the time is over.
-    pub(super) fn shrink_within(
         &self,
         report: &Report,
         recording: &Recording,

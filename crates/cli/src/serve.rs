@@ -25,21 +25,75 @@ use tokio::runtime::Runtime;
 use super::output::quoted;
 use super::real::{etcd, nodes};
 use super::replay::{self, OpenedRun};
-use super::watch::WatchedLab;
-use super::{EXIT_ERROR, saved_modules, storm};
+use super::watch::{self, WatchedLab};
+use super::{exit_code, lab, saved_modules, storm};
 
 /// The options that all serving commands share.
 #[derive(Args)]
 pub(super) struct Options {
     /// Don't open a browser
     #[arg(long)]
-    pub(super) no_open: bool,
+    no_open: bool,
     /// Serve the release page in this folder, instead of the one in this program
     #[arg(long, value_name = "FOLDER")]
-    pub(super) page: Option<PathBuf>,
+    page: Option<PathBuf>,
     /// End when the parent process ends
     #[arg(long, hide = true)]
-    pub(super) with_parent: bool,
+    with_parent: bool,
+}
+
+impl Options {
+    /// Runs a serving command.
+    pub(super) fn run(&self, work: impl Future<Output = Result<ExitCode>>) -> ExitCode {
+        run_with_parent(self.with_parent, work)
+    }
+}
+
+/// The options of the commands that serve a page to this machine alone.
+#[derive(Args)]
+pub(super) struct PageArgs {
+    /// The port of the page
+    #[arg(long, default_value_t = 8080)]
+    port: u16,
+    #[command(flatten)]
+    pub(super) options: Options,
+}
+
+#[derive(Args)]
+pub(super) struct EtcdCommand {
+    /// The number of nodes in a new cluster
+    #[arg(default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=9))]
+    members: u32,
+    #[command(flatten)]
+    settings: etcd::EtcdArgs,
+    /// The folder for the cluster's data; by default, kvorum/etcd below ~/.local/share
+    #[arg(long, value_name = "FOLDER")]
+    data: Option<PathBuf>,
+    #[command(flatten)]
+    pub(super) page: PageArgs,
+    #[command(flatten)]
+    storm: storm::StormArgs,
+    #[command(flatten)]
+    existing: etcd::EndpointArgs,
+}
+
+#[derive(Args)]
+pub(super) struct NodesCommand {
+    /// The program and its arguments, a folder of Go, or a saved Go module
+    #[arg(required = true, value_name = "PROGRAM")]
+    command: Vec<String>,
+    /// For a lab in Go: run it as this part, A, B, C or D; by default the last that is begun
+    #[arg(long, value_parser = lab::read_part)]
+    part: Option<Part>,
+    #[command(flatten)]
+    setup: nodes::ProcessArgs,
+    /// Keep the nodes' folders here, also for the next start; by default they are temporary
+    #[arg(long, value_name = "FOLDER")]
+    data: Option<PathBuf>,
+    #[command(flatten)]
+    pub(super) page: PageArgs,
+    #[command(flatten)]
+    storm: storm::StormArgs,
 }
 
 pub(super) fn runtime() -> Result<Runtime> {
@@ -49,21 +103,21 @@ pub(super) fn runtime() -> Result<Runtime> {
 
 /// Runs `work` on a new runtime, and prints its error, if any.
 pub(super) fn run_blocking(work: impl Future<Output = Result<ExitCode>>) -> ExitCode {
-    runtime().and_then(|runtime| runtime.block_on(work)).unwrap_or_else(|error| {
-        eprintln!("error: {error:#}");
-        ExitCode::from(EXIT_ERROR)
-    })
+    let result = runtime().and_then(|runtime| runtime.block_on(work));
+    exit_code(result.map_err(|error| format!("error: {error:#}")))
 }
 
-/// Runs `work`. With `is_asked`, stops early when the parent process exits.
-pub(super) async fn with_parent(
-    is_asked: bool,
+/// Like [`run_blocking`]. With `with_parent`, stops early when the parent process exits.
+pub(super) fn run_with_parent(
+    with_parent: bool,
     work: impl Future<Output = Result<ExitCode>>,
-) -> Result<ExitCode> {
-    tokio::select! {
-        done = work => done,
-        () = platform::parent_ended(), if is_asked => Ok(ExitCode::SUCCESS),
-    }
+) -> ExitCode {
+    run_blocking(async {
+        tokio::select! {
+            done = work => done,
+            () = platform::parent_ended(), if with_parent => Ok(ExitCode::SUCCESS),
+        }
+    })
 }
 
 /// The page to serve: the first of the named folder, the embedded page, the folder `page` beside the binary, and
@@ -117,23 +171,19 @@ fn open(address: &str, options: &Options) {
 }
 
 /// `kvorum`: a simulated cluster for this machine.
-pub(super) async fn own(port: u16, options: &Options, inside: &'static [u8]) -> Result<ExitCode> {
-    let site = site(options.page.as_deref(), inside)?;
-    let another = format!("kvorum --port {}", other_than(port));
-    let listener = listen((Ipv4Addr::LOCALHOST, port).into(), &another).await?;
-    let address = format!("http://localhost:{}", listener.local_addr()?.port());
-    println!("Kvorum runs at {address}");
-    println!("From a terminal: curl \"{address}/set?key=myKey&value=myValue\"");
+pub(super) async fn own(args: &PageArgs, inside: &[u8]) -> Result<ExitCode> {
+    let server = PageServer::bind("kvorum", args, inside).await?;
+    println!("Kvorum runs at {}", server.address);
+    println!("From a terminal: curl \"{}/set?key=myKey&value=myValue\"", server.address);
     println!("Ctrl-C ends it.");
-    open(&address, options);
-    kvorum_server::serve(listener, Audience::Own(site)).await.map(|()| ExitCode::SUCCESS)
+    server.serve().await
 }
 
 /// `kvorum class`: one cluster that a class shares.
 pub(super) async fn class(
     address: SocketAddr,
     options: &Options,
-    inside: &'static [u8],
+    inside: &[u8],
 ) -> Result<ExitCode> {
     let site = site(options.page.as_deref(), inside)?;
     let other = SocketAddr::new(address.ip(), other_than(address.port()));
@@ -145,18 +195,12 @@ pub(super) async fn class(
     kvorum_server::serve(listener, Audience::Class(class)).await.map(|()| ExitCode::SUCCESS)
 }
 
-/// Prints the class's addresses, and returns its options.
+/// Prints the addresses for the host and for the participants, and returns the class's options.
 pub(super) fn announced(listens: SocketAddr, site: Site, token: Token) -> ClassOptions {
     let addresses = addresses::of_network(listens);
-    announce(listens, &token, &addresses);
-    ClassOptions { site, token, addresses }
-}
-
-/// Prints the addresses for the host and for the participants.
-fn announce(listens: SocketAddr, token: &Token, addresses: &[String]) {
     println!("\nYour own page, which leads the class (keep this address to yourself):");
     println!("  {}", addresses::of_host(listens, token.digits()));
-    match addresses {
+    match addresses.as_slice() {
         [] => println!("\nThis machine is not on a network: nobody else can take part."),
         [only] if listens.ip().is_loopback() => {
             println!(
@@ -176,30 +220,39 @@ fn announce(listens: SocketAddr, token: &Token, addresses: &[String]) {
             );
         }
     }
+    ClassOptions { site, token, addresses }
 }
 
 /// The site and port of a page. Set up before a real cluster starts, since the port may be taken.
-struct PageServer {
+struct PageServer<'a> {
     site: Site,
     listener: TcpListener,
     address: String,
+    options: &'a Options,
 }
 
-impl PageServer {
-    /// `command` is what the user has typed after `kvorum`, without the port.
-    async fn take(port: u16, command: &str, options: &Options, inside: &[u8]) -> Result<Self> {
-        let site = site(options.page.as_deref(), inside)?;
-        let another = format!("kvorum {command} --port {}", other_than(port));
-        let listener = listen((Ipv4Addr::LOCALHOST, port).into(), &another).await?;
+impl<'a> PageServer<'a> {
+    /// `command` is what the user has typed, without the port.
+    async fn bind(command: &str, args: &'a PageArgs, inside: &[u8]) -> Result<Self> {
+        let site = site(args.options.page.as_deref(), inside)?;
+        let another = format!("{command} --port {}", other_than(args.port));
+        let listener = listen((Ipv4Addr::LOCALHOST, args.port).into(), &another).await?;
         let address = format!("http://localhost:{}", listener.local_addr()?.port());
-        Ok(Self { site, listener, address })
+        Ok(Self { site, listener, address, options: &args.options })
     }
 
-    async fn show(self, cluster: Arc<dyn Live>, options: &Options) -> Result<ExitCode> {
-        open(&self.address, options);
-        kvorum_server::serve_live(self.listener, self.site, cluster)
-            .await
-            .map(|()| ExitCode::SUCCESS)
+    /// Opens the page, and serves it with a simulated cluster.
+    async fn serve(self) -> Result<ExitCode> {
+        open(&self.address, self.options);
+        kvorum_server::serve(self.listener, Audience::Own(self.site)).await?;
+        Ok(ExitCode::SUCCESS)
+    }
+
+    /// Opens the page, and serves it with a real cluster.
+    async fn show(self, cluster: Arc<dyn Live>) -> Result<ExitCode> {
+        open(&self.address, self.options);
+        kvorum_server::serve_live(self.listener, self.site, cluster).await?;
+        Ok(ExitCode::SUCCESS)
     }
 }
 
@@ -207,31 +260,24 @@ impl PageServer {
 const RUN_PATH: &str = "/open";
 
 /// `kvorum open`: the page, with a saved run or a trace.
-pub(super) async fn saved_run(
-    port: u16,
-    run: &str,
-    options: &Options,
-    inside: &'static [u8],
-) -> Result<ExitCode> {
+pub(super) async fn saved_run(run: &str, args: &PageArgs, inside: &[u8]) -> Result<ExitCode> {
     let fragment = match replay::open(run, false).map_err(|why| anyhow!(why))? {
         OpenedRun::Run(playground) => Some(playground.bookmark().to_fragment()),
         OpenedRun::Trace(trace) => at_first_violation(*trace).to_fragment(),
     };
-    let PageServer { mut site, listener, mut address } =
-        PageServer::take(port, &format!("open {}", quoted(run)), options, inside).await?;
-    match fragment {
-        Some(fragment) => {
-            (site, address) = (site.with_link(RUN_PATH, &fragment), address + RUN_PATH);
-            println!("Kvorum shows the run at {address}");
-        }
-        None => {
-            println!("The trace is too long for a link: drop its file onto the page at {address}")
-        }
+    let mut server =
+        PageServer::bind(&format!("kvorum open {}", quoted(run)), args, inside).await?;
+    let address = &mut server.address;
+    if let Some(fragment) = fragment {
+        server.site = server.site.with_link(RUN_PATH, &fragment);
+        *address += RUN_PATH;
+        println!("Kvorum shows the run at {address}");
+    } else {
+        println!("The trace is too long for a link: drop its file onto the page at {address}");
     }
     println!("Ctrl-C ends it.");
-    open(&address, options);
-    let site = site.with_modules(saved_modules::file);
-    kvorum_server::serve(listener, Audience::Own(site)).await.map(|()| ExitCode::SUCCESS)
+    server.site = server.site.with_modules(saved_modules::file);
+    server.serve().await
 }
 
 fn at_first_violation(mut trace: Observation) -> Observation {
@@ -243,76 +289,71 @@ fn at_first_violation(mut trace: Observation) -> Observation {
 }
 
 /// `kvorum etcd`: a real cluster.
-pub(super) async fn etcd(
-    port: u16,
-    order: &etcd::EtcdConfig,
-    storm: &storm::StormArgs,
-    options: &Options,
-    inside: &'static [u8],
-) -> Result<ExitCode> {
-    let storm = storm::StormJob::new(storm, System::Etcd, !order.manner.new)?;
-    let stage = PageServer::take(port, "etcd", options, inside).await?;
-    let cluster = etcd::started(order, &stage.listener).await?;
-    storm::run_beside_page(stage.show(cluster.clone(), options), storm, cluster.into()).await
+pub(super) async fn etcd(args: &EtcdCommand, inside: &[u8]) -> Result<ExitCode> {
+    if !args.existing.endpoints.is_empty() {
+        return endpoints(&args.existing, &args.page, inside).await;
+    }
+    platform::check_processes()?;
+    let data = args.data.clone().map_or_else(etcd::usual_data, Ok)?;
+    let (members, settings) = (args.members, args.settings.for_storm(&args.storm));
+    let config = etcd::EtcdConfig { program: etcd::program()?, data, members, settings };
+    let plan = args.storm.plan(System::Etcd, !settings.new)?;
+    let server = PageServer::bind("kvorum etcd", &args.page, inside).await?;
+    let cluster = etcd::started(&config, &server.listener).await?;
+    storm::run_beside_page(server.show(cluster.clone()), plan, cluster.into()).await
 }
 
 /// `kvorum etcd --endpoints`: a cluster that exists.
-pub(super) async fn endpoints(
-    port: u16,
+async fn endpoints(
     existing: &etcd::EndpointArgs,
-    options: &Options,
-    inside: &'static [u8],
+    args: &PageArgs,
+    inside: &[u8],
 ) -> Result<ExitCode> {
     let etcd::EndpointArgs { endpoints, write, credentials } = existing;
-    let command = format!("etcd --endpoints {}", endpoints.join(","));
-    let stage = PageServer::take(port, &command, options, inside).await?;
+    let command = format!("kvorum etcd --endpoints {}", endpoints.join(","));
+    let server = PageServer::bind(&command, args, inside).await?;
     let cluster = Endpoints::connect(endpoints, credentials, *write).await?;
-    println!("Kvorum shows the cluster at {}", stage.address);
+    println!("Kvorum shows the cluster at {}", server.address);
     cluster.introduction().iter().for_each(|line| println!("  {line}"));
     let may = if *write { "Writes change the cluster's data" } else { "Kvorum only reads" };
     println!("{may}. Ctrl-C ends Kvorum; the cluster goes on.");
-    stage.show(cluster, options).await
+    server.show(cluster).await
 }
 
-/// `kvorum nodes`: processes of any program. Without `data`, their folders are temporary.
-pub(super) async fn nodes(
-    port: u16,
-    (program, setup, data): (&Program, &nodes::ProcessArgs, Option<&Path>),
-    storm: &storm::StormArgs,
-    options: &Options,
-    inside: &'static [u8],
-) -> Result<ExitCode> {
-    let storm = storm::StormJob::new(storm, System::Program, data.is_some())?;
-    let stage = PageServer::take(port, &format!("nodes {program}"), options, inside).await?;
+/// `kvorum nodes`: processes of any program. Without `--data`, their folders are temporary.
+pub(super) async fn nodes(args: &NodesCommand, inside: &[u8]) -> Result<ExitCode> {
+    if let Some(target) = lab::target(&args.command) {
+        return watched_lab(target, args, inside).await;
+    }
+    lab::refuse_part(&args.command, args.part)?;
+    platform::check_processes()?;
+    let program = Program::new(&args.command)?;
+    let plan = args.storm.plan(System::Program, args.data.is_some())?;
+    let server = PageServer::bind(&format!("kvorum nodes {program}"), &args.page, inside).await?;
     let scratch = Scratch::new()?;
-    let data = data.unwrap_or(scratch.path());
-    let cluster = nodes::started(program, setup, data).await?;
-    println!("`{program}` runs as a cluster of {}, at {}", cluster.options().nodes, stage.address);
-    println!("From a terminal: curl \"{}/set?key=1&value=2\"", stage.address);
+    let data = args.data.as_deref().unwrap_or(scratch.path());
+    let cluster = nodes::started(&program, &args.setup, data).await?;
+    println!("`{program}` runs as a cluster of {}, at {}", cluster.options().nodes, server.address);
+    println!("From a terminal: curl \"{}/set?key=1&value=2\"", server.address);
     println!("The nodes' folders are in {}. Ctrl-C ends all processes.", data.display());
-    storm::run_beside_page(stage.show(cluster.clone(), options), storm, cluster.into()).await
+    storm::run_beside_page(server.show(cluster.clone()), plan, cluster.into()).await
 }
 
 /// `kvorum nodes FOLDER`: a Go lab or a saved module, in simulated time.
-pub(super) async fn lab(
-    port: u16,
-    (target, part, nodes): (&Path, Option<Part>, Option<u32>),
-    options: &Options,
-    inside: &'static [u8],
-) -> Result<ExitCode> {
+async fn watched_lab(target: &Path, args: &NodesCommand, inside: &[u8]) -> Result<ExitCode> {
+    watch::check_flags(&args.setup, args.data.is_some(), &args.storm)?;
     let name = target.to_string_lossy();
-    let PageServer { site, listener, address } =
-        PageServer::take(port, &format!("nodes {}", quoted(&name)), options, inside).await?;
-    let lab = WatchedLab::open(target, part, nodes)?;
-    println!("{name} runs in simulated time, as {}, at {address}", lab.program.part);
+    let command = format!("kvorum nodes {}", quoted(&name));
+    let mut server = PageServer::bind(&command, &args.page, inside).await?;
+    let lab = WatchedLab::open(target, args.part, args.setup.nodes)?;
+    println!("{name} runs in simulated time, as {}, at {}", lab.program.part, server.address);
     if lab.program.part.serves_clients() {
-        println!("From a terminal: curl \"{address}/set?key=1&value=2\"");
+        println!("From a terminal: curl \"{}/set?key=1&value=2\"", server.address);
     }
     if lab.has_folder() {
         println!("Save a file, and the same run plays again with your change.");
     }
     println!("Ctrl-C ends it.");
-    let site = lab.serve(site)?;
-    open(&address, options);
-    kvorum_server::serve(listener, Audience::Own(site)).await.map(|()| ExitCode::SUCCESS)
+    server.site = lab.serve(server.site)?;
+    server.serve().await
 }

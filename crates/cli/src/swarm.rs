@@ -4,18 +4,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use clap::Args;
 use kvorum_determinism::time::Duration;
+use kvorum_process::lock;
 use kvorum_process::ticks::ProcessEngine;
 use kvorum_raft::{Behavior, Rule};
 use kvorum_script::recording::VERSION;
 use kvorum_search::{
-    Background, FaultChoice, MAX_SWARM_NODES, Report, Search, SearchJudgments, ShrunkRun,
-    play_trial,
+    Background, Explanation, FaultChoice, MAX_SWARM_NODES, Report, Search, SearchJudgments,
+    ShrunkRun, play_trial,
 };
 use kvorum_sim::check::{MissingEvidence, Property};
 use kvorum_sim::cluster::{Action, FaultKind};
@@ -29,7 +29,7 @@ use super::search::{
     threads, undecided_note, whole_seconds,
 };
 use super::wrong_step::ExplainedStep;
-use super::{BinaryName, EXIT_ERROR, files, judgments, run, wrong_step};
+use super::{BinaryName, CommandResult, files, judgments, run, wrong_step};
 
 /// The flags that control how findings are reported.
 #[derive(Args, Clone, Copy)]
@@ -139,7 +139,7 @@ impl SearchArgs {
 
     /// The command that runs this seed again.
     fn line(&self, name: BinaryName, seed: u64) -> String {
-        let mut line = format!("{} swarm --seeds {seed}..{}", name.typed(), seed + 1);
+        let mut line = format!("{} swarm --seeds {seed}..{}", name.command_name(), seed + 1);
         if let Some(subject) = self.subject() {
             line += &format!(" {subject}");
         }
@@ -206,57 +206,52 @@ impl SwarmResult {
 }
 
 /// Runs the seeds and prints the findings.
-pub(super) fn swarm(asked: &SearchArgs, order: FindingArgs, name: BinaryName) -> ExitCode {
-    let found = asked.read().and_then(|(plan, seeds)| search(&plan, &seeds, asked, order, name));
-    let found = match found {
-        Ok(found) => found,
-        Err(why) => {
-            eprintln!("{why}");
-            return ExitCode::from(EXIT_ERROR);
-        }
-    };
-    if order.json {
-        say!("{}", in_json(&found, |seed| asked.line(name, seed)));
+pub(super) fn swarm(args: &SearchArgs, output: FindingArgs, name: BinaryName) -> CommandResult {
+    let (plan, seeds) = args.read()?;
+    let result = search(&plan, &seeds, args, output, name)?;
+    // Ends the processes now, since printing may exit without dropping the plan.
+    drop(plan);
+    if output.json {
+        say!("{}", to_json(&result, |seed| args.line(name, seed)));
     } else {
-        print_findings(&found, |seed| asked.line(name, seed));
-        match &found.small {
-            Some(Some((link, small))) => print_shrunk(small, order, link.as_deref(), asked),
+        print_findings(&result, |seed| args.line(name, seed));
+        match &result.small {
+            Some(Some((link, small))) => print_shrunk(small, output, link.as_deref(), args),
             Some(None) => {
                 say!("Nothing to shrink or link: the nodes do not agree, but no property breaks.")
             }
             None => {}
         }
     }
-    judgments::exit_status(!found.total.findings.is_empty(), found.inconclusive().is_some())
+    Ok(judgments::exit_status(!result.total.findings.is_empty(), result.inconclusive().is_some()))
 }
 
 /// Searches, shrinks and saves.
 fn search(
     plan: &Plan,
     seeds: &Range<u64>,
-    asked: &SearchArgs,
-    order: FindingArgs,
+    args: &SearchArgs,
+    output: FindingArgs,
     name: BinaryName,
 ) -> Result<SwarmResult, String> {
-    let total = run_all(plan, seeds, order.is_about_one());
+    let total = run_all(plan, seeds, output.is_about_one());
     let first = total.findings.first().or(total.first.as_ref());
     let seed = first.map_or(seeds.start, |report| report.seed);
-    let located = |why: &str, seed| format!("{why}\nIt happened in: {}", asked.line(name, seed));
+    let located = |why: &str, seed| format!("{why}\nIt happened in: {}", args.line(name, seed));
     if let Some((seed, why)) = &total.protocol_error {
         return Err(located(why, *seed));
     }
     let located = |why: String| located(&why, seed);
     first.map_or(Ok(()), |report| plan.check_determinism(report)).map_err(located)?;
-    let shrink = |report| plan.shrink(report, &plan.record(seed).1, order.shrink);
-    let small = total.findings.first().filter(|_| order.shrink || order.link).map(shrink);
+    let shrink = |report| plan.shrink(report, &plan.record(seed).1, output.shrink, None);
+    let small = total.findings.first().filter(|_| output.shrink || output.link).map(shrink);
     let small = small.transpose().map_err(located)?;
-    if let Some(file) = &asked.save {
+    if let Some(file) = &args.save {
         let end = small.iter().flatten().next().map(end_of_shrunk);
         let trace = plan.trace(&end.unwrap_or_else(|| end_of_run(plan.record(seed))));
         trace.map_err(located)?.map_or(Ok(()), |trace| run::save(file, &trace))?;
     }
-    let with_link =
-        |small| (asked.on.is_none().then(|| end_of_shrunk(&small).to_fragment()), small);
+    let with_link = |small| (args.on.is_none().then(|| end_of_shrunk(&small).to_fragment()), small);
     let explained = explained(plan, &total);
     let small = small.map(|it| it.map(with_link));
     Ok(SwarmResult { total, small, layout: plan.layout(), explained })
@@ -277,15 +272,15 @@ fn explained(plan: &Plan, total: &Total) -> BTreeMap<u64, ExplainedStep> {
     reports.filter_map(explain).collect()
 }
 
-fn in_json(found: &SwarmResult, replay: impl Fn(u64) -> String) -> Value {
-    let SwarmResult { total: total @ Total { findings, .. }, small, layout, explained } = found;
+fn to_json(result: &SwarmResult, replay: impl Fn(u64) -> String) -> Value {
+    let SwarmResult { total: total @ Total { findings, .. }, small, layout, explained } = result;
     let report = |report: &Report| {
         let finding = report.finding.map(|finding| finding.to_string());
         let step = explained.get(&report.seed).map(ExplainedStep::to_json);
         json!({
             "seed": report.seed,
             "finding": finding,
-            "wrong_step": step.or_else(|| report.wrong_step.as_ref().map(wrong_step::to_json)),
+            "wrong_step": step.or_else(|| report.wrong_step.as_ref().map(|it| wrong_step::to_json(it, None))),
             "replay": replay(report.seed),
         })
     };
@@ -311,14 +306,15 @@ fn in_json(found: &SwarmResult, replay: impl Fn(u64) -> String) -> Value {
         "fields": layout.as_ref().map(layout_to_json),
         "judgments": judgments::to_json(&total.judged.judgments),
         "undecided_runs": total.judged.undecided_runs,
-        "inconclusive": found.inconclusive().as_ref().map(judgments::missing_to_json),
+        "inconclusive": result.inconclusive().as_ref().map(judgments::missing_to_json),
     })
 }
 
-fn print_findings(found: &SwarmResult, replay: impl Fn(u64) -> String) {
-    let SwarmResult { total: total @ Total { findings, .. }, small, layout, explained } = found;
-    let in_words = |seed, step| {
-        explained.get(&seed).map_or_else(|| wrong_step::to_text(step), ExplainedStep::to_text)
+fn print_findings(result: &SwarmResult, replay: impl Fn(u64) -> String) {
+    let SwarmResult { total: total @ Total { findings, .. }, small, layout, explained } = result;
+    let in_words = |seed, step| match explained.get(&seed) {
+        Some(explained) => explained.to_text(),
+        None => wrong_step::to_text(step, &Explanation::default(), None),
     };
     for report in findings {
         if let Some(finding) = report.finding {
@@ -341,29 +337,29 @@ fn print_findings(found: &SwarmResult, replay: impl Fn(u64) -> String) {
         say!("No property broke, but Raft forbids a step of this run:\n{}", replay(report.seed));
         print(format_args!("{}", in_words(report.seed, step)));
     }
-    found.inconclusive().iter().for_each(judgments::print_inconclusive);
+    result.inconclusive().iter().for_each(judgments::print_inconclusive);
 }
 
-fn print_shrunk(small: &ShrunkRun, order: FindingArgs, link: Option<&str>, asked: &SearchArgs) {
-    if order.shrink {
+fn print_shrunk(small: &ShrunkRun, output: FindingArgs, link: Option<&str>, args: &SearchArgs) {
+    if output.shrink {
         let tries = counted(small.tries.into(), "try", "tries");
         say!("\nshrunk in {tries} to {}", size_in_words(small.after));
         say!("before shrinking: {}", size_in_words(small.before));
-        let script = in_script(small, asked);
+        let script = to_script(small, args);
         print(format_args!("\n{script}# at {}: {}\n", small.shown.at, small.violation));
     }
     if let Some(step) = ExplainedStep::of_shrunk(small) {
         print(format_args!("\n{}", step.to_text()));
     }
-    if let Some(link) = link.filter(|_| order.link) {
+    if let Some(link) = link.filter(|_| output.link) {
         say!("\nhttp://127.0.0.1:8080/#{link}");
     }
 }
 
 /// Formats a recording as a script that fails until the program is fixed. Instead of the program's source, it contains
 /// a comment with the command that runs it.
-fn in_script(small: &ShrunkRun, asked: &SearchArgs) -> String {
-    let Some(subject) = asked.subject() else {
+fn to_script(small: &ShrunkRun, args: &SearchArgs) -> String {
+    let Some(subject) = args.subject() else {
         let mut text = format!("{VERSION}\n");
         // Writing to a string can't fail.
         let _ = small.recording.write_lines(&mut text, Behavior::NEWEST.named());
@@ -371,7 +367,7 @@ fn in_script(small: &ShrunkRun, asked: &SearchArgs) -> String {
     };
     let mut small = small.clone();
     small.recording.actions.retain(|timed| !matches!(timed.action, Action::Program { .. }));
-    let time = if asked.on.is_some() { " --simulated" } else { "" };
+    let time = if args.on.is_some() { " --simulated" } else { "" };
     format!("{}# Play it with: kvorum run {subject}{time} FILE\n", small.script())
 }
 
@@ -412,12 +408,12 @@ fn run_all(plan: &Plan, seeds: &Range<u64>, is_first_enough: bool) -> Total {
             if error.is_some() || (is_first_enough && report.finding.is_some()) {
                 next.fetch_max(seeds.end, Ordering::Relaxed);
             }
-            let mut total = total.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+            let mut total = lock(&total);
             if let Some(why) = error {
                 total.protocol_error.get_or_insert((seed, why));
             }
             total.judged.add(&run, own.search.wanted);
-            total.take_in(report, seeds, &progress);
+            total.add(report, seeds, &progress);
         }
     });
     let mut total = total.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner);
@@ -426,7 +422,7 @@ fn run_all(plan: &Plan, seeds: &Range<u64>, is_first_enough: bool) -> Total {
 }
 
 impl Total {
-    fn take_in(&mut self, report: Report, seeds: &Range<u64>, progress: &Progress) {
+    fn add(&mut self, report: Report, seeds: &Range<u64>, progress: &Progress) {
         self.events += report.events;
         self.lasted = self.lasted + report.lasted;
         self.done += 1;

@@ -1,7 +1,7 @@
 //! `kvorum nodes FOLDER`: builds a Go lab for the page, and again whenever one of its files is saved.
 
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::Duration;
 
@@ -9,11 +9,11 @@ use anyhow::{Context, Result, bail, ensure};
 use kvorum_determinism::digest::Digest;
 use kvorum_go::Module;
 use kvorum_lab::{Lab, Survey};
-use kvorum_process::platform;
+use kvorum_process::{lock, platform};
 use kvorum_server::{MAX_MODULE_NODES, ServedLab, Site};
 use kvorum_sim::program::module::{ModuleRef, Part};
 
-use crate::lab::LoadedLab;
+use crate::lab::{LoadedLab, program_of};
 use crate::real::nodes::ProcessArgs;
 use crate::saved_modules;
 use crate::storm::StormArgs;
@@ -134,21 +134,8 @@ impl WatchedLab {
     }
 }
 
-fn program_of(survey: &Survey, part: Option<Part>) -> Result<ModuleRef> {
-    let program = survey.program;
-    ensure!(
-        part.is_none() || program.part != Part::LinKv,
-        "A program for Maelstrom has no --part."
-    );
-    Ok(ModuleRef { part: part.unwrap_or(program.part), ..program })
-}
-
 /// Stores a module in the user's cache, and returns its digest and its file.
 fn keep(module: &Module, program: ModuleRef) -> (Digest, Vec<u8>) {
     kvorum_lab::keep_module(module, program);
     (program.digest, module.to_file(program))
-}
-
-fn lock(last_build: &LastBuild) -> MutexGuard<'_, (Digest, Vec<u8>)> {
-    last_build.lock().unwrap_or_else(PoisonError::into_inner)
 }

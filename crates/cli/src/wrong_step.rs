@@ -61,24 +61,20 @@ impl ExplainedStep {
     }
 
     pub(super) fn to_text(&self) -> String {
-        text_with_causes(&self.step, &self.explanation, self.program.as_ref())
+        to_text(&self.step, &self.explanation, self.program.as_ref())
     }
 
     pub(super) fn to_json(&self) -> Value {
         let cause = |it: &Cause| json!({ "line": it.line, "text": it.text, "part": it.part });
-        let mut object = json_with_files(&self.step, self.program.as_ref());
+        let mut object = to_json(&self.step, self.program.as_ref());
         object["causes"] = self.explanation.causes.iter().map(cause).collect();
         object["background"] = json!(self.explanation.background);
         object
     }
 }
 
-pub(super) fn to_text(step: &WrongStep) -> String {
-    text_with_causes(step, &Explanation::default(), None)
-}
-
 /// The step as text: a sentence, the offending line of the program, its callers and causes, the event, and the node's memory.
-fn text_with_causes(
+pub(super) fn to_text(
     step: &WrongStep,
     explanation: &Explanation,
     program: Option<&Source>,
@@ -106,13 +102,11 @@ fn text_with_causes(
     text
 }
 
-pub(super) fn to_json(step: &WrongStep) -> Value {
-    json_with_files(step, None)
-}
-
-fn json_with_files(step: &WrongStep, program: Option<&Source>) -> Value {
+pub(super) fn to_json(step: &WrongStep, program: Option<&Source>) -> Value {
     let line =
         |(line, code): &(u32, String)| SourceLine::new(program, *line, code.clone()).to_json();
+    // A process has no lines, since its source is unknown.
+    let lines = step.lines.iter().filter(|(_, code)| !code.is_empty());
     let known = |(field, value): &(String, String)| json!({ "field": field, "value": value });
     json!({
         "at_us": step.at.as_micros(),
@@ -122,11 +116,6 @@ fn json_with_files(step: &WrongStep, program: Option<&Source>) -> Value {
         "handled": step.handled,
         "knew": step.knew.iter().map(known).collect::<Vec<_>>(),
         "section": step.section,
-        "lines": lines(step).map(line).collect::<Vec<_>>(),
+        "lines": lines.map(line).collect::<Vec<_>>(),
     })
-}
-
-/// The source lines of the step. Empty for a process, whose source is unknown.
-fn lines(step: &WrongStep) -> impl Iterator<Item = &(u32, String)> {
-    step.lines.iter().filter(|(_, code)| !code.is_empty())
 }

@@ -16,8 +16,9 @@ use kvorum_course::{
 };
 use kvorum_process::worker;
 
-use super::files;
+use super::judgments::exit_status;
 use super::output::{Progress, print};
+use super::{CommandResult, files};
 
 #[derive(Args, Debug)]
 pub(super) struct GradeArgs {
@@ -47,20 +48,12 @@ pub(super) struct GradeArgs {
 
 /// Grades all answers. Exits with 0 if all pass, 1 if any fails, and 2 if there are none. For Gradescope, a submission
 /// without points is a result like any other, and exits with 0.
-pub(super) fn grade(arguments: &GradeArgs) -> ExitCode {
+pub(super) fn grade(arguments: &GradeArgs) -> CommandResult {
     if worker::is_worker() {
-        return trials::serve();
+        return Ok(trials::serve());
     }
-    let read = collect(&arguments.answers).and_then(|collected| {
-        Ok((collected, judge(&arguments.challenges, arguments.assignment.as_deref())?))
-    });
-    let (collected, (mut judge, assignment)) = match read {
-        Ok(read) => read,
-        Err(why) => {
-            eprintln!("{why}");
-            return ExitCode::from(2);
-        }
-    };
+    let collected = collect(&arguments.answers)?;
+    let (mut judge, assignment) = judge(&arguments.challenges, arguments.assignment.as_deref())?;
     for (file, why) in &collected.skipped {
         eprintln!("{file} was skipped: {why}");
     }
@@ -68,24 +61,17 @@ pub(super) fn grade(arguments: &GradeArgs) -> ExitCode {
         eprintln!("{file}: {why}");
     }
     if collected.answers.is_empty() && !arguments.gradescope {
-        eprintln!("These files contain no answers.");
-        return ExitCode::from(2);
+        return Err("These files contain no answers.".to_string());
     }
     judge.identify(&collected);
     let (progress, all) = (Progress::begin(), collected.answers.len());
-    match trials::play_all(&judge.trials(&collected.answers), &progress) {
-        Ok(verdicts) => {
-            verdicts.into_iter().for_each(|(trial, verdict)| judge.learn(trial, verdict))
-        }
-        Err(why) => {
-            drop(progress);
-            eprintln!("{why}");
-            return ExitCode::from(2);
-        }
+    let programs = judge.trials(&collected.answers);
+    for (program, verdict) in trials::play_all(&programs, &progress)? {
+        judge.learn(program, verdict);
     }
-    let rows = collected.answers.iter().zip(1..).map(|(handed, number)| {
+    let rows = collected.answers.iter().zip(1..).map(|(answer, number)| {
         progress.say(format_args!("grading answer {number} of {all}"));
-        judge.begin(handed).finish()
+        judge.begin(answer).finish()
     });
     let mut rows: Vec<GradeRow> = rows.collect();
     drop(progress);
@@ -97,7 +83,7 @@ pub(super) fn grade(arguments: &GradeArgs) -> ExitCode {
             );
         }
         print(format_args!("{:#}\n", gradescope_results(&rows, &collected.skipped, &assignment)));
-        return ExitCode::SUCCESS;
+        return Ok(ExitCode::SUCCESS);
     }
     rows.extend(judge.missing(&rows));
     let listed = listed_answers(&rows, &collected.columns);
@@ -110,7 +96,7 @@ pub(super) fn grade(arguments: &GradeArgs) -> ExitCode {
         GradeArgs { .. } => table::report(&listed, &gradebook),
     };
     print(format_args!("{text}"));
-    if listed.iter().all(|it| it.row.passed) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    Ok(exit_status(listed.iter().any(|it| !it.row.passed), false))
 }
 
 /// Collects answers from links, files and, recursively, folders.
@@ -154,7 +140,8 @@ fn judge(
     own: &[PathBuf],
     assignment: Option<&str>,
 ) -> Result<(ClassGrader, Option<Assignment>), String> {
-    let own = own.iter().map(|file| challenge(file)).collect::<Result<Vec<_>, _>>()?;
+    let challenge = |file: &PathBuf| files::parse(file, Challenge::parse).map(Rc::new);
+    let own = own.iter().map(challenge).collect::<Result<Vec<_>, _>>()?;
     let Some(given) = assignment else { return Ok((ClassGrader::new(own), None)) };
     let text = match given.contains(ASSIGNMENT_MARK) || given.contains(ANSWER_MARK) {
         true => given.to_string(),
@@ -171,10 +158,4 @@ fn judge(
     };
     assignment.parts.extend(own.iter().map(|challenge| Part::Own(challenge.text.clone())));
     Ok((ClassGrader::of(&assignment).map_err(|why| failed(&why))?, Some(assignment)))
-}
-
-fn challenge(file: &Path) -> Result<Rc<Challenge>, String> {
-    let failed = |why: &dyn std::fmt::Display| format!("{}: {why}", file.display());
-    let text = files::read(file).map_err(|why| failed(&why))?;
-    Challenge::parse(&text).map(Rc::new).map_err(|why| failed(&why))
 }

@@ -12,8 +12,8 @@ use kvorum_course::{ExerciseProgram, KILL_TIMEOUT, TIME_LIMIT, TRIALS_PER_EXERCI
 use kvorum_process::platform;
 use kvorum_process::worker::{self, Breach, Limits, watchdog};
 
-use crate::EXIT_ERROR;
 use crate::output::Progress;
+use crate::{EXIT_ERROR, search};
 
 const TOO_MUCH_MEMORY: &str = "the program needs too much memory";
 
@@ -33,11 +33,10 @@ pub(super) fn play_all<'a>(
         };
         std::iter::from_fn(next).map(play).collect()
     };
-    let cores = thread::available_parallelism().map_or(1, usize::from);
     let verdicts = thread::scope(|scope| {
         // If no thread can be spawned, this one does all the work.
         let spawn = |_| thread::Builder::new().spawn_scoped(scope, work).ok();
-        let threads: Vec<_> = (1..cores.min(all)).filter_map(spawn).collect();
+        let threads: Vec<_> = (1..search::threads().min(all)).filter_map(spawn).collect();
         let mut verdicts = work()?;
         for thread in threads {
             verdicts.extend(thread.join().unwrap_or_else(|why| panic::resume_unwind(why))?);

@@ -23,7 +23,7 @@ pub(crate) struct EtcdConfig {
     pub(crate) data: PathBuf,
     /// The number of members of a new cluster.
     pub(crate) members: u32,
-    pub(crate) manner: EtcdArgs,
+    pub(crate) settings: EtcdArgs,
 }
 
 /// The size of a cluster for scripts and storms.
@@ -67,17 +67,13 @@ impl EtcdArgs {
 impl EtcdConfig {
     /// A new cluster at full speed, as `run --on etcd` starts it.
     pub(crate) fn new(setup: &ProcessArgs, data: PathBuf) -> Result<Self> {
-        let manner = EtcdArgs { fast: true, latency: setup.latency, new: true };
-        Ok(Self {
-            program: program()?,
-            data,
-            members: setup.count().unwrap_or(DEFAULT_MEMBERS),
-            manner,
-        })
+        let settings = EtcdArgs { fast: true, latency: setup.latency, new: true };
+        let members = setup.count().unwrap_or(DEFAULT_MEMBERS);
+        Ok(Self { program: program()?, data, members, settings })
     }
 
     pub(crate) async fn options(&self) -> Result<Options> {
-        let EtcdArgs { fast, latency, new: is_new } = self.manner;
+        let EtcdArgs { fast, latency, new: is_new } = self.settings;
         let pace = if fast { Pace::Fast } else { Pace::Slow };
         Ok(Options {
             program: EtcdExecutable::at(&self.program).await?,
@@ -92,20 +88,20 @@ impl EtcdConfig {
 }
 
 /// Starts the cluster, and prints the address of its page.
-pub(crate) async fn started(order: &EtcdConfig, listener: &TcpListener) -> Result<Arc<Cluster>> {
-    let cluster = Cluster::start(order.options().await?).await?;
+pub(crate) async fn started(config: &EtcdConfig, listener: &TcpListener) -> Result<Arc<Cluster>> {
+    let cluster = Cluster::start(config.options().await?).await?;
     println!("a real etcd cluster, at http://{}", listener.local_addr()?);
-    println!("its data is in {}; Ctrl-C ends its processes", order.data.display());
+    println!("its data is in {}; Ctrl-C ends its processes", config.data.display());
     Ok(cluster)
 }
 
 /// Runs each script on a new cluster, and reports failures.
 pub(crate) async fn run_scripts(
-    order: &EtcdConfig,
+    config: &EtcdConfig,
     files: &[PathBuf],
     save: SaveTarget<'_>,
 ) -> Result<ExitCode> {
-    let options = order.options().await?;
+    let options = config.options().await?;
     let start = async |data, nodes: Option<u32>| {
         let members = nodes.unwrap_or(options.members);
         Cluster::start(Options { data, members, ..options.clone() }).await

@@ -15,7 +15,7 @@ use kvorum_process::scratch::Scratch;
 use kvorum_script::Command;
 use kvorum_trace::trace::System;
 
-use super::EXIT_ERROR;
+use super::judgments;
 use super::output::{bad, good};
 
 /// Where the recordings of scripts go.
@@ -67,11 +67,7 @@ pub(super) async fn run_scripts<L: Live>(
         }
     }
     println!("{} passed, {failed} failed", files.len() - failed);
-    Ok(match (unread, failed) {
-        (0, 0) => ExitCode::SUCCESS,
-        (0, _) => ExitCode::FAILURE,
-        _ => ExitCode::from(EXIT_ERROR),
-    })
+    Ok(judgments::scripts_status(failed, unread))
 }
 
 impl SaveTarget<'_> {

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Result, anyhow};
+use anyhow::{Error, Result};
 use clap::{Args, value_parser};
 use kvorum_process::live::{Journal, Live};
 use kvorum_process::nodes::{
@@ -16,7 +16,7 @@ use kvorum_trace::trace::System;
 use kvorum_trace::{Dialect, TraceEventKind, trace};
 
 use super::{SaveTarget, run_scripts};
-use crate::files::read;
+use crate::files;
 
 /// The delay of messages on the page: long enough to be seen, and short enough for usual election timeouts.
 const PAGE_LATENCY: Duration = Duration::from_millis(50);
@@ -85,8 +85,7 @@ impl ProcessArgs {
 /// The dialect from the `--mapping` file, or the default one.
 pub(crate) fn dialect(mapping: Option<&Path>) -> Result<Dialect> {
     let Some(file) = mapping else { return Ok(Dialect::default()) };
-    let dialect = read(file).and_then(|text| Dialect::read(&text));
-    dialect.map_err(|why| anyhow!("{}: {why}", file.display()))
+    files::parse(file, Dialect::read).map_err(Error::msg)
 }
 
 /// Starts the cluster for a page.

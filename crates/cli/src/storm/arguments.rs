@@ -9,6 +9,7 @@ use clap::error::ErrorKind;
 use clap::{Arg, Args, Command, ValueEnum};
 use kvorum_process::storm::{LATENCY, Plan, Workload, read_duration};
 use kvorum_search::FaultChoice;
+use kvorum_trace::trace::System;
 
 /// The storm that is asked for, if any.
 #[derive(Args, Clone, Debug, Default)]
@@ -40,11 +41,13 @@ impl StormArgs {
         self.storm.map(|_| LATENCY.as_millis() as u64)
     }
 
-    pub(super) fn plan(&self) -> Result<Option<Plan>> {
+    /// `None` if no storm is requested. Fails if this kind of cluster does not support it.
+    pub(crate) fn plan(&self, system: System, has_old_data: bool) -> Result<Option<Plan>> {
         let Some(duration) = self.storm else { return Ok(None) };
         let seed = seed_or_new(self.seed)?;
         let faults = self.faults.clone().unwrap_or_default();
-        Ok(Some(Plan { faults, ..Plan::new(duration, seed, self.workload) }))
+        let plan = Plan { faults, has_old_data, ..Plan::new(duration, seed, self.workload) };
+        plan.check(system).map(|()| Some(plan))
     }
 }
 
@@ -80,7 +83,7 @@ impl TypedValueParser for WorkloadParser {
 }
 
 /// The seed of `--seed`, or else a random one.
-pub(crate) fn seed_or_new(asked: Option<u64>) -> Result<u64> {
-    let drawn = || getrandom::u64().map(|seed| seed % 1_000_000);
-    asked.map_or_else(drawn, Ok).map_err(|why| anyhow!("{why}"))
+pub(crate) fn seed_or_new(chosen: Option<u64>) -> Result<u64> {
+    let random = || getrandom::u64().map(|seed| seed % 1_000_000);
+    chosen.map_or_else(random, Ok).map_err(|why| anyhow!("{why}"))
 }

@@ -66,7 +66,7 @@ impl Subject {
 pub(super) async fn run(
     engine: Option<&str>,
     setup: &ProcessArgs,
-    asked: &StormArgs,
+    args: &StormArgs,
     save: Option<&Path>,
     json: bool,
 ) -> Result<ExitCode> {
@@ -76,30 +76,29 @@ pub(super) async fn run(
     )?;
     let subject =
         if engine == "etcd" { Subject::Etcd } else { Subject::Program(Program::parse(engine)?) };
-    let order =
-        StormJob::new(asked, subject.system(), false)?.context("No storm was asked for.")?;
+    let plan = args.plan(subject.system(), false)?.context("No storm was asked for.")?;
     save.map_or(Ok(()), files::check_save)?;
     let scratch = Scratch::new()?;
     let target = subject.start(setup, &scratch).await?;
     if !json {
-        order.announce();
+        announce(&plan);
     }
-    let report = storm::play(target.clone(), &order.plan).await;
+    let report = storm::play(target.clone(), &plan).await;
     target.live().end().await;
-    if json { order.print_json(&report?, save) } else { order.print_result(&report?, save) }
+    if json { print_json(&plan, &report?, save) } else { print_result(&plan, &report?, save) }
 }
 
 /// Serves a cluster's page and runs the storm, if any, concurrently. The cluster keeps running afterwards.
 pub(super) async fn run_beside_page(
     page: impl Future<Output = Result<ExitCode>>,
-    order: Option<StormJob>,
+    plan: Option<Plan>,
     target: Target,
 ) -> Result<ExitCode> {
     let storm = async {
-        let Some(order) = order else { return Ok(()) };
-        order.announce();
+        let Some(plan) = plan else { return Ok(()) };
+        announce(&plan);
         // Not fatal: the page still has the recording.
-        if let Err(why) = order.print_result(&storm::play(target, &order.plan).await?, None) {
+        if let Err(why) = print_result(&plan, &storm::play(target, &plan).await?, None) {
             eprintln!("error: {why:#}");
         }
         say!("The storm is over, and the cluster goes on. Ctrl-C ends it.");
@@ -108,77 +107,60 @@ pub(super) async fn run_beside_page(
     tokio::try_join!(page, storm).map(|(status, ())| status)
 }
 
-/// A storm's plan, checked against the kind of cluster.
-pub(super) struct StormJob {
-    plan: Plan,
+fn announce(plan: &Plan) {
+    say!("storm of {} with seed {}", span(plan.duration), plan.seed);
 }
 
-impl StormJob {
-    /// `None` if no storm is requested.
-    pub(super) fn new(
-        asked: &StormArgs,
-        system: System,
-        has_old_data: bool,
-    ) -> Result<Option<Self>> {
-        let Some(plan) = asked.plan()? else { return Ok(None) };
-        plan.check(system)?;
-        Ok(Some(Self { plan: Plan { has_old_data, ..plan } }))
+fn print_result(plan: &Plan, report: &storm::Report, save: Option<&Path>) -> Result<ExitCode> {
+    if let Some(trace) = judge_recording(plan, report)? {
+        print(format_args!("{}", report.names.rename(&format!("{trace:#}"))));
     }
-
-    fn announce(&self) {
-        say!("storm of {} with seed {}", span(self.plan.duration), self.plan.seed);
-    }
-
-    fn print_result(&self, report: &storm::Report, save: Option<&Path>) -> Result<ExitCode> {
-        if let Some(trace) = judge_recording(&self.plan, report)? {
-            print(format_args!("{}", report.names.rename(&format!("{trace:#}"))));
+    print(format_args!("{report}"));
+    match &report.inconclusive {
+        _ if report.is_broken() => {
+            let command = command_with(&[("--seed", Some(plan.seed))]);
+            say!("{}: repeat this seed with: {command}", bad("FAILED"));
         }
-        print(format_args!("{report}"));
-        match &report.inconclusive {
-            _ if report.is_broken() => {
-                say!(
-                    "{}: repeat this seed with: {}",
-                    bad("FAILED"),
-                    command_with(&[("--seed", Some(self.plan.seed))])
-                )
-            }
-            Some(missing) => judgments::print_inconclusive(missing),
-            None => say!("{}: no violation was found", good("ok")),
-        }
-        if let Some(file) = self.save(report, save)? {
-            say!("The recording is in {}. Drop it onto Kvorum's page to watch it.", file.display());
-        }
-        Ok(judgments::exit_status(report.is_broken(), report.inconclusive.is_some()))
+        Some(missing) => judgments::print_inconclusive(missing),
+        None => say!("{}: no violation was found", good("ok")),
     }
+    if let Some(file) = save_recording(plan, report, save)? {
+        say!("The recording is in {}. Drop it onto Kvorum's page to watch it.", file.display());
+    }
+    Ok(judgments::exit_status(report.is_broken(), report.inconclusive.is_some()))
+}
 
-    fn print_json(&self, report: &storm::Report, save: Option<&Path>) -> Result<ExitCode> {
-        let all = all_judgments(judge_recording(&self.plan, report)?.as_ref(), report);
-        let faults = report.counts.faults.iter().map(|(fault, count)| (fault.to_string(), *count));
-        let object = json!({
-            "seed": self.plan.seed,
-            "judgments": judgments::to_json(&all),
-            "inconclusive": report.inconclusive.as_ref().map(judgments::missing_to_json),
-            "requests": requests_to_json(&report.counts),
-            "performance": performance_to_json(&report.performance),
-            "faults": faults.collect::<Value>(),
-            "notes": report.notes,
-            "recording": self.save(report, save)?.map(|file| file.display().to_string()),
-        });
-        say!("{object}");
-        Ok(judgments::exit_status(report.is_broken(), report.inconclusive.is_some()))
-    }
+fn print_json(plan: &Plan, report: &storm::Report, save: Option<&Path>) -> Result<ExitCode> {
+    let all = all_judgments(judge_recording(plan, report)?.as_ref(), report);
+    let faults = report.counts.faults.iter().map(|(fault, count)| (fault.to_string(), *count));
+    let object = json!({
+        "seed": plan.seed,
+        "judgments": judgments::to_json(&all),
+        "inconclusive": report.inconclusive.as_ref().map(judgments::missing_to_json),
+        "requests": requests_to_json(&report.counts),
+        "performance": performance_to_json(&report.performance),
+        "faults": faults.collect::<Value>(),
+        "notes": report.notes,
+        "recording": save_recording(plan, report, save)?.map(|file| file.display().to_string()),
+    });
+    say!("{object}");
+    Ok(judgments::exit_status(report.is_broken(), report.inconclusive.is_some()))
+}
 
-    /// Writes the recording if that was asked for or a property broke, and returns its file.
-    fn save(&self, report: &storm::Report, asked: Option<&Path>) -> Result<Option<PathBuf>> {
-        let stem = format!("storm-{}", self.plan.seed);
-        let new = || report.is_broken().then(|| files::name_for(&report.recording, &stem, "trace"));
-        let file = asked.map(Path::to_path_buf).or_else(new);
-        if let Some(file) = &file {
-            fs::write(file, &report.recording)
-                .with_context(|| format!("{} can't be written", file.display()))?;
-        }
-        Ok(file)
+/// Writes the recording if that was asked for or a property broke, and returns its file.
+fn save_recording(
+    plan: &Plan,
+    report: &storm::Report,
+    chosen: Option<&Path>,
+) -> Result<Option<PathBuf>> {
+    let stem = format!("storm-{}", plan.seed);
+    let new = || report.is_broken().then(|| files::name_for(&report.recording, &stem, "trace"));
+    let file = chosen.map(Path::to_path_buf).or_else(new);
+    if let Some(file) = &file {
+        fs::write(file, &report.recording)
+            .with_context(|| format!("{} can't be written", file.display()))?;
     }
+    Ok(file)
 }
 
 /// The result of the journal's judges, without the storm's own. `None` if they have no say in this workload.

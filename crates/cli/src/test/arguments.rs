@@ -133,6 +133,11 @@ impl TestArgs {
         ]))
     }
 
+    /// The first flag that only works with processes, if any.
+    pub(super) fn process_flag(&self) -> Option<&'static str> {
+        self.real_time_flag().or(self.setup.mapping.as_ref().map(|_| "--mapping"))
+    }
+
     /// The first flag that only works in simulated time, if any.
     pub(super) fn simulated_time_flag(&self) -> Option<&'static str> {
         first_given([(self.runs.is_some(), "--runs"), (self.property.is_some(), "--property")])

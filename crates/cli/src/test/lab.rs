@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use anyhow::{Error, Result, bail, ensure};
+use anyhow::{Error, Result, bail};
 use kvorum_determinism::time::Time;
 use kvorum_go::BUSY_LOOP;
 use kvorum_process::interrupt;
@@ -16,34 +16,31 @@ use kvorum_sim::program::module::{ModuleRef, Part};
 use super::TestArgs;
 use super::report::{KeyEvent, TestReport};
 use super::simulated::{self, Budget};
-use crate::lab::LoadedLab;
+use crate::lab::{LoadedLab, program_of};
 use crate::search::Plan;
 
 /// How many of the last prints before a violation are shown, and as many before the wrong step.
 const MAX_PRINTS: usize = 12;
 
 pub(super) fn test(args: &TestArgs, target: &Path) -> Result<TestReport> {
-    if let Some(flag) = args.real_time_flag().or(args.setup.mapping.as_ref().map(|_| "--mapping")) {
+    if let Some(flag) = args.process_flag() {
         bail!("{flag} is only for processes, but Go in a folder runs in simulated time.");
     }
     let lab = LoadedLab::open(target)?;
     interrupt::catch()?;
     let program = lab.survey.program;
-    ensure!(
-        args.part.is_none() || program.part != Part::LinKv,
-        "A program for Maelstrom has no --part."
-    );
-    let parts: Vec<Part> = match args.part.or(Some(program.part).filter(|it| *it == Part::LinKv)) {
-        Some(part) => vec![part],
-        None => Part::OF_LAB.into_iter().filter(|part| *part <= program.part).collect(),
+    let chosen = program_of(&lab.survey, args.part)?.part;
+    let parts: Vec<Part> = match args.part.is_some() || chosen == Part::LinKv {
+        true => vec![chosen],
+        false => Part::OF_LAB.into_iter().filter(|part| *part <= chosen).collect(),
     };
     kvorum_lab::keep_module(&lab.module, program);
     simulated::announce_limits(args);
 
     let mut report = test_parts(args, program, &parts)?;
     report.notes.extend(fields_in_words(&lab.survey.fields, program.part));
-    let is_passed = report.failure.is_none() && report.inconclusive.is_none();
-    if let Some((part, why)) = lab.survey.missing.filter(|_| is_passed && args.part.is_none()) {
+    let has_passed_all = report.has_passed() && args.part.is_none();
+    if let Some((part, why)) = lab.survey.missing.filter(|_| has_passed_all) {
         report.inconclusive = Some(MissingEvidence {
             reason: format!("{} passes, but {part} is not begun: {why}", program.part),
             advice: "Choose the part that you work on with --part.",
@@ -66,8 +63,7 @@ fn test_parts(args: &TestArgs, program: ModuleRef, parts: &[Part]) -> Result<Tes
             busy_loop = Some(report);
             continue;
         }
-        let is_passed = report.failure.is_none() && report.inconclusive.is_none();
-        if is_passed && place + 1 < parts.len() {
+        if report.has_passed() && place + 1 < parts.len() {
             let verdict = format!("{}: no violation in {}", program.part, report.extent.0);
             eprintln!("{verdict}");
             passed.push(verdict);

@@ -62,8 +62,7 @@ fn test_javascript(args: &TestArgs, file: &Path) -> Result<TestReport> {
             for_node()
         );
     }
-    let mapping = args.setup.mapping.as_ref().map(|_| "--mapping");
-    if let Some(flag) = args.real_time_flag().or(mapping) {
+    if let Some(flag) = args.process_flag() {
         bail!("{flag} is only for processes.\n{}", for_node());
     }
     let program = files::program(file).map_err(|why| match file.is_file() {

@@ -69,7 +69,6 @@ fn report(args: &TestArgs, plan: &Plan, storm: storm::Report) -> Result<TestRepo
     }
     let mut report = TestReport {
         target: args.target_name(),
-        part: None,
         clock: Clock::Real,
         seed,
         extent: (storm.counts.requests_in_words(), requests_to_json(&storm.counts)),
@@ -78,12 +77,9 @@ fn report(args: &TestArgs, plan: &Plan, storm: storm::Report) -> Result<TestRepo
         judgments,
         inconclusive: storm.inconclusive.filter(|_| failure.is_none()),
         failure,
-        wrong_step: None,
-        layout: None,
-        unreached_lines: None,
         notes: storm.notes,
-        recording: None,
         repeat: command_with(&[("--seed", Some(seed))]),
+        ..TestReport::default()
     };
     if report.failure.is_some() || args.save.is_some() {
         report.save(&storm.recording, args.save.as_deref(), &format!("storm-{seed}"), "trace");

@@ -20,6 +20,7 @@ use crate::{files, judgments};
 /// How many of the last actions before a violation are shown.
 const MAX_ACTIONS: usize = 8;
 
+#[derive(Default)]
 pub(super) struct TestReport {
     pub(super) target: String,
     /// The part of a lab that the report is about.
@@ -46,8 +47,9 @@ pub(super) struct TestReport {
     pub(super) repeat: String,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(super) enum Clock {
+    #[default]
     Simulated,
     Real,
 }
@@ -100,8 +102,8 @@ impl Failure {
 impl TestReport {
     /// Saves the run in the file of `--save`, or else in a new file with this stem and extension. If that fails, the
     /// result is still worth printing, so the error becomes a note.
-    pub(super) fn save(&mut self, text: &str, asked: Option<&Path>, stem: &str, extension: &str) {
-        let file = asked.map_or_else(|| files::name_for(text, stem, extension), Path::to_path_buf);
+    pub(super) fn save(&mut self, text: &str, chosen: Option<&Path>, stem: &str, extension: &str) {
+        let file = chosen.map_or_else(|| files::name_for(text, stem, extension), Path::to_path_buf);
         match crate::run::save(&file, text) {
             Ok(()) => self.recording = Some(file),
             Err(why) => self.notes.push(why),
@@ -112,6 +114,10 @@ impl TestReport {
     pub(super) fn open_command(&self) -> Option<String> {
         let file = self.recording.as_ref()?.to_string_lossy();
         Some(format!("kvorum open {}", crate::output::quoted(&file)))
+    }
+
+    pub(super) fn has_passed(&self) -> bool {
+        self.failure.is_none() && self.inconclusive.is_none()
     }
 
     pub(super) fn exit_status(&self) -> ExitCode {

@@ -130,7 +130,7 @@ pub(super) fn search_and_report(
     if let Some(FoundRun { run, .. }) = &result.finding {
         let limit = plan.module().and(budget.time_limit).map(|_| MODULE_SHRINKING);
         let began = tokio::time::Instant::now();
-        let small = plan.shrink_within(&run.report, &run.recording, true, limit)?;
+        let small = plan.shrink(&run.report, &run.recording, true, limit)?;
         if let Some(limit) = limit.filter(|limit| began.elapsed() > *limit) {
             let limit = span(limit);
             report.notes.push(format!(
@@ -188,21 +188,16 @@ fn summary(args: &TestArgs, plan: &Plan, result: &SearchResult) -> TestReport {
     let unreached = result.unreached_lines.as_ref().filter(|_| result.finding.is_none());
     TestReport {
         target: args.target_name(),
-        part: None,
         clock: Clock::Simulated,
         seed,
         extent: (extent_in_words(*runs, *events, activity.lasted), counts),
         faults: activity.faults.clone(),
-        performance: None,
         judgments: judged.judgments.clone(),
-        failure: None,
-        inconclusive: None,
-        wrong_step: None,
         layout: plan.layout(),
         unreached_lines: unreached.map(|lines| lines.iter().map(with_text).collect()),
         notes: Vec::from_iter(undecided_note(judged)),
-        recording: None,
         repeat: command_with(&flags),
+        ..TestReport::default()
     }
 }
 
@@ -216,12 +211,9 @@ fn missing_evidence(
     let (acknowledged, writes) = (*acknowledged_writes, acknowledged_writes + failed_writes);
     let is_unanswered = acknowledged == 0 || acknowledged * 100 < writes * MIN_ACKNOWLEDGED_PERCENT;
     if is_unanswered && plan.module().is_none_or(|it| it.part.serves_clients()) {
+        let [acknowledged, writes] = [acknowledged, writes].map(grouped);
         return Some(MissingEvidence {
-            reason: format!(
-                "only {} of {} writes were answered",
-                grouped(acknowledged),
-                grouped(writes)
-            ),
+            reason: format!("only {acknowledged} of {writes} writes were answered"),
             advice: "Find out why the nodes refuse requests or stay silent, or let the test last longer.",
         });
     }
