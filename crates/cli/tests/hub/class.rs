@@ -36,6 +36,10 @@ async fn class() -> (SocketAddr, String) {
     (address, digits)
 }
 
+fn join(id: &str, name: &str) -> FromParticipant {
+    FromParticipant::Join { id: id.to_string(), name: name.to_string(), client: None }
+}
+
 /// A participant without a browser.
 pub(crate) struct Participant {
     pub(crate) socket: WebSocketStream<MaybeTlsStream<TcpStream>>,
@@ -51,13 +55,7 @@ impl Participant {
 
     pub(crate) async fn join(hub: SocketAddr, name: &str) -> Self {
         let mut participant = Self::connect(hub).await;
-        participant
-            .say(FromParticipant::Join {
-                id: name.to_string(),
-                name: name.to_string(),
-                client: None,
-            })
-            .await;
+        participant.say(join(name, name)).await;
         participant
     }
 
@@ -114,8 +112,8 @@ impl Participant {
     }
 
     /// Receives messages until the condition holds.
-    pub(crate) async fn until(&mut self, is_so: impl Fn(&Self) -> bool) {
-        while !is_so(self) {
+    pub(crate) async fn until(&mut self, holds: impl Fn(&Self) -> bool) {
+        while !holds(self) {
             self.next().await.unwrap();
         }
     }
@@ -140,10 +138,10 @@ impl Page {
     }
 
     /// Waits for a view of the class that meets the condition.
-    async fn class(&mut self, is_so: impl Fn(&HostView) -> bool) -> HostView {
+    async fn class(&mut self, holds: impl Fn(&HostView) -> bool) -> HostView {
         loop {
             if let FromHub::Class(view) = self.hear().await
-                && is_so(&view)
+                && holds(&view)
             {
                 return view;
             }
@@ -346,9 +344,7 @@ async fn poll(hub: SocketAddr, messages: &[FromParticipant]) -> (StatusCode, Vec
 #[tokio::test]
 async fn a_page_without_a_websocket_polls() {
     let (hub, _) = class().await;
-    let join =
-        FromParticipant::Join { id: "Anna".to_string(), name: "Anna".to_string(), client: None };
-    let (_, mut heard) = poll(hub, &[join]).await;
+    let (_, mut heard) = poll(hub, &[join("Anna", "Anna")]).await;
     while heard.len() < 3 {
         heard.extend(poll(hub, &[]).await.1);
     }
@@ -358,12 +354,8 @@ async fn a_page_without_a_websocket_polls() {
             .iter()
             .any(|message| matches!(message, ToParticipant::Shows(news) if news.run.is_some()))
     );
-    let join = FromParticipant::Join { id: "x".repeat(100), name: String::new(), client: None };
-    assert_eq!(
-        poll(hub, &[join]).await.0,
-        StatusCode::OK,
-        "another name, and the same participant"
-    );
+    let (status, _) = poll(hub, &[join(&"x".repeat(100), "")]).await;
+    assert_eq!(status, StatusCode::OK, "another name, and the same participant");
 }
 
 #[tokio::test]

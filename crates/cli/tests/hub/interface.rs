@@ -1,13 +1,12 @@
 //! All of the server's flags and routes since version 0.2.0 must keep working: never change or remove an entry here.
 //! `tests/cli/interface.rs` covers the other commands.
 
-use std::io::{BufRead, BufReader};
-use std::process::{Child, Command, Stdio};
+use std::process::Command;
 
 use reqwest::StatusCode;
 use serde_json::Value;
 
-use super::support::get;
+use super::support::{get, hub_process};
 
 /// All flags.
 const FLAGS: [&str; 3] = [
@@ -15,17 +14,6 @@ const FLAGS: [&str; 3] = [
     "--listen 127.0.0.1:0 --class",
     "--etcd etcd --page dist --data target/etcd --members 3 --fast --latency 5 --new --run a.kvorum b.kvorum --save out",
 ];
-
-/// The hub's process, killed on drop.
-struct HubProcess(Child);
-
-impl Drop for HubProcess {
-    fn drop(&mut self) {
-        // It may already have exited.
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
 
 /// Whether the arguments parse. The added `--help` keeps the command from running.
 fn is_understood(program: &str, words: &str) -> bool {
@@ -47,18 +35,7 @@ fn every_flag_is_understood() {
 
 #[tokio::test]
 async fn every_route_answers_the_same() {
-    let mut process = Command::new(env!("CARGO_BIN_EXE_hub"))
-        .args(["--listen", "127.0.0.1:0", "--with-parent"])
-        .stdout(Stdio::piped())
-        .spawn()
-        .unwrap();
-    let output = BufReader::new(process.stdout.take().unwrap());
-    let _program = HubProcess(process);
-    let address = output.lines().find_map(|line| {
-        let line = line.unwrap();
-        line.split_once("http://").map(|(_, address)| address.trim().parse().unwrap())
-    });
-    let hub = address.unwrap();
+    let (_process, hub) = hub_process(&[], |line| line.split_once("http://")?.1.parse().ok());
     for (path, status, body) in [
         ("/set?key=color&value=blue", 200, "{\"status\":\"success\"}\n"),
         ("/set?key=size&value=large&via=n2", 200, "{\"status\":\"success\"}\n"),

@@ -6,12 +6,10 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::convert::Infallible;
-use std::io::{BufRead, BufReader};
 use std::net::SocketAddr;
-use std::process::{Child, Command, Stdio};
 use std::rc::Rc;
 use std::time::{Duration, Instant};
-use std::{env, fs, thread};
+use std::{env, fs};
 
 use futures_util::future::join_all;
 use futures_util::{SinkExt, StreamExt};
@@ -20,6 +18,7 @@ use kvorum_hub_protocol::{
     outside_answer, read, write,
 };
 use kvorum_playground::{Input, Playground, Ticket};
+use kvorum_process::supervisor::Process;
 use serde_json::json;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
@@ -29,7 +28,7 @@ use tokio_tungstenite::connect_async;
 use tokio_tungstenite::tungstenite::Message;
 
 use crate::class::Participant;
-use crate::support::{DEADLINE, Page};
+use crate::support::{DEADLINE, Page, hub_process};
 
 /// Half of them only follow; each of the others writes a key again and again.
 const PARTICIPANTS: usize = 60;
@@ -39,7 +38,8 @@ const HOSTILE: usize = 200;
 
 /// The hub as `cargo xtask class` starts it.
 struct HubProcess {
-    process: Child,
+    id: u32,
+    _process: Process,
     address: SocketAddr,
     token: String,
 }
@@ -48,25 +48,16 @@ impl HubProcess {
     fn start() -> Self {
         let root = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
         let page = env::var("KVORUM_DIST").unwrap_or_else(|_| root.to_string());
-        let mut process = Command::new(env!("CARGO_BIN_EXE_hub"))
-            .args(["--with-parent", "--listen", "127.0.0.1:0", "--class", &page])
-            .stdout(Stdio::piped())
-            .spawn()
-            .unwrap();
-        let mut lines = BufReader::new(process.stdout.take().unwrap()).lines();
-        let host = lines.find_map(|line| {
-            let line = line.unwrap();
-            let (address, token) = line.trim().strip_prefix("http://")?.split_once("/#host=")?;
+        let (mut process, (address, token)) = hub_process(&["--class", &page], |line| {
+            let (address, token) = line.strip_prefix("http://")?.split_once("/#host=")?;
             Some((address.parse().unwrap(), token.to_string()))
         });
-        thread::spawn(move || lines.for_each(drop));
-        let (address, token) = host.unwrap();
-        Self { process, address, token }
+        Self { id: process.child().id(), _process: process, address, token }
     }
 
     /// The CPU time used so far.
-    fn worked(&self) -> Duration {
-        let stat = fs::read_to_string(format!("/proc/{}/stat", self.process.id())).unwrap();
+    fn cpu_time(&self) -> Duration {
+        let stat = fs::read_to_string(format!("/proc/{}/stat", self.id)).unwrap();
         let fields = stat.rsplit_once(") ").unwrap().1.split(' ').skip(11).take(2);
         // Linux counts in hundredths of a second there.
         let hundredths: u64 = fields.map(|field| field.parse::<u64>().unwrap()).sum();
@@ -75,17 +66,9 @@ impl HubProcess {
 
     /// The resident memory, in megabytes.
     fn memory(&self) -> u64 {
-        let status = fs::read_to_string(format!("/proc/{}/status", self.process.id())).unwrap();
+        let status = fs::read_to_string(format!("/proc/{}/status", self.id)).unwrap();
         let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).unwrap();
         line.split_whitespace().next().unwrap().parse::<u64>().unwrap() / 1_024
-    }
-}
-
-impl Drop for HubProcess {
-    fn drop(&mut self) {
-        // It may already have exited.
-        let _ = self.process.kill();
-        let _ = self.process.wait();
     }
 }
 
@@ -93,16 +76,16 @@ impl Drop for HubProcess {
 type SendTimes = Rc<RefCell<BTreeMap<u64, Instant>>>;
 
 /// Plays like a host's page, in real time, until it is dropped.
-async fn host(program: SocketAddr, token: String, told: SendTimes) -> Infallible {
+async fn host(program: SocketAddr, token: String, send_times: SendTimes) -> Infallible {
     let Page { mut socket, mut playground, .. } = Page::host(program, &token).await;
-    let (mut teller, mut ticks) =
+    let (mut tracker, mut ticks) =
         (UpdateTracker::new(Extent::Run), interval(Duration::from_millis(10)));
-    let (mut last, mut told_at) = (Instant::now(), Instant::now());
+    let (mut last, mut sent_at) = (Instant::now(), Instant::now());
     loop {
         let mut messages = Vec::new();
         tokio::select! {
-            heard = socket.next() => {
-                let Message::Binary(bytes) = heard.unwrap().unwrap() else { continue };
+            received = socket.next() => {
+                let Message::Binary(bytes) = received.unwrap().unwrap() else { continue };
                 if let FromHub::Ask { ticket, request } =
                     read(&bytes, LIMITS.host_message_bytes).unwrap()
                 {
@@ -117,11 +100,11 @@ async fn host(program: SocketAddr, token: String, told: SendTimes) -> Infallible
                 messages.extend(answers.map(|(Ticket(ticket), answer)| {
                     FromPage::answer(ticket, outside_answer(answer.as_ref()))
                 }));
-                if told_at.elapsed() >= Duration::from_millis(100)
-                    && let Some(news) = teller.news(&playground)
+                if sent_at.elapsed() >= Duration::from_millis(100)
+                    && let Some(news) = tracker.news(&playground)
                 {
-                    told_at = Instant::now();
-                    told.borrow_mut().insert(news.position.at, told_at);
+                    sent_at = Instant::now();
+                    send_times.borrow_mut().insert(news.position.at, sent_at);
                     messages.push(FromPage::Shows(news));
                 }
             }
@@ -146,20 +129,20 @@ struct ParticipantStats {
 async fn attend(
     program: SocketAddr,
     number: usize,
-    told: SendTimes,
+    send_times: SendTimes,
     until: Instant,
 ) -> ParticipantStats {
     let mut it = Participant::join(program, &format!("p{number}")).await;
-    let (mut attended, mut mirror) = (ParticipantStats::default(), Playground::new(1, 1));
+    let (mut stats, mut mirror) = (ParticipantStats::default(), Playground::new(1, 1));
     let (mut frames, mut last) = (interval(Duration::from_millis(17)), Instant::now());
     let (mut awaited, mut answered_at) = (None, Instant::now());
     let mut is_waiting = false;
     while Instant::now() < if is_waiting { until + DEADLINE } else { until } {
         tokio::select! {
-            heard = it.socket.next() => {
-                let Some(Ok(message)) = heard else {
-                    attended.was_dropped = true;
-                    return attended;
+            received = it.socket.next() => {
+                let Some(Ok(message)) = received else {
+                    stats.was_dropped = true;
+                    return stats;
                 };
                 let Message::Binary(bytes) = message else { continue };
                 match read(&bytes, LIMITS.host_message_bytes).unwrap() {
@@ -170,7 +153,7 @@ async fn attend(
                         awaited = Some(news.position.at);
                     }
                     ToParticipant::Answer { status, .. } => {
-                        attended.answered += usize::from(status == 200);
+                        stats.answered += usize::from(status == 200);
                         (is_waiting, answered_at) = (false, Instant::now());
                     }
                     _ => {}
@@ -181,8 +164,8 @@ async fn attend(
                 mirror.apply(Input::Advance(real)).unwrap();
                 if let Some(at) = awaited.filter(|at| mirror.now().as_micros() >= *at) {
                     awaited = None;
-                    let shown = told.borrow().get(&at).map(Instant::elapsed);
-                    attended.lags.extend(shown);
+                    let shown = send_times.borrow().get(&at).map(Instant::elapsed);
+                    stats.lags.extend(shown);
                 }
                 if number.is_multiple_of(2)
                     && !is_waiting
@@ -190,36 +173,36 @@ async fn attend(
                     && Instant::now() < until
                 {
                     is_waiting = true;
-                    attended.asked += 1;
-                    it.set(&format!("key{number}"), &attended.asked.to_string()).await;
+                    stats.asked += 1;
+                    it.set(&format!("key{number}"), &stats.asked.to_string()).await;
                 }
             }
         }
     }
     assert!(!mirror.has_diverged());
-    attended
+    stats
 }
 
 #[tokio::test]
 async fn sixty_participants_follow_and_write() {
     let seconds = env::var("KVORUM_CLASS_SECONDS").map_or(30, |seconds| seconds.parse().unwrap());
-    let (program, told) = (HubProcess::start(), SendTimes::default());
+    let (program, send_times) = (HubProcess::start(), SendTimes::default());
     let until = Instant::now() + Duration::from_secs(seconds);
-    let (began, worked) = (Instant::now(), program.worked());
-    let participants =
-        (0..PARTICIPANTS).map(|number| attend(program.address, number, Rc::clone(&told), until));
-    let host = host(program.address, program.token.clone(), Rc::clone(&told));
-    let attended = tokio::select! {
-        attended = join_all(participants) => attended,
+    let (began, cpu_time) = (Instant::now(), program.cpu_time());
+    let participants = (0..PARTICIPANTS)
+        .map(|number| attend(program.address, number, Rc::clone(&send_times), until));
+    let host = host(program.address, program.token.clone(), Rc::clone(&send_times));
+    let stats = tokio::select! {
+        stats = join_all(participants) => stats,
         never = host => match never {},
     };
-    let part = (program.worked() - worked).as_secs_f64() / began.elapsed().as_secs_f64();
+    let part = (program.cpu_time() - cpu_time).as_secs_f64() / began.elapsed().as_secs_f64();
 
-    let mut lags: Vec<_> = attended.iter().flat_map(|it| &it.lags).copied().collect();
+    let mut lags: Vec<_> = stats.iter().flat_map(|it| &it.lags).copied().collect();
     lags.sort_unstable();
-    let dropped = attended.iter().filter(|it| it.was_dropped).count();
+    let dropped = stats.iter().filter(|it| it.was_dropped).count();
     let [asked, answered] = [|it: &ParticipantStats| it.asked, |it: &ParticipantStats| it.answered]
-        .map(|count| attended.iter().map(count).sum::<usize>());
+        .map(|count| stats.iter().map(count).sum::<usize>());
     let figures = json!({
         "class_lag_ms_p95": lags[lags.len() * 95 / 100].as_millis(),
         "class_hub_cpu_percent": (1_000.0 * part).round() / 10.0,
@@ -227,7 +210,7 @@ async fn sixty_participants_follow_and_write() {
     });
     println!("{figures}");
     assert_eq!((dropped, answered), (0, asked), "nobody is dropped, and every write is answered");
-    assert!(asked > 0 && attended.iter().all(|it| !it.lags.is_empty()));
+    assert!(asked > 0 && stats.iter().all(|it| !it.lags.is_empty()));
 }
 
 /// One hostile connection, which runs until the hub closes it.

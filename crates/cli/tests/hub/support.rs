@@ -1,7 +1,10 @@
 //! Test helpers: a fresh hub, terminal requests, and pages without a browser.
 #![expect(clippy::unwrap_used, reason = "a helper of tests may panic as a test may")]
 
+use std::io::{BufRead, BufReader};
 use std::net::SocketAddr;
+use std::process::{Command, Stdio};
+use std::thread;
 use std::time::Duration;
 
 use futures_util::{SinkExt, StreamExt};
@@ -11,6 +14,7 @@ use kvorum_hub_protocol::{
     UpdateTracker, outside_answer, read, write,
 };
 use kvorum_playground::{Archive, Input, Playground, Speed, Ticket};
+use kvorum_process::supervisor::Process;
 use kvorum_server::Audience;
 use reqwest::{Method, StatusCode};
 use tokio::net::{TcpListener, TcpStream};
@@ -27,6 +31,18 @@ pub(crate) async fn hub() -> SocketAddr {
     let address = listener.local_addr().unwrap();
     tokio::spawn(kvorum_server::serve(listener, Audience::Terminals));
     address
+}
+
+/// Starts the hub's binary on a free port, and waits for the first line of its output in which `find` finds something.
+/// Dropping the process kills it.
+pub(crate) fn hub_process<T>(flags: &[&str], find: impl Fn(&str) -> Option<T>) -> (Process, T) {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_hub"));
+    command.args(["--with-parent", "--listen", "127.0.0.1:0"]).args(flags).stdout(Stdio::piped());
+    let mut process = Process::start_worker(&mut command).unwrap();
+    let mut lines = BufReader::new(process.child().stdout.take().unwrap()).lines();
+    let result = lines.find_map(|line| find(line.unwrap().trim())).unwrap();
+    thread::spawn(move || lines.for_each(drop));
+    (process, result)
 }
 
 pub(crate) async fn get(hub: SocketAddr, path: &str) -> (StatusCode, String) {
@@ -49,7 +65,7 @@ pub(crate) async fn ask(
 pub(crate) struct Page {
     pub(crate) socket: WebSocketStream<MaybeTlsStream<TcpStream>>,
     pub(crate) playground: Playground,
-    teller: UpdateTracker,
+    tracker: UpdateTracker,
 }
 
 impl Page {
@@ -57,7 +73,7 @@ impl Page {
         let (socket, _) = connect_async(format!("ws://{hub}/hub/page")).await.unwrap();
         let mut playground = Playground::new(3, 7);
         playground.apply(Input::Speed(Speed::new(1_000))).unwrap();
-        Self { socket, playground, teller: UpdateTracker::new(Extent::Run) }
+        Self { socket, playground, tracker: UpdateTracker::new(Extent::Run) }
     }
 
     pub(crate) async fn say(&mut self, message: FromPage) {
@@ -66,8 +82,8 @@ impl Page {
 
     pub(crate) async fn hear(&mut self) -> FromHub {
         loop {
-            let heard = timeout(DEADLINE, self.socket.next()).await.expect("a message in time");
-            if let Message::Binary(bytes) = heard.unwrap().unwrap() {
+            let message = timeout(DEADLINE, self.socket.next()).await.expect("a message in time");
+            if let Message::Binary(bytes) = message.unwrap().unwrap() {
                 return read(&bytes, LIMITS.host_message_bytes).unwrap();
             }
         }
@@ -120,7 +136,7 @@ impl Page {
     }
 
     pub(crate) async fn tell(&mut self) {
-        if let Some(news) = self.teller.news(&self.playground) {
+        if let Some(news) = self.tracker.news(&self.playground) {
             self.say(FromPage::Shows(news)).await;
         }
     }

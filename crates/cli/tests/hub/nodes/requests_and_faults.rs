@@ -25,15 +25,15 @@ async fn a_raft_keeps_its_data_through_kills_and_partitions() {
     let surely = async |line, wanted: TraceAnswer| {
         for _ in 0..50 {
             nodes.run("wait leader").await;
-            let Ok(told) = tokio::time::timeout(Duration::from_secs(5), ask(&nodes, line)).await
+            let Ok(answer) = tokio::time::timeout(Duration::from_secs(5), ask(&nodes, line)).await
             else {
                 continue;
             };
-            match told {
+            match answer {
                 TraceAnswer::Failed(_) | TraceAnswer::Unknown | TraceAnswer::Unread => {
                     nodes.run("wait 200ms").await
                 }
-                told => return assert_eq!(told, wanted, "{line}"),
+                answer => return assert_eq!(answer, wanted, "{line}"),
             }
         }
         panic!("`{line}` gets no answer");

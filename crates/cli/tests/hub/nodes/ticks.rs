@@ -22,9 +22,9 @@ struct Workspace(Scratch);
 
 impl Workspace {
     fn new(program: &str) -> Self {
-        let desk = Self(Scratch::new().expect("a folder"));
-        desk.write("node.py", program);
-        desk
+        let dir = Self(Scratch::new().expect("a folder"));
+        dir.write("node.py", program);
+        dir
     }
 
     /// A program in which one text is replaced.
@@ -85,14 +85,14 @@ fn assert_has(said: &str, parts: &[&str]) {
 
 #[test]
 fn raft_passes_its_storms_and_a_seed_gives_the_same_trace_twice() {
-    let desk = Workspace::new(RAFT);
-    let said = desk.says("swarm --seeds 0..4 --most-nodes 3 --save one.trace", 0);
+    let dir = Workspace::new(RAFT);
+    let said = dir.says("swarm --seeds 0..4 --most-nodes 3 --save one.trace", 0);
     assert_has(&said, &["4 runs", "0 findings"]);
     assert!(!said.contains("wrong step"), "{said}");
-    desk.says("swarm --seeds 0..1 --most-nodes 3 --save other.trace", 0);
-    assert!(desk.read("one.trace") == desk.read("other.trace"));
-    assert_has(&desk.read("one.trace"), &["\"printed\"", "leads term", "\"answered\"", "\"App\""]);
-    assert_eq!(desk.broken_in("one.trace"), [""; 0]);
+    dir.says("swarm --seeds 0..1 --most-nodes 3 --save other.trace", 0);
+    assert!(dir.read("one.trace") == dir.read("other.trace"));
+    assert_has(&dir.read("one.trace"), &["\"printed\"", "leads term", "\"answered\"", "\"App\""]);
+    assert_eq!(dir.broken_in("one.trace"), [""; 0]);
 }
 
 #[test]
@@ -115,36 +115,36 @@ fn a_script_reaches_clients_folders_and_clocks() {
         get 1
         expect answer value blue
         expect holds";
-    let desk = Workspace::new(RAFT);
-    let said = desk.plays(script, 0);
+    let dir = Workspace::new(RAFT);
+    let said = dir.plays(script, 0);
     assert_has(&said, &["n1, line 1: starts in term 1 with 5 entries", "the value is blue"]);
     let last_start = |what| match what {
         TraceEventKind::Printed { node: 3, line } if line.starts_with("starts in") => Some(line),
         _ => None,
     };
-    let events = trace::read(&desk.read("story.trace")).expect("a trace").into_iter();
+    let events = trace::read(&dir.read("story.trace")).expect("a trace").into_iter();
     let starts: Vec<_> = events.filter_map(|event| last_start(event.what)).collect();
     assert_eq!(starts, ["starts in term 0 with 0 entries"; 2]);
 }
 
 /// Finds a mistake in `raft.py`, shrinks it, and plays the smallest case.
 fn shrinks(from: &str, to: &str, seeds: &str, said: &str) -> Workspace {
-    let desk = Workspace::changed(RAFT, from, to);
-    let found = desk.says(&format!("swarm --seeds {seeds} --shrink --save found.trace"), 1);
+    let dir = Workspace::changed(RAFT, from, to);
+    let found = dir.says(&format!("swarm --seeds {seeds} --shrink --save found.trace"), 1);
     let script = &found[found.find("\ncluster ").expect("a script")..];
     let (script, rest) = script.split_once("# Play it with: kvorum run --on").expect("its end");
     assert!(script.lines().filter(|line| line.starts_with("at ")).count() <= 12, "{found}");
     assert_has(rest, &[said]);
     let violation = rest.lines().find_map(|line| line.strip_prefix("# at ")?.split_once(": "));
-    assert_has(&desk.plays(script, 1), &[violation.expect("a violation").1]);
-    assert!(desk.read("found.trace") == desk.read("story.trace"), "the script is the same run");
-    desk
+    assert_has(&dir.plays(script, 1), &[violation.expect("a violation").1]);
+    assert!(dir.read("found.trace") == dir.read("story.trace"), "the script is the same run");
+    dir
 }
 
 #[test]
 fn a_vote_that_is_not_saved_is_found_and_shrunk() {
-    let desk = shrinks(r#""vote": self.voted_for,"#, r#""vote": None,"#, "2..3", "voted for");
-    assert_eq!(desk.broken_in("found.trace"), ["one-vote"]);
+    let dir = shrinks(r#""vote": self.voted_for,"#, r#""vote": None,"#, "2..3", "voted for");
+    assert_eq!(dir.broken_in("found.trace"), ["one-vote"]);
 }
 
 #[test]
@@ -154,14 +154,14 @@ fn a_refused_vote_that_counts_is_found_and_shrunk() {
 
 #[test]
 fn a_commit_without_a_majority_is_found_and_shrunk() {
-    let desk = shrinks(
+    let dir = shrinks(
         "self.is_majority(copies) and ",
         "",
         "4..5 --most-nodes 3",
         "without the committed entry",
     );
     // The run ends before any message reveals the violation.
-    assert!(desk.broken_in("found.trace").contains(&"leader-completeness"));
+    assert!(dir.broken_in("found.trace").contains(&"leader-completeness"));
 }
 
 #[test]
@@ -236,17 +236,17 @@ fn a_breach_of_the_protocol_is_named_with_node_and_line() {
 
 #[test]
 fn a_process_that_ends_is_a_finding() {
-    let desk = before_a_write("store['other']");
-    assert_has(&desk.plays(WRITES, 1), &["n1", "before line 3", "KeyError: 'other'", "Traceback"]);
-    assert_eq!(desk.broken_in("story.trace"), ["program"]);
-    let desk = before_a_write(r"sys.exit('panic: too far\n\tmain.go:273')");
-    assert_has(&desk.plays(WRITES, 1), &["after printing `panic: too far`"]);
+    let dir = before_a_write("store['other']");
+    assert_has(&dir.plays(WRITES, 1), &["n1", "before line 3", "KeyError: 'other'", "Traceback"]);
+    assert_eq!(dir.broken_in("story.trace"), ["program"]);
+    let dir = before_a_write(r"sys.exit('panic: too far\n\tmain.go:273')");
+    assert_has(&dir.plays(WRITES, 1), &["after printing `panic: too far`"]);
 }
 
 #[test]
 fn a_program_that_hangs_is_ended() {
-    let desk = before_a_write("print(os.getpid(), file=sys.stderr); import time; time.sleep(600)");
-    let said = desk.plays(WRITES, 2);
+    let dir = before_a_write("print(os.getpid(), file=sys.stderr); import time; time.sleep(600)");
+    let said = dir.plays(WRITES, 2);
     assert_has(&said, &["n1: before line 3", "10 s"]);
     let pid = said.rsplit_once("stderr: ").and_then(|(_, pid)| pid.trim().parse().ok());
     let pid = pid.and_then(Pid::from_raw).expect("its number");
@@ -255,8 +255,8 @@ fn a_program_that_hangs_is_ended() {
 
 #[test]
 fn a_program_that_is_not_deterministic_is_noticed() {
-    let desk = before_a_write("answer['process'] = os.getpid()");
-    let said = desk.says("swarm --seeds 0..1 --property linearizability", 2);
+    let dir = before_a_write("answer['process'] = os.getpid()");
+    let said = dir.says("swarm --seeds 0..1 --property linearizability", 2);
     assert_has(&said, &["n1: line ", "not deterministic", "before: ", "--seeds 0..1"]);
 }
 
