@@ -1,9 +1,8 @@
 //! Saves the run in the browser as it changes, and restores it after a reload.
 //!
 //! Each tab remembers which saved run is its own. The run is saved shortly after each action, before another run
-//! replaces it, and when the page is hidden or unloaded. That last save can't be awaited, so it also writes a backup to
-//! session storage, which is synchronous; the next start moves the backup into the database. If storage is unavailable
-//! or damaged, the user is warned once and the page continues without saving.
+//! replaces it, and when the page is hidden or unloaded. That last save can't be awaited, so it also writes a
+//! [`backup`]. If storage is unavailable or damaged, the user is warned once and the page continues without saving.
 
 use std::cell::{Cell, RefCell};
 use std::rc::{Rc, Weak};
@@ -26,7 +25,7 @@ use yew::Callback;
 
 use crate::browser::{deferred, page};
 use crate::runs::run_store::{MAX_RUN_BYTES, RunStore, StorageError, StoreEntry, StoredRun};
-use crate::runs::{run_store, tab};
+use crate::runs::{backup, tab};
 use crate::state::notice::{Notice, Offer};
 use crate::state::session::Session;
 
@@ -36,13 +35,8 @@ const SAVE_INTERVAL_MS: u32 = 1_000;
 /// The delay between an action and its save, so that actions in quick succession are saved together.
 const DEBOUNCE_MS: u32 = 100;
 
-/// Session storage keys, besides those in `tab.rs`: the link that this tab opened last, and the backup of its last
-/// save.
+/// The session storage key of the link that this tab opened last.
 const LINK_KEY: &str = "kvorum-link";
-const BACKUP_KEY: &str = "kvorum-last";
-
-/// The size limit of the backup: session storage holds only a few megabytes.
-const MAX_BACKUP_BYTES: usize = 1_000_000;
 
 /// Saves the run until the last clone is dropped.
 #[derive(Clone)]
@@ -137,7 +131,7 @@ impl Autosave {
         self.0.session.expect_run(false);
         if deferred::is_loaded() {
             // The page may only have been hidden while it was loading.
-            tab::take_lost_actions_flag();
+            tab::forget_unsaved();
         }
         let store = self.0.store.borrow().clone();
         if let Some(store) = store.filter(|_| is_new) {
@@ -159,9 +153,9 @@ impl Autosave {
         self.0.is_storage_known.set(true);
         let Ok(store) = opened else {
             let kept = kept.filter(|_| !self.0.has_opened.get());
-            let last = last().filter(|last| kept.is_some_and(|(id, _)| id == last.id));
-            if let Some(last) = last {
-                return self.open_kept(last);
+            let backup = backup::read().filter(|run| kept.is_some_and(|(id, _)| id == run.id));
+            if let Some(run) = backup {
+                return self.open_kept(run);
             }
             self.tell_once(Notice::problem(
                 "This browser does not store data for this page: the run is lost when you \
@@ -169,7 +163,7 @@ impl Autosave {
             ));
             return false;
         };
-        restore_backup(&store).await;
+        backup::move_into(&store).await;
         *self.0.store.borrow_mut() = Some(store);
         match kept {
             Some((id, line)) if self.0.session.has_lesson() => {
@@ -265,11 +259,7 @@ impl Autosave {
             self.0.keeping.borrow_mut().mark_unsaved(&entry.id);
         }
         let Some(kept) = self.next() else { return };
-        let is_short = kept.text.len() <= MAX_BACKUP_BYTES;
-        match run_store::to_text(&kept).filter(|_| is_short) {
-            Some(text) => page::session_set(BACKUP_KEY, &text),
-            None => page::session_remove(BACKUP_KEY),
-        }
+        backup::write(&kept);
         self.0.last.set(kept.saved);
         self.remember(&kept);
         let store = self.0.store.borrow().clone();
@@ -328,7 +318,7 @@ impl Autosave {
         }
         self.0.is_told.set(false);
         if kept.saved >= self.0.last.get() {
-            page::session_remove(BACKUP_KEY);
+            backup::remove();
         }
         if self.0.keeping.borrow_mut().mark_saved(&kept.id) {
             // If tidying fails, it is done again when the next run is saved.
@@ -486,26 +476,6 @@ impl Autosave {
     pub(crate) fn current(&self) -> Option<Entry> {
         let run = self.0.session.look().run_id();
         self.0.keeping.borrow_mut().known(run).cloned()
-    }
-}
-
-/// The backup that this tab wrote when it was last hidden or unloaded.
-fn last() -> Option<StoredRun> {
-    run_store::from_text(&page::session_get(BACKUP_KEY)?)
-}
-
-/// Moves the backup into the database, unless that already has the same or a newer state, perhaps from another tab.
-async fn restore_backup(store: &RunStore) {
-    let Some(last) = last() else { return };
-    let Ok(known) = store.find(&last.id, &last.line).await else { return };
-    let is_newer = known.is_none_or(|known| known.saved < last.saved);
-    let is_lost = is_newer
-        && match store.keep(&last) {
-            Ok(end) => end.await.is_err(),
-            Err(StorageError) => true,
-        };
-    if !is_lost {
-        page::session_remove(BACKUP_KEY);
     }
 }
 

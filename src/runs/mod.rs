@@ -1,6 +1,7 @@
 //! Saving, opening, exporting and sharing runs.
 
 pub(crate) mod autosave;
+mod backup;
 pub(crate) mod dialog;
 mod embed;
 pub(crate) mod files;

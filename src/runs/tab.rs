@@ -7,7 +7,7 @@ const UNSAVED_KEY: &str = "kvorum-unsaved";
 
 pub(super) fn remember_run(id: &str, line: &str) {
     page::session_set(RUN_KEY, &format!("{id} {line} {}", page::query()));
-    page::session_remove(UNSAVED_KEY);
+    forget_unsaved();
 }
 
 /// Records that the page may unload with unsaved actions: the code for saving is loaded lazily, and isn't here yet.
@@ -15,10 +15,14 @@ pub(super) fn remember_unsaved() {
     page::session_set(UNSAVED_KEY, "");
 }
 
+pub(super) fn forget_unsaved() {
+    page::session_remove(UNSAVED_KEY);
+}
+
 /// Whether a reload has lost such actions. Clears the flag.
 pub(super) fn take_lost_actions_flag() -> bool {
     let were_unsaved = page::session_get(UNSAVED_KEY).is_some();
-    page::session_remove(UNSAVED_KEY);
+    forget_unsaved();
     were_unsaved && page::is_reloaded()
 }
 
