@@ -14,6 +14,7 @@ use crate::browser::page;
 use crate::code::consent::ConsentDialog;
 use crate::code::module_panel::ModulePanel;
 use crate::code::panel::CodePanel;
+use crate::code::props::Props;
 use crate::state::guide_request::GuideRequest;
 use crate::state::keys::Shortcut;
 use crate::state::notice::Notice;
@@ -89,16 +90,21 @@ impl App {
 
     #[inline(never)]
     pub(super) fn code(&self) -> Html {
+        let props = Props {
+            session: self.handles.session.clone(),
+            pool: self.pool.clone(),
+            is_shown: self.shows_code(),
+            follows: self.appearance.screen().projector,
+            on_key: self.callbacks.key.clone(),
+            stage: self.stage.clone(),
+            progress: self.guide.progress().clone(),
+            solutions: self.guide.solutions().clone(),
+            on_ask: self.callbacks.ask.clone(),
+        };
         if self.stage.is_none() && self.handles.session.shows_module() {
-            return html! {
-                <ModulePanel session={self.handles.session.clone()} pool={self.pool.clone()} is_shown={self.shows_code()}
-                    follows={self.appearance.screen().projector} on_key={self.callbacks.key.clone()} />
-            };
-        }
-        html! {
-            <CodePanel session={self.handles.session.clone()} pool={self.pool.clone()} is_shown={self.shows_code()}
-                follows={self.appearance.screen().projector} on_key={self.callbacks.key.clone()} stage={self.stage.clone()}
-                progress={self.guide.progress().clone()} solutions={self.guide.solutions().clone()} on_ask={self.callbacks.ask.clone()} />
+            html! { <ModulePanel ..props /> }
+        } else {
+            html! { <CodePanel ..props /> }
         }
     }
 

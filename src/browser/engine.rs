@@ -7,16 +7,13 @@ use std::cell::{Cell, RefCell};
 
 use js_sys::WebAssembly::{Instance, Memory, Module};
 use js_sys::{Function, Object, Reflect, Uint8Array};
-use kvorum_determinism::time::RealTime;
 use kvorum_sim::program::remote::Caller;
-use kvorum_sim::program::{
-    Context, Engine, Event, Failure, ProgramValue, Source, StepOutput, StepTrace, install,
-};
+use kvorum_sim::program::{Failure, Source, install};
 use wasm_bindgen::{JsCast, JsValue};
 
+use crate::browser::engine_adapter::{Backend, CRASHED, Connection, EngineAdapter};
 use crate::browser::{deferred, offline, page};
 
-const CRASHED: &str = "the program needs too much memory";
 const ENDLESS: &str = "a step of the program does not end";
 
 /// The fuel of one call. It lasts for seconds; a step that reaches the engine's own limits needs about a sixth of it.
@@ -25,13 +22,11 @@ const FUEL: u32 = 200_000_000;
 /// The fuel for a program that has run out of it. Its ordinary steps repeat, and its endless ones no longer block the page.
 const LOW_FUEL: u32 = FUEL / 50;
 
-type Connection = Caller<Box<dyn FnMut(&[u8]) -> Option<Vec<u8>>>>;
+static ENGINE: EngineAdapter<JavaScript> = EngineAdapter::new();
 
 thread_local! {
     static MODULE: RefCell<Option<Module>> = const { RefCell::new(None) };
     static CONNECTION: RefCell<Option<Connection>> = const { RefCell::new(None) };
-    /// The milliseconds that steps have taken.
-    static SPENT_MS: Cell<f64> = const { Cell::new(0.0) };
     /// The fuel for the next call; after a crash, the rest of it.
     static TANK: Cell<f64> = const { Cell::new(0.0) };
     /// The programs that have run out of fuel.
@@ -41,9 +36,9 @@ thread_local! {
 /// Loads the engine, and resolves to whether that succeeded. Runs with programs can be opened as soon as this is
 /// called, but must not be played until it resolves.
 pub(crate) fn load() -> impl Future<Output = bool> {
-    install(&WasmEngine);
+    install(&ENGINE);
     async {
-        let address = page::find("#kvorum-engine").and_then(|link| link.get_attribute("href"));
+        let address = page::attribute("#kvorum-engine", "href");
         let Ok(module) = deferred::fetch(&address.unwrap_or_default()).await else { return false };
         take(module);
         offline::cache_engine_and_editor();
@@ -58,7 +53,7 @@ pub(crate) fn module() -> Option<Module> {
 
 /// Runs programs with this compiled engine.
 pub(crate) fn take(module: Module) {
-    install(&WasmEngine);
+    install(&ENGINE);
     MODULE.set(Some(module));
 }
 
@@ -67,66 +62,37 @@ pub(crate) fn is_endless(source: &Source) -> bool {
     ENDLESS_PROGRAMS.with_borrow(|all| all.contains(source))
 }
 
-struct WasmEngine;
+struct JavaScript;
 
-impl Engine for WasmEngine {
-    fn check(&self, source: &Source) -> Result<(), Failure> {
-        call(source, |caller| caller.check(source))
+impl Backend for JavaScript {
+    fn check(source: &Source) -> Result<(), Failure> {
+        Self::call(source, |caller| caller.check(source))
             .map_err(|why| Failure { place: None, why: why.into() })?
     }
 
-    fn step(
-        &self,
+    fn call<T>(
         source: &Source,
-        memory: Option<&ProgramValue>,
-        context: &Context,
-        event: &Event,
-    ) -> StepOutput {
-        // Whole milliseconds are right on average, and workers have this clock too.
-        let began = js_sys::Date::now();
-        let stepped = call(source, |caller| caller.step(source, memory, context, event));
-        SPENT_MS.set(SPENT_MS.get() + js_sys::Date::now() - began);
-        stepped.unwrap_or_else(StepOutput::failed)
-    }
-
-    fn follow(
-        &self,
-        source: &Source,
-        memory: Option<&ProgramValue>,
-        context: &Context,
-        event: &Event,
-    ) -> StepTrace {
-        call(source, |caller| caller.follow(source, memory, context, event)).unwrap_or_default()
-    }
-
-    fn take_time(&self) -> RealTime {
-        RealTime::from_millis(SPENT_MS.take() as u64)
-    }
-}
-
-/// Calls the engine, and retries a crash in a new instance, since earlier calls may have caused it.
-fn call<T>(
-    source: &Source,
-    function: impl Fn(&mut Connection) -> Option<T>,
-) -> Result<T, &'static str> {
-    let is_known = is_endless(source);
-    let attempt = |mut connection| {
-        TANK.set(if is_known { LOW_FUEL } else { FUEL }.into());
-        let answer = function(&mut connection)
-            .ok_or_else(|| if TANK.get() < 0.0 { ENDLESS } else { CRASHED })?;
-        CONNECTION.set(Some(connection));
-        Ok(answer)
-    };
-    let answer = match CONNECTION.take().map(attempt) {
-        None | Some(Err(CRASHED)) => {
-            attempt(connect().ok_or("the engine for programs did not start")?)
+        function: impl Fn(&mut Connection) -> Option<T>,
+    ) -> Result<T, &'static str> {
+        let is_known = is_endless(source);
+        let attempt = |mut connection| {
+            TANK.set(if is_known { LOW_FUEL } else { FUEL }.into());
+            let answer = function(&mut connection)
+                .ok_or_else(|| if TANK.get() < 0.0 { ENDLESS } else { CRASHED })?;
+            CONNECTION.set(Some(connection));
+            Ok(answer)
+        };
+        let answer = match CONNECTION.take().map(attempt) {
+            None | Some(Err(CRASHED)) => {
+                attempt(connect().ok_or("the engine for programs did not start")?)
+            }
+            Some(answer) => answer,
+        };
+        if !is_known && matches!(answer, Err(ENDLESS)) {
+            ENDLESS_PROGRAMS.with_borrow_mut(|all| all.push(source.clone()));
         }
-        Some(answer) => answer,
-    };
-    if !is_known && matches!(answer, Err(ENDLESS)) {
-        ENDLESS_PROGRAMS.with_borrow_mut(|all| all.push(source.clone()));
+        answer
     }
-    answer
 }
 
 fn connect() -> Option<Connection> {

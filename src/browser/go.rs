@@ -3,27 +3,24 @@
 //! Each module that runs has its own instance of the host. If that crashes, the step is tried once more in a new instance, and
 //! then fails.
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::sync::Arc;
 
 use js_sys::{Array, Function, Promise, Reflect, Uint8Array, WebAssembly};
 use kvorum_determinism::digest::Digest;
-use kvorum_determinism::time::RealTime;
 use kvorum_sim::program::module::{self, Listing, ModuleRef};
 use kvorum_sim::program::remote::Caller;
-use kvorum_sim::program::{
-    Context, Engine, Event, Failure, ProgramValue, Source, StepOutput, StepTrace,
-};
+use kvorum_sim::program::{Failure, Source};
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::JsFuture;
 
+use crate::browser::engine_adapter::{Backend, CRASHED, Connection, EngineAdapter};
 use crate::browser::{deferred, dev_server, page, script};
 
 const HOST_LINK: &str = "#kvorum-go-host";
 const GLUE_LINK: &str = "#kvorum-go-glue";
 
 const NOT_OPEN: &str = "its Go module is not open";
-const CRASHED: &str = "the program needs too much memory";
 const NO_HOST: &str = "The engine for Go could not be loaded. Check the connection, and try again.";
 
 /// A host holds about 100 MB. Two are enough to compare a run with its earlier version.
@@ -32,7 +29,7 @@ const MAX_HOSTS: usize = 2;
 /// How many of the latest modules stay open although the shown run does not name them.
 const MAX_SPARE_MODULES: usize = 3;
 
-type Connection = Caller<Box<dyn FnMut(&[u8]) -> Option<Vec<u8>>>>;
+static ENGINE: EngineAdapter<GoHost> = EngineAdapter::new();
 
 #[derive(Clone)]
 struct OpenModule {
@@ -48,13 +45,11 @@ thread_local! {
     static MODULES: RefCell<Vec<OpenModule>> = const { RefCell::new(Vec::new()) };
     /// The least recently used come first.
     static CONNECTIONS: RefCell<Vec<(Digest, Connection)>> = const { RefCell::new(Vec::new()) };
-    /// The milliseconds that steps have taken.
-    static SPENT_MS: Cell<f64> = const { Cell::new(0.0) };
 }
 
 /// From now on, runs with modules can be opened. They must not be played until their modules are [open](is_open).
 pub(crate) fn install() {
-    module::install(&WasmHost);
+    module::install(&ENGINE);
 }
 
 /// Checks and compiles a module's file, and returns how the file says to run it. Fails with a sentence for the user.
@@ -72,7 +67,7 @@ async fn host_code() -> Option<WebAssembly::Module> {
     }
     dev_server::await_file(HOST_LINK, || ()).await;
     script::load(GLUE_LINK).await.then_some(())?;
-    let code = deferred::fetch(&page::find(HOST_LINK)?.get_attribute("href")?).await.ok()?;
+    let code = deferred::fetch(&page::attribute(HOST_LINK, "href")?).await.ok()?;
     HOST_CODE.set(Some(code.clone()));
     Some(code)
 }
@@ -86,7 +81,7 @@ pub(crate) fn take(object: JsValue) -> Option<ModuleRef> {
         all.retain(|it| it.digest != digest);
         all.push(OpenModule { digest, object, listing: None });
     });
-    let listing = call(&source, |caller| caller.listing(&source)).ok();
+    let listing = GoHost::call(&source, |caller| caller.listing(&source)).ok();
     MODULES.with_borrow_mut(|all| all.last_mut().map(|it| it.listing = listing));
     Some(program)
 }
@@ -118,66 +113,37 @@ pub(crate) fn close_others(needed: &[Digest]) {
     });
 }
 
-struct WasmHost;
+struct GoHost;
 
-impl Engine for WasmHost {
-    fn check(&self, source: &Source) -> Result<(), Failure> {
+impl Backend for GoHost {
+    fn check(source: &Source) -> Result<(), Failure> {
         let open = source.module().filter(|module| is_open(module.digest));
         open.map(drop).ok_or_else(|| Failure { place: None, why: NOT_OPEN.into() })
     }
 
-    fn step(
-        &self,
-        source: &Source,
-        memory: Option<&ProgramValue>,
-        context: &Context,
-        event: &Event,
-    ) -> StepOutput {
-        // Whole milliseconds are right on average, and workers have this clock too.
-        let began = js_sys::Date::now();
-        let stepped = call(source, |caller| caller.step(source, memory, context, event));
-        SPENT_MS.set(SPENT_MS.get() + js_sys::Date::now() - began);
-        stepped.unwrap_or_else(StepOutput::failed)
-    }
-
-    fn follow(
-        &self,
-        source: &Source,
-        memory: Option<&ProgramValue>,
-        context: &Context,
-        event: &Event,
-    ) -> StepTrace {
-        call(source, |caller| caller.follow(source, memory, context, event)).unwrap_or_default()
-    }
-
-    fn listing(&self, source: &Source) -> Option<Arc<Listing>> {
+    fn listing(source: &Source) -> Option<Arc<Listing>> {
         find(source.module()?.digest)?.listing
     }
 
-    fn take_time(&self) -> RealTime {
-        RealTime::from_millis(SPENT_MS.take() as u64)
-    }
-}
-
-/// Calls the host of a source's module, and retries a crash in a new one, since earlier calls may have caused it.
-fn call<T>(
-    source: &Source,
-    function: impl Fn(&mut Connection) -> Option<T>,
-) -> Result<T, &'static str> {
-    let digest = source.module().ok_or(NOT_OPEN)?.digest;
-    let attempt = |mut connection| {
-        let answer = function(&mut connection)?;
-        CONNECTIONS.with_borrow_mut(|all| {
-            all.push((digest, connection));
-            all.drain(..all.len().saturating_sub(MAX_HOSTS));
-        });
-        Some(answer)
-    };
-    let known = CONNECTIONS
-        .with_borrow_mut(|all| Some(all.remove(all.iter().position(|it| it.0 == digest)?).1));
-    match known.and_then(attempt) {
-        Some(answer) => Ok(answer),
-        None => connect(&find(digest).ok_or(NOT_OPEN)?.object).and_then(attempt).ok_or(CRASHED),
+    fn call<T>(
+        source: &Source,
+        function: impl Fn(&mut Connection) -> Option<T>,
+    ) -> Result<T, &'static str> {
+        let digest = source.module().ok_or(NOT_OPEN)?.digest;
+        let attempt = |mut connection| {
+            let answer = function(&mut connection)?;
+            CONNECTIONS.with_borrow_mut(|all| {
+                all.push((digest, connection));
+                all.drain(..all.len().saturating_sub(MAX_HOSTS));
+            });
+            Some(answer)
+        };
+        let known = CONNECTIONS
+            .with_borrow_mut(|all| Some(all.remove(all.iter().position(|it| it.0 == digest)?).1));
+        match known.and_then(attempt) {
+            Some(answer) => Ok(answer),
+            None => connect(&find(digest).ok_or(NOT_OPEN)?.object).and_then(attempt).ok_or(CRASHED),
+        }
     }
 }
 

@@ -7,6 +7,7 @@ pub(crate) mod deferred_styles;
 pub(crate) mod dev_server;
 pub(crate) mod download;
 pub(crate) mod engine;
+mod engine_adapter;
 pub(crate) mod focus_guard;
 pub(crate) mod frame_loop;
 pub(crate) mod go;

@@ -442,6 +442,11 @@ pub(crate) fn find(selector: &str) -> Option<Element> {
     window()?.document()?.query_selector(selector).ok().flatten()
 }
 
+/// An attribute of the first element that matches the selector.
+pub(crate) fn attribute(selector: &str, name: &str) -> Option<String> {
+    find(selector)?.get_attribute(name)
+}
+
 pub(crate) fn find_all(selector: &str) -> Vec<Element> {
     let list = window().and_then(|window| window.document()?.query_selector_all(selector).ok());
     let count = list.as_ref().map_or(0, NodeList::length);

@@ -31,3 +31,8 @@ impl Finding {
         is_due
     }
 }
+
+/// The sentence beside the line of a wrong step.
+pub(super) fn mark_text(step: &WrongStep) -> String {
+    format!("{} {}.", step.node, step.what)
+}

@@ -9,6 +9,7 @@ mod finding;
 mod listing;
 pub(crate) mod module_panel;
 pub(crate) mod panel;
+pub(crate) mod props;
 mod report;
 mod search;
 mod toolbar;

@@ -8,38 +8,20 @@ use kvorum_playground::Program;
 use kvorum_sim::program::module::{Listing, ModuleRef};
 use web_sys::HtmlSelectElement;
 use yew::TargetCast;
-use yew::prelude::{Callback, Component, Context, Event, Html, Properties, html};
+use yew::prelude::{Component, Context, Event, Html, Properties, html};
 
 use crate::browser::download::download;
 use crate::browser::{go, page};
-use crate::code::finding::Finding;
+use crate::code::finding::{Finding, mark_text};
 use crate::code::listing::{Marks, SourceFile};
+use crate::code::props::Props;
 use crate::code::report::{Report, explain};
 use crate::code::search::Search;
-use crate::search::worker_pool::WorkerPool;
-use crate::state::keys::Shortcut;
 use crate::state::notice::Notice;
 use crate::state::session::Session;
 
 const SAVED: &str = "Saved the module. Drop it on any Kvorum page to run it. The file contains your source, so don't publish \
     it if your course forbids that.";
-
-#[derive(Properties)]
-pub(crate) struct Props {
-    pub(crate) session: Session,
-    pub(crate) pool: WorkerPool,
-    pub(crate) is_shown: bool,
-    /// Whether the lines that just ran are also marked while the cluster plays.
-    pub(crate) follows: bool,
-    pub(crate) on_key: Callback<Shortcut>,
-}
-
-/// The panel reads the session directly, so it must render with the page whenever it is visible.
-impl PartialEq for Props {
-    fn eq(&self, other: &Self) -> bool {
-        !self.is_shown && !other.is_shown
-    }
-}
 
 pub(crate) enum Message {
     /// Shows the file of this index.
@@ -141,7 +123,6 @@ impl ModulePanel {
     }
 
     fn report(&self, ctx: &Context<Self>, lab: Option<&LabStatus>) -> Html {
-        let Props { session, on_key, .. } = ctx.props();
         if let Some(BuildState::Failed(message)) = lab.map(|lab| &lab.build) {
             return html! {
                 <div class="workbench-report" data-tone="fault" tabindex="0" role="group" aria-label="Report">
@@ -151,25 +132,12 @@ impl ModulePanel {
                 </div>
             };
         }
-        let report = Report {
-            verdict: None,
-            clue: None,
-            advice: None,
-            weakness: None,
-            session,
-            mistake: None,
-            wrong: self.finding.wrong.as_ref(),
-            is_running: true,
-            on_run: Callback::noop(),
-            on_line: ctx.link().callback(Message::GoTo),
-            on_key,
-        };
-        report.view()
+        Report::new(ctx.props(), &self.finding, ctx.link().callback(Message::GoTo)).view()
     }
 
     /// Syncs the panel with the session.
     fn look(&mut self, ctx: &Context<Self>) {
-        let Props { session, pool, is_shown, follows, .. } = ctx.props();
+        let Props { session, pool, is_shown, .. } = ctx.props();
         if !is_shown {
             return;
         }
@@ -191,11 +159,12 @@ impl ModulePanel {
         if self.finding.update(&playground, false) {
             ctx.link().send_message(Message::Explain);
         }
-        self.marks.wrong = self.finding.wrong.as_ref().and_then(|step| {
-            Some((step.lines.first()?.0, format!("{} {}.", step.node, step.what)))
-        });
-        let ran = playground.lines_that_ran().filter(|_| *follows || !playground.is_playing());
-        self.marks.ran = ran.map(|(_, lines)| lines.to_vec()).unwrap_or_default();
+        self.marks.wrong = self
+            .finding
+            .wrong
+            .as_ref()
+            .and_then(|step| Some((step.lines.first()?.0, mark_text(step))));
+        self.marks.ran = ctx.props().lines_that_ran(&playground).to_vec();
         let line = self.marks.wrong.as_ref().map(|it| it.0).or(self.marks.ran.last().copied());
         if std::mem::replace(&mut self.followed, line) != line {
             line.into_iter().for_each(|line| self.reveal(line));

@@ -8,9 +8,7 @@ use kvorum_raft::NodeId;
 use kvorum_render::format::sentences::sentence;
 use kvorum_script::examples::EXAMPLES;
 use kvorum_sim::program::{Failure, Source, engine};
-use yew::prelude::{
-    AttrValue, Callback, Component, Context, Html, KeyboardEvent, Properties, html,
-};
+use yew::prelude::{AttrValue, Component, Context, Html, KeyboardEvent, Properties, html};
 
 use crate::browser::deferred::LoadState;
 use crate::browser::page;
@@ -18,14 +16,12 @@ use crate::code::drafts::Draft;
 use crate::code::editor::{self, Editor};
 use crate::code::examples;
 use crate::code::exercise::{ExerciseMessage, ExerciseState};
-use crate::code::finding::Finding;
+use crate::code::finding::{Finding, mark_text};
+use crate::code::props::Props;
 use crate::code::report::{Report, explain};
 use crate::code::search::Search;
 use crate::code::toolbar::Toolbar;
-use crate::course::storage::{StoredProgress, StoredSolutions};
-use crate::search::worker_pool::WorkerPool;
 use crate::state::guide_request::GuideRequest;
-use crate::state::keys::Shortcut;
 use crate::state::notice::Notice;
 use crate::state::page::saved_exercise;
 use crate::state::playback::preferred_speed;
@@ -33,29 +29,6 @@ use crate::state::session::Session;
 
 /// How long after the last key the program runs, in milliseconds.
 const DEBOUNCE_MS: u32 = 350;
-
-#[derive(Properties)]
-pub(crate) struct Props {
-    pub(crate) session: Session,
-    pub(crate) pool: WorkerPool,
-    /// In other modes the panel is hidden, and the editor keeps its place and its undo history.
-    pub(crate) is_shown: bool,
-    /// Whether the editor scrolls to the line that just ran.
-    pub(crate) follows: bool,
-    pub(crate) on_key: Callback<Shortcut>,
-    /// The id or the number of the requested exercise of *Build it*.
-    pub(crate) stage: Option<AttrValue>,
-    pub(crate) progress: StoredProgress,
-    pub(crate) solutions: StoredSolutions,
-    pub(crate) on_ask: Callback<GuideRequest>,
-}
-
-/// The panel reads the session directly, so it must render with the page whenever it is visible.
-impl PartialEq for Props {
-    fn eq(&self, other: &Self) -> bool {
-        !self.is_shown && !other.is_shown
-    }
-}
 
 pub(crate) enum Message {
     /// Loads the editor and the engine.
@@ -206,8 +179,7 @@ impl Component for CodePanel {
 
 impl CodePanel {
     fn contents(&self, ctx: &Context<Self>) -> Html {
-        let (Props { session, pool, on_key, on_ask, progress, .. }, link) =
-            (ctx.props(), ctx.link());
+        let (Props { session, pool, on_ask, progress, .. }, link) = (ctx.props(), ctx.link());
         let program = self.program();
         let (on_open, on_step) = (link.callback(Message::Open), link.callback(Message::Stage));
         let building = self.building.as_ref();
@@ -224,13 +196,10 @@ impl CodePanel {
             verdict: building
                 .and_then(|it| it.verdict_view(self.finding.wrong.as_ref(), &on_step, on_ask)),
             advice: building.map(ExerciseState::advice),
-            session,
             mistake: self.mistake.as_ref(),
-            wrong: self.finding.wrong.as_ref(),
             is_running: self.typing.is_some() || self.runs(),
             on_run: link.callback(|_| Message::Run),
-            on_line: link.callback(Message::GoTo),
-            on_key,
+            ..Report::new(ctx.props(), &self.finding, link.callback(Message::GoTo))
         };
         let size = session.look().recording().cluster_config.nodes;
         html! {
@@ -364,8 +333,7 @@ impl CodePanel {
         }
         // While the user types, the editor moves the old marks with their lines.
         if self.typing.is_none() {
-            let ran = playground.lines_that_ran().filter(|_| *follows || !playground.is_playing());
-            self.mark(ran.map_or(&[], |(_, lines)| lines), *follows);
+            self.mark(ctx.props().lines_that_ran(&playground), *follows);
         }
     }
 
@@ -403,10 +371,7 @@ impl CodePanel {
                         .zip(self.draft.text.lines())
                         .any(|(at, own)| at == *line && own.trim() == text)
                 };
-                step.lines
-                    .first()
-                    .filter(is_own)
-                    .map(|(line, _)| (*line, format!("{} {}.", step.node, step.what)))
+                step.lines.first().filter(is_own).map(|(line, _)| (*line, mark_text(step)))
             }
             _ => None,
         };

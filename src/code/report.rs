@@ -16,6 +16,8 @@ use kvorum_sim::counts::counted;
 use kvorum_sim::program::Failure;
 use yew::prelude::{Callback, Html, MouseEvent, html};
 
+use crate::code::finding::Finding;
+use crate::code::props::Props;
 use crate::state::keys::Shortcut;
 use crate::state::page::middle::ViewMode;
 use crate::state::playback::apply_or_notify;
@@ -62,7 +64,24 @@ pub(super) struct Report<'a> {
     pub(super) on_key: &'a Callback<Shortcut>,
 }
 
-impl Report<'_> {
+impl<'a> Report<'a> {
+    /// The report on a program that runs as it is shown, outside of an exercise.
+    pub(super) fn new(props: &'a Props, finding: &'a Finding, on_line: Callback<u32>) -> Self {
+        Self {
+            verdict: None,
+            clue: None,
+            advice: None,
+            weakness: None,
+            session: &props.session,
+            mistake: None,
+            wrong: finding.wrong.as_ref(),
+            is_running: true,
+            on_run: Callback::noop(),
+            on_line,
+            on_key: &props.on_key,
+        }
+    }
+
     pub(super) fn view(&self) -> Html {
         let playground = self.session.look();
         let (has_program, is_busy) =

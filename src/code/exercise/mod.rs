@@ -10,7 +10,7 @@ use yew::Callback;
 
 use crate::browser::page;
 use crate::browser::worker_handle::WorkerHandle;
-use crate::code::panel::Props;
+use crate::code::props::Props;
 use crate::course::homework::answer::note_pass;
 use crate::course::homework::is_locked;
 use crate::state::guide_request::GuideRequest;

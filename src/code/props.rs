@@ -1,0 +1,41 @@
+//! The properties of both panels of the mode *Code*: the editor, and the source of a Go module.
+
+use kvorum_playground::Playground;
+use yew::prelude::{AttrValue, Callback, Properties};
+
+use crate::course::storage::{StoredProgress, StoredSolutions};
+use crate::search::worker_pool::WorkerPool;
+use crate::state::guide_request::GuideRequest;
+use crate::state::keys::Shortcut;
+use crate::state::session::Session;
+
+#[derive(Properties)]
+pub(crate) struct Props {
+    pub(crate) session: Session,
+    pub(crate) pool: WorkerPool,
+    /// In other modes the panel is hidden, and the editor keeps its place and its undo history.
+    pub(crate) is_shown: bool,
+    /// Whether the panel follows the lines that just ran while the cluster plays.
+    pub(crate) follows: bool,
+    pub(crate) on_key: Callback<Shortcut>,
+    /// The id or the number of the requested exercise of *Build it*.
+    pub(crate) stage: Option<AttrValue>,
+    pub(crate) progress: StoredProgress,
+    pub(crate) solutions: StoredSolutions,
+    pub(crate) on_ask: Callback<GuideRequest>,
+}
+
+/// A panel reads the session directly, so it must render with the page whenever it is visible.
+impl PartialEq for Props {
+    fn eq(&self, other: &Self) -> bool {
+        !self.is_shown && !other.is_shown
+    }
+}
+
+impl Props {
+    /// The lines to mark because they just ran.
+    pub(super) fn lines_that_ran<'a>(&self, playground: &'a Playground) -> &'a [u32] {
+        let ran = playground.lines_that_ran().filter(|_| self.follows || !playground.is_playing());
+        ran.map_or(&[], |(_, lines)| lines)
+    }
+}
